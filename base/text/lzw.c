@@ -11,8 +11,7 @@ enum {
     CODES = 1 << WIDTH_MAX,
     NO_CODE = CODES, // no previous code
     // Hash table of the encoder: at most 3837 of these are used.
-    PAIRS_BITS = 13,
-    PAIRS = 1 << PAIRS_BITS,
+    PAIRS_BITS_MAX = 13,
 };
 
 // ---- encoder -------------------------------------------------------------------------------
@@ -25,7 +24,8 @@ struct encoder {
     unsigned width;    // of the next code
     unsigned overflow; // value of hi at which width grows
     // pair (20 bits: code, byte) and the code it has (12 bits); 0: free, since codes are > 257
-    uint32_t pairs[PAIRS];
+    uint32_t *pairs; // [1 << pairs_bits]
+    unsigned pairs_bits;
 };
 
 static void encoder_reset(struct encoder *e)
@@ -33,7 +33,7 @@ static void encoder_reset(struct encoder *e)
     e->hi = END;
     e->width = WIDTH_FIRST;
     e->overflow = 1 << WIDTH_FIRST;
-    memset(e->pairs, 0, sizeof(e->pairs));
+    memset(e->pairs, 0, sizeof(*e->pairs) << e->pairs_bits);
 }
 
 static void encoder_put(struct encoder *e, unsigned code)
@@ -48,9 +48,9 @@ static void encoder_put(struct encoder *e, unsigned code)
 // The slot of a pair, or the free one where it would go.
 static uint32_t *encoder_slot(struct encoder *e, uint32_t pair)
 {
-    uint32_t at = (pair * 2654435769u) >> (32 - PAIRS_BITS);
+    uint32_t at = (pair * 2654435769u) >> (32 - e->pairs_bits);
     while (e->pairs[at] && e->pairs[at] >> WIDTH_MAX != pair)
-        at = (at + 1) & (PAIRS - 1);
+        at = (at + 1) & ((1u << e->pairs_bits) - 1);
     return &e->pairs[at];
 }
 
@@ -71,7 +71,11 @@ static bool encoder_count_code(struct encoder *e)
 
 void lzw_encode(str data, struct buf *out)
 {
-    struct encoder e = {.out = out};
+    // A byte adds one pair at most. For a ping, clearing the whole table would be most of the work.
+    uint32_t pairs[1 << PAIRS_BITS_MAX];
+    struct encoder e = {.out = out, .pairs = pairs, .pairs_bits = PAIRS_BITS_MAX};
+    while (e.pairs_bits > 4 && data.n <= (size_t)1 << (e.pairs_bits - 4))
+        e.pairs_bits--;
     encoder_reset(&e);
     encoder_put(&e, CLEAR);
     if (data.n > 0) {
