@@ -94,6 +94,7 @@ static bool start_servers(struct am *am, struct err *err)
             .listen = listen,
             .socket = is_activated ? AM_SOCKETS_FIRST + (int)i : 0,
             .body_bytes_max = HTTP_BODY_BYTES_MAX,
+            .prepare = am_prepare,
             .handle = am_serve,
             .owner = am,
             .web_config = config->path.n ? config : NULL,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // alertmanager: reads flags, makes the real world, runs until a signal.
 #define BANNED_ALLOW_IMPURE
-#include <sched.h>
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -110,12 +109,6 @@ static size_t passed_sockets(void)
     return is_for == (uint64_t)getpid() ? MIN(count, SOCKETS_MAX) : 0;
 }
 
-static size_t usable_cpus(void)
-{
-    cpu_set_t set;
-    return sched_getaffinity(0, sizeof(set), &set) == 0 ? (size_t)CPU_COUNT(&set) : 1;
-}
-
 // ---- running -----------------------------------------------------------------------------------
 
 static void on_stopped(void *owner)
@@ -206,7 +199,7 @@ int main(int argc, char **argv)
     aws_environment_read(&aws, find_variable);
     struct am_options opt = {.hostname = str_c(hostname),
                              .tz = getenv("TZ"),
-                             .cpus = usable_cpus(),
+                             .cpus = env_uv_cpus(),
                              .outlets = &OUTLETS,
                              .socket_count = passed_sockets(),
                              .env_find = find_variable_for,
@@ -217,7 +210,9 @@ int main(int argc, char **argv)
         return status;
     }
     read_interfaces(&opt, &mem);
-    p.env = env_uv_new(&(struct env_uv_options){.on_turn = on_turn, .owner = &p}, &err);
+    p.env = env_uv_new(
+        &(struct env_uv_options){.http_loops = env_uv_cpus(), .on_turn = on_turn, .owner = &p},
+        &err);
     if (!p.env) {
         fprintf(stderr, "alertmanager: %.*s\n", STR(err_str(&err)));
         arena_done(&mem);

@@ -180,6 +180,7 @@ struct http_exchange {
     struct addr peer;
     mono_ns connected_at; // when its connection was accepted; 0: not known
     struct arena *mem;    // lives as long as the exchange
+    void *prepared;       // what the server's prepare() has made; NULL: nothing
     void (*reply)(struct http_exchange *, const struct http_reply *); // exactly once, any time
 };
 
@@ -195,6 +196,11 @@ struct http_server_options {
     str listen;            // "host:port", ":port"; port 0 picks one
     int socket;            // one that listens already, in place of `listen`; 0: none
     size_t body_bytes_max; // a longer body is answered with 413 and not read
+    // Work on a request that needs no state, on the thread that has read it, which may be any. It
+    // reads of the owner only what never changes, and leaves its result in `prepared` and `mem`.
+    // Whoever sent it is not known yet to be let in. Not called after the stop. May be NULL.
+    void (*prepare)(const void *owner, struct http_exchange *);
+    // Requests of different connections come in any order.
     void (*handle)(void *owner, struct http_exchange *);
     void *owner;
     const struct web_config *web_config; // TLS, users, headers; NULL: plain

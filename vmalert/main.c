@@ -278,7 +278,9 @@ int main(int argc, char **argv)
     struct program p = {0};
     struct err err = ERR_INIT;
     if (status < 0) {
-        p.env = env_uv_new(&(struct env_uv_options){.on_turn = on_turn, .owner = &p}, &err);
+        p.env = env_uv_new(
+            &(struct env_uv_options){.http_loops = env_uv_cpus(), .on_turn = on_turn, .owner = &p},
+            &err);
         if (!p.env) {
             fprintf(stderr, "%.*s\n", STR(err_str(&err)));
             status = EXIT_FATAL;

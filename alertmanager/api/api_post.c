@@ -3,8 +3,8 @@
 //
 // One `now` counts for the whole request. Valid alerts are stored even if others are not; the
 // answer comes when all are, and when what a restart must not forget of them is on the disk. Short
-// bodies are done at once; long ones are decoded by a worker and
-// stored in slices, so that no turn of the loop gets long.
+// bodies are read, checked and hashed by the loop that has received them, long ones by a worker.
+// The core thread stores the batch, in slices, so that no turn gets long.
 #include "alertmanager/am_traces.h"
 #include "alertmanager/api/api.h"
 #include "alertmanager/api/plain_alerts.h"
@@ -12,18 +12,25 @@
 
 #define ROW 16 // alerts that are checked, while their places are fetched, and then stored
 
+// The alerts of a request, as far as any thread can take them.
+struct batch {
+    str body;
+    struct arena *mem;
+    enum name_mode names;
+    uint64_t seed; // of the label store
+    struct api_drafts drafts;
+    struct api_problem problem;
+};
+
 struct post {
     struct web_request *r; // NULL: was answered otherwise, only the worker's end is waited for
     struct am *am;
-    struct arena mem;
-    str body; // the request's; for a worker a copy in mem
-    struct api_drafts drafts;
-    struct api_problem problem;
+    struct arena mem; // for a worker: the request may end before it does
+    struct batch batch;
     size_t next; // of drafts
 
     struct zoned_time now;
     dur_ns resolve_timeout;
-    enum name_mode names;
     struct timer timer; // the next slice
     struct buf invalid; // messages, a line each
     struct err full;    // the store refused some
@@ -31,6 +38,38 @@ struct post {
     bool is_decoding;   // a worker has it
     struct waiter waiter;
 };
+
+// ---- any thread --------------------------------------------------------------------------------
+
+static struct batch batch_of(const struct am *am, str body, struct arena *mem)
+{
+    return (struct batch){.body = body,
+                          .mem = mem,
+                          .names = config_name_mode(am_matcher_mode(&am->opt)),
+                          .seed = am->labels.symbols.seed};
+}
+
+static void batch_read(void *job)
+{
+    struct batch *b = job;
+    if (!plain_alerts_read(b->body, b->mem, &b->drafts))
+        api_decode_alerts(b->body, b->mem, &b->drafts, &b->problem);
+    for (size_t i = 0; i < b->drafts.count && b->problem.code == 0; i++)
+        alert_draft_prepare(&b->drafts.items[i], b->names, b->seed);
+}
+
+// A guess from the path's end: the way to the operation is the core thread's to find.
+void am_prepare(const void *owner, struct http_exchange *x)
+{
+    if (x->body.n == 0 || x->body.n > API_WORKER_BODY_BYTES ||
+        !str_ends(x->path, S("/api/v2/alerts")))
+        return;
+    struct batch *b = x->prepared = arena_new(x->mem, struct batch);
+    *b = batch_of(owner, x->body, x->mem);
+    batch_read(b);
+}
+
+// ---- the core thread ---------------------------------------------------------------------------
 
 static void post_free(struct post *p)
 {
@@ -72,7 +111,7 @@ static void finish(void *owner)
 static bool judge(struct post *p, struct alert_draft *d)
 {
     struct am_api_counts *counts = &p->am->api_counts;
-    bool is_valid = alert_draft_complete(d, p->now, p->resolve_timeout, p->names, &p->why);
+    bool is_valid = alert_draft_complete(d, p->now, p->resolve_timeout, p->batch.names, &p->why);
     if (d->ends_at.t > p->now.t)
         counts->received_firing++;
     else
@@ -90,11 +129,11 @@ static void store_row(struct post *p)
 {
     struct alert_draft *valid[ROW];
     size_t count = 0, done;
-    for (size_t end = MIN(p->next + ROW, p->drafts.count); p->next < end; p->next++) {
-        struct alert_draft *d = &p->drafts.items[p->next];
+    for (size_t end = MIN(p->next + ROW, p->batch.drafts.count); p->next < end; p->next++) {
+        struct alert_draft *d = &p->batch.drafts.items[p->next];
         if (!judge(p, d))
             continue;
-        d->announced = labels_announce(&p->am->labels, d->labels, d->label_count);
+        labels_prefetch(&p->am->labels, d->hash);
         valid[count++] = d;
     }
     for (size_t i = 0; i < count; i++) // one that is refused is left out: the next may be known
@@ -105,11 +144,11 @@ static void store_slice(void *owner)
 {
     struct post *p = owner;
     struct slice slice = slice_begin(p->am->env, API_PUT_SLICE / ROW);
-    am_traces_put_begin(p->am, p->r->spans[1], p->drafts.count);
-    while (p->next < p->drafts.count && slice_goes_on(&slice))
+    am_traces_put_begin(p->am, p->r->spans[1], p->batch.drafts.count);
+    while (p->next < p->batch.drafts.count && slice_goes_on(&slice))
         store_row(p);
     am_traces_put_end(p->am);
-    if (p->next < p->drafts.count) {
+    if (p->next < p->batch.drafts.count) {
         env_timer_after(p->am->env, &p->timer, 0);
         return;
     }
@@ -120,24 +159,17 @@ static void store_slice(void *owner)
 
 static void on_decoded(struct post *p)
 {
-    if (p->problem.code == 0) {
+    if (p->batch.problem.code == 0) {
         store_slice(p);
         return;
     }
-    api_reply_code(p->r, p->problem.code, p->problem.message);
+    api_reply_code(p->r, p->batch.problem.code, p->batch.problem.message);
     post_free(p);
-}
-
-static void decode(void *job)
-{
-    struct post *p = job;
-    if (!plain_alerts_read(p->body, &p->mem, &p->drafts))
-        api_decode_alerts(p->body, &p->mem, &p->drafts, &p->problem);
 }
 
 static void on_worker_done(void *job)
 {
-    struct post *p = job;
+    struct post *p = container_of((struct batch *)job, struct post, batch);
     p->is_decoding = false;
     if (p->r) {
         on_decoded(p);
@@ -157,17 +189,19 @@ void api_post_alerts(struct web_request *r, str id)
     p->am = am;
     p->now = (struct zoned_time){now, env_utc_offset_s(am->env, now)};
     p->resolve_timeout = am->runtime->config->global->resolve_timeout;
-    p->names = config_name_mode(am_matcher_mode(&am->opt));
     p->invalid.max = API_ERRORS_BYTES_MAX;
     timer_init(&p->timer, store_slice, p);
     web_on_cancel(r, cancel_post, p);
-    if (r->x->body.n <= API_WORKER_BODY_BYTES) {
-        p->body = r->x->body;
-        decode(p);
+    if (r->x->prepared) {
+        p->batch = *(const struct batch *)r->x->prepared;
         on_decoded(p);
-        return;
+    } else if (r->x->body.n <= API_WORKER_BODY_BYTES) {
+        p->batch = batch_of(am, r->x->body, r->x->mem);
+        batch_read(&p->batch);
+        on_decoded(p);
+    } else {
+        p->batch = batch_of(am, arena_str(&p->mem, r->x->body), &p->mem);
+        p->is_decoding = true;
+        env_work(am->env, WORK_PROMPT, batch_read, on_worker_done, &p->batch);
     }
-    p->body = arena_str(&p->mem, r->x->body); // the request may end before the worker does
-    p->is_decoding = true;
-    env_work(am->env, WORK_PROMPT, decode, on_worker_done, p);
 }

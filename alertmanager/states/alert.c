@@ -81,19 +81,19 @@ static size_t drop_empty_values(struct label *labels, size_t count)
     return kept;
 }
 
-bool alert_draft_complete(struct alert_draft *d, struct zoned_time now, dur_ns resolve_timeout,
-                          enum name_mode mode, struct err *err)
+static bool draft_tidy(struct alert_draft *d, struct err *err)
 {
-    fill_times(d, now, resolve_timeout);
     if (d->label_count > ALERT_LABELS_MAX || d->annotation_count > ALERT_LABELS_MAX)
         return err_set(err, ERR_LIMIT, "alert has more than %d labels or annotations",
                        ALERT_LABELS_MAX);
     d->label_count = label_sort_unique(d->labels, d->label_count);
     d->label_count = drop_empty_values(d->labels, d->label_count);
     d->annotation_count = label_sort_unique(d->annotations, d->annotation_count);
+    return true;
+}
 
-    if (d->ends_at.t < d->starts_at.t)
-        return err_set(err, ERR_INVALID, "start time must be before end time");
+static bool draft_check(const struct alert_draft *d, enum name_mode mode, struct err *err)
+{
     if (d->label_count == 0)
         return err_set(err, ERR_INVALID, "at least one label pair required");
     bool has_empty_name =
@@ -104,10 +104,27 @@ bool alert_draft_complete(struct alert_draft *d, struct zoned_time now, dur_ns r
            check_labels(d->annotations, d->annotation_count, mode, "annotations", err);
 }
 
+void alert_draft_prepare(struct alert_draft *d, enum name_mode mode, uint64_t seed)
+{
+    if (draft_tidy(d, NULL) && draft_check(d, mode, NULL))
+        d->hash = label_set_hash(seed, d->labels, d->label_count);
+}
+
+bool alert_draft_complete(struct alert_draft *d, struct zoned_time now, dur_ns resolve_timeout,
+                          enum name_mode mode, struct err *err)
+{
+    fill_times(d, now, resolve_timeout);
+    if (!d->hash && !draft_tidy(d, err))
+        return false;
+    if (d->ends_at.t < d->starts_at.t)
+        return err_set(err, ERR_INVALID, "start time must be before end time");
+    return d->hash || draft_check(d, mode, err);
+}
+
 struct labels *alert_draft_labels(struct label_store *store, const struct alert_draft *d)
 {
-    return d->announced ? labels_get_announced(store, d->labels, d->label_count, d->announced)
-                        : labels_get(store, d->labels, d->label_count);
+    return d->hash ? labels_get_hashed(store, d->labels, d->label_count, d->hash)
+                   : labels_get(store, d->labels, d->label_count);
 }
 
 static struct alert *alert_make(size_t bytes, const struct alert *known, struct labels *labels,

@@ -79,12 +79,16 @@ struct alert_draft {
     size_t annotation_count;
     struct zoned_time starts_at, ends_at;
     str generator_url;
-    bool is_utf8;       // all its texts are known to be
-    bool is_timeout;    // set when completed
-    uint64_t announced; // what labels_announce has said of the completed one; 0: nobody has asked
+    bool is_utf8;    // all its texts are known to be
+    bool is_timeout; // set when completed
+    uint64_t hash;   // label_set_hash of a prepared one; 0: it is not
 };
 
 #define ALERT_LABELS_MAX 1024 // and as many annotations
+
+// The part of completing that needs neither clock nor configuration, for any thread: sorts, checks
+// and hashes. What is wrong with one, completing finds again and says.
+void alert_draft_prepare(struct alert_draft *d, enum name_mode mode, uint64_t seed);
 
 // Fills in the times that are missing, drops labels without a value and checks the rest. Then the
 // alert counts as firing if ends_at is after now. Errors: ERR_INVALID with upstream's texts

@@ -15,27 +15,30 @@
 
 void guest_await(struct env_uv *e, struct guest *g)
 {
+    uv_mutex_lock(&e->guests_lock);
     list_remove(&g->link);
-    g->waits_since = loop_now(e);
+    g->waits_since = (mono_ns)uv_hrtime();
     list_append(&e->guests, &g->link);
+    uv_mutex_unlock(&e->guests_lock);
 }
 
-void guest_serve(struct guest *g)
+void guest_spare(struct env_uv *e, struct guest *g)
 {
+    uv_mutex_lock(&e->guests_lock);
     list_remove(&g->link);
+    uv_mutex_unlock(&e->guests_lock);
 }
 
 void guest_enter(struct env_uv *e, struct guest *g, int fd)
 {
     g->fd = fd;
     e->guest_count++;
-    guest_await(e, g);
 }
 
 // The descriptor is closed by the time the timers run.
 void guest_leave(struct env_uv *e, struct guest *g)
 {
-    list_remove(&g->link);
+    guest_spare(e, g);
     e->guest_count--;
     list_each (node, &e->acceptors) {
         struct acceptor *a = list_item(node, struct acceptor, link);
@@ -48,14 +51,15 @@ void guest_leave(struct env_uv *e, struct guest *g)
 static void send_one_away(struct acceptor *a)
 {
     struct env_uv *e = a->env;
-    if (list_is_empty(&e->guests))
-        return;
-    struct guest *g = list_item(e->guests.next, struct guest, link);
-    if (loop_now(e) - g->waits_since < GUEST_PATIENCE)
-        return;
-    guest_serve(g);
-    shutdown(g->fd, SHUT_RDWR);
-    a->counts->displaced++;
+    uv_mutex_lock(&e->guests_lock);
+    struct guest *g =
+        list_is_empty(&e->guests) ? NULL : list_item(e->guests.next, struct guest, link);
+    if (g && loop_now(e) - g->waits_since >= GUEST_PATIENCE) {
+        list_remove(&g->link);
+        shutdown(g->fd, SHUT_RDWR);
+        a->counts->displaced++;
+    }
+    uv_mutex_unlock(&e->guests_lock);
 }
 
 // ---- accepting -----------------------------------------------------------------------------

@@ -19,10 +19,12 @@ struct guest {
     int fd;
 };
 
-void guest_enter(struct env_uv *e, struct guest *g, int fd); // we wait for its first word
+// `e` is the core's in all four.
+void guest_enter(struct env_uv *e, struct guest *g, int fd);
 void guest_leave(struct env_uv *e, struct guest *g); // its descriptor is no more the guest's
-void guest_await(struct env_uv *e, struct guest *g); // it has moved, and is to move again
-void guest_serve(struct guest *g);                   // it has asked; the answer is ours
+// These two from any thread.
+void guest_await(struct env_uv *e, struct guest *g); // it is to move, and may be sent away
+void guest_spare(struct env_uv *e, struct guest *g); // it waits for us, or is about to be closed
 
 struct acceptor {
     struct env_uv *env;

@@ -123,6 +123,7 @@ static void on_prepare(uv_prepare_t *prepare)
         struct turn_hook *hook = list_item(node, struct turn_hook, link);
         hook->fn(hook->owner);
     }
+    mailbox_flush(&e->mail);
     if (e->options.on_turn && !e->is_closing)
         report_turn(e);
     e->env.slices_end = 0;
@@ -282,24 +283,13 @@ static bool process_init(struct err *err)
     return true;
 }
 
-static void loop_init(struct env_uv *e)
+struct env_uv *env_uv_new_bare(const struct env_uv_options *options)
 {
-    int rc = uv_loop_init(&e->loop);
-    if (rc != 0)
-        panic("cannot make an event loop: %s", uv_strerror(rc));
-    if (e->options.on_turn)
-        uv_loop_configure(&e->loop, UV_METRICS_IDLE_TIME);
-    uv_prepare_init(&e->loop, &e->prepare);
-    uv_timer_init(&e->loop, &e->timer);
-    e->prepare.data = e->timer.data = e;
-    uv_prepare_start(&e->prepare, on_prepare);
-}
-
-struct env *env_uv_new(const struct env_uv_options *options, struct err *err)
-{
-    if (!process_init(err))
-        return NULL;
     struct env_uv *e = mem_new(struct env_uv);
+    if (uv_loop_init(&e->loop) != 0) {
+        mem_free(e);
+        return NULL;
+    }
     e->env.ops = &OPS;
     e->env.has_turns = true;
     e->options = *options;
@@ -308,12 +298,44 @@ struct env *env_uv_new(const struct env_uv_options *options, struct err *err)
                                   &e->acceptors,  &e->guests};
     for (size_t i = 0; i < ARRAY_LEN(lists); i++)
         list_init(lists[i]);
+    if (options->on_turn)
+        uv_loop_configure(&e->loop, UV_METRICS_IDLE_TIME);
+    mailbox_init(&e->mail, &e->loop);
+    uv_prepare_init(&e->loop, &e->prepare);
+    uv_timer_init(&e->loop, &e->timer);
+    e->prepare.data = e->timer.data = e;
+    uv_prepare_start(&e->prepare, on_prepare);
+    return e;
+}
+
+void env_uv_free_bare(struct env_uv *e)
+{
+    http_orphans_drop(e);
+    mailbox_close(&e->mail);
+    poll_done(e);
+    uv_close((uv_handle_t *)&e->prepare, NULL);
+    uv_close((uv_handle_t *)&e->timer, NULL);
+    uv_run(&e->loop, UV_RUN_DEFAULT);
+    int rc = uv_loop_close(&e->loop);
+    assert(rc == 0);
+    (void)rc;
+    timer_queue_done(&e->timers);
+    mem_free(e);
+}
+
+struct env *env_uv_new(const struct env_uv_options *options, struct err *err)
+{
+    if (!process_init(err))
+        return NULL;
+    struct env_uv *e = env_uv_new_bare(options);
+    if (!e || uv_mutex_init(&e->guests_lock) != 0)
+        panic("cannot make an event loop");
+    e->core_connections_max = HTTP_SERVER_CORE_CONNECTIONS;
     e->read_buffer = mem_alloc(READ_BUFFER_BYTES);
     uint64_t seed;
     randombytes_buf(&seed, sizeof(seed));
     rand_seed(&e->rand, seed);
-    loop_init(e);
-    e->workers = workers_new(e);
+    e->workers = workers_new();
     e->dns = dns_new(e);
     return &e->env;
 }
@@ -333,17 +355,12 @@ void env_uv_free(struct env *env)
         uv_run(&e->loop, UV_RUN_ONCE);
     workers_free(e->workers);
     dns_free(e->dns);
-    poll_done(e);
-    uv_close((uv_handle_t *)&e->prepare, NULL);
-    uv_close((uv_handle_t *)&e->timer, NULL);
-    uv_run(&e->loop, UV_RUN_DEFAULT);
-    int rc = uv_loop_close(&e->loop);
-    assert(rc == 0);
-    (void)rc;
-    timer_queue_done(&e->timers);
+    side_loops_end(e);
+    mailbox_open_all(&e->mail);
+    uv_mutex_destroy(&e->guests_lock);
     tls_creds_unref(e->system_creds);
     mem_free(e->read_buffer);
-    mem_free(e);
+    env_uv_free_bare(e);
     ares_library_cleanup();
 }
 

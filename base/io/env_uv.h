@@ -8,14 +8,17 @@
 //   env_uv_free(env);
 //
 // Thread: all calls and callbacks happen on the thread that made the environment; only the run()
-// of env_work, the writing of files and libc's look-ups of names happen on others.
-// Process-wide effects of the first environment: SIGPIPE is ignored, the soft limit of open files
-// is raised to the hard one, libcurl, c-ares and libsodium are initialised.
-// An environment must be freed before its process forks, and never inside one of its callbacks.
+// of env_work, a server's prepare(), the writing of files and libc's look-ups of names happen on
+// others. Process-wide effects of the first environment: SIGPIPE is ignored, the soft limit of open
+// files is raised to the hard one, libcurl, c-ares and libsodium are initialised. An environment
+// must be freed before its process forks, and never inside one of its callbacks.
 #pragma once
 #include "base/env.h"
 
+#define HTTP_LOOPS_MAX 8
+
 struct env_uv_options {
+    uint32_t http_loops;         // that serve HTTP, this one included; 0: 1
     uint32_t http_per_line_max;  // requests of one requester to one host under way; 0: 64
     uint32_t http_in_flight_max; // of all; 0: 4096
     const char *resolv_conf;     // NULL: /etc/resolv.conf, with libc as a last resort
@@ -24,6 +27,9 @@ struct env_uv_options {
     void (*on_turn)(void *owner, dur_ns busy);
     void *owner;
 };
+
+// The processors that this process may use, or what GOMAXPROCS says, as for upstream's programs.
+uint32_t env_uv_cpus(void);
 
 struct env *env_uv_new(const struct env_uv_options *options, struct err *err);
 

@@ -56,14 +56,6 @@ static void on_late(void *owner)
     turn_away(owner, &err);
 }
 
-static void let_in(struct http_server *s, int fd, const struct addr *peer)
-{
-    struct sockaddr_storage sa;
-    socklen_t sa_bytes = addr_to_os(peer, &sa);
-    MHD_add_connection(s->daemon, fd, (struct sockaddr *)&sa, sa_bytes); // closes what it refuses
-    s->needs_run = true;
-}
-
 static void greet(struct http_server *s, int fd, const struct addr *peer, poll_fn *on_readable,
                   void (*on_time_over)(void *owner))
 {
@@ -71,6 +63,7 @@ static void greet(struct http_server *s, int fd, const struct addr *peer, poll_f
     n->server = s;
     n->peer = *peer;
     guest_enter(s->env, &n->guest, fd);
+    guest_await(s->env, &n->guest);
     timer_init(&n->timer, on_time_over, n);
     timer_queue_set(&s->env->timers, &n->timer,
                     add_saturated((mono_ns)uv_hrtime(), HTTP_SERVER_FIRST_WORDS_TIME));
@@ -108,7 +101,7 @@ static void on_first_byte(void *owner, int fd, int events)
     if (got < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (first < 'A' || first > 'Z') {
-        let_in(s, newcomer_free(n), &peer);
+        http_server_let_in(s, newcomer_free(n), &peer);
         return;
     }
     send(fd, ANSWER, sizeof(ANSWER) - 1, MSG_NOSIGNAL);
@@ -121,15 +114,15 @@ static void on_nothing_said(void *owner) // microhttpd waits on
     struct newcomer *n = owner;
     struct http_server *s = n->server;
     struct addr peer = n->peer;
-    let_in(s, newcomer_free(n), &peer);
+    http_server_let_in(s, newcomer_free(n), &peer);
 }
 
 static void welcome(struct http_server *s, int fd, const struct addr *peer)
 {
-    if (s->door && web_door_has_tls(s->door))
+    if (s->has_tls)
         greet(s, fd, peer, on_first_byte, on_nothing_said);
     else
-        let_in(s, fd, peer);
+        http_server_let_in(s, fd, peer);
 }
 
 // ---- PROXY headers -----------------------------------------------------------------------------
@@ -173,7 +166,7 @@ static void on_readable(void *owner, int fd, int events)
 static void on_accept(void *owner, int fd, const struct addr *peer)
 {
     struct http_server *s = owner;
-    if (s->has_proxy_header)
+    if (s->opt.has_proxy_header)
         greet(s, fd, peer, on_readable, on_late);
     else
         welcome(s, fd, peer);
@@ -187,7 +180,7 @@ void http_accept_start(struct http_server *s, int listen_fd)
                                     .on_accept = on_accept,
                                     .owner = s,
                                     .has_guests = true,
-                                    .counts = s->counts};
+                                    .counts = s->opt.counts};
     acceptor_start(&s->acceptor);
 }
 

@@ -5,32 +5,32 @@
 
 #include "base/core/alloc.h"
 
-static void on_discarded(void *owner);
-
 // ---- life ----------------------------------------------------------------------------------
 
-static struct exchange *exchange_get(struct http_server *s)
+static struct exchange *exchange_get(struct http_daemon *d)
 {
-    struct list *node = list_take_first(&s->kept);
+    struct list *node = list_take_first(&d->kept);
     struct exchange *x;
     if (node) {
-        s->kept_count--;
+        d->kept_count--;
         x = list_item(node, struct exchange, link);
     } else {
         x = mem_new(struct exchange);
-        x->env = s->env;
-        timer_init(&x->timer, on_discarded, x);
     }
-    x->server = s;
+    x->env = d->env;
+    x->core = d->server->env;
+    x->server = d->server;
+    x->daemon = d;
     x->state = EXCHANGE_NEW;
-    list_append(&s->active, &x->link);
-    s->active_count++;
+    list_append(&d->active, &x->link);
+    d->server->active_count++;
     return x;
 }
 
 static void exchange_free(struct exchange *x)
 {
-    timer_queue_cancel(&x->env->timers, &x->timer);
+    if (x->response)
+        MHD_destroy_response(x->response);
     list_remove(&x->link);
     arena_done(&x->mem);
     buf_done(&x->body);
@@ -47,9 +47,9 @@ static void buf_recycle(struct buf *b)
 }
 
 // Makes it as good as new.
-static void exchange_recycle(struct http_server *s, struct exchange *x)
+static void exchange_recycle(struct http_daemon *d, struct exchange *x)
 {
-    if (s->kept_count >= HTTP_SERVER_KEPT_EXCHANGES_MAX) {
+    if (d->kept_count >= HTTP_SERVER_KEPT_EXCHANGES_MAX) {
         exchange_free(x);
         return;
     }
@@ -59,13 +59,9 @@ static void exchange_recycle(struct http_server *s, struct exchange *x)
         arena_done(&x->mem);
     else
         arena_clear(&x->mem);
-    *x = (struct exchange){.env = x->env,
-                           .mem = x->mem,
-                           .body = x->body,
-                           .reply_body = x->reply_body,
-                           .timer = x->timer};
-    list_append(&s->kept, &x->link);
-    s->kept_count++;
+    *x = (struct exchange){.mem = x->mem, .body = x->body, .reply_body = x->reply_body};
+    list_append(&d->kept, &x->link);
+    d->kept_count++;
 }
 
 static void count_body(struct exchange *x, size_t bytes)
@@ -74,20 +70,11 @@ static void count_body(struct exchange *x, size_t bytes)
     x->body_counted = bytes;
 }
 
-static void tell_done(struct exchange *x)
+// On the core thread: the reply's owner may use the exchange until it is told.
+static void on_last_visit(void *exchange)
 {
-    void (*done)(void *) = x->reply.done;
-    x->reply.done = NULL;
-    if (done)
-        done(x->reply.owner);
-}
-
-// An orphan has been replied to: its reply's owner is told from the loop.
-static void on_discarded(void *owner)
-{
-    struct exchange *x = owner;
-    tell_done(x);
-    exchange_free(x);
+    exchange_tell_done(exchange);
+    exchange_free(exchange);
 }
 
 void exchange_on_completed(void *cls, struct MHD_Connection *connection, void **context,
@@ -95,7 +82,7 @@ void exchange_on_completed(void *cls, struct MHD_Connection *connection, void **
 {
     (void)connection;
     (void)code;
-    struct http_server *s = cls;
+    struct http_daemon *d = cls;
     struct exchange *x = *context;
     if (!x)
         return;
@@ -103,63 +90,68 @@ void exchange_on_completed(void *cls, struct MHD_Connection *connection, void **
     count_body(x, 0);
     list_remove(&x->receive_link);
     list_remove(&x->link);
-    s->active_count--;
+    d->server->active_count--;
     x->connection = NULL;
-    guest_await(x->env, x->guest);
-    if (x->state == EXCHANGE_HANDLED) {
+    guest_await(x->core, x->guest);
+    if (x->state == EXCHANGE_AWAY) {
         x->state = EXCHANGE_ORPHAN;
-        x->server = NULL;
         list_append(&x->env->orphans, &x->link);
         return;
     }
     if (x->response)
         MHD_destroy_response(take(&x->response));
-    tell_done(x);
-    exchange_recycle(s, x);
+    if (x->reply.done && x->env != x->core) {
+        mail_send(&x->core->mail, &x->letter, on_last_visit, x);
+        return;
+    }
+    exchange_tell_done(x);
+    exchange_recycle(d, x);
 }
 
-void exchanges_abort(struct http_server *s)
+void exchanges_abort(struct http_daemon *d)
 {
-    s->is_ending = true; // from now on microhttpd's question is answered with "close"
-    list_each (node, &s->active) {
+    d->is_ending = true; // from now on microhttpd's question is answered with "close"
+    list_each (node, &d->active) {
         struct exchange *x = list_item(node, struct exchange, link);
         if (x->is_suspended)
             MHD_resume_connection(x->connection);
         x->is_suspended = false;
     }
-    MHD_run(s->daemon); // stopping with suspended connections is forbidden
+    MHD_run(d->mhd); // stopping with suspended connections is forbidden
 }
 
-void exchanges_free(struct http_server *s)
+void exchanges_free(struct http_daemon *d)
 {
-    assert(list_is_empty(&s->active));
-    while (!list_is_empty(&s->kept))
-        exchange_free(list_item(s->kept.next, struct exchange, link));
+    assert(list_is_empty(&d->active));
+    timer_queue_cancel(&d->env->timers, &d->receive_timer);
+    while (!list_is_empty(&d->kept))
+        exchange_free(list_item(d->kept.next, struct exchange, link));
 }
 
-void exchanges_drop_orphans(struct env_uv *e)
+void http_orphans_drop(struct env_uv *e)
 {
     for (struct list *node; (node = list_take_first(&e->orphans)) != NULL;)
-        on_discarded(list_item(node, struct exchange, link));
+        on_last_visit(list_item(node, struct exchange, link));
 }
 
 // ---- deadlines of what is being received ---------------------------------------------------
 
-static void wait_for_oldest(struct http_server *s)
+static void wait_for_oldest(struct http_daemon *d)
 {
-    if (list_is_empty(&s->receiving) || timer_is_set(&s->receive_timer))
+    if (list_is_empty(&d->receiving) || timer_is_set(&d->receive_timer))
         return;
-    const struct exchange *oldest = list_item(s->receiving.next, struct exchange, receive_link);
-    timer_queue_set(&s->env->timers, &s->receive_timer, oldest->last_progress + s->receive_idle);
+    const struct exchange *oldest = list_item(d->receiving.next, struct exchange, receive_link);
+    timer_queue_set(&d->env->timers, &d->receive_timer,
+                    oldest->last_progress + d->server->receive_idle);
 }
 
 static void note_progress(struct exchange *x)
 {
     x->last_progress = loop_now(x->env);
     list_remove(&x->receive_link);
-    list_append(&x->server->receiving, &x->receive_link);
-    guest_await(x->env, x->guest);
-    wait_for_oldest(x->server);
+    list_append(&x->daemon->receiving, &x->receive_link);
+    guest_await(x->core, x->guest);
+    wait_for_oldest(x->daemon);
 }
 
 static int connection_fd(const struct exchange *x)
@@ -170,26 +162,24 @@ static int connection_fd(const struct exchange *x)
 // The sockets are microhttpd's to close: it sees their end and cleans up.
 static void on_receive_timer(void *owner)
 {
-    struct http_server *s = owner;
-    mono_ns limit = loop_now(s->env) - s->receive_idle;
-    while (!list_is_empty(&s->receiving)) {
-        struct exchange *oldest = list_item(s->receiving.next, struct exchange, receive_link);
+    struct http_daemon *d = owner;
+    mono_ns limit = loop_now(d->env) - d->server->receive_idle;
+    while (!list_is_empty(&d->receiving)) {
+        struct exchange *oldest = list_item(d->receiving.next, struct exchange, receive_link);
         if (oldest->last_progress > limit)
             break;
         list_remove(&oldest->receive_link);
         shutdown(connection_fd(oldest), SHUT_RDWR);
     }
-    wait_for_oldest(s);
+    wait_for_oldest(d);
 }
 
-void exchanges_init(struct http_server *s)
+void exchanges_init(struct http_daemon *d)
 {
-    list_init(&s->active);
-    list_init(&s->receiving);
-    list_init(&s->kept);
-    timer_init(&s->receive_timer, on_receive_timer, s);
-    s->receive_idle = HTTP_SERVER_RECEIVE_IDLE;
-    s->bodies_bytes_max = HTTP_SERVER_BODIES_BYTES_MAX;
+    list_init(&d->active);
+    list_init(&d->receiving);
+    list_init(&d->kept);
+    timer_init(&d->receive_timer, on_receive_timer, d);
 }
 
 // ---- receiving -----------------------------------------------------------------------------
@@ -218,6 +208,7 @@ void *exchange_on_uri(void *cls, const char *uri, struct MHD_Connection *connect
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
     struct connection *c = info->socket_context;
+    p->peer = c->peer;
     p->connected_at = c->opened_at;
     x->guest = &c->guest;
     note_progress(x);
@@ -261,9 +252,6 @@ static void take_headers(struct exchange *x, const char *method)
     p->headers = copy.headers;
     p->header_count = copy.count;
     p->method = arena_str(&x->mem, str_c(method));
-    const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
-    addr_from_os(info->client_addr, &p->peer);
 }
 
 static const char TOO_LARGE[] = "http: request body too large\n";
@@ -290,7 +278,7 @@ static enum MHD_Result refuse_late(struct exchange *x, unsigned status, const ch
                                    const char *text)
 {
     char answer[512];
-    if (x->server->door && web_door_has_tls(x->server->door))
+    if (x->server->has_tls)
         return MHD_NO; // nothing can be said past the records
     int n = snprintf(answer, sizeof(answer),
                      "HTTP/1.1 %u %s\r\nContent-Type: text/plain; charset=utf-8\r\n"
@@ -333,7 +321,7 @@ static enum MHD_Result on_headers(struct exchange *x, const char *method)
     uint64_t length;
     str length_text = http_header_find(p->headers, p->header_count, S("Content-Length"));
     if (str_to_u64(length_text, &length) && length > 0) {
-        if (length > s->body_bytes_max)
+        if (length > s->opt.body_bytes_max)
             return refuse(x, MHD_HTTP_CONTENT_TOO_LARGE, TOO_LARGE);
         if (s->bodies_bytes + length > s->bodies_bytes_max)
             return refuse(x, MHD_HTTP_SERVICE_UNAVAILABLE, TOO_BUSY);
@@ -349,7 +337,7 @@ static enum MHD_Result on_body(struct exchange *x, str data)
 {
     struct http_server *s = x->server;
     x->public.has_body = true;
-    if (x->body.n + data.n > s->body_bytes_max)
+    if (x->body.n + data.n > s->opt.body_bytes_max)
         return refuse_late(x, MHD_HTTP_CONTENT_TOO_LARGE, "Request Entity Too Large", TOO_LARGE);
     buf_put(&x->body, data);
     count_body(x, x->body.cap);
@@ -361,27 +349,54 @@ static enum MHD_Result on_body(struct exchange *x, str data)
 
 // ---- handing over ---------------------------------------------------------------------------
 
-static void hand_over(struct exchange *x)
+bool exchange_visit_core(struct exchange *x, void (*fn)(void *exchange))
 {
-    x->server->handle(x->server->owner, &x->public);
+    guest_spare(x->core, x->guest);
+    x->state = EXCHANGE_AWAY;
+    if (x->env == x->core)
+        fn(x);
+    else
+        mail_send(&x->core->mail, &x->letter, fn, x);
+    x->is_suspended = x->state == EXCHANGE_AWAY;
+    if (x->is_suspended)
+        MHD_suspend_connection(x->connection);
+    return !x->is_suspended;
+}
+
+static void on_return(void *exchange)
+{
+    struct exchange *x = exchange;
+    if (x->state == EXCHANGE_ORPHAN) {
+        list_remove(&x->link);
+        mail_send(&x->core->mail, &x->letter, on_last_visit, x);
+        return;
+    }
+    assert(x->state == EXCHANGE_AWAY);
+    x->state = x->response ? EXCHANGE_REPLIED : EXCHANGE_SENDING;
+    guest_await(x->core, x->guest); // to take it
+    if (!x->is_suspended)
+        return;
+    x->is_suspended = false;
+    MHD_resume_connection(x->connection);
+    x->daemon->needs_run = true;
+}
+
+void exchange_return(struct exchange *x)
+{
+    if (x->env == x->core)
+        on_return(x);
+    else
+        mail_send_later(&x->core->mail, &x->env->mail, &x->letter, on_return, x);
 }
 
 static enum MHD_Result on_complete_request(struct exchange *x)
 {
-    struct http_server *s = x->server;
+    const struct http_server_options *opt = &x->server->opt;
     list_remove(&x->receive_link);
-    guest_serve(x->guest);
     x->public.body = buf_str(&x->body);
-    x->state = EXCHANGE_HANDLED;
-    if (s->door)
-        web_door_enter(s->door, x, hand_over);
-    else
-        hand_over(x);
-    if (x->state == EXCHANGE_REPLIED)
-        return exchange_queue_response(x);
-    x->is_suspended = true;
-    MHD_suspend_connection(x->connection);
-    return MHD_YES;
+    if (opt->prepare && !x->daemon->is_stopping)
+        opt->prepare(opt->owner, &x->public);
+    return exchange_visit_core(x, http_server_on_request) ? exchange_queue_response(x) : MHD_YES;
 }
 
 enum MHD_Result exchange_on_request(void *cls, struct MHD_Connection *connection, const char *url,
@@ -392,9 +407,9 @@ enum MHD_Result exchange_on_request(void *cls, struct MHD_Connection *connection
     (void)connection;
     (void)url;
     (void)version;
-    const struct http_server *s = cls;
+    const struct http_daemon *d = cls;
     struct exchange *x = *context;
-    if (!x || s->is_ending)
+    if (!x || d->is_ending)
         return MHD_NO;
     switch (x->state) {
     case EXCHANGE_NEW:
@@ -407,11 +422,10 @@ enum MHD_Result exchange_on_request(void *cls, struct MHD_Connection *connection
         return on_body(x, data);
     case EXCHANGE_REPLIED:
         return exchange_queue_response(x);
-    case EXCHANGE_HANDLED:
+    case EXCHANGE_AWAY:
     case EXCHANGE_SENDING:
         return MHD_YES;
     case EXCHANGE_ORPHAN:
-    case EXCHANGE_DISCARDED:
         break;
     }
     return MHD_NO;

@@ -1,53 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
-// http_exchange.h: between http_server.c, http_exchange.c and http_reply.c.
+// http_exchange.h: what the files of the HTTP server share, and which thread may touch it.
 #pragma once
 #include <microhttpd.h>
+#include <stdatomic.h>
 
 #include "base/io/accept.h"
 #include "base/io/http_server.h"
 #include "base/io/web_config.h"
 
+// The core thread's. Daemons read what does not change, and count in what is atomic.
 struct http_server {
     struct env_uv *env;
-    struct list link; // env_uv.servers
-    struct turn_hook hook;
-    struct MHD_Daemon *daemon;
-    struct acceptor acceptor;
-    int epoll_fd;
-    struct timer run_timer; // microhttpd wants to be run
-    bool needs_run;         // a connection has been resumed
-    uv_idle_t last_handle;  // its close callback frees the server
-
-    void (*handle)(void *owner, struct http_exchange *);
-    void *owner;
-    size_t body_bytes_max;
-    struct http_server_counts *counts;    // the options'
-    struct http_server_counts own_counts; // where they have none, and in the end
+    struct list link;               // env_uv.servers
+    struct http_server_options opt; // `listen` and `web_config` are gone; `counts` is never NULL
+    struct http_server_counts own_counts; // where the options have none, and in the end
     struct web_door *door;                // NULL: everybody is let in, without TLS
-
-    struct list active;    // struct exchange: every one with a connection
-    struct list receiving; // those whose request is still coming, by last progress
-    struct list kept;      // for reuse
-    size_t active_count;
-    size_t kept_count;
-    size_t bodies_bytes;   // memory of all request bodies
-    bool has_proxy_header; // connections begin with one
-    struct list newcomers; // for whose PROXY header we wait
-    mono_ns complained_at; // about one of them; 0: never
-    struct timer receive_timer;
+    bool has_tls;
     dur_ns receive_idle;     // HTTP_SERVER_RECEIVE_IDLE
     size_t bodies_bytes_max; // HTTP_SERVER_BODIES_BYTES_MAX
 
-    bool is_stopping;
-    bool is_ending; // no request is taken or answered any more
-    struct timer grace_timer;
+    struct acceptor acceptor;
+    struct list newcomers;                       // for whose first words we wait
+    mono_ns complained_at;                       // about one of them; 0: never
+    struct http_daemon *daemons[HTTP_LOOPS_MAX]; // by loop; NULL: none yet
+    size_t connection_counts[HTTP_LOOPS_MAX];
+
+    atomic_size_t active_count; // exchanges with a connection
+    atomic_size_t bodies_bytes; // memory of all request bodies
+
+    bool is_ending; // no request is handled any more
+    mono_ns grace_end;
+    struct timer stop_timer;
     void (*on_stopped)(void *);
     void *stop_owner;
 };
 
-// One connection, from microhttpd's first to its last word about it.
+// A server's microhttpd on one loop; that loop's.
+struct http_daemon {
+    struct env_uv *env;
+    struct http_server *server;
+    struct MHD_Daemon *mhd;
+    int epoll_fd;
+    struct turn_hook hook;
+    struct timer run_timer; // microhttpd wants to be run
+    bool needs_run;         // a connection has been added or resumed
+
+    struct list arriving;  // struct connection: microhttpd has not spoken of them yet; newest first
+    struct list active;    // struct exchange: every one with a connection
+    struct list receiving; // those whose request is still coming, by last progress
+    struct list kept;      // for reuse
+    size_t kept_count;
+    struct timer receive_timer;
+
+    bool is_stopping;
+    bool is_ending; // no request is taken or answered any more
+};
+
+// Made and freed by the core thread, its daemon's in between.
 struct connection {
+    struct letter letter;
+    struct list link; // http_daemon.arriving
+    struct http_daemon *daemon;
+    size_t loop;
     struct guest guest;
+    struct addr peer;
     mono_ns opened_at;
     struct web_tls *tls; // NULL: plain
 };
@@ -55,45 +71,67 @@ struct connection {
 enum exchange_state {
     EXCHANGE_NEW,       // only the request line is known
     EXCHANGE_RECEIVING, // headers are known, the body comes
-    EXCHANGE_HANDLED,   // in its handler's hands; suspended once the handler has returned
+    EXCHANGE_AWAY,      // at the core thread, for its reply or the next piece of that
     EXCHANGE_REPLIED,   // the response waits for microhttpd to ask again
     EXCHANGE_SENDING,   // in microhttpd's hands
-    EXCHANGE_ORPHAN,    // the connection is gone, the handler does not know
-    EXCHANGE_DISCARDED, // an orphan that got its reply
+    EXCHANGE_ORPHAN,    // away, and the connection is gone
 };
 
 struct exchange {
-    struct http_exchange public; // first
-    enum exchange_state state;
-    struct env_uv *env;
-    struct http_server *server; // NULL: orphan
-    struct MHD_Connection *connection;
-    struct guest *guest;      // the connection's
-    struct list link;         // http_server.active, .kept or env_uv.orphans
-    struct list receive_link; // http_server.receiving
-    mono_ns last_progress;
-    bool is_suspended;
+    struct env_uv *env, *core;  // its daemon's loop, and the core thread's: perhaps the same
+    struct http_server *server; // lives until all its daemons' letters have been opened
+
+    // The core thread's while it is away.
+    struct letter letter;
+    struct http_exchange public;
     struct arena mem;
+    struct buf body;
     struct http_header *door_headers; // added to the reply
     size_t door_header_count;
-    struct buf body;
-    size_t body_counted; // its part of http_server.bodies_bytes
-
+    struct http_reply reply; // status, next, done, owner
     struct MHD_Response *response;
     struct buf reply_body; // the whole one, or the current piece of a stream
     size_t reply_sent;     // of the current piece
-    bool is_last_piece;
-    struct http_reply reply; // next, done, owner
-    struct timer timer;      // DISCARDED: the moment to go
+    bool is_last_piece, is_cut_off;
+
+    // Always its loop's.
+    enum exchange_state state;
+    struct http_daemon *daemon;
+    struct MHD_Connection *connection;
+    struct guest *guest;      // the connection's
+    struct list link;         // http_daemon.active, .kept or env_uv.orphans
+    struct list receive_link; // http_daemon.receiving
+    mono_ns last_progress;
+    size_t body_counted; // its part of http_server.bodies_bytes
+    bool is_suspended;
 };
 
-void exchanges_init(struct http_server *s);
-// Ends every exchange's connection; those not replied to live on as orphans.
-void exchanges_abort(struct http_server *s);
-void exchanges_free(struct http_server *s); // after microhttpd has stopped
-void exchanges_drop_orphans(struct env_uv *e);
+// ---- http_server.c: on the core thread -----------------------------------------------------
 
-// microhttpd's callbacks; cls is the server.
+void http_server_let_in(struct http_server *s, int fd /* takes */, const struct addr *peer);
+void http_server_on_request(void *exchange);
+void http_server_on_closed(void *connection);
+
+// ---- http_daemon.c: called by the core thread, done on the daemon's loop -------------------
+
+struct http_daemon *http_daemon_new(struct http_server *s, struct env_uv *loop); // NULL: failed
+void http_daemon_add(struct connection *c);
+void http_daemon_stop(struct http_daemon *d); // replies close their connections; none is prepared
+// Closes every connection; what is away becomes an orphan. Free it when its letters are opened.
+void http_daemon_end(struct http_daemon *d);
+
+// ---- http_exchange.c: on the daemon's loop -------------------------------------------------
+
+void exchanges_init(struct http_daemon *d);
+void exchanges_abort(struct http_daemon *d);
+void exchanges_free(struct http_daemon *d); // after microhttpd has stopped
+
+// fn(x) on the core thread, where exchange_return sends it back, at once or later. True: it is back
+// already. False: its connection is suspended until then.
+bool exchange_visit_core(struct exchange *x, void (*fn)(void *exchange));
+void exchange_return(struct exchange *x);
+
+// microhttpd's callbacks; cls is the daemon.
 void *exchange_on_uri(void *cls, const char *uri, struct MHD_Connection *connection);
 size_t exchange_on_unescape(void *cls, struct MHD_Connection *connection, char *s);
 enum MHD_Result exchange_on_request(void *cls, struct MHD_Connection *connection, const char *url,
@@ -111,4 +149,5 @@ void http_accept_stop(struct http_server *s); // closes the listening socket; ag
 // ---- http_reply.c --------------------------------------------------------------------------
 
 void exchange_reply(struct http_exchange *public, const struct http_reply *reply);
+void exchange_tell_done(struct exchange *x); // on the core thread, as the reply; again: nothing
 enum MHD_Result exchange_queue_response(struct exchange *x); // microhttpd has asked

@@ -5,17 +5,43 @@
 #include "base/core/alloc.h"
 #include "base/io/http_exchange.h"
 
+void exchange_tell_done(struct exchange *x)
+{
+    void (*done)(void *) = x->reply.done;
+    x->reply.done = NULL;
+    if (done)
+        done(x->reply.owner);
+}
+
+// On the core thread.
+static void make_piece(void *exchange)
+{
+    struct exchange *x = exchange;
+    buf_clear(&x->reply_body);
+    x->reply_sent = 0;
+    x->is_cut_off = x->server->is_ending;
+    if (x->is_cut_off)
+        exchange_tell_done(x);
+    else
+        x->is_last_piece = !x->reply.next(x->reply.owner, &x->reply_body);
+    exchange_return(x);
+}
+
 static ssize_t on_send(void *cls, uint64_t pos, char *to, size_t max)
 {
     (void)pos;
     struct exchange *x = cls;
+    if (x->daemon->is_ending)
+        return MHD_CONTENT_READER_END_WITH_ERROR;
+    if (x->state == EXCHANGE_AWAY)
+        return 0;
     while (x->reply_sent == x->reply_body.n) {
+        if (x->is_cut_off)
+            return MHD_CONTENT_READER_END_WITH_ERROR;
         if (x->is_last_piece)
             return MHD_CONTENT_READER_END_OF_STREAM;
-        buf_clear(&x->reply_body);
-        x->reply_sent = 0;
-        guest_await(x->env, x->guest);
-        x->is_last_piece = !x->reply.next(x->reply.owner, &x->reply_body);
+        if (!exchange_visit_core(x, make_piece))
+            return 0;
     }
     size_t n = MIN(max, x->reply_body.n - x->reply_sent);
     memcpy(to, x->reply_body.p + x->reply_sent, n);
@@ -46,8 +72,6 @@ static void add_headers(struct exchange *x, const struct http_reply *reply)
     for (size_t i = 0; i < x->door_header_count; i++)
         MHD_add_response_header(x->response, header_text(&x->mem, x->door_headers[i].name),
                                 header_text(&x->mem, x->door_headers[i].value));
-    if (x->server->is_stopping)
-        MHD_add_response_header(x->response, "Connection", "close");
 }
 
 // The body lives in the exchange, which outlives the response: no copy of microhttpd's own.
@@ -70,27 +94,17 @@ void exchange_reply(struct http_exchange *public, const struct http_reply *reply
 {
     struct exchange *x = container_of(public, struct exchange, public);
     x->reply = *reply;
-    if (x->state == EXCHANGE_ORPHAN) {
-        x->state = EXCHANGE_DISCARDED;
-        timer_queue_set(&x->env->timers, &x->timer, (mono_ns)uv_hrtime());
-        return;
-    }
-    assert(x->state == EXCHANGE_HANDLED);
     make_response(x, reply);
-    x->state = EXCHANGE_REPLIED;
-    if (!x->is_suspended)
-        return; // still inside of the handler
-    x->is_suspended = false;
-    MHD_resume_connection(x->connection);
-    x->server->needs_run = true;
+    exchange_return(x);
 }
 
 enum MHD_Result exchange_queue_response(struct exchange *x)
 {
+    if (x->daemon->is_stopping)
+        MHD_add_response_header(x->response, "Connection", "close");
     enum MHD_Result result =
         MHD_queue_response(x->connection, (unsigned)x->reply.status, x->response);
     MHD_destroy_response(take(&x->response));
     x->state = EXCHANGE_SENDING;
-    guest_await(x->env, x->guest); // to take it
     return result;
 }

@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// http_server.h: requests from others, by libmicrohttpd without a thread of its own: its epoll
-// descriptor is polled by the loop.
+// http_server.h: requests from others, by libmicrohttpd on a loop for each processor.
+//
+//   core thread   accept ──► the loop with the    users, rate ──► handle ──► reply, its pieces
+//                            fewest connections         ▲                      │
+//                                   ▼                   │ mail                 ▼ mail
+//   that loop                TLS ──► read ──► prepare ──┘                    TLS ──► send
+//
+// There is one listening socket, and all limits are the whole server's. Waking another thread costs
+// more than reading a usual request, so the core thread is the loop of the first few plain
+// connections itself. It takes no TLS where there are others: a handshake would be its longest
+// turn. A side loop starts with its first connection.
 //
 // A request is collected whole, then handed to `handle`; its connection is suspended until the
 // reply. An exchange stays valid until it has been replied to, even if the client or the server is
@@ -8,6 +17,7 @@
 #pragma once
 #include "base/io/io.h"
 
+#define HTTP_SERVER_CORE_CONNECTIONS   8                   // of each server
 #define HTTP_SERVER_CONNECTION_BYTES   ((size_t)128 << 10) // buffers of one: bounds its headers
 #define HTTP_SERVER_BODIES_BYTES_MAX   ((size_t)1 << 30)   // all request bodies together, then 503
 #define HTTP_SERVER_RECEIVE_IDLE       DUR_SECONDS(60)     // nothing more of a request came
@@ -22,6 +32,7 @@ struct http_server *http_server_new(struct env *env, const struct http_server_op
 void http_server_stop(struct http_server *server, dur_ns grace, void (*on_stopped)(void *),
                       void *owner);
 void http_servers_drop(struct env_uv *e); // at once, without callbacks
+void http_orphans_drop(struct env_uv *e); // exchanges that were never replied to
 
 // "host:port", ":port" (a number or a service's name): a listening socket, or -1 with Go's text.
 int http_listen_socket(str listen, bool is_ipv4_only, struct addr *ret_bound, struct err *err);

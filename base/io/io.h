@@ -9,12 +9,14 @@
 #include "base/core/rand.h"
 #include "base/env.h"
 #include "base/io/env_uv.h"
+#include "base/io/mail.h"
 
 #define READ_BUFFER_BYTES ((size_t)64 << 10) // the shared read buffer: the largest datagram fits
 
 struct dns;
 struct http_client;
 struct fd_poll;
+struct side_loop;
 struct tls_creds;
 struct workers;
 
@@ -34,6 +36,7 @@ struct env_uv {
     struct env env; // first: a struct env * of ours is a struct env_uv *
     struct env_uv_options options;
     uv_loop_t loop;
+    struct mailbox mail;
     uv_prepare_t prepare;
     uv_timer_t timer;                 // the loop's view of `timers`
     mono_ns timer_armed_at;           // deadline `timer` stands for
@@ -44,17 +47,20 @@ struct env_uv {
     bool is_closing; // inside env_uv_free
 
     struct list turn_hooks;
-    struct list signals;   // struct signal_handler
-    struct list udps;      // struct udp
-    struct list listeners; // struct listener
-    struct list streams;   // struct stream
-    struct list servers;   // struct http_server
-    struct list orphans;   // exchanges that outlived their server
-    struct list replaces;  // struct replace: waiting file_replace jobs, one runs at a time
-    struct list acceptors; // struct acceptor
-    struct list guests;    // struct guest: those who let us wait, the longest first
+    struct list signals;    // struct signal_handler
+    struct list udps;       // struct udp
+    struct list listeners;  // struct listener
+    struct list streams;    // struct stream
+    struct list servers;    // struct http_server
+    struct list orphans;    // exchanges that outlived their server
+    struct list replaces;   // struct replace: waiting file_replace jobs, one runs at a time
+    struct list acceptors;  // struct acceptor
+    struct list guests;     // struct guest: those who let us wait, the longest first
+    uv_mutex_t guests_lock; // of that list: side loops move their own in it
     size_t guest_count, guest_max;
     bool is_replacing;
+    struct side_loop *sides[HTTP_LOOPS_MAX]; // NULL: not started; the first place is this loop's
+    size_t core_connections_max;             // HTTP_SERVER_CORE_CONNECTIONS
     struct workers *workers;
     size_t job_count; // what env_uv_free waits for: workers' jobs, files being closed
 
@@ -81,9 +87,21 @@ static inline mono_ns loop_now(const struct env_uv *e) // when this turn began, 
     return DUR_MS((int64_t)uv_now(&e->loop));
 }
 
+// ---- env_uv.c --------------------------------------------------------------------------------
+
+// Timers, polled descriptors and mail, and nothing else. NULL: no descriptors are left.
+struct env_uv *env_uv_new_bare(const struct env_uv_options *options);
+void env_uv_free_bare(struct env_uv *e);
+
+// ---- side_loops.c: loops beside the core thread's, for HTTP servers --------------------------
+
+// Started when it is first asked for; 0 is the core's own. NULL: no thread or descriptor is left.
+struct env_uv *side_loop_get(struct env_uv *core, size_t number);
+void side_loops_end(struct env_uv *core); // after their servers
+
 // ---- workers.c -------------------------------------------------------------------------------
 
-struct workers *workers_new(struct env_uv *e);
+struct workers *workers_new(void);
 void workers_free(struct workers *w); // no job may be left
 
 // What env_work does, for the files of this folder: they use WORK_DISK as well.

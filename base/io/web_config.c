@@ -28,7 +28,6 @@ struct web_door {
     struct webconf conf;
     bool is_good; // the file, when it was read last
     struct tls *tls;
-    struct list partings; // struct web_tls whose sessions are just ending
 
     double tokens;
     mono_ns tokens_at;
@@ -113,7 +112,6 @@ struct web_door *web_door_new(struct env *env, const struct web_config *config, 
     d->path = config->path;
     d->stamp = tls_stamp_of(d->path);
     list_init(&d->logins);
-    list_init(&d->partings);
     randombytes_buf(d->verdict_secret, sizeof(d->verdict_secret));
     d->is_good = config->tls ? door_take(d, config->tls, err) : door_read(d, err);
     if (!d->is_good) {
@@ -239,7 +237,7 @@ static void login_conclude(struct login *l)
     login_free(l);
     if (!x)
         return;
-    if (is_good && x->state != EXCHANGE_ORPHAN)
+    if (is_good)
         let_in(x);
     else
         answer_unauthorized(x);
@@ -360,12 +358,9 @@ void web_door_enter(struct web_door *d, struct exchange *x, void (*let_in)(struc
 // ---- TLS -----------------------------------------------------------------------------------
 
 struct web_tls {
-    struct list link; // web_door.partings
-    struct web_door *door;
     struct tls *tls;
     struct tls_creds *creds;
     struct addr peer;
-    struct timer timer;
 };
 
 static int on_certificate(gnutls_session_t session)
@@ -374,39 +369,32 @@ static int on_certificate(gnutls_session_t session)
     return tls_verify(t->tls, session, &t->peer, NULL) ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
 
-static void web_tls_free(void *owner)
+struct web_tls *web_tls_new(struct web_door *d, const struct addr *peer)
 {
-    struct web_tls *t = owner;
-    timer_queue_cancel(&env_uv_of(t->door->env)->timers, &t->timer);
-    list_remove(&t->link);
+    door_look(d);
+    struct web_tls *t = mem_new(struct web_tls);
+    *t = (struct web_tls){.tls = d->tls, .peer = *peer};
+    t->tls->refs++;
+    t->creds = tls_creds_ref(tls_creds_current(t->tls));
+    return t;
+}
+
+void web_tls_free(struct web_tls *t)
+{
+    if (!t)
+        return;
     tls_creds_unref(t->creds);
     tls_free(t->tls);
     mem_free(t);
 }
 
-struct web_tls *web_door_greet(struct web_door *d, gnutls_session_t session,
-                               const struct addr *peer)
+void web_tls_apply(struct web_tls *t, gnutls_session_t session)
 {
-    door_look(d);
-    struct web_tls *t = mem_new(struct web_tls);
-    *t = (struct web_tls){.door = d, .tls = d->tls, .peer = *peer};
-    t->tls->refs++;
-    t->creds = tls_creds_ref(tls_creds_current(t->tls));
-    timer_init(&t->timer, web_tls_free, t);
     gnutls_session_set_ptr(session, t);
     gnutls_priority_set(session, t->tls->priority);
     gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, tls_creds_handle(t->creds));
     gnutls_certificate_server_set_request(session, tls_certificate_request(&t->tls->conf));
     gnutls_session_set_verify_function(session, on_certificate);
-    return t;
-}
-
-void web_door_part(struct web_tls *t)
-{
-    if (!t)
-        return;
-    list_append(&t->door->partings, &t->link);
-    timer_queue_set(&env_uv_of(t->door->env)->timers, &t->timer, (mono_ns)uv_hrtime());
 }
 
 // ---- the end -------------------------------------------------------------------------------
@@ -425,8 +413,6 @@ void web_door_free(struct web_door *d)
 {
     if (!d)
         return;
-    while (!list_is_empty(&d->partings))
-        web_tls_free(list_item(d->partings.next, struct web_tls, link));
     list_each_safe (node, &d->logins) {
         struct login *l = list_item(node, struct login, link);
         struct exchange *x = take(&l->exchange);

@@ -28,8 +28,7 @@ bool web_door_has_tls(const struct web_door *d);
 // A request has come in full: hands it to let_in, or answers it, now or later.
 void web_door_enter(struct web_door *d, struct exchange *x, void (*let_in)(struct exchange *x));
 
-// A TLS connection begins: the session gets our certificate and demands. What it returns must live
-// until the session is gone, and is then given back. NULL: nothing can be shown, close it.
-struct web_tls *web_door_greet(struct web_door *d, gnutls_session_t session,
-                               const struct addr *peer);
-void web_door_part(struct web_tls *t); // NULL is fine; the session may still have one last look
+// Certificate and demands for one TLS connection, as they are now. It must outlive the session.
+struct web_tls *web_tls_new(struct web_door *d, const struct addr *peer);
+void web_tls_free(struct web_tls *t);                            // NULL is fine
+void web_tls_apply(struct web_tls *t, gnutls_session_t session); // on the session's thread

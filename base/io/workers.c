@@ -19,7 +19,9 @@ static const struct {
 };
 
 struct job {
-    struct list link; // pool.waiting, later workers.done
+    struct list link; // pool.waiting
+    struct letter letter;
+    struct env_uv *env;
     void (*run)(void *job);
     void (*on_done)(void *job);
     void *job;
@@ -35,13 +37,12 @@ struct pool {
 };
 
 struct workers {
-    struct env_uv *env;
-    uv_async_t wake_core;
     uv_mutex_t lock; // of all that follows
     struct pool pools[WORK_CLASSES];
-    struct list done; // struct job: their on_done is due
     bool is_stopping;
 };
+
+static void on_job_done(void *owner);
 
 // ---- the threads ---------------------------------------------------------------------------
 
@@ -66,8 +67,7 @@ static void thread_run(void *owner)
         j->run(j->job);
         uv_mutex_lock(&w->lock);
         p->busy_count--;
-        list_append(&w->done, &j->link);
-        uv_async_send(&w->wake_core);
+        mail_send(&j->env->mail, &j->letter, on_job_done, j);
     }
     uv_mutex_unlock(&w->lock);
 }
@@ -87,33 +87,24 @@ void io_work(struct env *env, enum work_class class, void (*run)(void *job),
     struct workers *w = env_uv_of(env)->workers;
     struct pool *p = &w->pools[class];
     struct job *j = mem_new(struct job);
-    *j = (struct job){.run = run, .on_done = on_done, .job = job};
-    w->env->job_count++;
+    *j = (struct job){.env = env_uv_of(env), .run = run, .on_done = on_done, .job = job};
+    j->env->job_count++;
     uv_mutex_lock(&w->lock);
     list_append(&p->waiting, &j->link);
     p->waiting_count++;
     if (p->waiting_count > p->thread_count - p->busy_count &&
         p->thread_count < CLASSES[class].threads_max)
         thread_add(p); // if there can't be one more, the job waits for those that are
-    uv_cond_signal(&p->has_news);
     uv_mutex_unlock(&w->lock);
+    uv_cond_signal(&p->has_news);
 }
 
-static void on_wake(uv_async_t *wake_core)
+static void on_job_done(void *owner)
 {
-    struct workers *w = wake_core->data;
-    struct list done;
-    list_init(&done);
-    uv_mutex_lock(&w->lock);
-    for (struct list *node; (node = list_take_first(&w->done)) != NULL;)
-        list_append(&done, node);
-    uv_mutex_unlock(&w->lock);
-    for (struct list *node; (node = list_take_first(&done)) != NULL;) {
-        struct job j = *list_item(node, struct job, link);
-        mem_free(list_item(node, struct job, link));
-        w->env->job_count--;
-        j.on_done(j.job);
-    }
+    struct job j = *(struct job *)owner;
+    mem_free(owner);
+    j.env->job_count--;
+    j.on_done(j.job);
 }
 
 // ---- life ----------------------------------------------------------------------------------
@@ -124,13 +115,9 @@ static void check(int rc)
         panic("cannot start the workers: %s", uv_strerror(rc));
 }
 
-struct workers *workers_new(struct env_uv *e)
+struct workers *workers_new(void)
 {
     struct workers *w = mem_new(struct workers);
-    w->env = e;
-    w->wake_core.data = w;
-    list_init(&w->done);
-    check(uv_async_init(&e->loop, &w->wake_core, on_wake));
     check(uv_mutex_init(&w->lock));
     for (size_t i = 0; i < WORK_CLASSES; i++) {
         struct pool *p = &w->pools[i];
@@ -140,11 +127,6 @@ struct workers *workers_new(struct env_uv *e)
         check(thread_add(p));
     }
     return w;
-}
-
-static void on_closed(uv_handle_t *wake_core)
-{
-    mem_free(wake_core->data);
 }
 
 void workers_free(struct workers *w)
@@ -161,5 +143,5 @@ void workers_free(struct workers *w)
         uv_cond_destroy(&p->has_news);
     }
     uv_mutex_destroy(&w->lock);
-    uv_close((uv_handle_t *)&w->wake_core, on_closed);
+    mem_free(w);
 }

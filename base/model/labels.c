@@ -175,15 +175,19 @@ struct labels *labels_new_loose(struct label_store *s, const struct label *sorte
     return labels_new(s, &(struct label_key){sorted, count}, true);
 }
 
-uint64_t labels_announce(const struct label_store *s, const struct label *sorted, size_t count)
+uint64_t label_set_hash(uint64_t seed, const struct label *sorted, size_t count)
 {
-    uint64_t hash = label_key_hash(s->symbols.seed, &(struct label_key){sorted, count});
-    intern_prefetch(&s->sets, hash);
-    return hash;
+    return label_key_hash(seed, &(struct label_key){sorted, count});
 }
 
-struct labels *labels_get_announced(struct label_store *s, const struct label *sorted, size_t count,
-                                    uint64_t hash)
+void labels_prefetch(const struct label_store *s, uint64_t hash)
+{
+    intern_prefetch(&s->sets, hash);
+    __asm__ volatile(""); // or GCC takes the function for one without effect
+}
+
+struct labels *labels_get_hashed(struct label_store *s, const struct label *sorted, size_t count,
+                                 uint64_t hash)
 {
     struct label_key key = {sorted, count};
     struct labels *l = intern_find(&s->sets, hash, labels_have_key, &key);
@@ -199,7 +203,7 @@ struct labels *labels_get_announced(struct label_store *s, const struct label *s
 struct labels *labels_get(struct label_store *s, struct label *labels, size_t count)
 {
     count = label_sort_unique(labels, count);
-    return labels_get_announced(s, labels, count, labels_announce(s, labels, count));
+    return labels_get_hashed(s, labels, count, label_set_hash(s->symbols.seed, labels, count));
 }
 
 struct labels *labels_find(const struct label_store *s, struct label *labels, size_t count)

@@ -52,11 +52,13 @@ struct labels *labels_find(const struct label_store *s, struct label *labels, si
 void labels_unref(struct labels *l); // NULL is fine
 DEFER_PTR(struct labels, labels_unref)
 
-// labels_get in two steps, for many sets in a row: memory is fetched for one while the next is
-// hashed. `sorted` has no name twice, here and below.
-uint64_t labels_announce(const struct label_store *s, const struct label *sorted, size_t count);
-struct labels *labels_get_announced(struct label_store *s, const struct label *sorted, size_t count,
-                                    uint64_t hash);
+// labels_get in steps, for many sets in a row: any thread hashes, with the seed of the store's
+// symbols, and memory is fetched for some while others are looked up. `sorted` has no name twice,
+// here and below.
+uint64_t label_set_hash(uint64_t seed, const struct label *sorted, size_t count);
+void labels_prefetch(const struct label_store *s, uint64_t hash);
+struct labels *labels_get_hashed(struct label_store *s, const struct label *sorted, size_t count,
+                                 uint64_t hash);
 
 // A set that is only carried along, like annotations: not canonical, with loose values (symbol.h).
 struct labels *labels_new_loose(struct label_store *s, const struct label *sorted, size_t count);

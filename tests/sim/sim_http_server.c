@@ -30,7 +30,8 @@ struct exchange {
     struct http_reply reply;
     struct sim_message *response;
     struct buf body;
-    struct sim_event pump; // takes the next piece, or ends the exchange
+    struct sim_event handover; // from the loop that has read it to the core thread
+    struct sim_event pump;     // takes the next piece, or ends the exchange
 };
 
 // ---- life of an exchange -------------------------------------------------------------------
@@ -52,6 +53,7 @@ static void reply_done(struct exchange *x)
 static void exchange_crash(struct sim_object *o)
 {
     struct exchange *x = container_of(o, struct exchange, obj);
+    sim_event_cancel(&x->handover);
     sim_event_cancel(&x->pump);
     list_remove(&x->link);
     reply_done(x);
@@ -60,6 +62,7 @@ static void exchange_crash(struct sim_object *o)
 static void exchange_free(struct sim_object *o)
 {
     struct exchange *x = container_of(o, struct exchange, obj);
+    sim_event_cancel(&x->handover);
     sim_event_cancel(&x->pump);
     sim_message_free(x->request);
     sim_message_free(x->response);
@@ -170,6 +173,15 @@ void sim_exchange_reset(struct http_exchange *http)
 
 // ---- request -------------------------------------------------------------------------------
 
+static void on_handover(struct sim_event *ev)
+{
+    struct exchange *x = container_of(ev, struct exchange, handover);
+    if (x->server)
+        x->server->opt.handle(x->server->opt.owner, &x->x);
+    else
+        exchange_end(x);
+}
+
 static void on_request(void *owner, struct sim_message *takes)
 {
     struct exchange *x = owner;
@@ -186,10 +198,17 @@ static void on_request(void *owner, struct sim_message *takes)
     http->header_count = takes->header_count;
     http->body = takes->body;
     http->has_body = takes->body.n > 0;
-    if (takes->body.n <= server->opt.body_bytes_max)
-        server->opt.handle(server->opt.owner, http);
-    else
+    if (takes->body.n > server->opt.body_bytes_max) {
         exchange_reply(http, &(struct http_reply){.status = 413});
+        return;
+    }
+    struct sim_world *w = x->handover.world;
+    if (server->opt.prepare)
+        server->opt.prepare(server->opt.owner, http);
+    if (server->opt.prepare && w->opt.handover_max > 0)
+        sim_event_after(&x->handover, (dur_ns)sim_random_below(w, (uint64_t)w->opt.handover_max));
+    else
+        on_handover(&x->handover);
 }
 
 static void on_data(void *owner, str data)
@@ -220,6 +239,8 @@ static void on_accept(void *owner, struct stream *stream, const struct addr *fro
     x->x.mem = &x->mem;
     x->x.reply = exchange_reply;
     sim_object_init(&x->obj, server->obj.proc, &EXCHANGE);
+    sim_event_init(&x->handover, server->stopped.world, SIM_EV_HTTP_PUMP, server->stopped.at,
+                   on_handover);
     sim_event_init(&x->pump, server->stopped.world, SIM_EV_HTTP_PUMP, server->stopped.at, on_pump);
     list_append(&server->waiting, &x->link);
     sim_stream_on_message(stream, on_request);

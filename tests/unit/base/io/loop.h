@@ -32,11 +32,24 @@ static inline void loop_on_deadline(void *owner)
     env_uv_stop(l->env);
 }
 
+// While it is set, servers give all connections to side loops (test_http_server.c).
+extern bool loop_has_sides;
+int loop_sides_on(void **state);
+int loop_sides_off(void **state);
+#define run_group_on_all_loops(name, tests)                                                        \
+    (run_group(name, tests) + _cmocka_run_group_tests(name " on side loops", tests,                \
+                                                      ARRAY_LEN(tests), loop_sides_on,             \
+                                                      loop_sides_off))
+
 static inline void loop_init_with(struct loop *l, const struct env_uv_options *options)
 {
     struct err err = ERR_INIT;
     *l = (struct loop){.env = env_uv_new(options, &err)};
     assert_non_null(l->env);
+    if (loop_has_sides) {
+        env_uv_of(l->env)->options.http_loops = 4;
+        env_uv_of(l->env)->core_connections_max = 0;
+    }
     l->hook = (struct turn_hook){.fn = loop_on_turn, .owner = l};
     list_append(&env_uv_of(l->env)->turn_hooks, &l->hook.link);
     timer_init(&l->deadline, loop_on_deadline, l);

@@ -5,6 +5,22 @@
 
 #include "tests/unit/base/io/web.h"
 
+bool loop_has_sides;
+
+int loop_sides_on(void **state)
+{
+    (void)state;
+    loop_has_sides = true;
+    return 0;
+}
+
+int loop_sides_off(void **state)
+{
+    (void)state;
+    loop_has_sides = false;
+    return 0;
+}
+
 // ---- the server under test -----------------------------------------------------------------
 
 void web_reply(struct http_exchange *x, int status, str body)
@@ -21,6 +37,7 @@ void web_reply(struct http_exchange *x, int status, str body)
 static bool web_next_piece(void *owner, struct buf *out)
 {
     struct web *w = owner;
+    assert(gettid() == getpid());
     w->pieces_made++;
     buf_put_fill(out, 'p', HTTP_SERVER_SEND_PIECE_BYTES);
     return --w->pieces_left > 0;
@@ -43,9 +60,17 @@ static void web_redirect(struct http_exchange *x, int status)
     x->reply(x, &(struct http_reply){.status = status, .headers = &location, .header_count = 1});
 }
 
+static void web_prepare(const void *owner, struct http_exchange *x)
+{
+    (void)owner;
+    pid_t *thread = x->prepared = arena_new(x->mem, pid_t);
+    *thread = gettid();
+}
+
 static void web_handle(void *owner, struct http_exchange *x)
 {
     struct web *w = owner;
+    assert(gettid() == getpid());
     w->handled++;
     note(&w->last_target, x->target);
     note(&w->last_method, x->method);
@@ -86,6 +111,7 @@ void web_init(struct web *w, struct loop *l)
     w->server = env_http_listen(l->env,
                                 &(struct http_server_options){.listen = S("127.0.0.1:0"),
                                                               .body_bytes_max = WEB_BODY_BYTES_MAX,
+                                                              .prepare = web_prepare,
                                                               .handle = web_handle,
                                                               .owner = w},
                                 &w->addr, &err);
@@ -174,6 +200,12 @@ static bool raw_has(const struct raw *r, const char *text)
     return str_find_str(buf_str(&r->got), str_c(text)) != STR_NONE;
 }
 
+static void raw_wait_for(struct raw *r, const char *text)
+{
+    while (!raw_has(r, text))
+        raw_wait(r, r->received + 1);
+}
+
 // ---- tests ---------------------------------------------------------------------------------
 
 static void requests_arrive_as_they_were_sent(void **state)
@@ -227,7 +259,7 @@ static void pipelined_and_split_requests_are_answered_in_order(void **state)
     loop_run_for(&l, DUR_MS(5));
     raw_send(&r, S("ree"));
     loop_wait(&l, &w.handled, 3);
-    loop_run_for(&l, DUR_MS(5));
+    raw_wait_for(&r, "three");
     size_t one = str_find_str(buf_str(&r.got), S("\r\n\r\none"));
     size_t two = str_find_str(buf_str(&r.got), S("\r\n\r\ntwo"));
     size_t three = str_find_str(buf_str(&r.got), S("\r\n\r\nthree"));
@@ -248,7 +280,7 @@ static void head_and_empty_replies_have_no_body(void **state)
     raw_open(&r, &w);
     raw_send(&r, S("HEAD / HTTP/1.1\r\nHost: x\r\n\r\nGET /empty HTTP/1.1\r\nHost: x\r\n\r\n"));
     loop_wait(&l, &w.handled, 2);
-    loop_run_for(&l, DUR_MS(5));
+    raw_wait_for(&r, " 204 ");
     assert_true(raw_has(&r, "Content-Length: 5\r\n"));
     assert_false(raw_has(&r, "hello"));
     assert_true(raw_has(&r, "HTTP/1.1 204 No Content\r\n"));
@@ -443,7 +475,7 @@ static void bad_requests_leave_nothing_behind(void **state)
         raw_send(&r, buf_str(&header));
         loop_run_for(&l, DUR_MS(1));
     }
-    assert_int_equal(r.closed, 1);
+    loop_wait(&l, &r.closed, 1);
     assert_int_equal(w.handled, 0);
     raw_done(&r);
     web_done(&w); // active requests would keep it from stopping at once
@@ -703,6 +735,65 @@ static void waiting_costs_no_turns(void **state)
     loop_done(&l);
 }
 
+static void connections_beyond_the_first_are_shared_out_evenly(void **state)
+{
+    (void)state;
+    struct loop l;
+    loop_init_with(&l, &(struct env_uv_options){.http_loops = 4});
+    struct web w;
+    web_init(&w, &l);
+    const int own = loop_has_sides ? 0 : HTTP_SERVER_CORE_CONNECTIONS, each = 5;
+    const int count = own + 3 * each;
+    struct raw clients[32];
+    for (int i = 0; i < count; i++) {
+        raw_open(&clients[i], &w);
+        raw_send(&clients[i], S("GET /hold HTTP/1.1\r\nHost: x\r\n\r\n"));
+    }
+    loop_wait(&l, &w.held_count, count);
+    for (int i = 0; i < count; i++) {
+        pid_t thread = *(pid_t *)w.held[i]->prepared;
+        int on_it = 0;
+        for (int k = 0; k < count; k++)
+            on_it += *(pid_t *)w.held[k]->prepared == thread;
+        assert_int_equal(on_it, thread == gettid() ? own : each);
+    }
+    for (int i = 0; i < count; i++)
+        web_reply(w.held[i], 200, S("served"));
+    for (int i = 0; i < count; i++) {
+        raw_wait_for(&clients[i], "served");
+        raw_done(&clients[i]);
+    }
+    web_done(&w);
+    loop_done(&l);
+}
+
+// Wherever requests and pieces are on their way between the threads.
+static void a_stop_at_any_moment_ends_every_reply_once(void **state)
+{
+    (void)state;
+    for (int round = 0; round < 60; round++) {
+        struct loop l;
+        loop_init(&l);
+        struct web w;
+        web_init(&w, &l);
+        struct raw clients[6];
+        for (size_t i = 0; i < ARRAY_LEN(clients); i++) {
+            raw_open(&clients[i], &w);
+            clients[i].got.max = 1000;
+            raw_send(&clients[i], S("GET /stream?100000 HTTP/1.1\r\nHost: x\r\n\r\n"));
+        }
+        loop_wait(&l, &w.handled, round % 7);
+        web_stop(&w, DUR_MS(round % 3));
+        loop_wait(&l, &w.stopped, 1);
+        assert_int_equal(w.dones, w.handled);
+        for (size_t i = 0; i < ARRAY_LEN(clients); i++)
+            raw_done(&clients[i]);
+        loop_done(&l);
+        assert_int_equal(w.dones, w.handled);
+        web_done(&w);
+    }
+}
+
 static void listening_has_gos_errors(void **state)
 {
     (void)state;
@@ -767,7 +858,9 @@ int test_http_server(void)
         cmocka_unit_test(freeing_with_everything_under_way_is_clean),
         cmocka_unit_test(a_request_that_stalls_is_given_up),
         cmocka_unit_test(waiting_costs_no_turns),
+        cmocka_unit_test(connections_beyond_the_first_are_shared_out_evenly),
+        cmocka_unit_test(a_stop_at_any_moment_ends_every_reply_once),
         cmocka_unit_test(listening_has_gos_errors),
     };
-    return run_group("base/io/http_server", tests);
+    return run_group_on_all_loops("base/io/http_server", tests);
 }

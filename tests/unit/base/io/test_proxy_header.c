@@ -185,5 +185,5 @@ int test_proxy_header(void)
         cmocka_unit_test(the_peer_is_who_the_balancer_says),
         cmocka_unit_test(others_are_turned_away),
     };
-    return run_group("proxy_header", tests);
+    return run_group_on_all_loops("proxy_header", tests);
 }

@@ -352,5 +352,5 @@ int test_web_config(void)
         cmocka_unit_test(bad_files_are_refused_at_start),
         cmocka_unit_test(tls_with_client_certificates),
     };
-    return run_group("web_config", tests);
+    return run_group_on_all_loops("web_config", tests);
 }
