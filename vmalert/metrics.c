@@ -4,12 +4,7 @@
 #include "vmalert/vmalert.h"
 
 struct vmalert_metrics {
-    struct metric_family *iteration_total, *iteration_missed, *iteration_reset;
-    struct metric_family *iteration_interval, *results_limit, *iteration_duration;
-    struct metric_family *partial_answers;
-    struct metric_family *alerts_pending, *alerts_firing, *alerting_errors, *alerting_samples,
-        *alerting_fetched;
-    struct metric_family *recording_errors, *recording_samples;
+    struct metric_family *iteration_duration;
     struct metric_family *alerts_sent, *alerts_send_errors, *alerts_send_duration;
     struct metric_family *alerts_waiting, *alerts_put_off;
     struct metric *executions, *execution_errors, *alerts_fired;
@@ -38,9 +33,6 @@ static void on_rotate(void *owner)
 }
 
 static void collect(void *owner);
-
-#define GROUP_LABELS "group,file"
-#define ALERT_LABELS "alertname,group,file,id"
 
 static void init_discovery(struct vmalert *v)
 {
@@ -127,39 +119,8 @@ void vmalert_metrics_init(struct vmalert *v)
 {
     struct vmalert_metrics *m = v->families = mem_new(struct vmalert_metrics);
     v->metrics = metrics_new();
-    m->iteration_total = family(v, METRIC_COUNTER, "vmalert_iteration_total",
-                                "Evaluations of the group", GROUP_LABELS);
-    m->iteration_missed =
-        family(v, METRIC_COUNTER, "vmalert_iteration_missed_total",
-               "Evaluations left out because the one before was still under way", GROUP_LABELS);
-    m->iteration_reset =
-        family(v, METRIC_COUNTER, "vmalert_iteration_reset_total",
-               "Evaluation times that were reset because the clock changed", GROUP_LABELS);
-    m->iteration_interval = family(v, METRIC_GAUGE, "vmalert_iteration_interval_seconds",
-                                   "Interval of the group", GROUP_LABELS);
-    m->results_limit = family(v, METRIC_GAUGE, "vmalert_group_rule_results_limit",
-                              "Most results a rule of the group may have", GROUP_LABELS);
     m->iteration_duration = family(v, METRIC_QUANTILES, "vmalert_iteration_duration_seconds",
-                                   "Time an evaluation of the group took", GROUP_LABELS);
-    m->partial_answers =
-        family(v, METRIC_COUNTER, "tocsin_group_partial_answers_total",
-               "Partial answers of the datasource to the group's rules", GROUP_LABELS);
-    m->alerts_pending =
-        family(v, METRIC_GAUGE, "vmalert_alerts_pending", "Pending alerts", ALERT_LABELS);
-    m->alerts_firing =
-        family(v, METRIC_GAUGE, "vmalert_alerts_firing", "Firing alerts", ALERT_LABELS);
-    m->alerting_errors = family(v, METRIC_COUNTER, "vmalert_alerting_rules_errors_total",
-                                "Failed evaluations of the rule", ALERT_LABELS);
-    m->alerting_samples = family(v, METRIC_GAUGE, "vmalert_alerting_rules_last_evaluation_samples",
-                                 "Results of the last evaluation", ALERT_LABELS);
-    m->alerting_fetched =
-        family(v, METRIC_GAUGE, "vmalert_alerting_rules_last_evaluation_series_fetched",
-               "Series the last evaluation read; -1: not reported", ALERT_LABELS);
-    m->recording_errors = family(v, METRIC_COUNTER, "vmalert_recording_rules_errors_total",
-                                 "Failed evaluations of the rule", "recording,group,file,id");
-    m->recording_samples =
-        family(v, METRIC_GAUGE, "vmalert_recording_rules_last_evaluation_samples",
-               "Results of the last evaluation", "recording,group,file,id");
+                                   "Time an evaluation of the group took", "group,file");
     m->alerts_sent = family(v, METRIC_COUNTER, "vmalert_alerts_sent_total",
                             "Alerts sent to the notifier", "addr");
     m->alerts_send_errors = family(v, METRIC_COUNTER, "vmalert_alerts_send_errors_total",
@@ -187,6 +148,7 @@ void vmalert_metrics_init(struct vmalert *v)
     if (v->opt->notifier_config.n)
         init_discovery(v);
     init_web(v);
+    vmalert_metrics_init_rules(v);
     vmalert_metrics_init_process(v);
     metrics_on_collect(v->metrics, collect, v);
     timer_init(&m->rotate_timer, on_rotate, v);
@@ -233,61 +195,15 @@ void vmalert_metrics_notifier_gone(struct vmalert *v, struct notifier *n)
 
 // ---- computed at each exposition ---------------------------------------------------------------
 
-static void collect_rule(struct vmalert *v, const struct group *g, const struct any_rule *any)
-{
-    struct vmalert_metrics *m = v->families;
-    const struct rule *r = any_rule_base(any);
-    char id[24];
-    int n = snprintf(id, sizeof(id), "%llu", (unsigned long long)r->conf->id);
-    const str values[] = {r->conf->name, g->conf->name, g->file, str_from(id, (size_t)n)};
-    if (any->recording) {
-        metric_get(m->recording_errors, values)->value = (double)r->errors;
-        metric_get(m->recording_samples, values)->value = (double)r->last_samples;
-        return;
-    }
-    int64_t fetched = r->last_series_fetched == 0 && r->last_samples > 0 ? r->last_samples
-                                                                         : r->last_series_fetched;
-    metric_get(m->alerts_pending, values)->value =
-        (double)alerting_count(any->alerting, ALERT_PENDING);
-    metric_get(m->alerts_firing, values)->value =
-        (double)alerting_count(any->alerting, ALERT_FIRING);
-    metric_get(m->alerting_errors, values)->value = (double)r->errors;
-    metric_get(m->alerting_samples, values)->value = (double)r->last_samples;
-    metric_get(m->alerting_fetched, values)->value = (double)fetched;
-}
-
-static void collect_group(struct vmalert *v, const struct group *g)
-{
-    struct vmalert_metrics *m = v->families;
-    const str values[] = {g->conf->name, g->file};
-    if (g->is_resting)
-        return;
-    metric_get(m->iteration_total, values)->value = (double)g->stats.iterations;
-    metric_get(m->iteration_missed, values)->value = (double)g->stats.missed;
-    metric_get(m->iteration_reset, values)->value = (double)g->stats.resets;
-    metric_get(m->iteration_interval, values)->value = dur_to_seconds(g->conf->interval);
-    metric_get(m->results_limit, values)->value = (double)g->conf->limit;
-    metric_get(m->partial_answers, values)->value = (double)g->stats.partial_answers;
-    for (size_t i = 0; i < g->rule_count; i++)
-        collect_rule(v, g, &g->rules[i]);
-}
-
-// Rules and groups come and go: their families are made anew from what is there.
+// Notifiers come and go: their families are made anew from what is there.
 static void collect(void *owner)
 {
     struct vmalert *v = owner;
     struct vmalert_metrics *m = v->families;
-    struct metric_family *const families[] = {
-        m->iteration_total,  m->iteration_missed,   m->iteration_reset,  m->iteration_interval,
-        m->results_limit,    m->alerts_pending,     m->alerts_firing,    m->alerting_errors,
-        m->alerting_samples, m->alerting_fetched,   m->recording_errors, m->recording_samples,
-        m->alerts_sent,      m->alerts_send_errors, m->alerts_waiting,   m->alerts_put_off,
-        m->partial_answers,
-    };
+    struct metric_family *const families[] = {m->alerts_sent, m->alerts_send_errors,
+                                              m->alerts_waiting, m->alerts_put_off};
     for (size_t i = 0; i < ARRAY_LEN(families); i++)
         metric_remove_all(families[i]);
-    for (size_t i = 0; i < v->group_count; i++)
-        collect_group(v, v->groups[i]);
     for (size_t i = 0; v->notifiers && i < notifiers_count(v->notifiers); i++) {
         const struct notifier *n = notifiers_at(v->notifiers, i);
         metric_add(metric_get(m->alerts_sent, &n->shown), (double)n->stats.sent);

@@ -169,6 +169,7 @@ void vmalert_replay_free(struct vmalert *v);
 void vmalert_metrics_init(struct vmalert *v);
 void vmalert_metrics_init_process(struct vmalert *v); // metrics_process.c
 void vmalert_metrics_free(struct vmalert *v);
+void vmalert_metrics_init_rules(struct vmalert *v);
 void vmalert_metrics_put(struct vmalert *v, struct buf *out);
 // group_hooks.on_iteration
 void vmalert_metrics_iteration(void *owner, const struct group *g, dur_ns duration);

@@ -65,8 +65,7 @@ static void family_set_labels(struct metric_family *f, const char *label_names)
         }
 }
 
-// Where a family of that name is, or would have to be inserted.
-static size_t family_position(const struct metrics *m, const char *name, bool *ret_is_there)
+size_t metrics_position(const struct metrics *m, const char *name, bool *ret_is_there)
 {
     size_t lo = 0, hi = m->family_count;
     while (lo < hi) {
@@ -85,7 +84,7 @@ struct metric_family *metrics_family(struct metrics *m, enum metric_kind kind, c
                                      const double *bounds, size_t bound_count)
 {
     bool is_there;
-    size_t at = family_position(m, name, &is_there);
+    size_t at = metrics_position(m, name, &is_there);
     if (is_there) {
         struct metric_family *known = m->families[at];
         if (known->kind != kind || strcmp(known->label_text, label_names) != 0)
@@ -249,6 +248,14 @@ void metric_remove_all(struct metric_family *f)
     mem_free(f->sorted);
     f->sorted = NULL;
     f->sorted_is_stale = true;
+}
+
+void metric_read_rows(struct metric_family *f, metric_rows_fn *fn, void *owner, const void *what)
+{
+    assert(f->kind == METRIC_COUNTER || f->kind == METRIC_GAUGE);
+    f->read_row = fn;
+    f->rows_owner = owner;
+    f->rows_what = what;
 }
 
 // ---- shorthands ----------------------------------------------------------------------------

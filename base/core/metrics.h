@@ -54,6 +54,18 @@ void metric_remove_all(struct metric_family *f);
 // A family whose children are computed at each exposition: fn calls metric_get(...)->value = ….
 void metrics_on_collect(struct metrics *m, void (*fn)(void *owner), void *owner);
 
+// A counter or gauge without children, for series by the ten thousand: they are read from what they
+// are about while the text is written, in its order. That may change between two calls.
+struct metric_row {
+    size_t at[2];                  // the reader's place; zeros at first
+    str values[METRIC_LABELS_MAX]; // until the next call
+    char text[24];                 // room for one of them
+    double value;
+};
+// The next row. False: there is none.
+typedef bool metric_rows_fn(void *owner, const void *what, struct metric_row *row);
+void metric_read_rows(struct metric_family *f, metric_rows_fn *fn, void *owner, const void *what);
+
 // Shorthands for families without labels.
 struct metric *metrics_counter(struct metrics *m, const char *name, const char *help);
 struct metric *metrics_gauge(struct metrics *m, const char *name, const char *help);
@@ -90,6 +102,17 @@ void metrics_expose_open(struct metrics *m, struct buf *out);
 // VictoriaMetrics' form: whole numbers in full, labels in the order of registration with ", "
 // between them, histograms by vmrange (bounds NULL) or le. with_metadata: # HELP name, # TYPE.
 void metrics_expose_vm(struct metrics *m, bool with_metadata, struct buf *out);
+
+// Any of the three in pieces, between which the registry may change. Zeroed but for the first four.
+struct exposition {
+    struct metrics *metrics;
+    bool is_vm, is_open, with_metadata;
+    const char *family; // the one that it has come to; NULL: it has not begun
+    size_t put_count;   // of its children or rows
+    struct metric_row row;
+};
+// Appends until the text is `full` bytes long, or a little more. False: that was all.
+bool exposition_put(struct exposition *e, size_t full, struct buf *out);
 
 // ---- VictoriaMetrics' histograms ----------------------------------------------------------------
 

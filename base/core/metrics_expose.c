@@ -8,7 +8,7 @@
 
 struct writer {
     struct buf *out;
-    bool is_vm, is_open;
+    bool is_vm;
     const char *only_suffix; // lines with another one are left out; NULL: none are
 };
 
@@ -24,17 +24,17 @@ static void put_value(const struct writer *w, double x)
 
 static void put_escaped(struct buf *out, str s, bool quotes_too)
 {
+    size_t from = 0;
     for (size_t i = 0; i < s.n; i++) {
         char c = s.p[i];
-        if (c == '\\')
-            buf_put(out, S("\\\\"));
-        else if (c == '\n')
-            buf_put(out, S("\\n"));
-        else if (c == '"' && quotes_too)
-            buf_put(out, S("\\\""));
-        else
-            buf_put_c(out, c);
+        if (c != '\\' && c != '\n' && (c != '"' || !quotes_too))
+            continue;
+        buf_put(out, str_slice(s, from, i));
+        buf_put_c(out, '\\');
+        buf_put_c(out, c == '\n' ? 'n' : c);
+        from = i + 1;
     }
+    buf_put(out, str_skip(s, from));
 }
 
 static void put_label(struct buf *out, str name, str value)
@@ -46,8 +46,8 @@ static void put_label(struct buf *out, str name, str value)
 }
 
 // {a="x",b="y"} with one more label behind the rest (le, vmrange, quantile), or nothing at all.
-static void put_labels(const struct writer *w, const struct metric_family *f,
-                       const struct metric_child *child, const char *extra_name, str extra_value)
+static void put_labels(const struct writer *w, const struct metric_family *f, const str *values,
+                       const char *extra_name, str extra_value)
 {
     if (f->label_count == 0 && !extra_name)
         return;
@@ -57,7 +57,7 @@ static void put_labels(const struct writer *w, const struct metric_family *f,
         if (i)
             buf_put(w->out, w->is_vm ? S(", ") : S(","));
         put_label(w->out, label->name,
-                  label->is_constant ? label->value : child->values[label->value_index]);
+                  label->is_constant ? label->value : values[label->value_index]);
     }
     if (extra_name) {
         if (f->label_count)
@@ -67,24 +67,23 @@ static void put_labels(const struct writer *w, const struct metric_family *f,
     buf_put_c(w->out, '}');
 }
 
-static void put_line_with(const struct writer *w, const struct metric_family *f,
-                          const struct metric_child *child, const char *suffix,
-                          const char *extra_name, str extra_value, double x)
+static void put_line_with(const struct writer *w, const struct metric_family *f, const str *values,
+                          const char *suffix, const char *extra_name, str extra_value, double x)
 {
     if (w->only_suffix && strcmp(suffix, w->only_suffix) != 0)
         return;
     buf_put(w->out, str_c(f->name));
     buf_put(w->out, str_c(suffix));
-    put_labels(w, f, child, extra_name, extra_value);
+    put_labels(w, f, values, extra_name, extra_value);
     buf_put_c(w->out, ' ');
     put_value(w, x);
     buf_put_c(w->out, '\n');
 }
 
-static void put_line(const struct writer *w, const struct metric_family *f,
-                     const struct metric_child *child, const char *suffix, double x)
+static void put_line(const struct writer *w, const struct metric_family *f, const str *values,
+                     const char *suffix, double x)
 {
-    put_line_with(w, f, child, suffix, NULL, S(""), x);
+    put_line_with(w, f, values, suffix, NULL, S(""), x);
 }
 
 // ---- histograms and summaries --------------------------------------------------------------
@@ -100,12 +99,12 @@ static void put_histogram(const struct writer *w, const struct metric_family *f,
             below += h->counts[i];
             buf_clear(&bound);
             buf_put_f64_shortest(&bound, h->bounds[i]);
-            put_line_with(w, f, child, "_bucket", "le", buf_str(&bound), (double)below);
+            put_line_with(w, f, child->values, "_bucket", "le", buf_str(&bound), (double)below);
         }
-        put_line_with(w, f, child, "_bucket", "le", S("+Inf"), (double)h->count);
+        put_line_with(w, f, child->values, "_bucket", "le", S("+Inf"), (double)h->count);
     }
-    put_line(w, f, child, "_sum", h->sum);
-    put_line(w, f, child, "_count", (double)h->count);
+    put_line(w, f, child->values, "_sum", h->sum);
+    put_line(w, f, child->values, "_count", (double)h->count);
 }
 
 // Bounds come from repeated multiplication, as upstream computes them, and are shown with four
@@ -116,7 +115,8 @@ static uint64_t put_vmranges(const struct writer *w, const struct metric_family 
     const struct vmrange *h = child->value;
     uint64_t total = h->below + h->above;
     if (h->below)
-        put_line_with(w, f, child, "_bucket", "vmrange", S("0...1.000e-09"), (double)h->below);
+        put_line_with(w, f, child->values, "_bucket", "vmrange", S("0...1.000e-09"),
+                      (double)h->below);
     double factor = pow(10, 1.0 / VMRANGE_PER_DECADE);
     double upper = pow(10, VMRANGE_DECADE_MIN);
     for (size_t i = 0; i < VMRANGE_BUCKETS; i++) {
@@ -126,12 +126,13 @@ static uint64_t put_vmranges(const struct writer *w, const struct metric_family 
             continue;
         char range[48];
         int n = snprintf(range, sizeof(range), "%.3e...%.3e", lower, upper);
-        put_line_with(w, f, child, "_bucket", "vmrange", str_from(range, (size_t)n),
+        put_line_with(w, f, child->values, "_bucket", "vmrange", str_from(range, (size_t)n),
                       (double)h->counts[i]);
         total += h->counts[i];
     }
     if (h->above)
-        put_line_with(w, f, child, "_bucket", "vmrange", S("1.000e+18...+Inf"), (double)h->above);
+        put_line_with(w, f, child->values, "_bucket", "vmrange", S("1.000e+18...+Inf"),
+                      (double)h->above);
     return total;
 }
 
@@ -142,8 +143,8 @@ static void put_vmrange(const struct writer *w, const struct metric_family *f,
     uint64_t total = put_vmranges(w, f, child);
     if (total == 0)
         return;
-    put_line(w, f, child, "_sum", h->sum);
-    put_line(w, f, child, "_count", (double)total);
+    put_line(w, f, child->values, "_sum", h->sum);
+    put_line(w, f, child->values, "_count", (double)total);
 }
 
 static int compare_doubles(const void *a, const void *b)
@@ -168,12 +169,12 @@ static void put_quantiles(const struct writer *w, const struct metric_family *f,
     memcpy(samples + current, s->previous.samples, previous * sizeof(double));
     qsort(samples, n, sizeof(double), compare_doubles);
     if (s->count) {
-        put_line(w, f, child, "_sum", s->sum);
-        put_line(w, f, child, "_count", (double)s->count);
+        put_line(w, f, child->values, "_sum", s->sum);
+        put_line(w, f, child->values, "_count", (double)s->count);
     }
     for (size_t i = 0; i < ARRAY_LEN(QUANTILES) && n > 0; i++) {
         size_t at = MIN(n - 1, (size_t)(QUANTILES[i].phi * (double)(n - 1) + 0.5));
-        put_line_with(w, f, child, "", "quantile", str_c(QUANTILES[i].text), samples[at]);
+        put_line_with(w, f, child->values, "", "quantile", str_c(QUANTILES[i].text), samples[at]);
     }
 }
 
@@ -202,7 +203,7 @@ static void put_child(const struct writer *w, const struct metric_family *f,
     switch (f->kind) {
     case METRIC_COUNTER:
     case METRIC_GAUGE:
-        put_line(w, f, child, "", ((const struct metric *)child->value)->value);
+        put_line(w, f, child->values, "", ((const struct metric *)child->value)->value);
         return;
     case METRIC_HISTOGRAM:
     case METRIC_SUMMARY:
@@ -256,20 +257,13 @@ static void put_metadata(const struct writer *w, const struct metric_family *f)
     buf_printf(w->out, "\n# TYPE %s %s\n", f->name, kind_name(f->kind));
 }
 
-static void put_children(const struct writer *w, const struct metric_family *f)
-{
-    for (size_t i = 0; i < f->children.count; i++)
-        put_child(w, f, f->sorted[i]);
-}
-
-static void put_open_family(const struct writer *w, const struct metric_family *f, str name,
-                            const char *type)
+static void put_open_head(const struct writer *w, const struct metric_family *f, str name,
+                          const char *type)
 {
     const char *suffix = w->only_suffix ? w->only_suffix : "";
     buf_printf(w->out, "# HELP %.*s%s ", STR(name), suffix);
     put_escaped(w->out, str_c(f->help), true);
     buf_printf(w->out, "\n# TYPE %.*s%s %s\n", STR(name), suffix, type);
-    put_children(w, f);
 }
 
 static int compare_name(const void *name, const void *family)
@@ -278,56 +272,90 @@ static int compare_name(const void *name, const void *family)
 }
 
 // There a counter's family is named without _total, and no two families may have one name.
-static void put_open(const struct metrics *m, struct writer w, const struct metric_family *f)
+static void put_open_metadata(const struct metrics *m, const struct writer *w,
+                              const struct metric_family *f)
+{
+    str name = str_c(f->name), stem, last;
+    if (f->kind != METRIC_COUNTER)
+        put_open_head(w, f, name, kind_name(f->kind));
+    else if (str_cut_last(name, '_', &stem, &last) && str_eq(last, S("total")) &&
+             !bsearch(&stem, m->families, m->family_count, sizeof(struct metric_family *),
+                      compare_name))
+        put_open_head(w, f, stem, "counter");
+    else
+        put_open_head(w, f, name, "unknown");
+}
+
+static void put_open_vmranges(struct writer w, const struct metric_family *f)
 {
     static const char *const PARTS[] = {"_bucket", "_sum", "_count"};
-    str name = str_c(f->name), stem, last;
-    if (f->kind == METRIC_VMRANGE) {
-        for (size_t i = 0; i < ARRAY_LEN(PARTS); i++) {
-            w.only_suffix = PARTS[i];
-            put_open_family(&w, f, name, "unknown");
-        }
-    } else if (f->kind != METRIC_COUNTER) {
-        put_open_family(&w, f, name, kind_name(f->kind));
-    } else if (str_cut_last(name, '_', &stem, &last) && str_eq(last, S("total")) &&
-               !bsearch(&stem, m->families, m->family_count, sizeof(struct metric_family *),
-                        compare_name)) {
-        put_open_family(&w, f, stem, "counter");
-    } else {
-        put_open_family(&w, f, name, "unknown");
+    for (size_t part = 0; part < ARRAY_LEN(PARTS) && f->children.count > 0; part++) {
+        w.only_suffix = PARTS[part];
+        put_open_head(&w, f, str_c(f->name), "unknown");
+        for (size_t i = 0; i < f->children.count; i++)
+            put_child(&w, f, f->sorted[i]);
     }
 }
 
-static void expose(struct metrics *m, const struct writer *w, bool with_metadata)
+// The next child or row. False: none is left.
+static bool put_next(struct exposition *e, const struct writer *w, struct metric_family *f)
 {
-    for (size_t i = 0; i < m->collector_count; i++)
-        m->collectors[i].fn(m->collectors[i].owner);
-    for (size_t i = 0; i < m->family_count; i++) {
-        struct metric_family *f = m->families[i];
-        if (f->children.count == 0)
-            continue;
-        sort_children(f);
-        if (with_metadata)
-            put_metadata(w, f);
-        if (w->is_open)
-            put_open(m, *w, f);
-        else
-            put_children(w, f);
+    sort_children(f);
+    if (e->is_open && f->kind == METRIC_VMRANGE) {
+        put_open_vmranges(*w, f);
+        return false;
     }
+    if (f->read_row ? !f->read_row(f->rows_owner, f->rows_what, &e->row)
+                    : e->put_count >= f->children.count)
+        return false;
+    if (e->put_count == 0 && e->is_open)
+        put_open_metadata(e->metrics, w, f);
+    else if (e->put_count == 0 && e->with_metadata)
+        put_metadata(w, f);
+    if (f->read_row)
+        put_line(w, f, e->row.values, "", e->row.value);
+    else
+        put_child(w, f, f->sorted[e->put_count]);
+    e->put_count++;
+    return true;
+}
+
+bool exposition_put(struct exposition *e, size_t full, struct buf *out)
+{
+    const struct metrics *m = e->metrics;
+    const struct writer w = {.out = out, .is_vm = e->is_vm};
+    bool is_there;
+    for (size_t i = 0; i < m->collector_count && !e->family; i++)
+        m->collectors[i].fn(m->collectors[i].owner);
+    for (size_t i = e->family ? metrics_position(m, e->family, &is_there) : 0; i < m->family_count;
+         i++) {
+        e->family = m->families[i]->name;
+        while (put_next(e, &w, m->families[i])) {
+            if (out->n >= full)
+                return true;
+        }
+        e->put_count = 0;
+        e->row = (struct metric_row){0};
+    }
+    if (e->is_open)
+        buf_put(out, S("# EOF\n"));
+    return false;
 }
 
 void metrics_expose(struct metrics *m, bool with_metadata, struct buf *out)
 {
-    expose(m, &(struct writer){.out = out}, with_metadata);
+    exposition_put(&(struct exposition){.metrics = m, .with_metadata = with_metadata}, SIZE_MAX,
+                   out);
 }
 
 void metrics_expose_open(struct metrics *m, struct buf *out)
 {
-    expose(m, &(struct writer){.out = out, .is_open = true}, false);
-    buf_put(out, S("# EOF\n"));
+    exposition_put(&(struct exposition){.metrics = m, .is_open = true}, SIZE_MAX, out);
 }
 
 void metrics_expose_vm(struct metrics *m, bool with_metadata, struct buf *out)
 {
-    expose(m, &(struct writer){.out = out, .is_vm = true}, with_metadata);
+    exposition_put(
+        &(struct exposition){.metrics = m, .is_vm = true, .with_metadata = with_metadata}, SIZE_MAX,
+        out);
 }

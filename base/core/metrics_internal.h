@@ -28,6 +28,9 @@ struct metric_family {
     struct map children;
     struct metric_child **sorted; // children.count, by label values; made by the exposition
     bool sorted_is_stale;
+    metric_rows_fn *read_row; // in place of children; NULL: it has those
+    void *rows_owner;
+    const void *rows_what;
 };
 
 struct metric_collector {
@@ -41,3 +44,6 @@ struct metrics {
     struct metric_collector *collectors;
     size_t collector_count;
 };
+
+// Where a family of that name is, or would have to be inserted.
+size_t metrics_position(const struct metrics *m, const char *name, bool *ret_is_there);

@@ -9,6 +9,7 @@
 
 struct compression {
     struct gzip *gzip;
+    struct http_reply source; // next, done, owner; no next: there is no more than `body`
     struct buf body;
     size_t done_bytes;
 };
@@ -16,15 +17,23 @@ struct compression {
 static bool put_piece(void *owner, struct buf *out)
 {
     struct compression *c = owner;
+    if (c->done_bytes == c->body.n && c->source.next) {
+        c->done_bytes = c->body.n = 0;
+        if (!c->source.next(c->source.owner, &c->body))
+            c->source.next = NULL;
+    }
     str piece = str_slice(buf_str(&c->body), c->done_bytes, c->done_bytes + PIECE_BYTES);
     c->done_bytes += piece.n;
-    gzip_put(c->gzip, piece, c->done_bytes == c->body.n, out);
-    return c->done_bytes < c->body.n;
+    bool has_more = c->done_bytes < c->body.n || c->source.next;
+    gzip_put(c->gzip, piece, !has_more, out);
+    return has_more;
 }
 
 static void compression_free(void *owner)
 {
     struct compression *c = owner;
+    if (c->source.done)
+        c->source.done(c->source.owner);
     gzip_free(c->gzip);
     buf_done(&c->body);
     mem_free(c);
@@ -33,7 +42,8 @@ static void compression_free(void *owner)
 void negotiate_gzip(const struct http_exchange *x, struct http_reply *reply)
 {
     str accepted = http_header_find(x->headers, x->header_count, S("Accept-Encoding"));
-    if (reply->body.n < NEGOTIATE_GZIP_BYTES_MIN || !accept_encoding_allows(accepted, S("gzip")) ||
+    if ((!reply->next && reply->body.n < NEGOTIATE_GZIP_BYTES_MIN) ||
+        !accept_encoding_allows(accepted, S("gzip")) ||
         http_header_find(reply->headers, reply->header_count, S("Content-Encoding")).n)
         return;
     struct http_header *headers = arena_array(x->mem, struct http_header, reply->header_count + 2);
@@ -42,13 +52,14 @@ void negotiate_gzip(const struct http_exchange *x, struct http_reply *reply)
     headers[reply->header_count++] = (struct http_header){S("Content-Encoding"), S("gzip")};
     headers[reply->header_count++] = (struct http_header){S("Vary"), S("Accept-Encoding")};
     reply->headers = headers;
-    if (reply->body.n <= PIECE_BYTES) {
+    if (!reply->next && reply->body.n <= PIECE_BYTES) {
         struct buf body = {.mem = x->mem};
         buf_put_gzip(&body, reply->body);
         reply->body = buf_str(&body);
         return;
     }
     struct compression *c = mem_new(struct compression);
+    c->source = *reply;
     c->gzip = gzip_new();
     buf_put(&c->body, reply->body);
     reply->body = S("");

@@ -5,8 +5,8 @@
 
 #define NEGOTIATE_GZIP_BYTES_MIN 1024 // less gains nothing
 
-// Makes a reply with a whole body a compressed one, if the client takes that. A long body is copied
-// and compressed piece by piece as it is taken; so the reply must be sent. Other replies stay.
+// Makes a reply a compressed one, if the client takes that. A long body, which is copied, and one
+// in pieces are compressed as they are taken; so the reply must be sent.
 void negotiate_gzip(const struct http_exchange *x, struct http_reply *reply);
 
 // Does the client want OpenMetrics at least as much as Prometheus' text?

@@ -44,13 +44,15 @@ def wait_queries(v: harness.Vmalert, stub: Stub, total: int) -> None:
 
 
 def evaluate(t: Trial, rule_count: int, series: int, interval: str) -> tuple[float, float]:
-    """µs of CPU per evaluation, and MB, after a first round that makes the alerts."""
+    """µs of CPU per evaluation, and MB, after a first round that makes the alerts; MB after a scrape."""
     stub = Stub(t.world, series)
     v = vmalert(t, rules(rule_count, interval), stub).start()
     wait_queries(v, stub, rule_count)
     queries, cpu = stub.queries(), cpu_seconds(v)
     time.sleep(WINDOW_SECONDS)
-    figures = (cpu_seconds(v) - cpu) / (stub.queries() - queries) * 1e6, memory_mb(v)
+    cpu = (cpu_seconds(v) - cpu) / (stub.queries() - queries) * 1e6
+    v.get("/metrics")
+    figures = cpu, memory_mb(v)
     t.add_turns(v.address)
     v.kill()
     return figures
@@ -115,6 +117,7 @@ def many_groups(t: Trial) -> None:
     t.world.write(os.path.basename(v.rules_path), rules(MANY_RULES, "6s", per_group=1, threshold=20))
     v.popen.send_signal(signal.SIGHUP)
     wait_queries(v, stub, stub.queries() + MANY_RULES)
+    v.get("/metrics")
     t.add_turns(v.address)
 
 

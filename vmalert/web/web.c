@@ -9,6 +9,7 @@
 #include "vmalert/web/web_cluster.h"
 
 #define WEB_LOGGED_URI_BYTES_MAX 4096
+#define WEB_METRICS_PIECE_BYTES  ((size_t)128 << 10)
 
 static const struct http_header TEXT_HEADERS[] = {
     {{"Content-Type", 12}, {"text/plain; charset=utf-8", 25}},
@@ -137,24 +138,47 @@ void web_reply_unauthorized(struct vmalert *v, struct http_exchange *x)
 
 // ---- built-in pages ----------------------------------------------------------------------------
 
+struct scrape { // in its exchange's memory
+    struct vmalert *v;
+    mono_ns began;
+    struct exposition exposition;
+    str first; // piece, until it is taken
+};
+
+static bool scrape_put_piece(void *owner, struct buf *out)
+{
+    struct scrape *s = owner;
+    buf_put(out, s->first);
+    s->first = S("");
+    if (exposition_put(&s->exposition, out->n + WEB_METRICS_PIECE_BYTES, out))
+        return true;
+    vmalert_metrics_served(s->v, env_mono(s->v->env) - s->began);
+    return false;
+}
+
+// A short text is answered whole.
 static void serve_metrics(struct vmalert *v, struct http_exchange *x)
 {
-    struct buf out = {0};
-    mono_ns began = env_mono(v->env);
+    defer(buf_done) struct buf first = {0};
+    bool is_open = negotiate_openmetrics(x);
+    struct scrape *s = arena_new(x->mem, struct scrape);
+    *s = (struct scrape){.v = v,
+                         .began = env_mono(v->env),
+                         .exposition = {.metrics = v->metrics,
+                                        .is_vm = !is_open,
+                                        .is_open = is_open,
+                                        .with_metadata = v->opt->metrics_expose_metadata}};
+    struct http_reply reply = {
+        .status = 200, .headers = is_open ? &OPENMETRICS_TYPE : TEXT_HEADERS, .header_count = 1};
     v->web.metrics++;
-    if (negotiate_openmetrics(x)) {
-        metrics_expose_open(v->metrics, &out);
-        web_reply(v, x,
-                  &(struct http_reply){.status = 200,
-                                       .headers = &OPENMETRICS_TYPE,
-                                       .header_count = 1,
-                                       .body = buf_str(&out)});
+    if (scrape_put_piece(s, &first)) {
+        s->first = arena_str(x->mem, buf_str(&first));
+        reply.next = scrape_put_piece;
+        reply.owner = s;
     } else {
-        vmalert_metrics_put(v, &out);
-        web_reply_text(v, x, 200, buf_str(&out));
+        reply.body = buf_str(&first);
     }
-    buf_done(&out);
-    vmalert_metrics_served(v, env_mono(v->env) - began);
+    web_reply(v, x, &reply);
 }
 
 static void serve_flags(struct vmalert *v, struct http_exchange *x)
