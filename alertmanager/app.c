@@ -376,6 +376,7 @@ static void drain(struct am *am)
 
 static void close_states(struct am *am)
 {
+    api_abandon_all(am->api); // those that the servers have given up on
     am_runtime_free(am->runtime);
     am->runtime = NULL;
     env_timer_cancel(am->env, &am->maintenance_timer);

@@ -6,7 +6,8 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
-#define TIMED_ONE_IN 61 // looking at the clock costs more than a heartbeat; prime, unlike batches
+#define FORGET_SLICE 1024 // alerts that a replaced dispatcher gives back per loop turn
+#define TIMED_ONE_IN 61   // looking at the clock costs more than a heartbeat; prime, unlike batches
 
 // ---- placements --------------------------------------------------------------------------------
 
@@ -44,7 +45,7 @@ void placement_free_if_unused(struct dispatcher *d, struct labels *labels)
 static void member_update(struct dispatcher *d, struct member *m, struct alert *a)
 {
     if (m->alert) {
-        group_update(m->group, m, a);
+        group_renew(m->group, m, a);
     } else {
         struct labels *group_labels = route_group_labels(m->route, d->opt.labels, a->labels);
         struct group *g = group_get(d, m->route, group_labels, a);
@@ -176,7 +177,7 @@ struct dispatcher *dispatcher_new(const struct dispatcher_options *opt)
 
 static void tell_if_held(struct dispatcher *d)
 {
-    if (d->is_held && d->flushes_open == 0)
+    if (d->is_held && d->flushes_open == 0 && !timer_is_set(&d->forget_timer))
         env_timer_after(d->opt.env, &d->held_timer, 0);
 }
 
@@ -197,7 +198,7 @@ void dispatcher_hold(struct dispatcher *d, void (*on_held)(void *owner), void *o
     tell_if_held(d);
 }
 
-void dispatcher_forget_alerts(struct dispatcher *d)
+static void stop_listening(struct dispatcher *d)
 {
     while (list_take_first(&d->waiters))
         continue;
@@ -205,22 +206,53 @@ void dispatcher_forget_alerts(struct dispatcher *d)
     env_timer_cancel(d->opt.env, &d->start_timer);
     env_timer_cancel(d->opt.env, &d->wait_timer);
     alerts_walk_cancel(&d->loading);
-    map_each (struct group, g, &d->groups) {
-        while (g->member_count > 0)
+}
+
+// No group is made any more, so the cursor holds. False: the slice is over. NULL: it never is.
+static bool empty_groups(struct dispatcher *d, struct slice *slice)
+{
+    struct group *g;
+    for (size_t next = d->forgotten; (g = map_next(&d->groups, &next)) != NULL;
+         d->forgotten = next) {
+        while (g->member_count > 0) {
+            if (slice && !slice_goes_on(slice))
+                return false;
             group_leave(g, g->members[g->member_count - 1]);
+        }
         group_forget_ends(g);
         if (group_is_over(g))
-            group_free(g);
+            group_dissolve(g);
     }
+    return true;
+}
+
+static void forget_slice(void *owner)
+{
+    struct dispatcher *d = owner;
+    struct slice slice = slice_begin(d->opt.env, FORGET_SLICE);
+    if (!empty_groups(d, &slice))
+        env_timer_after(d->opt.env, &d->forget_timer, 0);
+    tell_if_held(d);
+}
+
+void dispatcher_forget_alerts(struct dispatcher *d)
+{
+    stop_listening(d);
+    d->is_replaced = true;
+    env_timer_cancel(d->opt.env, &d->held_timer);
+    timer_init(&d->forget_timer, forget_slice, d);
+    forget_slice(d);
 }
 
 void dispatcher_free(struct dispatcher *d)
 {
     if (!d)
         return;
-    dispatcher_forget_alerts(d);
+    stop_listening(d);
+    env_timer_cancel(d->opt.env, &d->forget_timer);
+    empty_groups(d, NULL);
     map_each (struct group, g, &d->groups)
-        group_free(g);
+        group_dissolve(g);
     env_timer_cancel(d->opt.env, &d->flush_timer);
     env_timer_cancel(d->opt.env, &d->held_timer);
     map_done(&d->groups);
@@ -263,6 +295,11 @@ const struct labels *dispatcher_group_labels(const struct dispatcher *d, str gro
 struct group *dispatcher_next(const struct dispatcher *d, size_t *cursor)
 {
     return map_next(&d->groups, cursor);
+}
+
+struct group *dispatcher_walk_next(struct dispatcher *d, struct map_walk *w)
+{
+    return map_walk_next(&d->groups, w);
 }
 
 size_t dispatcher_group_count(const struct dispatcher *d)

@@ -71,7 +71,8 @@ void dispatcher_free(struct dispatcher *d); // cancels everything; NULL is fine
 // From now on no flush begins, and of those under way only messages on the wire come to their end.
 // on_held is called once there are none, never inside this call. Groups can still be looked at.
 void dispatcher_hold(struct dispatcher *d, void (*on_held)(void *owner), void *owner);
-// Of one that is held: gives back its alerts, which another dispatcher has.
+// Of one that is held: gives back its alerts, which another dispatcher has, in slices. on_held
+// waits for the last.
 void dispatcher_forget_alerts(struct dispatcher *d);
 
 // Have all alerts been loaded, and has start_at passed? Until then nothing is flushed, and there is
@@ -103,7 +104,8 @@ const struct labels *dispatcher_group_labels(const struct dispatcher *d, str gro
 // All groups, in no particular order: for (size_t i = 0; (g = dispatcher_next(d, &i)); ).
 // Borrowed, like everything below, until the loop's next turn.
 struct group *dispatcher_next(const struct dispatcher *d, size_t *cursor);
-struct group *dispatcher_find(const struct dispatcher *d, str group_key); // or NULL
+struct group *dispatcher_walk_next(struct dispatcher *d, struct map_walk *w); // over several turns
+struct group *dispatcher_find(const struct dispatcher *d, str group_key);     // or NULL
 size_t dispatcher_group_count(const struct dispatcher *d);
 
 const struct route *group_route(const struct group *g);

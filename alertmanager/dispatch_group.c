@@ -138,7 +138,7 @@ bool group_is_over(const struct group *g)
     return g->member_count == 0 && g->told_end_count == 0 && list_is_empty(&g->flushes);
 }
 
-void group_free(struct group *g)
+void group_dissolve(struct group *g)
 {
     assert(g->member_count == 0);
     struct dispatcher *d = g->dispatcher;
@@ -232,7 +232,7 @@ void group_join(struct group *g, struct member *m, struct alert *a)
     member_count_restored(g, a);
 }
 
-void group_update(struct group *g, struct member *m, struct alert *a)
+void group_renew(struct group *g, struct member *m, struct alert *a)
 {
     forget_rendered(g);
     struct alert *before = m->alert;
@@ -327,7 +327,7 @@ static void drop_ended(struct group_flush *f)
         if (opt->on_resolved)
             opt->on_resolved(opt->owner, &g->notify, a);
         struct member *m = group_find_member(g, a->labels);
-        if (!m || m->alert != a)
+        if (!m || m->alert != a || g->dispatcher->is_replaced)
             continue;
         group_keep_end(g, f->resolved[i]);
         group_leave(g, m);
@@ -352,7 +352,7 @@ static void on_flushed(void *owner, bool ok, const struct err *err)
     flush_free(f);
     group_forget_old_ends(g);
     if (group_is_over(g)) {
-        group_free(g);
+        group_dissolve(g);
         return;
     }
     group_run_tick(g);

@@ -98,6 +98,9 @@ struct dispatcher {
     bool is_held;
     size_t flushes_open;
     struct timer held_timer; // to say that these have ended
+    bool is_replaced;        // what is left of its members counts no more
+    size_t forgotten;        // the groups before this cursor are empty
+    struct timer forget_timer;
 
     struct alerts_walk loading; // of what the store held
     struct list waiters;
@@ -108,11 +111,11 @@ struct dispatcher {
 // alert. NULL: there are too many groups.
 struct group *group_get(struct dispatcher *d, const struct route *route,
                         struct labels *group_labels /* takes */, const struct alert *first);
-void group_free(struct group *g);          // without members; ends its flush
+void group_dissolve(struct group *g);      // without members; ends its flush
 bool group_is_over(const struct group *g); // nothing in it will ever have to be told
 
 void group_join(struct group *g, struct member *m, struct alert *a);
-void group_update(struct group *g, struct member *m, struct alert *a); // a newer version
+void group_renew(struct group *g, struct member *m, struct alert *a); // a newer version
 void group_leave(struct group *g, struct member *m); // and frees a placement without members
 
 // Queues the group for flushing if a tick is waiting for it and nothing stands against it.

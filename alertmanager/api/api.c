@@ -56,12 +56,19 @@ struct api *api_new(struct am *am)
     return a;
 }
 
-void api_free(struct api *a)
+void api_abandon_all(struct api *a)
 {
     if (!a)
         return;
     list_each_safe (node, &a->requests)
         web_abandon(list_item(node, struct web_request, node));
+}
+
+void api_free(struct api *a)
+{
+    if (!a)
+        return;
+    api_abandon_all(a);
     regex_free(a->cors_origins);
     pages_free(a->pages);
     mem_free(a);

@@ -35,6 +35,7 @@ struct api {
 
 struct api *api_new(struct am *am);
 void api_free(struct api *a);                        // NULL is fine
+void api_abandon_all(struct api *a);                 // open requests; the same
 void am_serve(void *owner, struct http_exchange *x); // http_server_options.handle; owner: the am
 void am_prepare(const void *owner, struct http_exchange *x); // and its .prepare
 

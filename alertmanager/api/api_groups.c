@@ -3,7 +3,7 @@
 //
 //   wait until groups are loaded ─► collect references ─► sort ─► filter ─► answer in pieces
 //
-// Sorting and filtering are done in slices. Filtering also finds out in which receivers' groups an
+// All three are done in slices. Filtering also finds out in which receivers' groups an
 // alert is: each of its entries lists all.
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
@@ -41,6 +41,7 @@ struct group_list {
     struct api_query query;
     struct config *config; // a reference
     struct arena mem;
+    struct map_walk walk; // over the groups of that configuration
     struct listed_group *groups;
     size_t count;
     struct group_sort sort;    // `from` is the order of the answer in the end
@@ -51,21 +52,28 @@ struct group_list {
     struct api_list answer;
 };
 
-static void list_free(void *owner)
+static void drop_groups(struct group_list *l)
 {
-    struct group_list *l = owner;
-    list_remove(&l->waiter.node);
-    env_timer_cancel(l->am->env, &l->timer);
+    map_walk_end(&l->walk);
     for (size_t i = 0; i < l->count; i++) {
         for (size_t j = 0; j < l->groups[i].count; j++)
             alert_unref(l->groups[i].alerts[j]);
         labels_unref(l->groups[i].labels);
         labels_unref(l->groups[i].route_labels);
     }
+    l->count = 0;
+    config_unref(take(&l->config));
+    arena_done(&l->mem);
+}
+
+static void list_free(void *owner)
+{
+    struct group_list *l = owner;
+    list_remove(&l->waiter.node);
+    env_timer_cancel(l->am->env, &l->timer);
+    drop_groups(l);
     map_done(&l->receivers);
     api_query_done(&l->query);
-    config_unref(l->config);
-    arena_done(&l->mem);
     mem_free(l);
 }
 
@@ -299,28 +307,43 @@ static void collect_group(struct group_list *l, struct group *g, struct listed_g
         to->alerts[i] = alert_ref(group_alert_at(g, i).alert);
 }
 
-static void collect(void *owner)
+static void begin_sorting(struct group_list *l)
 {
-    struct group_list *l = owner;
-    const struct dispatcher *d = l->am->runtime->dispatcher;
-    struct group *g;
-    size_t count = 0;
-    l->config = config_ref(l->am->runtime->config);
-    for (size_t i = 0; (g = dispatcher_next(d, &i)) != NULL;)
-        count += is_wanted(l, g);
-    l->groups = arena_array(&l->mem, struct listed_group, count + 1);
-    for (size_t i = 0; (g = dispatcher_next(d, &i)) != NULL;) {
-        if (is_wanted(l, g))
-            collect_group(l, g, &l->groups[l->count++]);
-    }
     l->sort = (struct group_sort){
-        .from = arena_array(&l->mem, struct listed_group *, count + 1),
-        .to = arena_array(&l->mem, struct listed_group *, count + 1),
+        .from = arena_array(&l->mem, struct listed_group *, l->count + 1),
+        .to = arena_array(&l->mem, struct listed_group *, l->count + 1),
         .width = 1,
     };
     for (size_t i = 0; i < l->count; i++)
         l->sort.from[i] = &l->groups[i];
+    timer_init(&l->timer, sort_slice, l);
     sort_slice(l);
+}
+
+// After a reload it begins anew.
+static void collect_slice(void *owner)
+{
+    struct group_list *l = owner;
+    struct dispatcher *d = l->am->runtime->dispatcher;
+    if (l->config != l->am->runtime->config) {
+        drop_groups(l);
+        if (!dispatcher_is_loaded(d)) {
+            dispatcher_wait_loaded(d, &l->waiter);
+            return;
+        }
+        l->config = config_ref(l->am->runtime->config);
+        l->groups = arena_alloc_raw(&l->mem, (dispatcher_group_count(d) + 1) * sizeof(*l->groups));
+    }
+    struct slice slice = slice_begin(l->am->env, API_LIST_SLICE);
+    for (struct group *g; (g = dispatcher_walk_next(d, &l->walk)) != NULL;) {
+        if (is_wanted(l, g))
+            collect_group(l, g, &l->groups[l->count++]);
+        if (!slice_goes_on(&slice)) {
+            env_timer_after(l->am->env, &l->timer, 0);
+            return;
+        }
+    }
+    begin_sorting(l);
 }
 
 void api_get_groups(struct web_request *r, str id)
@@ -333,11 +356,8 @@ void api_get_groups(struct web_request *r, str id)
     l->r = r;
     l->am = r->am;
     l->query = query;
-    l->waiter = (struct dispatch_waiter){.on_loaded = collect, .owner = l};
-    timer_init(&l->timer, sort_slice, l);
+    l->waiter = (struct dispatch_waiter){.on_loaded = collect_slice, .owner = l};
+    timer_init(&l->timer, collect_slice, l);
     web_on_cancel(r, list_free, l);
-    if (dispatcher_is_loaded(r->am->runtime->dispatcher))
-        collect(l);
-    else
-        dispatcher_wait_loaded(r->am->runtime->dispatcher, &l->waiter);
+    collect_slice(l);
 }

@@ -8,7 +8,7 @@ from collections.abc import Callable
 import harness
 import sites
 from harness import Alertmanager, wait_for
-from measuring import Stub, Trial, cpu_seconds, load, memory_mb, peak_mb, start_seconds
+from measuring import Stub, Trial, core_thread_seconds, cpu_seconds, load, memory_mb, peak_mb, start_seconds
 
 GROWTH_MOST = 1.5
 FINDS_ONE = "?filter=instance%3D%2210.0.3.7:9100%22"
@@ -59,6 +59,20 @@ def few(t: Trial) -> None:
     am = alertmanager(t, sites.config()).start()
     t.add("CPU per first arrival (ours: durable)", "µs", post_us(am, 10_000), most=4)
     t.add("CPU per re-posted alert", "µs", post_us(am, 10_000, rounds=5 if t.peer else 50), most=1.2)
+    t.add_turns(am.address)
+
+
+@load("alertmanager/senders")
+def senders(t: Trial) -> None:
+    """So many connections that most are served by other loops than the core thread's."""
+    am = alertmanager(t, sites.config()).start()
+    sites.post(am, 10_000)
+    rounds, core, began = 5 if t.peer else 200, core_thread_seconds(am), time.monotonic()
+    cpu = cpu_of(am, lambda: sites.post(am, 10_000, rounds=rounds, connections=64))
+    t.add("alerts re-posted over 64 connections", "1/s", rounds * 10_000 / (time.monotonic() - began))
+    t.add("CPU per alert", "µs", cpu / (rounds * 10_000) * 1e6)
+    if not t.peer:
+        t.add("of that on the core thread", "%", (core_thread_seconds(am) - core) / cpu * 100)
     t.add_turns(am.address)
 
 
@@ -140,6 +154,8 @@ def busy(t: Trial) -> None:
     sites.post_sources(am, 1_000)
     sites.post(am, 100_000, groups=10_000, rounds=4, age=1)
     wait_messages(am, hook, 10_000 - 256)
+    expect("a reload's status", harness.request("POST", am.address, "/-/reload").status, 200)
+    expect("alerts in groups", listed(am, "/groups"), 101_000)
     t.add_turns(am.address)
 
 
@@ -162,16 +178,25 @@ def flush(t: Trial) -> None:
     t.add_turns(am.address)
 
 
-@load("alertmanager/storm")
-def storm(t: Trial) -> None:
-    """One of three members tells 10,000 groups: from its first message until the others have all entries."""
-    hook = Stub(t.world)
-    sender, *others = members = [alertmanager(t, sites.config(hook, "group", wait=3), name, True) for name in "abc"]
+def cluster_of_three(t: Trial, config: str) -> list[Alertmanager]:
+    sender, *_ = members = [alertmanager(t, config, name, True) for name in "abc"]
     for am in members:
         am.introduce([sender] * (am is not sender))
         am.argv += ["--cluster.peer-timeout=1s", "--cluster.settle-timeout=1s"]
         am.start()
     wait_for("the cluster", lambda: all(am.is_settled(3) for am in members), alive=members)
+    return members
+
+
+def entries_merged(members: list[Alertmanager]) -> float:
+    return min(am.metric("alertmanager_nflog_gossip_messages_propagated_total") for am in members)
+
+
+@load("alertmanager/storm")
+def storm(t: Trial) -> None:
+    """One of three members tells 10,000 groups: from its first message until the others have all entries."""
+    hook = Stub(t.world)
+    sender, *others = members = cluster_of_three(t, sites.config(hook, "group", wait=3))
     sites.post(sender, 10_000, groups=10_000, age=1)
     wait_for("the first message", hook.other_requests, every=0, alive=members)
     began, merged = time.monotonic(), 0.0
@@ -179,7 +204,7 @@ def storm(t: Trial) -> None:
     told = time.monotonic()
     while merged < 10_000 and time.monotonic() < told + 5:
         time.sleep(0.005)
-        merged = min(am.metric("alertmanager_nflog_gossip_messages_propagated_total") for am in others)
+        merged = entries_merged(others)
     t.add("log entries of 10,000 groups that reach both other members", "1/s", merged / (time.monotonic() - began),
           least=20_000)
     if merged >= 10_000:

@@ -61,6 +61,11 @@ def cpu_seconds(process: harness.Process) -> float:
     return time.clock_gettime(~process.pid << 3 | 2)
 
 
+def core_thread_seconds(process: harness.Process) -> float:
+    with open(f"/proc/{process.pid}/schedstat", encoding="ascii") as f:
+        return int(f.read().split()[0]) / 1e9
+
+
 def memory_mb(process: harness.Process) -> float:
     return process.memory_kb() / 1024
 
