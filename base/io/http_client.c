@@ -2,28 +2,15 @@
 #include "base/io/http_client.h"
 
 #include "base/core/alloc.h"
-#include "base/core/hash.h"
-#include "base/core/map.h"
 #include "base/io/dns.h"
 #include "base/io/http_auth.h"
+#include "base/io/http_lines.h"
 
 #define EASY_POOL_MAX  256
 #define CALLS_PER_TURN 32 // begin: curl looks at all new ones in one go, 25 µs each
 // While answers wait for us. Beginning more than end would open thousands of connections, each of
 // which makes all calls dearer, until hardly any gets done.
 #define CALLS_PER_TURN_BEHIND 2
-
-// The calls of one requester to one host.
-struct http_line {
-    const void *requester;
-    char *host; // "https://name:443"
-    uint64_t hash;
-    struct list waiting; // struct http_call
-    uint32_t in_flight;
-    uint32_t call_count;
-    struct list *stands_in; // one of http_client's three; NULL: nothing may begin
-    struct list link;
-};
 
 struct http_client {
     struct env_uv *env;
@@ -38,17 +25,10 @@ struct http_client {
     bool is_behind;      // an answer was put off since the last pump_timer
     bool has_plain_answer;
     struct buf sockets; // enum socket_state, a byte for each descriptor
-    struct map lines;   // struct http_line
-    // Lines with a call that may begin, by whether others of theirs are under way. Of the idle
-    // ones, those whose call has a body go first: an alert does not wait behind 10,000 queries.
-    struct list telling_lines, idle_lines, busy_lines;
+    struct http_lines lines;
     struct list calls;    // every struct http_call
     struct list finished; // collected from curl, owners not yet told
     uint32_t call_count;
-    uint32_t in_flight;
-    uint32_t in_flight_max;
-    uint32_t per_line_max;
-    uint64_t seed;
     CURL *pool[EASY_POOL_MAX];
     size_t pool_count;
     bool is_closing;
@@ -56,69 +36,6 @@ struct http_client {
 
 static void client_pump(struct http_client *c);
 static void call_enqueue(struct http_call *call);
-
-// ---- lines ---------------------------------------------------------------------------------
-
-struct line_key {
-    const void *requester;
-    str host;
-};
-
-static bool line_matches(const void *item, const void *key)
-{
-    const struct http_line *l = item;
-    const struct line_key *k = key;
-    return l->requester == k->requester && str_eq(str_c(l->host), k->host);
-}
-
-static struct http_line *line_get(struct http_client *c, const void *requester, str scheme,
-                                  str name, uint16_t port)
-{
-    defer(buf_done) struct buf host = {0};
-    buf_put_lower(&host, scheme);
-    buf_put(&host, S("://"));
-    buf_put_lower(&host, name);
-    buf_put_c(&host, ':');
-    buf_put_u64(&host, port);
-    struct line_key key = {requester, buf_str(&host)};
-    uint64_t hash = hash_mix(hash_seeded(c->seed, key.host), (uintptr_t)requester);
-    struct http_line *l = map_find(&c->lines, hash, line_matches, &key);
-    if (l)
-        return l;
-    l = mem_new(struct http_line);
-    l->requester = requester;
-    l->host = mem_dup(key.host);
-    l->hash = hash;
-    list_init(&l->waiting);
-    map_insert(&c->lines, hash, l);
-    return l;
-}
-
-static void line_update(struct http_client *c, struct http_line *l)
-{
-    struct list *place = list_is_empty(&l->waiting)       ? NULL
-                         : l->in_flight == 0              ? &c->idle_lines
-                         : l->in_flight < c->per_line_max ? &c->busy_lines
-                                                          : NULL;
-    if (place == &c->idle_lines && list_item(l->waiting.next, struct http_call, link)->body.n)
-        place = &c->telling_lines;
-    if (place == l->stands_in)
-        return;
-    list_remove(&l->link);
-    l->stands_in = place;
-    if (place)
-        list_append(place, &l->link);
-}
-
-static void line_leave(struct http_client *c, struct http_line *l)
-{
-    if (--l->call_count)
-        return;
-    list_remove(&l->link);
-    map_remove_item(&c->lines, l->hash, l);
-    mem_free(l->host);
-    mem_free(l);
-}
 
 // ---- sockets -------------------------------------------------------------------------------
 
@@ -198,15 +115,7 @@ static void call_withdraw(struct http_call *call)
     if (call->query)
         dns_cancel(take(&call->query));
     call_hang_up(call);
-    struct http_line *l = take(&call->line);
-    if (!l)
-        return;
-    if (call->state != CALL_WAITING) {
-        l->in_flight--;
-        c->in_flight--;
-    }
-    line_update(c, l);
-    line_leave(c, l);
+    http_lines_leave(&c->lines, call);
 }
 
 static void call_free(struct http_call *call)
@@ -317,41 +226,16 @@ static void on_dial_timer(void *owner)
     call_dial(call);
 }
 
-static void call_begin(struct http_call *call)
-{
-    call->line->in_flight++;
-    call->client->in_flight++;
-    call_dial_first(call);
-}
-
-// Whose turn it is. A part of the places is for those who have no call under way, so that slow
-// answers to some leave room for all others.
-static struct list *next_line(struct http_client *c)
-{
-    if (!list_is_empty(&c->telling_lines) && c->in_flight < c->in_flight_max)
-        return c->telling_lines.next;
-    if (!list_is_empty(&c->idle_lines) && c->in_flight < c->in_flight_max)
-        return c->idle_lines.next;
-    if (!list_is_empty(&c->busy_lines) && c->in_flight < c->in_flight_max / 4 * 3)
-        return c->busy_lines.next;
-    return NULL;
-}
-
 static void client_pump(struct http_client *c)
 {
-    for (struct list *node; !c->is_closing && (node = next_line(c)) != NULL;) {
+    while (!c->is_closing && http_lines_have_next(&c->lines)) {
         if (c->begun == CALLS_PER_TURN) {
             if (!timer_is_set(&c->pump_timer))
                 timer_queue_set(&c->env->timers, &c->pump_timer, (mono_ns)uv_hrtime());
             return;
         }
         c->begun++;
-        struct http_line *l = list_item(node, struct http_line, link);
-        struct list *first = list_take_first(&l->waiting);
-        call_begin(list_item(first, struct http_call, link));
-        list_remove(&l->link); // to the end of those who wait
-        l->stands_in = NULL;
-        line_update(c, l);
+        call_dial_first(http_lines_take_next(&c->lines));
     }
 }
 
@@ -375,11 +259,7 @@ static void call_enqueue(struct http_call *call)
     }
     if (call->first_hostname.n == 0)
         call->first_hostname = call->hostname;
-    call->line = line_get(c, call->requester, scheme, call->hostname, call->port);
-    call->line->call_count++;
-    call->state = CALL_WAITING;
-    list_append(&call->line->waiting, &call->link);
-    line_update(c, call->line);
+    http_lines_join(&c->lines, call, scheme);
     client_pump(c);
 }
 
@@ -652,14 +532,7 @@ struct http_client *http_client_new(struct env_uv *e)
         panic("cannot initialise libcurl");
     struct http_client *c = mem_new(struct http_client);
     c->env = e;
-    c->seed = rand_u64(&e->rand);
-    c->per_line_max =
-        e->options.http_per_line_max ? e->options.http_per_line_max : HTTP_PER_LINE_MAX;
-    c->in_flight_max =
-        e->options.http_in_flight_max ? e->options.http_in_flight_max : HTTP_IN_FLIGHT_MAX;
-    list_init(&c->telling_lines);
-    list_init(&c->idle_lines);
-    list_init(&c->busy_lines);
+    http_lines_init(&c->lines, e);
     list_init(&c->calls);
     list_init(&c->finished);
     timer_init(&c->timer, on_curl_timer_fired, c);
@@ -695,7 +568,7 @@ void http_client_free(struct http_client *c)
     timer_queue_cancel(&c->env->timers, &c->timer);
     timer_queue_cancel(&c->env->timers, &c->pump_timer);
     list_remove(&c->hook.link);
-    map_done(&c->lines);
+    map_done(&c->lines.by_key);
     buf_done(&c->sockets);
     mem_free(c);
 }

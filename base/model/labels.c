@@ -273,9 +273,7 @@ str labels_value(const struct labels *l, str name, bool *ret_has)
 
 static inline bool name_is_before(str a, str b)
 {
-    if (a.n && b.n && a.p[0] != b.p[0]) // mostly
-        return (uint8_t)a.p[0] < (uint8_t)b.p[0];
-    return str_cmp(a, b) < 0;
+    return label_name_cmp(a, b) < 0;
 }
 
 static void label_insertion_sort(struct label *labels, size_t count)

@@ -96,6 +96,11 @@ str labels_value(const struct labels *l, str name, bool *ret_has);
 
 // ---- plain arrays of labels, for parsers and evaluation ----------------------------------------
 
+static inline int label_name_cmp(str a, str b) // most differ at once
+{
+    return a.n && b.n && a.p[0] != b.p[0] ? (uint8_t)a.p[0] - (uint8_t)b.p[0] : str_cmp(a, b);
+}
+
 void label_sort(struct label *labels, size_t count);          // by name, stable
 size_t label_sort_unique(struct label *labels, size_t count); // last one wins; new count
 const struct label *label_find(const struct label *labels, size_t count, str name); // linear
