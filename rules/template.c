@@ -155,7 +155,7 @@ enum rule_expand rule_text_expand(const struct rule_template_env *te, struct rul
         return RULE_EXPAND_FAILED;
     }
     struct rule_tpl_context context = {
-        .now = env_now(te->env),
+        .clock = te->env,
         .external_url = te->external_url_full,
         .path_prefix = te->external_path,
         .query = answer_query,

@@ -135,7 +135,8 @@ static const struct rule_tpl_context *context_of(const struct tpl_call *call)
 
 static bool fn_now(TPL_ARGS)
 {
-    struct gotime t = gotime_from_ns(context_of(call)->now);
+    const struct rule_tpl_context *context = context_of(call);
+    struct gotime t = gotime_from_ns(context->clock ? env_now(context->clock) : context->now);
     *ret = tpl_f64((double)t.unix_s);
     return true;
 }

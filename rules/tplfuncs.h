@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // tplfuncs.h: the functions of vmalert's templates, beside the language's own.
 #pragma once
+#include "base/env.h"
 #include "rules/tpldata.h"
 
 // Passed as tpl_run.context.
 struct rule_tpl_context {
+    struct env *clock; // for `now`; NULL: that is
     time_ns now;
     str external_url; // full, with a host name
     str path_prefix;  // its decoded path

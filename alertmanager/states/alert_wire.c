@@ -101,12 +101,12 @@ static size_t take_labels(struct cursor *c, struct arena *mem, struct label **re
         cursor_fail(c);
     if (c->failed)
         return 0;
-    struct label *labels = arena_array(mem, struct label, count + 1);
+    struct label *labels = arena_alloc_raw(mem, (count + 1) * sizeof(*labels));
     for (size_t i = 0; i < count && !c->failed; i++) {
         labels[i].name = take_text(c);
         labels[i].value = take_text(c);
         if (!label_name_is_valid(NAME_UTF8, labels[i].name) || !utf8_is_valid(labels[i].value) ||
-            (i > 0 && str_cmp(labels[i - 1].name, labels[i].name) >= 0))
+            (i > 0 && label_name_cmp(labels[i - 1].name, labels[i].name) >= 0))
             cursor_fail(c);
     }
     *ret = labels;

@@ -6,12 +6,83 @@
 #include "base/core/sort.h"
 #include "base/core/utf8.h"
 #include "base/text/pb.h"
+#include "base/text/pb_wire.h"
 
 // ---- reading ------------------------------------------------------------------------------------
 
-static time_ns timestamp_read(const Nflogpb__Timestamp *t) // absent: 1970, as upstream reads it
+// By hand, in one pass and without copies: a restart reads all entries, and a storm brings them by
+// the ten thousand. The numbers are nflog.proto's; the fuzzer holds this against protobuf-c.
+
+struct timestamp { // absent: 1970, as upstream reads it
+    int64_t seconds;
+    int32_t nanos;
+};
+
+struct fields {
+    struct arena *mem;
+    str group_key, name, integration; // in the record
+    uint32_t idx;
+    struct timestamp timestamp, expires_at;
+    struct buf firing, resolved; // uint64_t
+    bool has_receiver, has_data, has_bad_text;
+};
+
+// Reads the value behind a tag. False: it is none of this message's.
+typedef bool field_fn(struct cursor *c, uint64_t tag, void *to);
+
+static inline bool read_fields(str message, field_fn *read, void *to)
 {
-    return t ? pb_time(t->seconds, t->nanos) : 0;
+    struct cursor c = cursor_from(message);
+    while (cursor_left(&c) > 0) {
+        uint64_t tag = pb_read_tag(&c);
+        if (!read(&c, tag, to))
+            pb_skip_value(&c, tag);
+    }
+    return !c.failed;
+}
+
+static inline void read_message(struct cursor *c, field_fn *read, void *to)
+{
+    if (!read_fields(pb_read_bytes(c), read, to))
+        cursor_fail(c);
+}
+
+static bool timestamp_field(struct cursor *c, uint64_t tag, void *to)
+{
+    struct timestamp *t = to;
+    if (tag == PB_TAG(1, PB_VARINT))
+        t->seconds = (int64_t)cursor_uvarint(c);
+    else if (tag == PB_TAG(2, PB_VARINT))
+        t->nanos = (int32_t)cursor_uvarint(c);
+    else
+        return false;
+    return true;
+}
+
+static bool receiver_field(struct cursor *c, uint64_t tag, void *to)
+{
+    struct fields *f = to;
+    if (tag == PB_TAG(1, PB_BYTES))
+        f->name = pb_read_bytes(c);
+    else if (tag == PB_TAG(2, PB_BYTES))
+        f->integration = pb_read_bytes(c);
+    else if (tag == PB_TAG(3, PB_VARINT))
+        f->idx = (uint32_t)cursor_uvarint(c);
+    else
+        return false;
+    return true;
+}
+
+// One, or many that are packed.
+static void read_hashes(struct cursor *c, uint64_t tag, struct buf *out)
+{
+    struct cursor packed = cursor_from(pb_read_value(c, tag));
+    while (cursor_left(&packed) > 0) {
+        uint64_t hash = cursor_uvarint(&packed);
+        buf_put(out, str_from(&hash, sizeof(hash)));
+    }
+    if (packed.failed)
+        cursor_fail(c);
 }
 
 static bool data_is_valid(const Nflogpb__ReceiverDataEntry *d)
@@ -23,15 +94,58 @@ static bool data_is_valid(const Nflogpb__ReceiverDataEntry *d)
            utf8_is_valid(pb_str(d->value->str_val));
 }
 
-static bool entry_is_valid(const Nflogpb__MeshEntry *m, struct err *err)
+static void check_data(struct cursor *c, struct fields *f)
 {
-    if (!m->entry || !m->entry->receiver)
+    const Nflogpb__ReceiverDataEntry *d =
+        pb_unpack(&nflogpb__receiver_data_entry__descriptor, pb_read_bytes(c), f->mem, NULL);
+    f->has_data = true;
+    f->has_bad_text |= d && !data_is_valid(d);
+    if (!d)
+        cursor_fail(c);
+}
+
+static bool entry_field(struct cursor *c, uint64_t tag, void *to)
+{
+    struct fields *f = to;
+    f->has_receiver |= tag == PB_TAG(2, PB_BYTES);
+    if (tag == PB_TAG(1, PB_BYTES))
+        f->group_key = pb_read_bytes(c);
+    else if (tag == PB_TAG(2, PB_BYTES))
+        read_message(c, receiver_field, f);
+    else if (tag == PB_TAG(5, PB_BYTES))
+        read_message(c, timestamp_field, &f->timestamp);
+    else if (tag == PB_TAG(6, PB_BYTES) || tag == PB_TAG(6, PB_VARINT))
+        read_hashes(c, tag, &f->firing);
+    else if (tag == PB_TAG(7, PB_BYTES) || tag == PB_TAG(7, PB_VARINT))
+        read_hashes(c, tag, &f->resolved);
+    else if (tag == PB_TAG(8, PB_BYTES))
+        check_data(c, f);
+    else
+        return false;
+    return true;
+}
+
+static bool mesh_entry_field(struct cursor *c, uint64_t tag, void *to)
+{
+    struct fields *f = to;
+    if (tag == PB_TAG(1, PB_BYTES))
+        read_message(c, entry_field, f);
+    else if (tag == PB_TAG(2, PB_BYTES))
+        read_message(c, timestamp_field, &f->expires_at);
+    else
+        return false;
+    return true;
+}
+
+static bool record_read(str record, struct fields *f, struct err *err)
+{
+    if (!read_fields(record, mesh_entry_field, f))
+        return err_set(err, ERR_SYNTAX, "malformed nflogpb.MeshEntry");
+    if (!f->has_receiver)
         return err_set(err, ERR_SYNTAX, "invalid state");
-    const Nflogpb__Receiver *r = m->entry->receiver;
-    bool is_valid = utf8_is_valid(pb_str(r->group_name)) && utf8_is_valid(pb_str(r->integration));
-    for (size_t i = 0; i < m->entry->n_receiver_data && is_valid; i++)
-        is_valid = data_is_valid(m->entry->receiver_data[i]);
-    return is_valid || err_set(err, ERR_SYNTAX, "string field contains invalid UTF-8");
+    if (f->has_bad_text || !utf8_is_valid(f->name) || !utf8_is_valid(f->integration))
+        return err_set(err, ERR_SYNTAX, "string field contains invalid UTF-8");
+    return true;
 }
 
 static int hash_cmp(const void *a, const void *b)
@@ -52,14 +166,9 @@ static size_t hashes_unique(uint64_t *hashes, size_t count)
     return kept;
 }
 
-// Where the text stands in the record. protobuf-c copies what it reads, but every field is
-// somewhere in the record as it is, and any place with those bytes will do.
-static struct nflog_span span_find(str record, ProtobufCBinaryData field)
+static struct nflog_span span_of(str record, str part)
 {
-    str text = pb_str(field);
-    size_t at = str_find_str(record, text);
-    assert(at != STR_NONE);
-    return (struct nflog_span){(uint32_t)at, (uint32_t)text.n};
+    return (struct nflog_span){part.n ? (uint32_t)(part.p - record.p) : 0, (uint32_t)part.n};
 }
 
 static char *entry_bytes(struct nflog_entry *e)
@@ -67,31 +176,30 @@ static char *entry_bytes(struct nflog_entry *e)
     return (char *)(e->hashes + e->firing_count + e->resolved_count);
 }
 
-static struct nflog_entry *entry_make(const Nflogpb__MeshEntry *m, str record, time_ns now)
+static struct nflog_entry *entry_make(struct fields *f, str record, time_ns now)
 {
-    Nflogpb__Entry *in = m->entry;
-    size_t firing_count = hashes_unique(in->firing_alerts, in->n_firing_alerts);
-    size_t resolved_count = hashes_unique(in->resolved_alerts, in->n_resolved_alerts);
+    size_t firing_count = hashes_unique((void *)f->firing.p, f->firing.n / sizeof(uint64_t));
+    size_t resolved_count = hashes_unique((void *)f->resolved.p, f->resolved.n / sizeof(uint64_t));
     struct nflog_entry *e =
         mem_alloc(sizeof(*e) + (firing_count + resolved_count) * sizeof(uint64_t) + record.n);
-    time_ns timestamp = timestamp_read(in->timestamp);
+    time_ns timestamp = pb_time(f->timestamp.seconds, f->timestamp.nanos);
     *e = (struct nflog_entry){
         .timestamp = timestamp,
         .notified_at = MIN(timestamp, now),
-        .expires_at = timestamp_read(m->expires_at),
-        .idx = in->receiver->idx,
+        .expires_at = pb_time(f->expires_at.seconds, f->expires_at.nanos),
+        .idx = f->idx,
         .firing_count = (uint32_t)firing_count,
         .resolved_count = (uint32_t)resolved_count,
         .record_bytes = (uint32_t)record.n,
-        .has_data = in->n_receiver_data > 0,
-        .group_key = span_find(record, in->group_key),
-        .name = span_find(record, in->receiver->group_name),
-        .integration = span_find(record, in->receiver->integration),
+        .has_data = f->has_data,
+        .group_key = span_of(record, f->group_key),
+        .name = span_of(record, f->name),
+        .integration = span_of(record, f->integration),
     };
     if (firing_count > 0)
-        memcpy(e->hashes, in->firing_alerts, firing_count * sizeof(uint64_t));
+        memcpy(e->hashes, f->firing.p, firing_count * sizeof(uint64_t));
     if (resolved_count > 0)
-        memcpy(e->hashes + firing_count, in->resolved_alerts, resolved_count * sizeof(uint64_t));
+        memcpy(e->hashes + firing_count, f->resolved.p, resolved_count * sizeof(uint64_t));
     if (record.n > 0)
         memcpy(entry_bytes(e), record.p, record.n);
     return e;
@@ -105,10 +213,8 @@ struct nflog_entry *nflog_entry_decode(str record, time_ns now, struct arena *sc
                 NFLOG_RECORD_BYTES_MAX);
         return NULL;
     }
-    const Nflogpb__MeshEntry *m = pb_unpack(&nflogpb__mesh_entry__descriptor, record, scratch, err);
-    if (!m || !entry_is_valid(m, err))
-        return NULL;
-    return entry_make(m, record, now);
+    struct fields f = {.mem = scratch, .firing.mem = scratch, .resolved.mem = scratch};
+    return record_read(record, &f, err) ? entry_make(&f, record, now) : NULL;
 }
 
 // ---- an entry's parts ---------------------------------------------------------------------------

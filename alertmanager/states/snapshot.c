@@ -16,7 +16,8 @@ void snapshot_load(str file, bool (*on_record)(void *owner, str record, struct e
     *ret = (struct snapshot_report){0};
     for (;;) {
         str record;
-        struct err err = ERR_INIT;
+        struct err err;
+        err_clear(&err);
         switch (pb_take_record(&file, SNAPSHOT_RECORD_BYTES_MAX, &record, &err)) {
         case PB_END:
             return;

@@ -34,3 +34,8 @@ bool hmac_md5(str key, str bytes, uint8_t ret[MD5_BYTES])
     return gnutls_hmac_fast(GNUTLS_MAC_MD5, bytes_of(key), key.n, bytes_of(bytes), bytes.n, ret) ==
            0;
 }
+
+bool md5(str bytes, uint8_t ret[MD5_BYTES])
+{
+    return gnutls_hash_fast(GNUTLS_DIG_MD5, bytes_of(bytes), bytes.n, ret) == 0;
+}

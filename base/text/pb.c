@@ -48,19 +48,10 @@ static bool field_takes(const ProtobufCFieldDescriptor *f, uint64_t wire_type)
 
 static bool walk(const ProtobufCMessageDescriptor *type, str bytes, struct buf *out, bool *ret_odd);
 
-// The contents of a PB_BYTES field; a message's are replaced if there is an `out`.
-static bool walk_contents(const ProtobufCFieldDescriptor *f, str *contents, struct buf *out,
-                          bool *ret_odd)
+static bool is_well_packed(const ProtobufCFieldDescriptor *f, str contents)
 {
     enum pb_wire_type element = wire_type_of(f->type);
-    if (f->type == PROTOBUF_C_TYPE_MESSAGE) {
-        if (!walk(f->descriptor, *contents, out, ret_odd))
-            return false;
-        if (out)
-            *contents = buf_str(out);
-        return true;
-    }
-    struct cursor packed = cursor_from(*contents);
+    struct cursor packed = cursor_from(contents);
     while (element != PB_BYTES && cursor_left(&packed) > 0)
         pb_skip_value(&packed, PB_TAG(f->id, element));
     return !packed.failed;
@@ -84,6 +75,21 @@ static void join_pieces(struct cursor rest, uint64_t wanted, struct buf *out)
     }
 }
 
+// A field that is a message, as protobuf-c can read it. `rest` is what follows it.
+static bool rewrite_message(const ProtobufCFieldDescriptor *f, str value, struct cursor rest,
+                            struct buf *out)
+{
+    defer(buf_done) struct buf joined = {0}, inner = {0};
+    bool is_odd = false;
+    buf_put(&joined, value);
+    if (is_single_message(f))
+        join_pieces(rest, PB_TAG(f->id, PB_BYTES), &joined);
+    if (!walk(f->descriptor, buf_str(&joined), &inner, &is_odd))
+        return false;
+    pb_put_value(out, PB_TAG(f->id, PB_BYTES), buf_str(&inner));
+    return true;
+}
+
 // False: malformed. *ret_odd: there is something that protobuf-c does not read. Appends the rest to
 // `out`, which may be NULL. As deep as the schema is; ours do not contain themselves.
 static bool walk(const ProtobufCMessageDescriptor *type, str bytes, struct buf *out, bool *ret_odd)
@@ -91,7 +97,6 @@ static bool walk(const ProtobufCMessageDescriptor *type, str bytes, struct buf *
     struct cursor c = cursor_from(bytes);
     uint64_t seen = 0; // single messages, by place in the schema
     while (cursor_left(&c) > 0) {
-        defer(buf_done) struct buf inner = {0}, joined = {0};
         const uint8_t *start = c.p;
         uint64_t tag = pb_read_tag(&c), wire_type = tag & 7;
         size_t head = pb_uvarint_bytes(tag);
@@ -113,13 +118,14 @@ static bool walk(const ProtobufCMessageDescriptor *type, str bytes, struct buf *
             if (out && seen & bit)
                 continue;
             seen |= bit;
-            if (out) {
-                buf_put(&joined, value);
-                join_pieces(c, tag, &joined);
-                value = buf_str(&joined);
-            }
         }
-        if (f && wire_type == PB_BYTES && !walk_contents(f, &value, out ? &inner : NULL, ret_odd))
+        if (f && f->type == PROTOBUF_C_TYPE_MESSAGE) {
+            if (out ? !rewrite_message(f, value, c, out)
+                    : !walk(f->descriptor, value, NULL, ret_odd))
+                return false;
+            continue;
+        }
+        if (f && wire_type == PB_BYTES && !is_well_packed(f, value))
             return false;
         if (out)
             pb_put_value(out, tag, value);

@@ -17,7 +17,7 @@ from prometheus_client.openmetrics.parser import text_string_to_metric_families 
 print(*(sample.name for family in parse(sys.stdin.read()) for sample in family.samples))
 """
 RULES = json.dumps({"groups": [{"name": "g", "interval": "1s", "rules": [{"alert": "A", "expr": "vector(1)"}]}, {
-    "name": "long", "interval": "1000h", "rules": [{"alert": f"A{i}", "expr": "nothing"} for i in range(200)]}]})
+    "name": "long", "interval": "1000h", "rules": [{"alert": f"A{i}", "expr": "nothing"} for i in range(1000)]}]})
 
 
 class Scraping(unittest.TestCase):
@@ -40,7 +40,10 @@ class Scraping(unittest.TestCase):
             sink.wait(1, alive=[am, vmalert])
             wait_for("a histogram", lambda: "vmrange" in vmalert.get("/metrics").text)
             self.check_forms(am)
-            self.assertGreater(self.check_forms(vmalert), 128 << 10)  # compressed in several pieces
+            self.assertGreater(self.check_forms(vmalert), 512 << 10)  # made and compressed in several pieces
+            series = [line.rpartition(" ")[0] for line in vmalert.get("/metrics").text.splitlines()]
+            self.assertEqual(len(series), len(set(series)))
+            self.assertEqual(sum('group="long"' in s and "alertname=" in s for s in series), 5 * 1000)
             never = world.vmalert("never", RULES, database.address, [am.address], ["-http.disableResponseCompression"]).start()
             self.assertIsNone(never.get("/metrics", headers={"Accept-Encoding": "gzip"}).headers["Content-Encoding"])
             world.stop_all()

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Records of the notification log from a peer: whatever is accepted is written as it came, and a
-// replica that reads what we write holds the same.
+// replica that reads what we write holds the same. protobuf-c reads each record as we do.
 #include "alertmanager/states/nflog.h"
+#include "alertmanager/states/nflog.pb-c.h"
+#include "alertmanager/states/nflog_wire.h"
+#include "base/text/pb.h"
 #include "tests/support/fake_env.h"
 
 static void check(bool claim)
@@ -34,8 +37,38 @@ static void use_entries(struct nflog *log)
     arena_done(&mem);
 }
 
+static bool is_time(time_ns ours, const Nflogpb__Timestamp *t)
+{
+    return ours == (t ? pb_time(t->seconds, t->nanos) : 0);
+}
+
+static void compare_with_library(str record)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct err err = ERR_INIT;
+    const Nflogpb__MeshEntry *m = pb_unpack(&nflogpb__mesh_entry__descriptor, record, &mem, NULL);
+    struct nflog_entry *e = nflog_entry_decode(record, 0, &mem, &err);
+    check(!m == str_starts(err_str(&err), S("malformed")));
+    if (!e)
+        return;
+    const Nflogpb__Entry *in = m->entry;
+    struct nflog_receiver r = nflog_entry_receiver(e);
+    check(str_eq(nflog_entry_group_key(e), pb_str(in->group_key)));
+    check(str_eq(r.name, pb_str(in->receiver->group_name)) && r.idx == in->receiver->idx);
+    check(str_eq(r.integration, pb_str(in->receiver->integration)));
+    check(is_time(e->timestamp, in->timestamp) && is_time(e->expires_at, m->expires_at));
+    check(e->firing_count <= in->n_firing_alerts && e->resolved_count <= in->n_resolved_alerts);
+    check(nflog_entry_has_firing(e, in->firing_alerts, in->n_firing_alerts));
+    check(nflog_entry_has_resolved(e, in->resolved_alerts, in->n_resolved_alerts));
+    check(e->has_data == (in->n_receiver_data > 0));
+    free(e);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
 {
+    str rest = str_from(bytes, n), record;
+    while (pb_take_record(&rest, NFLOG_RECORD_BYTES_MAX, &record, NULL) == PB_RECORD)
+        compare_with_library(record);
     struct fake_env fake;
     fake_env_init(&fake);
     fake.now = DUR_DAYS(1); // little is expired

@@ -169,10 +169,9 @@ static inline struct tpl_value tpl_f64(double f)
     return (struct tpl_value){.type = &TPL_F64, .f = f};
 }
 
-static inline struct tpl_value tpl_str(str s) // borrowed until the execution ends
-{
-    return (struct tpl_value){.type = &TPL_STRING, .s = s};
-}
+// The most frequent ones are macros: a function's result GCC builds on the stack and copies, which
+// stalls the processor. A text is borrowed until the execution ends.
+#define tpl_str(...) ((struct tpl_value){.type = &TPL_STRING, .s = (__VA_ARGS__)})
 
 static inline struct tpl_value tpl_str_of(const struct tpl_type *type, str s)
 {
@@ -189,10 +188,7 @@ static inline struct tpl_value tpl_time(const struct gotime *t) // borrowed
     return (struct tpl_value){.type = &TPL_TIME, .obj = t};
 }
 
-static inline struct tpl_value tpl_struct(const struct tpl_type *type, const void *obj)
-{
-    return (struct tpl_value){.type = type, .obj = obj};
-}
+#define tpl_struct(type_, obj_) ((struct tpl_value){.type = (type_), .obj = (obj_)})
 
 static inline struct tpl_value tpl_pointer(const struct tpl_type *type, const void *obj)
 {
@@ -206,10 +202,8 @@ static inline struct tpl_value tpl_list(const struct tpl_type *type, const void 
 }
 
 // A map of pairs already in the order of their keys, each key once (see tpl_pairs_sort).
-static inline struct tpl_value tpl_map(const struct tpl_type *type, const void *obj, size_t count)
-{
-    return (struct tpl_value){.type = type, .obj = obj, .count = (uint32_t)count};
-}
+#define tpl_map(type_, obj_, count_)                                                               \
+    ((struct tpl_value){.type = (type_), .obj = (obj_), .count = (uint32_t)(count_)})
 
 static inline enum tpl_kind tpl_kind_of(const struct tpl_value *v)
 {

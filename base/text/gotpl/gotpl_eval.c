@@ -472,13 +472,12 @@ bool exec_chain(struct tpl_exec *e, const struct node *n, const struct exec_args
         if (!eval_arg(e, n->chain.base, &TPL_RAW, &receiver))
             return false;
     }
-    for (uint32_t i = first; i < n->chain.name_count; i++) {
-        bool is_last = i + 1 == n->chain.name_count;
+    uint32_t last = n->chain.name_count - 1;
+    for (uint32_t i = first; i < last; i++) {
         struct tpl_value next = tpl_nothing();
-        if (!eval_field(e, n, n->chain.names[i], is_last ? args : &NO_ARGS, &receiver, &next))
+        if (!eval_field(e, n, n->chain.names[i], &NO_ARGS, &receiver, &next))
             return false;
         receiver = next;
     }
-    *ret = receiver;
-    return true;
+    return eval_field(e, n, n->chain.names[last], args, &receiver, ret);
 }

@@ -165,12 +165,14 @@ bool exec_pipeline(struct tpl_exec *e, const struct node *pipe, struct tpl_value
     if (!enter(e))
         return false;
     e->node = pipe;
-    struct tpl_value value = tpl_nothing();
+    *ret = tpl_nothing(); // built in place: the copy of a value just written stalls the processor
     bool is_good = exec_step(e);
     for (uint32_t i = 0; is_good && i < pipe->pipe.command_count; i++) {
-        struct tpl_value final = value;
-        is_good = eval_command(e, pipe->pipe.commands[i], i ? &final : NULL, &value);
-        value.is_slot = false; // dig one level down into an `any`
+        struct tpl_value final;
+        if (i > 0)
+            final = *ret;
+        is_good = eval_command(e, pipe->pipe.commands[i], i ? &final : NULL, ret);
+        ret->is_slot = false; // dig one level down into an `any`
     }
     leave(e);
     if (!is_good)
@@ -178,11 +180,10 @@ bool exec_pipeline(struct tpl_exec *e, const struct node *pipe, struct tpl_value
     for (uint32_t i = 0; i < pipe->pipe.decl_count; i++) {
         str name = pipe->pipe.decls[i]->chain.names[0];
         if (!pipe->pipe.is_assign)
-            exec_push(e, name, value);
-        else if (!set_variable(e, name, &value))
+            exec_push(e, name, *ret);
+        else if (!set_variable(e, name, ret))
             return false;
     }
-    *ret = value;
     return true;
 }
 

@@ -533,6 +533,34 @@ static void many_groups_come_sorted(void **state)
     api_world_stop(&w);
 }
 
+// At each of the list's first slices; the dispatcher that is replaced takes several, too.
+static void a_list_of_groups_is_of_one_configuration(void **state)
+{
+    (void)state;
+    for (int steps = 0; steps < 4; steps++) {
+        struct api_world w;
+        api_world_start(&w, "route: {receiver: d, group_by: [n], group_wait: 1h}\n"
+                            "receivers:\n- name: d\n");
+        check_answer(&w, "POST", ALERTS, many_alerts(&w, 3001), 200, "");
+        api_world_begin(&w, "GET", ALERTS "/groups", NULL, NULL, 0);
+        for (int i = 0; i < steps; i++)
+            fake_env_step(&w.fake);
+        fake_file_set(&w.fake, "alertmanager.yml",
+                      S("route: {receiver: e, group_wait: 1h}\nreceivers:\n- name: e\n"));
+        const struct dispatcher *replaced = w.am->runtime->dispatcher;
+        assert_true(am_reload(w.am, NULL));
+        assert_true(dispatcher_group_count(replaced) > 0);
+        fake_env_settle(&w.fake);
+        assert_true(list_is_empty(&w.am->retired));
+        world_take_stream(&w);
+        const json *list = json_parse(buf_str(&w.body), false, &w.mem, NULL);
+        assert_int_equal(json_count(list), steps < 2 ? 1 : 3001);
+        json_each (group, list)
+            assert_int_equal(json_count(json_get(group, S("alerts"))), steps < 2 ? 3001 : 1);
+        api_world_stop(&w);
+    }
+}
+
 // ---- silences ----------------------------------------------------------------------------------
 
 static str create_silence(struct api_world *w, const char *start, const char *end)
@@ -738,6 +766,7 @@ int test_api(void)
         cmocka_unit_test(groups_list_all_receivers_of_an_alert),
         cmocka_unit_test(equal_groups_come_in_the_order_of_their_routes),
         cmocka_unit_test(muted_groups_are_left_out),
+        cmocka_unit_test(a_list_of_groups_is_of_one_configuration),
         cmocka_unit_test(many_groups_come_sorted),
         cmocka_unit_test(silence_lifecycle),
         cmocka_unit_test(unknown_and_malformed_ids),
