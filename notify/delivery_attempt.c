@@ -70,7 +70,7 @@ static void delivery_log(struct delivery *d, const struct notify_memo *memos, si
     struct notify_log_entry room;
     const struct notify_log_entry *before = delivery_entry(d, &room);
     if (before)
-        news_keep_ends(&d->in_message, before, &d->mem);
+        news_keep_ends(&d->in_message, &d->alerts, before, &d->mem);
     if (d->integration->hears_muted_ends)
         memos = stage_note_muted(&d->alerts, before, memos, &memo_count, &d->mem);
     struct notify_log_entry entry = {

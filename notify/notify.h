@@ -63,6 +63,8 @@ struct notify_alerts {
     // What muting took off the list; in mem, behind the others.
     struct notify_alert *muted;
     size_t muted_count;
+    struct notify_alert *left_out; // by stage_leave_out
+    size_t left_out_count;
     uint32_t muted_by[NOTIFY_SUPPRESSION_COUNT];
     struct arena mem; // the list, and what it borrows of a group's own making
     void *held;       // references that the group takes and gives back

@@ -76,9 +76,17 @@ void stage_leave_out(struct notify_alerts *alerts, const struct notify_log_entry
     struct known known = known_to(entry, alerts, scratch);
     size_t kept = 0;
     for (size_t i = 0; i < alerts->count; i++) {
-        if (!is_left_out(&alerts->items[i], &known))
-            alerts->items[kept++] = alerts->items[i];
+        if (is_left_out(&alerts->items[i], &known))
+            continue;
+        if (kept < i) {
+            struct notify_alert left_out = alerts->items[kept];
+            alerts->items[kept] = alerts->items[i];
+            alerts->items[i] = left_out;
+        }
+        kept++;
     }
+    alerts->left_out = alerts->items + kept;
+    alerts->left_out_count = alerts->count - kept;
     alerts->count = kept;
     arena_rewind(scratch, mark);
 }
@@ -88,8 +96,11 @@ static void put_resolved(struct news *t, const struct notify_alerts *alerts,
 {
     for (size_t i = 0; i < alerts->count; i++) {
         const struct notify_alert *a = &alerts->items[i];
-        if (a->is_resolved && a->is_end_owed == is_end_owed && !is_left_out(a, known))
-            t->resolved[t->resolved_count++] = a->hash;
+        if (!a->is_resolved || a->is_end_owed != is_end_owed || is_left_out(a, known))
+            continue;
+        t->resolved[t->resolved_count++] = a->hash;
+        if (is_end_owed)
+            t->end_owed_since = MAX(t->end_owed_since, a->starts_at.t);
     }
 }
 
@@ -116,19 +127,26 @@ struct news news_from(const struct notify_alerts *alerts, const struct notify_lo
     return t;
 }
 
-void news_keep_ends(struct news *news, const struct notify_log_entry *before, struct arena *mem)
+void news_keep_ends(struct news *news, const struct notify_alerts *alerts,
+                    const struct notify_log_entry *before, struct arena *mem)
 {
     size_t firing = news->firing_count, resolved = news->resolved_count;
-    uint64_t *mentioned = arena_array(mem, uint64_t, firing + resolved + 1);
+    size_t mentioned_count = firing + resolved;
+    uint64_t *mentioned = arena_array(mem, uint64_t, mentioned_count + alerts->left_out_count + 1);
     memcpy(mentioned, news->firing, firing * sizeof(*mentioned));
     memcpy(mentioned + firing, news->resolved, resolved * sizeof(*mentioned));
-    sort_by_hash(mentioned, firing + resolved, sizeof(*mentioned));
+    for (size_t i = 0; i < alerts->left_out_count; i++) {
+        const struct notify_alert *a = &alerts->left_out[i];
+        if (a->is_unconfirmed && before->timestamp < a->starts_at.t)
+            mentioned[mentioned_count++] = a->hash;
+    }
+    sort_by_hash(mentioned, mentioned_count, sizeof(*mentioned));
 
     uint64_t *all = arena_array(mem, uint64_t, resolved + NEWS_ENDS_KEPT_MAX);
     size_t count = resolved;
     memcpy(all, news->resolved, resolved * sizeof(*all));
     for (size_t i = 0; i < before->resolved_count && count < resolved + NEWS_ENDS_KEPT_MAX; i++) {
-        if (!has_hash(mentioned, firing + resolved, before->resolved[i]))
+        if (!has_hash(mentioned, mentioned_count, before->resolved[i]))
             all[count++] = before->resolved[i];
     }
     news->resolved = all;
@@ -139,9 +157,11 @@ void news_keep_ends(struct news *news, const struct notify_log_entry *before, st
 static bool owes_end(const struct dedup_input *in, const struct news *t, struct arena *scratch)
 {
     const struct notify_log_entry *e = in->entry;
-    return in->send_resolved &&
-           !hashes_are_subset(t->resolved, t->owed_end_count, e ? e->resolved : NULL,
-                              e ? e->resolved_count : 0, scratch);
+    if (!in->send_resolved || t->owed_end_count == 0)
+        return false;
+    return !e || e->timestamp < t->end_owed_since ||
+           !hashes_are_subset(t->resolved, t->owed_end_count, e->resolved, e->resolved_count,
+                              scratch);
 }
 
 // Upstream's table (DedupStage.needsUpdate), first match wins. A group without firing alerts is
@@ -157,6 +177,8 @@ static enum notify_reason compare_with_entry(const struct dedup_input *in, const
         return e->firing_count > 0 || owes_end(in, t, scratch) ? NOTIFY_ALL_RESOLVED : NOTIFY_NONE;
     if (in->send_resolved &&
         !hashes_are_subset(t->resolved, t->resolved_count, e->resolved, e->resolved_count, scratch))
+        return NOTIFY_SOME_RESOLVED;
+    if (owes_end(in, t, scratch))
         return NOTIFY_SOME_RESOLVED;
     bool is_known_to_fire = t->unconfirmed_count < t->firing_count;
     if (is_known_to_fire && e->timestamp < sub_saturated(in->now, in->repeat_interval))

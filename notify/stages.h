@@ -64,6 +64,7 @@ struct news {
     size_t unconfirmed_count; // of the firing ones
     size_t owed_end_count;    // of the resolved ones
     time_ns start_owed_since; // 0: none. An older entry does not know that one of them fires again
+    time_ns end_owed_since;   // the same: the end that an older entry has is of an earlier time
 };
 
 // Takes alerts off the list that are news only if this entry (NULL: none) knows them as firing, and
@@ -79,7 +80,10 @@ struct news news_from(const struct notify_alerts *alerts, const struct notify_lo
 // an end for a while (15 minutes); without this, an alert that had left its group would come back
 // with its old end, and that would be told once more beside the alerts that still fire.
 #define NEWS_ENDS_KEPT_MAX 32 // a record with more may not fit into a gossip packet
-void news_keep_ends(struct news *news, const struct notify_log_entry *before, struct arena *mem);
+// Not those of alerts that were left out of the message and have begun anew since: that may have
+// been told before a restart, and then another end is owed.
+void news_keep_ends(struct news *news, const struct notify_alerts *alerts,
+                    const struct notify_log_entry *before, struct arena *mem);
 
 // The same decision about hashes; alerts and count are not looked at.
 enum notify_reason stage_dedup_news(const struct dedup_input *in, const struct news *news,

@@ -22,7 +22,7 @@ class Repetitions(unittest.TestCase):
         address = f"127.0.0.1:{free_port()}"
         script = self.world.write("receiver.py", code)
         process = Process(self.world, "receiver", [sys.executable, script, address.split(":")[1]], ours=False).start()
-        wait_for("the receiver", lambda: request("POST", address, "/", "ready").status == 200, alive=[process])
+        wait_for("the receiver", lambda: request("POST", address, "/", {"groupKey": "ready"}).status == 200, alive=[process])
         return address, process
 
     def test_a_member_that_takes_over_uses_the_same_key(self):
@@ -52,6 +52,12 @@ class Repetitions(unittest.TestCase):
         self.assertNotEqual(sink.wait(3, alive=members[1:])[2].headers["Idempotency-Key"],
                             first.headers["Idempotency-Key"])
         members[1].stop()
+
+    def test_the_documented_receiver_keeps_the_last_word(self):
+        address, receiver = self.documented_receiver()
+        for word in ("resolved", "firing", "resolved", "resolved"):
+            request("POST", address, "/", {"groupKey": "g", "status": word}, {"Idempotency-Key": word})
+        self.assertEqual(re.findall("resolved|firing", receiver.log()), ["resolved", "firing", "resolved"])
 
     def test_the_documented_receiver_hears_everything(self):
         address, receiver = self.documented_receiver()

@@ -81,23 +81,44 @@ static void judge_duplicate(struct lab *lab, struct topic *t, size_t peer)
                    dur_to_seconds(now - t->told_at));
 }
 
+struct keyed {
+    str key;
+    uint64_t says; // a hash of the statements
+};
+
 static bool is_key(const void *item, const void *key)
 {
-    return str_eq(*(const str *)item, *(const str *)key);
+    return str_eq(((const struct keyed *)item)->key, *(const str *)key);
 }
 
-// Had an earlier message this key? Repetitions of its own attempts, whose answers were late, too.
-static bool is_key_known(struct lab *lab, str key)
+static uint64_t hash_statements(const struct statement *items, size_t count)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < count; i++)
+        hash += hash_mix((uintptr_t)items[i].episode, items[i].is_resolved);
+    return hash;
+}
+
+// The first message that had this key, or NULL. Its own attempts, whose answers were late, count.
+static const struct keyed *note_key(struct lab *lab, str key, uint64_t says)
 {
     uint64_t hash = hash_seeded(0, key);
     if (key.n == 0)
         judge_fail(lab, "a message without a key");
-    if (map_find(&lab->keys, hash, is_key, &key))
-        return true;
-    str *kept = arena_new(&lab->mem, str);
-    *kept = arena_str(&lab->mem, key);
-    map_insert(&lab->keys, hash, kept);
-    return false;
+    struct keyed *first = map_find(&lab->keys, hash, is_key, &key);
+    if (first)
+        return first;
+    first = arena_new(&lab->mem, struct keyed);
+    *first = (struct keyed){arena_str(&lab->mem, key), says};
+    map_insert(&lab->keys, hash, first);
+    return NULL;
+}
+
+static bool are_parted(const struct lab *lab)
+{
+    mono_ns now = sim_now(lab->world);
+    return lab->plan.scenario == PARTITION && now >= lab->duplicates_from &&
+           now <= lab->duplicates_until;
 }
 
 void judge_message(struct lab *lab, size_t peer, str key, const struct statement *items,
@@ -120,14 +141,15 @@ void judge_message(struct lab *lab, size_t peer, str key, const struct statement
         check_true(lab, &items[i]);
     if (lab->quiet_from && now >= lab->quiet_from)
         judge_fail(lab, "am-%zu told something after all was over", peer);
-    bool is_known = is_key_known(lab, key);
-    if (has_news && is_known)
+    uint64_t says = hash_statements(items, count);
+    const struct keyed *earlier = note_key(lab, key, says);
+    if (has_news && earlier && !(are_parted(lab) && earlier->says == says))
         judge_fail(lab, "am-%zu told news with the key of an earlier message", peer);
     if (has_news || is_repeat) {
         t->duplicates_in_row = 0;
         t->before_news_at = t->told_at;
     } else {
-        lab->known_duplicates += is_known;
+        lab->known_duplicates += earlier != NULL;
         judge_duplicate(lab, t, peer);
     }
 

@@ -20,7 +20,9 @@
 //              more. A lone alertmanager may repeat after kill -9 what its log on the disk does not
 //              have, and nothing else.
 //   keyed      No message with news has the Idempotency-Key of an earlier one: a receiver that goes
-//              by keys would drop it. Of duplicates it is counted how many he would know.
+//              by keys would drop it. But two parted peers may say the very same, and a third one
+//              something else in between; so he goes by the last key only (docs/repetitions.md).
+//              Of duplicates it is counted how many he would know.
 //   quiet      Once all is over and told, nothing is sent any more.
 //
 // world.c: machines and programs. truth.c: the script. sender.c, receiver.c: its two ends. judge.c:

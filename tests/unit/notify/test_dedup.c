@@ -139,6 +139,24 @@ struct restart_case {
     enum notify_reason reason;
 };
 
+static void the_end_of_one_that_has_begun_anew_is_not_kept(void **state)
+{
+    (void)state;
+    struct notify_alert items[] = {{.hash = 1, .is_unconfirmed = true, .starts_at.t = NOW + 1},
+                                   {.hash = 2, .is_unconfirmed = true, .starts_at.t = NOW - 1},
+                                   {.hash = 3}};
+    struct notify_alerts alerts = {.items = items, .count = 3};
+    const struct notify_log_entry before = {
+        .timestamp = NOW, .resolved = (uint64_t[]){1, 2}, .resolved_count = 2};
+    uint64_t hashes[3];
+    defer(arena_done) struct arena mem = {0};
+    stage_leave_out(&alerts, &before, &mem);
+    struct news t = news_from(&alerts, &before, hashes, &mem);
+    news_keep_ends(&t, &alerts, &before, &mem);
+    assert_true(t.firing_count == 1 && t.firing[0] == 3);
+    assert_true(t.resolved_count == 1 && t.resolved[0] == 2);
+}
+
 static void what_is_known_from_before_a_restart(void **state)
 {
     (void)state;
@@ -146,7 +164,24 @@ static void what_is_known_from_before_a_restart(void **state)
     const struct notify_alert doubt = {.hash = 1, .is_resolved = true, .is_end_owed = true};
     const struct notify_alert over = {.hash = 1, .is_resolved = true}, fires = {.hash = 2};
     const struct notify_alert told = {.hash = 1, .is_resolved = true, .is_end_told = true};
+    struct notify_alert again = doubt;
+    again.starts_at.t = NOW - 5;
     const struct restart_case cases[] = {
+        {"owed, and the log has an earlier end",
+         true,
+         9,
+         0,
+         1,
+         {again},
+         .reason = NOTIFY_ALL_RESOLVED},
+        {"the same beside one that fires",
+         true,
+         9,
+         2,
+         1,
+         {again, fires},
+         .reason = NOTIFY_SOME_RESOLVED},
+        {"owed, and the log has this end", true, 1, 0, 1, {again}, .reason = NOTIFY_NONE},
         {"quiet, never told", .alerts = {quiet}, .reason = NOTIFY_NONE},
         {"quiet, not told as firing", true, 0, 2, 0, {quiet, fires}, .reason = NOTIFY_NONE},
         {"quiet and told", true, 0, 1, 0, {quiet}, .reason = NOTIFY_NONE},
@@ -305,6 +340,7 @@ int test_dedup(void)
         cmocka_unit_test(the_table),
         cmocka_unit_test(subsets_of_any_size),
         cmocka_unit_test(what_is_told_is_split_in_the_order_of_the_message),
+        cmocka_unit_test(the_end_of_one_that_has_begun_anew_is_not_kept),
         cmocka_unit_test(what_is_known_from_before_a_restart),
         cmocka_unit_test(what_is_in_doubt_comes_first),
         cmocka_unit_test(many_quiet_alerts_are_looked_up_quickly),
