@@ -31,7 +31,7 @@ function(tocsin_end_to_end label)
 endfunction()
 
 tocsin_end_to_end(e2e)
-set_tests_properties(e2e_shards PROPERTIES TIMEOUT 1200) # TOCSIN_NIGHTLY=1
+set_tests_properties(e2e_shards e2e_remote_write PROPERTIES TIMEOUT 1200) # TOCSIN_NIGHTLY=1
 set_tests_properties(e2e_kills PROPERTIES TIMEOUT 3600) # TOCSIN_NIGHTLY=1
 set_tests_properties(e2e_ui e2e_ui_walks e2e_ui_live e2e_ui_large e2e_vmalert_ui PROPERTIES
   RESOURCE_LOCK browser TIMEOUT 900)

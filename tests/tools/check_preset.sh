@@ -4,7 +4,8 @@
 #
 #   check_preset.sh fuzz       every parser of outside bytes, each fuzzed for a few seconds
 #   check_preset.sh tsan       the threads of base/io; with TOCSIN_NIGHTLY=1 both programs under load, too
-#   check_preset.sh release    the four programs, as they are handed out; instructions on their hot paths
+#   check_preset.sh release    the four programs, as they are handed out; instructions on their hot paths;
+#                              with TOCSIN_NIGHTLY=1 more simulated clusters than sanitizers leave time for
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/../.."
 . tests/tools/setup.sh
@@ -34,5 +35,8 @@ release)
     for program in alertmanager vmalert; do
         nice -n 19 tests/bench/instructions.py "build/release/bin/paths_$program"
     done
+    [ "${TOCSIN_NIGHTLY:-0}" = 1 ] || exit 0
+    build_in_background release sim_alertmanager
+    nice -n 19 build/release/bin/sim_alertmanager --first 2001 --seeds 18000 --jobs "$(nproc)"
     ;;
 esac

@@ -2,6 +2,6 @@
 # Whole alertmanagers in the simulated world; main.c knows how many seeds.
 tocsin_simulation(alertmanager LINK alertmanager_core sim_env)
 if(TEST sim_alertmanager)
-  # By far the longest simulation: it begins before the tests that wait. TOCSIN_NIGHTLY=1 needs the time.
-  set_tests_properties(sim_alertmanager PROPERTIES COST 1 TIMEOUT 7200)
+  # By far the longest simulation: it begins before the tests that wait.
+  set_tests_properties(sim_alertmanager PROPERTIES COST 1 TIMEOUT 3600)
 endif()

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs the seeds and sums up. TOCSIN_NIGHTLY=1 in the environment: ten times as many.
+// Runs the seeds and sums up.
 // --without NAME, before all other options: with one of the safeguards gone (safeguards.c).
 #define BANNED_ALLOW_IMPURE // a test runner
 #include <sys/mman.h>
 
 #include "tests/sim/alertmanager/lab.h"
 
-#define SEEDS         2000
-#define NIGHTLY_TIMES 10
+#define SEEDS 2000
 
 static void run_seed(uint64_t seed, void *ctx)
 {
@@ -70,13 +69,11 @@ int main(int argc, char **argv)
             return 2;
         argv += 2, argc -= 2;
     }
-    const char *nightly = getenv("TOCSIN_NIGHTLY");
-    bool is_nightly = nightly && str_eq(str_c(nightly), S("1"));
     int status = seeds_main(argc, argv,
                             &(struct seeds){
                                 .run = run_seed,
                                 .ctx = totals,
-                                .count = is_nightly ? SEEDS * NIGHTLY_TIMES : SEEDS,
+                                .count = SEEDS,
                             });
     bool is_complete = print_kills(totals);
     print_totals(totals);
