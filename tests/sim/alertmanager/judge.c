@@ -61,6 +61,13 @@ static void note_message(struct lab *lab, size_t peer, const struct statement *i
     buf_done(&text);
 }
 
+static bool are_parted(const struct lab *lab)
+{
+    mono_ns now = sim_now(lab->world);
+    return lab->plan.scenario == PARTITION && now >= lab->duplicates_from &&
+           now <= lab->duplicates_until;
+}
+
 static void judge_duplicate(struct lab *lab, struct topic *t, size_t peer)
 {
     mono_ns now = sim_now(lab->world);
@@ -68,6 +75,11 @@ static void judge_duplicate(struct lab *lab, struct topic *t, size_t peer)
     lab->duplicates++;
     t->duplicates++;
     t->duplicates_in_row++;
+    // Each side reminds by its own last message, not by the other side's.
+    if (are_parted(lab) && now - t->row_began_at >= lab->plan.repeat_interval) {
+        t->duplicates_in_row = 0;
+        t->row_began_at = now;
+    }
     is_forgiven |= t->has_overlapped;
     if (lab->plan.scenario == LONE)
         is_forgiven = t->is_forgotten;
@@ -114,13 +126,6 @@ static const struct keyed *note_key(struct lab *lab, str key, uint64_t says)
     return NULL;
 }
 
-static bool are_parted(const struct lab *lab)
-{
-    mono_ns now = sim_now(lab->world);
-    return lab->plan.scenario == PARTITION && now >= lab->duplicates_from &&
-           now <= lab->duplicates_until;
-}
-
 void judge_message(struct lab *lab, size_t peer, str key, const struct statement *items,
                    size_t count, dur_ns answer_delay)
 {
@@ -147,6 +152,7 @@ void judge_message(struct lab *lab, size_t peer, str key, const struct statement
         judge_fail(lab, "am-%zu told news with the key of an earlier message", peer);
     if (has_news || is_repeat) {
         t->duplicates_in_row = 0;
+        t->row_began_at = now;
         t->before_news_at = t->told_at;
     } else {
         lab->known_duplicates += earlier != NULL;

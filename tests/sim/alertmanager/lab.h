@@ -103,9 +103,10 @@ struct topic { // a group as the receiver sees it
     mono_ns before_news_at; // the message before the last one with news, or repeated in time
     uint64_t messages, duplicates;
     uint64_t duplicates_in_row; // since the last message with news
-    bool is_forgotten;          // the last message is in nobody's log
-    mono_ns answered_at;        // the last answer to any message
-    bool has_overlapped;        // the last message, with one that was still without an answer
+    mono_ns row_began_at;
+    bool is_forgotten;   // the last message is in nobody's log
+    mono_ns answered_at; // the last answer to any message
+    bool has_overlapped; // the last message, with one that was still without an answer
 };
 
 // ---- who takes part ----------------------------------------------------------------------------
