@@ -70,8 +70,9 @@ class Ui(PageTest):
         page.go(self.url + "rules?state=unhealthy")
         page.wait_text("broken")
         page.wait("!document.querySelector('main').innerText.includes('nodes')")
-        page.go(self.url + "rules?state=nomatch")  # the datasource does not say what it has looked at
-        page.wait_text("Nothing matches")
+        page.go(self.url + "rules?state=nomatch")  # an old datasource does not say what it has looked at
+        is_counted = '"lastSeriesFetched":0' in self.vmalert.get("/api/v1/rules").text
+        page.wait_text("1 rule, no match" if is_counted else "Nothing matches")
 
     def test_a_rule_and_its_updates(self):
         page = self.page
