@@ -3,8 +3,8 @@
 //
 //   wait until groups are loaded ─► collect references ─► sort ─► filter ─► answer in pieces
 //
-// All three are done in slices. Filtering also finds out in which receivers' groups an
-// alert is: each of its entries lists all.
+// All is done in slices. Filtering also finds out in which receivers' groups an alert
+// is: each of its entries lists all.
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
 

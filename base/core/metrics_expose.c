@@ -31,7 +31,7 @@ static void put_escaped(struct buf *out, str s, bool quotes_too)
             continue;
         buf_put(out, str_slice(s, from, i));
         buf_put_c(out, '\\');
-        buf_put_c(out, c == '\n' ? 'n' : c);
+        buf_put(out, c == '\n' ? S("n") : str_slice(s, i, i + 1));
         from = i + 1;
     }
     buf_put(out, str_skip(s, from));
