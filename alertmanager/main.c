@@ -211,7 +211,7 @@ int main(int argc, char **argv)
     }
     read_interfaces(&opt, &mem);
     p.env = env_uv_new(
-        &(struct env_uv_options){.http_loops = env_uv_cpus(), .on_turn = on_turn, .owner = &p},
+        &(struct env_uv_options){.http_loops = (uint32_t)opt.cpus, .on_turn = on_turn, .owner = &p},
         &err);
     if (!p.env) {
         fprintf(stderr, "alertmanager: %.*s\n", STR(err_str(&err)));

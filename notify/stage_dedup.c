@@ -178,8 +178,8 @@ static enum notify_reason compare_with_entry(const struct dedup_input *in, const
     if (in->send_resolved &&
         !hashes_are_subset(t->resolved, t->resolved_count, e->resolved, e->resolved_count, scratch))
         return NOTIFY_SOME_RESOLVED;
-    if (owes_end(in, t, scratch))
-        return NOTIFY_SOME_RESOLVED;
+    if (in->send_resolved && t->owed_end_count > 0 && e->timestamp < t->end_owed_since)
+        return NOTIFY_SOME_RESOLVED; // the entry has all of the ends, but one of an earlier time
     bool is_known_to_fire = t->unconfirmed_count < t->firing_count;
     if (is_known_to_fire && e->timestamp < sub_saturated(in->now, in->repeat_interval))
         return NOTIFY_REPEAT;

@@ -36,11 +36,11 @@ static uint64_t label_hash(uint64_t seed, str name, str value)
 }
 
 // A sum, so that the processor can work on all labels at once.
-static uint64_t label_key_hash(uint64_t seed, const struct label_key *key)
+uint64_t label_set_hash(uint64_t seed, const struct label *sorted, size_t count)
 {
     uint64_t hash = 0;
-    for (size_t i = 0; i < key->count; i++)
-        hash += label_hash(seed, key->labels[i].name, key->labels[i].value);
+    for (size_t i = 0; i < count; i++)
+        hash += label_hash(seed, sorted[i].name, sorted[i].value);
     return hash;
 }
 
@@ -175,11 +175,6 @@ struct labels *labels_new_loose(struct label_store *s, const struct label *sorte
     return labels_new(s, &(struct label_key){sorted, count}, true);
 }
 
-uint64_t label_set_hash(uint64_t seed, const struct label *sorted, size_t count)
-{
-    return label_key_hash(seed, &(struct label_key){sorted, count});
-}
-
 void labels_prefetch(const struct label_store *s, uint64_t hash)
 {
     intern_prefetch(&s->sets, hash);
@@ -209,7 +204,8 @@ struct labels *labels_get(struct label_store *s, struct label *labels, size_t co
 struct labels *labels_find(const struct label_store *s, struct label *labels, size_t count)
 {
     struct label_key key = {labels, label_sort_unique(labels, count)};
-    return intern_find(&s->sets, label_key_hash(s->symbols.seed, &key), labels_have_key, &key);
+    return intern_find(&s->sets, label_set_hash(s->symbols.seed, labels, key.count),
+                       labels_have_key, &key);
 }
 
 static void labels_free(struct labels *l)
