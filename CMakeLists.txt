@@ -201,7 +201,7 @@ tocsin_program(amtool alertmanager/amtool/main.c LINK amtool_core base_io)
 tocsin_program(vmalert vmalert/main.c LINK vmalert_core base_io)
 tocsin_program(vmalert-tool vmalert/tool/main.c LINK vmalert_tool_core base_io)
 
-include(install.cmake)
+include(base/install.cmake)
 
 if(BUILD_TESTING)
   enable_testing()
