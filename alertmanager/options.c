@@ -212,7 +212,7 @@ static bool read_features(struct am_options *o, struct err *err)
         return true;
     if (o->gomemlimit_refresh_interval < 0)
         return err_set(err, ERR_INVALID,
-                       "--auto-gomemlimit.refresh-interval must not be negative.");
+                       "--auto-gomemlimit.refresh-interval needs a duration of 0s or more");
     if (!(o->gomemlimit_ratio > 0 && o->gomemlimit_ratio <= 1))
         return err_set(err, ERR_INVALID,
                        "--auto-gomemlimit.ratio must be greater than 0 and less than or equal to "
@@ -225,7 +225,7 @@ static bool check_cors_origin(str pattern, struct err *err)
     struct regex *origins = pattern.n ? regex_new(pattern, REGEX_WHOLE, err) : NULL;
     bool is_good = origins || pattern.n == 0;
     regex_free(origins);
-    return is_good || err_wrap(err, "error parsing --web.cors.origin");
+    return is_good || err_wrap(err, "--web.cors.origin needs a regular expression");
 }
 
 #define OPTIONS_ERROR "alertmanager/app: Options."

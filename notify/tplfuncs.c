@@ -45,8 +45,7 @@ static bool fn_join(TPL_ARGS)
     struct buf text = TPL_RESULT(call);
     if (args[1].type && tpl_kind_of(&args[1]) != TPL_KIND_LIST) {
         tpl_put_type_name(&text, &args[1]);
-        return err_set(err, ERR_INVALID, "join expects a slice or array, got %.*s",
-                       STR(buf_str(&text)));
+        return err_set(err, ERR_INVALID, "a value of type %.*s is not a list", STR(buf_str(&text)));
     }
     for (size_t i = 0; i < args[1].count; i++) {
         struct tpl_value item;

@@ -42,8 +42,8 @@ static void complain(struct output *o, str why)
     if (now < o->quiet_until)
         return;
     o->quiet_until = add_saturated(now, RECORDER_COMPLAINT_INTERVAL);
-    log_error(&o->recorder->log, "Failed to write event", LOG_STR("output", o->conf->id),
-              LOG_STR("err", why));
+    log_error(&o->recorder->log, "An output did not accept an event",
+              LOG_STR("output", o->conf->id), LOG_STR("err", why));
 }
 
 static void on_trouble(void *owner, size_t lost, const struct err *why)
@@ -156,7 +156,7 @@ static struct output *output_new(struct recorder *r, struct config *config,
     o->drops = metric_get(r->drops, &conf->id);
     o->outlet = open_outlet(o, &err);
     if (!o->outlet)
-        log_error(&r->log, "Failed to create event recorder output", LOG_STR("output", conf->id),
+        log_error(&r->log, "An event output cannot be opened", LOG_STR("output", conf->id),
                   LOG_ERR(&err));
     return o;
 }
