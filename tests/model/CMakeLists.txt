@@ -1,5 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-# Models of protocols, which go through all that can happen. They share no code with the programs.
+# model_claims runs notify/claims.c. model_claims_design checks an abstract model of the same
+# protocol and links no product code.
 add_executable(model_claims claims.c)
-add_test(NAME model_claims COMMAND model_claims)
-set_tests_properties(model_claims PROPERTIES LABELS "model;notify" TIMEOUT 300)
+target_link_libraries(model_claims PRIVATE notify test_support)
+add_executable(model_claims_design claims_design.c)
+foreach(name model_claims model_claims_design)
+  add_test(NAME ${name} COMMAND ${name})
+  set_tests_properties(${name} PROPERTIES LABELS "model;notify" TIMEOUT 300)
+endforeach()
