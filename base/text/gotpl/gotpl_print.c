@@ -191,10 +191,14 @@ static void print_pointer(struct printer *p, const struct tpl_value *v, uint32_t
         target.is_pointer = false;
         buf_put_c(p->b, '&');
         print_value(p, &target, verb, depth + 1);
+    } else if (p->f.sharp_v && v->is_nil) {
+        buf_printf(p->b, "(*%.*s)(nil)", STR(v->type->name));
     } else if (verb == 'v' && v->is_nil) {
         gofmt_pad(p->b, &p->f, S("<nil>"));
-    } else if (!print_int(p, 0, false, verb)) { // an address upstream; 0 for nil there too
-        print_bad_verb(p, &(struct tpl_value){0}, verb);
+    } else if (verb < 0x80 && str_find(S("vbodxX"), (char)verb) != STR_NONE) {
+        print_int(p, 0, false, verb); // an address upstream; 0 for nil there too
+    } else {
+        print_bad_verb(p, v, verb);
     }
 }
 
