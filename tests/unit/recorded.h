@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// recorded.h: runs a file of inputs with results recorded from a reference implementation.
+//
+// A case is one line of input followed by its result lines, each indented by two spaces. Empty
+// lines and lines that start with # are ignored. See docs/recorded-tests.md.
+#pragma once
+#include <stdio.h>
+
+#include "base/core/arena.h"
+#include "tests/support/check.h"
+
+// Appends the result for `input` as the file has it: lines with indentation and newline.
+typedef void recorded_run_fn(const void *context, str input, struct arena *mem, struct buf *out);
+
+// `path` is relative to the root of the repository.
+static inline void recorded_read(const char *path, struct buf *out)
+{
+    FILE *file = fopen(path, "rb");
+    if (!file) {
+        fail_msg("cannot open %s", path);
+        return;
+    }
+    char block[4096];
+    for (size_t n; (n = fread(block, 1, sizeof(block), file)) > 0;)
+        buf_put(out, str_from(block, n));
+    fclose(file);
+}
+
+// Prints every case whose result differs, then fails the test if there was one.
+static inline void recorded_check(const char *path, recorded_run_fn *run, const void *context)
+{
+    struct buf text = {0};
+    struct arena mem = {0};
+    size_t count = 0, failed = 0;
+    recorded_read(path, &text);
+    for (str rest = buf_str(&text), input, line; rest.n;) {
+        str_cut(rest, '\n', &input, &rest);
+        if (input.n == 0 || input.p[0] == '#')
+            continue;
+        str want = rest;
+        while (str_starts(rest, S("  ")))
+            str_cut(rest, '\n', &line, &rest);
+        want.n -= rest.n;
+        arena_clear(&mem);
+        struct buf got = {.mem = &mem};
+        run(context, input, &mem, &got);
+        count++;
+        if (str_eq(buf_str(&got), want))
+            continue;
+        failed++;
+        print_error("%.*s\n want:\n%.*s got:\n%.*s", STR(input), STR(want), STR(buf_str(&got)));
+    }
+    arena_done(&mem);
+    buf_done(&text);
+    print_message("%s: %zu cases, %zu failed\n", path, count, failed);
+    assert_true(count > 0 && failed == 0);
+}

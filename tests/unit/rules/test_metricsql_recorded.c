@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+// Compares MetricsQL with the results that recorded/record.py got from VictoriaMetrics.
+#define BANNED_ALLOW_IMPURE // recorded.h reads files
+#include <math.h>
+
+#include "rules/metricsql/eval.h"
+#include "tests/unit/recorded.h"
+
+#define DIRECTORY         "tests/unit/rules/recorded/"
+#define SERIES_LABELS_MAX 8
+
+// record.py has the same times.
+#define FIRST_SAMPLE_MS    INT64_C(1709250840000)
+#define SAMPLE_INTERVAL_MS 30000
+#define STEP_MS            INT64_C(120000)
+#define POINTS             4
+
+// line: "name label=value … : 1 2 _ 4"
+static void add_series(struct memstore *store, str line)
+{
+    struct label labels[SERIES_LABELS_MAX] = {{.name = S("__name__")}};
+    size_t count = 1;
+    str word;
+    str_cut(line, ' ', &labels[0].value, &line);
+    for (; str_cut(line, ' ', &word, &line) && !str_eq(word, S(":")); count++) {
+        assert(count < SERIES_LABELS_MAX);
+        str_cut(word, '=', &labels[count].name, &labels[count].value);
+    }
+    for (struct sample s = {.ts_ms = FIRST_SAMPLE_MS}; line.n; s.ts_ms += SAMPLE_INTERVAL_MS) {
+        str_cut(line, ' ', &word, &line);
+        if (str_to_f64(word, &s.value))
+            assert_true(memstore_add(store, labels, count, &s, 1, NULL));
+    }
+}
+
+static int load_store(void **state)
+{
+    defer(buf_done) struct buf text = {0};
+    recorded_read(DIRECTORY "series.txt", &text);
+    *state = memstore_new(NULL);
+    for (str rest = buf_str(&text), line; str_cut(rest, '\n', &line, &rest);) {
+        if (!str_starts(line, S("#")))
+            add_series(*state, line);
+    }
+    return 0;
+}
+
+static int free_store(void **state)
+{
+    memstore_free(*state);
+    return 0;
+}
+
+// Nine digits, because Go and libm may round the last bits differently.
+static void put_series(struct buf *out, const struct mql_series *s)
+{
+    buf_printf(out, "  %.*s{", STR(s->name));
+    for (size_t i = 0; i < s->label_count; i++)
+        buf_printf(out, "%s%.*s=%.*s", i ? "," : "", STR(s->labels[i].name),
+                   STR(s->labels[i].value));
+    buf_put_c(out, '}');
+    for (size_t i = 0; i < POINTS; i++) {
+        if (isnan(s->values[i]))
+            buf_put(out, S(" _"));
+        else
+            buf_printf(out, " %.9g",
+                       s->values[i] == 0 ? 0 : s->values[i]); // the API prints -0 as 0
+    }
+    buf_put_c(out, '\n');
+}
+
+static void evaluate(const void *store, str input, struct arena *mem, struct buf *out)
+{
+    const struct mql_query query = {
+        .store = store,
+        .start_ms = FIRST_SAMPLE_MS + STEP_MS,
+        .end_ms = FIRST_SAMPLE_MS + POINTS * STEP_MS,
+        .step_ms = STEP_MS,
+    };
+    struct mql_result result;
+    struct err err = ERR_INIT;
+    const struct mql_expr *e = mql_parse(input, mem, &err);
+    if (!e || !mql_eval(mql_optimize(e, mem), &query, mem, &result, &err)) {
+        buf_put(out, S("  error\n"));
+        return;
+    }
+    if (result.count == 0)
+        buf_put(out, S("  empty\n"));
+    for (size_t i = 0; i < result.count; i++)
+        put_series(out, result.series[i]);
+}
+
+static void expand(UNUSED const void *context, str input, struct arena *mem, struct buf *out)
+{
+    struct err err = ERR_INIT;
+    const struct mql_expr *e = mql_parse(input, mem, &err);
+    buf_put(out, S("  "));
+    if (e)
+        buf_put_mql(out, e);
+    else
+        buf_put(out, S("error"));
+    buf_put_c(out, '\n');
+}
+
+static void syntax(UNUSED void **state)
+{
+    recorded_check(DIRECTORY "syntax.cases", expand, NULL);
+}
+
+static void rollups(void **state)
+{
+    recorded_check(DIRECTORY "rollup.cases", evaluate, *state);
+}
+
+static void transforms(void **state)
+{
+    recorded_check(DIRECTORY "transform.cases", evaluate, *state);
+}
+
+static void aggregates(void **state)
+{
+    recorded_check(DIRECTORY "aggregate.cases", evaluate, *state);
+}
+
+static void operators(void **state)
+{
+    recorded_check(DIRECTORY "operator.cases", evaluate, *state);
+}
+
+int test_metricsql_recorded(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(syntax),     cmocka_unit_test(rollups),   cmocka_unit_test(transforms),
+        cmocka_unit_test(aggregates), cmocka_unit_test(operators),
+    };
+    return cmocka_run_group_tests_name("metricsql_recorded", tests, load_store, free_store);
+}
