@@ -281,14 +281,6 @@ bool inhibitor_mutes(struct inhibitor *in, const struct labels *labels, time_ns 
     return false;
 }
 
-bool inhibitor_has_source(struct inhibitor *in, size_t rule, const struct labels *labels,
-                          time_ns now)
-{
-    alerts_walk_finish(&in->loading);
-    struct source_set *set = set_find(in, (uint32_t)rule, labels);
-    return set && (first_firing(&set->only_source, now) || first_firing(&set->both_sides, now));
-}
-
 struct inhibitor_stats inhibitor_stats(const struct inhibitor *in)
 {
     return (struct inhibitor_stats){in->opt.rule_count, in->source_count};

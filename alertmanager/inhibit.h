@@ -40,10 +40,6 @@ struct inhibit_hit {
 bool inhibitor_mutes(struct inhibitor *i, const struct labels *labels, time_ns now,
                      struct inhibit_hit *ret);
 
-// Has this rule a firing source whose equal labels have these values? For tests and tools.
-bool inhibitor_has_source(struct inhibitor *i, size_t rule, const struct labels *labels,
-                          time_ns now);
-
 struct inhibitor_stats {
     size_t rules;
     size_t sources; // over all rules, those included that have ended and are still stored

@@ -134,13 +134,6 @@ void keyring_seal_stream(const struct keyring *k, struct nonce nonce, str messag
 
 // ---- opening -------------------------------------------------------------------------------
 
-void pkcs7_put(struct buf *out, str plain)
-{
-    size_t n = PAD_BLOCK - plain.n % PAD_BLOCK;
-    buf_put(out, plain);
-    buf_put_fill(out, (char)n, n);
-}
-
 bool pkcs7_remove(struct buf *b, size_t from)
 {
     size_t bytes = b->n - from;

@@ -52,7 +52,6 @@ bool keyring_open_stream(const struct keyring *k, str stream, str label, struct 
 // ---- the parts, for tests ------------------------------------------------------------------
 
 size_t sealed_bytes(unsigned version, size_t plain_bytes);
-void pkcs7_put(struct buf *out, str plain); // padded to a multiple of 16
 // Takes the padding off. False: it is none.
 bool pkcs7_remove(struct buf *b, size_t from);
 

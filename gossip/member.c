@@ -135,21 +135,6 @@ void members_shuffle(struct members *m, struct env *env)
         members_swap(m, i - 1, env_random_below(env, i));
 }
 
-size_t members_move_dead(struct member **items, size_t count, mono_ns now, dur_ns age)
-{
-    size_t kept = count;
-    for (size_t i = 0; i < kept;) {
-        if (member_is_live(items[i]) || now - items[i]->state_change <= age) {
-            i++;
-            continue;
-        }
-        struct member *dead = items[i];
-        items[i] = items[--kept];
-        items[kept] = dead;
-    }
-    return kept;
-}
-
 uint64_t members_live_bits(const struct members *m, const struct member *except)
 {
     uint64_t bits = 0;

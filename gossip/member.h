@@ -71,10 +71,6 @@ void members_set_addr(struct members *m, struct member *member, const struct add
 
 void members_shuffle(struct members *m, struct env *env);
 
-// Moves those that have been dead or left for longer than `age` to the end; returns how many stay
-// in front of them.
-size_t members_move_dead(struct member **items, size_t count, mono_ns now, dur_ns age);
-
 uint64_t members_live_bits(const struct members *m, const struct member *except);
 
 static inline bool member_is_live(const struct member *m)

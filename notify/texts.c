@@ -123,13 +123,3 @@ str text_main(const struct texts *t, const char *field, str text)
     str ret;
     return text_render(t, field, text, false, &ret) ? ret : text_plain(t);
 }
-
-str text_main_html(const struct texts *t, const char *field, str text)
-{
-    str ret;
-    if (text_render(t, field, text, true, &ret))
-        return ret;
-    struct buf escaped = {.mem = t->message->mem};
-    buf_put_html_escaped(&escaped, text_plain(t));
-    return buf_str(&escaped);
-}

@@ -22,8 +22,6 @@ struct texts { // borrowed; results live in message->mem
 str text_detail(const struct texts *t, const char *field, str text);
 str text_heading(const struct texts *t, const char *field, str text);
 str text_main(const struct texts *t, const char *field, str text);
-// With the HTML engine; what stands in is escaped, its lines end in '\n'.
-str text_main_html(const struct texts *t, const char *field, str text);
 
 // `text` as it is, or the plain form where it is empty: a misspelt name renders so without an
 // error. may_be_empty: something else in the message tells the news.

@@ -352,20 +352,3 @@ bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *re
     }
     return false;
 }
-
-bool alerting_apply(struct alerting_rule *r, const struct query_result *result,
-                    const struct alert_input *inputs, time_ns ts, int64_t limit,
-                    struct series_list *out, struct err *err)
-{
-    struct alert_moves moves = {0};
-    struct err why = ERR_INIT;
-    alerting_apply_slice(r, result, inputs, ts, limit, NULL, &moves, out, &why);
-    alert_moves_done(&moves);
-    if (why.code == ERR_NONE) {
-        for (size_t place = 0; out && alerting_put_series(r, &place, ts, out);) {}
-        return true;
-    }
-    if (err)
-        *err = why;
-    return false;
-}

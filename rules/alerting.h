@@ -13,7 +13,7 @@
 // it is, neither ending nor beginning to fire.
 //
 // An evaluation has two halves: alerting_prepare works out labels and annotations of what the query
-// returned (templates; may have to wait for their queries), alerting_apply moves the states.
+// returned (templates; may have to wait for their queries), alerting_apply_slice moves the states.
 // upstream: app/vmalert/rule/alerting.go.
 #pragma once
 #include "rules/rule.h"
@@ -128,11 +128,6 @@ bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *re
 // Afterwards: the series of the alert at *place in the rule's, which moves on. False: none is left.
 bool alerting_put_series(const struct alerting_rule *r, size_t *place, time_ns ts,
                          struct series_list *out);
-
-// Both, at once. False: *err says why.
-bool alerting_apply(struct alerting_rule *r, const struct query_result *result,
-                    const struct alert_input *inputs, time_ns ts, int64_t limit,
-                    struct series_list *out, struct err *err);
 
 // ---- sending -----------------------------------------------------------------------------------
 

@@ -153,14 +153,6 @@ void group_wake(struct group *g)
         g->rules[i] = rule_new(g, &g->conf->rules[i]);
 }
 
-struct group *group_new(const struct rules_shared *shared, const struct group_hooks *hooks,
-                        struct rule_files *files, const struct group_conf *conf, bool strip_path)
-{
-    struct group *g = group_new_resting(shared, hooks, files, conf, strip_path);
-    group_wake(g);
-    return g;
-}
-
 // Whatever refers to rules ends, silently.
 static void cancel_work(struct group *g)
 {

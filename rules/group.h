@@ -68,14 +68,12 @@ struct group {
     size_t next_restore;         // the rule it has got to
 };
 
-struct group *group_new(const struct rules_shared *shared, const struct group_hooks *hooks,
-                        struct rule_files *files, const struct group_conf *conf, bool strip_path);
 void group_free(struct group *g); // ends what is under way, silently
 
 struct group *group_new_resting(const struct rules_shared *shared, const struct group_hooks *hooks,
                                 struct rule_files *files, const struct group_conf *conf,
                                 bool strip_path);
-void group_wake(struct group *g); // if it rests, it is then as group_new makes it
+void group_wake(struct group *g); // creates the rules of a resting group
 void group_rest(struct group *g); // forgets its alerts, silently
 
 // Arms the first evaluation. Pending alerts that it finds get their age from remote read.

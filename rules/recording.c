@@ -223,24 +223,6 @@ bool recording_put_series(const struct recording_rule *r, const struct query_res
     return true;
 }
 
-bool recording_apply(struct recording_rule *r, const struct query_result *result, time_ns ts,
-                     int64_t limit, struct arena *mem, struct series_list *out, struct err *err)
-{
-    struct recording_moves moves = {0};
-    struct err why = ERR_INIT;
-    struct series_list markers = {.mem = mem};
-    recording_apply_slice(r, result, ts, limit, NULL, &moves, &markers, &why);
-    recording_moves_done(&moves);
-    if (why.code != ERR_NONE)
-        return err_set(err, why.code, "%.*s", STR(err_str(&why)));
-    for (size_t place = 0; recording_put_series(r, result, &place, out);) {}
-    for (size_t i = 0; i < markers.count; i++) {
-        const struct series *s = &markers.items[i];
-        series_list_add(out, s->labels, s->label_count, s->samples->value, s->samples->ts_ms);
-    }
-    return true;
-}
-
 bool recording_replay(struct recording_rule *r, const struct query_result *result,
                       struct arena *mem, struct series_list *out, struct err *err)
 {

@@ -41,9 +41,6 @@ bool recording_apply_slice(struct recording_rule *r, const struct query_result *
 // Afterwards: the series at *place in the result, which moves on. False: none is left.
 bool recording_put_series(const struct recording_rule *r, const struct query_result *result,
                           size_t *place, struct series_list *out);
-// Both, at once. False: *err says why.
-bool recording_apply(struct recording_rule *r, const struct query_result *result, time_ns ts,
-                     int64_t limit, struct arena *mem, struct series_list *out, struct err *err);
 
 // Replay: every sample is written, nothing becomes stale.
 bool recording_replay(struct recording_rule *r, const struct query_result *result,

@@ -47,48 +47,6 @@ bool net_split_host_port(str addr, str *ret_host, str *ret_port, struct err *err
     return true;
 }
 
-bool net_normalize_addr(str addr, uint16_t default_port, struct arena *mem, str *ret,
-                        struct err *err)
-{
-    str host, port;
-    struct err why = ERR_INIT;
-    if (str_find(addr, '/') != STR_NONE)
-        return bad_address(err, ERR_INVALID, addr, "unexpected '/' in address");
-    if (net_split_host_port(addr, &host, &port, &why)) {
-        *ret = addr;
-        return true;
-    }
-    if (why.code != ERR_NOT_FOUND) {
-        *err = why;
-        return false;
-    }
-    *ret = arena_printf(mem, "%.*s:%u", STR(addr), default_port);
-    return net_split_host_port(*ret, &host, &port, err);
-}
-
-// Digits only, up to max.
-static bool is_number(str s, uint64_t max)
-{
-    uint64_t x;
-    return str_to_u64(s, &x) && x <= max;
-}
-
-bool net_is_lone_port(str s)
-{
-    return str_starts(s, S(":")) && is_number(str_skip(s, 1), UINT16_MAX);
-}
-
-bool net_is_ipv4_addr(str s)
-{
-    str byte, rest = s;
-    for (int i = 0; i < 3; i++) {
-        if (!str_cut(rest, '.', &byte, &rest) || !is_number(byte, UINT8_MAX))
-            return false;
-    }
-    return str_cut(rest, ':', &byte, &rest) && is_number(byte, UINT8_MAX) &&
-           is_number(rest, UINT16_MAX);
-}
-
 bool net_is_ipv6_addr(str s)
 {
     str host = S(""), port = S("");
@@ -96,21 +54,6 @@ bool net_is_ipv6_addr(str s)
 }
 
 // ---- URLs --------------------------------------------------------------------------------------
-
-bool net_check_url(str text, struct err *err)
-{
-    struct arena mem = {0};
-    struct url url;
-    if (text.n == 0)
-        return err_set(err, ERR_INVALID, "url cannot be empty");
-    bool ok = url_parse(text, &mem, &url, err);
-    arena_done(&mem);
-    if (ok)
-        return true;
-    defer(buf_done) struct buf quoted = {.max = ERR_TEXT_BYTES};
-    buf_put_quoted(&quoted, text);
-    return err_wrap(err, "failed to parse url %.*s", STR(buf_str(&quoted)));
-}
 
 // ---- TLS ---------------------------------------------------------------------------------------
 

@@ -63,7 +63,3 @@ void interval_loader_done(struct interval_loader *l);
 extern const struct yaml_struct TIME_INTERVAL_YAML;
 extern const struct yaml_struct NAMED_INTERVAL_YAML;      // of time_intervals
 extern const struct yaml_struct NAMED_MUTE_INTERVAL_YAML; // of mute_time_intervals: other texts
-
-// A YAML list of intervals, as under time_intervals of a named one, into ret->intervals.
-bool named_interval_parse(str yaml, struct env *env, struct arena *mem, struct named_interval *ret,
-                          struct err *err);

@@ -38,13 +38,6 @@ bool flag_bools_at(const struct flag_bools *list, size_t index)
     return list->count == 1 && list->items[0];
 }
 
-int64_t flag_i64s_at(const struct flag_i64s *list, size_t index)
-{
-    if (index < list->count)
-        return list->items[index];
-    return list->count == 1 ? list->items[0] : list->item_default;
-}
-
 // ---- values as text ------------------------------------------------------------------------
 
 static void put_items(const struct flag_strs *list, struct buf *out)

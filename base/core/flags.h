@@ -55,7 +55,6 @@ struct flag_i64s {
 // default: "", false, item_default.
 str flag_strs_at(const struct flag_strs *list, size_t index);
 bool flag_bools_at(const struct flag_bools *list, size_t index);
-int64_t flag_i64s_at(const struct flag_i64s *list, size_t index);
 
 struct flag {
     const char *name; // without dashes

@@ -84,6 +84,3 @@ bool dur_parse_prometheus(str s, dur_ns *ret, struct err *err);
 bool dur_ms_parse_metricsql(str s, int64_t step_ms, int64_t *ret_ms, struct err *err);
 // The same as a dur_ns, refused outside its range: rule files and template functions.
 bool dur_parse_vm(str s, dur_ns *ret, struct err *err);
-// VictoriaMetrics' duration flags that know days: never negative, at most 100 years. A bare number
-// counts units of bare_unit_ms; where that is 0 only the bare 0 is accepted.
-bool dur_ms_parse_vm_flag(str s, int64_t bare_unit_ms, int64_t *ret_ms, struct err *err);

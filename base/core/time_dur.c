@@ -340,26 +340,3 @@ bool dur_parse_vm(str s, dur_ns *ret, struct err *err)
     *ret = ms * DUR_MS(1);
     return true;
 }
-
-#define VM_FLAG_MS_MAX (INT64_C(1200) * 31 * 86400000) // upstream: "100 years" of 31-day months
-
-bool dur_ms_parse_vm_flag(str s, int64_t bare_unit_ms, int64_t *ret_ms, struct err *err)
-{
-    double number;
-    if (s.n == 0 || str_eq(s, S("0"))) {
-        *ret_ms = 0;
-        return true;
-    }
-    if (str_to_f64(s, &number)) {
-        if (bare_unit_ms == 0)
-            return err_set(err, ERR_SYNTAX, "missing unit in duration \"%.*s\"", STR(s));
-        *ret_ms = ms_saturated(number * (double)bare_unit_ms);
-    } else if (!dur_ms_parse_metricsql(s, 0, ret_ms, err)) {
-        return false;
-    }
-    if (*ret_ms < 0)
-        return err_set(err, ERR_INVALID, "duration \"%.*s\" cannot be negative", STR(s));
-    if (*ret_ms > VM_FLAG_MS_MAX)
-        return err_set(err, ERR_LIMIT, "duration \"%.*s\" cannot exceed 100 years", STR(s));
-    return true;
-}

@@ -86,16 +86,6 @@ static bool is_meta(const struct label *l)
     return str_starts(l->name, S("__meta_"));
 }
 
-static bool is_hidden(const struct label *l)
-{
-    return str_starts(l->name, S("__"));
-}
-
-static bool is_hidden_but_metric(const struct label *l)
-{
-    return is_hidden(l) && !str_eq(l->name, NAME_LABEL);
-}
-
 void label_list_remove_empty(struct label_list *l)
 {
     remove_if(l, is_empty);
@@ -104,11 +94,6 @@ void label_list_remove_empty(struct label_list *l)
 void label_list_remove_meta(struct label_list *l)
 {
     remove_if(l, is_meta);
-}
-
-void label_list_remove_hidden(struct label_list *l, bool with_metric)
-{
-    remove_if(l, with_metric ? is_hidden_but_metric : is_hidden);
 }
 
 // ---- texts --------------------------------------------------------------------------------------

@@ -25,8 +25,6 @@ void label_list_sort(struct label_list *l);                           // by name
 
 void label_list_remove_empty(struct label_list *l); // without name or without value
 void label_list_remove_meta(struct label_list *l);  // __meta_…
-// __…; with_metric: __name__ stays.
-void label_list_remove_hidden(struct label_list *l, bool with_metric);
 
 // ---- texts --------------------------------------------------------------------------------------
 
@@ -40,9 +38,6 @@ void buf_put_metric(struct buf *b, const struct label_list *l);
 bool label_list_parse_metric(str text, struct label_list *ret, struct err *err);
 // As people type it: braces may be missing around labels. Errors: the same.
 bool label_list_parse_input(str text, struct label_list *ret, struct err *err);
-// A mapping of strings; sorted. Errors: yaml.v2's; ERR_SYNTAX.
-bool label_list_parse_yaml(str text, struct label_list *ret, struct err *err);
-bool label_list_parse_json(str text, struct label_list *ret, struct err *err);
 
 // Every other character becomes an underscore: [a-zA-Z0-9_:] may be in names of metrics,
 // [a-zA-Z0-9_] in names of labels. The name itself where nothing changes.

@@ -2,9 +2,7 @@
 // Labels from texts. The grammar of a series is that of Prometheus' text format as VictoriaMetrics
 // reads it (upstream: lib/protoparser/prometheus, promutil.NewLabelsFromString).
 #include "base/model/label_list.h"
-#include "base/text/json.h"
 #include "base/text/unicode.h"
-#include "base/text/yaml/yaml.h"
 
 #define NAME_LABEL S("__name__")
 
@@ -214,66 +212,4 @@ bool label_list_parse_input(str text, struct label_list *ret, struct err *err)
     if (!has_open && str_find(text, '=') != STR_NONE)
         text = arena_printf(ret->mem, "{%.*s}", STR(text));
     return label_list_parse_metric(text.n ? text : S("{}"), ret, err);
-}
-
-// ---- maps --------------------------------------------------------------------------------------
-
-static void sort_map(struct label_list *l) // of equal names the last one counts
-{
-    l->count = label_sort_unique(l->items, l->count);
-}
-
-static bool refuse_yaml(const struct yaml_node *n, const char *type, struct err *err)
-{
-    return err_set(err, ERR_SYNTAX,
-                   "yaml: unmarshal errors:\n  line %u: cannot unmarshal %.*s into %s", n->line,
-                   STR(yaml_short_tag(n)), type);
-}
-
-bool label_list_parse_yaml(str text, struct label_list *ret, struct err *err)
-{
-    const struct yaml_options options = {.duplicates_are_fine = true};
-    struct yaml_node *root;
-    *ret = (struct label_list){.mem = ret->mem};
-    if (text.n > LABEL_LIST_TEXT_BYTES_MAX)
-        return err_set(err, ERR_LIMIT, "labels may have %zu bytes at most",
-                       LABEL_LIST_TEXT_BYTES_MAX);
-    if (!yaml_parse(text, &options, ret->mem, &root, err))
-        return false;
-    if (root->kind == YAML_NULL)
-        return true;
-    if (root->kind != YAML_MAPPING)
-        return refuse_yaml(root, "map[string]string", err);
-    yaml_each (i, root) {
-        str name, value;
-        const struct yaml_member *m = &root->members[i];
-        if (!yaml_to_str(m->key, &name))
-            return refuse_yaml(m->key, "string", err);
-        if (!yaml_to_str(m->value, &value))
-            return refuse_yaml(m->value, "string", err);
-        label_list_add(ret, name, value);
-    }
-    sort_map(ret);
-    return true;
-}
-
-bool label_list_parse_json(str text, struct label_list *ret, struct err *err)
-{
-    *ret = (struct label_list){.mem = ret->mem};
-    if (text.n > LABEL_LIST_TEXT_BYTES_MAX)
-        return err_set(err, ERR_LIMIT, "labels may have %zu bytes at most",
-                       LABEL_LIST_TEXT_BYTES_MAX);
-    const json *root = json_parse(text, false, ret->mem, err);
-    if (!root)
-        return false;
-    if (!json_is_object(root) && !json_is_null(root))
-        return err_set(err, ERR_SYNTAX, "json: cannot unmarshal the value into a map of strings");
-    json_each (v, root) {
-        if (!json_is_string(v) && !json_is_null(v))
-            return err_set(err, ERR_SYNTAX, "json: the value of \"%.*s\" is not a string",
-                           STR(json_key(v)));
-        label_list_add(ret, json_key(v), json_str(v));
-    }
-    sort_map(ret);
-    return true;
 }

@@ -95,15 +95,6 @@ bool matcher_eq(const struct matcher *a, const struct matcher *b)
     return matcher_cmp(a, b) == 0;
 }
 
-bool matchers_contain(const struct matchers *m, const struct matcher *wanted)
-{
-    for (size_t i = 0; i < m->count; i++) {
-        if (matcher_eq(&m->items[i], wanted))
-            return true;
-    }
-    return false;
-}
-
 // ---- texts --------------------------------------------------------------------------------------
 
 str matcher_op_str(enum matcher_op op)

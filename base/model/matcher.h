@@ -44,7 +44,6 @@ bool matcher_matches_filter(const struct matcher *m, str value, bool is_present)
 int matcher_cmp(const struct matcher *a, const struct matcher *b); // by name, then value, then op
 void matchers_sort(struct matchers *m);
 bool matcher_eq(const struct matcher *a, const struct matcher *b);
-bool matchers_contain(const struct matchers *m, const struct matcher *wanted); // verbatim
 
 // name="value" with the quoting rules of §6; a list is {a="b",c=~"d"}.
 void buf_put_matcher(struct buf *b, const struct matcher *m);

@@ -319,30 +319,3 @@ void relabel_apply(const struct relabel *r, struct label_list *labels)
     }
     label_list_remove_empty(labels);
 }
-
-static void tell_step(const struct label_list *labels, str rule, struct buf *before,
-                      relabel_step_fn *on_step, void *owner)
-{
-    struct buf after = {0};
-    buf_put_metric(&after, labels);
-    on_step(owner, rule, buf_str(before), buf_str(&after));
-    buf_done(before);
-    *before = after;
-}
-
-void relabel_apply_debug(const struct relabel *r, struct label_list *labels,
-                         relabel_step_fn *on_step, void *owner)
-{
-    defer(buf_done) struct buf text = {0};
-    buf_put_metric(&text, labels);
-    for (size_t i = 0; i < relabel_count(r); i++) {
-        apply(&r->rules[i], labels);
-        tell_step(labels, r->rules[i].text, &text, on_step, owner);
-        if (labels->count == 0)
-            return;
-    }
-    size_t count = labels->count;
-    label_list_remove_empty(labels);
-    if (labels->count != count)
-        tell_step(labels, S("remove empty labels"), &text, on_step, owner);
-}

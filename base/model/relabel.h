@@ -63,11 +63,6 @@ size_t relabel_count(const struct relabel *r);
 // name or value are removed at the end, also when r is NULL.
 void relabel_apply(const struct relabel *r, struct label_list *labels);
 
-// The same, telling each step: the rule's text and the labels before and after it.
-typedef void relabel_step_fn(void *owner, str rule, str before, str after);
-void relabel_apply_debug(const struct relabel *r, struct label_list *labels,
-                         relabel_step_fn *on_step, void *owner);
-
 // ---- pieces -------------------------------------------------------------------------------------
 
 // Does an expression match everything, so that it counts as not given? ".*", "(.*)", "^.*$" …

@@ -53,7 +53,6 @@ struct relabel_rule {
 
     str match;                  // graphite
     struct yaml_str_map labels; // graphite: name → template
-    str text;                   // of the rule, as printed
 };
 
 struct relabel {

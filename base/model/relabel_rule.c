@@ -3,7 +3,6 @@
 #include "base/core/alloc.h"
 #include "base/model/relabel_internal.h"
 #include "base/text/unicode.h"
-#include "base/text/yaml/yaml_print.h"
 
 #define GRAPHITE_DOCS                                                                              \
     "see https://docs.victoriametrics.com/victoriametrics/vmagent/#graphite-relabeling"
@@ -296,13 +295,6 @@ static struct yaml_str_map copy_map(const struct yaml_str_map *map, struct arena
     return copy;
 }
 
-static str print(const struct relabel_conf *c, struct arena *mem)
-{
-    defer(buf_done) struct buf text = {0};
-    yaml_print(&text, &RELABEL_CONF_YAML, c);
-    return arena_str(mem, buf_str(&text));
-}
-
 static bool compile_selectors(struct relabel_rule *r, const struct relabel_if *when,
                               struct arena *mem, struct err *err)
 {
@@ -343,7 +335,6 @@ static bool compile(struct relabel_rule *r, const struct relabel_conf *c, struct
         .modulus = c->modulus,
         .match = arena_str(mem, c->match),
         .labels = copy_map(&c->labels, mem),
-        .text = print(c, mem),
     };
     r->target_expands = str_find(r->target, '$') != STR_NONE;
     r->replacement_expands = str_find(r->replacement, '$') != STR_NONE;

@@ -9,4 +9,3 @@ void buf_put_snappy(struct buf *b, str data); // block format
 
 // Appends the original; more than bytes_max of it: ERR_LIMIT, malformed: ERR_SYNTAX.
 bool zstd_decompress(str data, size_t bytes_max, struct buf *out, struct err *err);
-bool snappy_decompress(str data, size_t bytes_max, struct buf *out, struct err *err);

@@ -192,12 +192,6 @@ void pb_put_record(struct buf *out, str message)
     buf_put(out, message);
 }
 
-void pb_pack_record(const void *message, struct buf *out)
-{
-    buf_put_uvarint(out, pb_packed_bytes(message));
-    pb_pack(message, out);
-}
-
 enum pb_record pb_take_record(str *stream, size_t bytes_max, str *ret, struct err *err)
 {
     if (stream->n == 0)

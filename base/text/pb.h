@@ -29,7 +29,6 @@ ProtobufCBinaryData pb_bytes(str s);
 // ---- records ------------------------------------------------------------------------------------
 
 void pb_put_record(struct buf *out, str message);
-void pb_pack_record(const void *message, struct buf *out); // pb_pack with its length in front
 
 enum pb_record {
     PB_RECORD,    // one was taken off the front

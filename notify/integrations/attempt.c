@@ -70,25 +70,13 @@ void attempt_make_data(struct notify_attempt *a, size_t alert_count)
     a->texts = (struct texts){a->integration, &a->message, a->data};
 }
 
-typedef bool render_fn(const struct integration *, const struct notify_message *,
-                       const struct tpldata *, str text, str *ret, struct err *);
-
-static str render(struct notify_attempt *a, str text, render_fn *fn)
-{
-    str ret;
-    if (attempt_failed(a) || !fn(a->integration, &a->message, a->data, text, &ret, &a->err))
-        return S("");
-    return ret;
-}
-
 str attempt_render(struct notify_attempt *a, str text)
 {
-    return render(a, text, notify_render);
-}
-
-str attempt_render_html(struct notify_attempt *a, str text)
-{
-    return render(a, text, notify_render_html);
+    str ret;
+    if (attempt_failed(a) ||
+        !notify_render(a->integration, &a->message, a->data, text, &ret, &a->err))
+        return S("");
+    return ret;
 }
 
 str attempt_secret(struct notify_attempt *a, str value, str file, const char *usage)

@@ -90,7 +90,6 @@ static inline bool attempt_failed(const struct notify_attempt *a)
 // Renders a text that says where the message goes; one that cannot be rendered fails the attempt.
 // What the message says is rendered by texts.h. Empty after a failure. The result lives in a->mem.
 str attempt_render(struct notify_attempt *a, str text);
-str attempt_render_html(struct notify_attempt *a, str text);
 
 // A value or, where `file` is given, the trimmed content of that file. The error of reading is
 // wrapped in `usage`: "read url_file: open x: no such file or directory"; NULL: it stands alone.

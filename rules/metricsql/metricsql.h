@@ -36,7 +36,6 @@ const struct mql_expr *mql_parse_source(str text, struct arena *mem, struct err 
 void buf_put_mql(struct buf *b, const struct mql_expr *e);
 void buf_put_mql_modifier(struct buf *b, const struct mql_modifier *m); // by(a,b)
 void buf_put_mql_template(struct buf *b, const struct mql_template *t); // f(a) = a + 1
-void buf_put_mql_filters(struct buf *b, struct mql_filters filters);    // {a="b",c!="d"}
 // The text laid out over lines of about 80 bytes, templates and all. Errors: of mql_parse_source.
 bool buf_put_mql_pretty(struct buf *b, str text, struct err *err);
 

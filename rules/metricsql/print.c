@@ -136,13 +136,6 @@ static void put_filters(struct buf *b, const struct mql_filter *filters, size_t 
     }
 }
 
-void buf_put_mql_filters(struct buf *b, struct mql_filters filters)
-{
-    buf_put_c(b, '{');
-    put_filters(b, filters.items, filters.count);
-    buf_put_c(b, '}');
-}
-
 void buf_put_mql_metric(struct buf *b, str name)
 {
     if (str_eq_nocase(name, S("inf")) || str_eq_nocase(name, S("nan")))

@@ -300,8 +300,6 @@ struct tpl_set *tpl_set_clone(const struct tpl_set *base);
 // On failure the set is unchanged. Errors: ERR_SYNTAX, ERR_LIMIT ("template: name:1: …").
 bool tpl_parse(struct tpl_set *set, str name, str text, struct err *err);
 
-bool tpl_has(const struct tpl_set *set, str name); // defined and not empty
-
 // HTML sets: works out the escaping of that template now rather than at each execution.
 // Errors: ERR_INVALID ("html/template:…").
 bool tpl_prepare(struct tpl_set *set, str name, struct err *err);

@@ -65,12 +65,6 @@ struct tpl_tree *tpl_find(const struct tpl_set *set, str name)
     return tree;
 }
 
-bool tpl_has(const struct tpl_set *set, str name)
-{
-    const struct tpl_tree *tree = tpl_find(set, name);
-    return tree && !tree->is_empty;
-}
-
 void tpl_set_put(struct tpl_set *set, struct tpl_tree *tree)
 {
     if (tree->name.n == 0) {

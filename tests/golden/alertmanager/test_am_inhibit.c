@@ -13,14 +13,18 @@ static void put_map(struct buf *yaml, const cJSON *map)
 }
 
 // The rules as a configuration: they are read by the parser of configurations.
-static void put_rules(struct buf *yaml, const cJSON *rules)
+// asks_source: the case only asks whether a source with equal labels fires. Its rule then targets
+// every label set except the stored alerts, so the answer is whether the label set is inhibited.
+static void put_rules(struct buf *yaml, const cJSON *rules, bool asks_source)
 {
     buf_put(yaml, S("route: {receiver: r}\nreceivers: [{name: r}]\ninhibit_rules:\n"));
     for (const cJSON *r = rules->child; r; r = r->next) {
         buf_put(yaml, S("- name: x\n"));
         for (const cJSON *part = r->child; part; part = part->next) {
             buf_printf(yaml, "  %s: ", part->string);
-            if (cJSON_IsObject(part)) {
+            if (asks_source && str_eq(str_c(part->string), S("target_matchers"))) {
+                buf_put(yaml, S("[is_source!=yes]\n"));
+            } else if (cJSON_IsObject(part)) {
                 put_map(yaml, part);
             } else {
                 char *list = cJSON_PrintUnformatted(part);
@@ -36,6 +40,12 @@ static void put_alert(struct am_case *c, struct alerts *alerts, const cJSON *v)
     struct alert_draft d = {.starts_at = am_case_time(c, v, "starts_at"),
                             .ends_at = am_case_time(c, v, "ends_at")};
     d.labels = am_case_label_array(c, case_get(v, "labels"), &d.label_count);
+    struct label *marked = arena_array(c->mem, struct label, d.label_count + 1);
+    for (size_t i = 0; i < d.label_count; i++)
+        marked[i] = d.labels[i];
+    marked[d.label_count++] = (struct label){S("is_source"), S("yes")};
+    label_sort(marked, d.label_count);
+    d.labels = marked;
     size_t done;
     alerts_put(alerts, &d, 1, c->fake.now, &done, NULL);
 }
@@ -45,8 +55,7 @@ static const char *check(struct am_case *c, struct inhibitor *in, const cJSON *v
     struct labels *labels = am_case_labels(c, case_get(v, "labels"));
     bool asks_source = case_get(v, "has_equal_source") != NULL;
     bool want = case_get_bool(v, asks_source ? "has_equal_source" : "muted");
-    bool got = asks_source ? inhibitor_has_source(in, 0, labels, c->fake.now)
-                           : inhibitor_mutes(in, labels, c->fake.now, NULL);
+    bool got = inhibitor_mutes(in, labels, c->fake.now, NULL);
     const char *why =
         got == want ? NULL : case_fail(c->mem, "%s: %d", am_case_labels_text(c, labels), got);
     labels_unref(labels);
@@ -78,7 +87,8 @@ static const char *run(const cJSON *v, struct arena *mem)
     struct am_case c;
     am_case_init(&c, mem);
     defer(buf_done) struct buf yaml = {0};
-    put_rules(&yaml, case_get(v, "rules"));
+    put_rules(&yaml, case_get(v, "rules"),
+              case_get(case_get(v, "checks")->child, "has_equal_source") != NULL);
     struct err err = ERR_INIT;
     struct config *config = am_case_config(&c, buf_str(&yaml), MATCHER_FALLBACK, &err);
     const char *why =

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/golden/alertmanager/am_cases.h"
+#include "tests/unit/alertmanager/interval_text.h"
 
 // The cases take an instant in the zone it is written in where the interval names none (a server
 // always hands over UTC).

@@ -3,6 +3,15 @@
 #include "base/model/matcher_lex.h"
 #include "tests/support/cases.h"
 
+static bool matchers_contain(const struct matchers *m, const struct matcher *wanted)
+{
+    for (size_t i = 0; i < m->count; i++) {
+        if (matcher_eq(&m->items[i], wanted))
+            return true;
+    }
+    return false;
+}
+
 static enum matcher_op op_from(str text)
 {
     for (int op = MATCH_EQ; op <= MATCH_NRE; op++) {

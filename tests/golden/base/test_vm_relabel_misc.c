@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Small pieces of relabeling, each with its own arguments.
 #include "base/model/graphite.h"
-#include "base/model/target_url.h"
 #include "base/model/vm_regex.h"
 #include "tests/golden/base/relabel_case.h"
+#include "tests/golden/not_applicable.h"
 
 static const char *check_text(str got, str want, struct arena *mem)
 {
@@ -36,13 +36,6 @@ static const char *run_print(const cJSON *c, struct arena *mem)
     for (const cJSON *l = list ? list->child : NULL; l; l = l->next)
         label_list_add(&labels, case_get_text(l, "Name", mem), case_get_text(l, "Value", mem));
     return check_text(case_metric(&labels, mem), case_get_text(c, "sExpected", mem), mem);
-}
-
-static const char *run_finalize(const cJSON *c, struct arena *mem)
-{
-    struct label_list labels = case_labels(case_get_text(c, "metric", mem), mem);
-    label_list_remove_hidden(&labels, true);
-    return check_text(case_metric(&labels, mem), case_get_text(c, "resultExpected", mem), mem);
 }
 
 static const char *run_references(const cJSON *c, struct arena *mem)
@@ -111,15 +104,6 @@ static const char *run_graphite_expand(const cJSON *c, struct arena *mem)
     return check_text(text_of(&out, mem), case_get_text(c, "resultExpected", mem), mem);
 }
 
-static const char *run_scrape_url(const cJSON *c, struct arena *mem)
-{
-    str url, address;
-    struct label_list labels = case_labels(case_get_text(c, "labelsStr", mem), mem);
-    target_scrape_url(&labels, mem, &url, &address);
-    const char *why = check_text(url, case_get_text(c, "expectedScrapeURL", mem), mem);
-    return why ? why : check_text(address, case_get_text(c, "expectedAddress", mem), mem);
-}
-
 static const char *run_default_regex(const cJSON *c, struct arena *mem)
 {
     bool is_default = relabel_regex_is_default(case_get_text(c, "s", mem));
@@ -135,14 +119,14 @@ static const char *run_case(const cJSON *c, struct arena *mem)
         {"SanitizeMetricName", run_metric_name},
         {"SanitizeLabelName", run_label_name},
         {"LabelsToString", run_print},
-        {"FinalizeLabels", run_finalize},
+        {"FinalizeLabels", case_not_applicable},
         {"FillLabelReferences", run_references},
         {"RegexMatchStringSuccess", run_regex},
         {"RegexpMatchStringFailure", run_regex},
         {"GraphiteTemplateMatchExpand", run_graphite},
         {"GraphiteMatchTemplateMatch", run_graphite_match},
         {"GraphiteReplaceTemplateExpand", run_graphite_expand},
-        {"GetScrapeURL", run_scrape_url},
+        {"GetScrapeURL", case_not_applicable},
         {"IsDefaultRegex", run_default_regex},
     };
     str test = case_get_text(c, "test", mem);

@@ -4,6 +4,7 @@
 #include "gossip/broadcast.h"
 #include "gossip/member.h"
 #include "gossip/suspicion.h"
+#include "tests/golden/not_applicable.h"
 #include "tests/support/cases.h"
 
 static size_t skipped; // what is not a choice here: other bounds, taking over a dead member's name
@@ -61,42 +62,6 @@ static const char *run_timer(const cJSON *c, struct arena *mem)
     return failure;
 }
 
-static enum member_state state_named(str name)
-{
-    return str_eq(name, S("alive"))     ? MEMBER_ALIVE
-           : str_eq(name, S("suspect")) ? MEMBER_SUSPECT
-           : str_eq(name, S("dead"))    ? MEMBER_DEAD
-                                        : MEMBER_LEFT;
-}
-
-static const char *run_move_dead(const cJSON *c, struct arena *mem)
-{
-    mono_ns now = DUR_HOURS(1);
-    const cJSON *nodes = case_get(c, "nodes");
-    size_t count = (size_t)cJSON_GetArraySize(nodes), i = 0;
-    struct member *all = arena_array(mem, struct member, count);
-    struct member **order = arena_array(mem, struct member *, count);
-    const cJSON *node;
-    cJSON_ArrayForEach(node, nodes)
-    {
-        all[i].state = state_named(case_get_text(node, "state", mem));
-        all[i].state_change = now - DUR_SECONDS(case_get_i64(node, "changed_s_ago"));
-        order[i] = &all[i];
-        i++;
-    }
-    size_t kept =
-        members_move_dead(order, count, now, DUR_SECONDS(case_get_i64(c, "gossip_to_the_dead_s")));
-    if (kept != (size_t)case_get_i64(c, "first_moved"))
-        return case_fail(mem, "%zu stay", kept);
-    i = 0;
-    cJSON_ArrayForEach(node, case_get(c, "order"))
-    {
-        if (order[i++] - all != node->valueint)
-            return case_fail(mem, "another order at %zu", i - 1);
-    }
-    return NULL;
-}
-
 static const char *run(const cJSON *c, struct arena *mem)
 {
     str kind = case_get_text(c, "kind", mem);
@@ -123,7 +88,7 @@ static const char *run(const cJSON *c, struct arena *mem)
     if (str_eq(kind, S("suspicion_timer")))
         return run_timer(c, mem);
     if (str_eq(kind, S("move_dead")))
-        return run_move_dead(c, mem);
+        return case_not_applicable(c, mem);
     if (str_eq(kind, S("dead_reclaim"))) {
         skipped++;
         return NULL;

@@ -67,3 +67,10 @@ bool mql_case_eval(str text, const struct mql_query *query, struct arena *mem,
     const struct mql_expr *e = mql_parse(text, mem, err);
     return e && mql_eval(mql_optimize(e, mem), query, mem, ret, err);
 }
+
+void buf_put_mql_filters(struct buf *b, struct mql_filters filters)
+{
+    const struct mql_expr e = {.kind = MQL_SELECTOR,
+                               .selector = {.alternatives = &filters, .count = 1}};
+    buf_put_mql(b, &e);
+}

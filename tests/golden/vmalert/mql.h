@@ -16,3 +16,6 @@ str mql_series_labels(const struct mql_series *s, struct arena *mem);
 // Parses, optimizes and evaluates.
 bool mql_case_eval(str text, const struct mql_query *query, struct arena *mem,
                    struct mql_result *ret, struct err *err);
+
+// Prints filters that do not name a metric as a selector: {a="b",c!="d"}.
+void buf_put_mql_filters(struct buf *b, struct mql_filters filters);

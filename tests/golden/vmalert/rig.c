@@ -2,6 +2,7 @@
 #include "tests/golden/vmalert/rig.h"
 
 #include "base/core/alloc.h"
+#include "tests/unit/rules/one_step.h"
 
 static struct yaml_str_map text_map(const cJSON *object, struct arena *mem)
 {

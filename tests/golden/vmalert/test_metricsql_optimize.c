@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Label filters pushed through MetricsQL expressions.
 #include "rules/metricsql/metricsql.h"
+#include "tests/golden/vmalert/mql.h"
 #include "tests/support/cases.h"
 
 static struct mql_filters filters_of(str selector, struct arena *mem)

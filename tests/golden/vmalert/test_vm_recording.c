@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/logsql.h"
 #include "tests/golden/vmalert/rig.h"
+#include "tests/unit/rules/one_step.h"
 
 static const char *check_series(struct rig *r, const cJSON *want, const struct series_list *out)
 {

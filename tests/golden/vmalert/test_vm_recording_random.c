@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/golden/vmalert/rig.h"
+#include "tests/unit/rules/one_step.h"
 
 // Every value is as old as the evaluation that asked for it.
 static struct query_result answer(const cJSON *data, time_ns ts, struct arena *mem)

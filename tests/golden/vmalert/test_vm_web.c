@@ -3,6 +3,7 @@
 #include "base/core/alloc.h"
 #include "base/model/selector.h"
 #include "tests/golden/vmalert/rig.h"
+#include "tests/unit/rules/one_step.h"
 #include "vmalert/app.h"
 #include "vmalert/web/web.h"
 

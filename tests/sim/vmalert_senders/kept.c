@@ -8,6 +8,7 @@
 #include "tests/sim/sim_env.h"
 #include "tests/sim/vmalert_senders/senders.h"
 #include "tests/support/check.h"
+#include "tests/unit/base/text/snappy_decompress.h"
 #include "vmalert/write/remote_write.h"
 
 #define FOLDER          "/data/[q]"

@@ -4,6 +4,7 @@
 #include "base/text/yaml/yaml_print.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/unit/alertmanager/interval_text.h"
 
 static void put_be(struct buf *b, int64_t x, int bytes)
 {

@@ -37,8 +37,6 @@ static void a_slip_costs_no_more_than_its_text(void **state)
               S("[FIRING:2] team\nfiring: alertname=n0\n  It is <0> & bad.\n"
                 "firing: alertname=n1\n  It is <1> & bad.\n"
                 "resolved: alertname=n2\n  It is <2> & bad."));
-    check_str(str_slice(text_main_html(&t, "text", BROKEN), 0, 55),
-              S("[FIRING:2] team\nfiring: alertname=n0\n  It is &lt;0&gt; "));
     check_str(text_main(&t, "text", S("{{ len .Alerts }} alerts")), S("3 alerts"));
     attempt_rig_done(&r);
 }

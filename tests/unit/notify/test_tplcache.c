@@ -3,6 +3,7 @@
 
 #include "notify/tplfuncs.h"
 #include "tests/support/check.h"
+#include "tests/unit/base/text/tpl_has.h"
 
 static bool render(struct tplcache *c, const char *text, struct buf *out, struct err *err)
 {

@@ -5,6 +5,7 @@
 #include "base/core/alloc.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/unit/rules/one_step.h"
 
 #define SERIES 3000
 

@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/unit/rules/one_step.h"
 
 struct rig {
     struct fake_env fake;

@@ -3,6 +3,7 @@
 
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/unit/base/text/tpl_has.h"
 
 static void texts_are_compiled_when_needed(void **state)
 {

@@ -34,53 +34,11 @@ static void addresses_are_split_as_go_does(void **state)
     }
 }
 
-static void the_default_port_is_put_where_none_is(void **state)
-{
-    (void)state;
-    static const struct {
-        const char *addr, *want; // NULL: refused
-    } CASES[] = {
-        {"a", "a:80"}, {"a:1", "a:1"}, {"[::1]", "[::1]:80"}, {"[::1]:1", "[::1]:1"},
-        {"::1", NULL}, {"a/b", NULL},  {"http://a", NULL},    {"[::1]x", NULL},
-    };
-    struct arena mem = {0};
-    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
-        str got = S("");
-        struct err err = ERR_INIT;
-        bool ok = net_normalize_addr(str_c(CASES[i].addr), 80, &mem, &got, &err);
-        assert_int_equal(ok, CASES[i].want != NULL);
-        if (ok)
-            check_str(got, str_c(CASES[i].want));
-    }
-    arena_done(&mem);
-}
-
 static void kinds_of_addresses_are_told_apart(void **state)
 {
     (void)state;
-    assert_true(net_is_lone_port(S(":0")));
-    assert_true(net_is_lone_port(S(":65535")));
-    assert_false(net_is_lone_port(S(":65536")));
-    assert_false(net_is_lone_port(S(":")));
-    assert_false(net_is_lone_port(S(":-1")));
-    assert_false(net_is_lone_port(S("a:80")));
-    assert_true(net_is_ipv4_addr(S("255.0.0.1:65535")));
-    assert_false(net_is_ipv4_addr(S("256.0.0.1:80")));
-    assert_false(net_is_ipv4_addr(S("1.2.3.4")));
-    assert_false(net_is_ipv4_addr(S("1.2.3.4:65536")));
     assert_true(net_is_ipv6_addr(S("[::]:80")));
     assert_false(net_is_ipv6_addr(S("localhost:80")));
-}
-
-static void urls_must_parse(void **state)
-{
-    (void)state;
-    struct err err = ERR_INIT;
-    assert_true(net_check_url(S("https://a.example/b"), &err));
-    assert_false(net_check_url(S(""), &err));
-    check_err(&err, "url cannot be empty");
-    assert_false(net_check_url(S(":::"), &err));
-    check_err(&err, "failed to parse url \":::\": parse \":::\": missing protocol scheme");
 }
 
 static void tls_settings_are_named_in_any_case(void **state)
@@ -116,9 +74,7 @@ int test_net_flags(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(addresses_are_split_as_go_does),
-        cmocka_unit_test(the_default_port_is_put_where_none_is),
         cmocka_unit_test(kinds_of_addresses_are_told_apart),
-        cmocka_unit_test(urls_must_parse),
         cmocka_unit_test(tls_settings_are_named_in_any_case),
     };
     return run_group("net_flags", tests);

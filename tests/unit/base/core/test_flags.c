@@ -478,9 +478,9 @@ static void go_reads_values(void **state)
     assert_int_equal(go.bytes, 1536);
     assert_int_equal(go.tls.count, 3);
     assert_true(flag_bools_at(&go.tls, 0) && !flag_bools_at(&go.tls, 1));
-    assert_int_equal(flag_i64s_at(&go.timeouts, 0), DUR_SECONDS(10));
-    assert_int_equal(flag_i64s_at(&go.timeouts, 1), DUR_SECONDS(5));
-    assert_int_equal(flag_i64s_at(&go.timeouts, 2), DUR_SECONDS(10)); // two items: no inheritance
+    assert_int_equal(go.timeouts.items[0], DUR_SECONDS(10));
+    assert_int_equal(go.timeouts.items[1], DUR_SECONDS(5));
+    assert_int_equal(go.timeouts.count, 2);
     assert_true(go.percent == 10);
 }
 
@@ -492,8 +492,8 @@ static void go_defaults_apply(void **state)
     assert_int_equal(go.interval, DUR_MINUTES(1));
     assert_int_equal(go.count, 20);
     assert_int_equal(go.timeouts.count, 0);
-    assert_int_equal(flag_i64s_at(&go.timeouts, 3), DUR_SECONDS(10));
-    assert_int_equal(flag_i64s_at(&go.sizes, 3), 10000); // one item serves every index
+    assert_int_equal(go.timeouts.item_default, DUR_SECONDS(10));
+    assert_int_equal(go.sizes.items[0], 10000);
     assert_false(flag_bools_at(&go.tls, 0));
     check_str(flag_strs_at(&go.urls, 0), S(""));
 }

@@ -89,26 +89,6 @@ static void people_may_leave_out_braces(void **state)
     arena_done(&mem);
 }
 
-static void maps_are_read_sorted(void **state)
-{
-    (void)state;
-    struct arena mem = {0};
-    struct label_list l = {.mem = &mem};
-    struct err err = ERR_INIT;
-    assert_true(label_list_parse_yaml(S("{b: 1, a: x, b: 2}"), &l, &err));
-    check_list(&l, "{a=\"x\",b=\"2\"}");
-    assert_true(label_list_parse_yaml(S(""), &l, &err));
-    check_list(&l, "{}");
-    assert_false(label_list_parse_yaml(S("a: [b]"), &l, &err));
-    check_err(&err, "yaml: unmarshal errors:\n  line 1: cannot unmarshal !!seq into string");
-    assert_true(label_list_parse_json(S("{\"b\":null,\"a\":\"x\"}"), &l, &err));
-    check_list(&l, "{a=\"x\",b=\"\"}");
-    assert_false(label_list_parse_json(S("{\"a\":1}"), &l, &err));
-    check_err(&err, "json: the value of \"a\" is not a string");
-    assert_false(label_list_parse_json(S("[]"), &l, &err));
-    arena_done(&mem);
-}
-
 static void the_first_label_of_a_name_counts(void **state)
 {
     (void)state;
@@ -139,12 +119,8 @@ static void names_can_be_removed(void **state)
     label_list_remove_meta(&l);
     check_list(&l, "{__name__=\"m\",__b=\"2\",c=\"\"}");
     label_list_copy(&copy, &l);
-    label_list_remove_hidden(&copy, true);
-    check_list(&copy, "{__name__=\"m\",c=\"\"}");
-    label_list_remove_hidden(&copy, false);
-    check_list(&copy, "{c=\"\"}");
     label_list_remove_empty(&copy);
-    check_list(&copy, "{}");
+    check_list(&copy, "{__name__=\"m\",__b=\"2\"}");
     arena_done(&mem);
 }
 
@@ -187,13 +163,7 @@ static void targets_have_urls(void **state)
 {
     (void)state;
     struct arena mem = {0};
-    struct label_list l = {.mem = &mem};
-    str url, address;
-    assert_true(label_list_parse_metric(
-        S("{__address__=\"https://h/p?x=1\",__param_b=\"c d\",__param_a=\"&\"}"), &l, NULL));
-    target_scrape_url(&l, &mem, &url, &address);
-    check_str(url, S("https://h/p?x=1&a=%26&b=c+d"));
-    check_str(address, S("h:443"));
+    check_str(target_with_port(S("h"), true, &mem), S("h:443"));
     str host = S("h:1"), scheme = S("http"), path = S("/x");
     target_take_apart(&host, &scheme, &path);
     check_str(host, S("h:1"));
@@ -207,7 +177,6 @@ int test_label_list(void)
         cmocka_unit_test(series_are_read),
         cmocka_unit_test(other_texts_are_no_series),
         cmocka_unit_test(people_may_leave_out_braces),
-        cmocka_unit_test(maps_are_read_sorted),
         cmocka_unit_test(the_first_label_of_a_name_counts),
         cmocka_unit_test(names_can_be_removed),
         cmocka_unit_test(names_are_made_valid),

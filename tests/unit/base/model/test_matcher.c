@@ -234,10 +234,10 @@ static void lists_sort_by_name_value_operator(void **state)
     defer(buf_done) struct buf text = {0};
     buf_put_matchers(&text, &m);
     check_str(buf_str(&text), S("{a!=\"9\",b=\"1\",b!~\"1\",b=\"2\"}"));
-    assert_true(matchers_contain(&m, &items[2]));
+    assert_true(matcher_eq(&m.items[2], &items[2]));
     struct matcher other = items[2];
     other.op = MATCH_NE;
-    assert_false(matchers_contain(&m, &other));
+    assert_false(matcher_eq(&m.items[2], &other));
     matchers_done(&m);
     arena_done(&mem);
 }

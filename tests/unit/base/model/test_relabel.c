@@ -249,37 +249,6 @@ static void rules_are_printed(void **state)
                   "- action: graphite\n  match: a.*\n  labels:\n    b: $1\n");
 }
 
-struct steps {
-    struct buf text;
-};
-
-static void on_step(void *owner, str rule, str before, str after)
-{
-    struct steps *s = owner;
-    buf_printf(&s->text, "%.*s|%.*s|%.*s\n", STR(rule), STR(before), STR(after));
-}
-
-static void steps_are_told(void **state)
-{
-    (void)state;
-    struct arena mem = {0};
-    struct yaml_list confs = {0};
-    struct relabel *rules = NULL;
-    struct label_list labels = {.mem = &mem};
-    struct steps s = {{0}};
-    assert_true(relabel_confs_parse(S("- {target_label: a, replacement: ''}"), &mem, &confs, NULL));
-    assert_true(relabel_new(&confs, &rules, NULL));
-    label_list_add(&labels, S("a"), S("b"));
-    label_list_add(&labels, S("c"), S("d"));
-    relabel_apply_debug(rules, &labels, on_step, &s);
-    check_str(buf_str(&s.text), S("target_label: a\nreplacement: \"\"\n|{a=\"b\",c=\"d\"}|"
-                                  "{a=\"\",c=\"d\"}\n"
-                                  "remove empty labels|{a=\"\",c=\"d\"}|{c=\"d\"}\n"));
-    buf_done(&s.text);
-    relabel_free(rules);
-    arena_done(&mem);
-}
-
 static void some_expressions_count_as_none(void **state)
 {
     (void)state;
@@ -309,7 +278,6 @@ int test_relabel(void)
         cmocka_unit_test(files_are_read_strictly),
         cmocka_unit_test(rules_are_limited),
         cmocka_unit_test(rules_are_printed),
-        cmocka_unit_test(steps_are_told),
         cmocka_unit_test(some_expressions_count_as_none),
     };
     return run_group("relabel", tests);

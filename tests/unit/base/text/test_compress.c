@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text/compress.h"
 #include "tests/support/check.h"
+#include "tests/unit/base/text/snappy_decompress.h"
 
 static void round_trip(str text)
 {

@@ -2,6 +2,7 @@
 // The template language: what it prints, what it refuses, and where it stops.
 #include "base/text/gotpl/gotpl.h"
 #include "tests/support/check.h"
+#include "tests/unit/base/text/tpl_has.h"
 
 static struct arena scratch;
 
