@@ -92,7 +92,7 @@ static bool check_month(struct yaml_binder *b, int64_t month)
     if (month >= 1 && month <= 12)
         return true;
     if (l->is_strict)
-        return yaml_fail(b, "%lld is not a valid month: out of range", (long long)month);
+        return yaml_fail(b, "month %lld does not exist: use 1 to 12", (long long)month);
     if (l->log)
         log_warn(l->log, "A time interval names a month that does not exist: use 1 to 12",
                  LOG_INT("month", month));

@@ -50,7 +50,7 @@ class Versions(unittest.TestCase):
             self.assertIn(words, line)
         code, said = self.check_config(am)
         self.assertEqual(code, 1)
-        self.assertIn("13 is not a valid month", said)
+        self.assertIn("month 13 does not exist", said)
         am.stop()
 
     def test_new_spellings(self):
