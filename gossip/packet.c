@@ -383,12 +383,6 @@ bool pushpull_decode(str body, struct arena *mem, struct pushpull *ret, struct e
     return true;
 }
 
-void pushpull_put(struct buf *out, const struct pushpull *p)
-{
-    pushpull_put_head(out, p);
-    buf_put(out, p->user_state);
-}
-
 void pushpull_put_head(struct buf *out, const struct pushpull *p)
 {
     message_put(out, MSG_PUSHPULL,

@@ -3,8 +3,6 @@
 
 #include "base/text/unicode.h"
 
-#define NAME_LABEL S("__name__")
-
 // ---- the list ----------------------------------------------------------------------------------
 
 void label_list_add(struct label_list *l, str name, str value)
@@ -115,27 +113,6 @@ void buf_put_label_list(struct buf *b, const struct label_list *l)
     for (size_t i = 0; i < l->count; i++)
         put_label(b, &l->items[i], &is_first);
     buf_put_c(b, '}');
-}
-
-void buf_put_metric(struct buf *b, const struct label_list *l)
-{
-    struct arena_mark mark = arena_mark(l->mem);
-    struct label_list sorted = {.mem = l->mem};
-    label_list_copy(&sorted, l);
-    label_list_sort(&sorted);
-    const struct label *metric = find(&sorted, NAME_LABEL);
-    if (metric)
-        buf_put(b, metric->value);
-    if (!metric || metric->value.n == 0 || sorted.count > 1) {
-        bool is_first = true;
-        buf_put_c(b, '{');
-        for (size_t i = 0; i < sorted.count; i++) {
-            if (&sorted.items[i] != metric)
-                put_label(b, &sorted.items[i], &is_first);
-        }
-        buf_put_c(b, '}');
-    }
-    arena_rewind(l->mem, mark);
 }
 
 // ---- names --------------------------------------------------------------------------------------

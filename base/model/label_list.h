@@ -6,8 +6,6 @@
 #pragma once
 #include "base/model/labels.h"
 
-#define LABEL_LIST_TEXT_BYTES_MAX ((size_t)1 << 20) // of a text that is parsed
-
 struct label_list {
     struct label *items;
     size_t count, cap;
@@ -30,14 +28,6 @@ void label_list_remove_meta(struct label_list *l);  // __meta_…
 
 // {a="b",c="d"} in the list's own order.
 void buf_put_label_list(struct buf *b, const struct label_list *l);
-// metric{a="b",c="d"}: sorted, __name__ in front; a metric alone has no braces.
-void buf_put_metric(struct buf *b, const struct label_list *l);
-
-// One series in Prometheus' text format without its value: foo{a="b"}, {"foo", "a"="b"}.
-// Errors: ERR_SYNTAX, ERR_LIMIT.
-bool label_list_parse_metric(str text, struct label_list *ret, struct err *err);
-// As people type it: braces may be missing around labels. Errors: the same.
-bool label_list_parse_input(str text, struct label_list *ret, struct err *err);
 
 // Every other character becomes an underscore: [a-zA-Z0-9_:] may be in names of metrics,
 // [a-zA-Z0-9_] in names of labels. The name itself where nothing changes.

@@ -39,10 +39,6 @@ struct relabel_conf {
 // Table of one rule; lists of it: YAML_T_LIST of struct relabel_conf. Prints canonical text.
 extern const struct yaml_struct RELABEL_CONF_YAML;
 
-// Rules from a text of their own, strictly. Everything in mem. Errors: yaml.v2's.
-bool relabel_confs_parse(str text, struct arena *mem, struct yaml_list *ret, struct err *err);
-void relabel_confs_print(struct buf *out, const struct yaml_list *confs);
-
 // The two readers alone, for other filters and for tests.
 yaml_bind_fn relabel_bind_regex; // struct relabel_text
 yaml_bind_fn relabel_bind_if;    // struct relabel_if

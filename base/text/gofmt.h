@@ -9,12 +9,6 @@
 // parse back to v.
 void buf_put_f64(struct buf *b, double v, char format, int prec);
 
-// fmt's %v of a float64: 100000, 1e+06, 1e-05, NaN, +Inf.
-static inline void buf_put_f64_go(struct buf *b, double v)
-{
-    buf_put_f64(b, v, 'g', -1);
-}
-
 // strconv.ParseFloat: decimal or hexadecimal, underscores between digits, inf, infinity, nan.
 // Errors: ERR_SYNTAX `strconv.ParseFloat: parsing "x": invalid syntax`, ERR_INVALID "…: value out
 // of range" (*ret is then ±Inf).

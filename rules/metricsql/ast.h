@@ -4,7 +4,7 @@
 // A tree lives in one arena and never changes once a parser has handed it out; parts of it may be
 // shared. Kinds below MQL_PARENS are what an evaluator meets. MQL_PARENS and MQL_WITH, and the
 // members called source_…, stand only in trees as they were written, before WITH templates are
-// expanded (metricsql.h: mql_parse_source).
+// expanded.
 #pragma once
 #include "base/core/str.h"
 

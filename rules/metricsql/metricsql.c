@@ -42,7 +42,7 @@ const struct mql_expr *mql_parse(str text, struct arena *mem, struct err *err)
         err_wrap(err, "cannot expand WITH expressions");
         return NULL;
     }
-    e = mql_simplify(mem, e, true);
+    e = mql_simplify(mem, e);
     return resolve(e, mem, err) ? e : NULL;
 }
 
@@ -52,12 +52,6 @@ bool mql_check(str text, struct err *err)
     bool ok = mql_parse(text, &mem, err) != NULL;
     arena_done(&mem);
     return ok;
-}
-
-const struct mql_expr *mql_parse_source(str text, struct arena *mem, struct err *err)
-{
-    struct mql_expr *e = mql_parse_text(text, mem, err);
-    return e ? mql_simplify(mem, e, false) : NULL;
 }
 
 // ---- walks -------------------------------------------------------------------------------------
@@ -107,28 +101,4 @@ void mql_visit(const struct mql_expr *e, mql_visit_fn *fn, void *owner)
         break;
     }
     fn(owner, e, NULL);
-}
-
-static void look_for_conversion(void *owner, const struct mql_expr *e, const struct mql_modifier *m)
-{
-    bool *has_conversion = owner;
-    if (m || e->kind != MQL_CALL || !e->call.func || e->call.func->class != MQL_FUNC_ROLLUP)
-        return;
-    if (str_eq(e->call.name, S("timestamp")))
-        return; // PromQL has it as a function of instant values
-    size_t at = mql_func_series_arg(e->call.func, e->call.count);
-    if (at >= e->call.count)
-        return;
-    const struct mql_expr *arg = e->call.args[at];
-    if (arg->kind == MQL_ROLLUP)
-        *has_conversion |= arg->rollup.expr->kind != MQL_SELECTOR && !arg->rollup.window;
-    else
-        *has_conversion |= arg->kind != MQL_SELECTOR;
-}
-
-bool mql_is_likely_invalid(const struct mql_expr *e)
-{
-    bool has_conversion = false;
-    mql_visit(e, look_for_conversion, &has_conversion);
-    return has_conversion;
 }

@@ -28,25 +28,15 @@ const struct mql_expr *mql_parse(str text, struct arena *mem, struct err *err);
 // Would mql_parse accept it? The same errors.
 bool mql_check(str text, struct err *err);
 
-// The tree as it was written: templates not expanded, functions not checked; superfluous
-// parentheses are gone. For printing only.
-const struct mql_expr *mql_parse_source(str text, struct arena *mem, struct err *err);
-
 // Canonical text: what mql_parse reads as the same tree.
 void buf_put_mql(struct buf *b, const struct mql_expr *e);
 void buf_put_mql_modifier(struct buf *b, const struct mql_modifier *m); // by(a,b)
 void buf_put_mql_template(struct buf *b, const struct mql_template *t); // f(a) = a + 1
-// The text laid out over lines of about 80 bytes, templates and all. Errors: of mql_parse_source.
-bool buf_put_mql_pretty(struct buf *b, str text, struct err *err);
 
 // Calls fn for every node, children first, and for the modifiers of aggregates and binary
 // operations: exactly one of e and m is not NULL.
 typedef void mql_visit_fn(void *owner, const struct mql_expr *e, const struct mql_modifier *m);
 void mql_visit(const struct mql_expr *e, mql_visit_fn *fn, void *owner);
-
-// Does a rollup function get something that has no samples of its own, as in rate(sum(x))? It is
-// evaluated by an implicit subquery then, which is rarely what was meant.
-bool mql_is_likely_invalid(const struct mql_expr *e);
 
 // ---- label filters of binary operations: optimize.c --------------------------------------------
 

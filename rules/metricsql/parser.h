@@ -54,7 +54,7 @@ struct mql_expr *mql_duration_node(struct arena *mem, str text, struct err *err)
 
 // templates.c: the tree without templates and parts as they were written.
 struct mql_expr *mql_expand(struct arena *mem, const struct mql_expr *e, struct err *err);
-// simplify.c: drops parentheses, in place; folds constants if that is wanted.
-struct mql_expr *mql_simplify(struct arena *mem, struct mql_expr *e, bool fold);
+// simplify.c: drops parentheses and folds constants, in place.
+struct mql_expr *mql_simplify(struct arena *mem, struct mql_expr *e);
 // parser.c: text to tree, nothing else.
 struct mql_expr *mql_parse_text(str text, struct arena *mem, struct err *err);

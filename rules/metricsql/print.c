@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/metricsql/print.h"
+#include "rules/metricsql/metricsql.h"
 
 #include <math.h>
 
@@ -48,7 +48,7 @@ static bool continues_string(const struct mql_expr *e)
     return e->kind == MQL_SELECTOR && mql_selector_is_only_name(&e->selector);
 }
 
-bool mql_left_needs_parens(const struct mql_binary *b)
+static bool left_needs_parens(const struct mql_binary *b)
 {
     const struct mql_expr *left = shown(b->left);
     if (is_signed(left))
@@ -60,7 +60,7 @@ bool mql_left_needs_parens(const struct mql_binary *b)
     return operand_needs_parens(left);
 }
 
-bool mql_right_needs_parens(const struct mql_binary *b)
+static bool right_needs_parens(const struct mql_binary *b)
 {
     const struct mql_expr *right = shown(b->right);
     if (operand_needs_parens(right))
@@ -76,7 +76,7 @@ bool mql_right_needs_parens(const struct mql_binary *b)
                                     : mql_selector_name(&right->selector));
 }
 
-bool mql_rollup_needs_parens(const struct mql_rollup *r)
+static bool rollup_needs_parens(const struct mql_rollup *r)
 {
     const struct mql_expr *e = shown(r->expr);
     return e->kind == MQL_ROLLUP || e->kind == MQL_BINARY || is_signed(e) ||
@@ -136,7 +136,7 @@ static void put_filters(struct buf *b, const struct mql_filter *filters, size_t 
     }
 }
 
-void buf_put_mql_metric(struct buf *b, str name)
+static void put_metric(struct buf *b, str name)
 {
     if (str_eq_nocase(name, S("inf")) || str_eq_nocase(name, S("nan")))
         buf_put_c(b, '\\'); // without an escape it is a number
@@ -146,7 +146,7 @@ void buf_put_mql_metric(struct buf *b, str name)
 static void put_selector(struct buf *b, const struct mql_selector *s)
 {
     str name = mql_selector_name(s);
-    buf_put_mql_metric(b, name);
+    put_metric(b, name);
     if (mql_selector_is_only_name(s))
         return;
     buf_put_c(b, '{');
@@ -165,7 +165,7 @@ static void put_selector(struct buf *b, const struct mql_selector *s)
 
 // ---- selectors as written ----------------------------------------------------------------------
 
-void buf_put_mql_source_filter(struct buf *b, const struct mql_source_filter *f)
+static void put_source_filter(struct buf *b, const struct mql_source_filter *f)
 {
     if (mql_ident_needs_escapes(f->label))
         buf_put_mql_ident_quoted(b, f->label);
@@ -177,7 +177,7 @@ void buf_put_mql_source_filter(struct buf *b, const struct mql_source_filter *f)
     put_tokens(b, f->value);
 }
 
-bool mql_selector_is_only_source_name(const struct mql_selector *s)
+static bool selector_is_only_source_name(const struct mql_selector *s)
 {
     if (mql_selector_source_name(s).n == 0)
         return false;
@@ -192,12 +192,12 @@ static void put_source(struct buf *b, const struct mql_selector *s)
 {
     str name = mql_selector_source_name(s);
     bool is_quoted = mql_ident_needs_escapes(name), is_first = true;
-    bool is_only_name = mql_selector_is_only_source_name(s);
+    bool is_only_name = selector_is_only_source_name(s);
     if (is_quoted) {
         buf_put_c(b, '{');
         buf_put_mql_ident_quoted(b, name);
     } else {
-        buf_put_mql_metric(b, name);
+        put_metric(b, name);
     }
     if (!is_only_name)
         buf_put(b, is_quoted ? S(", ") : S("{"));
@@ -208,7 +208,7 @@ static void put_source(struct buf *b, const struct mql_selector *s)
         for (size_t j = from; j < s->source[i].count; j++) {
             if (j > from)
                 buf_put_c(b, ',');
-            buf_put_mql_source_filter(b, &s->source[i].items[j]);
+            put_source_filter(b, &s->source[i].items[j]);
             is_first = false;
         }
     }
@@ -242,7 +242,7 @@ static void put_fill(struct buf *b, const char *name, const struct mql_expr *val
     buf_put_c(b, ')');
 }
 
-void buf_put_mql_operator(struct buf *b, const struct mql_binary *op)
+static void put_operator(struct buf *b, const struct mql_binary *op)
 {
     buf_put(b, mql_op_text(op->op));
     if (op->is_bool)
@@ -273,7 +273,7 @@ static void put_duration(struct buf *b, const struct mql_expr *d)
         buf_put(b, d->duration.text);
 }
 
-void buf_put_mql_window(struct buf *b, const struct mql_rollup *r)
+static void put_window(struct buf *b, const struct mql_rollup *r)
 {
     if (r->window || r->step || r->inherits_step) {
         buf_put_c(b, '[');
@@ -294,7 +294,7 @@ void buf_put_mql_window(struct buf *b, const struct mql_rollup *r)
     }
 }
 
-void buf_put_mql_call_modifiers(struct buf *b, const struct mql_expr *e)
+static void put_call_modifiers(struct buf *b, const struct mql_expr *e)
 {
     if (e->call.keep_metric_names)
         buf_put(b, S(" keep_metric_names"));
@@ -320,18 +320,18 @@ static void put_call(struct buf *b, const struct mql_expr *e)
         buf_put_mql(b, e->call.args[i]);
     }
     buf_put_c(b, ')');
-    buf_put_mql_call_modifiers(b, e);
+    put_call_modifiers(b, e);
 }
 
 static void put_binary(struct buf *b, const struct mql_binary *op)
 {
     if (op->keep_metric_names)
         buf_put_c(b, '(');
-    put_in_parens(b, op->left, mql_left_needs_parens(op));
+    put_in_parens(b, op->left, left_needs_parens(op));
     buf_put_c(b, ' ');
-    buf_put_mql_operator(b, op);
+    put_operator(b, op);
     buf_put_c(b, ' ');
-    put_in_parens(b, op->right, mql_right_needs_parens(op));
+    put_in_parens(b, op->right, right_needs_parens(op));
     if (op->keep_metric_names)
         buf_put(b, S(") keep_metric_names"));
 }
@@ -381,8 +381,8 @@ void buf_put_mql(struct buf *b, const struct mql_expr *e)
             put_selector(b, &e->selector);
         return;
     case MQL_ROLLUP:
-        put_in_parens(b, e->rollup.expr, mql_rollup_needs_parens(&e->rollup));
-        buf_put_mql_window(b, &e->rollup);
+        put_in_parens(b, e->rollup.expr, rollup_needs_parens(&e->rollup));
+        put_window(b, &e->rollup);
         return;
     case MQL_CALL:
     case MQL_AGGREGATE:

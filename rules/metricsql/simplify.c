@@ -100,39 +100,34 @@ static struct mql_expr *fold(struct arena *mem, struct mql_expr *e)
 
 // ---- the walk ----------------------------------------------------------------------------------
 
-struct mql_expr *mql_simplify(struct arena *mem, struct mql_expr *e, bool folds)
+struct mql_expr *mql_simplify(struct arena *mem, struct mql_expr *e)
 {
     switch (e->kind) {
     case MQL_NUMBER:
     case MQL_STRING:
     case MQL_DURATION:
     case MQL_SELECTOR:
+    case MQL_WITH: // mql_expand leaves none
         return e;
     case MQL_ROLLUP:
-        e->rollup.expr = mql_simplify(mem, e->rollup.expr, folds);
+        e->rollup.expr = mql_simplify(mem, e->rollup.expr);
         if (e->rollup.at)
-            e->rollup.at = mql_simplify(mem, e->rollup.at, folds);
+            e->rollup.at = mql_simplify(mem, e->rollup.at);
         break;
     case MQL_CALL:
     case MQL_AGGREGATE:
     case MQL_PARENS:
         for (size_t i = 0; i < e->call.count; i++)
-            e->call.args[i] = mql_simplify(mem, e->call.args[i], folds);
+            e->call.args[i] = mql_simplify(mem, e->call.args[i]);
         if (e->kind == MQL_PARENS && e->call.count == 1)
             return e->call.args[0];
         if (e->kind == MQL_PARENS)
             e->kind = MQL_CALL; // of union, which has no name
         break;
     case MQL_BINARY:
-        e->binary.left = mql_simplify(mem, e->binary.left, folds);
-        e->binary.right = mql_simplify(mem, e->binary.right, folds);
-        if (folds)
-            e = fold(mem, e);
-        break;
-    case MQL_WITH:
-        for (size_t i = 0; i < e->with.count; i++)
-            e->with.templates[i].body = mql_simplify(mem, e->with.templates[i].body, folds);
-        e->with.body = mql_simplify(mem, e->with.body, folds);
+        e->binary.left = mql_simplify(mem, e->binary.left);
+        e->binary.right = mql_simplify(mem, e->binary.right);
+        e = fold(mem, e);
         break;
     }
     mql_node_measure(e, NULL); // lower than before

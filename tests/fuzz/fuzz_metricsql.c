@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A tree prints as a text that is read as the same tree; layouts are read as what was laid out;
+// A tree prints as a text that is read as the same tree;
 // optimizing keeps trees printable; refusals say why. The checks of the other two languages of
 // rules get the same inputs.
 #include <math.h>
@@ -61,14 +61,6 @@ static void check_again(str text, const struct mql_expr *e, struct arena *mem)
         fail(text, buf_str(&first), again ? buf_str(&second) : err_str(&err));
 }
 
-static void check_layout(str text, struct arena *mem)
-{
-    struct buf first = {.mem = mem}, second = {.mem = mem};
-    if (!buf_put_mql_pretty(&first, text, NULL))
-        abort(); // it has been parsed before
-    buf_put_mql_pretty(&second, buf_str(&first), NULL);
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     str text = str_from(data, size);
@@ -80,8 +72,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (e) {
         check_again(text, e, &mem);
         check_again(text, mql_optimize(e, &mem), &mem);
-        check_layout(text, &mem);
-        mql_is_likely_invalid(e);
     }
     arena_done(&mem);
     err_clear(&err);

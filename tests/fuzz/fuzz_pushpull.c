@@ -4,6 +4,7 @@
 #include "gossip/envelope.h"
 #include "gossip/packet.h"
 #include "gossip/summary.h"
+#include "tests/unit/gossip/pushpull_put.h"
 
 static void check_user_state(str state)
 {

@@ -2,6 +2,8 @@
 // Rules, a NUL, and a series to apply them to. Rules that load are printed; the printed text must
 // load and print the same, and do the same to the series.
 #include "base/model/relabel.h"
+#include "tests/unit/base/model/metric_text.h"
+#include "tests/unit/base/model/relabel_text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -18,7 +20,7 @@ static str applied(const struct relabel *rules, str series, struct arena *mem)
 {
     struct label_list labels = {.mem = mem};
     struct buf text = {0};
-    if (!label_list_parse_input(series, &labels, NULL))
+    if (!label_list_parse_metric(series, &labels, NULL))
         return (str){0};
     relabel_apply(rules, &labels);
     for (size_t i = 0; i < labels.count; i++) {

@@ -3,6 +3,8 @@
 #pragma once
 #include "base/model/relabel.h"
 #include "tests/support/cases.h"
+#include "tests/unit/base/model/metric_text.h"
+#include "tests/unit/base/model/relabel_text.h"
 
 static inline struct label_list case_labels(str metric, struct arena *mem)
 {

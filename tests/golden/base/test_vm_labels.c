@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// VictoriaMetrics' label sets: from texts, setting, removing.
+// VictoriaMetrics' label sets: setting, removing.
 #include "tests/golden/base/relabel_case.h"
 #include "tests/golden/not_applicable.h"
 
@@ -17,23 +17,12 @@ static const char *check_text(str got, const cJSON *want, struct arena *mem)
     return !want || str_eq(got, case_text(want, mem)) ? NULL : case_fail(mem, "%.*s", STR(got));
 }
 
-static const char *run_parse(const cJSON *c, struct arena *mem)
-{
-    struct label_list labels = {.mem = mem};
-    bool ok = label_list_parse_metric(case_get_text(c, "s", mem), &labels, NULL);
-    if (ok == case_get_bool(c, "error"))
-        return ok ? "is read" : "is refused";
-    return ok ? check_text(printed(&labels, mem), case_get(c, "resultExpected"), mem) : NULL;
-}
-
 static const char *run_case(const cJSON *c, struct arena *mem)
 {
     str test = case_get_text(c, "test", mem);
-    if (str_starts(test, S("LabelsUnmarshal")) ||
+    if (str_starts(test, S("LabelsUnmarshal")) || str_starts(test, S("NewLabelsFromString")) ||
         str_eq(test, S("LabelsRemoveLabelsWithDoubleUnderscorePrefix")))
         return case_not_applicable(c, mem);
-    if (str_starts(test, S("NewLabelsFromString")))
-        return run_parse(c, mem);
     struct label_list labels = case_labels(case_get_text(c, "metric", mem), mem);
     if (str_eq(test, S("LabelsRemoveMetaLabels")))
         label_list_remove_meta(&labels);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Relabeling rules against label sets: results, steps, and the input of the debug page.
+// Relabeling rules against label sets.
 #include "tests/golden/base/relabel_case.h"
+#include "tests/golden/not_applicable.h"
 
 #define ORDERED_LABELS_MAX 6
 
@@ -80,16 +81,6 @@ static const char *run_many(const cJSON *c, const struct relabel *rules, struct 
     return want ? "too few" : NULL;
 }
 
-static const char *run_input(const cJSON *c, const struct relabel *rules, struct arena *mem)
-{
-    struct label_list labels = {.mem = mem};
-    str want = case_get_text(c, "result", mem);
-    if (!label_list_parse_input(case_get_text(c, "metric", mem), &labels, NULL))
-        return want.n ? "does not parse" : NULL;
-    relabel_apply(rules, &labels);
-    return check_metric(&labels, want, mem);
-}
-
 // The case lists the labels after each rule; only those after the last rule are compared.
 static const char *run_steps(const cJSON *c, const struct relabel *rules, struct arena *mem)
 {
@@ -109,7 +100,7 @@ static const char *run_case(const cJSON *c, struct arena *mem)
     const char *why = err.code != ERR_NONE     ? case_fail(mem, "%.*s", STR(err_str(&err)))
                       : case_get(c, "steps")   ? run_steps(c, rules, mem)
                       : case_get(c, "metrics") ? run_many(c, rules, mem)
-                      : case_get(c, "kind")    ? run_input(c, rules, mem)
+                      : case_get(c, "kind")    ? case_not_applicable(c, mem)
                                                : run_one(c, rules, mem);
     relabel_free(rules);
     return why;

@@ -2,6 +2,7 @@
 // Relabeling rules in files: what loads, the errors of what does not, and the printed form.
 #include "base/text/yaml/yaml_print.h"
 #include "tests/golden/base/relabel_case.h"
+#include "tests/unit/base/model/relabel_text.h"
 
 static const char *check_text(str got, str want, struct arena *mem)
 {

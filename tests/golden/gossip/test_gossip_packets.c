@@ -5,6 +5,7 @@
 #include "base/text/cursor.h"
 #include "gossip/envelope.h"
 #include "tests/support/cases.h"
+#include "tests/unit/gossip/pushpull_put.h"
 #include "tests/unit/gossip/still.h"
 
 // ---- comparing with "decoded" --------------------------------------------------------------

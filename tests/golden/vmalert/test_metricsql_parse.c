@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // MetricsQL expressions and their canonical texts, layouts and error texts.
 #include "rules/metricsql/metricsql.h"
+#include "tests/golden/not_applicable.h"
 #include "tests/support/cases.h"
 
 static const char *compare(str got, str want, struct arena *mem)
@@ -23,26 +24,6 @@ static const char *run_parse(const cJSON *c, str q, struct arena *mem)
         return e ? case_fail(mem, "accepted: %.*s", STR(print(e, mem))) : NULL;
     return e ? compare(print(e, mem), case_get_text(c, "canonical", mem), mem)
              : case_fail(mem, "refused: %.*s", STR(err_str(&err)));
-}
-
-static const char *run_pretty(const cJSON *c, str q, struct arena *mem)
-{
-    struct err err = ERR_INIT;
-    struct buf out = {.mem = mem};
-    bool ok = buf_put_mql_pretty(&out, q, &err);
-    if (case_get_bool(c, "error"))
-        return ok ? "accepted" : NULL;
-    return ok ? compare(buf_str(&out), case_get_text(c, "pretty", mem), mem)
-              : case_fail(mem, "refused: %.*s", STR(err_str(&err)));
-}
-
-static const char *run_likely_invalid(const cJSON *c, str q, struct arena *mem)
-{
-    struct err err = ERR_INIT;
-    const struct mql_expr *e = mql_parse(q, mem, &err);
-    if (!e)
-        return case_fail(mem, "refused: %.*s", STR(err_str(&err)));
-    return mql_is_likely_invalid(e) == case_get_bool(c, "result") ? NULL : "wrong";
 }
 
 static const char *run_error_text(const cJSON *c, str q, struct arena *mem)
@@ -81,10 +62,8 @@ static const char *run(const cJSON *c, struct arena *mem)
     str kind = case_get_text(c, "kind", mem), q = case_get_text(c, "q", mem);
     if (kind.n == 0 || str_eq(kind, S("expand")))
         return run_parse(c, q, mem);
-    if (str_eq(kind, S("prettify")))
-        return run_pretty(c, q, mem);
-    if (str_eq(kind, S("likely_invalid")))
-        return run_likely_invalid(c, q, mem);
+    if (str_eq(kind, S("prettify")) || str_eq(kind, S("likely_invalid")))
+        return case_not_applicable(c, mem);
     if (str_eq(kind, S("parse_error_text")))
         return run_error_text(c, q, mem);
     if (str_eq(kind, S("visit_order")))

@@ -8,6 +8,7 @@
 #include "rules/metricsql/histogram.h"
 #include "rules/metricsql/transform.h"
 #include "tests/golden/vmalert/mql.h"
+#include "tests/unit/base/model/metric_text.h"
 
 static const char *check_numbers(const cJSON *want, const double *got, size_t count,
                                  struct arena *mem)

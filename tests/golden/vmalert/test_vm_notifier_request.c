@@ -3,6 +3,7 @@
 #include "base/service/client_auth.h"
 #include "tests/golden/vmalert/rig.h"
 #include "tests/golden/vmalert/wire.h"
+#include "tests/unit/base/model/relabel_text.h"
 #include "vmalert/notifiers/notifier.h"
 
 static struct wire wire;

@@ -2,6 +2,7 @@
 #include "gossip/keyring.h"
 
 #include "tests/support/check.h"
+#include "tests/unit/gossip/pushpull_put.h"
 #include "tests/unit/gossip/still.h"
 
 #define KEY_16 "MDEyMzQ1Njc4OWFiY2RlZg=="

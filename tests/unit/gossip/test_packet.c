@@ -3,6 +3,7 @@
 
 #include "gossip/envelope.h"
 #include "tests/support/check.h"
+#include "tests/unit/gossip/pushpull_put.h"
 
 static const char ALIVE_BYTES[] =
     "\x04\x86\xa4"

@@ -2,6 +2,7 @@
 // What one member does with what it is told, message by message, with the time in the test's hands.
 #include "gossip/advertise.h"
 #include "tests/support/check.h"
+#include "tests/unit/gossip/pushpull_put.h"
 #include "tests/unit/gossip/still.h"
 
 #define VSN S("\x01\x05\x02\x00\x00\x00")

@@ -132,27 +132,6 @@ static void expansion_is_bounded(void **state)
     assert_int_equal(err.code, ERR_LIMIT);
 }
 
-static void check_pretty(const char *text, const char *want)
-{
-    struct buf out = {0};
-    struct err err = ERR_INIT;
-    bool ok = buf_put_mql_pretty(&out, str_c(text), &err);
-    check_str(ok ? buf_str(&out) : err_str(&err), str_c(want));
-    buf_done(&out);
-}
-
-static void layouts_keep_templates(void **state)
-{
-    (void)state;
-    check_pretty("with(x=((a)))  x", "WITH (x = a) x");
-    check_pretty(
-        "sum(rate(a_metric_with_a_long_name{label=\"value\"}[5m])) by (some_label) / b{c='d'}",
-        "sum(rate(a_metric_with_a_long_name{label=\"value\"}[5m])) by(some_label)\n  /\nb{c='d'}");
-    check_pretty("f(",
-                 "singleExpr: unexpected token \"\"; want \"(\", \"{\", \"-\", \"+\"; unparsed "
-                 "data: \"\"");
-}
-
 int test_metricsql_templates(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,7 +141,6 @@ int test_metricsql_templates(void)
         cmocka_unit_test(misuse_is_explained),
         cmocka_unit_test(definitions_are_checked_while_parsing),
         cmocka_unit_test(expansion_is_bounded),
-        cmocka_unit_test(layouts_keep_templates),
     };
     return run_group("metricsql_templates", tests);
 }

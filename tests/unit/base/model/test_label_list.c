@@ -4,6 +4,7 @@
 #include "base/model/graphite.h"
 #include "base/model/target_url.h"
 #include "tests/support/check.h"
+#include "tests/unit/base/model/metric_text.h"
 
 static void check_list(const struct label_list *l, const char *want)
 {
@@ -11,82 +12,6 @@ static void check_list(const struct label_list *l, const char *want)
     buf_put_label_list(&got, l);
     check_str(buf_str(&got), str_c(want));
     buf_done(&got);
-}
-
-static void check_metric(const char *text, const char *want)
-{
-    struct arena mem = {0};
-    struct label_list l = {.mem = &mem};
-    struct err err = ERR_INIT;
-    label_list_parse_metric(str_c(text), &l, &err);
-    check_err(&err, "");
-    check_list(&l, want);
-    arena_done(&mem);
-}
-
-static void check_refused(const char *text)
-{
-    struct arena mem = {0};
-    struct label_list l = {.mem = &mem};
-    struct err err = ERR_INIT;
-    assert_false(label_list_parse_metric(str_c(text), &l, &err));
-    assert_int_equal(err.code, ERR_SYNTAX);
-    arena_done(&mem);
-}
-
-static void series_are_read(void **state)
-{
-    (void)state;
-    check_metric("up", "{__name__=\"up\"}");
-    check_metric(" up\t{ a = \"b\" , c=\"d\",} 5", "{__name__=\"up\",a=\"b\",c=\"d\"}");
-    check_metric("{}", "{}");
-    check_metric("up{a=\"x\\\"y\\\\z\\n\\q\"}", "{__name__=\"up\",a=\"x\\\"y\\\\z\\n\\\\q\"}");
-    check_metric("{\"a b\"=\"c\"}", "{a b=\"c\"}");
-    check_metric(" {\"up\",a=\"b\"}", "{__name__=\"up\",a=\"b\"}");
-    check_metric("up{=\"x\",\"\"=\"y\"}", "{__name__=\"up\"}");
-    check_metric("up{a=\"1\",a=\"2\"}", "{__name__=\"up\",a=\"1\",a=\"2\"}");
-}
-
-static void other_texts_are_no_series(void **state)
-{
-    (void)state;
-    static const char *const TEXTS[] = {
-        "",
-        "# up",
-        "up down",
-        "up{",
-        "up{a",
-        "up{a=",
-        "up{a=\"b",
-        "up{a=\"b\"",
-        "up{a=~\"b\"}",
-        "{a:\"b\"}",
-        "{\"up\"}",
-        "up{\"down\"}",
-        "up{a=\"b\"c=\"d\"}",
-        "up 5 6",
-        "up\n",
-        "{\"a\":\"b\"}",
-        "up{a\"b\"}",
-        " {a=\"b\"}",
-    };
-    for (size_t i = 0; i < ARRAY_LEN(TEXTS); i++)
-        check_refused(TEXTS[i]);
-}
-
-static void people_may_leave_out_braces(void **state)
-{
-    (void)state;
-    struct arena mem = {0};
-    struct label_list l = {.mem = &mem};
-    assert_true(label_list_parse_input(S(" a=\"b\", c=\"d\" "), &l, NULL));
-    check_list(&l, "{a=\"b\",c=\"d\"}");
-    assert_true(label_list_parse_input(S(""), &l, NULL));
-    check_list(&l, "{}");
-    assert_false(label_list_parse_input(S("{a=\"b\""), &l, NULL));
-    assert_false(label_list_parse_input(S("a=\"b\"}"), &l, NULL));
-    assert_false(label_list_parse_input(S("up\ndown"), &l, NULL));
-    arena_done(&mem);
 }
 
 static void the_first_label_of_a_name_counts(void **state)
@@ -174,9 +99,6 @@ static void targets_have_urls(void **state)
 int test_label_list(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(series_are_read),
-        cmocka_unit_test(other_texts_are_no_series),
-        cmocka_unit_test(people_may_leave_out_braces),
         cmocka_unit_test(the_first_label_of_a_name_counts),
         cmocka_unit_test(names_can_be_removed),
         cmocka_unit_test(names_are_made_valid),

@@ -2,6 +2,8 @@
 #include "base/model/relabel.h"
 
 #include "tests/support/check.h"
+#include "tests/unit/base/model/metric_text.h"
+#include "tests/unit/base/model/relabel_text.h"
 
 // Applies rules to a series and gives the series back.
 static void check_apply(const char *config, const char *metric, const char *want)

@@ -57,7 +57,7 @@ static void shortest_forms_parse_back(void **state)
         if (isnan(v) || isinf(v))
             continue;
         defer(buf_done) struct buf b = {0};
-        buf_put_f64_go(&b, v);
+        buf_put_f64(&b, v, 'g', -1);
         assert_true(gofmt_parse_f64(buf_str(&b), &back, NULL));
         assert_memory_equal(&v, &back, sizeof(v));
     }
