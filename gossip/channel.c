@@ -28,13 +28,14 @@ static void channel_gossip(struct channel *ch, str records, uint64_t known_to)
 
 void channel_broadcast(struct channel *ch, str records)
 {
+    uint64_t serial = ++ch->cluster->update_serial;
     enum parcel_road road = PARCEL_BUSY;
     if (part_bytes(&(struct part){ch->key, records}) <= CHANNEL_SMALL_BYTES_MAX)
-        road = parcel_add(ch->cluster, ch, records);
+        road = parcel_add(ch->cluster, ch, serial, records);
     if (road == PARCEL_CANNOT)
         channel_gossip(ch, records, 0);
     else if (road == PARCEL_BUSY && records.n <= CHANNEL_UPDATE_BYTES_MAX)
-        outbox_add_all(ch->cluster, ch, records);
+        outbox_add_all(ch->cluster, ch, serial, records);
     else if (road == PARCEL_BUSY)
         ch->stats.oversize_dropped++;
 }

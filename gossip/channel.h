@@ -2,17 +2,13 @@
 // channel.h: replicated states. A channel carries one of them between the peers of a cluster.
 //
 // A state is a set of records that merges the same way in any order (notification log, silences).
-// It travels on three roads, and each alone is enough in the end:
+// Records reach a peer in three ways:
 //
-//   small update   channel_broadcast, at most CHANNEL_SMALL_BYTES_MAX: leaves at once, in a packet
-//                  to every member, again until the member has said that it has it, and is passed
-//                  on by those it was news to
-//   large update   channel_broadcast, anything longer: a stream of its own to every member, one
-//                  queue per member, tried again with growing pauses until the member has read it
-//                  or is gone. Many small ones at the same time go this way, too, together
-//   to members     channel_tell: a datagram to each member that can read it, at once; may be lost,
-//   like us        late or doubled, and nobody passes it on. For what is over in seconds
-//
+//   small update   channel_broadcast, at most CHANNEL_SMALL_BYTES_MAX: sent at once in a packet to
+//                  every member and resent until acknowledged. A member passes on what is new to it
+//   batch          channel_broadcast, for longer updates and bursts of small ones: the waiting
+//                  updates of a channel share a stream to each member, oldest first. A batch is
+//                  retried with backoff until the member has read it or is gone
 //   full state     next/merge, whenever two peers push/pull: on joining, on returning, and once per
 //                  push/pull interval with a random member; put together and merged in slices,
 //                  over several turns of the event loop
@@ -24,6 +20,9 @@
 //   to members like us   in further exchanges, which they ask for as soon as they have merged the
 //                        first one, until they lack nothing (rest.c)
 //   to upstream peers    never at once: only when a record changes, as an update
+//
+// channel_tell is for short-lived messages that are not part of a state. It sends one datagram to
+// each Tocsin peer; the datagram may be lost, late or duplicated, and no peer passes it on.
 //
 // What a merge learned is broadcast again, unchanged, if it is small: the owner need not care.
 // Thread: core. Calls come from inside the event loop, never from inside channel_broadcast.

@@ -172,15 +172,16 @@ enum parcel_road {
 
 void parcels_init(struct cluster *c);
 void parcels_done(struct cluster *c);
-enum parcel_road parcel_add(struct cluster *c, struct channel *ch, str records);
+enum parcel_road parcel_add(struct cluster *c, struct channel *ch, uint64_t serial, str records);
 void parcel_on_ack(struct cluster *c, uint32_t seq_no);
 bool parcels_are_fresh(const struct cluster *c); // is there one that has been sent only once?
 
 // ---- outbox.c ------------------------------------------------------------------------------
 
 // Queues an update for every other member, or for one.
-void outbox_add_all(struct cluster *c, struct channel *ch, str records);
-void outbox_add_one(struct cluster *c, struct member *m, struct channel *ch, str records);
+void outbox_add_all(struct cluster *c, struct channel *ch, uint64_t serial, str records);
+void outbox_add_one(struct cluster *c, struct member *m, struct channel *ch, uint64_t serial,
+                    str records);
 void outbox_free(struct member *m); // what is in it counts as dropped; no outbox: nothing
 
 // ---- peers.c -------------------------------------------------------------------------------
@@ -267,6 +268,7 @@ struct cluster {
 
     struct channel *channels[CLUSTER_CHANNELS_MAX];
     size_t channel_count;
+    uint64_t update_serial; // of the latest channel_broadcast
     struct giving giving;
     struct merges merges;
     struct rest rest;

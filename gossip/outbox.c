@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // Updates on streams: a queue per member, one stream at a time, so that a peer that does not answer
-// delays nobody else. An update stays at the front until the member has read it; the pauses between
-// attempts grow. When a queue is full, or the member is gone, push/pull takes over. Small updates
-// in a row share a stream: a receiver takes thousands at once (upstream's as well), and does not
-// pass them on.
+// delays nobody else. A stream carries a batch: the oldest update and the following ones of its
+// channel. A batch is retried with backoff until the member has read it. When a queue is full, or
+// the member is gone, push/pull takes over.
+//
+// Of several versions of a record in one message, a receiver merges only the last, whatever their
+// timestamps (upstream: decodeState). The queue is therefore sorted by the updates' serial numbers.
 #include "base/core/alloc.h"
 #include "gossip/cluster_internal.h"
 
 #define OUTBOX_ITEMS_MAX 16384
 #define OUTBOX_BYTES_MAX ((size_t)32 << 20)
-#define SHARED_BYTES_MAX ((size_t)256 << 10) // merged in one turn by the receiver
-#define SPACING          DUR_MS(20)          // between the starts of two streams: small ones gather
+#define BATCH_BYTES_MAX  ((size_t)256 << 10) // merged in one turn; a longer update goes alone
+#define SPACING          DUR_MS(20) // from the start of a batch that is not full to the next
 #define PAUSE_FIRST      DUR_SECONDS(1)
 #define PAUSE_MAX        DUR_SECONDS(30)
 
@@ -22,6 +24,7 @@ const double cluster_oversize_bounds_s[CLUSTER_OVERSIZE_BUCKETS] = {
 struct update {
     uint32_t refs;
     struct channel *channel;
+    uint64_t serial;
     size_t n;
     char bytes[]; // records
 };
@@ -34,11 +37,10 @@ struct outbox_item {
 struct outbox {
     struct cluster *cluster;
     struct member *member;
-    struct list items;
-    size_t count;
-    size_t bytes;
-    struct session *session; // delivering the first items
-    size_t sharing;          // so many
+    struct list waiting;     // oldest first
+    struct list batch;       // being delivered or retried; all of one channel
+    size_t count, bytes;     // of both lists
+    struct session *session; // delivering the batch
     mono_ns started;         // that delivery
     struct timer timer;      // the next attempt
     dur_ns pause;
@@ -47,10 +49,10 @@ struct outbox {
 static void outbox_attempt(void *owner);
 static void outbox_schedule(struct outbox *o);
 
-static struct update *update_new(struct channel *ch, str records)
+static struct update *update_new(struct channel *ch, uint64_t serial, str records)
 {
     struct update *u = mem_alloc(sizeof(*u) + records.n);
-    *u = (struct update){.refs = 1, .channel = ch, .n = records.n};
+    *u = (struct update){.refs = 1, .channel = ch, .serial = serial, .n = records.n};
     memcpy(u->bytes, records.p, records.n);
     return u;
 }
@@ -61,9 +63,9 @@ static void update_unref(struct update *u)
         mem_free(u);
 }
 
-static void outbox_pop(struct outbox *o)
+static void outbox_pop(struct outbox *o, struct list *items)
 {
-    struct outbox_item *item = list_item(list_take_first(&o->items), struct outbox_item, link);
+    struct outbox_item *item = list_item(list_take_first(items), struct outbox_item, link);
     o->count--;
     o->bytes -= item->update->n;
     update_unref(item->update);
@@ -75,9 +77,9 @@ static const struct update *update_at(const struct list *node)
     return list_item(node, struct outbox_item, link)->update;
 }
 
-static struct channel *outbox_first_channel(const struct outbox *o)
+static struct channel *first_channel(const struct list *items)
 {
-    return update_at(o->items.next)->channel;
+    return update_at(items->next)->channel;
 }
 
 void outbox_free(struct member *m)
@@ -88,8 +90,9 @@ void outbox_free(struct member *m)
     env_timer_cancel(o->cluster->env, &o->timer);
     session_cancel(o->session);
     while (o->count > 0) {
-        outbox_first_channel(o)->stats.oversize_dropped++;
-        outbox_pop(o);
+        struct list *items = list_is_empty(&o->batch) ? &o->waiting : &o->batch;
+        first_channel(items)->stats.oversize_dropped++;
+        outbox_pop(o, items);
     }
     mem_free(o);
     m->outbox = NULL;
@@ -101,7 +104,8 @@ static struct outbox *outbox_of(struct cluster *c, struct member *m)
         return m->outbox;
     struct outbox *o = mem_new(struct outbox);
     *o = (struct outbox){.cluster = c, .member = m, .pause = PAUSE_FIRST};
-    list_init(&o->items);
+    list_init(&o->waiting);
+    list_init(&o->batch);
     timer_init(&o->timer, outbox_attempt, o);
     m->outbox = o;
     return o;
@@ -121,7 +125,7 @@ static void outbox_delivered(void *owner, const struct err *err)
 {
     struct outbox *o = owner;
     struct cluster *c = o->cluster;
-    struct cluster_channel_stats *stats = &outbox_first_channel(o)->stats;
+    struct cluster_channel_stats *stats = &first_channel(&o->batch)->stats;
     o->session = NULL;
     if (err->code != ERR_NONE) {
         stats->oversize_failed++;
@@ -135,41 +139,51 @@ static void outbox_delivered(void *owner, const struct err *err)
     }
     stats_add_delivery(stats, env_mono(c->env) - o->started);
     o->pause = PAUSE_FIRST;
-    for (size_t i = 0; i < o->sharing; i++)
-        outbox_pop(o);
+    while (!list_is_empty(&o->batch))
+        outbox_pop(o, &o->batch);
     if (o->count > 0)
         outbox_schedule(o);
     else
         outbox_free(o->member);
 }
 
-// The first update, and the small ones behind it, in one Part.
-static void outbox_share(struct outbox *o, struct buf *out)
+// Moves the oldest update and the following ones of its channel to the batch. True: it is full.
+static bool outbox_fill_batch(struct outbox *o)
+{
+    const struct channel *ch = first_channel(&o->waiting);
+    size_t bytes = 0;
+    list_each_safe (node, &o->waiting) {
+        const struct update *u = update_at(node);
+        if (u->channel != ch)
+            continue;
+        if (bytes > 0 && bytes + u->n > BATCH_BYTES_MAX)
+            return true;
+        bytes += u->n;
+        list_remove(node);
+        list_append(&o->batch, node);
+    }
+    return bytes >= BATCH_BYTES_MAX;
+}
+
+static void outbox_put_batch(struct outbox *o, struct buf *out)
 {
     defer(buf_done) struct buf records = {0};
-    const struct channel *ch = outbox_first_channel(o);
-    o->sharing = 0;
-    list_each (node, &o->items) {
-        const struct update *u = update_at(node);
-        bool is_small = u->n <= CHANNEL_SMALL_BYTES_MAX && records.n + u->n <= SHARED_BYTES_MAX;
-        if (o->sharing > 0 && (u->channel != ch || !is_small))
-            break;
-        buf_put(&records, str_from(u->bytes, u->n));
-        o->sharing++;
-        if (!is_small)
-            break;
-    }
-    part_put(out, &(struct part){ch->key, buf_str(&records)});
+    list_each (node, &o->batch)
+        buf_put(&records, str_from(update_at(node)->bytes, update_at(node)->n));
+    part_put(out, &(struct part){first_channel(&o->batch)->key, buf_str(&records)});
 }
 
 static void outbox_attempt(void *owner)
 {
     struct outbox *o = owner;
     struct cluster *c = o->cluster;
-    defer(buf_done) struct buf message = {0};
-    outbox_share(o, &message);
     o->started = env_mono(c->env);
-    o->member->outbox_not_before = add_saturated(o->started, SPACING);
+    if (list_is_empty(&o->batch)) {
+        bool is_full = outbox_fill_batch(o);
+        o->member->outbox_not_before = add_saturated(o->started, is_full ? 0 : SPACING);
+    }
+    defer(buf_done) struct buf message = {0};
+    outbox_put_batch(o, &message);
     o->session = swim_send_user(c->swim, &o->member->addr, buf_str(&message), outbox_delivered, o);
 }
 
@@ -189,24 +203,28 @@ static void outbox_add(struct outbox *o, struct update *u)
     struct outbox_item *item = mem_new(struct outbox_item);
     item->update = u;
     u->refs++;
-    list_append(&o->items, &item->link);
+    struct list *successor = &o->waiting; // an update whose packets were lost is queued late
+    while (successor->prev != &o->waiting && update_at(successor->prev)->serial > u->serial)
+        successor = successor->prev;
+    list_insert_before(successor, &item->link);
     o->count++;
     o->bytes += u->n;
     if (!o->session && !timer_is_set(&o->timer))
         outbox_schedule(o);
 }
 
-void outbox_add_one(struct cluster *c, struct member *m, struct channel *ch, str records)
+void outbox_add_one(struct cluster *c, struct member *m, struct channel *ch, uint64_t serial,
+                    str records)
 {
-    struct update *u = update_new(ch, records);
+    struct update *u = update_new(ch, serial, records);
     outbox_add(outbox_of(c, m), u);
     update_unref(u);
 }
 
-void outbox_add_all(struct cluster *c, struct channel *ch, str records)
+void outbox_add_all(struct cluster *c, struct channel *ch, uint64_t serial, str records)
 {
     const struct members *members = &c->swim->members;
-    struct update *u = update_new(ch, records);
+    struct update *u = update_new(ch, serial, records);
     for (size_t i = 0; i < members->count; i++) {
         struct member *m = members->items[i];
         if (m != c->swim->self && member_is_live(m))

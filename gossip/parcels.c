@@ -17,6 +17,7 @@ struct parcel {
     struct list link;
     struct cluster *cluster;
     struct channel *channel;
+    uint64_t serial;
     uint64_t open; // bits of members that have not answered
     uint32_t first_seq_no;
     unsigned sent; // how often
@@ -53,7 +54,7 @@ static void parcel_attempt(void *owner)
         if (!is_last)
             parcel_send(p, m);
         else if (member_is_live(m))
-            outbox_add_one(p->cluster, m, p->channel, str_from(p->bytes, p->n));
+            outbox_add_one(p->cluster, m, p->channel, p->serial, str_from(p->bytes, p->n));
     }
     if (is_last)
         parcel_end(p);
@@ -79,7 +80,7 @@ static uint64_t receivers(const struct cluster *c)
     return bits;
 }
 
-enum parcel_road parcel_add(struct cluster *c, struct channel *ch, str records)
+enum parcel_road parcel_add(struct cluster *c, struct channel *ch, uint64_t serial, str records)
 {
     struct parcels *all = &c->parcels;
     mono_ns now = env_mono(c->env);
@@ -96,6 +97,7 @@ enum parcel_road parcel_add(struct cluster *c, struct channel *ch, str records)
     struct parcel *p = mem_alloc(sizeof(*p) + records.n);
     *p = (struct parcel){.cluster = c,
                          .channel = ch,
+                         .serial = serial,
                          .open = to,
                          .first_seq_no = c->swim->seq_no + 1,
                          .n = records.n};

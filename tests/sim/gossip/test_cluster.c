@@ -329,7 +329,7 @@ static void large_updates_do_not_wait_for_a_member_that_hangs(void **state)
     wait_record(lab, 0, 4, record, DUR_SECONDS(15));
     const struct cluster_stats *s = cluster_stats(lab->nodes[0].cluster);
     assert_int_equal(s->channels[0].oversize_dropped, 0);
-    assert_true(s->channels[0].oversize_sent >= 10);
+    assert_true(s->channels[0].oversize_sent >= 6); // three batches to each of two members
     lab_free(lab);
 }
 

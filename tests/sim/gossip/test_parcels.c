@@ -84,6 +84,84 @@ static void many_at_once_share_streams(void **state)
     lab_free(lab);
 }
 
+// A channel with one record. Every byte of an update is the record's version.
+struct versioned {
+    size_t bytes; // received so far
+    char version;
+};
+
+// As with silences and the notification log, only a message's last version of a record is merged.
+static bool merge_version(void *owner, str data, UNUSED size_t *ret_changed, UNUSED struct err *err)
+{
+    struct versioned *v = owner;
+    v->bytes += data.n;
+    if (data.n > 0)
+        v->version = MAX(v->version, data.p[data.n - 1]);
+    return true;
+}
+
+// Returns node 0's end of a channel to node 1.
+static struct channel *versioned_channel(struct lab *lab, str key, struct versioned *v)
+{
+    static const struct channel_ops OPS = {.merge = merge_version};
+    cluster_channel(lab->nodes[1].cluster, key, &OPS, v);
+    return cluster_channel(lab->nodes[0].cluster, key, &OPS, v);
+}
+
+static void send_version(struct channel *ch, char version, size_t bytes)
+{
+    defer(buf_done) struct buf update = {0};
+    buf_put_fill(&update, version, bytes);
+    channel_broadcast(ch, buf_str(&update));
+}
+
+static void interleaved_updates_of_any_size_keep_pace(void **state)
+{
+    (void)state;
+    static const struct {
+        size_t bytes, count;
+        dur_ns interval;
+    } LOADS[] = {{100, 500, DUR_MS(1)}, {1000, 500, DUR_MS(1)}, {140000, 40, DUR_MS(10)}};
+    for (size_t i = 0; i < ARRAY_LEN(LOADS); i++) {
+        struct lab *lab = calm(46, 2);
+        struct versioned a = {0}, b = {0};
+        struct channel *channels[] = {versioned_channel(lab, S("a"), &a),
+                                      versioned_channel(lab, S("b"), &b)};
+        for (size_t k = 0; k < LOADS[i].count; k++) {
+            send_version(channels[k % 2], 1, LOADS[i].bytes);
+            sim_run(lab->world, LOADS[i].interval);
+        }
+        sim_run(lab->world, DUR_MS(100));
+        assert_int_equal(a.bytes, LOADS[i].bytes * LOADS[i].count / 2);
+        assert_int_equal(b.bytes, a.bytes);
+        assert_in_range(cluster_stats(lab->nodes[0].cluster)->channels[1].oversize_sent, 1, 25);
+        lab_free(lab);
+    }
+}
+
+// Version 1 is lost in packets and is queued for a stream after 1.4 s, when version 3 waits there.
+static void a_batch_ends_with_the_newest_version(void **state)
+{
+    (void)state;
+    struct lab *lab = calm(47, 2);
+    struct versioned v = {0};
+    struct channel *ch = versioned_channel(lab, S("a"), &v);
+    lose(lab, 0, 1, 100);
+    send_version(ch, 1, 100);
+    sim_run(lab->world, DUR_SECONDS(1));
+    sim_heal(lab->world);
+    sim_run(lab->world, DUR_MS(390));
+    send_version(ch, 2, 1000);
+    sim_run(lab->world, DUR_MS(5));
+    for (int i = 0; i < 8; i++) // the next small update exceeds the burst and needs a stream
+        add_record(&lab->nodes[0], 0);
+    send_version(ch, 3, 100);
+    sim_run(lab->world, DUR_MS(200));
+    assert_int_equal(v.bytes, 1200);
+    assert_int_equal(v.version, 3);
+    lab_free(lab);
+}
+
 static void a_member_thought_dead_is_told_as_well(void **state)
 {
     (void)state;
@@ -103,6 +181,8 @@ int test_parcels(void)
         cmocka_unit_test(who_has_answered_gets_nothing_more),
         cmocka_unit_test(what_packets_do_not_bring_comes_on_a_stream),
         cmocka_unit_test(many_at_once_share_streams),
+        cmocka_unit_test(interleaved_updates_of_any_size_keep_pace),
+        cmocka_unit_test(a_batch_ends_with_the_newest_version),
         cmocka_unit_test(a_member_thought_dead_is_told_as_well),
     };
     return run_group("parcels", tests);
