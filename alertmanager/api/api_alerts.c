@@ -5,6 +5,7 @@
 //
 // A long list is collected in slices and sorted by a worker. What an alert is held back by is found
 // out when its piece is made: an alert that does not fit any more by then is left out.
+// Its endsAt is compared with the time of the request: a resend does not extend the collected copy.
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
 #include "base/core/sort.h"
@@ -31,7 +32,8 @@ struct alert_list {
     struct alert **alerts;   // a reference to each from `next` on
     struct sort_item *items; // the same, until they are sorted
     size_t count, cap, next;
-    time_ns now;
+    time_ns requested_at;
+    time_ns now; // of this slice
     struct timer timer;
     struct route_list routes; // scratch: of the alert looked at
     struct api_list answer;
@@ -73,7 +75,7 @@ static bool has_receiver(const struct alert_list *l)
 // Fills l->routes and *ret, which are good until the next call.
 static bool fits(struct alert_list *l, const struct alert *a, struct api_alert_status *ret)
 {
-    if (a->ends_at.t < l->now || !api_query_has_labels(&l->query, a->labels))
+    if (a->ends_at.t < l->requested_at || !api_query_has_labels(&l->query, a->labels))
         return false;
     l->routes.count = 0;
     route_match(l->config->route, a->labels, &l->routes);
@@ -171,6 +173,7 @@ static void collect_slice(void *owner)
     struct api_alert_status status;
     bool is_plain = api_query_is_plain(&l->query);
     struct slice slice = slice_begin(l->am->env, API_LIST_SLICE);
+    l->now = env_now(l->am->env);
     while (slice_goes_on(&slice)) {
         struct alert *a = alerts_next_with(l->am->alerts, l->value_bits, &l->cursor);
         if (!a) {
@@ -204,7 +207,7 @@ void api_get_alerts(struct web_request *r, str id)
     l->am = r->am;
     l->query = query;
     l->config = config_ref(r->am->runtime->config);
-    l->now = env_now(r->am->env);
+    l->requested_at = env_now(r->am->env);
     l->value_bits = demanded_bits(&query.filter);
     timer_init(&l->timer, collect_slice, l);
     web_on_cancel(r, list_free, l);

@@ -4,7 +4,8 @@
 //   wait until groups are loaded ─► collect references ─► sort ─► filter ─► answer in pieces
 //
 // All is done in slices. Filtering also finds out in which receivers' groups an alert
-// is: each of its entries lists all.
+// is: each of its entries lists all. An alert's endsAt is compared with the time of the request:
+// a resend does not extend the collected copy.
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
 
@@ -39,6 +40,7 @@ struct group_list {
     struct am *am;
     struct dispatch_waiter waiter;
     struct api_query query;
+    time_ns requested_at;
     struct config *config; // a reference
     struct arena mem;
     struct map_walk walk; // over the groups of that configuration
@@ -192,7 +194,7 @@ static void note_receiver(struct group_list *l, const struct labels *labels,
 static bool fits(struct group_list *l, const struct alert *a, time_ns now)
 {
     struct api_alert_status status;
-    if (a->ends_at.t < now || !api_query_has_labels(&l->query, a->labels))
+    if (a->ends_at.t < l->requested_at || !api_query_has_labels(&l->query, a->labels))
         return false;
     api_alert_status(l->am, a, now, &status);
     return api_query_has_status(&l->query, &status);
@@ -356,6 +358,7 @@ void api_get_groups(struct web_request *r, str id)
     l->r = r;
     l->am = r->am;
     l->query = query;
+    l->requested_at = env_now(r->am->env);
     l->waiter = (struct dispatch_waiter){.on_loaded = collect_slice, .owner = l};
     timer_init(&l->timer, collect_slice, l);
     web_on_cancel(r, list_free, l);

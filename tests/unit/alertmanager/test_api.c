@@ -510,6 +510,36 @@ static void equal_groups_come_in_the_order_of_their_routes(void **state)
 }
 
 // More groups than are sorted in one slice, in the order of their labels.
+static void post_numbered_alerts(struct api_world *w, size_t count)
+{
+    defer(buf_done) struct buf body = {0};
+    for (size_t i = 0; i < count; i++)
+        buf_printf(&body, "%c{\"labels\":{\"alertname\":\"A\",\"n\":\"#%zu\"}}", i ? ',' : '[', i);
+    buf_put_c(&body, ']');
+    api_world_ask(w, "POST", ALERTS, arena_c(&w->mem, buf_str(&body)));
+    assert_int_equal(w->status, 200);
+}
+
+static void a_slow_listing_has_all_alerts_that_fired_at_the_request(void **state)
+{
+    (void)state;
+    static const char *const TARGETS[] = {ALERTS, ALERTS "?silenced=false", ALERTS "/groups"};
+    for (size_t i = 0; i < ARRAY_LEN(TARGETS); i++) {
+        struct api_world w;
+        size_t count = API_LIST_SLICE + 100, listed = 0;
+        api_world_start(&w, WORLD_CONFIG);
+        post_numbered_alerts(&w, count);
+        api_world_begin(&w, "GET", TARGETS[i], NULL, NULL, 0);
+        w.fake.now += DUR_MINUTES(10); // past the endsAt of the copies that the listing holds
+        fake_env_settle(&w.fake);
+        world_take_stream(&w);
+        for (size_t k = 0; k < w.body.n; k++)
+            listed += w.body.p[k] == '#';
+        api_world_stop(&w);
+        assert_int_equal(listed, count);
+    }
+}
+
 static void many_groups_come_sorted(void **state)
 {
     (void)state;
@@ -767,6 +797,7 @@ int test_api(void)
         cmocka_unit_test(equal_groups_come_in_the_order_of_their_routes),
         cmocka_unit_test(muted_groups_are_left_out),
         cmocka_unit_test(a_list_of_groups_is_of_one_configuration),
+        cmocka_unit_test(a_slow_listing_has_all_alerts_that_fired_at_the_request),
         cmocka_unit_test(many_groups_come_sorted),
         cmocka_unit_test(silence_lifecycle),
         cmocka_unit_test(unknown_and_malformed_ids),
