@@ -17,6 +17,7 @@ import { counted, figure } from "./words.js";
  * @typedef {{
  *     isOpen: boolean, isPaged: boolean, matchers: Matcher[], toggle: () => unknown, showRows: (from: number | null) => unknown,
  *     choose: (name: string, value: string, event: MouseEvent) => unknown, reload: () => unknown,
+ *     fetchFirstPage: () => Promise<Card | undefined>,
  * }} Setting */
 
 const PAGE_ROWS = 50; // CARD_PAGE_ROWS of the server
@@ -74,6 +75,15 @@ function body(c, page) {
     ];
 }
 
+/** The labels of each alert that the card counted when it was displayed. @param {Card} c @param {Setting} page */
+async function labelSets(c, page) {
+    const whole = c.rows.length === c.count ? c : await page.fetchFirstPage();
+    if (whole?.digest !== c.digest) {
+        throw new Error("the group has changed. Check its alerts and acknowledge again.");
+    }
+    return whole.rows.map((row) => ({ ...whole.labels, ...row.labels }));
+}
+
 /** @param {Card} c @param {Setting} page */
 export function alertCard(c, page) {
     const title = headline(c), isHeld = c.held === c.count;
@@ -82,6 +92,9 @@ export function alertCard(c, page) {
     // As narrow as the card: what its alerts share, and what the filter says about the rest.
     const draft = { matchers: withMatchers(matchersOfLabels(c.labels), page.matchers.filter((m) => !Object.hasOwn(c.labels, m.name))),
         comment: title };
+    const onAcknowledge = () => (c.count <= PAGE_ROWS ? acknowledge(() => labelSets(c, page), title, page.reload)
+        : offerSilence({ ...draft, end: "1 h" }, page.reload,
+            `Acknowledge handles at most ${PAGE_ROWS} alerts. This silence also suppresses matching alerts that fire later.`));
     return card({
         id: c.id, isOpen: page.isOpen, toggle: page.toggle, isDim: isHeld,
         mark: isHeld ? shape("held", c.severity + ", suppressed") : shape(c.severity, c.severity),
@@ -90,8 +103,7 @@ export function alertCard(c, page) {
         when: time.since(c.since),
         details: joined([values({ ...c.groupLabels, alertname: name }), whoKnows(c)], c.route ? " → " : " · "),
         actions: [
-            !isHeld && action("Acknowledge 1 h", () => acknowledge(draft, c.count - c.held, page.reload),
-                { "data-key": "a", title: "Silence for an hour" }),
+            !isHeld && action("Acknowledge 1 h", onAcknowledge, { "data-key": "a", title: "Silence these alerts for an hour" }),
             action("Silence", () => offerSilence(draft, page.reload), { "data-key": "s" }),
             c.route && h("a", { href: whyLink({ route: c.route.id, labels: c.groupLabels }), "data-key": "w" }, "Why"),
             action("Copy link", () => copyLink(labelsLink(c.groupLabels, c.route?.receiver)), { "data-key": "c" })],

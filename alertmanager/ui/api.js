@@ -23,9 +23,9 @@ import { setServerTime } from "./time.js";
  *     id: string, severity: Severity, since: number, source: string, labels: Labels, annotations: Labels, holds: Hold[],
  * }} Row */
 
-/** A group. `lead` is its worst alert; `rows` are some of them, from place `from` on.
+/** A group. `lead` is its worst alert; `rows` are some of them, from place `from` on. `digest` identifies the set of its alerts.
  * @typedef {{
- *     id: string, severity: Severity, since: number, count: number, held: number,
+ *     id: string, severity: Severity, since: number, count: number, held: number, digest: string,
  *     groupLabels: Labels, labels: Labels, annotations: Labels, lead: Row, from: number, rows: Row[],
  *     route?: { id: string, receiver: string, toldAt?: number, tellsNobody?: true, labels?: Labels },
  * }} Card */

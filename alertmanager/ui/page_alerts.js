@@ -104,6 +104,7 @@ export class AlertsPage {
             toggle: () => this.arrange({ open: having(open, !isOpen && id), closed: having(closed, isOpen && id) }),
             showRows: (from) => this.change({ rows: having(rows, from !== null && `${id}:${from}`, PAGED_MAX) }, false),
             choose: (name, value, event) => this.choose(name, value, event),
+            fetchFirstPage: async () => (await api.survey({ ...this.query, rows: [id + ":0"] }, { only: id, limit: 1 })).items[0],
             reload: () => this.load(),
         });
     }

@@ -4,7 +4,7 @@ import * as api from "./api.js";
 import { h } from "./dom.js";
 import { closeDialog, confirm, copy, openDialog, tell } from "./frame.js";
 import { silenceLink } from "./links.js";
-import { fromApi, toApi } from "./matchers.js";
+import { exactMatchers, fromApi, toApi } from "./matchers.js";
 import { action, button } from "./pieces.js";
 import * as settings from "./settings.js";
 import { SilenceForm } from "./silence_form.js";
@@ -12,6 +12,8 @@ import * as time from "./time.js";
 import { counted, DAY, HOUR, MINUTE, span } from "./words.js";
 
 /** @import { Silence } from "./api.js" */
+/** @import { Matcher } from "./matchers.js" */
+/** @import { Labels } from "./pieces.js" */
 /** @import { Draft } from "./silence_form.js" */
 /** @typedef {() => unknown} Then */
 
@@ -42,37 +44,71 @@ const expireNow = (ids, then) => attempt(async () => {
     tell(counted(ids.length, "silence") + " expired");
 }, then);
 
-/** @param {string} id @param {number} end @param {Then} then */
-function announce(id, end, then) {
-    tell(`Silenced until ${time.said(end)}`, h("a.action", { href: silenceLink(id) }, "View"),
-        action("Copy link", () => copy(window.location.href.split("#")[0] + silenceLink(id), "Link")),
-        action("Undo", () => expireNow([id], then), { "data-key": "u" }));
+/** @param {string[]} ids @param {Then} then */
+const undoAction = (ids, then) => action("Undo", () => expireNow(ids, then), { "data-key": "u" });
+
+/** @param {string[]} ids @param {number} end @param {Then} then */
+function announce(ids, end, then) {
+    const link = ids.length === 1 ? silenceLink(ids[0]) : "#/silences";
+    tell(`Silenced until ${time.said(end)}`, h("a.action", { href: link }, "View"),
+        action("Copy link", () => copy(window.location.href.split("#")[0] + link, "Link")), undoAction(ids, then));
 }
 
-/** @param {Draft} draft @param {Then} then */
-export function offerSilence(draft, then) {
+/** @param {Draft} draft @param {Then} then @param {string} [warning] */
+export function offerSilence(draft, then, warning) {
     const form = new SilenceForm(draft, (id, end) => {
         closeDialog();
-        announce(id, end, then);
+        announce([id], end, then);
         then();
     });
-    openDialog("New silence", () => form.view());
+    openDialog("New silence", () => [warning && h("p", null, warning), form.view()]);
     form.load();
 }
 
-/** A silence of an hour at one click; but not in nobody's name, and not for more than the reader sees.
- * @param {Draft} draft @param {number} count of the alerts that are meant @param {Then} then */
-export const acknowledge = ({ matchers, comment }, count, then) => attempt(async () => {
-    const draft = { matchers, comment: "Acknowledged: " + comment, end: "1 h" }, createdBy = settings.creator();
-    const touched = await api.affected(matchers), now = time.now();
-    if (!createdBy || !matchers.length || touched.shown - touched.held > count) {
-        offerSilence(draft, then);
-        return;
-    }
-    const id = await api.saveSilence({ matchers: matchers.map(toApi), comment: draft.comment, createdBy, startsAt: time.iso(now),
-        endsAt: time.iso(now + HOUR) });
-    announce(id, now + HOUR, then);
-}, then);
+/** @param {(name: string) => unknown} act */
+function askCreator(act) {
+    let name = "";
+    const onsubmit = (/** @type {Event} */ event) => {
+        event.preventDefault();
+        settings.setCreator(name.trim());
+        closeDialog();
+        return act(name.trim());
+    };
+    openDialog("Acknowledge", () => h("form.stack", { onsubmit },
+        h("div.field", null, h("label", { for: "creator" }, "Your name"), h("input", {
+            id: "creator", value: name, autocomplete: "name", autofocus: true, required: true, pattern: ".*\\S.*",
+            oninput: (event) => { name = event.target.value; },
+        })),
+        h("p.buttons", null, h("button.primary", { type: "submit" }, "Acknowledge 1 h"))));
+}
+
+/** Excludes the firing alerts that match and have additional labels. @param {Matcher[]} matchers */
+async function excludeOtherLabels(matchers) {
+    const others = (await api.affected(matchers)).labels.filter(({ name }) => !matchers.some((m) => m.name === name));
+    return [...matchers, ...others.map(({ name }) => ({ name, op: "=", value: "" }))];
+}
+
+/** Silences exactly these alerts for an hour. @param {() => Promise<Labels[]>} labelSets @param {string} title @param {Then} then */
+export function acknowledge(labelSets, title, then) {
+    const save = (/** @type {string} */ createdBy) => attempt(async () => {
+        const ids = [], now = time.now();
+        try {
+            for (const matchers of exactMatchers(await labelSets())) {
+                ids.push(await api.saveSilence({
+                    matchers: (await excludeOtherLabels(matchers)).map(toApi), comment: "Acknowledged: " + title,
+                    createdBy, startsAt: time.iso(now), endsAt: time.iso(now + HOUR),
+                }));
+            }
+            announce(ids, now + HOUR, then);
+        } catch (problem) {
+            if (!ids.length) {
+                throw problem;
+            }
+            tell(h("span.error", null, "Only some alerts were acknowledged: " + problem.message), undoAction(ids, then));
+        }
+    }, then);
+    return settings.creator() ? save(settings.creator()) : askCreator(save);
+}
 
 /** A new one like it, for as long. @param {Silence} s @returns {Draft} */
 export function draftLike(s) {

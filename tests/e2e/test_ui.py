@@ -249,12 +249,62 @@ class Ui(PageTest):
         page.wait_text("Notifications to Storage (24x7) are being retried: 1 group waits.")
         page.wait_text("unexpected status code 503")
 
-    def test_acknowledging_more_than_one_sees_asks_first(self):
-        self.go("#/alerts?search=web-1")
-        self.page.wait_text("2 alerts in 1 group")
-        self.page.evaluate("localStorage.defaultCreator = 'ben'")
+    def fire(self, *label_sets):
+        """Alerts named Ack, until the test ends."""
+        def post(ends_in):
+            self.am.post_alerts([{**alert("Ack", ends_in=ends_in), "labels": {"alertname": "Ack", **labels}} for labels in label_sets])
+        post(3600)
+        self.addCleanup(post, 0)
+
+    def show_card(self, count, search="", creator="ben"):
+        """The card of the alerts named Ack, with live updates paused."""
+        self.go(f"#/alerts?filter={quote('{alertname=Ack}')}&search={search}")
+        self.page.wait_text(f"{count} alerts in 1 group")
+        self.page.evaluate(f"localStorage.defaultCreator = '{creator}'")
+        self.call("live.js", "m.server.isPaused = true")
+        self.addCleanup(self.page.go, "about:blank")
+
+    def assert_silenced(self, label_sets):
+        found = self.am.get("/api/v2/alerts?filter=alertname%3DAck").json()
+        self.assertCountEqual([a["labels"] for a in found if a["status"]["silencedBy"]],
+                              [{"alertname": "Ack", **labels} for labels in label_sets])
+
+    def test_acknowledging_silences_exactly_the_displayed_alerts(self):
+        shown = [{"host": "a.b", "constructor": "1"}, {"host": 'C:\\(x|"y"', "constructor": "1"}, {"constructor": "1"},
+                 {"host": "c", "constructor": "2"}, {"host": "d"}]
+        self.fire(*shown)
+        self.show_card(5, creator="")
+        self.fire({"host": "early"}, {"host": "d", "extra": "1"})
         self.page.click("Acknowledge")
-        self.page.wait_text("11 alerts will be silent", "dialog")
+        self.page.fill("#creator", "dora")
+        self.page.evaluate("document.querySelector('dialog form').requestSubmit()")
+        self.page.wait_text("Silenced until", ".notices")
+        self.fire({"host": "a-b", "constructor": "1"}, {"host": "a.b", "constructor": "2"}, {"host": "d", "constructor": "1"}, {})
+        self.assert_silenced(shown)
+        self.assertEqual([s["createdBy"] for s in self.silences()], ["dora"] * 3)
+        self.page.click("Undo", ".notices")
+        self.page.wait_text("3 silences expired", ".notices")
+        self.assert_silenced([])
+
+    def test_acknowledging_a_filtered_card_with_more_alerts_than_rows(self):
+        shown = [{"host": f"wanted-{i}"} for i in range(9)]
+        self.fire(*shown[:8], {"host": "other"})
+        self.show_card(8, search="wanted")
+        self.fire(shown[8])
+        self.page.click("Acknowledge")
+        self.page.wait_text("the group has changed", ".notices")
+        self.assert_silenced([])
+        self.page.wait_text("9 alerts in 1 group")
+        self.page.click("Acknowledge")
+        self.page.wait_text("Silenced until", ".notices")
+        self.assert_silenced(shown)
+
+    def test_acknowledging_a_huge_card_offers_a_silence(self):
+        self.fire(*[{"host": str(i)} for i in range(51)])
+        self.show_card(51)
+        self.page.click("Acknowledge")
+        self.page.wait_text("at most 50 alerts", "dialog")
+        self.page.wait_text("51 alerts will be silent", "dialog")
         self.assertEqual(self.silences(), [])
 
     def test_settings(self):

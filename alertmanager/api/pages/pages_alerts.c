@@ -92,6 +92,7 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c)
     pages_put_time(w, "since", c->since);
     pages_put_count(w, "count", c->count);
     pages_put_count(w, "held", c->held);
+    pages_put_hash(w, "digest", c->digest);
     json_put_key(w, S("groupLabels"));
     json_put_labels(w, c->labels);
     put_texts(w, c, c->first, true);

@@ -84,6 +84,7 @@ static void card_add(struct card *c, const struct card_row *row)
 {
     struct alert *a = row->alert;
     c->count++;
+    c->digest += hash_mix(a->labels->fingerprint, 0); // sums of bare FNV hashes collide
     c->held += row->is_held;
     c->severity = MIN(c->severity, row->severity);
     c->since = MIN(c->since, a->starts_at.t);

@@ -45,6 +45,7 @@ struct card {
     enum severity severity; // the worst
     time_ns since;          // the earliest
     size_t count, held;
+    uint64_t digest;       // of the label sets of all its alerts, in any order
     struct card_row *rows; // in the window: the worst and oldest, in that order
     size_t row_count, row_cap;
     size_t rows_from, rows_to; // what is asked for
