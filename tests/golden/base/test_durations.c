@@ -73,7 +73,7 @@ static const char *run_case(const cJSON *c, struct arena *mem)
 static void durations(void **state)
 {
     (void)state;
-    case_file_run("durations", run_case);
+    case_file_run_applicable("durations", run_case);
 }
 
 int test_durations(void);

@@ -105,7 +105,7 @@ static const char *run_value(const cJSON *c, struct arena *mem)
 static void values_are_read_as_upstream_reads_them(void **state)
 {
     (void)state;
-    case_file_run("vm-flags", run_value);
+    case_file_run_applicable("vm-flags", run_value);
 }
 
 // ---- whole command lines -------------------------------------------------------------------

@@ -37,7 +37,7 @@ static const char *run_case(const cJSON *c, struct arena *mem)
 static void label_sets(void **state)
 {
     (void)state;
-    case_file_run("vm-labels", run_case);
+    case_file_run_applicable("vm-labels", run_case);
 }
 
 int test_vm_labels(void)

@@ -109,7 +109,7 @@ static const char *run_case(const cJSON *c, struct arena *mem)
 static void rules_rewrite_labels(void **state)
 {
     (void)state;
-    case_file_run("vm-relabel", run_case);
+    case_file_run_applicable("vm-relabel", run_case);
 }
 
 int test_vm_relabel(void)

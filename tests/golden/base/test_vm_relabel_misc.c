@@ -140,7 +140,7 @@ static const char *run_case(const cJSON *c, struct arena *mem)
 static void pieces(void **state)
 {
     (void)state;
-    case_file_run("vm-relabel-misc", run_case);
+    case_file_run_applicable("vm-relabel-misc", run_case);
 }
 
 int test_vm_relabel_misc(void)

@@ -99,7 +99,7 @@ static const char *run(const cJSON *c, struct arena *mem)
 static void numbers(void **state)
 {
     (void)state;
-    case_file_run("ml-numbers", run);
+    case_file_run_applicable("ml-numbers", run);
     print_message("ml-numbers: %zu cases skipped\n", skipped);
 }
 

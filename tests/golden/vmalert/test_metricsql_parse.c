@@ -76,7 +76,7 @@ static const char *run(const cJSON *c, struct arena *mem)
 static void expressions(void **state)
 {
     (void)state;
-    case_file_run("metricsql-parse", run);
+    case_file_run_applicable("metricsql-parse", run);
 }
 
 int test_metricsql_parse(void)

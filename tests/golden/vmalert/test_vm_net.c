@@ -152,7 +152,7 @@ static const char *run_case(const cJSON *c, struct arena *mem)
 static void cases_hold(void **state)
 {
     (void)state;
-    case_file_run("vm-net", run_case);
+    case_file_run_applicable("vm-net", run_case);
 }
 
 static int setup(void **state)
