@@ -213,14 +213,21 @@ static struct regex *compile(struct transform *t, str pattern, enum regex_anchor
     return r;
 }
 
-static bool replace(struct transform *t, str from, const struct regex *r, str to, str replacement,
-                    struct mql_vec *ret)
+// Each byte of a label value or a replacement that is read counts as a sample. The memory limit
+// does not bound this work, because a long replacement can expand to nothing.
+static bool replace(struct transform *t, str from, const struct regex *r, enum regex_anchor anchor,
+                    str to, str replacement, struct mql_vec *ret)
 {
     for (size_t i = 0; i < t->args[0].count; i++) {
         struct mql_series *s = t->args[0].items[i];
         str value = mql_series_get(s, from);
+        if (!eval_spend(t->q, value.n))
+            return false;
         if (!regex_matches(r, value))
             continue;
+        uint64_t matches_max = anchor == REGEX_WHOLE ? 1 : value.n + 1;
+        if (!eval_spend(t->q, matches_max * replacement.n))
+            return false;
         struct buf b = {.mem = t->q->mem, .max = MQL_STRING_BYTES_MAX};
         regex_replace_all(r, value, replacement, &b);
         mql_series_set(s, t->q->mem, to, buf_str(&b));
@@ -237,7 +244,7 @@ bool transform_label_replace(struct transform *t, struct mql_vec *ret)
         !transform_string(t, 3, &from) || !transform_string(t, 4, &pattern))
         return false;
     defer(regex_free_p) struct regex *r = compile(t, pattern, REGEX_WHOLE);
-    return r && replace(t, from, r, to, replacement, ret);
+    return r && replace(t, from, r, REGEX_WHOLE, to, replacement, ret);
 }
 
 bool transform_label_transform(struct transform *t, struct mql_vec *ret)
@@ -247,7 +254,7 @@ bool transform_label_transform(struct transform *t, struct mql_vec *ret)
         !transform_string(t, 3, &replacement))
         return false;
     defer(regex_free_p) struct regex *r = compile(t, pattern, REGEX_SEARCH);
-    return r && replace(t, label, r, label, replacement, ret);
+    return r && replace(t, label, r, REGEX_SEARCH, label, replacement, ret);
 }
 
 bool transform_label_match(struct transform *t, struct mql_vec *ret)
@@ -258,7 +265,10 @@ bool transform_label_match(struct transform *t, struct mql_vec *ret)
     defer(regex_free_p) struct regex *r = compile(t, pattern, REGEX_WHOLE);
     for (size_t i = 0; r && i < t->args[0].count; i++) {
         struct mql_series *s = t->args[0].items[i];
-        if (regex_matches(r, mql_series_get(s, label)) == t->func->flag)
+        str value = mql_series_get(s, label);
+        if (!eval_spend(t->q, value.n))
+            return false;
+        if (regex_matches(r, value) == t->func->flag)
             mql_vec_add(ret, t->q->mem, s);
     }
     return r != NULL;

@@ -135,6 +135,9 @@ static void limits(void **state)
         {"1 + 2 * time()", 1000, {.bytes_max = 10000}},
         {"count_over_time(n[1h])", 100, {.samples_max = 50}},
         {"rand(1)", 1, {.samples_max = GORAND_SEED_COST - 1}},
+        {"label_transform(alias(1, 'abcd'), '__name__', '.', '$9$9$9')", 1, {.samples_max = 20}},
+        {"label_replace(alias(1, 'a'), 'x', '$9$9$9', '__name__', '.')", 1, {.samples_max = 5}},
+        {"label_match(alias(1, 'abcd'), '__name__', 'a.*d')", 1, {.samples_max = 3}},
     };
     static const double VALUES[] = {1, 2, 3, 4};
     struct world w;
