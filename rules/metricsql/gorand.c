@@ -50,8 +50,12 @@ static void poly_square(struct poly *p)
 {
     uint64_t wide[2 * GORAND_LENGTH - 1] = {0};
     for (size_t i = 0; i < GORAND_LENGTH; i++) {
-        for (size_t j = 0; j < GORAND_LENGTH; j++)
-            wide[i + j] += p->c[i] * p->c[j];
+        uint64_t c = p->c[i];
+        if (c == 0)
+            continue;
+        wide[2 * i] += c * c;
+        for (size_t j = i + 1; j < GORAND_LENGTH; j++) // the products i·j and j·i at once
+            wide[i + j] += 2 * c * p->c[j];
     }
     for (size_t i = 2 * GORAND_LENGTH - 2; i >= GORAND_LENGTH; i--) {
         wide[i - GORAND_LENGTH] += wide[i];
