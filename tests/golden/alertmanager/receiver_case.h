@@ -193,6 +193,7 @@ static inline const struct receiver_setup *receiver_case_setup(str name)
     static const struct receiver_setup setups[] = {
         {"discord", "discord", "webhook_url: '${url}/'", ""},
         {"incidentio", "incidentio", "url: '${url}/', alert_source_token: t", ""},
+        {"jira", "jira", "api_url: '${url}/', project: P, issue_type: Bug", "{\"issues\":[]}"},
         {"mattermost", "mattermost", "webhook_url: '${url}/'", ""},
         {"msteams", "msteams", "webhook_url: '${url}/'", ""},
         {"msteamsv2", "msteamsv2", "webhook_url: '${url}/'", ""},
@@ -203,10 +204,15 @@ static inline const struct receiver_setup *receiver_case_setup(str name)
         {"rocketchat", "rocketchat", "api_url: '${url}/', token: t, token_id: i",
          "{\"success\":true}"},
         {"slack", "slack", "api_url: '${url}/'", "ok"},
+        {"sns", "sns",
+         "api_url: '${url}/', topic_arn: 'arn:aws:sns:eu-west-1:1:t', "
+         "sigv4: {region: eu-west-1, access_key: k, secret_key: s}",
+         "<PublishResponse/>"},
         {"victorops", "victorops", "api_url: '${url}/', api_key: k, routing_key: r", ""},
         {"webex", "webex",
          "api_url: '${url}/', room_id: r, http_config: {authorization: {credentials: t}}", ""},
         {"webhook", "webhook", "url: '${url}/'", ""},
+        {"wechat", "wechat", "api_url: '${url}/', api_secret: s, corp_id: c", "{\"errcode\":0}"},
     };
     for (size_t i = 0; i < ARRAY_LEN(setups); i++) {
         if (str_eq(name, str_c(setups[i].name)))

@@ -9,14 +9,25 @@ struct retry_case {
     int status;
 };
 
+static str response_body(const struct retry_case *t)
+{
+    if (t->status / 100 == 2)
+        return str_c(t->setup->good_body);
+    // SNS retries a response without an error code whatever its status.
+    bool is_sns = str_eq(str_c(t->setup->name), S("sns"));
+    return str_c(is_sns ? "<ErrorResponse><Error><Code>Other</Code></Error></ErrorResponse>" : "");
+}
+
 static bool answer(void *owner, const struct receiver_request *r, struct http_response *ret,
                    struct err *err)
 {
     const struct retry_case *t = owner;
-    (void)r;
     (void)err;
-    *ret = (struct http_response){.status = t->status,
-                                  .body = str_c(t->status / 100 == 2 ? t->setup->good_body : "")};
+    // WeChat fetches a token first; the status under test is that of the notification.
+    if (str_ends(receiver_request_path(&t->c, r), S("/gettoken")))
+        *ret = (struct http_response){.status = 200, .body = S("{\"access_token\":\"t\"}")};
+    else
+        *ret = (struct http_response){.status = t->status, .body = response_body(t)};
     return true;
 }
 
@@ -28,7 +39,7 @@ static const char *check_tried(struct retry_case *t, bool is_retried)
     if (why)
         return why;
     bool is_failed = receiver_case_await_failure(c, &before);
-    if (t->status / 100 == 2)
+    if (t->status / 100 == 2 && !is_retried)
         return is_failed || c->world.request_count == 0 ? "is not delivered" : NULL;
     if (!is_failed)
         return "no attempt fails";
@@ -47,6 +58,8 @@ static const char *check_status(const struct receiver_setup *setup, int status, 
     if (why)
         return why;
     why = check_tried(&t, is_retried);
+    while (t.c.world.calls_open > 0) // a shutdown would wait for the response
+        receiver_world_pass(&t.c.world, DUR_MS(1));
     receiver_world_stop(&t.c.world);
     return why;
 }
@@ -84,8 +97,34 @@ static void all_cases_hold(void **state)
     case_file_run("am-receiver-retry", run_case);
 }
 
+static void integrations_without_a_case_retry_by_status(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name;
+        bool is_400_retried;
+    } ROWS[] = {{"jira", false}, {"msteams", false}, {"opsgenie", false}, {"pagerduty", false},
+                {"sns", false},  {"webex", false},   {"wechat", true}};
+    static const int STATUSES[] = {200, 400, 503};
+    struct arena mem = {0};
+    for (size_t i = 0; i < ARRAY_LEN(ROWS); i++) {
+        const struct receiver_setup *setup = receiver_case_setup(str_c(ROWS[i].name));
+        for (size_t j = 0; j < ARRAY_LEN(STATUSES); j++) {
+            int status = STATUSES[j];
+            bool is_retried = status == 503 || (status == 400 && ROWS[i].is_400_retried);
+            const char *why = check_status(setup, status, is_retried, &mem);
+            if (why)
+                fail_msg("%s: %d %s", ROWS[i].name, status, why);
+        }
+    }
+    arena_done(&mem);
+}
+
 int test_am_receiver_retry(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(all_cases_hold)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(all_cases_hold),
+        cmocka_unit_test(integrations_without_a_case_retry_by_status),
+    };
     return run_group("am-receiver-retry", tests);
 }
