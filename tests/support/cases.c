@@ -4,10 +4,13 @@
 
 #include <math.h>
 #include <stdarg.h>
+#include <unistd.h>
 
 #include "base/core/alloc.h"
 
 #define FAILURES_PRINTED_MAX 20
+
+static bool is_file_missing;
 
 static const char *cases_dir(void)
 {
@@ -18,6 +21,26 @@ static const char *cases_dir(void)
 const char *case_path(struct arena *mem, const char *name)
 {
     return arena_printf(mem, "%s/%s", cases_dir(), name).p;
+}
+
+void case_file_report_missing(const char *path)
+{
+    is_file_missing = true;
+    if (access(cases_dir(), F_OK) == 0)
+        print_message("SKIPPED: no case file %s\n", path);
+    else
+        print_message("SKIPPED: no case directory %s (set CASES_DIR)\n", cases_dir());
+}
+
+bool case_files_are_missing(void)
+{
+    return is_file_missing;
+}
+
+void case_report_skipped(const char *topic, size_t count, const char *reason)
+{
+    if (count > 0)
+        print_message("SKIPPED: %zu case(s) of %s: %s\n", count, topic, reason);
 }
 
 static char *read_whole(const char *path)
@@ -40,7 +63,7 @@ struct case_file case_file_open(const char *topic)
     snprintf(f.path, sizeof(f.path), "%s/%s.json", cases_dir(), topic);
     char *text = read_whole(f.path);
     if (!text) {
-        print_message("SKIPPED: no case file %s\n", f.path);
+        case_file_report_missing(f.path);
         return f;
     }
     f.root = cJSON_Parse(text);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // cases.h: conformance cases: JSON files in the folder that CASES_DIR names (default
 // ../shared/cases). A golden runner loops over one topic, prints how many cases it ran and which
-// failed; without the folder or file it says that it is skipped.
+// failed; if a file is missing and nothing fails, the program exits with 77 (skipped).
 #pragma once
 #include <cjson/cJSON.h>
 
@@ -18,6 +18,12 @@ struct case_file case_file_open(const char *topic); // "am-fingerprint"
 void case_file_close(struct case_file *f);
 // The path of a file or folder beside the topics ("am-config/x.yml"), in mem.
 const char *case_path(struct arena *mem, const char *name);
+
+// Reports the skip for a file that cannot be read. case_file_open calls it.
+void case_file_report_missing(const char *path);
+bool case_files_are_missing(void);
+// Reports cases of a topic that the runner leaves out. Prints nothing if count is 0.
+void case_report_skipped(const char *topic, size_t count, const char *reason);
 
 // Runs `run` for every case and fails the cmocka test if any failed. run returns NULL when the case
 // holds, else why not (any storage that lives until the next case).

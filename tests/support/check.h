@@ -12,6 +12,19 @@
 #include "base/core/buf.h"
 #include "base/core/err.h"
 
+// cmocka does not declare that a failed check leaves the test, so clang-tidy's analyzer would
+// follow paths that never run.
+#ifdef __clang_analyzer__
+#undef assert_true
+#undef assert_false
+#undef assert_non_null
+#undef fail
+#define assert_true(c)     ((c) ? (void)0 : __builtin_abort())
+#define assert_false(c)    assert_true(!(c))
+#define assert_non_null(p) assert_true((p) != NULL)
+#define fail()             __builtin_abort()
+#endif
+
 // Equal bytes; prints both as text.
 #define check_str(got, want) check_str_at((got), (want), __FILE__, __LINE__)
 void check_str_at(str got, str want, const char *file, int line);

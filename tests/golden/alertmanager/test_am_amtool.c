@@ -189,8 +189,7 @@ static void am_amtool(void **state)
     (void)state;
     struct case_file f = case_file_open("am-amtool");
     canned_answers = f.root ? case_get(f.root, "canned") : NULL;
-    if (f.root)
-        case_file_run("am-amtool", run);
+    case_file_run("am-amtool", run);
     case_file_close(&f);
 }
 

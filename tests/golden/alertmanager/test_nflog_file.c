@@ -11,7 +11,10 @@
 static bool read_binary(const char *name, struct buf *out)
 {
     struct arena mem = {0};
-    FILE *f = fopen(case_path(&mem, name), "rb");
+    const char *path = case_path(&mem, name);
+    FILE *f = fopen(path, "rb");
+    if (!f)
+        case_file_report_missing(path);
     arena_done(&mem);
     if (!f)
         return false;

@@ -60,7 +60,7 @@ static void address(void **state)
 {
     (void)state;
     case_file_run("ml-address", run);
-    print_message("ml-address: %zu cases skipped: features that do not exist here\n", skipped);
+    case_report_skipped("ml-address", skipped, "they test features that Tocsin does not have");
 }
 
 int test_ml_address(void);

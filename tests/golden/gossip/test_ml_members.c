@@ -198,7 +198,7 @@ static void members(void **state)
 {
     (void)state;
     case_file_run("ml-members", run);
-    print_message("ml-members: %zu cases skipped: version numbers are mandatory here\n", skipped);
+    case_report_skipped("ml-members", skipped, "Tocsin requires version numbers");
 }
 
 int test_ml_members(void);

@@ -4,7 +4,6 @@
 #include "gossip/broadcast.h"
 #include "gossip/member.h"
 #include "gossip/suspicion.h"
-#include "tests/golden/not_applicable.h"
 #include "tests/support/cases.h"
 
 static size_t skipped; // what is not a choice here: other bounds, taking over a dead member's name
@@ -99,8 +98,8 @@ static const char *run(const cJSON *c, struct arena *mem)
 static void numbers(void **state)
 {
     (void)state;
-    case_file_run_applicable("ml-numbers", run);
-    print_message("ml-numbers: %zu cases skipped\n", skipped);
+    case_file_run("ml-numbers", run);
+    case_report_skipped("ml-numbers", skipped, "they test settings that are fixed in Tocsin");
 }
 
 int test_ml_numbers(void);

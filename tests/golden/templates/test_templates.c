@@ -452,7 +452,7 @@ static void all_cases_render_as_upstream(void **state)
     const char *path = case_path(&mem, "templates.json");
     FILE *f = fopen(path, "rb");
     if (!f) {
-        print_message("SKIPPED: no case file %s\n", path);
+        case_file_report_missing(path);
         arena_done(&mem);
         skip();
         return;

@@ -209,7 +209,7 @@ static const char *run_windows(const cJSON *c, struct arena *mem)
     struct samples s = read_samples(c, mem);
     rollup_fn *fn = find_fn(case_get_text(c, "func", mem));
     if (!fix_samples(case_get_text(c, "test", mem), c, &s)) {
-        print_message("skipped: the samples of %s are lost\n", case_get(c, "id")->valuestring);
+        print_message("SKIPPED: the samples of %s are lost\n", case_get(c, "id")->valuestring);
         return NULL;
     }
     struct range r;

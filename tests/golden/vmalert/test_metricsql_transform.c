@@ -224,7 +224,7 @@ static const char *run(const cJSON *c, struct arena *mem)
             continue;
         if (TESTS[i].run)
             return TESTS[i].run(c, mem);
-        print_message("skipped: %.*s is about upstream's cache of results\n", STR(test));
+        print_message("SKIPPED: %.*s is about upstream's cache of results\n", STR(test));
         return NULL;
     }
     return case_fail(mem, "unknown test %.*s", STR(test));
