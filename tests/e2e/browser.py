@@ -19,6 +19,8 @@ import subprocess
 import tempfile
 import time
 
+from harness import under_load
+
 CHROMIUM = "chromium"
 WAIT_SECONDS = 60
 LOG_TAIL_BYTES = 2000
@@ -110,7 +112,7 @@ class Browser:
             message["sessionId"] = session
         with open(self.commands, "wb", closefd=False) as commands:
             commands.write(json.dumps(message).encode() + b"\0")
-        deadline = time.monotonic() + WAIT_SECONDS
+        deadline = time.monotonic() + under_load(WAIT_SECONDS)
         while True:
             answer = self.receive(deadline)
             if answer is None:
@@ -163,7 +165,7 @@ class Page:
 
     def wait(self, expression, seconds=WAIT_SECONDS):
         """The first true value of the expression."""
-        deadline = time.monotonic() + seconds
+        deadline = time.monotonic() + under_load(seconds)
         while time.monotonic() < deadline:
             try:
                 value = self.evaluate("(() => { const v = %s; return v instanceof Node ? true : v; })()" % expression)

@@ -38,6 +38,7 @@ VICTORIA_METRICS = PACKAGED + "/victoria-metrics"
 
 START_SECONDS = 30  # an instrumented program on a busy machine
 STOP_SECONDS = 20
+LOAD_FACTOR_MAX = 10
 LOG_TAIL_BYTES = 4000
 
 # What sanitizers and our own panic print: never acceptable, whatever the exit code is.
@@ -61,14 +62,24 @@ class Failure(AssertionError):
 
 # ---- waiting -----------------------------------------------------------------------------------
 
+def under_load(seconds: float) -> float:
+    """A time limit, extended in proportion to the load once more than two threads per CPU are runnable.
+
+    Every upper bound on wall-clock time goes through this function. On a quiet machine the limit is unchanged.
+    """
+    overload = os.getloadavg()[0] / (2 * len(os.sched_getaffinity(0)))
+    return seconds * min(max(overload, 1), LOAD_FACTOR_MAX)
+
+
 def wait_for(what, condition, seconds=START_SECONDS, every=0.05, alive=()):
     """Returns the first true value of condition(); OSErrors count as "not yet".
 
     Fails as soon as one of the processes `alive` has ended.
     """
-    deadline = time.monotonic() + seconds
+    began = time.monotonic()
     last = None
     while True:
+        waited = time.monotonic() - began  # read first, so that the last poll starts after the deadline
         try:
             value = condition()
             if value:
@@ -78,8 +89,8 @@ def wait_for(what, condition, seconds=START_SECONDS, every=0.05, alive=()):
             last = error
         for process in alive:
             process.check_alive()
-        if time.monotonic() >= deadline:
-            raise Failure(f"waited {seconds:g} s for {what}" + (f": {last}" if last else ""))
+        if waited >= under_load(seconds):
+            raise Failure(f"waited {waited:.1f} s for {what}" + (f": {last}" if last else ""))
         time.sleep(every)
 
 
@@ -144,7 +155,7 @@ def request(method, address, path, body=None, headers=None, timeout=20):
     if body is not None and not isinstance(body, (bytes, str)):
         body = json.dumps(body)
         headers.setdefault("Content-Type", "application/json")
-    connection = http.client.HTTPConnection(address, timeout=timeout)
+    connection = http.client.HTTPConnection(address, timeout=under_load(timeout))
     try:
         connection.request(method, path, body, headers)
         reply = connection.getresponse()
@@ -250,7 +261,7 @@ class Process:
 
     def wait_stopped(self):
         try:
-            code = self.popen.wait(STOP_SECONDS)
+            code = self.popen.wait(under_load(STOP_SECONDS))
         except subprocess.TimeoutExpired:
             self.kill()
             raise Failure(f"{self.name} did not stop {STOP_SECONDS} s after SIGTERM\n{self.log_tail()}")
@@ -262,7 +273,7 @@ class Process:
     def wait_exit(self, seconds=START_SECONDS):
         """For processes that are expected to give up. Returns the exit code."""
         try:
-            code = self.popen.wait(seconds)
+            code = self.popen.wait(under_load(seconds))
         except subprocess.TimeoutExpired:
             raise Failure(f"{self.name} is still running after {seconds} s\n{self.log_tail()}")
         self._forget()

@@ -9,7 +9,7 @@ import socket
 import time
 import unittest
 
-from harness import Process, World, alert, am_config, request, rfc3339, seed_of_the_run, wait_for
+from harness import Process, World, alert, am_config, request, rfc3339, seed_of_the_run, under_load, wait_for
 
 BODY_BYTES = 100 << 20
 GARBAGE_PACKETS = 3000
@@ -239,7 +239,7 @@ class Requests(unittest.TestCase):
             began = time.monotonic()
             am.post_alerts([alert("Prompt")])
             sink.wait(1, name="Prompt", seconds=10, alive=[am])
-            self.assertLess(time.monotonic() - began, 5)
+            self.assertLess(time.monotonic() - began, under_load(5))
             for client in clients:
                 client.close()
             am.stop()

@@ -269,7 +269,7 @@ def change(tool, day):
 def servers(a):
     have_reference = os.access(REFERENCE, os.X_OK)
     if not have_reference:
-        print("skipped: %s is not there to compare with" % REFERENCE)
+        print("SKIPPED: %s is not there to compare with" % REFERENCE)
     with World(os.path.dirname(a.program)) as world:
         for name, packaged in [("ours", False), ("packaged", True)]:
             if packaged and not have_reference:
@@ -293,7 +293,7 @@ def servers(a):
 def secured(a):
     """TLS and a password, by --http.config.file and by the URL."""
     if not shutil.which("openssl"):
-        print("skipped: there is no openssl")
+        print("SKIPPED: there is no openssl")
         return
     with World(os.path.dirname(a.program)) as world:
         subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "k.pem", "-out", "c.pem",
@@ -396,7 +396,7 @@ def run_case(a, canned, case, always):
 def case_file(a):
     path = os.path.join(os.environ.get("CASES_DIR", "../shared/cases"), "am-amtool.json")
     if not os.path.exists(path):
-        print("skipped: %s is not there" % path)
+        print("SKIPPED: %s is not there" % path)
         return
     with open(path, encoding="utf-8") as f:
         file = json.load(f)

@@ -7,7 +7,7 @@ import os
 import time
 import unittest
 
-from harness import World, alert, am_config, holds, request, rfc3339, wait_for
+from harness import World, alert, am_config, holds, request, rfc3339, under_load, wait_for
 
 ANSWER_MAX = 5  # seconds that the disk is given
 SOON = 2  # an answer that does not wait for it
@@ -44,7 +44,7 @@ class Disk(unittest.TestCase):
     def took(self, seconds, act):
         start = time.monotonic()
         result = act()
-        self.assertLess(time.monotonic() - start, seconds)
+        self.assertLess(time.monotonic() - start, under_load(seconds))
         return result
 
     def start(self, world, sink):

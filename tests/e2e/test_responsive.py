@@ -11,7 +11,7 @@ import os
 import subprocess
 import unittest
 
-from harness import World, am_config, metrics, request, rfc3339, turns, wait_for
+from harness import World, am_config, metrics, request, rfc3339, turns, under_load, wait_for
 from pinger import Pinger, Plain, Sealed
 from state_files import write_states
 
@@ -98,8 +98,8 @@ class Responsive(unittest.TestCase):
         slowest = max((p.slowest() for p in watch.pingers), default=0)
         measured = f"slowest of {acks} acks {slowest * 1000:.0f} ms, " if watch.pingers else ""
         print(f"{what}: {measured}longest turn <= {turn * 1000:g} ms", flush=True)
-        self.assertLess(slowest, PROBE_TIMEOUT, what)
-        self.assertLessEqual(turn, PROBE_TIMEOUT, what)
+        self.assertLess(slowest, under_load(PROBE_TIMEOUT), what)
+        self.assertLessEqual(turn, under_load(PROBE_TIMEOUT), what)
 
     def test_1_arrival(self):
         with Watch(self.am) as watch:

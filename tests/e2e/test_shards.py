@@ -218,7 +218,7 @@ class Shards(unittest.TestCase):
             self.assertNotEqual(code, 0)
             self.assertRegex(output, rf"-cluster\.{flag.split('=')[0]} (must be|#1: expected)")
 
-    @unittest.skipUnless(NIGHTLY, "takes minutes")
+    @unittest.skipUnless(NIGHTLY, "runs only with --nightly")
     def test_ten_thousand_groups(self):
         self.prepare(10000, 20, slots=4, replicas=1)
         self.list_peers()

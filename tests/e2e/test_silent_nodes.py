@@ -142,6 +142,6 @@ def enter_namespaces():
 if __name__ == "__main__":
     if INSIDE not in os.environ:
         enter_namespaces()
-        print("skipped: needs iproute2, and root or user namespaces")
-        sys.exit(0)
+        print("SKIPPED: needs iproute2, and root or user namespaces")
+        sys.exit(77)
     unittest.main()

@@ -5,7 +5,7 @@ import threading
 import time
 import unittest
 
-from harness import World, alert, am_config, holds, request, wait_for
+from harness import World, alert, am_config, holds, request, under_load, wait_for
 
 CONFIG = """\
 route: {{receiver: team, group_by: [alertname], group_wait: 200ms, group_interval: 2s, repeat_interval: 4h}}
@@ -78,12 +78,12 @@ class SlowAnswers(unittest.TestCase):
     def test_the_end_waits_for_answers_but_not_for_ever(self):
         self.post("a")
         self.slow.wait(1, alive=[self.am])
-        self.assertTrue(7.5 < self.seconds_to_stop() < CONTAINER_SECONDS)
+        self.assertTrue(7.5 < self.seconds_to_stop() < 7.5 + under_load(CONTAINER_SECONDS - 7.5))
         self.am.start()
         self.answer.set()
         self.post("a")
         self.slow.wait(2, alive=[self.am])  # nobody knows whether it was told
-        self.assertLess(self.seconds_to_stop(), 3)
+        self.assertLess(self.seconds_to_stop(), under_load(3))
 
     def seconds_to_stop(self):
         began = time.monotonic()

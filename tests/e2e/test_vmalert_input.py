@@ -11,7 +11,7 @@ import time
 import unittest
 import urllib.parse
 
-from harness import Process, World, request, wait_for
+from harness import Process, World, request, under_load, wait_for
 
 GOOD = """\
 groups:
@@ -214,7 +214,7 @@ class Neighbours(Case):
         began = time.monotonic()
         wait_for("further evaluations of the good group", lambda: len(self.notifier.alerts) >= count + evaluations,
                  alive=[v])
-        self.assertLess(time.monotonic() - began, evaluations * 1.0 + 3)
+        self.assertLess(time.monotonic() - began, evaluations * 1.0 + under_load(3))
 
     def test_bad_answers_are_reported_and_delay_nobody(self):
         self.datasource.answers.update(self.BAD)

@@ -45,7 +45,7 @@ class Why(unittest.TestCase):
         b = self.start("b", flags=FLAGS, peers=[a])
         for am in (a, b):
             wait_for("the cluster to settle", lambda am=am: am.is_settled(2), alive=[a, b])
-        for am in (a, b):
+        for am in (b, a):  # b must flush before the log entry of a arrives
             am.post_alerts([alert("Disk", instance="1"), alert("Disk", instance="2")])
         self.sink.wait(1, alive=[a, b])
         told = self.wait_for_decision(a, "told", "Disk", "instance=1")

@@ -9,7 +9,7 @@ import os
 import secrets
 import time
 
-from harness import ALERTMANAGER_PACKAGED, alert, am_config, holds, request, rfc3339, wait_for
+from harness import ALERTMANAGER_PACKAGED, alert, am_config, holds, request, rfc3339, under_load, wait_for
 
 # Longest times, seconds.
 NEWS_SECONDS = 5  # until a silence or a log entry is everywhere
@@ -112,7 +112,7 @@ class Life:
         began = time.monotonic()
         peers = peers or self.peers
         for peer in peers:
-            left = began + seconds - time.monotonic()
+            left = seconds - (time.monotonic() - began) / under_load(1)  # wait_for extends it again
             wait_for(f"{what} at {peer.name}", lambda p=peer: seen(p), max(left, 0), alive=peers)
         return time.monotonic() - began
 

@@ -14,7 +14,10 @@ from state_files import write_states
 ENTRIES, SILENCES = 100_000, 2_000
 FILLING = "x" * 150  # of the group's key in an entry
 STATE_BYTES_MAX = 20 << 20
-SECONDS = 60
+SECONDS = 120
+POLL_SECONDS = 0.5  # a poll reads megabytes and competes with the peers for the CPU
+# With the default timeouts, peers on a busy machine abort the exchange or declare each other dead.
+FLAGS = ["--cluster.tcp-timeout=5m", "--cluster.probe-timeout=30s", "--cluster.probe-interval=1m"]
 CONFIG = am_config("http://127.0.0.1:1/")
 
 
@@ -32,13 +35,13 @@ def entries_on_disk(peer, numbers):
 class AboveLimit(unittest.TestCase):
     def join(self, world, first_is_packaged):
         """A peer with large states and a newcomer, one of them packaged. Returns the newcomer."""
-        first = world.alertmanager("first", CONFIG, packaged=first_is_packaged)
+        first = world.alertmanager("first", CONFIG, packaged=first_is_packaged, flags=FLAGS)
         self.assertGreater(write_states(first, ENTRIES, SILENCES, FILLING), STATE_BYTES_MAX)
         first.start()
         newcomer = world.alertmanager("newcomer", CONFIG, [first], packaged=not first_is_packaged,
-                                      flags=["--data.maintenance-interval=1s"])
+                                      flags=[*FLAGS, "--data.maintenance-interval=1s"])
         newcomer.start()
-        wait_for("both to see two members", lambda: len(first.members()) == len(newcomer.members()) == 2,
+        wait_for("both to see two members", lambda: len(first.members()) == len(newcomer.members()) == 2, SECONDS,
                  alive=[first, newcomer])
         return newcomer
 
@@ -46,10 +49,10 @@ class AboveLimit(unittest.TestCase):
         with World() as world:
             newcomer = self.join(world, first_is_packaged=False)
             wait_for("all silences", lambda: len(newcomer.get("/api/v2/silences").json()) == SILENCES, SECONDS,
-                     alive=[newcomer])
+                     POLL_SECONDS, alive=[newcomer])
             newest, oldest = range(0, 1000, 100), range(ENTRIES - 1000, ENTRIES, 100)
             wait_for("the newest entries", lambda: len(entries_on_disk(newcomer, newest)) == 10, SECONDS,
-                     alive=[newcomer])
+                     POLL_SECONDS, alive=[newcomer])
             self.assertEqual(entries_on_disk(newcomer, oldest), [])
             self.assertNotIn("level=warn", newcomer.log())
 

@@ -96,8 +96,8 @@ def sections(out):
 
 def main():
     if not os.path.exists(THEIRS) or not all(map(os.path.exists, FILES)):
-        print("skipped: no packaged amtool with its templates")
-        return 0
+        print("SKIPPED: no packaged amtool with its templates")
+        return 77
     ours = os.path.join(os.environ.get("TOCSIN_BIN", "build/dev/bin"), "amtool")
     names = names_of(FILES)
     rng = random.Random(1)

@@ -121,8 +121,8 @@ def main():
     args.add_argument("--seed", default=str(seed_of_the_run()))
     args = args.parse_args()
     if not os.path.exists(THEIRS):
-        print("skipped: %s is not installed" % THEIRS)
-        return 0
+        print("SKIPPED: %s is not installed" % THEIRS)
+        return 77
     print("seed %s" % args.seed, flush=True)
     home = tempfile.mkdtemp(prefix="template-diff-")
     differ = Differ(os.path.join(os.environ.get("TOCSIN_BIN", "build/dev/bin"), "amtool"), home, args.seed)

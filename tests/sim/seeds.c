@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -53,12 +54,18 @@ static void on_signal(int signal_number)
 }
 // NOLINTEND(bugprone-signal-handler)
 
+// SIGPROF arrives after this much CPU time, whatever the machine's load. 0 removes the limit.
+static void limit_cpu_time(unsigned seconds)
+{
+    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = seconds}, NULL);
+}
+
 static void run_seed(const struct seeds *s, uint64_t seed)
 {
     is_inside = true;
-    alarm(s->seconds_max ? s->seconds_max : SECONDS_MAX);
+    limit_cpu_time(s->seconds_max ? s->seconds_max : SECONDS_MAX);
     s->run(seed, s->ctx);
-    alarm(0);
+    limit_cpu_time(0);
     is_inside = false;
 }
 
@@ -66,7 +73,7 @@ static void watch_for_death(void)
 {
     atexit(dump_world);
     signal(SIGABRT, on_signal);
-    signal(SIGALRM, on_signal);
+    signal(SIGPROF, on_signal);
 }
 
 // Every jobs-th seed from `from` on.

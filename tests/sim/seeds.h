@@ -13,7 +13,7 @@
 //   --log LEVEL  what the programs' logs keep (also the environment variable SIM_LOG)
 //
 // A scenario fails by any death of its process (assert, cmocka's assert_*, sanitizers, a signal) or
-// by running longer than its limit. The log of its newest world follows on stderr, then the command
+// by exceeding its CPU time limit. The log of its newest world follows on stderr, then the command
 // that replays it. The runner goes on with the next seed, up to 5 failures.
 #pragma once
 #include "tests/sim/sim_env.h"
@@ -22,7 +22,7 @@ struct seeds {
     void (*run)(uint64_t seed, void *ctx); // builds a world from the seed, runs, checks, frees it
     void *ctx;
     uint64_t count;
-    unsigned seconds_max; // of real time for one seed; 0: 120
+    unsigned seconds_max; // of CPU time for one seed; 0: 120
 };
 
 // Returns the exit status: 0 when every seed passed.

@@ -518,10 +518,11 @@ static void a_node_that_has_moved_is_found(void **state)
     silent_address_init(&silent, &(struct addr){{127, 0, 0, 2}, 4, w.addr.port});
     char url[64];
     snprintf(url, sizeof(url), "http://moving.test:%u/", w.addr.port);
-    struct http_request request = {.url = str_c(url), .timeout = DUR_MS(300)};
+    struct http_request request = {.url = str_c(url)};
     struct answer a = {0};
     for (int i = 0; i < 3; i++) {
         n.last_byte = (uint8_t[]){2, 3, 1}[i]; // silent, refused, there
+        request.timeout = i == 0 ? DUR_SECONDS(1) : LOOP_TIMEOUT;
         env_http(n.l.env, &request, on_answer, &a);
         loop_wait(&n.l, &a.count, i + 1);
         assert_int_equal(a.err.code == ERR_NONE, i == 2);

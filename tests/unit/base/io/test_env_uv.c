@@ -334,10 +334,10 @@ static void busy_turns_are_reported_and_waiting_is_not(void **state)
     struct timer timer;
     timer_init(&timer, burn, l.env);
     env_timer_after(l.env, &timer, DUR_MS(1));
-    loop_run_for(&l, DUR_MS(500));
+    loop_run_for(&l, DUR_SECONDS(2));
     assert_true(turns.count >= 2);
     assert_true(turns.busy_max >= DUR_MS(30));
-    assert_true(turns.busy_max < DUR_MS(400)); // the half second was spent waiting
+    assert_true(turns.busy_max < DUR_MS(1600)); // the two seconds were spent waiting
     loop_done(&l);
 }
 

@@ -693,7 +693,7 @@ static void calls_that_wait_for_a_token_can_give_up(void **state)
     loop_run_for(&r.l, DUR_MS(20));
     assert_int_equal(r.a.count, 1);
 
-    request.timeout = DUR_MS(30); // the deadline covers the token
+    request.timeout = DUR_SECONDS(2); // the deadline covers the token
     env_http(r.l.env, &request, on_answer, &r.a);
     loop_wait(&r.l, &r.held_count, 3);
     loop_wait(&r.l, &r.a.count, 2);

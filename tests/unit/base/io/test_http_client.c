@@ -1,7 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/io/http_client.h"
 
+#include <poll.h>
+
 #include "tests/unit/base/io/web.h"
+
+static void run_until_readable(struct loop *l, int fd)
+{
+    mono_ns deadline = env_mono(l->env) + LOOP_TIMEOUT;
+    while (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 0) != 1) {
+        assert_true(env_mono(l->env) < deadline);
+        loop_run_for(l, DUR_MS(1));
+    }
+}
 
 // ---- noting answers ------------------------------------------------------------------------
 
@@ -220,11 +231,11 @@ static void timeouts_count_from_the_call_on(void **state)
     struct web w;
     web_init(&w, &l);
     struct answer first = {0}, queued = {0};
-    struct http_request request = {.url = web_url(&w, "/hold"), .timeout = DUR_MS(300)};
+    struct http_request request = {.url = web_url(&w, "/hold"), .timeout = DUR_SECONDS(2)};
     env_http(l.env, &request, on_answer, &first);
     request.timeout = DUR_MS(50);
-    env_http(l.env, &request, on_answer, &queued);
     mono_ns start = env_mono(l.env);
+    env_http(l.env, &request, on_answer, &queued);
     loop_wait(&l, &queued.count, 1);
     assert_int_equal(first.count, 0);
     assert_true(env_mono(l.env) - start >= DUR_MS(50));
@@ -404,8 +415,9 @@ static void an_answer_in_front_of_a_reset_is_read(void **state)
         char url[64], request[1024];
         snprintf(url, sizeof(url), "http://127.0.0.1:%u/", addr.port);
         env_http(l.env, &(struct http_request){.url = str_c(url)}, on_answer, &a);
-        loop_run_for(&l, DUR_MS(50));
+        run_until_readable(&l, listener);
         int fd = accept(listener, NULL, NULL);
+        run_until_readable(&l, fd);
         assert_true(read(fd, request, sizeof(request)) > 0);
         assert_true(write(fd, ANSWERS[i], strlen(ANSWERS[i])) > 0);
         setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1},

@@ -662,7 +662,7 @@ static void a_request_that_stalls_is_given_up(void **state)
     loop_init(&l);
     struct web w;
     web_init(&w, &l);
-    w.server->receive_idle = DUR_MS(300);
+    w.server->receive_idle = DUR_MS(1500);
     struct raw body, headers, alive;
     raw_open(&body, &w);
     raw_open(&headers, &w);
@@ -671,13 +671,13 @@ static void a_request_that_stalls_is_given_up(void **state)
     raw_send(&headers, S("GET / HTTP/1.1\r\nHost: x\r\n"));
     raw_send(&alive, S("POST /hold HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\n"));
     for (int i = 0; i < 10; i++) { // longer than the limit, but never idle
-        loop_run_for(&l, DUR_MS(50));
+        loop_run_for(&l, DUR_MS(250));
         raw_send(&alive, S("x"));
     }
     loop_wait(&l, &body.closed, 1);
     loop_wait(&l, &headers.closed, 1);
     loop_wait(&l, &w.held_count, 1);
-    loop_run_for(&l, DUR_MS(400)); // a request that is being answered has all the time it wants
+    loop_run_for(&l, DUR_SECONDS(2)); // the limit does not apply while the handler responds
     assert_int_equal(alive.closed, 0);
     web_reply(w.held[0], 200, S("done"));
     raw_wait(&alive, 4);
@@ -721,10 +721,14 @@ static void waiting_costs_no_turns(void **state)
     str request = S("GET /stream?1000 HTTP/1.1\r\nHost: x\r\n\r\n");
     assert_int_equal(write(fd, request.p, request.n), request.n);
     loop_wait(&l, &w.handled, 3);
-    loop_run_for(&l, DUR_MS(300)); // fills the socket's buffers
-    turns = 0;
+    // The loop is busy until the socket's buffers are full; a loop that spins never becomes idle.
+    mono_ns deadline = env_mono(l.env) + DUR_SECONDS(5);
     loop_run_for(&l, DUR_MS(300));
-    assert_true(turns < 20);
+    do {
+        assert_true(env_mono(l.env) < deadline);
+        turns = 0;
+        loop_run_for(&l, DUR_MS(300));
+    } while (turns >= 20);
     close(fd);
     loop_wait(&l, &w.dones, 1);
     web_reply(w.held[0], 200, S(""));

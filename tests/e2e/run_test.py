@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs a Python test file for ctest and reports unittest's skips as tests/tools/summary.py reads them.
+
+    run_test.py <test file> [its arguments]
+
+The exit code is the file's own, or 77 if unittest skipped every test.
+"""
+
+import os
+import runpy
+import sys
+import unittest
+
+EXIT_SKIPPED = 77
+
+
+class SkipReportingResult(unittest.TextTestResult):
+    has_passed_test = False
+
+    def addSuccess(self, test: unittest.TestCase) -> None:
+        super().addSuccess(test)
+        self.has_passed_test = True
+
+    def stopTestRun(self) -> None:
+        super().stopTestRun()
+        is_all_skipped = self.skipped and self.wasSuccessful() and not self.has_passed_test
+        for test, reason in self.skipped:
+            part = "" if is_all_skipped else test.id().removeprefix("__main__.") + ": "
+            print(f"\nSKIPPED: {part}{reason}", flush=True)
+        if is_all_skipped:
+            sys.exit(EXIT_SKIPPED)
+
+
+if __name__ == "__main__":
+    del sys.argv[0]
+    sys.path.insert(0, os.path.dirname(os.path.abspath(sys.argv[0])))
+    unittest.TextTestRunner.resultclass = SkipReportingResult
+    runpy.run_path(sys.argv[0], run_name="__main__")
