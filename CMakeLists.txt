@@ -39,6 +39,11 @@ include_directories(${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/generated)
 if(TOCSIN_SANITIZE)
   add_compile_options(-fsanitize=${TOCSIN_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${TOCSIN_SANITIZE})
+  include(CheckLinkerFlag)
+  check_linker_flag(C -fuse-ld=mold HAVE_MOLD) # links a test program in a third of the time
+  if(HAVE_MOLD)
+    add_link_options(-fuse-ld=mold)
+  endif()
 endif()
 if(TOCSIN_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link) # the libraries tell the fuzzer where it has been
@@ -200,6 +205,8 @@ tocsin_program(alertmanager alertmanager/main.c LINK alertmanager_core base_io)
 tocsin_program(amtool alertmanager/amtool/main.c LINK amtool_core base_io)
 tocsin_program(vmalert vmalert/main.c LINK vmalert_core base_io)
 tocsin_program(vmalert-tool vmalert/tool/main.c LINK vmalert_tool_core base_io)
+add_custom_target(programs)
+add_dependencies(programs alertmanager amtool vmalert vmalert-tool)
 
 include(base/install.cmake)
 

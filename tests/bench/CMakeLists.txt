@@ -13,10 +13,10 @@ if(TARGET notify AND TARGET rules)
     target_compile_definitions(bench_render PRIVATE BENCH_SANITIZED)
   endif()
   add_test(NAME bench_render_allocations COMMAND bench_render --check)
-  set_tests_properties(bench_render_allocations PROPERTIES LABELS templates TIMEOUT 120)
+  set_tests_properties(bench_render_allocations PROPERTIES LABELS templates)
 endif()
 
-# What instructions.py counts; the test preset_release does that.
+# What instructions.py counts; the tests instructions_* do that.
 foreach(program alertmanager vmalert)
   add_executable(paths_${program} paths_${program}.c)
   target_link_libraries(paths_${program} PRIVATE ${program}_core sim_env)

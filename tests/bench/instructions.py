@@ -60,8 +60,9 @@ def main() -> int:
         print(f"{n:7} {n / recorded[name] - 1:+6.1%} {name}")
     slower = [name for name, n in counts.items() if n > recorded[name] * (1 + SPARE)]
     if not is_comparable():
-        print("not judged: the record is of Debian 12 on x86-64")
-    elif slower:
+        print("SKIPPED: the recorded counts hold only for Debian 12 on x86-64")
+        return 77
+    if slower:
         sys.exit(f"slower than recorded: {'; '.join(slower)}. --profiles shows why; --record accepts it.")
     return 0
 

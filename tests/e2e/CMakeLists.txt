@@ -6,8 +6,8 @@
 # this label. Of the files named by APART, without test_ and .py, each method is a test of its own:
 # long ones then run beside each other.
 function(tocsin_end_to_end_test name label)
-  add_test(NAME ${name} COMMAND ${PYTHON3} -B ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 240
+  add_test(NAME ${name} COMMAND ${PYTHON3} -B ${CMAKE_SOURCE_DIR}/tests/e2e/run_test.py ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS ${label}
     ENVIRONMENT "TOCSIN_BIN=${CMAKE_BINARY_DIR}/bin;PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/e2e")
 endfunction()
 
@@ -26,16 +26,15 @@ function(tocsin_end_to_end label)
     foreach(method ${methods})
       string(REGEX REPLACE "^ +def test_([a-z0-9_]+).*" "\\1" method ${method})
       tocsin_end_to_end_test(${label}_${stem}_${method} ${label} ${file} -k test_${method})
+      set_tests_properties(${label}_${stem}_${method} PROPERTIES COST 100)
     endforeach()
   endforeach()
 endfunction()
 
 tocsin_end_to_end(e2e)
-set_tests_properties(e2e_shards e2e_remote_write PROPERTIES TIMEOUT 1200) # TOCSIN_NIGHTLY=1
-set_tests_properties(e2e_kills PROPERTIES TIMEOUT 3600) # TOCSIN_NIGHTLY=1
 set_tests_properties(e2e_ui e2e_ui_walks e2e_ui_live e2e_ui_large e2e_vmalert_ui PROPERTIES
-  RESOURCE_LOCK browser TIMEOUT 900)
-set_tests_properties(e2e_ui_large PROPERTIES RUN_SERIAL TRUE)
+  RESOURCE_LOCK browser COST 200) # they run one after another, so they start first
+set_tests_properties(e2e_alerts_kept e2e_shards PROPERTIES COST 100)
 
 # Preloaded into programs: no sanitizer, theirs has to come first otherwise.
 add_library(hanging_disk MODULE hanging_disk.c)
@@ -44,5 +43,4 @@ target_link_options(hanging_disk PRIVATE -fno-sanitize=all)
 target_link_libraries(hanging_disk PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(hanging_disk PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 # What it measures are times: nothing else may run meanwhile.
-set_tests_properties(e2e_responsive PROPERTIES LABELS "e2e;gossip" RUN_SERIAL TRUE
-  TIMEOUT 900) # TOCSIN_NIGHTLY=1
+set_tests_properties(e2e_responsive PROPERTIES LABELS "e2e;gossip" RUN_SERIAL TRUE)

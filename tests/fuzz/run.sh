@@ -1,23 +1,24 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs fuzz targets, each over its seeds and then on new inputs for some seconds.
+# Runs fuzz targets, each over its seed corpus and then on a fixed number of new inputs.
 #
-#   tests/fuzz/run.sh <folder of the programs> [target…]      all targets if none is named
-#   FUZZ_SECONDS=600 tests/fuzz/run.sh build/fuzz/bin fuzz_gotpl
+#   tests/fuzz/run.sh <directory of the programs> [target…]      all targets if none is named
+#   FUZZ_RUNS=10000000 tests/fuzz/run.sh build/fuzz/bin fuzz_gotpl
 #
-# Seconds per target: FUZZ_SECONDS, else 60 with TOCSIN_NIGHTLY=1, else 3. The search begins with
-# FUZZ_SEED, else anywhere with TOCSIN_NIGHTLY=1, else with seed 1: what fails then is the change, not
-# the dice. What is found on the way is kept in <folder>/../fuzz/<target> and built upon by the next
-# run; an input that fails is put there as crash-…, timeout-… or oom-…: its regression test is a copy
-# in tests/fuzz/corpus/.
+# By default a target runs as many inputs as runs.txt says, with random seed 1 or FUZZ_SEED.
+# TOCSIN_NIGHTLY=1 runs 40 times as many with a new random seed. A nightly run or one with FUZZ_RUNS
+# continues from the corpus that earlier ones left in <directory>/../fuzz/<target>.
+# A failing input is saved there as crash-…, timeout-… or oom-…; copy it to tests/fuzz/corpus/ as a
+# regression test. cpu_limit.c limits the CPU time of one input.
 # Prints one line per target with the number of inputs tried. Exit code 1: something was found.
 set -euo pipefail
 here=$(dirname "$(readlink -f "$0")")
-[ $# -ge 1 ] || { sed -n '3,14s/^# \{0,1\}//p' "$0" >&2; exit 2; }
+[ $# -ge 1 ] || { sed -n '3,13s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 bin=$(readlink -f "$1")
 shift
-seconds=${FUZZ_SECONDS:-$([ "${TOCSIN_NIGHTLY:-0}" = 1 ] && echo 60 || echo 3)}
-seed=${FUZZ_SEED:-$([ "${TOCSIN_NIGHTLY:-0}" = 1 ] && echo 0 || echo 1)} # 0: libFuzzer chooses
+factor=1 seed=${FUZZ_SEED:-1} corpus=new
+[ "${TOCSIN_NIGHTLY:-0}" != 1 ] || factor=40 seed=${FUZZ_SEED:-0} corpus=corpus # 0: libFuzzer chooses
+[ -z "${FUZZ_RUNS:-}" ] || corpus=corpus
 # shellcheck disable=SC2010,SC2046 # our own names, without white space
 [ $# -gt 0 ] || set -- $(cd "$bin" && ls | grep '^fuzz_')
 
@@ -25,9 +26,11 @@ failed=0
 for target in "$@"; do
     name=${target#fuzz_}
     found=$bin/../fuzz/$target
-    mkdir -p "$found/corpus"
-    arguments=(-seed="$seed" -max_total_time="$seconds" -timeout=20 -rss_limit_mb=2048 -print_final_stats=1
-        -artifact_prefix="$found/" "$found/corpus")
+    rm -rf "$found/new"
+    mkdir -p "$found/$corpus"
+    runs=$(awk -v name="$name" '$1 == name || $1 == "default" { print $2; exit }' "$here/runs.txt")
+    arguments=(-seed="$seed" -runs="${FUZZ_RUNS:-$((runs * factor))}" -reload=0 -rss_limit_mb=2048
+        -print_final_stats=1 -artifact_prefix="$found/" "$found/$corpus")
     [ ! -d "$here/corpus/$name" ] || arguments+=("$here/corpus/$name")
     [ ! -f "$here/$name.dict" ] || arguments+=(-dict="$here/$name.dict")
     if "$bin/$target" "${arguments[@]}" >"$found/log" 2>&1; then

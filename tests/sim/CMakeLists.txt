@@ -8,10 +8,10 @@ endif()
 file(GLOB sources CONFIGURE_DEPENDS sim_*.c seeds.c)
 add_library(sim_env STATIC ${sources})
 target_link_libraries(sim_env PUBLIC base_env base_core)
+tocsin_optimise(sim_env)
 
 # tocsin_simulation(<name> [SEEDS <count>] LINK <target>…): all *.c of the folder that calls this
-# become the program and the test sim_<name>. Its time is virtual: as a test it comes late (COST) and gives
-# way to those that wait for real time, which keep no processor busy.
+# become the program and the test sim_<name>.
 function(tocsin_simulation name)
   cmake_parse_arguments(ARG "" "SEEDS" "LINK" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
@@ -26,9 +26,9 @@ function(tocsin_simulation name)
   if(ARG_SEEDS)
     set(seeds --seeds ${ARG_SEEDS})
   endif()
-  add_test(NAME sim_${name} COMMAND nice -n 19 $<TARGET_FILE:sim_${name}> ${seeds}
+  add_test(NAME sim_${name} COMMAND sim_${name} ${seeds}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(sim_${name} PROPERTIES LABELS "sim;${name}" COST -1 TIMEOUT 900)
+  set_tests_properties(sim_${name} PROPERTIES LABELS "sim;${name}")
 endfunction()
 
 file(GLOB tests CONFIGURE_DEPENDS test_*.c)
@@ -44,4 +44,4 @@ configure_file(${CMAKE_SOURCE_DIR}/tests/support/unit_main.c.in
 add_executable(sim_env_test ${tests} ${CMAKE_CURRENT_BINARY_DIR}/sim_env_main.c)
 target_link_libraries(sim_env_test PRIVATE sim_env test_support PkgConfig::CMOCKA)
 add_test(NAME sim_env COMMAND sim_env_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-set_tests_properties(sim_env PROPERTIES LABELS sim TIMEOUT 300)
+set_tests_properties(sim_env PROPERTIES LABELS sim)

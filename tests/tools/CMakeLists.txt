@@ -1,10 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-# Checks of the sources themselves.
+# The linters, and the tests that need another preset's build. ./check selects among them with
+# ctest's option -C: `check`, `lint` or `nightly`.
+include(schedule.cmake) # for the tests defined so far: this directory is added last
 
-# tocsin_lint(<test> <script> [<argument>…])
+set(tools ${CMAKE_CURRENT_SOURCE_DIR})
+set(builds ${CMAKE_SOURCE_DIR}/build)
+
+add_test(NAME summary COMMAND ${tools}/test_summary.py)
+
+# tocsin_lint(<test> <script> [<argument>…] [CONFIGURATIONS <name>…])
 function(tocsin_lint name script)
-  add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS lint TIMEOUT 120)
+  add_test(NAME ${name} COMMAND ${tools}/${script} ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS lint SKIP_RETURN_CODE 77 RESOURCE_GROUPS cpus:1)
 endfunction()
 
 tocsin_lint(layers check_layers.py)
@@ -14,17 +21,59 @@ tocsin_lint(shell check_shell.sh)
 tocsin_lint(python check_python.sh)
 tocsin_lint(eslint check_pages.sh eslint)
 tocsin_lint(tsc check_pages.sh tsc)
-tocsin_lint(settings check_settings.py ${CMAKE_BINARY_DIR})
-set_tests_properties(settings PROPERTIES TIMEOUT 900)
-tocsin_lint(tidy check_tidy.sh ${CMAKE_BINARY_DIR})
-set_tests_properties(eslint tsc format tidy PROPERTIES SKIP_RETURN_CODE 77)
+tocsin_lint(settings check_settings.py ${CMAKE_BINARY_DIR} CONFIGURATIONS lint nightly)
+tocsin_lint(tidy check_tidy.sh ${CMAKE_BINARY_DIR} CONFIGURATIONS lint nightly)
+# Link-time optimisation of the four programs gives warnings that no other build does.
+tocsin_lint(release_warnings build_preset.sh release programs CONFIGURATIONS lint nightly)
+set_tests_properties(release_warnings PROPERTIES RESOURCE_LOCK compiler)
 
-# The other builds are tests of `ctest -C check` alone, which is how ./check calls it. They and tidy keep all
-# processors busy for minutes while the end-to-end tests wait for timers: one at a time, at low priority, so
-# that nobody who waits is late. Tidy is last of them because it can use every processor to its end.
-foreach(preset fuzz release tsan)
-  add_test(NAME preset_${preset} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_preset.sh ${preset} CONFIGURATIONS check)
-  set_tests_properties(preset_${preset} PROPERTIES LABELS preset COST 1000 TIMEOUT 3600
-    RESOURCE_LOCK processors)
+# tocsin_build(<preset> <cost> [<target>…]): the test build_<preset>, which ctest runs before any
+# selected test that needs it. Builds run one at a time, highest cost first.
+function(tocsin_build preset cost)
+  add_test(NAME build_${preset} COMMAND ${tools}/build_preset.sh ${preset} ${ARGN}
+    CONFIGURATIONS check nightly)
+  set_tests_properties(build_${preset} PROPERTIES LABELS build FIXTURES_SETUP ${preset}
+    RESOURCE_LOCK compiler COST ${cost})
+endfunction()
+
+tocsin_build(dev 4000)
+tocsin_build(release 3000 paths_alertmanager paths_vmalert sim_alertmanager gossip_lab)
+tocsin_build(fuzz 2000 fuzzers)
+tocsin_build(tsan 1000 unit_base_io)
+
+# tocsin_preset_test(<test> <preset> [NIGHTLY] COMMAND <word>…): a test of that preset's programs.
+function(tocsin_preset_test name preset)
+  cmake_parse_arguments(ARG NIGHTLY "" COMMAND ${ARGN})
+  set(modes nightly)
+  if(NOT ARG_NIGHTLY)
+    list(APPEND modes check)
+  endif()
+  add_test(NAME ${name} COMMAND ${ARG_COMMAND} CONFIGURATIONS ${modes}
+    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES LABELS ${preset} FIXTURES_REQUIRED ${preset}
+    SKIP_RETURN_CODE 77 RESOURCE_GROUPS cpus:1)
+endfunction()
+
+foreach(program alertmanager vmalert)
+  tocsin_preset_test(instructions_${program} release
+    COMMAND ${CMAKE_SOURCE_DIR}/tests/bench/instructions.py ${builds}/release/bin/paths_${program})
 endforeach()
-set_tests_properties(tidy PROPERTIES COST 500 TIMEOUT 3600 RESOURCE_LOCK processors)
+
+# Without options the program runs 2,000 seeds.
+tocsin_preset_test(sim_alertmanager_release release COMMAND ${builds}/release/bin/sim_alertmanager)
+tocsin_preset_test(sim_alertmanager_release_long release NIGHTLY
+  COMMAND ${builds}/release/bin/sim_alertmanager --first 2001 --seeds 18000)
+tocsin_preset_test(sim_alertmanager_long dev NIGHTLY COMMAND sim_alertmanager)
+tocsin_preset_test(gossip_lab_release release COMMAND ${builds}/release/bin/gossip_lab --quick --check)
+set_property(TEST sim_alertmanager_release sim_alertmanager_release_long sim_alertmanager_long
+  gossip_lab_release APPEND PROPERTY LABELS sim)
+set_tests_properties(sim_alertmanager_release PROPERTIES COST 500)
+
+file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/fuzz/fuzz_*.c)
+foreach(source ${fuzzers})
+  get_filename_component(name ${source} NAME_WE)
+  tocsin_preset_test(${name} fuzz COMMAND ${CMAKE_SOURCE_DIR}/tests/fuzz/run.sh ${builds}/fuzz/bin ${name})
+endforeach()
+
+tocsin_preset_test(tsan tsan COMMAND ${tools}/check_threads.sh)
+set_tests_properties(tsan PROPERTIES COST 500)

@@ -8,6 +8,6 @@ clang_objects() {
     local reference=14 version
     version=$("$1" --version)
     [[ $version != *"version $reference."* ]] || exit 1
-    echo "$1 is not of version $reference, which the sources are held to: take the above as advice"
+    echo "SKIPPED: $1 is not version $reference, so its findings are only advice"
     exit 77
 }

@@ -10,7 +10,7 @@ BUILD_PACKAGES=(
     libcrypt-dev libunistring-dev zlib1g-dev librdkafka-dev
 )
 TEST_PACKAGES=(
-    libcmocka-dev clang clang-tidy clang-format libclang-rt-dev shellcheck flake8 valgrind
+    libcmocka-dev clang clang-tidy clang-format libclang-rt-dev shellcheck flake8 valgrind mold
     python3 python3-yaml python3-grpcio python3-prometheus-client kcat clang-tools curl procps
     prometheus-alertmanager victoria-metrics chromium dnsmasq-base iproute2
 )

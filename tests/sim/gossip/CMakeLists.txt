@@ -15,6 +15,6 @@ configure_file(${CMAKE_SOURCE_DIR}/tests/support/unit_main.c.in
   ${CMAKE_CURRENT_BINARY_DIR}/sim_gossip_main.c @ONLY)
 add_executable(sim_gossip lab.c ${tests} ${CMAKE_CURRENT_BINARY_DIR}/sim_gossip_main.c)
 target_link_libraries(sim_gossip PRIVATE gossip sim_env test_support PkgConfig::CMOCKA)
-add_test(NAME sim_gossip COMMAND nice -n 19 $<TARGET_FILE:sim_gossip>
+add_test(NAME sim_gossip COMMAND sim_gossip
   WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-set_tests_properties(sim_gossip PROPERTIES LABELS "sim;gossip" COST -1 TIMEOUT 900)
+set_tests_properties(sim_gossip PROPERTIES LABELS "sim;gossip")

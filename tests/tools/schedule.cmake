@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: Apache-2.0
+# Decides which tests run at the same time, for the tests of all directories.
+#
+# End-to-end tests mostly wait for timers and need only the four programs, so they start first and
+# take one of the `waiting` slots each. Every other test takes one of the `cpus` slots, and under
+# ./check it starts after the test `build_dev` has built it. Exit code 77 means skipped.
+include(ProcessorCount)
+ProcessorCount(cpus)
+if(cpus LESS 2)
+  set(cpus 2)
+endif()
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/test_slots.json CONTENT [[
+{"version": {"major": 1, "minor": 0},
+ "local": [{"cpus": [{"id": "0", "slots": @cpus@}], "waiting": [{"id": "0", "slots": 8}]}]}
+]])
+
+function(tests_below directory ret_tests)
+  get_directory_property(tests DIRECTORY ${directory} TESTS)
+  get_directory_property(children DIRECTORY ${directory} SUBDIRECTORIES)
+  foreach(child ${children})
+    tests_below(${child} more)
+    list(APPEND tests ${more})
+  endforeach()
+  set(${ret_tests} ${tests} PARENT_SCOPE)
+endfunction()
+
+tests_below(${CMAKE_SOURCE_DIR}/tests tests)
+set(script "")
+foreach(test ${tests})
+  if(test MATCHES "^(e2e|interop)_")
+    set(needs "RESOURCE_GROUPS waiting:1")
+  else()
+    set(needs "RESOURCE_GROUPS cpus:1 FIXTURES_REQUIRED dev")
+  endif()
+  string(APPEND script "set_tests_properties(${test} PROPERTIES SKIP_RETURN_CODE 77 ${needs})\n")
+endforeach()
+
+# CMake 3.25 cannot set properties of another directory's tests, but a script that ctest reads can.
+file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/schedule.cmake "${script}")
+set_directory_properties(PROPERTIES TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/schedule.cmake)

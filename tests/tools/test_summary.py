@@ -1,0 +1,58 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Each kind of test result reaches the closing summary, through the real ctest and run_test.py."""
+
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+TOOLS = pathlib.Path(__file__).resolve().parent
+SAMPLE = """\
+import unittest
+class T(unittest.TestCase):
+    def test_pass(self): pass
+    def test_fail(self): self.fail()
+    def test_skip(self): self.skipTest("needs root")
+unittest.main()
+"""
+RUN_SAMPLE = f'"{sys.executable}" "{TOOLS.parent}/e2e/run_test.py" sample.py'
+TESTS = f"""\
+add_test(passes {RUN_SAMPLE} T.test_pass)
+add_test(skips {RUN_SAMPLE} T.test_skip)
+add_test(skips_part {RUN_SAMPLE} T.test_pass T.test_skip)
+add_test(fails {RUN_SAMPLE} T.test_fail T.test_skip)
+add_test(cmocka echo "[  SKIPPED ] one_case")
+add_test(missing ./missing)
+add_test(unbuilt true)
+set_tests_properties(passes skips skips_part fails PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(fails PROPERTIES FIXTURES_SETUP build)
+set_tests_properties(unbuilt PROPERTIES FIXTURES_REQUIRED build)
+"""
+EXPECTED = """\
+Partly skipped:
+  cmocka: one_case: no reason given
+  skips_part: T.test_skip: needs root
+Skipped:
+  skips: needs root
+Failed:
+  fails
+  missing
+  unbuilt
+3 passed, 3 failed, 1 skipped
+"""
+
+
+class Summary(unittest.TestCase):
+    def test_every_outcome(self) -> None:
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (directory / "sample.py").write_text(SAMPLE)
+        (directory / "CTestTestfile.cmake").write_text(TESTS)
+        results = directory / "results.xml"
+        subprocess.run(["ctest", "--output-junit", results], cwd=directory, capture_output=True, check=False)
+        self.assertEqual(subprocess.check_output([TOOLS / "summary.py", results], text=True), EXPECTED)
+
+
+if __name__ == "__main__":
+    unittest.main()
