@@ -9,13 +9,24 @@ struct retry_case {
     int status;
 };
 
+static bool is_sns(const struct retry_case *t)
+{
+    return str_eq(str_c(t->setup->name), S("sns"));
+}
+
+// One attempt of SNS makes several requests with a backoff between them, as the AWS SDK does.
+static dur_ns sdk_retry_time(const struct retry_case *t)
+{
+    return is_sns(t) ? DUR_SECONDS(6) : 0;
+}
+
 static str response_body(const struct retry_case *t)
 {
     if (t->status / 100 == 2)
         return str_c(t->setup->good_body);
     // SNS retries a response without an error code whatever its status.
-    bool is_sns = str_eq(str_c(t->setup->name), S("sns"));
-    return str_c(is_sns ? "<ErrorResponse><Error><Code>Other</Code></Error></ErrorResponse>" : "");
+    return str_c(is_sns(t) ? "<ErrorResponse><Error><Code>Other</Code></Error></ErrorResponse>"
+                           : "");
 }
 
 static bool answer(void *owner, const struct receiver_request *r, struct http_response *ret,
@@ -39,6 +50,8 @@ static const char *check_tried(struct retry_case *t, bool is_retried)
     if (why)
         return why;
     bool is_failed = receiver_case_await_failure(c, &before);
+    for (dur_ns waited = 0; !is_failed && waited < sdk_retry_time(t); waited += STEP_TIME)
+        is_failed = receiver_case_await_failure(c, &before);
     if (t->status / 100 == 2 && !is_retried)
         return is_failed || c->world.request_count == 0 ? "is not delivered" : NULL;
     if (!is_failed)
@@ -58,8 +71,8 @@ static const char *check_status(const struct receiver_setup *setup, int status, 
     if (why)
         return why;
     why = check_tried(&t, is_retried);
-    while (t.c.world.calls_open > 0) // a shutdown would wait for the response
-        receiver_world_pass(&t.c.world, DUR_MS(1));
+    t.status = 200; // lets an open attempt finish, which the shutdown would wait for
+    receiver_world_pass(&t.c.world, sdk_retry_time(&t));
     receiver_world_stop(&t.c.world);
     return why;
 }
