@@ -42,5 +42,5 @@ target_compile_options(hanging_disk PRIVATE -fno-sanitize=all)
 target_link_options(hanging_disk PRIVATE -fno-sanitize=all)
 target_link_libraries(hanging_disk PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(hanging_disk PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
-# What it measures are times: nothing else may run meanwhile.
-set_tests_properties(e2e_responsive PROPERTIES LABELS "e2e;gossip" RUN_SERIAL TRUE)
+# This test measures latency, so it starts after the last build.
+set_tests_properties(e2e_responsive PROPERTIES LABELS "e2e;gossip" DEPENDS build_tsan)

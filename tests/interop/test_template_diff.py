@@ -117,7 +117,7 @@ def show(d):
 
 def main():
     args = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    args.add_argument("--count", type=int, default=2000)
+    args.add_argument("--count", type=int, default=2000 if os.environ.get("TOCSIN_NIGHTLY") == "1" else 500)
     args.add_argument("--seed", default=str(seed_of_the_run()))
     args = args.parse_args()
     if not os.path.exists(THEIRS):

@@ -19,8 +19,8 @@ tocsin_lint(format check_format.sh)
 tocsin_lint(banned check_banned.sh)
 tocsin_lint(shell check_shell.sh)
 tocsin_lint(python check_python.sh)
-tocsin_lint(eslint check_pages.sh eslint)
-tocsin_lint(tsc check_pages.sh tsc)
+tocsin_lint(eslint check_pages.sh eslint CONFIGURATIONS lint nightly)
+tocsin_lint(tsc check_pages.sh tsc CONFIGURATIONS lint nightly)
 tocsin_lint(settings check_settings.py ${CMAKE_BINARY_DIR} CONFIGURATIONS lint nightly)
 tocsin_lint(tidy check_tidy.sh ${CMAKE_BINARY_DIR} CONFIGURATIONS lint nightly)
 # Link-time optimisation of the four programs gives warnings that no other build does.
@@ -64,9 +64,10 @@ tocsin_preset_test(sim_alertmanager_release release COMMAND ${builds}/release/bi
 tocsin_preset_test(sim_alertmanager_release_long release NIGHTLY
   COMMAND ${builds}/release/bin/sim_alertmanager --first 2001 --seeds 18000)
 tocsin_preset_test(sim_alertmanager_long dev NIGHTLY COMMAND sim_alertmanager)
+tocsin_preset_test(sim_vmalert_long dev NIGHTLY COMMAND sim_vmalert)
 tocsin_preset_test(gossip_lab_release release COMMAND ${builds}/release/bin/gossip_lab --quick --check)
 set_property(TEST sim_alertmanager_release sim_alertmanager_release_long sim_alertmanager_long
-  gossip_lab_release APPEND PROPERTY LABELS sim)
+  sim_vmalert_long gossip_lab_release APPEND PROPERTY LABELS sim)
 set_tests_properties(sim_alertmanager_release PROPERTIES COST 500)
 
 file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/fuzz/fuzz_*.c)
