@@ -33,7 +33,7 @@ static bool is_old(struct vmalert *v, const struct http_exchange *x)
 }
 
 // Headers every answer carries, then the answer's own.
-void web_reply(struct vmalert *v, struct http_exchange *x, struct http_reply *r)
+void web_respond(struct vmalert *v, struct http_exchange *x, struct http_reply *r)
 {
     const struct server_flags *o = &v->opt->server;
     struct http_header *headers = arena_array(x->mem, struct http_header, r->header_count + 8);
@@ -58,18 +58,18 @@ void web_reply(struct vmalert *v, struct http_exchange *x, struct http_reply *r)
     x->reply(x, r);
 }
 
-void web_reply_text(struct vmalert *v, struct http_exchange *x, int status, str body)
+void web_respond_text(struct vmalert *v, struct http_exchange *x, int status, str body)
 {
     struct http_reply r = {
         .status = status, .headers = TEXT_HEADERS, .header_count = 1, .body = body};
-    web_reply(v, x, &r);
+    web_respond(v, x, &r);
 }
 
-void web_reply_json(struct vmalert *v, struct http_exchange *x, str body)
+void web_respond_json(struct vmalert *v, struct http_exchange *x, str body)
 {
     static const struct http_header JSON = {{"Content-Type", 12}, {"application/json", 16}};
     struct http_reply r = {.status = 200, .headers = &JSON, .header_count = 1, .body = body};
-    web_reply(v, x, &r);
+    web_respond(v, x, &r);
 }
 
 void web_read_params(const struct http_exchange *x, struct url_params *ret)
@@ -112,7 +112,7 @@ static void note_refusal(struct vmalert *v, const struct http_exchange *x, str t
 }
 
 // Plain text with a line end, as Go's http.Error writes it.
-void web_reply_error(struct vmalert *v, struct http_exchange *x, int status, str text)
+void web_respond_error(struct vmalert *v, struct http_exchange *x, int status, str text)
 {
     struct http_reply r = {
         .status = status,
@@ -121,10 +121,10 @@ void web_reply_error(struct vmalert *v, struct http_exchange *x, int status, str
         .body = arena_printf(x->mem, "%.*s\n", STR(text)),
     };
     note_refusal(v, x, text);
-    web_reply(v, x, &r);
+    web_respond(v, x, &r);
 }
 
-void web_reply_unauthorized(struct vmalert *v, struct http_exchange *x)
+void web_respond_unauthorized(struct vmalert *v, struct http_exchange *x)
 {
     const struct http_header headers[] = {
         {S("WWW-Authenticate"), S("Basic realm=\"VictoriaMetrics\"")},
@@ -133,7 +133,7 @@ void web_reply_unauthorized(struct vmalert *v, struct http_exchange *x)
     };
     struct http_reply r = {
         .status = 401, .headers = headers, .header_count = ARRAY_LEN(headers), .body = S("\n")};
-    web_reply(v, x, &r);
+    web_respond(v, x, &r);
 }
 
 // ---- built-in pages ----------------------------------------------------------------------------
@@ -178,7 +178,7 @@ static void serve_metrics(struct vmalert *v, struct http_exchange *x)
     } else {
         reply.body = buf_str(&first);
     }
-    web_reply(v, x, &reply);
+    web_respond(v, x, &reply);
 }
 
 static void serve_flags(struct vmalert *v, struct http_exchange *x)
@@ -195,7 +195,7 @@ static void serve_flags(struct vmalert *v, struct http_exchange *x)
         buf_put_quoted(&out, buf_str(&value));
         buf_put_c(&out, '\n');
     }
-    web_reply_text(v, x, 200, buf_str(&out));
+    web_respond_text(v, x, 200, buf_str(&out));
     buf_done(&out);
     buf_done(&value);
 }
@@ -203,7 +203,7 @@ static void serve_flags(struct vmalert *v, struct http_exchange *x)
 static void serve_health(struct vmalert *v, struct http_exchange *x)
 {
     if (!v->is_stopping) {
-        web_reply_text(v, x, 200, S("OK"));
+        web_respond_text(v, x, 200, S("OK"));
         return;
     }
     dur_ns rest = MAX(v->stop_at - env_mono(v->env), 0);
@@ -214,29 +214,29 @@ static void serve_health(struct vmalert *v, struct http_exchange *x)
                            .headers = TEXT_HEADERS,
                            .header_count = ARRAY_LEN(TEXT_HEADERS),
                            .body = text};
-    web_reply(v, x, &r);
+    web_respond(v, x, &r);
 }
 
 static void serve_reload(struct vmalert *v, struct http_exchange *x)
 {
     log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "api config reload was called, sending sighup");
-    web_reply_text(v, x, 200, (str){0});
+    web_respond_text(v, x, 200, (str){0});
     vmalert_reload(v, true);
 }
 
 static void serve_healthy(struct vmalert *v, struct http_exchange *x)
 {
-    web_reply_text(v, x, 200, S("VictoriaMetrics is Healthy.\n"));
+    web_respond_text(v, x, 200, S("VictoriaMetrics is Healthy.\n"));
 }
 
 static void serve_ready(struct vmalert *v, struct http_exchange *x)
 {
-    web_reply_text(v, x, 200, S("VictoriaMetrics is Ready.\n"));
+    web_respond_text(v, x, 200, S("VictoriaMetrics is Ready.\n"));
 }
 
 static void serve_robots(struct vmalert *v, struct http_exchange *x)
 {
-    web_reply_text(v, x, 200, S("User-agent: *\nDisallow: /\n"));
+    web_respond_text(v, x, 200, S("User-agent: *\nDisallow: /\n"));
 }
 
 // As InfluxDB, whose clients ask for it.
@@ -246,13 +246,13 @@ static void serve_ping(struct vmalert *v, struct http_exchange *x)
     web_read_params(x, &params);
     bool is_verbose = str_eq(url_param_first(&params, S("verbose"), NULL), S("true"));
     struct http_reply r = {.status = is_verbose ? 200 : 204};
-    web_reply(v, x, &r);
+    web_respond(v, x, &r);
 }
 
 static void serve_pprof(struct vmalert *v, struct http_exchange *x)
 {
     v->web.pprof++;
-    web_reply_error(v, x, 404, S("there are no profiles"));
+    web_respond_error(v, x, 404, S("there are no profiles"));
 }
 
 // ---- routes ------------------------------------------------------------------------------------
@@ -316,7 +316,7 @@ static bool strip_prefix(struct vmalert *v, struct http_exchange *x, str *path)
     if (str_eq(*path, full)) {
         struct http_header location = {S("Location"), arena_printf(x->mem, "%.*s/", STR(full))};
         struct http_reply r = {.status = 302, .headers = &location, .header_count = 1};
-        web_reply(v, x, &r);
+        web_respond(v, x, &r);
         return false;
     }
     if (!str_starts(*path, full) || path->p[full.n] != '/') {
@@ -324,7 +324,7 @@ static bool strip_prefix(struct vmalert *v, struct http_exchange *x, str *path)
         err_set(&err, ERR_INVALID,
                 "missing -http.pathPrefix=\"%.*s\" in the requested path \"%.*s\"",
                 STR(v->opt->server.path_prefix), STR(*path));
-        web_reply_error(v, x, 400, err_str(&err));
+        web_respond_error(v, x, 400, err_str(&err));
         return false;
     }
     *path = str_skip(*path, full.n);
@@ -341,7 +341,7 @@ static void serve_options(struct vmalert *v, struct http_exchange *x)
     struct http_reply r = {.status = 204, .headers = CORS, .header_count = ARRAY_LEN(CORS)};
     if (v->opt->server.disable_cors)
         r.header_count = 0;
-    web_reply(v, x, &r);
+    web_respond(v, x, &r);
 }
 
 void vmalert_serve(void *owner, struct http_exchange *x)
@@ -365,10 +365,10 @@ void vmalert_serve(void *owner, struct http_exchange *x)
         route->serve(v, x);
         return;
     }
-    if (web_serve_page(v, x, path))
+    if (web_serve_ui(v, x, path))
         return;
     v->web.unsupported++;
     struct err err = ERR_INIT;
     err_set(&err, ERR_NOT_FOUND, "unsupported path requested: \"%.*s\"", STR(path));
-    web_reply_error(v, x, 400, err_str(&err));
+    web_respond_error(v, x, 400, err_str(&err));
 }

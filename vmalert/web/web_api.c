@@ -21,7 +21,7 @@ static void api_free(struct api *a)
 
 static void api_end(struct api *a)
 {
-    web_reply_json(a->v, a->x, buf_str(&a->body));
+    web_respond_json(a->v, a->x, buf_str(&a->body));
     api_free(a);
 }
 
@@ -31,7 +31,7 @@ void web_api_refuse(struct vmalert *v, struct http_exchange *x, int status, cons
     buf_put(&body, S("{\"error\":"));
     buf_put_quoted(&body, err_str(err));
     buf_printf(&body, ",\"errorType\":%d}", status);
-    web_reply_error(v, x, status, buf_str(&body));
+    web_respond_error(v, x, status, buf_str(&body));
     buf_done(&body);
 }
 
@@ -47,7 +47,7 @@ static void api_end_listing(struct api *a, const struct web_listing *wanted)
     if (web_cluster_wants_all(a->v, &a->params))
         web_cluster_gather(a->v, a->x, wanted, buf_str(&a->body));
     else
-        web_reply_json(a->v, a->x, buf_str(&a->body));
+        web_respond_json(a->v, a->x, buf_str(&a->body));
     api_free(a);
 }
 

@@ -34,7 +34,7 @@ static bool admit_basic(struct vmalert *v, struct http_exchange *x)
             return true;
         v->web.wrong_basic_auth++;
     }
-    web_reply_unauthorized(v, x);
+    web_respond_unauthorized(v, x);
     return false;
 }
 
@@ -53,7 +53,7 @@ static bool admit_key(struct vmalert *v, struct http_exchange *x, struct passwor
         buf_printf(&message, "The provided authKey doesn't match -%s", key->flag);
     else
         buf_printf(&message, "Expected to receive non-empty authKey when -%s is set", key->flag);
-    web_reply_error(v, x, 401, buf_str(&message));
+    web_respond_error(v, x, 401, buf_str(&message));
     buf_done(&message);
     return false;
 }

@@ -12,11 +12,11 @@ static void reply_bytes(struct vmalert *v, struct http_exchange *x, bool is_memb
 {
     const struct http_header type = {S("Content-Type"), S("application/octet-stream")};
     if (is_member)
-        web_reply(v, x, &(struct http_reply){200, &type, 1, .body = body});
+        web_respond(v, x, &(struct http_reply){200, &type, 1, .body = body});
     else if (v->shares)
-        web_reply_text(v, x, 503, S("it is starting\n"));
+        web_respond_text(v, x, 503, S("it is starting\n"));
     else
-        web_reply_text(v, x, 404, S("it has no -cluster.* flags, and evaluates all groups\n"));
+        web_respond_text(v, x, 404, S("it has no -cluster.* flags, and evaluates all groups\n"));
 }
 
 void web_cluster_report(struct vmalert *v, struct http_exchange *x)
@@ -83,9 +83,9 @@ static struct gathering *gathering_new(struct vmalert *v, struct http_exchange *
     list_each (node, &v->gatherings)
         count++;
     if (count == WEB_GATHERINGS_MAX || v->server_count == 0) {
-        web_reply_error(v, x, 503,
-                        count ? S("too many requests wait for other members")
-                              : S("the server is stopping"));
+        web_respond_error(v, x, 503,
+                          count ? S("too many requests wait for other members")
+                                : S("the server is stopping"));
         return NULL;
     }
     struct gathering *g = mem_new(struct gathering);
@@ -127,7 +127,7 @@ void web_cluster_stop(struct vmalert *v)
 {
     list_each_safe (node, &v->gatherings) {
         struct gathering *g = list_item(node, struct gathering, link);
-        web_reply_error(v, g->x, 503, S("the server is stopping"));
+        web_respond_error(v, g->x, 503, S("the server is stopping"));
         gathering_free(g);
     }
 }
@@ -147,7 +147,7 @@ static void answer_if_complete(struct gathering *g)
     if (g->open_count)
         return;
     if (web_merge_put(&g->merge, g->limit, g->page, &out, &err))
-        web_reply_json(g->v, g->x, buf_str(&out));
+        web_respond_json(g->v, g->x, buf_str(&out));
     else
         web_api_refuse(g->v, g->x, 400, &err);
     gathering_free(g);
@@ -196,11 +196,11 @@ static void on_object(void *owner, const struct http_response *response, const s
     struct gathering *g = q->gathering;
     q->call = NULL;
     if (!response)
-        web_reply_error(g->v, g->x, 502, explain(q, why));
+        web_respond_error(g->v, g->x, 502, explain(q, why));
     else if (response->status == 200)
-        web_reply_json(g->v, g->x, response->body);
+        web_respond_json(g->v, g->x, response->body);
     else
-        web_reply_error(g->v, g->x, response->status, str_trim(response->body));
+        web_respond_error(g->v, g->x, response->status, str_trim(response->body));
     gathering_free(g);
 }
 

@@ -41,14 +41,14 @@ static void serve_shell(struct vmalert *v, struct http_exchange *x, str page, st
     put_expanded(&out, asset_find(VMALERT_UI, S("index.html"))->raw, values, ARRAY_LEN(values));
     struct http_reply r = {
         .status = 200, .headers = &HTML, .header_count = 1, .body = buf_str(&out)};
-    web_reply(v, x, &r);
+    web_respond(v, x, &r);
 }
 
 static void serve_static(struct vmalert *v, struct http_exchange *x, str name)
 {
     const struct asset *a = asset_find(VMALERT_UI, name);
     if (!a) {
-        web_reply_error(v, x, 404, S("404 page not found"));
+        web_respond_error(v, x, 404, S("404 page not found"));
         return;
     }
     str accepted = http_header_find(x->headers, x->header_count, S("Accept-Encoding"));
@@ -63,10 +63,10 @@ static void serve_static(struct vmalert *v, struct http_exchange *x, str name)
                            .headers = headers,
                            .header_count = ARRAY_LEN(headers) - !is_gzip,
                            .body = is_gzip ? a->gzip : a->raw};
-    web_reply(v, x, &r);
+    web_respond(v, x, &r);
 }
 
-bool web_serve_page(struct vmalert *v, struct http_exchange *x, str path)
+bool web_serve_ui(struct vmalert *v, struct http_exchange *x, str path)
 {
     static const struct {
         const char *path, *page, *base; // base: from the page to /vmalert/
@@ -90,7 +90,7 @@ bool web_serve_page(struct vmalert *v, struct http_exchange *x, str path)
             continue;
         bool is_refused = strcmp(PAGES[i].page, "welcome") == 0 && !str_eq(x->method, S("GET"));
         if (is_refused)
-            web_reply_error(
+            web_respond_error(
                 v, x, 400,
                 arena_printf(x->mem, "path \"%.*s\" supports only GET method", STR(x->path)));
         else
@@ -111,5 +111,5 @@ void web_serve_favicon(struct vmalert *v, struct http_exchange *x)
                            .header_count = ARRAY_LEN(HEADERS),
                            .body = asset_find(VMALERT_UI, S("favicon.ico"))->raw};
     v->web.favicon++;
-    web_reply(v, x, &r);
+    web_respond(v, x, &r);
 }
