@@ -1,88 +1,99 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs the seeds and sums up.
-// --without NAME, before all other options: with one of the safeguards gone (safeguards.c).
+// sim_alertmanager: draws a world from each seed (plan.h), plays it (run.h) and checks what the
+// destinations received (checker.h). It takes the options of tests/sim/seeds.h, and:
+//
+//   --seed N       also prints the configuration and the timeline of the first violation's group
+//   --all-groups   with --seed: the timeline of every group
+//   --world KIND   skips the seeds of other kinds (faults.c)
+//
+// Exit status: 0 no violation, 1 a seed crashed, 2 bad options, 3 violations and no crash.
 #define BANNED_ALLOW_IMPURE // a test runner
+#include <stdatomic.h>
 #include <sys/mman.h>
 
-#include "tests/sim/alertmanager/lab.h"
+#include "tests/sim/alertmanager/run.h"
+#include "tests/sim/alertmanager/timeline.h"
+#include "tests/sim/seeds.h"
 
-#define SEEDS 2000
+#define SEEDS          2000
+#define EXIT_USAGE     2
+#define EXIT_VIOLATION 3
 
-static void run_seed(uint64_t seed, void *ctx)
+struct batch { // in memory that the processes of all jobs share
+    const char *world;
+    bool prints_timeline, prints_all_groups;
+    atomic_ullong seeds, violating_seeds, requests, excused_duplicates;
+};
+
+static void print_verdict(const struct plan *plan, const struct violation *first)
 {
-    struct totals *totals = ctx;
-    struct lab *lab = lab_new(seed, totals);
-    enum scenario scenario = lab->plan.scenario;
-    scenario_run(lab);
-    totals->seeds[scenario]++;
-    totals->messages[scenario] += lab->messages;
-    totals->duplicates[scenario] += lab->duplicates;
-    totals->known_duplicates[scenario] += lab->known_duplicates;
-    lab_free(lab);
+    defer(buf_done) struct buf line = {0};
+    plan_put_summary(&line, plan);
+    if (first)
+        buf_printf(&line, " %s at %.1f s: %.*s", first->rule, dur_to_seconds(first->at),
+                   STR(first->text));
+    printf("%.*s\n", STR(buf_str(&line)));
+    fflush(stdout);
 }
 
-// How often kill -9 struck at each step: whoever did the step, the peers behind it, all at once.
-// False: a cell is empty.
-static bool print_kills(const struct totals *t)
+static void check_seed(uint64_t seed, void *owner)
 {
-    static const char *const steps[CRASH_STEP_COUNT] = {"before", "sent", "answered", "logged",
-                                                        "heard"};
-    bool is_complete = true;
-    for (size_t step = 0; step < CRASH_STEP_COUNT; step++) {
-        printf("  kill -9 %-9s", steps[step]);
-        for (size_t victim = 0; victim <= PEERS_MAX; victim++) {
-            printf("%6llu", t->kills[step][victim]);
-            is_complete &= t->kills[step][victim] > 0;
-        }
-        printf(" (all)\n");
-    }
-    return is_complete;
+    struct batch *batch = owner;
+    if (batch->world && strcmp(batch->world, world_kind_of(seed)->name) != 0)
+        return;
+    struct run *run = run_new(seed);
+    run_play(run);
+    defer(checker_done) struct checker checker = {0};
+    checker_run(&checker, &run->plan, &run->history);
+    const struct violation *first = checker.violations;
+    if (batch->prints_timeline && seeds_log_level())
+        sim_dump_log(run->world, stderr);
+    if (batch->prints_timeline)
+        timeline_print(&checker, first && !batch->prints_all_groups ? first->inbox : NULL);
+    if (batch->prints_timeline || first)
+        print_verdict(&run->plan, first);
+    batch->seeds++;
+    batch->violating_seeds += first != NULL;
+    batch->requests += run->history.notification_count;
+    batch->excused_duplicates += checker.excused_count;
+    run_free(run);
 }
 
-static void print_totals(const struct totals *t)
+// Removes this program's own options from argv, and returns the new argc.
+static int take_options(struct batch *batch, int argc, char **argv)
 {
-    unsigned long long seeds = 0, messages = 0, duplicates = 0;
-    for (size_t i = 0; i < SCENARIO_COUNT; i++) {
-        printf("  %-10s %6llu seeds %8llu notifications %6llu duplicates, %llu known by their "
-               "keys\n",
-               scenario_names[i], t->seeds[i], t->messages[i], t->duplicates[i],
-               t->known_duplicates[i]);
-        seeds += t->seeds[i];
-        messages += t->messages[i];
-        duplicates += t->duplicates[i];
+    int kept = 1;
+    for (int i = 1; i < argc; i++) {
+        str name = str_c(argv[i]);
+        batch->prints_timeline |= str_eq(name, S("--seed"));
+        if (str_eq(name, S("--all-groups")))
+            batch->prints_all_groups = true;
+        else if (str_eq(name, S("--world")) && i + 1 < argc)
+            batch->world = argv[++i];
+        else
+            argv[kept++] = argv[i];
     }
-    printf("sim_alertmanager: %llu seeds, %llu notifications, %llu duplicates (none in healthy, "
-           "lossy, failing and busy worlds)\n",
-           seeds, messages, duplicates);
+    argv[kept] = NULL;
+    return kept;
 }
 
 int main(int argc, char **argv)
 {
-    struct totals *totals =
-        mmap(NULL, sizeof(*totals), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (totals == MAP_FAILED) {
+    struct batch *batch =
+        mmap(NULL, sizeof(*batch), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (batch == MAP_FAILED) {
         perror("mmap");
-        return 1;
+        return EXIT_FAILURE;
     }
-    if (argc > 2 && str_eq(str_c(argv[1]), S("--without"))) {
-        if (!safeguard_choose(str_c(argv[2])))
-            return 2;
-        argv += 2, argc -= 2;
-    }
-    int status = seeds_main(argc, argv,
-                            &(struct seeds){
-                                .run = run_seed,
-                                .ctx = totals,
-                                .count = SEEDS,
-                            });
-    bool is_complete = print_kills(totals);
-    print_totals(totals);
-    if (!is_complete && argc == 1) {
-        printf("sim_alertmanager: some steps were never struck\n");
-        status = 1;
-    }
-    if (argc == 1 && !safeguards_are_watched(run_seed, totals))
-        status = 1;
-    munmap(totals, sizeof(*totals));
-    return status;
+    argc = take_options(batch, argc, argv);
+    int status =
+        seeds_main(argc, argv, &(struct seeds){.run = check_seed, .ctx = batch, .count = SEEDS});
+    printf("sim_alertmanager: %llu seeds checked, %llu with violations; "
+           "%llu requests, %llu excused duplicates\n",
+           batch->seeds, batch->violating_seeds, batch->requests, batch->excused_duplicates);
+    if (status != 0)
+        return status;
+    if (batch->seeds == 0)
+        return EXIT_USAGE;
+    return batch->violating_seeds > 0 ? EXIT_VIOLATION : EXIT_SUCCESS;
 }

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// checker.h: compares what the destinations received with what the plan requires.
+//
+// The checker shares no code with routing, muting or delivery in the product. Its rules are listed
+// in docs/simulation.md.
+#pragma once
+#include "tests/sim/alertmanager/inbox.h"
+
+struct violation {
+    struct violation *next;
+    const char *rule;
+    mono_ns at;
+    const struct inbox *inbox; // NULL: the notification belongs to none
+    str text;
+};
+
+struct checker {
+    struct arena mem;
+    struct truth truth;
+    struct inbox *inboxes;
+    struct violation *violations; // the earliest first
+    size_t excused_count;         // of duplicates
+};
+
+void checker_run(struct checker *c, const struct plan *plan, const struct history *history);
+void checker_done(struct checker *c);
+
+// ---- for the rules -----------------------------------------------------------------------------
+
+void checker_report(struct checker *c, const struct inbox *in, mono_ns at, const char *rule,
+                    const char *fmt, ...) PRINTF(5, 6);
+
+void checker_check_content(struct checker *c, const struct inbox *in); // is each request true?
+void checker_check_reasons(struct checker *c, const struct inbox *in); // was each one needed?
+void checker_check_arrival(struct checker *c, const struct inbox *in); // is one lost or late?

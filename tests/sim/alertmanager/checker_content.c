@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+// Every request, accepted or not, shows the current state of its group, or a backlog.
+#include "tests/sim/alertmanager/checker.h"
+#include "tests/sim/alertmanager/excuse.h"
+
+#define CONNECT_TIMEOUT DUR_SECONDS(30)
+#define DISK_TIMEOUT    DUR_SECONDS(5)
+
+struct request {
+    struct checker *checker;
+    const struct inbox *inbox;
+    const struct notification *n;
+    struct period composed; // when the peer may have looked at its alerts
+    bool is_informed;       // the peer had the senders' last post then
+};
+
+static struct period composed_within(const struct inbox *in, const struct notification *n)
+{
+    struct period composed = {n->at - TRANSIT_TIME, n->at};
+    history_each_fault (f, in->truth->history) {
+        if (!mask_has(f->peers, n->peer) || n->at < f->period.from)
+            continue;
+        if (f->kind == FAULT_NO_CONNECTION && n->at < f->period.until + CONNECT_TIMEOUT)
+            composed.from -= CONNECT_TIMEOUT;
+        if (f->kind == FAULT_DISK_HANGS && composed.from < f->period.until)
+            composed.from -= DISK_TIMEOUT;
+        if (f->kind == FAULT_PAUSED && composed.from < f->period.until)
+            composed.from = f->period.from - TRANSIT_TIME;
+    }
+    return composed;
+}
+
+static void report(const struct request *r, const char *rule, size_t alert, const char *text)
+{
+    checker_report(r->checker, r->inbox, r->n->at, rule, "a%zu %s", alert, text);
+}
+
+static bool surely_fires(const struct request *r, size_t alert)
+{
+    const struct truth_alert *a = &r->inbox->truth->alerts[alert];
+    for (size_t e = 0; e < a->episode_count && r->is_informed; e++) {
+        if (a->episodes[e].surely.from <= r->composed.from &&
+            r->n->at < a->episodes[e].surely.until)
+            return true;
+    }
+    return false;
+}
+
+static bool is_surely_silenced(const struct request *r, size_t alert)
+{
+    return periods_cover(&r->inbox->truth->alerts[alert].silenced.surely, r->composed);
+}
+
+// An uninformed peer may not know an inhibiting alert, and a former route has no time intervals.
+static bool is_surely_muted(const struct request *r, size_t alert)
+{
+    const struct inbox_alert *a = &r->inbox->alerts[alert];
+    if (!r->is_informed || !periods_cover(&a->routed.surely, r->composed))
+        return is_surely_silenced(r, alert);
+    return periods_cover(&a->muted.surely, r->composed);
+}
+
+// An episode that has resolved is listed as firing only while the destination is owed it.
+static void check_backlog(const struct request *r, size_t alert, struct period fired)
+{
+    const struct inbox *in = r->inbox;
+    if (inbox_got_firing(in, r->n, alert, r->n->alerts[alert].episode) && !excuse_find(in, r->n))
+        report(r, "false-firing", alert, "has resolved, and was notified as firing before");
+    else if (is_surely_silenced(r, alert))
+        report(r, "muted", alert, "is in a backlog despite a silence");
+    else if (!periods_overlap(&in->alerts[alert].notifiable.possibly,
+                              (struct period){in->truth->alerts[alert].episodes[0].possibly.from,
+                                              fired.until}) &&
+             !periods_overlap(&in->truth->uninformed[r->n->peer], fired))
+        report(r, "muted", alert, "is in a backlog, but never fired unmuted");
+}
+
+static void check_firing(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    size_t episode = r->n->alerts[alert].episode;
+    struct period fired = in->truth->alerts[alert].episodes[episode].possibly;
+    const struct notification *last = inbox_last_listing(in, r->n, alert);
+    bool is_closed = last && last->alerts[alert].status == AS_RESOLVED &&
+                     last->alerts[alert].episode >= episode && last->at < r->composed.from;
+    if (is_closed || !period_overlaps(fired, r->composed))
+        check_backlog(r, alert, fired);
+    else if (is_surely_muted(r, alert))
+        report(r, "muted", alert, "is listed as firing while it is muted");
+}
+
+static void check_resolved(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    const struct truth_episode *e = &in->truth->alerts[alert].episodes[r->n->alerts[alert].episode];
+    if (!in->webhook->send_resolved)
+        report(r, "needless-resolved", alert, "is listed despite send_resolved: false");
+    else if (r->n->at < e->surely.until || surely_fires(r, alert))
+        report(r, "false-resolved", alert, "is listed as resolved while it fires");
+    else if (!in->webhook->send_resolved_when_muted && is_surely_muted(r, alert))
+        report(r, "muted", alert, "is listed as resolved while it is muted");
+}
+
+// After an edit, an alert stays with its former destination until that has the resolution.
+static bool belongs_here(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    const struct notification *last = inbox_last_listing(in, r->n, alert);
+    struct period since = {0, r->n->at};
+    if (last && last->alerts[alert].status == AS_RESOLVED &&
+        r->n->alerts[alert].status == AS_FIRING && !excuse_find(in, r->n))
+        since.from = in->truth->alerts[alert].episodes[last->alerts[alert].episode].possibly.from;
+    return periods_overlap(&in->alerts[alert].routed.possibly, since);
+}
+
+static void check_alert(const struct request *r, size_t alert)
+{
+    if (r->n->alerts[alert].status == NOT_LISTED) {
+        if (surely_fires(r, alert) &&
+            periods_cover(&r->inbox->alerts[alert].notifiable.surely, r->composed))
+            report(r, "incomplete", alert, "fires unmuted and is not listed");
+    } else if (!belongs_here(r, alert)) {
+        report(r, "misrouted", alert, "does not belong to this group and destination");
+    } else if (r->n->alerts[alert].status == AS_FIRING) {
+        check_firing(r, alert);
+    } else {
+        check_resolved(r, alert);
+    }
+}
+
+void checker_check_content(struct checker *c, const struct inbox *in)
+{
+    for (size_t i = 0; i < in->request_count; i++) {
+        const struct notification *n = in->requests[i];
+        struct period composed = composed_within(in, n);
+        const struct request r = {c, in, n, composed,
+                                  !periods_overlap(&in->truth->uninformed[n->peer], composed)};
+        if (!periods_overlap(&in->configured.possibly, composed))
+            checker_report(c, in, n->at, "misrouted", "the destination is not configured");
+        for (size_t alert = 0; alert < in->truth->plan->alert_count; alert++)
+            check_alert(&r, alert);
+    }
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+// Every accepted notification has news, is a repeat, or is a duplicate that a fault excuses. It
+// does not come before its flush, and its keys say which of these it is.
+#include "tests/sim/alertmanager/checker.h"
+#include "tests/sim/alertmanager/excuse.h"
+
+static bool lists_firing(const struct notification *n)
+{
+    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+        if (n->alerts[a].status == AS_FIRING)
+            return true;
+    }
+    return false;
+}
+
+static bool have_same_content(const struct notification *n, const struct notification *other)
+{
+    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+        const struct mention *x = &n->alerts[a], *y = &other->alerts[a];
+        if (x->status != y->status || x->episode != y->episode ||
+            !str_eq(x->starts_at, y->starts_at))
+            return false;
+    }
+    return str_eq(n->group_key, other->group_key);
+}
+
+// ---- news --------------------------------------------------------------------------------------
+
+static bool has_resolution(const struct inbox *in, struct period within)
+{
+    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+        const struct truth_alert *alert = &in->truth->alerts[a];
+        for (size_t e = 0; e < alert->episode_count && in->alerts[a].routed.possibly.count; e++) {
+            const struct truth_episode *episode = &alert->episodes[e];
+            if (period_overlaps(within,
+                                (struct period){episode->surely.until, episode->possibly.until}))
+                return true;
+        }
+    }
+    return false;
+}
+
+// An alert is news again after a notification without it. With send_resolved: false, the
+// resolution of the other alerts counts as such a notification, although it is only logged.
+static bool is_firing_news(const struct inbox *in, const struct notification *previous,
+                           const struct notification *n, size_t alert)
+{
+    if (!previous || previous->alerts[alert].status != AS_FIRING ||
+        previous->alerts[alert].episode != n->alerts[alert].episode)
+        return true;
+    const struct inbox_alert *a = &in->alerts[alert];
+    struct period between = {previous->at, n->at};
+    return !periods_cover(&a->routed.surely, between) ||
+           (!in->webhook->send_resolved && periods_overlap(&a->muted.possibly, between) &&
+            has_resolution(in, between));
+}
+
+// A peer cannot know what became of a request that failed, or that it was about to send when it was
+// killed.
+static bool may_have_got_firing(const struct inbox *in, size_t alert, struct period within)
+{
+    for (size_t i = 0; i < in->request_count; i++) {
+        if (period_has(within, in->requests[i]->at) &&
+            in->requests[i]->alerts[alert].status == AS_FIRING)
+            return true;
+    }
+    within.from = MAX(within.from, in->first_alert_at + in->route->group_wait);
+    const struct truth_alert *a = &in->truth->alerts[alert];
+    history_each_fault (f, in->truth->history) {
+        if ((f->kind != FAULT_KILLED && f->kind != FAULT_NO_CONNECTION) ||
+            !period_overlaps(within, f->period))
+            continue;
+        struct period unsure = {f->period.from - TRANSIT_TIME,
+                                f->kind == FAULT_KILLED ? f->period.from : f->period.until};
+        struct periods sending = periods_within(&in->alerts[alert].notifiable.possibly, unsure);
+        for (size_t e = 0; e < a->episode_count; e++) {
+            if (periods_overlap(&sending, a->episodes[e].possibly))
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool is_first_listing(const struct inbox *in, const struct notification *n, size_t alert)
+{
+    const struct notification *last = inbox_last_listing(in, n, alert);
+    return !last || last->alerts[alert].episode < n->alerts[alert].episode;
+}
+
+// An episode between two flushes may be notified as resolved, but only beside firing alerts.
+static bool is_resolved_news(const struct inbox *in, const struct notification *n, size_t alert)
+{
+    const struct notification *last = inbox_last_listing(in, n, alert);
+    return may_have_got_firing(in, alert, (struct period){last ? last->at : 0, n->at}) ||
+           (is_first_listing(in, n, alert) && lists_firing(n));
+}
+
+static bool has_news(const struct inbox *in, const struct notification *previous,
+                     const struct notification *n)
+{
+    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+        if (n->alerts[a].status == AS_FIRING && is_firing_news(in, previous, n, a))
+            return true;
+        if (n->alerts[a].status == AS_RESOLVED && is_resolved_news(in, n, a))
+            return true;
+    }
+    return false;
+}
+
+// ---- duplicates and keys -----------------------------------------------------------------------
+
+// Whether the senders of accepted[i] and of the one before it started from the same log entry.
+static bool have_same_history(const struct inbox *in, size_t i)
+{
+    const struct plan *p = in->truth->plan;
+    const struct notification *n = in->accepted[i], *base = i >= 2 ? in->accepted[i - 2] : NULL;
+    struct period since = {base ? base->at : 0, n->at};
+    for (size_t v = 1; v < p->version_count; v++) {
+        if (p->versions[v].edit && period_overlaps(in->truth->rollouts[v], since))
+            return false;
+    }
+    if (!base)
+        return true;
+    struct period pair =
+        period_widen((struct period){in->accepted[i - 1]->at, n->at}, in->truth->margin);
+    bool has_expired = period_has(pair, base->answered_at + 2 * in->route->repeat_interval);
+    bool has_unsent_entry = !in->webhook->send_resolved && has_resolution(in, since);
+    return !has_expired && !has_unsent_entry && !excuse_is_log_in_doubt(in, base);
+}
+
+static void report_needless(struct checker *c, const struct inbox *in, const struct notification *n)
+{
+    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+        if (n->alerts[a].status == AS_RESOLVED && is_first_listing(in, n, a)) {
+            checker_report(c, in, n->at, "needless-resolved", "a%zu was never sent here as firing",
+                           a);
+            return;
+        }
+    }
+    checker_report(c, in, n->at, "duplicate", "am-%zu sends nothing new", n->peer);
+}
+
+static void check_reason(struct checker *c, const struct inbox *in, size_t i)
+{
+    const struct notification *n = in->accepted[i], *previous = i ? in->accepted[i - 1] : NULL;
+    dur_ns repeat_min =
+        in->route->repeat_interval - 2 * in->truth->plan->kind->clock_error_max - TRANSIT_TIME;
+    bool is_repeat = previous && lists_firing(n) && n->at - previous->at >= repeat_min;
+    bool has_same_key = previous && str_eq(n->idempotency_key, previous->idempotency_key);
+    const char *excuse = excuse_find(in, n);
+    if (has_news(in, previous, n) || is_repeat) {
+        if (has_same_key && !(excuse && have_same_content(n, previous)))
+            checker_report(c, in, n->at, "key-reused", "the previous notification had this key");
+    } else if (!previous || !excuse) {
+        report_needless(c, in, n);
+    } else {
+        c->excused_count++;
+        if (!has_same_key && have_same_content(n, previous) && have_same_history(in, i))
+            checker_report(c, in, n->at, "key-changed", "a duplicate has a new key (%s)", excuse);
+    }
+}
+
+static void check_group_key(struct checker *c, const struct inbox *in, const struct notification *n)
+{
+    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+        const struct notification *last = inbox_last_listing(in, n, a);
+        bool is_open = last && last->alerts[a].status == AS_FIRING &&
+                       n->alerts[a].status != NOT_LISTED &&
+                       n->alerts[a].episode == last->alerts[a].episode;
+        if (is_open && !str_eq(n->group_key, last->group_key) && !excuse_find(in, n) &&
+            !excuse_is_log_in_doubt(in, last))
+            checker_report(c, in, n->at, "group-key-changed", "a%zu is open under another groupKey",
+                           a);
+    }
+}
+
+// ---- too early ---------------------------------------------------------------------------------
+
+static void check_group_wait(struct checker *c, const struct inbox *in,
+                             const struct notification *first)
+{
+    struct period waited = {in->first_alert_at, first->at};
+    history_each_fault (f, in->truth->history) {
+        if (fault_is_restart(f) && mask_has(f->peers, first->peer) &&
+            period_has(waited, f->period.from))
+            return;
+    }
+    if (waited.until - waited.from <
+        in->route->group_wait - 2 * in->truth->plan->kind->clock_error_max)
+        checker_report(c, in, first->at, "early", "group_wait ends after %.1f s",
+                       dur_to_seconds(waited.until - waited.from));
+}
+
+// Whether nothing but the timer of one peer can cause a flush or move a request.
+static bool has_only_regular_flushes(const struct inbox *in)
+{
+    const struct plan *p = in->truth->plan;
+    return p->peer_count == 1 && p->version_count == 1 && p->silence_count == 0 &&
+           p->response_time_max == 0 && in->route->schedule == ALWAYS_ACTIVE &&
+           in->truth->history->fault_count == 0;
+}
+
+static void check_group_interval(struct checker *c, const struct inbox *in,
+                                 const struct notification *previous, const struct notification *n)
+{
+    dur_ns gap = n->at - previous->at;
+    bool ends_backlog = gap < TRANSIT_TIME;
+    if (lists_firing(previous) && !ends_backlog && gap < in->route->group_interval - TRANSIT_TIME)
+        checker_report(c, in, n->at, "early", "group_interval ends after %.1f s",
+                       dur_to_seconds(gap));
+}
+
+void checker_check_reasons(struct checker *c, const struct inbox *in)
+{
+    if (in->request_count > 0)
+        check_group_wait(c, in, in->requests[0]);
+    for (size_t i = 0; i < in->accepted_count; i++) {
+        check_reason(c, in, i);
+        check_group_key(c, in, in->accepted[i]);
+        if (i > 0 && has_only_regular_flushes(in))
+            check_group_interval(c, in, in->accepted[i - 1], in->accepted[i]);
+    }
+}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/sim/alertmanager/due.h"
+
+#define SLACK           DUR_SECONDS(1)
+#define SETTLE_TIME     DUR_SECONDS(15) // a peer that starts waits for the cluster
+#define TAKEOVER_TIME   DUR_SECONDS(10) // peers wait in vain for one that does not answer
+#define DISK_TIMEOUT    DUR_SECONDS(5)
+#define REQUEST_TIMEOUT DUR_SECONDS(60) // also how long peers wait for another one's request
+#define BACKOFF_MAX     DUR_SECONDS(90)
+
+static dur_ns flush_wait(const struct inbox *in)
+{
+    return MAX(in->route->group_wait, in->route->group_interval);
+}
+
+static bool is_edited_by(const struct plan *p, mono_ns at)
+{
+    for (size_t v = 1; v < p->version_count; v++) {
+        if (p->versions[v].edit && p->versions[v].rollout.from <= at)
+            return true;
+    }
+    return false;
+}
+
+// A group's first flush is known. Later the checker does not know whether a group still exists,
+// because resent resolutions may keep it, so either timer may apply.
+mono_ns due_regular_flush(const struct inbox *in, mono_ns changed)
+{
+    const struct plan *p = in->truth->plan;
+    mono_ns first = in->first_alert_at + in->route->group_wait;
+    if (changed < first && !is_edited_by(p, FOREVER))
+        return first;
+    return changed + flush_wait(in) + p->response_time_max;
+}
+
+static mono_ns flush_after(const struct inbox *in, const struct fault *interruption)
+{
+    dur_ns settling = in->truth->plan->peer_count > 1 ? SETTLE_TIME : 0;
+    return MAX(interruption->informed_at, interruption->period.until + settling) + flush_wait(in) +
+           in->truth->plan->response_time_max + SLACK;
+}
+
+static mono_ns after_reloads(const struct inbox *in, mono_ns due)
+{
+    const struct truth *t = in->truth;
+    for (size_t v = 1; v < t->plan->version_count && t->rollouts[v].from < due; v++)
+        due = MAX(due, t->rollouts[v].until + in->route->group_wait + SLACK);
+    return due;
+}
+
+mono_ns due_flush(const struct inbox *in, size_t peer, mono_ns regular)
+{
+    mono_ns due = after_reloads(in, regular + SLACK);
+    history_each_fault (f, in->truth->history) {
+        if (fault_is_interruption(f) && mask_has(f->peers, peer) && f->period.from < due)
+            due = after_reloads(in, MAX(due, flush_after(in, f)));
+    }
+    return due;
+}
+
+// When the peer makes its next attempt after a fault that blocks it, or 0 if the fault does not.
+static mono_ns resumes_at(const struct inbox *in, size_t peer, const struct fault *f)
+{
+    if (!mask_has(f->peers, peer) || !mask_has(f->destinations, in->destination))
+        return 0;
+    if (fault_is_interruption(f))
+        return flush_after(in, f);
+    dur_ns backoff = MIN(2 * (f->period.until - f->period.from) + SLACK, BACKOFF_MAX);
+    if (f->kind == FAULT_REJECTING)
+        return f->period.until + backoff;
+    if (f->kind == FAULT_NO_RESPONSE || f->kind == FAULT_NO_CONNECTION)
+        return f->period.until + MAX(REQUEST_TIMEOUT, in->route->group_interval) + backoff;
+    return 0;
+}
+
+// How long a fault makes a working peer wait between its flush and its request.
+static dur_ns wait_caused_by(const struct inbox *in, const struct fault *f)
+{
+    const struct plan *p = in->truth->plan;
+    dur_ns position = plan_peer_wait(p);
+    if (p->peer_count == 1 && f->kind != FAULT_DISK_HANGS)
+        return 0;
+    switch (f->kind) {
+    case FAULT_KILLED:
+    case FAULT_STOPPED: // a peer's former name may still hold a position
+        return position + p->peer_timeout + TAKEOVER_TIME;
+    case FAULT_PAUSED:
+    case FAULT_PARTITION:
+    case FAULT_BAD_LINKS:
+        return position + TAKEOVER_TIME;
+    case FAULT_REJECTING:
+        return mask_has(f->destinations, in->destination) ? position + TAKEOVER_TIME : 0;
+    case FAULT_NO_RESPONSE:
+        return MAX(position, REQUEST_TIMEOUT) + 3 * SLACK;
+    case FAULT_NO_CONNECTION:
+        return position + 3 * SLACK;
+    case FAULT_DISK_HANGS:
+        return DISK_TIMEOUT;
+    case FAULT_CLOCK_WRONG:
+    case FAULT_NO_CLAIMS:
+        break;
+    }
+    return 0;
+}
+
+// Without a fault, the peer in the first position sends at once, after a request that is under way.
+static dur_ns send_wait(const struct inbox *in, struct period flush)
+{
+    const struct plan *p = in->truth->plan;
+    dur_ns usual = SLACK + 2 * p->response_time_max, extra = 0;
+    history_each_fault (f, in->truth->history) {
+        struct period felt = {f->period.from, f->period.until + BACKOFF_MAX + flush_wait(in)};
+        if (period_overlaps(felt, (struct period){flush.from, flush.until + usual + extra}))
+            extra = MAX(extra, wait_caused_by(in, f));
+    }
+    return usual + extra;
+}
+
+mono_ns due_delivery(const struct inbox *in, size_t peer, struct period flush)
+{
+    const struct truth *t = in->truth;
+    for (;;) {
+        mono_ns due = flush.until + send_wait(in, flush), resumed = flush.until;
+        history_each_fault (f, t->history) {
+            if (f->period.from < due)
+                resumed = MAX(resumed, resumes_at(in, peer, f));
+        }
+        for (size_t v = 1; v < t->plan->version_count && t->rollouts[v].from < due; v++)
+            resumed = MAX(resumed, t->rollouts[v].until + in->route->group_wait);
+        if (resumed == flush.until)
+            return due;
+        flush.until = resumed;
+    }
+}

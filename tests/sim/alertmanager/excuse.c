@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/sim/alertmanager/excuse.h"
+
+#define WRITE_TIME  DUR_MS(20)      // from a response until its log entry is on the disk
+#define GOSSIP_TIME DUR_MS(250)     // and until the other peers have it
+#define REJOIN_TIME DUR_SECONDS(30) // from the end of a partition until the logs are merged
+
+// From the last look at the log until the new entry is safe.
+static struct period in_flight(const struct inbox *in, const struct notification *n)
+{
+    dur_ns logging = in->truth->plan->peer_count > 1 ? GOSSIP_TIME : WRITE_TIME;
+    return (struct period){n->at - WRITE_TIME, n->answered_at + logging};
+}
+
+static bool was_interrupted(const struct inbox *in, const struct notification *n)
+{
+    history_each_fault (f, in->truth->history) {
+        bool is_abrupt =
+            f->kind == FAULT_KILLED || (f->kind == FAULT_PAUSED && in->truth->plan->peer_count > 1);
+        if (is_abrupt && mask_has(f->peers, n->peer) &&
+            period_has(in_flight(in, n), f->period.from))
+            return true;
+    }
+    return false;
+}
+
+static const struct fault *find_fault(const struct inbox *in, enum fault_kind kind,
+                                      const struct notification *n)
+{
+    history_each_fault (f, in->truth->history) {
+        struct period felt = {f->period.from, f->period.until + REJOIN_TIME};
+        if (f->kind == kind && period_overlaps(felt, in_flight(in, n)))
+            return f;
+    }
+    return NULL;
+}
+
+// Whether peers had different configurations while n was sent.
+static bool was_in_rollout(const struct inbox *in, const struct notification *n)
+{
+    const struct plan *p = in->truth->plan;
+    for (size_t v = 1; v < p->version_count && p->peer_count > 1; v++) {
+        if (p->versions[v].edit && period_overlaps(in->truth->rollouts[v], in_flight(in, n)))
+            return true;
+    }
+    return false;
+}
+
+// The log keeps one of two entries that peers write for requests that were open at the same time.
+static bool was_concurrent(const struct inbox *in, const struct notification *n,
+                           const struct notification *except)
+{
+    for (size_t i = 0; i < in->accepted_count; i++) {
+        const struct notification *other = in->accepted[i];
+        if (other != except && other->peer != n->peer && other->at < except->at &&
+            period_overlaps(in_flight(in, other), in_flight(in, n)))
+            return true;
+    }
+    return false;
+}
+
+// The merged log may lack what one side sent, which the flush after the partition makes up for.
+static bool are_partitioned(const struct inbox *in, const struct notification *earlier,
+                            const struct notification *n)
+{
+    const struct fault *f = find_fault(in, FAULT_PARTITION, earlier);
+    if (!f || earlier->peer == n->peer)
+        return false;
+    mono_ns merged = f->period.until + REJOIN_TIME;
+    return n->at < merged + in->route->group_interval + plan_peer_wait(in->truth->plan);
+}
+
+static bool is_unannounced(const struct inbox *in, const struct notification *earlier,
+                           const struct notification *n)
+{
+    const struct fault *f = find_fault(in, FAULT_NO_CLAIMS, n);
+    return f && earlier->peer != n->peer && period_has(in_flight(in, earlier), n->at) &&
+           (mask_has(f->peers, earlier->peer) || mask_has(f->peers, n->peer));
+}
+
+static const char *excuse_by(const struct inbox *in, const struct notification *earlier,
+                             const struct notification *n)
+{
+    if (was_interrupted(in, earlier))
+        return "a peer was killed or paused inside a request";
+    if (are_partitioned(in, earlier, n))
+        return "partition";
+    if (earlier->peer != n->peer && (was_in_rollout(in, earlier) || was_in_rollout(in, n)))
+        return "the peers had different configurations";
+    if (was_concurrent(in, earlier, n))
+        return "two peers had requests open at once";
+    if (is_unannounced(in, earlier, n))
+        return "a peer does not announce its requests";
+    return NULL;
+}
+
+// A peer knows its own last notification, so nothing before that one is an excuse.
+const char *excuse_find(const struct inbox *in, const struct notification *n)
+{
+    for (size_t i = in->accepted_count; i-- > 0;) {
+        const struct notification *earlier = in->accepted[i];
+        if (earlier->at >= n->at)
+            continue;
+        const char *excuse = excuse_by(in, earlier, n);
+        if (excuse || earlier->peer == n->peer)
+            return excuse;
+    }
+    return NULL;
+}
+
+bool excuse_is_log_in_doubt(const struct inbox *in, const struct notification *n)
+{
+    return was_interrupted(in, n) || find_fault(in, FAULT_PARTITION, n) || was_in_rollout(in, n) ||
+           was_concurrent(in, n, n);
+}

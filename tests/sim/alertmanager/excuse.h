@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+// excuse.h: the faults after which a destination may get a notification again.
+//
+// Each excuse names an earlier notification, and a fault that overlapped it and kept the sender of
+// the later one from knowing that it had been accepted.
+#pragma once
+#include "tests/sim/alertmanager/inbox.h"
+
+// Why n may repeat what the destination has, or NULL.
+const char *excuse_find(const struct inbox *in, const struct notification *n);
+
+// Whether a fault may have kept the log entry of n from some peer.
+bool excuse_is_log_in_doubt(const struct inbox *in, const struct notification *n);

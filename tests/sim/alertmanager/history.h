@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// history.h: what happened in a run, as seen from outside the programs. The checker reads only this
+// and the plan.
+#pragma once
+#include "tests/sim/alertmanager/plan.h"
+
+#define HISTORY_FAULTS_MAX 32
+
+enum fault_kind {
+    FAULT_KILLED,
+    FAULT_STOPPED,
+    FAULT_PAUSED,
+    FAULT_PARTITION, // between its peers and the others, in one direction or both
+    FAULT_BAD_LINKS,
+    FAULT_REJECTING,     // its destinations answer 503
+    FAULT_NO_RESPONSE,   // the peer's requests are read, but not processed or answered
+    FAULT_NO_CONNECTION, // the peer's connection attempts time out
+    FAULT_DISK_HANGS,
+    FAULT_CLOCK_WRONG,
+    FAULT_NO_CLAIMS, // like an upstream peer, it does not announce its requests
+};
+
+struct fault {
+    enum fault_kind kind;
+    unsigned peers, destinations; // that it affects
+    struct period period;
+    mono_ns informed_at; // after an interruption: when senders had posted to the peer again
+};
+
+struct mention { // of an alert in a notification
+    enum { NOT_LISTED, AS_FIRING, AS_RESOLVED } status;
+    size_t episode;
+    str starts_at;
+};
+
+struct notification { // one request to a destination
+    struct notification *next;
+    mono_ns at, answered_at;
+    size_t peer, destination;
+    enum { GOT_200, GOT_503, GOT_NOTHING } response;
+    str group_key, idempotency_key;
+    struct mention alerts[PLAN_ALERTS_MAX];
+};
+
+struct history {
+    struct fault faults[HISTORY_FAULTS_MAX]; // in order of their start
+    size_t fault_count;
+    struct notification *first, *last; // in order of arrival
+    size_t notification_count;
+    mono_ns end;
+};
+
+static inline bool fault_is_restart(const struct fault *f)
+{
+    return f->kind == FAULT_KILLED || f->kind == FAULT_STOPPED;
+}
+
+static inline bool fault_is_interruption(const struct fault *f)
+{
+    return fault_is_restart(f) || f->kind == FAULT_PAUSED;
+}
+
+#define history_each_fault(f, history)                                                             \
+    for (const struct fault *f = (history)->faults;                                                \
+         f < (history)->faults + (history)->fault_count; f++)

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/sim/alertmanager/inbox.h"
+
+static void add_time_interval(const struct inbox *in, struct bounds *muted)
+{
+    struct period interval = in->route->time_interval;
+    if (in->route->schedule == MUTED_DURING)
+        bounds_add(muted, interval, in->truth->margin);
+    if (in->route->schedule == ACTIVE_DURING) {
+        bounds_add(muted, (struct period){0, interval.from}, in->truth->margin);
+        bounds_add(muted, (struct period){interval.until, FOREVER}, in->truth->margin);
+    }
+}
+
+static void add_alert(struct inbox *in, size_t alert, unsigned group_by)
+{
+    const struct plan *p = in->truth->plan;
+    const struct truth_alert *truth = &in->truth->alerts[alert];
+    struct inbox_alert *a = &in->alerts[alert];
+    unsigned versions = 0;
+    for (size_t v = 0; v < p->version_count; v++) {
+        const struct setup *s = &p->versions[v].setup;
+        if (mask_has(setup_routes_of(s, &p->alerts[alert].labels), in->route_index) &&
+            s->routes[in->route_index].group_by == group_by) {
+            versions |= (unsigned)setup_delivers(s, in->route_index, in->destination) << v;
+            in->first_alert_at = MIN(in->first_alert_at, truth->episodes[0].possibly.from);
+        }
+    }
+    a->routed = truth_versions_loaded(in->truth, versions);
+    a->muted = truth->silenced;
+    periods_add_all(&a->muted.surely, &truth->inhibited.surely);
+    periods_add_all(&a->muted.possibly, &truth->inhibited.possibly);
+    add_time_interval(in, &a->muted);
+    a->notifiable = a->routed;
+    periods_remove_all(&a->notifiable.surely, &a->muted.possibly);
+    periods_remove_all(&a->notifiable.possibly, &a->muted.surely);
+}
+
+static void add_versions(struct inbox *in, struct arena *mem)
+{
+    const struct plan *p = in->truth->plan;
+    unsigned versions = 0;
+    for (size_t v = 0; v < p->version_count; v++) {
+        struct buf key = {.mem = mem};
+        setup_put_route_key(&key, &p->versions[v].setup, in->route_index);
+        buf_printf(&key, ":%.*s", STR(in->group_labels));
+        in->group_keys[v] = buf_str(&key);
+        versions |= (unsigned)setup_has_destination(&p->versions[v].setup, in->destination) << v;
+    }
+    in->configured = truth_versions_loaded(in->truth, versions);
+}
+
+static void add_requests(struct inbox *in, struct arena *mem)
+{
+    const struct history *h = in->truth->history;
+    in->requests = arena_array(mem, const struct notification *, h->notification_count + 1);
+    in->accepted = arena_array(mem, const struct notification *, h->notification_count + 1);
+    for (const struct notification *n = h->first; n; n = n->next) {
+        if (!inbox_owns(in, n))
+            continue;
+        in->requests[in->request_count++] = n;
+        if (n->response == GOT_200)
+            in->accepted[in->accepted_count++] = n;
+    }
+}
+
+struct builder {
+    const struct truth *truth;
+    struct arena *mem;
+    struct inbox *first;
+};
+
+static void ensure_inbox(struct builder *b, const struct setup *s, size_t route, size_t destination,
+                         const struct setup_labels *labels)
+{
+    const struct plan *p = b->truth->plan;
+    unsigned group_by = s->routes[route].group_by;
+    struct buf text = {.mem = b->mem};
+    setup_put_group_labels(&text, labels, group_by);
+    for (const struct inbox *in = b->first; in; in = in->next) {
+        if (in->route_index == route && in->destination == destination &&
+            str_eq(in->group_labels, buf_str(&text)))
+            return;
+    }
+    struct inbox *in = arena_new(b->mem, struct inbox);
+    *in = (struct inbox){
+        .next = b->first,
+        .truth = b->truth,
+        .destination = destination,
+        .route_index = route,
+        .group_labels = buf_str(&text),
+        .route = &s->routes[route],
+        .webhook = &s->webhooks[destination],
+        .first_alert_at = FOREVER,
+    };
+    b->first = in;
+    for (size_t a = 0; a < p->alert_count; a++) {
+        if (setup_labels_agree(labels, &p->alerts[a].labels, group_by))
+            add_alert(in, a, group_by);
+    }
+    add_versions(in, b->mem);
+    add_requests(in, b->mem);
+}
+
+static void route_alert(struct builder *b, const struct setup *s, const struct setup_labels *labels)
+{
+    unsigned routes = setup_routes_of(s, labels);
+    for (size_t route = 0; route < s->route_count; route++) {
+        for (size_t destination = 0; destination < s->webhook_count; destination++) {
+            if (mask_has(routes, route) && setup_delivers(s, route, destination))
+                ensure_inbox(b, s, route, destination, labels);
+        }
+    }
+}
+
+struct inbox *inboxes_build(const struct truth *truth, struct arena *mem)
+{
+    const struct plan *p = truth->plan;
+    struct builder b = {.truth = truth, .mem = mem};
+    for (size_t v = 0; v < p->version_count; v++) {
+        for (size_t a = 0; a < p->alert_count; a++)
+            route_alert(&b, &p->versions[v].setup, &p->alerts[a].labels);
+    }
+    return b.first;
+}
+
+bool inbox_owns(const struct inbox *in, const struct notification *n)
+{
+    for (size_t v = 0; v < in->truth->plan->version_count; v++) {
+        if (n->destination == in->destination && str_eq(n->group_key, in->group_keys[v]))
+            return true;
+    }
+    return false;
+}
+
+const struct notification *inbox_last_listing(const struct inbox *in, const struct notification *n,
+                                              size_t alert)
+{
+    const struct notification *last = NULL;
+    for (size_t i = 0; i < in->accepted_count && in->accepted[i]->at < n->at; i++) {
+        if (in->accepted[i]->alerts[alert].status != NOT_LISTED)
+            last = in->accepted[i];
+    }
+    return last;
+}
+
+bool inbox_got_firing(const struct inbox *in, const struct notification *n, size_t alert,
+                      size_t episode)
+{
+    for (size_t i = 0; i < in->accepted_count && in->accepted[i]->at < n->at; i++) {
+        const struct mention *m = &in->accepted[i]->alerts[alert];
+        if (m->status == AS_FIRING && m->episode == episode)
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// inbox.h: one group at one destination: which alerts belong there, and which requests arrived.
+//
+// A destination, a route and group labels identify an inbox. Its group key may change with an edit.
+#pragma once
+#include "base/core/arena.h"
+#include "tests/sim/alertmanager/truth.h"
+
+struct inbox_alert {
+    struct bounds routed;     // to this inbox
+    struct bounds muted;      // by a silence, an inhibition or a time interval
+    struct bounds notifiable; // routed and not muted, whether it fires or not
+};
+
+struct inbox {
+    struct inbox *next;
+    const struct truth *truth;
+    size_t destination, route_index;
+    str group_labels;
+    str group_keys[PLAN_VERSIONS_MAX];
+    const struct setup_route *route; // for its timers and time interval
+    const struct setup_webhook *webhook;
+    struct bounds configured; // the destination is in the configuration
+    struct inbox_alert alerts[PLAN_ALERTS_MAX];
+    mono_ns first_alert_at; // the group cannot exist earlier
+
+    const struct notification **requests, **accepted; // all, and those answered with 200
+    size_t request_count, accepted_count;
+};
+
+// Every inbox of every version of the configuration, as a list in mem.
+struct inbox *inboxes_build(const struct truth *truth, struct arena *mem);
+bool inbox_owns(const struct inbox *in, const struct notification *n);
+
+// The last accepted notification before n that lists the alert, or NULL.
+const struct notification *inbox_last_listing(const struct inbox *in, const struct notification *n,
+                                              size_t alert);
+// Whether a notification with that episode as firing was accepted before n.
+bool inbox_got_firing(const struct inbox *in, const struct notification *n, size_t alert,
+                      size_t episode);

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+// plan.h: the world of one seed: peers, configurations, alerts and silences.
+//
+// A world has one kind of fault (faults.c) and a random subset of the features. Each feature is
+// absent from most worlds, so a defect usually shows in a small world too.
+#pragma once
+#include "tests/sim/alertmanager/draw.h"
+#include "tests/sim/alertmanager/setup.h"
+
+#define PLAN_PEERS_MAX    5
+#define PLAN_ALERTS_MAX   8
+#define PLAN_EPISODES_MAX 4
+#define PLAN_SILENCES_MAX 3
+#define PLAN_VERSIONS_MAX 4
+
+enum plan_feature {
+    WITH_ROUTES,
+    WITH_INTEGRATIONS, // several in a receiver
+    WITH_FIRING_ONLY,  // send_resolved: false
+    WITH_SILENCES,
+    WITH_INHIBITION,
+    WITH_TIME_INTERVALS,
+    WITH_RELOADS, // of an unchanged file
+    WITH_EDITS,
+    WITH_LONG_KEYS,
+    WITH_FLAPPING, // episodes and gaps shorter than group_interval
+    WITH_EXPIRY,
+    WITH_DEFAULT_TIMERS,
+    WITH_VMALERT,
+    PLAN_FEATURES
+};
+
+struct run;
+
+struct world_kind {
+    const char *name;
+    void (*inject)(struct run *run); // the faults; NULL: none
+    unsigned weight;                 // its share of the seeds
+    unsigned cluster_percent;        // the other worlds have one peer
+    bool interrupts_peers;           // a peer may miss what senders post
+    bool disturbs_silences;          // a new silence may not reach every peer at once
+    dur_ns response_time_max;        // of the destinations
+    dur_ns clock_error_max;
+};
+
+struct plan_episode {
+    struct period firing; // as the senders see it
+    bool expires;         // it reaches its endsAt, and no sender posts a resolution
+};
+
+struct plan_alert {
+    struct setup_labels labels; // the value of INSTANCE is its index
+    struct plan_episode episodes[PLAN_EPISODES_MAX];
+    size_t episode_count;
+};
+
+struct plan_silence {
+    struct setup_matcher matcher;
+    struct period active;
+    enum {
+        SCHEDULED_AHEAD, // created on every peer before any fault
+        CREATED_LIVE,    // created on one peer when it starts
+        DELETED_LIVE,    // the same, and deleted before its endsAt
+    } handling;
+};
+
+struct plan_version { // of the configuration
+    struct setup setup;
+    const char *edit;      // how it differs from the one before; NULL: not at all
+    struct period rollout; // from the first peer's reload to the last one's
+};
+
+struct plan {
+    uint64_t seed;
+    const struct world_kind *kind;
+    unsigned features;
+    size_t peer_count;
+    dur_ns peer_timeout, probe_interval;
+    bool has_peer_names, has_peer_dns;
+    dur_ns response_time_max;
+    dur_ns resend_interval;
+    dur_ns lifetime;             // from a post to its endsAt
+    dur_ns resolved_resend_time; // how long senders resend a resolved alert
+    dur_ns pace;        // the root route's group_interval; other durations are drawn in proportion
+    struct period busy; // in which episodes, silences, reloads and faults start
+
+    struct plan_version versions[PLAN_VERSIONS_MAX];
+    struct plan_alert alerts[PLAN_ALERTS_MAX];
+    struct plan_silence silences[PLAN_SILENCES_MAX];
+    size_t version_count, alert_count, silence_count;
+};
+
+void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, struct rand *r);
+void plan_draw_versions(struct plan *p, struct rand *r); // plan_versions.c; part of plan_draw
+
+static inline bool plan_has(const struct plan *p, enum plan_feature feature)
+{
+    return mask_has(p->features, feature);
+}
+
+void plan_put_summary(struct buf *out, const struct plan *p);
+dur_ns plan_peer_wait(const struct plan *p);      // of the peer in the last position
+dur_ns plan_flush_wait_max(const struct plan *p); // the longest group_wait or group_interval
+size_t plan_episodes_started(const struct plan_alert *a, mono_ns at);

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/sim/alertmanager/run.h"
+
+#include "tests/sim/seeds.h"
+
+#define API_TIMEOUT DUR_SECONDS(10)
+#define COOL_DOWN   DUR_MINUTES(2) // longer than any retry backoff
+
+struct run *run_new(uint64_t seed)
+{
+    struct run *run = mem_new(struct run);
+    rand_seed(&run->rand, seed);
+    plan_draw(&run->plan, seed, world_kind_of(seed), &run->rand);
+    run->world = sim_world_new(&(struct sim_options){.seed = seed, .log_level = seeds_log_level()});
+    run->client = sim_node_new(run->world, "client", "10.0.1.1");
+    run_add_receiver(run);
+    run_add_peers(run);
+    run_add_silences(run);
+    if (plan_has(&run->plan, WITH_VMALERT))
+        run_add_vmalerts(run);
+    else
+        run_add_sender(run);
+    return run;
+}
+
+void run_play(struct run *run)
+{
+    const struct plan *p = &run->plan;
+    if (p->kind->inject)
+        p->kind->inject(run);
+    for (size_t i = 0; i < p->alert_count; i++)
+        run_until(run, p->alerts[i].episodes[p->alerts[i].episode_count - 1].firing.until);
+    sim_run(run->world, 2 * plan_flush_wait_max(p) + COOL_DOWN);
+    run->history.end = sim_now(run->world);
+}
+
+void run_free(struct run *run)
+{
+    sim_node_crash(run->client);
+    run_kill_vmalerts(run);
+    for (size_t i = 0; i < run->plan.peer_count; i++)
+        run_peer_kill(&run->peers[i]);
+    sim_world_free(run->world);
+    arena_done(&run->mem);
+    mem_free(run);
+}
+
+void run_until(struct run *run, mono_ns at)
+{
+    sim_run(run->world, MAX(at - sim_now(run->world), 0));
+}
+
+str run_timestamp(struct run *run, mono_ns at)
+{
+    struct buf text = {.mem = &run->mem};
+    buf_put_time(&text, sim_true_time(run->world) - sim_now(run->world) + at, 0, 9);
+    return buf_str(&text);
+}
+
+void run_call_api(struct run_peer *p, str method, str path, str body, http_done_fn *on_done,
+                  void *owner)
+{
+    const struct http_header type = {S("Content-Type"), S("application/json")};
+    const struct http_request request = {
+        .method = method,
+        .url = arena_printf(&p->run->mem, "http://%.*s:9093/api/v2/%.*s", STR(p->ip), STR(path)),
+        .headers = &type,
+        .header_count = 1,
+        .body = body,
+        .timeout = API_TIMEOUT,
+    };
+    env_http(sim_node_env(p->run->client), &request, on_done, owner);
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+// Starts, reloads and stops the alertmanagers.
+#include "alertmanager/app.h"
+#include "tests/sim/alertmanager/run.h"
+
+#define CONFIG_PATH   "/etc/alertmanager/alertmanager.yml"
+#define PEERS_DNS     "alertmanagers.example"
+#define SHUTDOWN_TIME DUR_SECONDS(10) // containers are killed after that
+
+static str address_of(const struct run_peer *p, int port)
+{
+    return arena_printf(&p->run->mem, "%.*s:%d", STR(p->ip), port);
+}
+
+static void list_peers(struct run *run, struct flag_strs *ret)
+{
+    ret->count = run->plan.has_peer_dns ? 1 : run->plan.peer_count;
+    ret->items = arena_array(&run->mem, str, ret->count);
+    for (size_t i = 0; i < ret->count; i++)
+        ret->items[i] =
+            run->plan.has_peer_dns ? S(PEERS_DNS ":9094") : address_of(&run->peers[i], 9094);
+}
+
+static void start(struct run_peer *p)
+{
+    const struct plan *plan = &p->run->plan;
+    struct am_options opt = am_options_default(&p->run->mem);
+    opt.config_file = S(CONFIG_PATH);
+    opt.storage_path = S("/data");
+    opt.hostname = p->name;
+    opt.web_listen.items[0] = address_of(p, 9093);
+    opt.cluster_listen = plan->peer_count > 1 ? address_of(p, 9094) : S("");
+    opt.cluster_name = plan->has_peer_names ? p->name : S("");
+    opt.cluster_peer_timeout = plan->peer_timeout;
+    opt.cluster_probe_interval = plan->probe_interval;
+    list_peers(p->run, &opt.cluster_peers);
+    struct err err = ERR_INIT;
+    p->am = am_new(sim_node_env(p->machine), &opt, &err);
+    if (!p->am)
+        panic("%.*s does not start: %.*s", STR(p->name), STR(err_str(&err)));
+}
+
+static void write_config(struct run_peer *p)
+{
+    defer(buf_done) struct buf text = {0};
+    setup_put_yaml(&text, &p->run->plan.versions[p->version].setup);
+    sim_disk_put(p->machine, CONFIG_PATH, buf_str(&text));
+}
+
+static void reload(struct run_peer *p)
+{
+    struct err err = ERR_INIT;
+    p->is_reload_pending = p->is_paused;
+    if (p->am && !p->is_stopping && !p->is_paused && !am_reload(p->am, &err))
+        panic("%.*s does not reload: %.*s", STR(p->name), STR(err_str(&err)));
+}
+
+static void on_next_version(void *owner)
+{
+    struct run_peer *p = owner;
+    p->version++;
+    write_config(p);
+    reload(p);
+}
+
+void run_add_peers(struct run *run)
+{
+    const struct plan *plan = &run->plan;
+    struct buf ips = {.mem = &run->mem};
+    for (size_t i = 0; i < plan->peer_count; i++) {
+        struct run_peer *p = &run->peers[i];
+        *p = (struct run_peer){
+            .run = run,
+            .index = i,
+            .name = arena_printf(&run->mem, "am-%zu", i),
+            .ip = arena_printf(&run->mem, "10.0.0.%zu", i + 1),
+        };
+        p->machine = sim_node_new(run->world, p->name.p, p->ip.p);
+        buf_printf(&ips, "%s%.*s", i ? " " : "", STR(p->ip));
+        write_config(p);
+        for (size_t v = 1; v < plan->version_count; v++) {
+            struct period rollout = plan->versions[v].rollout;
+            sim_at(run->world, draw_duration(&run->rand, rollout.from, rollout.until),
+                   on_next_version, p);
+        }
+    }
+    sim_dns_set_ips(run->world, PEERS_DNS, arena_c(&run->mem, buf_str(&ips)));
+    for (size_t i = 0; i < plan->peer_count; i++)
+        start(&run->peers[i]);
+}
+
+void run_peer_kill(struct run_peer *p)
+{
+    sim_node_crash(p->machine);
+    am_free(take(&p->am));
+}
+
+static void on_stopped(void *owner)
+{
+    ((struct run_peer *)owner)->is_stopping = false;
+}
+
+static bool has_stopped(void *owner)
+{
+    return !((struct run_peer *)owner)->is_stopping;
+}
+
+void run_peer_stop(struct run_peer *p)
+{
+    p->is_stopping = true;
+    am_stop(p->am, on_stopped, p);
+    dur_ns limit = SHUTDOWN_TIME + (p->run->plan.peer_count > 1 ? AM_LEAVE_MAX : 0);
+    if (!sim_run_until(p->run->world, has_stopped, p, limit))
+        panic("%.*s does not shut down", STR(p->name));
+    am_free(take(&p->am));
+}
+
+void run_peer_restart(struct run_peer *p)
+{
+    sim_node_restart(p->machine);
+    start(p);
+}
+
+void run_peer_pause(struct run_peer *p, dur_ns length)
+{
+    p->is_paused = true;
+    sim_node_freeze(p->machine);
+    sim_run(p->run->world, length);
+    sim_node_thaw(p->machine);
+    p->is_paused = false;
+    if (p->is_reload_pending)
+        reload(p);
+}
+
+// No flag does this, so it is the one place where the test writes to a program's memory.
+void run_peer_disable_claims(struct run_peer *p)
+{
+    p->am->claims.out.count = NULL;
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// setup.h: the test's own model of a configuration file: routes, receivers and an inhibit rule.
+//
+// Labels, values, routes, receivers and destinations are small numbers, and sets of them are bit
+// masks. A route and a destination keep their number when the configuration is edited.
+#pragma once
+#include "base/core/buf.h"
+#include "tests/sim/alertmanager/periods.h"
+
+#define SETUP_ROUTES_MAX   5
+#define SETUP_WEBHOOKS_MAX 24
+#define SETUP_VALUES       2 // of each label but instance
+#define RECEIVER_IP        "10.0.2.1"
+#define RECEIVER_PORT      8080
+
+enum setup_label { ALERTNAME, INSTANCE, SEVERITY, TEAM, SETUP_LABELS }; // sorted by name
+enum { CRITICAL, WARNING };                                             // the values of SEVERITY
+
+struct setup_labels {
+    size_t values[SETUP_LABELS];
+};
+
+struct setup_matcher {
+    enum setup_label label;
+    enum { IS_EQUAL, IS_UNEQUAL, IS_ANY, IS_IN_LONG_LIST } test;
+    size_t value;
+};
+
+struct setup_route {
+    size_t parent; // has a lower number; the root is route 0
+    struct setup_matcher matcher;
+    bool continues;
+    size_t receiver;
+    unsigned group_by;
+    dur_ns group_wait, group_interval, repeat_interval;
+    enum { ALWAYS_ACTIVE, MUTED_DURING, ACTIVE_DURING } schedule;
+    struct period time_interval; // whole minutes
+};
+
+struct setup_webhook { // its index is the destination; a receiver lists the highest one first
+    size_t receiver;
+    bool send_resolved, send_resolved_when_muted;
+    bool is_removed;
+};
+
+struct setup {
+    struct setup_route routes[SETUP_ROUTES_MAX];
+    struct setup_webhook webhooks[SETUP_WEBHOOKS_MAX];
+    size_t route_count, receiver_count, webhook_count;
+    bool has_inhibit_rule; // critical alerts inhibit warnings
+    unsigned inhibit_equal;
+};
+
+extern const struct setup_route SETUP_ROUTE_DEFAULT; // alertmanager's documented timers
+
+static inline bool mask_has(unsigned mask, size_t member)
+{
+    return (mask >> member & 1) != 0;
+}
+
+// ---- setup.c: what a configuration means -------------------------------------------------------
+
+bool setup_matches(const struct setup_matcher *m, const struct setup_labels *labels);
+bool setup_labels_agree(const struct setup_labels *a, const struct setup_labels *b, unsigned on);
+unsigned setup_routes_of(const struct setup *s, const struct setup_labels *labels);
+bool setup_has_destination(const struct setup *s, size_t destination);
+bool setup_delivers(const struct setup *s, size_t route, size_t destination);
+bool setup_inhibits(const struct setup *s, const struct setup_labels *source,
+                    const struct setup_labels *target);
+
+// ---- setup_text.c: how it is written -----------------------------------------------------------
+
+const char *setup_label_name(enum setup_label label);
+const char *setup_label_value(enum setup_label label, size_t value);
+void setup_put_labels_json(struct buf *out, const struct setup_labels *labels);
+void setup_put_matcher(struct buf *out, const struct setup_matcher *m);
+void setup_put_route_key(struct buf *out, const struct setup *s, size_t route);
+void setup_put_group_labels(struct buf *out, const struct setup_labels *labels, unsigned group_by);
+void setup_put_yaml(struct buf *out, const struct setup *s);

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+// The text of labels, group keys and the configuration file.
+#include "tests/sim/alertmanager/setup.h"
+
+#define LONG_LIST_BYTES 800 // a log entry with such a key is too large for a gossip datagram
+
+const char *setup_label_name(enum setup_label label)
+{
+    static const char *const NAMES[] = {"alertname", "instance", "severity", "team"};
+    return NAMES[label];
+}
+
+const char *setup_label_value(enum setup_label label, size_t value)
+{
+    static const char *const VALUES[SETUP_LABELS][8] = {
+        [ALERTNAME] = {"Down", "Slow"},
+        [INSTANCE] = {"a0", "a1", "a2", "a3", "a4", "a5", "a6", "a7"},
+        [SEVERITY] = {"critical", "warning"},
+        [TEAM] = {"db", "web"},
+    };
+    return VALUES[label][value];
+}
+
+void setup_put_labels_json(struct buf *out, const struct setup_labels *labels)
+{
+    for (enum setup_label label = 0; label < SETUP_LABELS; label++)
+        buf_printf(out, "%c\"%s\":\"%s\"", label ? ',' : '{', setup_label_name(label),
+                   setup_label_value(label, labels->values[label]));
+    buf_put_c(out, '}');
+}
+
+void setup_put_matcher(struct buf *out, const struct setup_matcher *m)
+{
+    static const char *const OPERATORS[] = {
+        [IS_EQUAL] = "=", [IS_UNEQUAL] = "!=", [IS_ANY] = "=~", [IS_IN_LONG_LIST] = "=~"};
+    buf_printf(out, "%s%s\"%s", setup_label_name(m->label), OPERATORS[m->test],
+               m->test == IS_ANY ? ".+" : setup_label_value(m->label, m->value));
+    if (m->test == IS_IN_LONG_LIST) {
+        buf_put_c(out, '|');
+        buf_put_fill(out, 'x', LONG_LIST_BYTES);
+    }
+    buf_put_c(out, '"');
+}
+
+void setup_put_route_key(struct buf *out, const struct setup *s, size_t route)
+{
+    if (route == 0) {
+        buf_put(out, S("{}"));
+        return;
+    }
+    setup_put_route_key(out, s, s->routes[route].parent);
+    buf_put(out, S("/{"));
+    setup_put_matcher(out, &s->routes[route].matcher);
+    buf_put_c(out, '}');
+}
+
+void setup_put_group_labels(struct buf *out, const struct setup_labels *labels, unsigned group_by)
+{
+    const char *separator = "";
+    buf_put_c(out, '{');
+    for (enum setup_label label = 0; label < SETUP_LABELS; label++) {
+        if (!mask_has(group_by, label))
+            continue;
+        buf_printf(out, "%s%s=\"%s\"", separator, setup_label_name(label),
+                   setup_label_value(label, labels->values[label]));
+        separator = ", ";
+    }
+    buf_put_c(out, '}');
+}
+
+static void put_label_names(struct buf *out, int indent, const char *key, unsigned labels)
+{
+    const char *separator = "";
+    buf_printf(out, "%*s%s: [", indent, "", key);
+    for (enum setup_label label = 0; label < SETUP_LABELS; label++) {
+        if (!mask_has(labels, label))
+            continue;
+        buf_printf(out, "%s%s", separator, setup_label_name(label));
+        separator = ", ";
+    }
+    buf_put(out, S("]\n"));
+}
+
+static void put_timer(struct buf *out, int indent, const char *key, dur_ns value, dur_ns inherited)
+{
+    if (value != inherited)
+        buf_printf(out, "%*s%s: %.0fs\n", indent, "", key, dur_to_seconds(value));
+}
+
+// The file leaves out what a route inherits.
+static void put_route(struct buf *out, const struct setup *s, size_t index, int indent)
+{
+    const struct setup_route *r = &s->routes[index];
+    const struct setup_route *parent = index ? &s->routes[r->parent] : &SETUP_ROUTE_DEFAULT;
+    if (index == 0 || r->receiver != parent->receiver)
+        buf_printf(out, "%*sreceiver: r%zu\n", indent, "", r->receiver);
+    if (r->group_by != parent->group_by)
+        put_label_names(out, indent, "group_by", r->group_by);
+    put_timer(out, indent, "group_wait", r->group_wait, parent->group_wait);
+    put_timer(out, indent, "group_interval", r->group_interval, parent->group_interval);
+    put_timer(out, indent, "repeat_interval", r->repeat_interval, parent->repeat_interval);
+    if (r->continues)
+        buf_printf(out, "%*scontinue: true\n", indent, "");
+    if (r->schedule != ALWAYS_ACTIVE)
+        buf_printf(out, "%*s%s_time_intervals: [t%zu]\n", indent, "",
+                   r->schedule == MUTED_DURING ? "mute" : "active", index);
+    for (size_t i = index + 1, children = 0; i < s->route_count; i++) {
+        if (s->routes[i].parent != index)
+            continue;
+        if (children++ == 0)
+            buf_printf(out, "%*sroutes:\n", indent, "");
+        buf_printf(out, "%*s- matchers: ['", indent, "");
+        setup_put_matcher(out, &s->routes[i].matcher);
+        buf_printf(out, "'] # route %zu\n", i);
+        put_route(out, s, i, indent + 2);
+    }
+}
+
+static void put_receiver(struct buf *out, const struct setup *s, size_t receiver)
+{
+    buf_printf(out, "- name: r%zu\n  webhook_configs:\n", receiver);
+    for (size_t i = s->webhook_count; i-- > 0;) {
+        const struct setup_webhook *w = &s->webhooks[i];
+        if (w->receiver == receiver && !w->is_removed)
+            buf_printf(out, "  - {url: 'http://%s:%d/d%zu'%s%s}\n", RECEIVER_IP, RECEIVER_PORT, i,
+                       w->send_resolved ? "" : ", send_resolved: false",
+                       w->send_resolved_when_muted ? ", send_resolved_when_muted: true" : "");
+    }
+}
+
+// A run starts at midnight UTC.
+static void put_time_intervals(struct buf *out, const struct setup *s)
+{
+    for (size_t i = 0, written = 0; i < s->route_count; i++) {
+        const struct setup_route *r = &s->routes[i];
+        if (r->schedule == ALWAYS_ACTIVE)
+            continue;
+        if (written++ == 0)
+            buf_put(out, S("time_intervals:\n"));
+        int from = (int)(r->time_interval.from / DUR_MINUTES(1));
+        int until = (int)(r->time_interval.until / DUR_MINUTES(1));
+        buf_printf(
+            out,
+            "- name: t%zu\n"
+            "  time_intervals: [times: [{start_time: '%02d:%02d', end_time: '%02d:%02d'}]]\n",
+            i, from / 60, from % 60, until / 60, until % 60);
+    }
+}
+
+void setup_put_yaml(struct buf *out, const struct setup *s)
+{
+    buf_put(out, S("route:\n"));
+    put_route(out, s, 0, 2);
+    buf_put(out, S("receivers:\n"));
+    for (size_t i = 0; i < s->receiver_count; i++)
+        put_receiver(out, s, i);
+    put_time_intervals(out, s);
+    if (s->has_inhibit_rule) {
+        buf_put(out, S("inhibit_rules:\n"
+                       "- source_matchers: [severity=critical]\n"
+                       "  target_matchers: [severity=warning]\n"));
+        put_label_names(out, 2, "equal", s->inhibit_equal);
+    }
+}

@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/sim/alertmanager/timeline.h"
+
+#include "base/core/alloc.h"
+
+struct line {
+    mono_ns at;
+    size_t order;
+    struct buf text;
+};
+
+struct timeline {
+    const struct plan *plan;
+    const struct inbox *focus;
+    struct line *lines;
+    size_t count;
+};
+
+// The text of a new line; valid until the next one is added.
+static struct buf *line_at(struct timeline *t, mono_ns at)
+{
+    t->lines = mem_resize(t->lines, t->count + 1, sizeof(*t->lines));
+    t->lines[t->count] = (struct line){.at = at, .order = t->count};
+    return &t->lines[t->count++].text;
+}
+
+static void add_period(struct timeline *t, struct period p, const struct buf *what)
+{
+    buf_printf(line_at(t, p.from), "begin %.*s", STR(buf_str(what)));
+    buf_printf(line_at(t, p.until), "end   %.*s", STR(buf_str(what)));
+}
+
+static bool shows_alert(const struct timeline *t, size_t alert)
+{
+    return !t->focus || t->focus->alerts[alert].routed.possibly.count > 0;
+}
+
+static bool shows_inbox(const struct timeline *t, const struct inbox *in)
+{
+    return !t->focus || (in && in->route_index == t->focus->route_index &&
+                         str_eq(in->group_labels, t->focus->group_labels));
+}
+
+static void add_alert(struct timeline *t, size_t alert)
+{
+    const struct plan *p = t->plan;
+    const struct plan_alert *a = &p->alerts[alert];
+    defer(buf_done) struct buf targets = {0};
+    for (size_t i = 0; i < p->alert_count; i++) {
+        if (shows_alert(t, i) &&
+            setup_inhibits(&p->versions[0].setup, &a->labels, &p->alerts[i].labels))
+            buf_printf(&targets, "%s a%zu", targets.n ? "" : ", inhibitor of", i);
+    }
+    if (!shows_alert(t, alert) && targets.n == 0)
+        return;
+    if (!shows_alert(t, alert))
+        buf_put(&targets, S(" from another group"));
+    setup_put_group_labels(line_at(t, 0), &a->labels, UINT32_MAX);
+    for (size_t i = 0; i < a->episode_count; i++) {
+        const struct plan_episode *e = &a->episodes[i];
+        struct buf *start = line_at(t, e->firing.from);
+        buf_printf(start, "a%zu#%zu fires", alert, i);
+        buf_put(start, buf_str(&targets));
+        buf_printf(line_at(t, e->firing.until), "a%zu#%zu %s", alert, i,
+                   e->expires ? "expires" : "resolves");
+    }
+}
+
+static void add_silence(struct timeline *t, const struct plan_silence *s)
+{
+    static const char *const NAMES[] = {[SCHEDULED_AHEAD] = "scheduled silence of",
+                                        [CREATED_LIVE] = "silence of",
+                                        [DELETED_LIVE] = "silence (until deleted) of"};
+    defer(buf_done) struct buf what = {0};
+    for (size_t i = 0; i < t->plan->alert_count; i++) {
+        if (shows_alert(t, i) && setup_matches(&s->matcher, &t->plan->alerts[i].labels))
+            buf_printf(&what, "%s a%zu", what.n ? "" : NAMES[s->handling], i);
+    }
+    if (what.n)
+        add_period(t, s->active, &what);
+}
+
+static void add_time_interval(struct timeline *t, size_t route)
+{
+    const struct setup_route *r = &t->plan->versions[0].setup.routes[route];
+    if (r->schedule == ALWAYS_ACTIVE || (t->focus && t->focus->route_index != route))
+        return;
+    defer(buf_done) struct buf what = {0};
+    buf_printf(&what, "%s time interval of route %zu",
+               r->schedule == MUTED_DURING ? "mute" : "active", route);
+    add_period(t, r->time_interval, &what);
+}
+
+static void add_fault(struct timeline *t, const struct fault *f)
+{
+    static const char *const NAMES[] = {
+        [FAULT_KILLED] = "down after kill -9",
+        [FAULT_STOPPED] = "down after SIGTERM",
+        [FAULT_PAUSED] = "paused",
+        [FAULT_PARTITION] = "partitioned",
+        [FAULT_BAD_LINKS] = "bad links",
+        [FAULT_REJECTING] = "some destinations answer 503",
+        [FAULT_NO_RESPONSE] = "requests hang",
+        [FAULT_NO_CONNECTION] = "connection attempts hang",
+        [FAULT_DISK_HANGS] = "disk hangs",
+        [FAULT_CLOCK_WRONG] = "clock jumps",
+        [FAULT_NO_CLAIMS] = "no claims",
+    };
+    defer(buf_done) struct buf what = {0};
+    buf_printf(&what, "FAULT %s:", NAMES[f->kind]);
+    for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
+        if (mask_has(f->peers, peer))
+            buf_printf(&what, " am-%zu", peer);
+    }
+    add_period(t, f->period, &what);
+    if (fault_is_interruption(f))
+        buf_put(line_at(t, f->informed_at), S("senders have posted again"));
+}
+
+static void add_request(struct timeline *t, const struct inbox *in, const struct notification *n)
+{
+    static const char *const RESPONSES[] = {
+        [GOT_200] = "200", [GOT_503] = "503", [GOT_NOTHING] = "hangs"};
+    struct buf *out = line_at(t, n->at);
+    buf_printf(out, "    am-%zu -> d%zu", n->peer, n->destination);
+    for (size_t a = 0; a < t->plan->alert_count; a++) {
+        const struct mention *m = &n->alerts[a];
+        if (m->status != NOT_LISTED)
+            buf_printf(out, " a%zu#%zu=%s", a, m->episode,
+                       m->status == AS_FIRING ? "firing" : "resolved");
+    }
+    buf_printf(out, ": %s", RESPONSES[n->response]);
+    if (n->answered_at > n->at)
+        buf_printf(out, " after %.3f s", dur_to_seconds(n->answered_at - n->at));
+    if (n->idempotency_key.n > 6)
+        buf_printf(out, ", key %.6s", n->idempotency_key.p + 1);
+    size_t version = 0;
+    while (!str_eq(n->group_key, in->group_keys[version]))
+        version++;
+    if (version > 0)
+        buf_printf(out, ", groupKey of version %zu", version);
+    if (!t->focus)
+        buf_printf(out, ", route %zu %.*s", in->route_index, STR(in->group_labels));
+}
+
+static void add_plan(struct timeline *t)
+{
+    const struct plan *p = t->plan;
+    for (size_t i = 0; i < p->alert_count; i++)
+        add_alert(t, i);
+    for (size_t i = 0; i < p->silence_count; i++)
+        add_silence(t, &p->silences[i]);
+    for (size_t i = 0; i < p->versions[0].setup.route_count; i++)
+        add_time_interval(t, i);
+    for (size_t i = 1; i < p->version_count; i++) {
+        const struct plan_version *v = &p->versions[i];
+        buf_printf(line_at(t, v->rollout.from), "reload version %zu (%s), every peer by %.3f", i,
+                   v->edit ? v->edit : "unchanged", dur_to_seconds(v->rollout.until));
+    }
+}
+
+static void add_outcome(struct timeline *t, const struct checker *c)
+{
+    history_each_fault (f, c->truth.history)
+        add_fault(t, f);
+    for (const struct inbox *in = c->inboxes; in; in = in->next) {
+        for (size_t i = 0; i < in->request_count && shows_inbox(t, in); i++)
+            add_request(t, in, in->requests[i]);
+    }
+    for (const struct violation *v = c->violations; v; v = v->next) {
+        if (!shows_inbox(t, v->inbox))
+            continue;
+        struct buf *out = line_at(t, v->at);
+        buf_printf(out, "VIOLATION %s: %.*s", v->rule, STR(v->text));
+        if (v->inbox)
+            buf_printf(out, " (d%zu)", v->inbox->destination);
+    }
+}
+
+static void print_settings(const struct plan *p, const struct inbox *focus)
+{
+    for (size_t v = 0; v < p->version_count; v++) {
+        defer(buf_done) struct buf yaml = {0};
+        setup_put_yaml(&yaml, &p->versions[v].setup);
+        if (v == 0 || p->versions[v].edit)
+            printf("# version %zu\n%.*s\n", v, STR(buf_str(&yaml)));
+    }
+    printf("peer timeout %.0f s, resend interval %.0f s, endsAt %.0f s ahead\n",
+           dur_to_seconds(p->peer_timeout), dur_to_seconds(p->resend_interval),
+           dur_to_seconds(p->lifetime));
+    if (!focus)
+        return;
+    const struct setup_route *r = focus->route;
+    printf("route %zu %.*s: group_wait %.0f s, group_interval %.0f s, repeat_interval %.0f s\n",
+           focus->route_index, STR(focus->group_labels), dur_to_seconds(r->group_wait),
+           dur_to_seconds(r->group_interval), dur_to_seconds(r->repeat_interval));
+    printf("d%zu: send_resolved %d, send_resolved_when_muted %d\n", focus->destination,
+           focus->webhook->send_resolved, focus->webhook->send_resolved_when_muted);
+}
+
+static int compare_lines(const void *a, const void *b)
+{
+    const struct line *x = a, *y = b;
+    if (x->at != y->at)
+        return x->at < y->at ? -1 : 1;
+    return (x->order > y->order) - (x->order < y->order);
+}
+
+void timeline_print(const struct checker *c, const struct inbox *focus)
+{
+    struct timeline t = {.plan = c->truth.plan, .focus = focus};
+    mono_ns end = c->truth.history->end;
+    print_settings(t.plan, focus);
+    add_plan(&t);
+    add_outcome(&t, c);
+    buf_put(line_at(&t, end), S("the run ends"));
+    qsort(t.lines, t.count, sizeof(*t.lines), compare_lines);
+    for (struct line *l = t.lines; l < t.lines + t.count; l++) {
+        if (l->at <= end)
+            printf("%9.3f %.*s\n", dur_to_seconds(l->at), STR(buf_str(&l->text)));
+        buf_done(&l->text);
+    }
+    mem_free(t.lines);
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// truth.h: when alerts fired and were muted, as far as the peers can know.
+//
+// Posts and gossip take time, clocks are wrong and peers are down, so each fact has two bounds. The
+// checker demands only what follows from `surely`, and allows all that follows from `possibly`.
+#pragma once
+#include "tests/sim/alertmanager/history.h"
+
+#define TRANSIT_TIME DUR_MS(250) // of a post or a request, with its writes to the disk
+
+struct bounds {
+    struct periods surely, possibly;
+};
+
+struct truth_episode {
+    struct period surely, possibly;
+};
+
+struct truth_alert {
+    struct truth_episode episodes[PLAN_EPISODES_MAX];
+    size_t episode_count;
+    struct bounds silenced, inhibited;
+};
+
+struct truth {
+    const struct plan *plan;
+    const struct history *history;
+    dur_ns margin; // between the bounds of silences and time intervals, and their planned times
+    struct truth_alert alerts[PLAN_ALERTS_MAX];
+    struct period rollouts[PLAN_VERSIONS_MAX + 1]; // peers may differ in their version
+    struct periods uninformed[PLAN_PEERS_MAX];     // the peer may have missed the last post
+};
+
+void truth_init(struct truth *t, const struct plan *plan, const struct history *history);
+void bounds_add(struct bounds *b, struct period p, dur_ns margin);
+
+// When the peers ran one of these versions of the configuration.
+struct bounds truth_versions_loaded(const struct truth *t, unsigned versions);
