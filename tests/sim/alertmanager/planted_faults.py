@@ -1,0 +1,136 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Plants one fault at a time in a copy of the product, and demands that sim_alertmanager reports a violation.
+
+A fault counts as caught only by a seed that passes without it. A crash is no detection.
+"""
+import argparse
+import contextlib
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from typing import NamedTuple
+
+ROOT = Path(__file__).resolve().parents[3]
+SEEDS = 2000
+BATCH = 40  # seeds in one run of the simulation
+EXIT_VIOLATION = 3
+
+
+class Fault(NamedTuple):
+    name: str
+    path: str
+    old: str  # occurs exactly once in the file
+    new: str
+
+
+FAULTS = [
+    Fault("silence-ignored", "alertmanager/states/silence_rules.c",
+          "? SILENCE_EXPIRED : SILENCE_ACTIVE", "? SILENCE_EXPIRED : SILENCE_PENDING"),
+    Fault("silence-starts-early", "alertmanager/states/silence_rules.c",
+          "if (now < s->starts_at)", "if (now < s->starts_at - DUR_MINUTES(1))"),
+    Fault("inhibition-ignored", "alertmanager/inhibit.c",
+          "if (in->source_count == 0)\n        return false;", "return false;"),
+    Fault("inhibition-ignores-equal", "alertmanager/inhibit.c",
+          "return rule->equal.count;", "return 0;"),
+    Fault("time-interval-ends-late", "alertmanager/config/timeinterval.c",
+          "minute < times->items[i].end", "minute <= times->items[i].end"),
+    Fault("continue-ignored", "alertmanager/config/route.c",
+          "r->is_continue = written->is_continue;", "r->is_continue = false;"),
+    Fault("every-route-continues", "alertmanager/config/route.c",
+          "r->is_continue = written->is_continue;", "r->is_continue = true;"),
+    Fault("group-wait-skipped", "alertmanager/config/route.c",
+          "inherit(r, written, parent);", "inherit(r, written, parent); r->group_wait = 0;"),
+    Fault("group-interval-doubled", "alertmanager/config/route.c",
+          "inherit(r, written, parent);", "inherit(r, written, parent); if (!parent) r->group_interval *= 2;"),
+    Fault("group-interval-halved", "alertmanager/config/route.c",
+          "inherit(r, written, parent);", "inherit(r, written, parent); if (!parent) r->group_interval /= 2;"),
+    Fault("repeat-interval-doubled", "alertmanager/config/route.c",
+          "inherit(r, written, parent);", "inherit(r, written, parent); if (!parent) r->repeat_interval *= 2;"),
+    Fault("resolutions-dropped", "alertmanager/config/config_receivers.c",
+          ".send_resolved = conf->send_resolved,", ".send_resolved = conf->send_resolved_when_muted,"),
+    Fault("muted-resolutions-dropped", "alertmanager/config/config_receivers.c",
+          "= conf->send_resolved_when_muted,", "= false,"),
+    Fault("idempotency-key-constant", "notify/integrations/webhook.c",
+          "STR(a->message.key)", 'STR(S("constant"))'),
+]
+
+
+def run(*command, **options):
+    return subprocess.run([str(word) for word in command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, **options)
+
+
+def run_or_exit(*command, **options):
+    result = run(*command, **options)
+    if result.returncode != 0:
+        sys.exit(result.stdout)
+
+
+def build(tree, jobs):
+    """Builds the simulation, optimised and without LTO, and returns its path."""
+    options = {"cwd": tree, "env": {**os.environ, "CCACHE_BASEDIR": str(tree)}}
+    if not (tree / "build").exists():
+        run_or_exit("cmake", "-B", "build", "-G", "Ninja", "-DBUILD_TESTING=ON", "-DCMAKE_BUILD_TYPE=None",
+                    "-DCMAKE_C_FLAGS=-O2", "-DCMAKE_CXX_FLAGS=-O2", **options)
+    run_or_exit("ninja", "-C", "build", "-j", jobs, "sim_alertmanager", **options)
+    return tree / "build/bin/sim_alertmanager"
+
+
+@contextlib.contextmanager
+def planted(tree, fault):
+    path = tree / fault.path
+    text = path.read_text()
+    path.write_text(text.replace(fault.old, fault.new))
+    yield
+    path.write_text(text)
+
+
+def search(faulty, original, jobs):
+    """Returns whether a seed catches the fault, and the text to report."""
+    for first in range(1, SEEDS + 1, BATCH):
+        result = run(faulty, "--first", first, "--seeds", BATCH, "--jobs", jobs)
+        if result.returncode not in (0, EXIT_VIOLATION):
+            return False, f"the simulation exits with {result.returncode}\n{result.stdout}"
+        if result.returncode == EXIT_VIOLATION:
+            for line in re.finditer(r"^seed (\d+) .*", result.stdout, re.MULTILINE):
+                if run(original, "--seed", line[1]).returncode == 0:
+                    return True, line[0]
+    return False, f"no violation in {SEEDS} seeds"
+
+
+def applies(fault):
+    path = ROOT / fault.path
+    return path.exists() and path.read_text().count(fault.old) == 1
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("names", nargs="*", help="the faults to plant (default: all)")
+    parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
+    args = parser.parse_args()
+    if unknown := set(args.names) - {fault.name for fault in FAULTS}:
+        parser.error(f"unknown faults: {', '.join(sorted(unknown))}")
+    faults = [fault for fault in FAULTS if not args.names or fault.name in args.names]
+    if stale := [fault.name for fault in faults if not applies(fault)]:
+        sys.exit(f"the text to replace does not occur exactly once: {', '.join(stale)}")
+
+    caught = 0
+    with tempfile.TemporaryDirectory() as directory:
+        tree = Path(directory) / "tree"
+        shutil.copytree(ROOT, tree, symlinks=True, ignore=shutil.ignore_patterns(".git", "build"))
+        original = shutil.copy(build(tree, args.jobs), directory)
+        for fault in faults:
+            with planted(tree, fault):
+                is_caught, report = search(build(tree, args.jobs), original, args.jobs)
+            print(f"{'caught' if is_caught else 'MISSED'} {fault.name}: {report}", flush=True)
+            caught += is_caught
+    print(f"{caught} of {len(faults)} planted faults caught")
+    return 0 if caught == len(faults) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
