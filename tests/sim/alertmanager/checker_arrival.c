@@ -162,9 +162,9 @@ static void check_repeat(struct checker *c, const struct inbox *in, size_t index
     const struct plan *p = in->truth->plan;
     const struct notification *n = in->accepted[index];
     size_t episode = n->alerts[alert].episode;
-    mono_ns logged = due_delivery(in, n->peer, (struct period){n->at, n->at});
-    if (!excuse_is_log_in_doubt(in, n) && !p->kind->interrupts_peers)
-        logged = n->answered_at;
+    mono_ns logged = n->answered_at;
+    if (p->kind->interrupts_peers || excuse_is_log_in_doubt(in, n)) // the entry may be newer
+        logged = due_delivery(in, n->peer, (struct period){n->at, n->at});
     struct period state = {logged + in->route->repeat_interval + 2 * p->kind->clock_error_max,
                            in->truth->alerts[alert].episodes[episode].surely.until};
     mono_ns due = first_due(in, UINT32_MAX, state, state.from + in->route->group_interval);

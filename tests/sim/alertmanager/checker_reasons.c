@@ -185,8 +185,7 @@ static void check_group_wait(struct checker *c, const struct inbox *in,
             period_has(waited, f->period.from))
             return;
     }
-    if (waited.until - waited.from <
-        in->route->group_wait - 2 * in->truth->plan->kind->clock_error_max)
+    if (waited.until - waited.from < in->route->group_wait)
         checker_report(c, in, first->at, "early", "group_wait ends after %.1f s",
                        dur_to_seconds(waited.until - waited.from));
 }

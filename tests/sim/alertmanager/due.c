@@ -13,22 +13,13 @@ static dur_ns flush_wait(const struct inbox *in)
     return MAX(in->route->group_wait, in->route->group_interval);
 }
 
-static bool is_edited_by(const struct plan *p, mono_ns at)
-{
-    for (size_t v = 1; v < p->version_count; v++) {
-        if (p->versions[v].edit && p->versions[v].rollout.from <= at)
-            return true;
-    }
-    return false;
-}
-
 // A group's first flush is known. Later the checker does not know whether a group still exists,
 // because resent resolutions may keep it, so either timer may apply.
 mono_ns due_regular_flush(const struct inbox *in, mono_ns changed)
 {
     const struct plan *p = in->truth->plan;
     mono_ns first = in->first_alert_at + in->route->group_wait;
-    if (changed < first && !is_edited_by(p, FOREVER))
+    if (changed < first && !plan_has(p, WITH_EDITS))
         return first;
     return changed + flush_wait(in) + p->response_time_max;
 }

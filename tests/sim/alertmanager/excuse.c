@@ -47,12 +47,11 @@ static bool was_in_rollout(const struct inbox *in, const struct notification *n)
 }
 
 // The log keeps one of two entries that peers write for requests that were open at the same time.
-static bool was_concurrent(const struct inbox *in, const struct notification *n,
-                           const struct notification *except)
+static bool was_concurrent(const struct inbox *in, const struct notification *n, mono_ns before)
 {
     for (size_t i = 0; i < in->accepted_count; i++) {
         const struct notification *other = in->accepted[i];
-        if (other != except && other->peer != n->peer && other->at < except->at &&
+        if (other->peer != n->peer && other->at < before &&
             period_overlaps(in_flight(in, other), in_flight(in, n)))
             return true;
     }
@@ -64,7 +63,7 @@ static bool are_partitioned(const struct inbox *in, const struct notification *e
                             const struct notification *n)
 {
     const struct fault *f = find_fault(in, FAULT_PARTITION, earlier);
-    if (!f || earlier->peer == n->peer)
+    if (!f || mask_has(f->peers, earlier->peer) == mask_has(f->peers, n->peer))
         return false;
     mono_ns merged = f->period.until + REJOIN_TIME;
     return n->at < merged + in->route->group_interval + plan_peer_wait(in->truth->plan);
@@ -83,25 +82,26 @@ static const char *excuse_by(const struct inbox *in, const struct notification *
 {
     if (was_interrupted(in, earlier))
         return "a peer was killed or paused inside a request";
-    if (are_partitioned(in, earlier, n))
-        return "partition";
     if (earlier->peer != n->peer && (was_in_rollout(in, earlier) || was_in_rollout(in, n)))
         return "the peers had different configurations";
-    if (was_concurrent(in, earlier, n))
+    if (was_concurrent(in, earlier, n->at))
         return "two peers had requests open at once";
     if (is_unannounced(in, earlier, n))
         return "a peer does not announce its requests";
     return NULL;
 }
 
-// A peer knows its own last notification, so nothing before that one is an excuse.
+// A peer knows its own last notification, so nothing before that one is an excuse. Outside a
+// partition, later log entries supersede all but the last two, which may be one backlog.
 const char *excuse_find(const struct inbox *in, const struct notification *n)
 {
-    for (size_t i = in->accepted_count; i-- > 0;) {
+    for (size_t i = in->accepted_count, age = 0; i-- > 0;) {
         const struct notification *earlier = in->accepted[i];
         if (earlier->at >= n->at)
             continue;
-        const char *excuse = excuse_by(in, earlier, n);
+        if (are_partitioned(in, earlier, n))
+            return "partition";
+        const char *excuse = age++ < 2 ? excuse_by(in, earlier, n) : NULL;
         if (excuse || earlier->peer == n->peer)
             return excuse;
     }
@@ -111,5 +111,5 @@ const char *excuse_find(const struct inbox *in, const struct notification *n)
 bool excuse_is_log_in_doubt(const struct inbox *in, const struct notification *n)
 {
     return was_interrupted(in, n) || find_fault(in, FAULT_PARTITION, n) || was_in_rollout(in, n) ||
-           was_concurrent(in, n, n);
+           was_concurrent(in, n, FOREVER);
 }

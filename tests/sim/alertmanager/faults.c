@@ -198,6 +198,20 @@ static void restart_in_turn(struct run *run)
     }
 }
 
+// The peer restores an inhibiting alert that no sender will confirm.
+static void restart_around_expiry(struct run *run)
+{
+    const struct plan *p = &run->plan;
+    mono_ns expiry = p->busy.until;
+    for (const struct plan_alert *a = p->alerts; a < p->alerts + p->alert_count; a++) {
+        if (a->episodes[0].expires && a->labels.values[SEVERITY] == CRITICAL)
+            expiry = MIN(expiry, a->episodes[0].firing.until);
+    }
+    run_until(run, expiry + draw_duration(&run->rand, -DUR_SECONDS(20), p->pace));
+    restart(run, draw_chance(&run->rand, 50) ? FAULT_KILLED : FAULT_STOPPED, EVERY,
+            DUR_SECONDS(40));
+}
+
 static void restart_with_backlog(struct run *run)
 {
     struct fault *f = begin_rejecting(run);
@@ -272,7 +286,9 @@ static const struct world_kind KINDS[] = {
     {"failing", reject_requests, 5, .cluster_percent = 30},
     {"slow", NULL, 2, .cluster_percent = 50, .response_time_max = DUR_SECONDS(59)},
     {"hanging-requests", hang_requests, 2, .cluster_percent = 80},
-    {"crash", crash, 7, .cluster_percent = 50, .interrupts_peers = true},
+    {"crash", crash, 5, .cluster_percent = 60, .interrupts_peers = true},
+    {"expiry-restart", restart_around_expiry, 2,
+     .features = 1U << WITH_EXPIRY | 1U << WITH_INHIBITION, .interrupts_peers = true},
     {"rolling", restart_in_turn, 3, .cluster_percent = 30, .interrupts_peers = true},
     {"rolling-slow", restart_in_turn, 1, .cluster_percent = 30, .interrupts_peers = true,
      .response_time_max = DUR_SECONDS(7)},

@@ -22,6 +22,9 @@ static void draw_features(struct plan *p, struct rand *r)
         p->features |= (unsigned)draw_chance(r, FEATURES[i].percent) << i;
     if (!plan_has(p, WITH_ROUTES))
         p->features &= ~(1U << WITH_TIME_INTERVALS | 1U << WITH_LONG_KEYS);
+    if (p->kind->clock_error_max >
+        0) // only the scripted sender dates its resolutions back for that
+        p->features &= ~(1U << WITH_VMALERT);
     // Peers do not replicate alerts, so they agree on an expiry only if all of them saw the same
     // posts at the same time.
     bool may_disagree =
@@ -98,7 +101,7 @@ static void draw_silence(const struct plan *p, struct rand *r, struct plan_silen
 void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, struct rand *r)
 {
     static const size_t CLUSTER_SIZES[] = {2, 2, 2, 2, 3, 3, 3, 3, 4, PLAN_PEERS_MAX};
-    *p = (struct plan){.seed = seed, .kind = kind, .peer_count = 1};
+    *p = (struct plan){.seed = seed, .kind = kind, .features = kind->features, .peer_count = 1};
     if (draw_chance(r, kind->cluster_percent))
         p->peer_count = CLUSTER_SIZES[rand_below(r, ARRAY_LEN(CLUSTER_SIZES))];
     p->has_peer_names = draw_chance(r, 50);

@@ -37,6 +37,7 @@ struct world_kind {
     void (*inject)(struct run *run); // the faults; NULL: none
     unsigned weight;                 // its share of the seeds
     unsigned cluster_percent;        // the other worlds have one peer
+    unsigned features;               // that all its worlds have
     bool interrupts_peers;           // a peer may miss what senders post
     bool disturbs_silences;          // a new silence may not reach every peer at once
     dur_ns response_time_max;        // of the destinations

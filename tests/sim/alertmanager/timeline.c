@@ -130,7 +130,7 @@ static void add_request(struct timeline *t, const struct inbox *in, const struct
                        m->status == AS_FIRING ? "firing" : "resolved");
     }
     buf_printf(out, ": %s", RESPONSES[n->response]);
-    if (n->answered_at > n->at)
+    if (n->response != GOT_NOTHING && n->answered_at > n->at)
         buf_printf(out, " after %.3f s", dur_to_seconds(n->answered_at - n->at));
     if (n->idempotency_key.n > 6)
         buf_printf(out, ", key %.6s", n->idempotency_key.p + 1);

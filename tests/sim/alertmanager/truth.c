@@ -40,6 +40,18 @@ static mono_ns first_notified_resolved(const struct truth *t, size_t alert, size
     return FOREVER;
 }
 
+// A peer also gets no resolution if it was down until a later episode had expired.
+static bool misses_resolution(const struct plan_alert *a, size_t episode,
+                              const struct fault *restart)
+{
+    const struct plan_episode *e = &a->episodes[episode];
+    if (e->expires || e->firing.until + TRANSIT_TIME < restart->period.from)
+        return e->expires;
+    const struct plan_episode *last =
+        &a->episodes[plan_episodes_started(a, restart->period.until) - 1];
+    return last->expires && last->firing.until <= restart->informed_at;
+}
+
 // A peer that restarts before a flush has seen an alert expire keeps it for one more lifetime, so
 // that senders can confirm it. Returns the last such restart, or -FOREVER.
 static mono_ns last_restored(const struct truth *t, size_t alert, size_t episode)
@@ -47,7 +59,8 @@ static mono_ns last_restored(const struct truth *t, size_t alert, size_t episode
     const struct plan_episode *e = &t->plan->alerts[alert].episodes[episode];
     mono_ns restored = -FOREVER;
     history_each_fault (f, t->history) {
-        if (!e->expires || !fault_is_restart(f) || f->period.until < e->firing.from)
+        if (!fault_is_restart(f) || f->period.until < e->firing.from ||
+            !misses_resolution(&t->plan->alerts[alert], episode, f))
             continue;
         mono_ns expiry = MAX(e->firing.until, restored + t->plan->lifetime);
         mono_ns flushed =
