@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/hash.h"
 
+#ifdef __x86_64__
+#include <wmmintrin.h>
+#endif
+
 static uint64_t rotate_left(uint64_t x, int k)
 {
     return x << k | x >> (64 - k);
@@ -162,7 +166,7 @@ uint64_t xxh64(str s)
             CRC_64(192, __VA_ARGS__)                                                               \
     }
 
-uint32_t crc32_ieee(uint32_t crc, str s)
+static uint32_t crc32_by_table(uint32_t crc, str s)
 {
     static const uint32_t ROWS[8][256] = {
         CRC_ROW(0x77073096, 0xee0e612c, 0x076dc419, 0x0edb8832, 0x1db71064, 0x3b6e20c8, 0x76dc4190,
@@ -192,4 +196,27 @@ uint32_t crc32_ieee(uint32_t crc, str s)
     for (; p < end; p++)
         crc = crc >> 8 ^ ROWS[0][(crc ^ *p) & 0xff];
     return ~crc;
+}
+
+#ifdef __x86_64__
+// Carry-less multiplication moves 16 bytes onto the next 16 without changing the checksum. The
+// factors are x¹⁶⁰ and x⁹⁶ modulo the polynomial, bit-reflected.
+__attribute__((target("pclmul"))) static uint32_t crc32_by_folding(uint32_t crc, str s)
+{
+    const __m128i factors = _mm_set_epi64x(0x0ccaa009e, 0x1751997d0);
+    __m128i sum = _mm_loadu_si128((const void *)s.p) ^ _mm_cvtsi32_si128((int)~crc);
+    for (s = str_skip(s, sizeof(sum)); s.n >= sizeof(sum); s = str_skip(s, sizeof(sum)))
+        sum = _mm_clmulepi64_si128(sum, factors, 0x00) ^ _mm_clmulepi64_si128(sum, factors, 0x11) ^
+              _mm_loadu_si128((const void *)s.p);
+    return crc32_by_table(crc32_by_table(UINT32_MAX, str_from(&sum, sizeof(sum))), s);
+}
+#endif
+
+uint32_t crc32_ieee(uint32_t crc, str s)
+{
+#ifdef __x86_64__
+    if (s.n >= 2 * sizeof(__m128i) && __builtin_cpu_supports("pclmul"))
+        return crc32_by_folding(crc, s);
+#endif
+    return crc32_by_table(crc, s);
 }
