@@ -232,6 +232,11 @@ enum work_class {
     WORK_CLASSES
 };
 
+struct task {
+    void (*run)(void *job);
+    void *job;
+};
+
 #define WORK_PROMPT_THREADS_MAX 4
 #define WORK_BULK_THREADS_MAX   2
 #define WORK_DISK_THREADS_MAX   16
@@ -296,6 +301,7 @@ struct env_ops {
 
     void (*work)(struct env *, enum work_class, void (*run)(void *job), void (*on_done)(void *job),
                  void *job);
+    bool (*work_beside)(struct task other, struct task own); // NULL, or false: neither has run
 };
 
 struct env {
@@ -344,6 +350,9 @@ static inline void env_timer_cancel(struct env *e, struct timer *t) // not set: 
 {
     e->ops->timer_cancel(e, t);
 }
+
+#define UUID_BYTES 36
+str env_uuid(struct env *env, char text[UUID_BYTES]); // random (RFC 9562 §5.4); no NUL
 
 // ---- slices --------------------------------------------------------------------------------
 
@@ -641,4 +650,14 @@ static inline void env_work(struct env *e, enum work_class class, void (*run)(vo
                             void (*on_done)(void *job), void *job)
 {
     e->ops->work(e, class, run, on_done, job);
+}
+
+// For start-up: runs `own` here and `other` on another thread, if there is one, and waits for both.
+// They share no memory; of the environment, `other` may use only the clock and env_file_read_bytes.
+static inline void env_work_beside(struct env *e, struct task other, struct task own)
+{
+    if (e->ops->work_beside && e->ops->work_beside(other, own))
+        return;
+    other.run(other.job);
+    own.run(own.job);
 }

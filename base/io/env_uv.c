@@ -257,6 +257,7 @@ static const struct env_ops OPS = {
     .append = appender_append,
     .append_close = appender_close,
     .work = io_work,
+    .work_beside = io_work_beside,
 };
 
 // Initialisation that must come before the first thread; never undone except by the libraries'

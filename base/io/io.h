@@ -107,6 +107,7 @@ void workers_free(struct workers *w); // no job may be left
 // What env_work does, for the files of this folder: they use WORK_DISK as well.
 void io_work(struct env *env, enum work_class class, void (*run)(void *job),
              void (*on_done)(void *job), void *job);
+bool io_work_beside(struct task other, struct task own);
 
 // ---- poll.c: descriptors that belong to other libraries --------------------------------------
 
