@@ -7,6 +7,7 @@ Ends with 1 when a target is missed.
 """
 
 import argparse
+import copy
 import os
 import platform
 import re
@@ -52,7 +53,7 @@ def peer_of(load: Load, options: argparse.Namespace) -> str | None:
     return os.path.abspath(peer) if load.has_peer and not options.no_peer else None
 
 
-def run(load: Load, options: argparse.Namespace) -> bool:
+def run(load: Load, baseline: Load, options: argparse.Namespace) -> bool:
     """False: ours failed."""
     peer, began = peer_of(load, options), time.monotonic()
     print(load.name, flush=True)
@@ -60,6 +61,9 @@ def run(load: Load, options: argparse.Namespace) -> bool:
         try:
             with harness.World(options.bin) as world:
                 load.run(Trial(load, world, None))
+            if options.baseline:
+                with harness.World(options.baseline) as world:
+                    baseline.run(Trial(baseline, world, None))
         except (harness.Failure, OSError) as failure:
             print(f"error: {load.name}: {failure}", file=sys.stderr)
             return False
@@ -88,6 +92,16 @@ def print_rows(loads: list[Load]) -> bool:
         peer = figure(row.peer) if row.peer else load.peer_failure
         print(f"| {load.name} | {row.name}, {row.unit} | {figure(row.ours)} | {peer} | {target(row)} |")
     return not any(row.is_missed() for _, row in rows)
+
+
+def print_baseline(loads: list[Load], baselines: list[Load]) -> None:
+    print("\n| load | figure | Tocsin | baseline | ratio |\n| --- | --- | ---: | ---: | ---: |")
+    for load, baseline in zip(loads, baselines):
+        for name, row in baseline.rows.items():
+            if name in load.rows and statistics.median(row.ours):
+                ours = load.rows[name].ours
+                ratio = statistics.median(ours) / statistics.median(row.ours)
+                print(f"| {load.name} | {row.name}, {row.unit} | {figure(ours)} | {figure(row.ours)} | {ratio:.2f} |")
 
 
 def print_turns(loads: list[Load]) -> bool:
@@ -125,6 +139,7 @@ def read_options() -> argparse.Namespace:
     parser.add_argument("--peer-alertmanager", default=harness.ALERTMANAGER_PACKAGED, metavar="PROGRAM")
     parser.add_argument("--peer-vmalert", default=harness.VMALERT_PACKAGED, metavar="PROGRAM")
     parser.add_argument("--peer-seconds", type=int, default=60, help="after which a peer's load is cut off")
+    parser.add_argument("--baseline", metavar="FOLDER", help="another build of Tocsin to compare with")
     parser.add_argument("--no-peer", action="store_true", help="measure ours alone")
     return parser.parse_args()
 
@@ -136,7 +151,10 @@ def main() -> int:
         sys.exit(f"no load is named like {options.only!r}; --help lists them")
     harness.exit_on_sigterm()
     others = os.getloadavg()[0]
-    outcomes = [run(load, options) for load in loads] + [print_rows(loads), print_turns(loads)]
+    baselines = copy.deepcopy(loads)
+    outcomes = [run(*pair, options) for pair in zip(loads, baselines)] + [print_rows(loads), print_turns(loads)]
+    if options.baseline:
+        print_baseline(loads, baselines)
     print_circumstances(loads, options)
     if others > (os.cpu_count() or 1) / 4:
         print(f"Other programs kept the machine busy (load {others:.1f} before the start): seconds and milliseconds "

@@ -13,7 +13,7 @@ import harness
 from measuring import Stub, run_tool
 
 
-def config(hook: Stub | None = None, group_by: str = "alertname", wait: int = 30, rules: int = 0,
+def config(hook: Stub | None = None, group_by: str = "alertname", wait: int = 0, rules: int = 0,
            routes: int = 0) -> str:
     """Without a hook nobody is told. Every other route has an expression."""
     ways = [f'team="storage-{i}"' if i % 2 else f'team=~"(storage|disks)-{i}"' for i in reversed(range(routes))]
