@@ -51,12 +51,44 @@ static bool is_surely_silenced(const struct request *r, size_t alert)
     return periods_cover(&r->inbox->truth->alerts[alert].silenced.surely, r->composed);
 }
 
+static bool was_left_out(const struct request *r, size_t alert)
+{
+    for (size_t i = r->inbox->accepted_count; i-- > 0;) {
+        if (r->inbox->accepted[i]->at < r->n->at)
+            return r->inbox->accepted[i]->alerts[alert].status != AS_FIRING;
+    }
+    return true;
+}
+
+// G1: a time interval that begins after a flush does not stop that flush's firing notification.
+static bool completes_flush(const struct request *r)
+{
+    const struct inbox *in = r->inbox;
+    dur_ns flush_time = 2 * MAX(in->route->group_interval, DUR_SECONDS(10)); // queued, then trying
+    struct period flush = {r->composed.from - flush_time - plan_peer_wait(in->truth->plan),
+                           r->n->at};
+    for (size_t a = 0; a < PLAN_ALERTS_MAX && in->route->schedule != ALWAYS_ACTIVE; a++) {
+        const struct mention *m = &r->n->alerts[a];
+        struct periods unmuted = periods_within(&in->alerts[a].notifiable.possibly, flush);
+        if (m->status == AS_FIRING && unmuted.count > 0 &&
+            in->truth->alerts[a].episodes[0].possibly.from <
+                unmuted.items[unmuted.count - 1].until &&
+            (!inbox_got_firing(in, r->n, a, m->episode) || was_left_out(r, a) ||
+             excuse_find(in, r->n)))
+            return true;
+    }
+    return false;
+}
+
 // An uninformed peer may not know an inhibiting alert, and a former route has no time intervals.
 static bool is_surely_muted(const struct request *r, size_t alert)
 {
     const struct inbox_alert *a = &r->inbox->alerts[alert];
     if (!r->is_informed || !periods_cover(&a->routed.surely, r->composed))
         return is_surely_silenced(r, alert);
+    if (completes_flush(r))
+        return is_surely_silenced(r, alert) ||
+               periods_cover(&r->inbox->truth->alerts[alert].inhibited.surely, r->composed);
     return periods_cover(&a->muted.surely, r->composed);
 }
 
@@ -113,10 +145,34 @@ static bool belongs_here(const struct request *r, size_t alert)
     return periods_overlap(&in->alerts[alert].routed.possibly, since);
 }
 
+// An alert that fires after an edit may open an incident under the new key, beside the former one.
+static bool is_part_of_incident(const struct request *r, size_t alert)
+{
+    const struct notification *last = inbox_last_listing(r->inbox, r->n, alert);
+    return !inbox_is_former_incident(r->inbox, r->n) ||
+           (last && last->alerts[alert].status == AS_FIRING &&
+            str_eq(last->group_key, r->n->group_key));
+}
+
+// G5: an alert may be in its group_wait while an edit's rerouted alerts are being resolved.
+static bool may_await_first_flush(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+        if (r->n->alerts[a].status != NOT_LISTED &&
+            periods_cover(&in->alerts[a].routed.surely, r->composed))
+            return false;
+    }
+    struct request earlier = *r;
+    earlier.composed.from -= in->route->group_wait;
+    return !surely_fires(&earlier, alert);
+}
+
 static void check_alert(const struct request *r, size_t alert)
 {
     if (r->n->alerts[alert].status == NOT_LISTED) {
-        if (surely_fires(r, alert) &&
+        if (surely_fires(r, alert) && is_part_of_incident(r, alert) &&
+            !may_await_first_flush(r, alert) &&
             periods_cover(&r->inbox->alerts[alert].notifiable.surely, r->composed))
             report(r, "incomplete", alert, "fires unmuted and is not listed");
     } else if (!belongs_here(r, alert)) {

@@ -4,6 +4,8 @@
 #include "tests/sim/alertmanager/checker.h"
 #include "tests/sim/alertmanager/excuse.h"
 
+#define FLUSH_TO_REQUEST DUR_SECONDS(1) // within it, repeat_interval counts from the flush
+
 static bool lists_firing(const struct notification *n)
 {
     for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
@@ -13,35 +15,21 @@ static bool lists_firing(const struct notification *n)
     return false;
 }
 
-static bool have_same_content(const struct notification *n, const struct notification *other)
+// Whether `whole` says everything that `part` says.
+static bool contains(const struct notification *whole, const struct notification *part)
 {
     for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
-        const struct mention *x = &n->alerts[a], *y = &other->alerts[a];
-        if (x->status != y->status || x->episode != y->episode ||
-            !str_eq(x->starts_at, y->starts_at))
+        const struct mention *x = &part->alerts[a], *y = &whole->alerts[a];
+        if (x->status != NOT_LISTED && (x->status != y->status || x->episode != y->episode ||
+                                        !str_eq(x->starts_at, y->starts_at)))
             return false;
     }
-    return str_eq(n->group_key, other->group_key);
+    return str_eq(whole->group_key, part->group_key);
 }
 
 // ---- news --------------------------------------------------------------------------------------
 
-static bool has_resolution(const struct inbox *in, struct period within)
-{
-    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
-        const struct truth_alert *alert = &in->truth->alerts[a];
-        for (size_t e = 0; e < alert->episode_count && in->alerts[a].routed.possibly.count; e++) {
-            const struct truth_episode *episode = &alert->episodes[e];
-            if (period_overlaps(within,
-                                (struct period){episode->surely.until, episode->possibly.until}))
-                return true;
-        }
-    }
-    return false;
-}
-
-// An alert is news again after a notification without it. With send_resolved: false, the
-// resolution of the other alerts counts as such a notification, although it is only logged.
+// An alert is news again after a notification without it.
 static bool is_firing_news(const struct inbox *in, const struct notification *previous,
                            const struct notification *n, size_t alert)
 {
@@ -50,9 +38,7 @@ static bool is_firing_news(const struct inbox *in, const struct notification *pr
         return true;
     const struct inbox_alert *a = &in->alerts[alert];
     struct period between = {previous->at, n->at};
-    return !periods_cover(&a->routed.surely, between) ||
-           (!in->webhook->send_resolved && periods_overlap(&a->muted.possibly, between) &&
-            has_resolution(in, between));
+    return !periods_cover(&a->routed.surely, between);
 }
 
 // A peer cannot know what became of a request that failed, or that it was about to send when it was
@@ -87,12 +73,11 @@ static bool is_first_listing(const struct inbox *in, const struct notification *
     return !last || last->alerts[alert].episode < n->alerts[alert].episode;
 }
 
-// An episode between two flushes may be notified as resolved, but only beside firing alerts.
+// G3: once for each key under which the destination may have the alert as firing.
 static bool is_resolved_news(const struct inbox *in, const struct notification *n, size_t alert)
 {
-    const struct notification *last = inbox_last_listing(in, n, alert);
-    return may_have_got_firing(in, alert, (struct period){last ? last->at : 0, n->at}) ||
-           (is_first_listing(in, n, alert) && lists_firing(n));
+    const struct notification *last = inbox_last_listing_under_key(in, n, alert);
+    return may_have_got_firing(in, alert, (struct period){last ? last->at : 0, n->at});
 }
 
 static bool has_news(const struct inbox *in, const struct notification *previous,
@@ -121,11 +106,20 @@ static bool have_same_history(const struct inbox *in, size_t i)
     }
     if (!base)
         return true;
-    struct period pair =
-        period_widen((struct period){in->accepted[i - 1]->at, n->at}, in->truth->margin);
-    bool has_expired = period_has(pair, base->answered_at + 2 * in->route->repeat_interval);
-    bool has_unsent_entry = !in->webhook->send_resolved && has_resolution(in, since);
-    return !has_expired && !has_unsent_entry && !excuse_is_log_in_doubt(in, base);
+    return !excuse_is_log_in_doubt(in, base);
+}
+
+// Whether a receiver loses nothing by dropping n after `previous`. It does not need the resolution
+// of an alert that it has never heard of.
+static bool is_dispensable(const struct inbox *in, const struct notification *previous,
+                           const struct notification *n)
+{
+    struct notification needed = *n;
+    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+        if (n->alerts[a].status == AS_RESOLVED && !inbox_last_listing(in, n, a))
+            needed.alerts[a].status = NOT_LISTED;
+    }
+    return contains(previous, &needed) || !has_news(in, previous, n);
 }
 
 static void report_needless(struct checker *c, const struct inbox *in, const struct notification *n)
@@ -143,19 +137,20 @@ static void report_needless(struct checker *c, const struct inbox *in, const str
 static void check_reason(struct checker *c, const struct inbox *in, size_t i)
 {
     const struct notification *n = in->accepted[i], *previous = i ? in->accepted[i - 1] : NULL;
-    dur_ns repeat_min =
-        in->route->repeat_interval - 2 * in->truth->plan->kind->clock_error_max - TRANSIT_TIME;
+    dur_ns repeat_min = in->route->repeat_interval - 2 * in->truth->plan->kind->clock_error_max -
+                        FLUSH_TO_REQUEST - TRANSIT_TIME;
     bool is_repeat = previous && lists_firing(n) && n->at - previous->at >= repeat_min;
     bool has_same_key = previous && str_eq(n->idempotency_key, previous->idempotency_key);
     const char *excuse = excuse_find(in, n);
     if (has_news(in, previous, n) || is_repeat) {
-        if (has_same_key && !(excuse && have_same_content(n, previous)))
+        if (has_same_key && !(excuse && is_dispensable(in, previous, n)))
             checker_report(c, in, n->at, "key-reused", "the previous notification had this key");
     } else if (!previous || !excuse) {
         report_needless(c, in, n);
     } else {
         c->excused_count++;
-        if (!has_same_key && have_same_content(n, previous) && have_same_history(in, i))
+        if (!has_same_key && contains(previous, n) && contains(n, previous) &&
+            have_same_history(in, i))
             checker_report(c, in, n->at, "key-changed", "a duplicate has a new key (%s)", excuse);
     }
 }
@@ -167,7 +162,13 @@ static void check_group_key(struct checker *c, const struct inbox *in, const str
         bool is_open = last && last->alerts[a].status == AS_FIRING &&
                        n->alerts[a].status != NOT_LISTED &&
                        n->alerts[a].episode == last->alerts[a].episode;
-        if (is_open && !str_eq(n->group_key, last->group_key) && !excuse_find(in, n) &&
+        // An alert that edits route away and back is notified anew, in the group that has it now.
+        if (is_open && n->alerts[a].status == AS_FIRING &&
+            periods_cover(&in->alerts[a].routed.possibly, (struct period){n->at, n->at + 1}))
+            is_open =
+                periods_cover(&in->alerts[a].routed.possibly, (struct period){last->at, n->at});
+        const struct notification *here = inbox_last_listing_under_key(in, n, a);
+        if (is_open && !(here && here->alerts[a].status == AS_FIRING) && !excuse_find(in, n) &&
             !excuse_is_log_in_doubt(in, last))
             checker_report(c, in, n->at, "group-key-changed", "a%zu is open under another groupKey",
                            a);
@@ -185,7 +186,8 @@ static void check_group_wait(struct checker *c, const struct inbox *in,
             period_has(waited, f->period.from))
             return;
     }
-    if (waited.until - waited.from < in->route->group_wait)
+    if (waited.until - waited.from <
+        in->route->group_wait - 2 * in->truth->plan->kind->clock_error_max)
         checker_report(c, in, first->at, "early", "group_wait ends after %.1f s",
                        dur_to_seconds(waited.until - waited.from));
 }

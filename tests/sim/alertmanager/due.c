@@ -13,13 +13,14 @@ static dur_ns flush_wait(const struct inbox *in)
     return MAX(in->route->group_wait, in->route->group_interval);
 }
 
-// A group's first flush is known. Later the checker does not know whether a group still exists,
-// because resent resolutions may keep it, so either timer may apply.
+// A group's first flush is known, unless a reload rebuilds the group. Later the checker does not
+// know whether a group still exists, because resent resolutions may keep it, so either timer may
+// apply.
 mono_ns due_regular_flush(const struct inbox *in, mono_ns changed)
 {
     const struct plan *p = in->truth->plan;
     mono_ns first = in->first_alert_at + in->route->group_wait;
-    if (changed < first && !plan_has(p, WITH_EDITS))
+    if (changed < first && p->version_count == 1)
         return first;
     return changed + flush_wait(in) + p->response_time_max;
 }

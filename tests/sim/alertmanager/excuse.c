@@ -35,12 +35,13 @@ static const struct fault *find_fault(const struct inbox *in, enum fault_kind ki
     return NULL;
 }
 
-// Whether peers had different configurations while n was sent.
+// Whether peers had different configurations while n waited for its position or was sent.
 static bool was_in_rollout(const struct inbox *in, const struct notification *n)
 {
     const struct plan *p = in->truth->plan;
+    struct period pending = {n->at - plan_peer_wait(p) - DUR_SECONDS(1), in_flight(in, n).until};
     for (size_t v = 1; v < p->version_count && p->peer_count > 1; v++) {
-        if (p->versions[v].edit && period_overlaps(in->truth->rollouts[v], in_flight(in, n)))
+        if (p->versions[v].edit && period_overlaps(in->truth->rollouts[v], pending))
             return true;
     }
     return false;
@@ -91,10 +92,25 @@ static const char *excuse_by(const struct inbox *in, const struct notification *
     return NULL;
 }
 
+// A peer that cannot know of a request may send its alerts again in several notifications.
+static bool resends_unknown(const struct inbox *in, const struct notification *n)
+{
+    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+        const struct notification *last = inbox_last_listing(in, n, a);
+        if (last && last->alerts[a].status == n->alerts[a].status &&
+            last->alerts[a].episode == n->alerts[a].episode &&
+            (was_interrupted(in, last) || are_partitioned(in, last, n)))
+            return true;
+    }
+    return false;
+}
+
 // A peer knows its own last notification, so nothing before that one is an excuse. Outside a
 // partition, later log entries supersede all but the last two, which may be one backlog.
 const char *excuse_find(const struct inbox *in, const struct notification *n)
 {
+    if (resends_unknown(in, n))
+        return "the alert's last request was interrupted, or beyond a partition";
     for (size_t i = in->accepted_count, age = 0; i-- > 0;) {
         const struct notification *earlier = in->accepted[i];
         if (earlier->at >= n->at)

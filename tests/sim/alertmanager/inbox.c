@@ -154,3 +154,22 @@ bool inbox_got_firing(const struct inbox *in, const struct notification *n, size
     }
     return false;
 }
+
+const struct notification *inbox_last_listing_under_key(const struct inbox *in,
+                                                        const struct notification *n, size_t alert)
+{
+    const struct notification *last = inbox_last_listing(in, n, alert);
+    while (last && !str_eq(last->group_key, n->group_key))
+        last = inbox_last_listing(in, last, alert);
+    return last;
+}
+
+bool inbox_is_former_incident(const struct inbox *in, const struct notification *n)
+{
+    const struct truth *t = in->truth;
+    for (size_t v = 1; v < t->plan->version_count && t->rollouts[v].from < n->at; v++) {
+        if (str_eq(in->group_keys[v - 1], n->group_key) && !str_eq(in->group_keys[v], n->group_key))
+            return true;
+    }
+    return false;
+}

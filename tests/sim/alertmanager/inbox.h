@@ -38,3 +38,8 @@ const struct notification *inbox_last_listing(const struct inbox *in, const stru
 // Whether a notification with that episode as firing was accepted before n.
 bool inbox_got_firing(const struct inbox *in, const struct notification *n, size_t alert,
                       size_t episode);
+// The same as inbox_last_listing, among the notifications with n's groupKey.
+const struct notification *inbox_last_listing_under_key(const struct inbox *in,
+                                                        const struct notification *n, size_t alert);
+// Whether n belongs to an incident from before an edit of the route's key.
+bool inbox_is_former_incident(const struct inbox *in, const struct notification *n);
