@@ -101,21 +101,6 @@ static bool refuse_full(struct alerts *s, struct err *err)
                    s->opt.alerts_max);
 }
 
-// The same end as the one that was told, sent once more, changes nothing; anything else after an
-// end is another episode, of which nothing was told.
-static void carry_marks(const struct alert *known, struct alert *news, time_ns now)
-{
-    bool is_told_end = known->is_end_told && news->ends_at.t == known->ends_at.t;
-    if (known->is_end_told && !is_told_end)
-        return;
-    news->is_end_told = is_told_end;
-    news->is_start_noted = known->is_start_noted;
-    news->is_end_owed = known->is_end_owed;
-    bool begins_again = alert_is_resolved(known, now) && !alert_is_resolved(news, now);
-    news->is_end_noted = known->is_end_noted && !begins_again;
-    news->is_start_owed = known->is_start_owed;
-}
-
 // Would a restart know less without this version? The end that a sender promises anew at each
 // repetition is worked out from the last one kept; so only one that was brought forward, or put
 // off much further than before, makes a difference.
@@ -154,6 +139,8 @@ static bool store_alert(struct alerts *s, struct alert *news, time_ns now, struc
     struct alert *known = alerts_find(s, a->labels);
     if (!known && s->alerts.count >= s->opt.alerts_max)
         return refuse_full(s, err);
+    if (known && known->updated_at > now && known->updated_at > env_now(s->opt.env))
+        known->updated_at = now; // the wall clock was set back
     if (known && alert_continues(known, a))
         alert_merge(known, a, now);
     str name = s->limit.per_name ? labels_value(a->labels, S("alertname"), NULL) : S("");
@@ -163,7 +150,8 @@ static bool store_alert(struct alerts *s, struct alert *news, time_ns now, struc
     }
     s->stats.unconfirmed += a->is_restored;
     if (known) {
-        carry_marks(known, a, now);
+        if (alert_is_resolved(known, now) == alert_is_resolved(a, now))
+            alert_set_changed_at(a, alert_changed_at(known, now));
         s->stats.unconfirmed -= known->is_restored;
         labels_map_set(&s->alerts, a->labels, alert_ref(a));
         s->stats.merged++;
@@ -216,39 +204,23 @@ void alerts_read_log(struct alerts *s)
             &(struct alert_holder){.restore = holder_restore, .next = holder_next, .owner = s});
 }
 
-// ---- marks -------------------------------------------------------------------------------------
-
-void alerts_note(struct alerts *s, const struct labels *labels, bool is_end)
-{
-    struct alert *a = alerts_find(s, labels);
-    if (!s->opt.log || !a || (is_end ? a->is_end_noted || a->is_end_told : a->is_start_noted))
-        return;
-    a->is_start_noted |= !is_end;
-    a->is_end_noted |= is_end;
-    alert_log_put(s->opt.log, a);
-}
-
-void alerts_doubt(struct alerts *s, const struct labels *labels, bool is_end)
-{
-    struct alert *a = alerts_find(s, labels);
-    if (!a || a->is_end_told)
-        return;
-    a->is_end_owed |= !is_end;
-    a->is_start_owed |= is_end;
-}
+// ---- durability --------------------------------------------------------------------------------
 
 bool alerts_are_durable(struct alerts *s, struct waiter *w)
 {
     return !s->opt.log || alert_log_is_durable(s->opt.log, w);
 }
 
-void alerts_end_told(struct alerts *s, struct alert *a)
+void alerts_record_expiry(struct alerts *s, struct alert *a)
 {
-    if (!s->opt.log || a->is_end_told || alerts_find(s, a->labels) != a)
+    if (a->ends_at.t <= a->updated_at || alerts_find(s, a->labels) != a)
         return;
-    a->is_end_told = true;
-    a->is_end_owed = a->is_end_noted = a->is_start_owed = false;
-    alert_log_put(s->opt.log, a);
+    a->updated_at = a->ends_at.t; // as if a sender had resolved it then
+    a->age_ms = 0;
+    if (a->is_restored)
+        container_of(a, struct alert_restored, alert)->promised_end = a->ends_at.t;
+    if (s->opt.log)
+        alert_log_put(s->opt.log, a);
 }
 
 // ---- reading -----------------------------------------------------------------------------------
@@ -284,16 +256,6 @@ struct alerts_stats alerts_stats(const struct alerts *s)
     return stats;
 }
 
-dur_ns alerts_gc_interval(const struct alerts *s)
-{
-    return s->opt.gc_interval;
-}
-
-size_t alerts_per_name_limit(const struct alerts *s)
-{
-    return s->limit.per_name;
-}
-
 // ---- collecting what is over -------------------------------------------------------------------
 
 static void drop(struct alerts *s, struct alert *a)
@@ -309,13 +271,16 @@ static void drop(struct alerts *s, struct alert *a)
     alert_unref(a);
 }
 
-// An end that is owed is kept with the alert, as long as it is remembered at all.
 static bool is_garbage(const struct alerts *s, const struct alert *a, time_ns now)
 {
     if (!alert_is_resolved(a, now))
         return false;
-    return !s->opt.log || a->is_end_told ||
-           a->ends_at.t < sub_saturated(now, alert_log_retention(s->opt.log));
+    list_each (node, &s->subscribers) {
+        const struct alerts_subscriber *sub = list_item(node, struct alerts_subscriber, node);
+        if (sub->needs && sub->needs(sub->owner, a))
+            return false;
+    }
+    return true;
 }
 
 // Looks at up to `count` alerts. True: that was the last of them.
@@ -345,12 +310,4 @@ static void on_gc(void *owner)
     if (gc_slice(s, GC_PER_TURN))
         next = add_saturated(s->gc_started_at, s->opt.gc_interval);
     env_timer_set(s->opt.env, &s->gc_timer, next);
-}
-
-void alerts_gc(struct alerts *s)
-{
-    s->gc_cursor = 0;
-    alert_limit_gc(&s->limit, env_now(s->opt.env));
-    while (!gc_slice(s, SIZE_MAX))
-        continue;
 }

@@ -46,6 +46,8 @@ struct alerts_subscriber {
     void (*on_alert)(void *owner, struct alert *a, bool is_created);
     // The alert was over and has been dropped. NULL: not wanted.
     void (*on_dropped)(void *owner, struct alert *a);
+    // Must this resolved alert stay in the store? NULL: no.
+    bool (*needs)(void *owner, const struct alert *a);
     // An alert was refused by the limit per name. NULL: not wanted.
     void (*on_limited)(void *owner, const struct alert *a);
     void *owner;
@@ -70,15 +72,10 @@ void alerts_read_log(struct alerts *s);
 // Stores one version as it is, merged with what is known. False: the store is full.
 bool alerts_restore(struct alerts *s, struct alert *a /* takes */, struct err *err);
 
-// Marks that it will be told that this alert fires, or is over, unless that was noted before.
-void alerts_note(struct alerts *s, const struct labels *labels, bool is_end);
-// Somebody may have been told this, and the log will not say so: what follows it is owed.
-void alerts_doubt(struct alerts *s, const struct labels *labels, bool is_end);
-// Is what was put, noted and marked as told on the disk? False: not yet; w is called back then.
+// Is everything that was put on the disk? False: not yet; w is woken then.
 bool alerts_are_durable(struct alerts *s, struct waiter *w);
-// The end of this version was told wherever it was wanted. Until then (and while it is owed, see
-// alert_log.h) an alert that has ended is not collected.
-void alerts_end_told(struct alerts *s, struct alert *a);
+// The caller has seen this version resolved. If it merely expired, a restart must not extend it.
+void alerts_record_expiry(struct alerts *s, struct alert *a);
 
 // The newest version, or NULL. Borrowed: valid until the next put or the loop's next turn.
 struct alert *alerts_find(const struct alerts *s, const struct labels *labels);
@@ -118,6 +115,3 @@ static inline bool alerts_walk_is_done(const struct alerts_walk *w)
 }
 
 struct alerts_stats alerts_stats(const struct alerts *s);
-dur_ns alerts_gc_interval(const struct alerts *s);
-size_t alerts_per_name_limit(const struct alerts *s);
-void alerts_gc(struct alerts *s); // now, completely; otherwise it runs by itself, in slices

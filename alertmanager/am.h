@@ -2,7 +2,7 @@
 // am.h: the parts of a running alertmanager, for those that connect them (am_*.c), measure them
 // (metrics*.c) and show them (api/).
 //
-//   cluster ─ notification log, silences (each a channel of it) ─ alert store and its log ─
+//   cluster ─ notification log, silences (each a channel of it) ─ alert store ─ ledger ─
 //   one `runtime` per loaded configuration: inhibitor, pipeline, dispatcher
 //
 // app.h starts and ends the whole.
@@ -13,7 +13,9 @@
 #include "alertmanager/config/zones.h"
 #include "alertmanager/dispatch.h"
 #include "alertmanager/inhibit.h"
-#include "alertmanager/marker.h"
+#include "alertmanager/ledger_file.h"
+#include "alertmanager/muting.h"
+#include "alertmanager/nflog_adapter.h"
 #include "alertmanager/options.h"
 #include "alertmanager/states/nflog.h"
 #include "alertmanager/states/silence.h"
@@ -60,21 +62,22 @@ struct am {
     struct channel *nflog_channel, *silence_channel, *claim_channel; // NULL: no cluster
     struct list settle_waiters;
     struct nflog *nflog;
+    struct nflog_adapter nflog_adapter; // this and the ledger exist once nflog does
+    struct ledger ledger;
+    struct ledger_file *ledger_file; // NULL: it cannot be read; the ledger is in memory only
     struct silences *silences;
     struct alert_log *alert_log; // NULL: its files can't be read, alerts live in memory only
     struct alerts *alerts;
     struct templates builtin_templates;
     struct am_runtime *runtime; // NULL before the first configuration is in force
     struct list retired;        // runtimes before it, whose messages have yet to be answered
-    struct sendings sendings;   // of all runtimes
+    struct map egress;          // notify/egress.h; of all runtimes
     struct claims claims;       // theirs and other members'
     struct outages outages;     // of receivers; they outlive configurations
     struct decisions decisions; // about groups; the same
     struct am_events *events;   // am_events.h; NULL: none are recorded
     struct am_traces *traces;   // am_traces.h; NULL: none were asked for
     struct timer maintenance_timer;
-    struct list log_writes; // of nflog_adapter.c
-    struct arena log_scratch;
 
     struct http_server **servers;
     struct addr *addrs;
@@ -101,6 +104,7 @@ struct am {
     bool is_answer_awaited;   // of receivers, by the runtime in force
     size_t stop_steps_open;
     struct timer stop_timer;
+    void (*on_runtime_drained)(struct am *); // set while it stops
     void (*on_stopped)(void *owner);
     void *stop_owner;
 };
@@ -112,8 +116,6 @@ void am_runtime_start(struct am *am, struct am_runtime *r); // its dispatcher be
 void am_runtime_free(struct am_runtime *r);                 // NULL is fine
 // Another one is in force. What receivers have yet to answer is waited for; then it is freed.
 void am_runtime_retire(struct am_runtime *r);
-// app.c: while it stops: nobody is waited for any more by one of the runtimes.
-void am_stop_go_on(struct am *am);
 
 // am_reload.c
 struct config *am_config_load(struct am *am, struct err *err);
@@ -124,10 +126,6 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh /* takes */);
 void am_warn_of_slips(struct am *am, const struct am_runtime *r);
 // Reads the configuration file again. False: it is bad; the one in force stays.
 bool am_reload(struct am *am, struct err *err);
-
-// am_log.c: the notification log as the pipeline sees it.
-struct notify_log am_notify_log(struct am *am);
-void am_notify_log_done(struct am *am);
 
 // am_cluster.c: the cluster as the pipeline and the states see it. False: cannot start.
 bool am_cluster_start(struct am *am, struct err *err);

@@ -2,6 +2,8 @@
 // The cluster as the pipeline sees it, and what the cluster carries: the two states, and claims.
 #include "alertmanager/am.h"
 #include "alertmanager/peer_searches.h"
+#include "notify/delivery.h"
+#include "notify/ledger/ledger_log.h"
 
 // ---- states ------------------------------------------------------------------------------------
 
@@ -32,6 +34,11 @@ static void broadcast_nflog(void *owner, str records)
     channel_broadcast(am->nflog_channel, records);
 }
 
+static bool is_amendment(const struct nflog_entry *e)
+{
+    return ledger_entry_is_amendment(&(struct notify_log_entry){.ledger = nflog_entry_ledger(e)});
+}
+
 // Whoever knew what we had told would not tell it again within the time in which all members have
 // their turns. Of two that tell the same, the earlier one finds it out.
 static void on_own_replaced(void *owner, const struct nflog_entry *own,
@@ -41,39 +48,28 @@ static void on_own_replaced(void *owner, const struct nflog_entry *own,
     size_t members;
     cluster_members(am->cluster, &members);
     dur_ns turns = mul_saturated((int64_t)MAX(members, (size_t)2), am->opt.cluster_peer_timeout);
-    if (by->timestamp - own->timestamp <= turns && nflog_entry_repeats(by, own))
+    if (by->timestamp - own->timestamp <= turns && nflog_entry_repeats(by, own) &&
+        !is_amendment(by) && !is_amendment(own))
         am->suspected_duplicates++;
 }
 
-// What a newcomer hears was told before its time: by whom, it can't know.
-static void note_told_by_peer(struct am *am, const struct notify_log_key *key,
-                              const struct nflog_entry *entry)
-{
-    const struct labels *labels = dispatcher_group_labels(am->runtime->dispatcher, key->group_key);
-    if (!labels || entry->notified_at < am->started_at)
-        return;
-    const struct decision what = {
-        .kind = DECISION_TOLD_BY_PEER, .firing = entry->firing_count, .since = entry->notified_at};
-    decisions_note(&am->decisions, key, labels, &what, NULL);
-}
-
-// Deliveries that wait behind the peer that told this need not wait any longer, and the group's
-// next flush follows this one.
-static void on_nflog_merged(void *owner, const struct nflog_entry *entry)
+// Who sent a notification from before this process started is not known.
+static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
 {
     struct am *am = owner;
-    struct nflog_receiver receiver = nflog_entry_receiver(entry);
-    const struct notify_log_key key = {
-        .group_key = nflog_entry_group_key(entry),
-        .receiver = receiver.name,
-        .integration = receiver.integration,
-        .idx = receiver.idx,
-    };
     if (!am->runtime)
         return;
-    note_told_by_peer(am, &key, entry);
-    pipeline_log_changed(am->runtime->pipeline, &key);
-    dispatcher_message_logged(am->runtime->dispatcher, key.group_key);
+    struct notify_log_key key = nflog_adapter_key(merged);
+    struct notify_log_entry entry = nflog_adapter_entry(&am->nflog_adapter, merged);
+    const struct group *g = dispatcher_merge_entry(am->runtime->dispatcher, &key, &entry);
+    if (!g || merged->notified_at < am->started_at || is_amendment(merged))
+        return;
+    const struct decision what = {.kind = DECISION_TOLD_BY_PEER,
+                                  .firing = merged->firing_count,
+                                  .since = merged->notified_at};
+    key.group_key = group_notify(g)->group_key;
+    key.receiver = group_notify(g)->receiver;
+    decisions_record(&am->decisions, &key, group_notify(g)->group_labels, &what, NULL);
 }
 
 // Those that still count go before those that have ended, of which the latest go first.
@@ -103,6 +99,14 @@ static void broadcast_silences(void *owner, str records)
 {
     struct am *am = owner;
     channel_broadcast(am->silence_channel, records);
+}
+
+static void on_silence_changed(void *owner, const struct silence *silence)
+{
+    (void)silence;
+    struct am *am = owner;
+    if (am->runtime)
+        dispatcher_silences_changed(am->runtime->dispatcher);
 }
 
 // ---- claims ------------------------------------------------------------------------------------
@@ -189,20 +193,22 @@ void am_cluster_free(struct am *am)
 
 static void on_ready(void *owner)
 {
-    waiters_tell(&((struct am *)owner)->settle_waiters);
+    waiters_wake(&((struct am *)owner)->settle_waiters);
 }
 
 static void on_members(void *owner)
 {
     struct am *am = owner;
     if (am->runtime)
-        pipeline_members_changed(am->runtime->pipeline);
+        delivery_peers_changed(am->runtime->pipeline);
 }
 
 void am_cluster_join(struct am *am)
 {
     static const struct channel_ops NFLOG_OPS = {next_nflog, merge_nflog};
     static const struct channel_ops SILENCE_OPS = {next_silence, merge_silences};
+    silences_set_out(am->silences, &(struct silences_out){am->cluster ? broadcast_silences : NULL,
+                                                          on_silence_changed, am});
     if (!am->cluster)
         return;
     // Silences first: a peer that lacks one tells what nobody wants to hear.
@@ -212,8 +218,6 @@ void am_cluster_join(struct am *am)
                                                  .on_merged = on_nflog_merged,
                                                  .on_own_replaced = on_own_replaced,
                                                  .owner = am});
-    silences_set_out(am->silences,
-                     &(struct silences_out){.broadcast = broadcast_silences, .owner = am});
     join_claims(am);
     am->watch = (struct cluster_watch){.on_ready = on_ready, .on_members = on_members, .owner = am};
     cluster_watch(am->cluster, &am->watch);
@@ -238,7 +242,7 @@ static uint32_t position(void *owner)
     return (uint32_t)cluster_position(((struct am *)owner)->cluster);
 }
 
-static dur_ns hesitation(void *owner)
+static dur_ns health_delay(void *owner)
 {
     return cluster_hesitation(((struct am *)owner)->cluster);
 }
@@ -250,7 +254,7 @@ static bool has_peers(void *owner)
     return count > 1;
 }
 
-static dur_ns old_news(void *owner)
+static dur_ns stale_send_window(void *owner)
 {
     struct am *am = owner;
     size_t count, ahead, like_us = channel_listeners(am->claim_channel, &ahead) + 1;
@@ -279,9 +283,9 @@ struct notify_cluster am_notify_cluster(struct am *am)
         .wait_settled = wait_settled,
         .position = position,
         .peer_timeout = cluster_peer_timeout(am->cluster),
-        .hesitation = hesitation,
+        .health_delay = health_delay,
         .has_peers = has_peers,
-        .old_news = old_news,
+        .stale_send_window = stale_send_window,
         .is_caught_up = is_caught_up,
         .woke_at = woke_at,
     };

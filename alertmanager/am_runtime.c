@@ -12,10 +12,13 @@
 
 // ---- hooks of the dispatcher -------------------------------------------------------------------
 
-static bool is_silenced(void *owner, const struct labels *labels)
+static dur_ns silenced_for(void *owner, const struct labels *labels)
 {
     struct am *am = owner;
-    return silences_mutes(am->silences, (struct labels *)labels, NULL);
+    struct silence_ids ids;
+    if (!silences_mutes(am->silences, (struct labels *)labels, &ids))
+        return 0;
+    return MAX(sub_saturated(ids.ends_at, env_now(am->env)), 1);
 }
 
 static void on_grouped(void *owner, const struct notify_group *group, const struct alert *a)
@@ -132,18 +135,18 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .rule_count = r->config->rule_count,
     });
     r->muting = (struct muting){
-        .env = am->env, .inhibitor = r->inhibitor, .is_silenced = is_silenced, .silences = am};
+        .env = am->env, .inhibitor = r->inhibitor, .silenced_for = silenced_for, .silences = am};
     r->pipeline = pipeline_new(&(struct pipeline_options){
         .env = am->env,
         .muters = muting_muters(&r->muting),
         .cluster = am_notify_cluster(am),
-        .log = am_notify_log(am),
+        .ledger = &am->ledger,
         .counters = am_counters,
         .counters_owner = am,
         .suppressed = am->suppressed,
         .outages = &am->outages,
         .decisions = &am->decisions,
-        .sendings = &am->sendings,
+        .egress = &am->egress,
         .claims = &am->claims,
         .trace = r->config->tracing ? am_traces_flush : NULL,
         .trace_owner = am,
@@ -154,6 +157,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .alerts = am->alerts,
         .labels = &am->labels,
         .pipeline = r->pipeline,
+        .ledger = &am->ledger,
         .start_at = add_saturated(am->started_mono, am->opt.dispatch_start_delay),
         .stats = &am->dispatch_stats,
         .on_flush_failed = on_flush_failed,
@@ -183,13 +187,13 @@ void am_runtime_free(struct am_runtime *r)
 
 #define RETIRED_MAX 8 // more at a time, and the oldest is cut off
 
-static void on_answered(void *owner)
+static void on_drained(void *owner)
 {
     struct am_runtime *r = owner;
     struct am *am = r->am;
     am_runtime_free(r);
-    if (am->is_stopping)
-        am_stop_go_on(am);
+    if (am->on_runtime_drained)
+        am->on_runtime_drained(am);
 }
 
 static void free_oldest(struct am *am)
@@ -204,7 +208,7 @@ static void free_oldest(struct am *am)
 void am_runtime_retire(struct am_runtime *r)
 {
     list_append(&r->am->retired, &r->node);
-    dispatcher_hold(r->dispatcher, on_answered, r);
+    dispatcher_drain(r->dispatcher, on_drained, r);
     dispatcher_forget_alerts(r->dispatcher);
     inhibitor_free(take(&r->inhibitor));
     free_oldest(r->am);

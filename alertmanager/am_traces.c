@@ -90,16 +90,6 @@ void am_traces_put_end(struct am *am)
         span_end(take(&am->traces->put));
 }
 
-// Unlike what a sender merely repeats.
-static bool is_news(const struct notify_group *group, const struct alert *a, time_ns now)
-{
-    if (alert_is_resolved(a, now))
-        return !a->is_end_noted && !a->is_end_told;
-    const struct alert_mark *mark =
-        group_alert_mark(group_from_notify((struct notify_group *)group), a->labels);
-    return !a->is_start_noted && (!mark || alert_mark_state(mark) != ALERT_SUPPRESSED);
-}
-
 static void wait_for_flush(struct am_traces *t, const struct notify_group *group,
                            const struct span *cause)
 {
@@ -138,7 +128,7 @@ void am_traces_grouped(struct am *am, const struct notify_group *group, const st
     struct span *inserted = span_of_alert(grouped, "dispatch.AggregationGroup.insert", a);
     span_set_text(grouped, "alerting.route.receiver.name", group->receiver);
     span_set_text(inserted, "alerting.aggregation_group.key", group->group_key);
-    if (is_news(group, a, env_now(am->env)))
+    if (a->age_ms == 0) // it began to fire or resolved with this post
         wait_for_flush(t, group, inserted ? inserted : t->put);
     span_end(inserted);
     span_end(grouped);

@@ -134,6 +134,10 @@ static void on_maintenance(void *owner)
     silences_maintain(am->silences, NULL, NULL);
     if (am->alert_log)
         alert_log_fold(am->alert_log);
+    ledger_gc(&am->ledger);
+    if (am->ledger_file)
+        ledger_file_compact(am->ledger_file);
+    egress_gc(&am->egress, env_mono(am->env));
     env_timer_after(am->env, &am->maintenance_timer, am->opt.data_maintenance_interval);
 }
 
@@ -152,6 +156,12 @@ static bool start_states(struct am *am, struct err *err)
     if (!am->nflog)
         return err_wrap(err, "error creating notification log");
     report_load(am, "nflog", &report);
+    ledger_init(&am->ledger, &(struct ledger_options){
+                                 .env = am->env,
+                                 .log = nflog_adapter_init(&am->nflog_adapter, am->env, am->nflog),
+                                 .firing_owed_max = am->opt.dispatch_give_up_after,
+                                 .retention = am->opt.data_retention,
+                             });
     report = (struct journal_report){0};
     enum matcher_mode mode = am_matcher_mode(&am->opt);
     am->silences = silences_new(am->env,
@@ -192,9 +202,30 @@ static void open_alert_log(struct am *am, const struct config *config)
         report_load(am, "alerts", &report);
 }
 
-static void start_alerts(struct am *am, const struct config *config)
+static void open_ledger_file(struct am *am, struct task beside)
 {
-    open_alert_log(am, config);
+    struct journal_report report = {0};
+    struct err err = ERR_INIT;
+    str folder = str_trim_right(am->opt.storage_path, '/');
+    str path = arena_printf(&am->mem, "%.*s/ledger.state", STR(folder));
+    am->ledger_file = ledger_file_open(&am->ledger, path, beside, &report, &err);
+    if (!am->ledger_file)
+        log_error(&am->log, "The ledger cannot be read; a restart will forget owed notifications",
+                  LOG_ERR(&err));
+    else
+        report_load(am, "ledger", &report);
+}
+
+struct alerts_start {
+    struct am *am;
+    const struct config *config;
+};
+
+static void start_alerts(void *job)
+{
+    const struct alerts_start *start = job;
+    struct am *am = start->am;
+    open_alert_log(am, start->config);
     am->alerts = alerts_new(&(struct alerts_options){
         .env = am->env,
         .labels = &am->labels,
@@ -222,6 +253,8 @@ static void log_start(struct am *am)
         {f->auto_gomemlimit,
          "--enable-feature=auto-gomemlimit is deprecated: use --auto-gomemlimit"},
         {f->event_recorder, "Experimental event recorder enabled"},
+        {f->muted_alerts_in_nflog,
+         "muted-alerts-in-nflog has no effect: the ledger keeps muted alerts"},
     };
     for (size_t i = 0; i < ARRAY_LEN(features); i++) {
         if (features[i].is_on)
@@ -264,7 +297,7 @@ static bool start(struct am *am, struct err *err)
         return false;
     }
     am_cluster_join(am);
-    start_alerts(am, first->config);
+    open_ledger_file(am, (struct task){start_alerts, &(struct alerts_start){am, first->config}});
     am_metrics_watch_alerts(am);
     am->api = api_new(am);
     am_runtime_apply(am, first);
@@ -281,7 +314,6 @@ static struct am *am_new_empty(struct env *env, const struct am_options *opt, st
     am->started_at = env_now(env);
     am->started_mono = env_mono(env);
     list_init(&am->settle_waiters);
-    list_init(&am->log_writes);
     label_store_init(&am->labels, env_random(env));
     if (!am_options_check(&am->opt, err)) {
         label_store_done(&am->labels);
@@ -293,7 +325,6 @@ static struct am *am_new_empty(struct env *env, const struct am_options *opt, st
     claims_init(&am->claims, env);
     outages_init(&am->outages, env);
     decisions_init(&am->decisions, env, am->outages.seed);
-    sendings_init(&am->sendings, am->outages.seed);
     templates_init_builtin(&am->builtin_templates);
     return am;
 }
@@ -345,7 +376,8 @@ static void on_stop_timer(void *owner)
     struct am *am = owner;
     am->is_disk_lost = nflog_journal_stats(am->nflog)->is_silent ||
                        silences_journal_stats(am->silences)->is_silent ||
-                       (am->alert_log && alert_log_journal_stats(am->alert_log)->is_silent);
+                       (am->alert_log && alert_log_journal_stats(am->alert_log)->is_silent) ||
+                       (am->ledger_file && ledger_file_stats(am->ledger_file)->is_silent);
     if (!am->is_disk_lost) {
         env_timer_after(am->env, &am->stop_timer, DUR_SECONDS(1));
         return;
@@ -381,18 +413,20 @@ static void close_states(struct am *am)
     am->runtime = NULL;
     env_timer_cancel(am->env, &am->maintenance_timer);
     am->are_states_closed = true;
-    am->stop_steps_open = am->alert_log ? 3 : 2;
+    am->stop_steps_open = 2 + (am->alert_log != NULL) + (am->ledger_file != NULL);
     drain(am);
     env_timer_cancel(am->env, &am->stop_timer);
     timer_init(&am->stop_timer, on_stop_timer, am);
     env_timer_after(am->env, &am->stop_timer, DUR_SECONDS(1));
     if (am->alert_log)
         alert_log_close(am->alert_log, on_state_closed, am);
+    if (am->ledger_file)
+        ledger_file_close(am->ledger_file, on_state_closed, am);
     nflog_close(am->nflog, on_state_closed, am);
     silences_close(am->silences, on_state_closed, am);
 }
 
-void am_stop_go_on(struct am *am)
+static void continue_stopping(struct am *am)
 {
     if (am->servers_open == 0 && !am->is_answer_awaited && list_is_empty(&am->retired))
         close_states(am);
@@ -402,14 +436,14 @@ static void on_server_stopped(void *owner)
 {
     struct am *am = owner;
     am->servers_open--;
-    am_stop_go_on(am);
+    continue_stopping(am);
 }
 
-static void on_held(void *owner)
+static void on_dispatcher_drained(void *owner)
 {
     struct am *am = owner;
     am->is_answer_awaited = false;
-    am_stop_go_on(am);
+    continue_stopping(am);
 }
 
 static void free_retired(struct am *am)
@@ -424,13 +458,14 @@ static void on_answers_late(void *owner)
     log_warn(&am->log, "Receivers did not answer before the end; what they were sent may be sent "
                        "again after the next start");
     free_retired(am);
-    on_held(am);
+    on_dispatcher_drained(am);
 }
 
 void am_stop(struct am *am, void (*on_stopped)(void *owner), void *owner)
 {
     size_t count = am->server_count;
     am->is_stopping = true;
+    am->on_runtime_drained = continue_stopping;
     am->on_stopped = on_stopped;
     am->stop_owner = owner;
     log_info(&am->log, "Shutting down gracefully");
@@ -439,7 +474,7 @@ void am_stop(struct am *am, void (*on_stopped)(void *owner), void *owner)
     for (size_t i = 0; i < count; i++)
         env_http_server_stop(am->env, am->servers[i], AM_STOP_GRACE, on_server_stopped, am);
     am->is_answer_awaited = true;
-    dispatcher_hold(am->runtime->dispatcher, on_held, am);
+    dispatcher_drain(am->runtime->dispatcher, on_dispatcher_drained, am);
     timer_init(&am->stop_timer, on_answers_late, am);
     env_timer_after(am->env, &am->stop_timer, AM_ANSWER_MAX);
 }
@@ -476,7 +511,7 @@ void am_free(struct am *am)
     am_runtime_free(am->runtime);
     am_events_free(am);
     am_traces_free(am);
-    sendings_done(&am->sendings);
+    egress_done(&am->egress);
     claims_done(&am->claims);
     outages_done(&am->outages);
     decisions_done(&am->decisions);
@@ -484,8 +519,11 @@ void am_free(struct am *am)
     alert_log_free(am->alert_log);
     alerts_free(am->alerts);
     am_cluster_free(am);
-    if (am->nflog)
-        am_notify_log_done(am);
+    ledger_file_free(am->ledger_file);
+    if (am->nflog) {
+        ledger_done(&am->ledger);
+        nflog_adapter_done(&am->nflog_adapter);
+    }
     nflog_free(am->nflog);
     silences_free(am->silences);
     am_metrics_free(am);

@@ -1,56 +1,58 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which alert goes to which groups; starting, loading, and whose turn it is to flush.
+// Which alert goes to which groups; loading, starting and draining.
 #include "alertmanager/dispatch.h"
 
 #include "alertmanager/dispatch_internal.h"
 #include "base/core/alloc.h"
-#include "base/core/hash.h"
 
 #define FORGET_SLICE 1024 // alerts that a replaced dispatcher gives back per loop turn
 #define TIMED_ONE_IN 61   // looking at the clock costs more than a heartbeat; prime, unlike batches
 
 // ---- placements --------------------------------------------------------------------------------
 
-struct member *placement_find(const struct dispatcher *d, const struct labels *labels)
+struct group_entry *placement_find(const struct dispatcher *d, const struct labels *labels)
 {
     return labels_map_find(&d->placements, labels);
 }
 
-static struct member *placement_new(struct dispatcher *d, struct labels *labels)
+static struct group_entry *placement_new(struct dispatcher *d, struct labels *labels)
 {
     d->scratch.count = 0;
     route_match(d->opt.config->route, labels, &d->scratch);
     size_t count = d->scratch.count;
-    struct member *members = slab_alloc(&d->opt.labels->symbols.slab, count * sizeof(*members));
+    struct group_entry *entries =
+        slab_alloc(&d->opt.labels->symbols.slab, count * sizeof(*entries));
     for (size_t i = 0; i < count; i++)
-        members[i] = (struct member){.route = d->scratch.items[i], .is_last = i + 1 == count};
-    labels_map_set(&d->placements, labels, members);
-    return members;
+        entries[i] = (struct group_entry){.route = d->scratch.items[i], .is_last = i + 1 == count};
+    labels_map_set(&d->placements, labels, entries);
+    return entries;
 }
 
 void placement_free_if_unused(struct dispatcher *d, struct labels *labels)
 {
-    struct member *members = placement_find(d, labels);
+    struct group_entry *entries = placement_find(d, labels);
     size_t count = 0;
-    for (struct member *m = members; m; m = member_next(m), count++) {
+    for (struct group_entry *m = entries; m; m = entry_next(m), count++) {
         if (m->alert)
             return;
     }
     labels_map_set(&d->placements, labels, NULL);
-    slab_free(&d->opt.labels->symbols.slab, members, count * sizeof(*members));
+    slab_free(&d->opt.labels->symbols.slab, entries, count * sizeof(*entries));
 }
 
 // ---- alerts ------------------------------------------------------------------------------------
 
-static void member_update(struct dispatcher *d, struct member *m, struct alert *a)
+static void entry_update(struct dispatcher *d, struct group_entry *m, struct alert *a)
 {
     if (m->alert) {
         group_renew(m->group, m, a);
     } else {
         struct labels *group_labels = route_group_labels(m->route, d->opt.labels, a->labels);
-        struct group *g = group_get(d, m->route, group_labels, a);
-        if (!g)
-            return;
+        struct group *g = dispatcher_find(d, m->route, group_labels);
+        if (g)
+            labels_unref(group_labels);
+        else
+            g = group_create(d, m->route, group_labels, S(""));
         group_join(g, m, a);
     }
     if (d->opt.on_grouped)
@@ -65,13 +67,20 @@ static void on_alert(void *owner, struct alert *a, bool is_created)
     unsigned stands_for = ++stats->alerts <= TIMED_ONE_IN ? 1 : TIMED_ONE_IN;
     bool is_timed = stands_for == 1 || stats->alerts % TIMED_ONE_IN == 0;
     mono_ns begin = is_timed ? env_mono(d->opt.env) : 0;
-    struct member *known = placement_find(d, a->labels);
-    for (struct member *m = known ? known : placement_new(d, a->labels); m; m = member_next(m))
-        member_update(d, m, a);
+    struct group_entry *known = placement_find(d, a->labels);
+    for (struct group_entry *m = known ? known : placement_new(d, a->labels); m; m = entry_next(m))
+        entry_update(d, m, a);
     if (!known)
-        placement_free_if_unused(d, a->labels);
+        orphans_match(d, a);
     if (is_timed)
         stats->alert_seconds += stands_for * dur_to_seconds(env_mono(d->opt.env) - begin);
+}
+
+static bool needs_alert(void *owner, const struct alert *a)
+{
+    const struct dispatcher *d = owner;
+    return d->state < DISPATCHER_DELAYED || placement_find(d, a->labels) ||
+           orphans_need(d, a->labels);
 }
 
 // ---- starting ----------------------------------------------------------------------------------
@@ -83,31 +92,26 @@ bool dispatcher_is_loaded(const struct dispatcher *d)
 
 bool dispatcher_is_running(const struct dispatcher *d)
 {
-    return d->has_started && dispatcher_is_loaded(d);
-}
-
-static void run_kept_ticks(struct dispatcher *d)
-{
-    map_each (struct group, g, &d->groups)
-        group_run_tick(g);
+    return d->state >= DISPATCHER_RUNNING;
 }
 
 static void on_start(void *owner)
 {
     struct dispatcher *d = owner;
-    d->has_started = true;
-    run_kept_ticks(d);
+    assert(d->state == DISPATCHER_DELAYED);
+    d->state = DISPATCHER_RUNNING;
+    env_timer_after(d->opt.env, &d->flush_timer, 0);
 }
 
-// At most so many flushes begin per loop turn; the others wait in line.
-static void on_flush_turn(void *owner)
+void dispatcher_matched(struct dispatcher *d)
 {
-    struct dispatcher *d = owner;
-    struct list *node = NULL;
-    for (int i = 0; i < DISPATCH_FLUSHES_PER_TURN && (node = list_take_first(&d->ready)); i++)
-        group_flush(list_item(node, struct group, ready_node));
-    if (!list_is_empty(&d->ready))
-        env_timer_after(d->opt.env, &d->flush_timer, 0);
+    if (d->state != DISPATCHER_MATCHING)
+        return;
+    d->state = DISPATCHER_DELAYED;
+    if (d->opt.start_at <= env_mono(d->opt.env))
+        on_start(d);
+    else
+        env_timer_set(d->opt.env, &d->start_timer, d->opt.start_at);
 }
 
 // ---- loading -----------------------------------------------------------------------------------
@@ -121,7 +125,10 @@ static void load(void *owner, struct alert *a)
 static void on_load_end(void *owner)
 {
     struct dispatcher *d = owner;
-    run_kept_ticks(d);
+    if (d->state == DISPATCHER_LOADING) {
+        d->state = DISPATCHER_MATCHING;
+        orphans_search(d);
+    }
     if (!list_is_empty(&d->waiters) && !timer_is_set(&d->wait_timer))
         env_timer_after(d->opt.env, &d->wait_timer, 0);
 }
@@ -158,44 +165,50 @@ struct dispatcher *dispatcher_new(const struct dispatcher_options *opt)
     d->opt = *opt;
     d->seed = env_random(opt->env);
     config_ref(opt->config);
-    list_init(&d->ready);
+    schedule_start(d);
+    orphans_init(d);
     list_init(&d->waiters);
     timer_init(&d->start_timer, on_start, d);
-    timer_init(&d->flush_timer, on_flush_turn, d);
     timer_init(&d->wait_timer, on_wait_turn, d);
 
-    d->has_started = opt->start_at <= env_mono(opt->env);
-    if (!d->has_started)
-        env_timer_set(opt->env, &d->start_timer, opt->start_at);
     d->loading = (struct alerts_walk){.visit = load, .on_end = on_load_end, .owner = d};
     alerts_walk_begin(&d->loading, opt->env, opt->alerts);
-    d->subscriber =
-        (struct alerts_subscriber){.name = "dispatcher", .on_alert = on_alert, .owner = d};
+    d->subscriber = (struct alerts_subscriber){
+        .name = "dispatcher", .on_alert = on_alert, .needs = needs_alert, .owner = d};
     alerts_subscribe(opt->alerts, &d->subscriber);
+    if (dispatcher_is_loaded(d))
+        on_load_end(d);
     return d;
 }
 
-static void tell_if_held(struct dispatcher *d)
+static void report_if_drained(struct dispatcher *d)
 {
-    if (d->is_held && d->flushes_open == 0 && !timer_is_set(&d->forget_timer))
-        env_timer_after(d->opt.env, &d->held_timer, 0);
+    if (d->state == DISPATCHER_DRAINING && d->flushes_open == 0 && !timer_is_set(&d->forget_timer))
+        env_timer_after(d->opt.env, &d->drained_timer, 0);
 }
 
 void dispatcher_flush_ended(struct dispatcher *d)
 {
     d->flushes_open--;
-    tell_if_held(d);
+    report_if_drained(d);
 }
 
-void dispatcher_hold(struct dispatcher *d, void (*on_held)(void *owner), void *owner)
+static void stop_flushing(struct dispatcher *d)
 {
-    assert(!d->is_held);
-    timer_init(&d->held_timer, on_held, owner);
-    env_timer_cancel(d->opt.env, &d->flush_timer);
+    d->state = DISPATCHER_DRAINING;
+    env_timer_cancel(d->opt.env, &d->start_timer);
+    schedule_stop(d);
+    orphans_stop(d);
+}
+
+void dispatcher_drain(struct dispatcher *d, void (*on_drained)(void *owner), void *owner)
+{
+    assert(d->state != DISPATCHER_DRAINING);
+    timer_init(&d->drained_timer, on_drained, owner);
+    stop_flushing(d);
     map_each (struct group, g, &d->groups)
-        group_hold(g);
-    d->is_held = true;
-    tell_if_held(d);
+        group_drain(g);
+    report_if_drained(d);
 }
 
 static void stop_listening(struct dispatcher *d)
@@ -203,7 +216,6 @@ static void stop_listening(struct dispatcher *d)
     while (list_take_first(&d->waiters))
         continue;
     alerts_unsubscribe(d->opt.alerts, &d->subscriber);
-    env_timer_cancel(d->opt.env, &d->start_timer);
     env_timer_cancel(d->opt.env, &d->wait_timer);
     alerts_walk_cancel(&d->loading);
 }
@@ -214,13 +226,12 @@ static bool empty_groups(struct dispatcher *d, struct slice *slice)
     struct group *g;
     for (size_t next = d->forgotten; (g = map_next(&d->groups, &next)) != NULL;
          d->forgotten = next) {
-        while (g->member_count > 0) {
+        while (g->entry_count > 0) {
             if (slice && !slice_goes_on(slice))
                 return false;
-            group_leave(g, g->members[g->member_count - 1]);
+            group_leave(g, g->entries[g->entry_count - 1]);
         }
-        group_forget_ends(g);
-        if (group_is_over(g))
+        if (list_is_empty(&g->flushes))
             group_dissolve(g);
     }
     return true;
@@ -232,14 +243,13 @@ static void forget_slice(void *owner)
     struct slice slice = slice_begin(d->opt.env, FORGET_SLICE);
     if (!empty_groups(d, &slice))
         env_timer_after(d->opt.env, &d->forget_timer, 0);
-    tell_if_held(d);
+    report_if_drained(d);
 }
 
 void dispatcher_forget_alerts(struct dispatcher *d)
 {
     stop_listening(d);
-    d->is_replaced = true;
-    env_timer_cancel(d->opt.env, &d->held_timer);
+    env_timer_cancel(d->opt.env, &d->drained_timer);
     timer_init(&d->forget_timer, forget_slice, d);
     forget_slice(d);
 }
@@ -253,8 +263,9 @@ void dispatcher_free(struct dispatcher *d)
     empty_groups(d, NULL);
     map_each (struct group, g, &d->groups)
         group_dissolve(g);
-    env_timer_cancel(d->opt.env, &d->flush_timer);
-    env_timer_cancel(d->opt.env, &d->held_timer);
+    stop_flushing(d);
+    orphans_done(d);
+    env_timer_cancel(d->opt.env, &d->drained_timer);
     map_done(&d->groups);
     map_done(&d->keys);
     assert(d->placements.count == 0);
@@ -262,32 +273,6 @@ void dispatcher_free(struct dispatcher *d)
     route_list_done(&d->scratch);
     config_unref(d->opt.config);
     mem_free(d);
-}
-
-// ---- what the log says -------------------------------------------------------------------------
-
-static bool has_group_key(const void *item, const void *key)
-{
-    return str_eq(((const struct group *)item)->notify.group_key, *(const str *)key);
-}
-
-// Of two groups with one key (routes with the same matchers) only the older one is kept in phase.
-struct group *dispatcher_find(const struct dispatcher *d, str group_key)
-{
-    return map_find(&d->keys, hash_seeded(d->seed, group_key), has_group_key, &group_key);
-}
-
-void dispatcher_message_logged(struct dispatcher *d, str group_key)
-{
-    struct group *g = dispatcher_find(d, group_key);
-    if (g)
-        group_message_logged(g);
-}
-
-const struct labels *dispatcher_group_labels(const struct dispatcher *d, str group_key)
-{
-    const struct group *g = dispatcher_find(d, group_key);
-    return g ? g->notify.group_labels : NULL;
 }
 
 // ---- reading -----------------------------------------------------------------------------------
@@ -307,11 +292,11 @@ size_t dispatcher_group_count(const struct dispatcher *d)
     return d->groups.count;
 }
 
-static void count_alert(struct member *placement, time_ns now, size_t ret[ALERT_STATE_COUNT])
+static void count_alert(struct group_entry *placement, time_ns now, size_t ret[ALERT_STATE_COUNT])
 {
     enum alert_state highest = ALERT_UNPROCESSED;
     bool is_firing = false;
-    for (struct member *m = placement; m; m = member_next(m)) {
+    for (struct group_entry *m = placement; m; m = entry_next(m)) {
         if (!m->alert || alert_is_resolved(m->alert, now))
             continue;
         is_firing = true;
@@ -324,7 +309,7 @@ static void count_alert(struct member *placement, time_ns now, size_t ret[ALERT_
 // In rows, so that memory is fetched ahead: placements and alerts are all over the place.
 bool dispatcher_count_alerts(const struct dispatcher *d, struct slice *slice, struct alert_count *c)
 {
-    struct member *row[32];
+    struct group_entry *row[32];
     time_ns now = env_now(d->opt.env);
     if (c->of != d)
         *c = (struct alert_count){.of = d};

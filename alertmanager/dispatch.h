@@ -1,22 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// dispatch.h: aggregation groups: which alerts are told together, and when.
-//
-// A group is a route and the values of its group_by labels. It is flushed group_wait after its
-// first alert (at once if that has been firing longer), then every group_interval, one flush at a
-// time; a tick that comes during a flush is kept, and run right after it. Only answers that are
-// late hold up nothing but the integration that owes them (notify/pipeline.h). When a flush has
-// told everything, alerts that were over when it began, and of which nothing was heard since, leave
-// the group; an empty group ends.
+// dispatch.h: aggregation groups: which alerts are notified together, and when.
 //
 //   alerts ──on_alert──► routes (cached per label set) ──► group ──timer──► ready list ──► pipeline
 //
-// Peers flush a group each by its own timer. Those must keep one phase: two peers whose ticks lie a
-// multiple of the peer timeout apart would have their turns at the same moment, and both would
-// tell. So each message about a group, ours or a peer's, sets its next tick on all peers.
+// A group is a route and the values of its group_by labels. It is flushed group_wait after its
+// first firing alert arrived, then every group_interval, whatever earlier flushes still wait for;
+// and once more when a silence or time interval ends. A resolved alert leaves the group when the
+// ledger owes no destination anything about it. An empty group ends.
 //
-// A reload makes another dispatcher, which fills itself from the store. The old one begins nothing
-// any more, and is freed when receivers have answered what was on the wire. Its successor does the
-// rest again, and finds in the notification log what was told.
+// A reload makes another dispatcher, which fills itself from the store and continues from the
+// ledger. The old one drains: it is freed when the requests under way have their responses.
 //
 // Thread: core. Memory: 8 bytes per alert and about 36 per group that it is in; 500 per group. At
 // most DISPATCH_FLUSHES_PER_TURN flushes start per loop turn.
@@ -34,7 +27,6 @@ struct group;
 
 // Counters that outlive a dispatcher; the app owns them.
 struct dispatch_stats {
-    uint64_t group_limit_reached;
     uint64_t alerts;      // put into groups
     double alert_seconds; // spent on that, from samples
     uint64_t flushes, flushes_failed;
@@ -46,8 +38,8 @@ struct dispatcher_options {
     struct alerts *alerts; // subscribed to until the dispatcher is freed
     struct label_store *labels;
     struct pipeline *pipeline; // outlives the dispatcher
+    struct ledger *ledger;     // the pipeline's
     mono_ns start_at;          // no flush begins before (--dispatch.start-delay)
-    size_t groups_max;         // 0: no limit
     struct dispatch_stats *stats;
 
     // A flush failed: to be logged. NULL: not wanted.
@@ -57,7 +49,7 @@ struct dispatcher_options {
     // none.
     struct labels *(*render_labels)(void *owner, const struct route *route,
                                     struct notify_group *group, const struct notify_alerts *alerts);
-    // An alert came into a group, or left it after its end was told: event recorder. NULL: not
+    // An alert came into a group, or left it as resolved: event recorder. NULL: not
     // wanted.
     void (*on_grouped)(void *owner, const struct notify_group *group, const struct alert *a);
     void (*on_resolved)(void *owner, const struct notify_group *group, const struct alert *a);
@@ -68,11 +60,11 @@ struct dispatcher_options {
 struct dispatcher *dispatcher_new(const struct dispatcher_options *opt);
 void dispatcher_free(struct dispatcher *d); // cancels everything; NULL is fine
 
-// From now on no flush begins, and of those under way only messages on the wire come to their end.
-// on_held is called once there are none, never inside this call. Groups can still be looked at.
-void dispatcher_hold(struct dispatcher *d, void (*on_held)(void *owner), void *owner);
-// Of one that is held: gives back its alerts, which another dispatcher has, in slices. on_held
-// waits for the last.
+// From now on no flush begins, and those under way only wait for the responses to their requests.
+// on_drained is called once there are none, never inside this call. Groups can still be read.
+void dispatcher_drain(struct dispatcher *d, void (*on_drained)(void *owner), void *owner);
+// While it drains: gives back its alerts, which another dispatcher has, in slices. on_drained waits
+// for the last.
 void dispatcher_forget_alerts(struct dispatcher *d);
 
 // Have all alerts been loaded, and has start_at passed? Until then nothing is flushed, and there is
@@ -91,13 +83,12 @@ void dispatcher_wait_loaded(struct dispatcher *d, struct dispatch_waiter *w);
 // those of a freed dispatcher are taken off without a call.
 void dispatcher_move_waiters(struct dispatcher *from, struct dispatcher *to);
 
-// A message about the group with this key was logged just now, here or by a peer. The group's next
-// tick comes group_interval later; now, if its last flush is longer ago than that. So whatever
-// peers say, it is flushed every two intervals. A group that has not had its first tick keeps it.
-void dispatcher_message_logged(struct dispatcher *d, str group_key);
-
-// Of the group with this key; NULL: there is none. Borrowed until the loop's next turn.
-const struct labels *dispatcher_group_labels(const struct dispatcher *d, str group_key);
+// A peer's log entry has arrived: merges it into the ledger, ends deliveries that it covers, and
+// brings the group into the peer's phase. Returns the group that the entry is about, or NULL.
+struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_log_key *key,
+                                     const struct notify_log_entry *entry);
+// A silence was created, changed or expired: groups whose alerts it no longer mutes are flushed.
+void dispatcher_silences_changed(struct dispatcher *d);
 
 // ---- looking at groups -------------------------------------------------------------------------
 
@@ -105,12 +96,15 @@ const struct labels *dispatcher_group_labels(const struct dispatcher *d, str gro
 // Borrowed, like everything below, until the loop's next turn.
 struct group *dispatcher_next(const struct dispatcher *d, size_t *cursor);
 struct group *dispatcher_walk_next(struct dispatcher *d, struct map_walk *w); // over several turns
-struct group *dispatcher_find(const struct dispatcher *d, str group_key);     // or NULL
+struct group *dispatcher_find(const struct dispatcher *d, const struct route *route,
+                              const struct labels *group_labels); // or NULL
 size_t dispatcher_group_count(const struct dispatcher *d);
 
 const struct route *group_route(const struct group *g);
 const struct notify_group *group_notify(const struct group *g); // key, labels, uuid, …
-mono_ns group_next_tick(const struct group *g); // 0: it has come, and its flush is about to begin
+mono_ns group_next_tick(const struct group *g);                 // of the regular ones
+// The ledger record that its flushes use for the receiver's i-th integration, or NULL.
+const struct ledger_record *group_record(const struct group *g, size_t i);
 
 // Its alerts in the order of a notification. *ret_count may be 0.
 struct group_alert {
@@ -138,8 +132,11 @@ bool dispatcher_count_alerts(const struct dispatcher *d, struct slice *slice,
 // Those of one group.
 void group_count_alerts(const struct group *g, time_ns now, size_t ret[ALERT_STATE_COUNT]);
 
-// ---- for marker.c ------------------------------------------------------------------------------
+// ---- for muting.c ------------------------------------------------------------------------------
 
 struct group *group_from_notify(struct notify_group *n);
 // The mark of the alert with these labels; NULL if it is not in the group.
 struct alert_mark *group_alert_mark(struct group *g, const struct labels *labels);
+// An alert of the group is silenced for so much longer; the group is muted by a time interval.
+void group_silenced_for(struct group *g, dur_ns left);
+void group_time_muted(struct group *g);

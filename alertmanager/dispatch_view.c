@@ -11,33 +11,42 @@ struct group *group_from_notify(struct notify_group *n)
     return container_of(n, struct group, notify);
 }
 
-struct held { // references that a list of alerts lives on
+struct alert_refs { // that a list of alerts lives on
     size_t count;
     struct alert *alerts[];
 };
 
-// An alert from before a restart is as good as any other while its sender's promise holds and he
-// has had time to repeat it.
-static bool is_unconfirmed(const struct alert *a, time_ns now)
+// A restored firing alert counts while its endsAt holds, once senders have had time to correct it.
+// A restored resolution waits for that time only where a peer may know a later episode.
+static enum notify_evidence evidence_of(const struct group *g, const struct alert *a, time_ns now)
 {
     const struct alert_restored *r = alert_restored(a);
-    return r && (now < r->confirm_by || now >= r->promised_end);
+    const struct pipeline *pipeline = g->dispatcher->opt.pipeline;
+    if (!r)
+        return EVIDENCE_OBSERVED;
+    bool is_unconfirmed = alert_is_resolved(a, now)
+                              ? now < r->confirm_by &&
+                                    (pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline))
+                              : now < r->confirm_by || now >= r->promised_end;
+    return is_unconfirmed ? EVIDENCE_UNCONFIRMED : EVIDENCE_RESTORED;
 }
 
-static struct notify_alert show(struct alert *a, time_ns now)
+static struct notify_alert show(const struct group *g, struct alert *a, uint64_t hash, time_ns now)
 {
     bool is_resolved = alert_is_resolved(a, now);
+    if (is_resolved)
+        alerts_record_expiry(g->dispatcher->opt.alerts, a);
     return (struct notify_alert){
         .labels = a->labels,
         .annotations = a->annotations,
         .starts_at = a->starts_at,
         .ends_at = is_resolved ? a->ends_at : (struct zoned_time){TIME_UNSET, 0},
         .generator_url = symbol_str(a->generator_url),
+        .hash = hash,
+        .updated_at = a->updated_at,
+        .changed_at = alert_changed_at(a, now),
         .is_resolved = is_resolved,
-        .is_noted = is_resolved ? a->is_end_noted : a->is_start_noted,
-        .is_unconfirmed = !is_resolved && is_unconfirmed(a, now),
-        .is_end_owed = is_resolved && a->is_end_owed,
-        .is_start_owed = !is_resolved && a->is_start_owed,
+        .evidence = evidence_of(g, a, now),
     };
 }
 
@@ -51,57 +60,39 @@ static uint64_t *hashes_of(struct alert *const *alerts, size_t count)
     return hashes;
 }
 
-// Ends that were told come last: they are hardly ever in a message.
 void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret)
 {
     struct group *g = group_from_notify(n);
+    defer(buf_done) struct buf list = {0};
+    size_t count = g->entry_count + group_put_rerouted(g, &list);
+    const struct rerouted *rerouted = (const struct rerouted *)list.p;
+    *ret = (struct notify_alerts){.total = count, .count = count};
+    ret->items = arena_alloc_raw(&ret->mem, count * sizeof(*ret->items));
+    struct alert_refs *refs = arena_alloc_raw(&ret->mem, sizeof(*refs) + count * sizeof(void *));
+    refs->count = count;
+    ret->refs = refs;
     group_sort(g);
-    group_forget_old_ends(g);
-    size_t count = g->member_count + g->told_end_count;
-    *ret = (struct notify_alerts){.count = count};
-    ret->items = arena_array(&ret->mem, struct notify_alert, count);
-    struct held *held = arena_alloc(&ret->mem, sizeof(*held) + count * sizeof(void *));
-    held->count = count;
-    ret->held = held;
-    for (size_t i = 0; i < count; i++)
-        held->alerts[i] =
-            i < g->member_count ? g->members[i]->alert : group_told_end(g, i - g->member_count);
+    for (size_t i = 0; i < g->entry_count; i++)
+        refs->alerts[i] = g->entries[i]->alert;
     if (!g->hashes)
-        g->hashes = hashes_of(held->alerts, g->member_count);
-    for (size_t i = 0; i < count; i++) {
-        bool is_end_told = i >= g->member_count;
-        alert_prefetch(held->alerts, count, i);
-        ret->items[i] = show(alert_ref(held->alerts[i]), now);
-        ret->items[i].hash = is_end_told ? labels_xxh64(held->alerts[i]->labels) : g->hashes[i];
-        ret->items[i].is_end_told = is_end_told;
-        ret->items[i].is_noted |= is_end_told;
+        g->hashes = hashes_of(refs->alerts, g->entry_count);
+    for (size_t i = 0; i < g->entry_count; i++) {
+        alert_prefetch(refs->alerts, g->entry_count, i);
+        ret->items[i] = show(g, alert_ref(refs->alerts[i]), g->hashes[i], now);
     }
-}
-
-void group_doubt(struct notify_group *n, const struct notify_alerts *alerts)
-{
-    struct alerts *store = group_from_notify(n)->dispatcher->opt.alerts;
-    for (size_t i = 0; i < alerts->count; i++)
-        alerts_doubt(store, alerts->items[i].labels, alerts->items[i].is_resolved);
-}
-
-bool group_are_noted(struct notify_group *n, const struct notify_alerts *alerts, struct waiter *w)
-{
-    struct alerts *store = group_from_notify(n)->dispatcher->opt.alerts;
-    for (size_t i = 0; i < alerts->count; i++) {
-        const struct notify_alert *a = &alerts->items[i];
-        if (!a->is_noted)
-            alerts_note(store, a->labels, a->is_resolved);
+    for (size_t i = g->entry_count; i < count; i++, rerouted++) {
+        refs->alerts[i] = alert_ref(rerouted->alert);
+        ret->items[i] = show(g, rerouted->alert, rerouted->hash, now);
+        ret->items[i].only_for = rerouted->record;
     }
-    return alerts_are_durable(store, w);
 }
 
 void group_release(struct notify_group *n, struct notify_alerts *alerts)
 {
     (void)n;
-    struct held *held = alerts->held;
-    for (size_t i = 0; held && i < held->count; i++)
-        alert_unref(held->alerts[i]);
+    struct alert_refs *refs = alerts->refs;
+    for (size_t i = 0; i < refs->count; i++)
+        alert_unref(refs->alerts[i]);
     arena_done(&alerts->mem);
     *alerts = (struct notify_alerts){0};
 }
@@ -138,16 +129,11 @@ const struct notify_group *group_notify(const struct group *g)
     return &g->notify;
 }
 
-mono_ns group_next_tick(const struct group *g)
-{
-    return timer_is_set(&g->timer) ? timer_deadline(&g->timer) : 0;
-}
-
 struct alert_mark *group_alert_mark(struct group *g, const struct labels *labels)
 {
-    struct member *m = g->marked_next < g->member_count ? g->members[g->marked_next] : NULL;
+    struct group_entry *m = g->marked_next < g->entry_count ? g->entries[g->marked_next] : NULL;
     if (!m || m->alert->labels != labels)
-        m = group_find_member(g, labels);
+        m = group_find_entry(g, labels);
     g->marked_next = m ? m->at + 1 : 0;
     return m ? &m->mark : NULL;
 }
@@ -155,20 +141,20 @@ struct alert_mark *group_alert_mark(struct group *g, const struct labels *labels
 void group_count_alerts(const struct group *g, time_ns now, size_t ret[ALERT_STATE_COUNT])
 {
     memset(ret, 0, ALERT_STATE_COUNT * sizeof(*ret));
-    for (size_t i = 0; i < g->member_count; i++) {
-        if (!alert_is_resolved(g->members[i]->alert, now))
-            ret[alert_mark_state(&g->members[i]->mark)]++;
+    for (size_t i = 0; i < g->entry_count; i++) {
+        if (!alert_is_resolved(g->entries[i]->alert, now))
+            ret[alert_mark_state(&g->entries[i]->mark)]++;
     }
 }
 
 size_t group_alert_count(const struct group *g)
 {
-    return g->member_count;
+    return g->entry_count;
 }
 
 struct group_alert group_alert_at(struct group *g, size_t i)
 {
-    assert(i < g->member_count);
+    assert(i < g->entry_count);
     group_sort(g);
-    return (struct group_alert){g->members[i]->alert, g->members[i]->mark};
+    return (struct group_alert){g->entries[i]->alert, g->entries[i]->mark};
 }

@@ -238,7 +238,7 @@ static const struct alert *first_firing(struct list *sources, time_ns now)
 {
     while (!list_is_empty(sources)) {
         const struct source *source = list_item(sources->next, struct source, node);
-        if (!alert_is_resolved(source->known->alert, now))
+        if (alert_inhibits(source->known->alert, now))
             return source->known->alert;
         list_remove(sources->next);
     }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/marker.h"
 
-#include "alertmanager/dispatch.h"
-
 str alert_state_str(enum alert_state s)
 {
     switch (s) {
@@ -16,94 +14,4 @@ str alert_state_str(enum alert_state s)
         break;
     }
     return S("");
-}
-
-// ---- alerts ------------------------------------------------------------------------------------
-
-static bool is_inhibited(void *owner, struct notify_group *group, const struct labels *labels)
-{
-    const struct muting *m = owner;
-    bool hit = m->inhibitor && inhibitor_mutes(m->inhibitor, labels, env_now(m->env), NULL);
-    struct alert_mark *mark = group_alert_mark(group_from_notify(group), labels);
-    if (mark) {
-        mark->is_seen = true;
-        mark->is_inhibited = hit;
-    }
-    return hit;
-}
-
-static bool is_silenced(void *owner, struct notify_group *group, const struct labels *labels)
-{
-    const struct muting *m = owner;
-    bool hit = m->is_silenced && m->is_silenced(m->silences, labels);
-    struct alert_mark *mark = group_alert_mark(group_from_notify(group), labels);
-    if (mark) {
-        mark->is_seen = true;
-        mark->is_silenced = hit;
-    }
-    return hit;
-}
-
-// ---- groups ------------------------------------------------------------------------------------
-
-static bool is_in_any(const struct named_interval *const *intervals, size_t count, struct env *env,
-                      time_ns now)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (named_interval_contains(intervals[i], env, now))
-            return true;
-    }
-    return false;
-}
-
-bool muting_is_inactive(const struct route *r, struct env *env, time_ns now)
-{
-    return r->active_names.count > 0 &&
-           !is_in_any(r->active_intervals, r->active_names.count, env, now);
-}
-
-bool muting_is_on(const struct route *r, struct env *env, time_ns now)
-{
-    return muting_is_inactive(r, env, now) ||
-           is_in_any(r->mute_intervals, r->mute_names.count, env, now);
-}
-
-struct str_list muting_intervals(const struct route *r, struct env *env, time_ns now,
-                                 struct arena *mem)
-{
-    size_t inactive = muting_is_inactive(r, env, now) ? r->active_names.count : 0, count = inactive;
-    for (size_t i = 0; i < r->mute_names.count; i++)
-        count += named_interval_count(r->mute_intervals[i], env, now);
-    struct str_list names = {.items = arena_array(mem, str, count)};
-    for (size_t i = 0; i < inactive; i++)
-        names.items[names.count++] = r->active_names.items[i];
-    for (size_t i = 0; i < r->mute_names.count; i++) {
-        for (size_t n = named_interval_count(r->mute_intervals[i], env, now); n > 0; n--)
-            names.items[names.count++] = r->mute_names.items[i];
-    }
-    return names;
-}
-
-static bool is_inactive(void *owner, struct notify_group *group, time_ns now)
-{
-    const struct muting *m = owner;
-    return muting_is_inactive(group_route(group_from_notify(group)), m->env, now);
-}
-
-static bool is_time_muted(void *owner, struct notify_group *group, time_ns now)
-{
-    const struct muting *m = owner;
-    const struct route *r = group_route(group_from_notify(group));
-    return is_in_any(r->mute_intervals, r->mute_names.count, m->env, now);
-}
-
-struct notify_muters muting_muters(struct muting *m)
-{
-    return (struct notify_muters){
-        .owner = m,
-        .is_inhibited = is_inhibited,
-        .is_silenced = is_silenced,
-        .is_inactive = is_inactive,
-        .is_time_muted = is_time_muted,
-    };
 }

@@ -202,7 +202,6 @@ static void collect_dispatcher(struct am *am)
     const struct dispatch_stats *s = &am->dispatch_stats;
     if (am->runtime)
         metric_set(m->groups, (double)dispatcher_group_count(am->runtime->dispatcher));
-    metric_set(m->group_limit_reached, (double)s->group_limit_reached);
     m->alert_processing->count = s->alerts;
     m->alert_processing->sum = s->alert_seconds;
 }
@@ -259,9 +258,8 @@ static void register_dispatcher(struct am_metrics *m)
                        "alertmanager_dispatcher_alert_processing_duration_seconds",
                        "Time to put an alert into its groups, in seconds.", "", NULL, 0),
         NULL);
-    m->group_limit_reached =
-        metrics_counter(r, "alertmanager_dispatcher_aggregation_group_limit_reached_total",
-                        "Groups not made because there were too many.");
+    metrics_counter(r, "alertmanager_dispatcher_aggregation_group_limit_reached_total",
+                    "Groups not made because there were too many.");
     // Groups are made by one thread: there is nothing to retry and nothing is given up.
     metrics_counter(r, "alertmanager_dispatcher_aggregation_group_creation_retries_total",
                     "Retries to make a group because another thread was making it.");

@@ -35,14 +35,14 @@ struct am_metrics {
     const size_t *counted_alerts; // by state, for the exposition under way; NULL: not counted yet
     struct alerts_subscriber limit_subscriber;
 
-    struct metric *groups, *group_limit_reached;
+    struct metric *groups;
     struct histogram *alert_processing;
 
     struct map counted; // struct counted_integration
     struct metric_family *notifications, *notifications_failed, *notification_requests,
         *notification_requests_failed, *notification_latency, *suppressed, *failed_texts;
     struct metric *claims_held, *claims_waited_for, *claims_lapsed, *claims_dropped;
-    struct metric *suspected_duplicates;
+    struct metric *suspected_duplicates, *given_up, *ledger_records;
 
     // metrics_states.c
     struct state_metrics nflog, silences;
@@ -50,7 +50,7 @@ struct am_metrics {
     struct metric *silence_gc_errors, *compile_errors_index, *compile_errors_load;
     struct metric *silences_scanned, *silences_skipped;
     struct metric *silence_sizes[3];
-    struct metric *journal_bytes[3], *journal_errors[3], *journal_broken[3];
+    struct metric *journal_bytes[4], *journal_errors[4], *journal_broken[4];
     struct metric *unconfirmed, *not_durable;
 
     struct metric *troubles[TROUBLE_KIND_COUNT];

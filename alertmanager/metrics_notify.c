@@ -130,6 +130,8 @@ void am_metrics_collect_notifications(struct am *am)
     metric_set(m->claims_lapsed, (double)am->claims.stats.lapsed);
     metric_set(m->claims_dropped, (double)am->claims.stats.dropped);
     metric_set(m->suspected_duplicates, (double)am->suspected_duplicates);
+    metric_set(m->given_up, (double)am->ledger.given_up);
+    metric_set(m->ledger_records, am->ledger.records.count);
 }
 
 void am_metrics_register_notifications(struct am_metrics *m)
@@ -171,6 +173,12 @@ void am_metrics_register_notifications(struct am_metrics *m)
                         "Of these, times that the other member was not heard of any more.");
     m->claims_dropped = metrics_counter(all, "tocsin_claims_dropped_total",
                                         "Claims not made or not heard because of a limit.");
+    m->given_up = metrics_counter(
+        all, "tocsin_notifications_given_up_total",
+        "Resolved alerts whose notification could not be delivered in time, once per destination.");
+    m->ledger_records =
+        metrics_gauge(all, "tocsin_ledger_records",
+                      "Pairs of group and destination whose delivery state is kept.");
     m->suspected_duplicates = metrics_counter(
         m->registry, "tocsin_notifications_suspected_duplicates_total",
         "Notifications of this member that another one seems to have sent again, soon after it.");

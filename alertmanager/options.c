@@ -67,6 +67,8 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
         F("dispatch.start-delay", FLAG_DUR, dispatch_start_delay, "0s",
           "Least time between the start and the first notification: the rule evaluators' resend "
           "delay."),
+        F("dispatch.give-up-after", FLAG_DUR, dispatch_give_up_after, "1h",
+          "How long after an alert has resolved its undelivered firing notification is retried."),
         F("web.systemd-socket", FLAG_BOOL, web_systemd_socket, "false",
           "Take listeners from systemd's socket activation."),
         F("web.listen-address", FLAG_STRS, web_listen, ":9093",
@@ -179,6 +181,7 @@ static bool set_feature(struct am_features *f, str name, struct err *err)
         {"utf8-strict-mode", &f->utf8_strict_mode},
         {"auto-gomemlimit", &f->auto_gomemlimit},
         {"event-recorder", &f->event_recorder},
+        {"muted-alerts-in-nflog", &f->muted_alerts_in_nflog},
     };
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {
         if (!str_eq(name, str_c(known[i].name)))
@@ -241,6 +244,7 @@ bool am_options_check(struct am_options *o, struct err *err)
         {"MaintenanceInterval", o->data_maintenance_interval, false},
         {"AlertGCInterval", o->alerts_gc_interval, false},
         {"DispatchMaintenanceInterval", o->dispatch_maintenance_interval, false},
+        {"DispatchGiveUpAfter", o->dispatch_give_up_after, false},
         {"PeerTimeout", o->cluster_peer_timeout, true},
         {"PeersResolveTimeout", o->cluster_resolve_timeout, true},
         {"GossipInterval", o->cluster_gossip_interval, true},

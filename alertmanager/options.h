@@ -7,7 +7,7 @@
 
 struct am_features {
     bool alert_names_in_metrics, receiver_name_in_metrics, group_key_in_metrics;
-    bool classic_mode, utf8_strict_mode, auto_gomemlimit, event_recorder;
+    bool classic_mode, utf8_strict_mode, auto_gomemlimit, event_recorder, muted_alerts_in_nflog;
 };
 
 #define AM_SOCKETS_FIRST 3 // SD_LISTEN_FDS_START
@@ -22,7 +22,7 @@ struct am_options {
     bool log_silences;
     dur_ns alerts_gc_interval;
     int64_t alerts_per_name_limit;
-    dur_ns dispatch_maintenance_interval, dispatch_start_delay;
+    dur_ns dispatch_maintenance_interval, dispatch_start_delay, dispatch_give_up_after;
 
     bool web_systemd_socket;
     struct flag_strs web_listen;

@@ -86,7 +86,7 @@ static void round_end(struct cluster *c)
     dur_ns spacing = MIN(mul_saturated(took, CATCH_UP_SHARE), c->options.peer_timeout / 4);
     u->not_before = add_saturated(u->started, MAX(CATCH_UP_SPACING, spacing));
     u->is_running = false;
-    waiters_tell(&u->running);
+    waiters_wake(&u->running);
     round_schedule(c);
 }
 

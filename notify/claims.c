@@ -2,16 +2,14 @@
 #include "notify/claims.h"
 
 #include "base/core/alloc.h"
-#include "base/core/hash.h"
 #include "base/text/pb_wire.h"
 
-// Another member's claim. Of several for the same key the one that goes first is kept.
-struct others_claim {
+// A peer's claim. Of several for the same key the one that goes first is kept.
+struct peer_claim {
     uint64_t key;
     str owner; // its name; heap
     enum claim_state state;
     uint32_t failures;
-    struct claim_says says;
     mono_ns until;
     struct list waiters;
 };
@@ -43,16 +41,16 @@ static void flush(struct claims *all)
         all->stats.dropped++;
 }
 
-static void tell(struct claims *all, struct claim *c)
+static void announce(struct claims *all, struct claim *c)
 {
     defer(buf_done) struct buf one = {0};
-    claim_record_put(&one, &(struct claim_record){c->key, c->state, c->failures, c->says});
+    claim_record_put(&one, &(struct claim_record){c->key, c->state, c->failures});
     if (all->records.n + one.n + all->name.n > CLAIM_MESSAGE_BYTES)
         flush(all);
     if (all->records.n == 0)
         env_timer_after(all->env, &all->spread_timer, CLAIM_SPREAD);
     pb_put_value(&all->records, PB_TAG(CLAIM, PB_BYTES), buf_str(&one));
-    c->told_at = env_mono(all->env);
+    c->announced_at = env_mono(all->env);
 }
 
 static void on_spread(void *owner)
@@ -64,7 +62,7 @@ static void on_spread(void *owner)
 
 static bool others_has_key(const void *item, const void *key)
 {
-    return ((const struct others_claim *)item)->key == *(const uint64_t *)key;
+    return ((const struct peer_claim *)item)->key == *(const uint64_t *)key;
 }
 
 static bool ours_has_key(const void *item, const void *key)
@@ -72,7 +70,7 @@ static bool ours_has_key(const void *item, const void *key)
     return ((const struct claim *)item)->key == *(const uint64_t *)key;
 }
 
-static void others_end(struct claims *all, struct others_claim *o, bool has_lapsed)
+static void others_end(struct claims *all, struct peer_claim *o, bool has_lapsed)
 {
     list_each (node, &o->waiters) {
         struct claim *c = container_of(node, struct claim, waiter.node);
@@ -80,13 +78,12 @@ static void others_end(struct claims *all, struct others_claim *o, bool has_laps
         all->stats.lapsed += has_lapsed;
     }
     map_remove_item(&all->others, o->key, o);
-    waiters_tell(&o->waiters);
-    claim_says_replace(&o->says, (struct claim_says){0});
+    waiters_wake(&o->waiters);
     mem_free((char *)o->owner.p);
     mem_free(o);
 }
 
-// Each time all claims are looked at: not for one after another.
+// on_timer scans every claim, so wake-ups are at least CLAIM_SPREAD apart.
 static void wake_at(struct claims *all, mono_ns at)
 {
     at = MAX(at, env_mono(all->env) + CLAIM_SPREAD);
@@ -99,27 +96,20 @@ static bool goes_before(uint32_t failures, str name, uint32_t than_failures, str
     return failures != than_failures ? failures < than_failures : str_cmp(name, than_name) < 0;
 }
 
-static void others_take(struct claims *all, struct others_claim *o, str owner,
+static void others_take(struct claims *all, struct peer_claim *o, str owner,
                         const struct claim_record *h)
 {
-    bool is_another = !str_eq(o->owner, owner);
-    if (is_another) {
+    if (!str_eq(o->owner, owner)) {
         mem_free((char *)o->owner.p);
         o->owner = str_from(mem_dup(owner), owner.n);
-    }
-    if (!claim_says_eq(&o->says, &h->says)) {
-        claim_says_replace(&o->says, claim_says_copy(&h->says));
-        is_another = true;
     }
     o->state = h->state;
     o->failures = h->failures;
     o->until = env_mono(all->env) + (o->state == CLAIM_HELD ? CLAIM_LEASE : 2 * CLAIM_WINDOW);
     wake_at(all, o->until);
-    if (is_another)
-        waiters_tell(&o->waiters); // it may say less
 }
 
-static bool is_better(const struct claim_record *h, str owner, const struct others_claim *than)
+static bool is_better(const struct claim_record *h, str owner, const struct peer_claim *than)
 {
     if (h->state != than->state)
         return h->state > than->state;
@@ -128,7 +118,7 @@ static bool is_better(const struct claim_record *h, str owner, const struct othe
 
 static void hear_one(struct claims *all, str owner, const struct claim_record *h)
 {
-    struct others_claim *o = map_find(&all->others, h->key, others_has_key, &h->key);
+    struct peer_claim *o = map_find(&all->others, h->key, others_has_key, &h->key);
     bool is_theirs = o && str_eq(o->owner, owner);
     if (h->state == CLAIM_RELEASED) {
         if (is_theirs)
@@ -137,7 +127,7 @@ static void hear_one(struct claims *all, str owner, const struct claim_record *h
     }
     struct claim *ours = map_find(&all->ours, h->key, ours_has_key, &h->key);
     if (ours && ours->state == CLAIM_HELD && h->state == CLAIM_WANTED)
-        tell(all, ours); // it has not heard of us
+        announce(all, ours); // it has not heard of us
     if (o && !is_theirs && !is_better(h, owner, o))
         return;
     if (!o) {
@@ -145,7 +135,7 @@ static void hear_one(struct claims *all, str owner, const struct claim_record *h
             all->stats.dropped++;
             return;
         }
-        o = mem_new(struct others_claim);
+        o = mem_new(struct peer_claim);
         o->key = h->key;
         list_init(&o->waiters);
         map_insert(&all->others, o->key, o);
@@ -181,20 +171,19 @@ bool claims_hear(struct claims *all, str message, struct err *err)
 static void forget(struct claim *c)
 {
     map_remove_item(&c->all->ours, c->key, c);
-    claim_says_replace(&c->says, (struct claim_says){0});
     c->state = CLAIM_RELEASED;
 }
 
-// Who was frozen for a lease has nothing any more: the others have gone on.
+// A process that was paused for a whole lease has lost its claims: the peers have continued.
 static bool is_lost(const struct claim *c)
 {
-    return env_mono(c->all->env) - c->told_at >= CLAIM_LEASE;
+    return env_mono(c->all->env) - c->announced_at >= CLAIM_LEASE;
 }
 
-// Who holds it answers each time: so it is asked for, too, and one lost packet matters little.
-static mono_ns next_telling(const struct claim *c)
+// A wanted claim is resent often and its holder replies to each, so one lost packet is harmless.
+static mono_ns next_announcement(const struct claim *c)
 {
-    return c->told_at + (c->state == CLAIM_HELD ? CLAIM_RENEWAL : CLAIM_ASKING);
+    return c->announced_at + (c->state == CLAIM_HELD ? CLAIM_RENEWAL : CLAIM_ASKING);
 }
 
 static void on_timer(void *owner)
@@ -206,11 +195,11 @@ static void on_timer(void *owner)
             forget(c);
             continue;
         }
-        if (now >= next_telling(c))
-            tell(all, c);
-        wake_at(all, next_telling(c));
+        if (now >= next_announcement(c))
+            announce(all, c);
+        wake_at(all, next_announcement(c));
     }
-    map_each (struct others_claim, o, &all->others) {
+    map_each (struct peer_claim, o, &all->others) {
         if (o->until > now) {
             wake_at(all, o->until);
             continue;
@@ -221,29 +210,14 @@ static void on_timer(void *owner)
 
 // ---- ours --------------------------------------------------------------------------------------
 
-uint64_t claim_key(const struct notify_log_key *key)
-{
-    const uint8_t end = 0xff, idx[] = {(uint8_t)key->idx, (uint8_t)(key->idx >> 8)};
-    const str parts[] = {key->group_key, key->receiver, key->integration};
-    struct xxh64 x;
-    xxh64_init(&x);
-    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
-        xxh64_update(&x, parts[i]);
-        xxh64_update(&x, str_from(&end, 1));
-    }
-    xxh64_update(&x, str_from(idx, sizeof(idx)));
-    return xxh64_digest(&x);
-}
-
 static size_t listeners(const struct claims *all, size_t *ret_ahead)
 {
     *ret_ahead = 0;
     return all && all->out.count ? all->out.count(all->out.owner, ret_ahead) : 0;
 }
 
-// Who comes later waits. Two that came at the same moment, and hear of each other only now, agree
-// on one of them.
-static bool stands_in_our_way(const struct claim *c, const struct others_claim *o)
+// The later claim waits. Two claims of the same moment are ordered alike by both peers.
+static bool stands_in_our_way(const struct claim *c, const struct peer_claim *o)
 {
     if (o->until <= env_mono(c->all->env) || o->state < c->state)
         return false;
@@ -251,44 +225,40 @@ static bool stands_in_our_way(const struct claim *c, const struct others_claim *
            goes_before(o->failures, o->owner, c->failures, c->all->name);
 }
 
-// Who has tried in this flush need not try again at its end; the next flush begins anew.
-static mono_ns patience(const struct claim *c, mono_ns turn_at, mono_ns deadline)
+// A delivery makes at least one attempt before its deadline.
+static mono_ns patience(const struct claim *c, struct claim_wait wait)
 {
-    mono_ns end = add_saturated(turn_at, CLAIM_PATIENCE);
-    return c->failures > 0 ? end : MIN(end, deadline - CLAIM_LAST_CALL);
+    mono_ns end = add_saturated(wait.ready_at, CLAIM_PATIENCE);
+    return c->failures > 0 ? end : MIN(end, wait.deadline - CLAIM_LAST_CALL);
 }
 
 // The claim to wait behind, or NULL.
-static struct others_claim *in_our_way(const struct claim *c, const struct news *news,
-                                       mono_ns turn_at, mono_ns deadline)
+static struct peer_claim *in_our_way(const struct claim *c, struct claim_wait wait)
 {
     const struct claims *all = c->all;
-    if (!all || all->others.count == 0 || env_mono(all->env) >= patience(c, turn_at, deadline))
+    if (!all || all->others.count == 0 || env_mono(all->env) >= patience(c, wait))
         return NULL;
-    struct others_claim *o = map_find(&all->others, c->key, others_has_key, &c->key);
-    bool is_in_our_way =
-        o && stands_in_our_way(c, o) && claim_says_cover(&o->says, news, c->send_resolved);
-    return is_in_our_way ? o : NULL;
+    struct peer_claim *o = map_find(&all->others, c->key, others_has_key, &c->key);
+    return o && stands_in_our_way(c, o) ? o : NULL;
 }
 
-mono_ns claim_must_wait(struct claim *c, const struct news *news, mono_ns turn_at, mono_ns deadline)
+mono_ns claim_must_wait(struct claim *c, struct claim_wait wait)
 {
     list_remove(&c->waiter.node);
     if (c->state == CLAIM_HELD && is_lost(c))
         forget(c);
-    struct others_claim *o = in_our_way(c, news, turn_at, deadline);
+    struct peer_claim *o = in_our_way(c, wait);
     if (!o)
         return 0;
     claim_end(c);
     c->all->stats.waits++;
     list_append(&o->waiters, &c->waiter.node);
-    return patience(c, turn_at, deadline);
+    return patience(c, wait);
 }
 
-bool claim_is_beaten(const struct claim *c, const struct news *news, mono_ns turn_at,
-                     mono_ns deadline)
+bool claim_is_beaten(const struct claim *c, struct claim_wait wait)
 {
-    return in_our_way(c, news, turn_at, deadline) != NULL;
+    return in_our_way(c, wait) != NULL;
 }
 
 static void become(struct claim *c, enum claim_state state)
@@ -296,11 +266,11 @@ static void become(struct claim *c, enum claim_state state)
     c->state = state;
     c->since = env_mono(c->all->env);
     c->failures_now = 0;
-    tell(c->all, c);
-    wake_at(c->all, next_telling(c));
+    announce(c->all, c);
+    wake_at(c->all, next_announcement(c));
 }
 
-dur_ns claim_take(struct claim *c, const struct news *news)
+dur_ns claim_take(struct claim *c)
 {
     size_t ahead;
     if (listeners(c->all, &ahead) == 0)
@@ -311,18 +281,22 @@ dur_ns claim_take(struct claim *c, const struct news *news)
             return 0;
         }
         map_insert(&c->all->ours, c->key, c);
-        c->says = claim_says_from(news);
         bool is_first = ahead == 0 && c->failures == 0; // nobody could object
         become(c, is_first ? CLAIM_HELD : CLAIM_WANTED);
         return is_first ? 0 : CLAIM_WINDOW;
     }
-    claim_says_replace(&c->says, claim_says_from(news));
     if (c->state == CLAIM_HELD)
         return 0;
     dur_ns left = c->since + CLAIM_WINDOW - env_mono(c->all->env);
     if (left <= 0)
         become(c, CLAIM_HELD);
     return MAX(left, 0);
+}
+
+void claim_resume(struct claim *c)
+{
+    if (c->state == CLAIM_RELEASED && claim_take(c) > 0)
+        become(c, CLAIM_HELD);
 }
 
 mono_ns claim_failed(struct claim *c, mono_ns next_at)
@@ -341,6 +315,7 @@ void claim_delivered(struct claim *c)
 {
     if (c->state != CLAIM_RELEASED)
         forget(c);
+    c->failures = 0;
 }
 
 void claim_end(struct claim *c)
@@ -349,7 +324,7 @@ void claim_end(struct claim *c)
     if (c->state == CLAIM_RELEASED)
         return;
     forget(c);
-    tell(c->all, c);
+    announce(c->all, c);
 }
 
 // ---- life --------------------------------------------------------------------------------------
@@ -373,7 +348,7 @@ void claims_done(struct claims *all)
     assert(all->ours.count == 0);
     env_timer_cancel(all->env, &all->timer);
     env_timer_cancel(all->env, &all->spread_timer);
-    map_each (struct others_claim, o, &all->others)
+    map_each (struct peer_claim, o, &all->others)
         others_end(all, o, true);
     map_done(&all->ours);
     map_done(&all->others);

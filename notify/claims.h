@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// claims.h: saying that one is telling a group's news, so that other members wait for the outcome.
+// claims.h: a peer announces that it is sending for a group and destination, and the others wait.
 //
-// The log says what was told. Nothing in it says what is being told: where a receiver answers more
-// slowly than the peer timeout, or fails for a while and then recovers, each member would send. So
-// who sends claims it, with what it says, and the others wait behind the claim:
+// The notification log says what was sent, not what is being sent. With a receiver that is slower
+// than the peer timeout, or that recovers from a failure, every peer would send, and a "resolved"
+// could overtake a "firing". So the sender takes a claim:
 //
-//              reason to tell ─► does a claim stand in our way? ──yes──► wait, then look afresh
+//              reason to send ─► does a claim stand in our way? ──yes──► wait, then look afresh
 //                                         │ no                             ▲  ▲  ▲  ▲
 //   a better claim within CLAIM_WINDOW ◄─ WANTED                           │  │  │  │
 //                                         │                                │  │  │  │
@@ -25,13 +25,10 @@
 // each flush, CLAIM_LAST_CALL before its deadline. That is within upstream's own worst case, where
 // a message may be as late as the deadline: max(group_interval, 10 s) + position × peer timeout.
 //
-// A claim that says less than we would does not stand in our way. What it says travels as a Bloom
-// filter of at most CLAIM_SAYS_BYTES_MAX: now and then it seems to say more, and we wait in vain.
-//
 // Between members that know claims; without any there are neither messages nor waits. All may be
 // lost, late or doubled: then it is as if there were no claims, or we wait for a lease.
 // Thread: core. Wire: docs/wire/gossip.md. Memory: CLAIMS_MAX of ours and CLAIMS_MAX of others,
-// below 1 KiB each.
+// about 100 bytes each.
 #pragma once
 #include "base/core/map.h"
 #include "base/core/waiter.h"
@@ -82,38 +79,37 @@ void claims_init(struct claims *all, struct env *env);
 void claims_join(struct claims *all, const struct claims_out *out, str name, dur_ns peer_timeout);
 void claims_done(struct claims *all); // ours have ended
 
-// From another member. Errors: ERR_SYNTAX.
+// From a peer. Errors: ERR_SYNTAX.
 bool claims_hear(struct claims *all, str message, struct err *err);
 
 // Ours; embedded in the delivery. One whose `all` is NULL is nobody's business.
 struct claim {
     struct claims *all;
-    uint64_t key; // claim_key: the same on each member
-    bool send_resolved;
+    uint64_t key;         // notify_log_key_id
     struct waiter waiter; // on_done: the claim that we wait behind has changed or ended
     bool has_lapsed;      // it ended by itself: what its owner did may be in others' logs only
 
     enum claim_state state;
-    struct claim_says says;
-    mono_ns since, told_at; // taken; heard by the others
-    uint32_t failures;      // of all attempts
-    uint32_t failures_now;  // since it was taken
+    mono_ns since, announced_at; // taken; heard by the others
+    uint32_t failures;           // of all attempts
+    uint32_t failures_now;       // since it was taken
 };
 
-uint64_t claim_key(const struct notify_log_key *key);
+struct claim_wait {
+    mono_ns ready_at; // since when the delivery could send if there were no claims
+    mono_ns deadline; // of its flush
+};
 
-// Does another member's claim cover these news? Returns until when to wait behind it at most; 0: it
-// is our turn. turn_at: since when it would be ours without claims. deadline: the flush's.
-mono_ns claim_must_wait(struct claim *c, const struct news *news, mono_ns turn_at,
-                        mono_ns deadline);
-
-// The same question about one that is ours, while the request has yet to leave.
-bool claim_is_beaten(const struct claim *c, const struct news *news, mono_ns turn_at,
-                     mono_ns deadline);
+// Until when to wait for a peer's claim at most; 0: there is none to wait for.
+mono_ns claim_must_wait(struct claim *c, struct claim_wait wait);
+// The same question without waiting, for a request that is about to be written.
+bool claim_is_beaten(const struct claim *c, struct claim_wait wait);
 
 // Before an attempt: makes it ours. Not 0: to be called again after that time, if nothing stands in
 // the way by then.
-dur_ns claim_take(struct claim *c, const struct news *news);
+dur_ns claim_take(struct claim *c);
+// A request that was handed over has connected after all, and is not beaten: holds the claim again.
+void claim_resume(struct claim *c);
 
 // An attempt has failed, the next one may be made at next_at. Returns when it is to be made: later
 // where others have their turn first.

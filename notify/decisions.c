@@ -51,26 +51,12 @@ static bool has_key(const void *item, const void *key)
     return notify_log_key_eq(&((const struct decided *)item)->key, key);
 }
 
-static str put_text(char **at, str text)
-{
-    str copy = str_from(*at, text.n);
-    if (text.n)
-        memcpy(*at, text.p, text.n);
-    *at += text.n;
-    return copy;
-}
-
 static struct decided *decided_new(const struct notify_log_key *key, const struct labels *labels,
                                    uint64_t hash)
 {
-    size_t bytes = key->group_key.n + key->receiver.n + key->integration.n;
-    struct decided *d = mem_zalloc(sizeof(*d) + bytes);
-    char *at = d->texts;
+    struct decided *d = mem_zalloc(sizeof(*d) + notify_log_key_bytes(key));
     d->hash = hash;
-    d->key.group_key = put_text(&at, key->group_key);
-    d->key.receiver = put_text(&at, key->receiver);
-    d->key.integration = put_text(&at, key->integration);
-    d->key.idx = key->idx;
+    d->key = notify_log_key_copy(key, d->texts);
     d->group_labels = labels ? labels_ref((struct labels *)labels) : NULL;
     return d;
 }
@@ -130,9 +116,9 @@ static void append(struct decided *d, const struct decision *what)
     d->items[d->count++] = *what;
 }
 
-void decisions_note(struct decisions *all, const struct notify_log_key *key,
-                    const struct labels *group_labels, const struct decision *what,
-                    const struct err *why)
+void decisions_record(struct decisions *all, const struct notify_log_key *key,
+                      const struct labels *group_labels, const struct decision *what,
+                      const struct err *why)
 {
     struct decided *d = all ? find_or_add(all, key, group_labels, what->kind) : NULL;
     if (!d)
@@ -163,17 +149,17 @@ void decisions_note(struct decisions *all, const struct notify_log_key *key,
     list_append(&all->by_news, &d->node);
 }
 
-void decisions_note_told(struct decisions *all, const struct decision *what,
-                         const struct decided_message *m)
+void decisions_record_sent(struct decisions *all, const struct decision *what,
+                           const struct decided_message *m)
 {
     struct notify_log_key key = notify_log_key_of(m->group, m->integration);
-    decisions_note(all, &key, m->group->group_labels, what, NULL);
+    decisions_record(all, &key, m->group->group_labels, what, NULL);
     if (all && all->listener.on_told)
         all->listener.on_told(all->listener.owner, m);
 }
 
-void decisions_note_muted(struct decisions *all, const struct labels *alert,
-                          enum notify_suppression how)
+void decisions_record_muted(struct decisions *all, const struct labels *alert,
+                            enum notify_suppression how)
 {
     if (all && all->listener.on_muted)
         all->listener.on_muted(all->listener.owner, alert, how);

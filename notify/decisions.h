@@ -89,12 +89,12 @@ void decisions_done(struct decisions *all);
 
 // Told by the pipeline and, of peers, by the notification log. `all` may be NULL: nobody wants to
 // know. `at` and `times` are set here, `since` where it is 0; the error is copied.
-void decisions_note(struct decisions *all, const struct notify_log_key *key,
-                    const struct labels *group_labels, const struct decision *what,
-                    const struct err *why);
+void decisions_record(struct decisions *all, const struct notify_log_key *key,
+                      const struct labels *group_labels, const struct decision *what,
+                      const struct err *why);
 // The same for DECISION_TOLD, of which the listener hears.
-void decisions_note_told(struct decisions *all, const struct decision *what,
-                         const struct decided_message *m);
+void decisions_record_sent(struct decisions *all, const struct decision *what,
+                           const struct decided_message *m);
 // A flush has found an alert inhibited or silenced; its decisions will count it.
-void decisions_note_muted(struct decisions *all, const struct labels *alert,
-                          enum notify_suppression how);
+void decisions_record_muted(struct decisions *all, const struct labels *alert,
+                            enum notify_suppression how);

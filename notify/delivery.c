@@ -1,456 +1,485 @@
 // SPDX-License-Identifier: Apache-2.0
-// A delivery's life: its turn, what the log and the others say, and what there is to tell.
+// A delivery's life, and what it waits for before a request.
 #include "base/core/alloc.h"
 #include "notify/delivery_internal.h"
+#include "notify/ledger/ledger_log.h"
 
-void delivery_clear(struct delivery *d)
+#define INTENT_WAIT_MAX   DUR_SECONDS(1) // a slow disk must not hold back a notification
+#define INTENT_WAITS_MAX  2              // the alerts may have changed during the first
+#define PEER_REQUESTS_MAX 2 // of a peer in a row that are waited for: a backlog takes two
+#define PAUSES_MAX        2 // a process short of CPU pauses all the time
+
+#define NEW_FIRING_ROLES   (ROLE_BIT(ROLE_NEW_FIRING) | ROLE_BIT(ROLE_LATE_FIRING))
+#define FIRING_ROLES       (NEW_FIRING_ROLES | ROLE_BIT(ROLE_FIRING))
+#define NEW_RESOLVED_ROLES (ROLE_BIT(ROLE_NEW_RESOLVED) | ROLE_BIT(ROLE_LATE_FIRING))
+
+struct step {
+    enum delivery_state state;
+    mono_ns until;
+};
+
+static const struct notify_cluster *cluster_of(const struct delivery *d)
 {
-    if (d->alerts.held || d->alerts.items)
-        d->group->release(d->group, &d->alerts);
-    d->alerts = (struct notify_alerts){0};
-    d->muting = (struct muting_at){0};
-    labels_unref(take(&d->route_labels));
-    arena_clear(&d->mem);
+    return &d->opt.pipeline->opt.cluster;
 }
 
-static void delivery_free(struct delivery *d)
+// ---- states ------------------------------------------------------------------------------------
+
+static bool is_waiting(enum delivery_state state)
 {
-    struct env *env = d->pipeline->opt.env;
-    env_timer_cancel(env, &d->timer);
-    env_timer_cancel(env, &d->deadline_timer);
-    list_remove(&d->waiter.node);
-    span_end(d->step);
-    span_end(d->retries);
+    return state < CONNECTING && state != MUTING;
+}
+
+static void clear_attempt(struct delivery *d)
+{
+    struct delivery_attempt *a = &d->attempt;
+    assert(!a->request);
+    if (!a->alerts.items)
+        return;
+    d->opt.group->release(d->opt.group, &a->alerts);
+    labels_unref(a->route_labels);
+    arena_done(&a->mem);
+    *a = (struct delivery_attempt){0};
+}
+
+void delivery_enter(struct delivery *d, enum delivery_state state, mono_ns until)
+{
+    assert((state >= AWAIT_RETRY) == (d->opt.record->sender == d));
+    assert((state == LOGGING) == (d->write != NULL));
+    assert(state >= AWAIT_RETRY || d->claim.state == CLAIM_RELEASED);
+    assert(state >= CONNECTING || !d->is_draining);
+    if (is_waiting(state) || state == LOGGING)
+        clear_attempt(d);
+    d->state = state;
+    until = state < CONNECTING ? MIN(until, d->opt.deadline) : until;
+    if (until == MONO_NEVER)
+        env_timer_cancel(delivery_env(d), &d->timer);
+    else
+        env_timer_set(delivery_env(d), &d->timer, until);
+}
+
+static void wake(void *owner)
+{
+    struct delivery *d = owner;
+    assert(is_waiting(d->state));
+    delivery_enter(d, d->state, env_mono(delivery_env(d)));
+}
+
+static void stop_being_sender(struct delivery *d)
+{
+    struct ledger_record *r = d->opt.record;
     claim_end(&d->claim);
-    map_remove_item(&d->pipeline->deliveries, d->key_hash, d);
-    delivery_clear(d);
-    arena_done(&d->mem);
-    mem_free(d->hashes);
-    sending_end(&d->sending);
-    mem_free(d);
-}
-
-void delivery_end(struct delivery *d, bool ok, struct err *err)
-{
-    if (ok)
-        outages_settled(d->pipeline->opt.outages, d->integration, d->group->group_key);
-    struct delivery_hooks hooks = d->hooks;
-    delivery_free(d);
-    hooks.on_done(hooks.owner, ok, err);
-}
-
-// Looked up each time: a reload may make new ones.
-struct notify_counters *delivery_counters(const struct delivery *d)
-{
-    const struct pipeline_options *opt = &d->pipeline->opt;
-    return opt->counters(opt->counters_owner, d->integration);
-}
-
-// Once for each time that it is counted as a notification.
-static void count_failure(struct delivery *d, enum notify_failure failure)
-{
-    if (d->is_counted)
-        delivery_counters(d)->failed[failure]++;
-    d->is_counted = false;
-}
-
-void delivery_fail(struct delivery *d, enum notify_failure failure, const char *how,
-                   const struct err *why)
-{
-    const struct integration *in = d->integration;
-    count_failure(d, failure);
-    struct err err = ERR_INIT;
-    err_set(&err, ERR_INVALID, "%.*s/%.*s[%u]: notify retry canceled %safter %u attempts: %.*s",
-            STR(in->receiver), STR(in->ops->name), in->idx, how, d->attempts, STR(err_str(why)));
-    span_fail(d->retries, err_str(why));
-    delivery_end(d, false, &err);
-}
-
-const struct notify_log_entry *delivery_entry(const struct delivery *d,
-                                              struct notify_log_entry *room)
-{
-    const struct notify_log *log = &d->pipeline->opt.log;
-    return log->find(log->owner, &d->sending.key, room) ? room : NULL;
-}
-
-// ---- what is decided, for people ---------------------------------------------------------------
-
-void delivery_note(const struct delivery *d, struct decision *what, const struct err *why)
-{
-    what->since = d->now;
-    decisions_note(d->pipeline->opt.decisions, &d->sending.key, d->group->group_labels, what, why);
-}
-
-// `alerts` is what muting has left.
-static void note_no_news(const struct delivery *d, const struct notify_alerts *alerts,
-                         const struct notify_log_entry *entry)
-{
-    struct decision what = {.kind = DECISION_NOTHING_NEW,
-                            .told_at = entry ? entry->timestamp : TIME_UNSET};
-    memcpy(what.muted, alerts->muted_by, sizeof(what.muted));
-    if (alerts->count == 0 && alerts->muted_count > 0)
-        what.kind = DECISION_MUTED;
-    delivery_note(d, &what, NULL);
-}
-
-static void note_turn(const struct delivery *d)
-{
-    if (d->position > 0)
-        delivery_note(d, &(struct decision){.kind = DECISION_WAITS_FOR_TURN, .turn = d->position},
-                      NULL);
-}
-
-// ---- looking at what there is to tell ----------------------------------------------------------
-
-// Is there a reason to say this, going by the log?
-static enum notify_reason compare(struct delivery *d, const struct news *news,
-                                  const struct notify_log_entry *entry)
-{
-    const struct dedup_input in = {
-        .entry = entry,
-        .repeat_interval = d->group->repeat_interval,
-        .send_resolved = d->integration->send_resolved,
-        .now = d->now,
-    };
-    return stage_dedup_news(&in, news, &d->mem);
-}
-
-// Does the log have what this delivery is about?
-bool delivery_is_told(struct delivery *d)
-{
-    struct notify_log_entry room;
-    return compare(d, &d->at_start, delivery_entry(d, &room)) == NOTIFY_NONE;
-}
-
-// A process that is short of processor time is paused all the time, and has to tell nevertheless.
-#define PAUSES_HEEDED_MAX 2
-
-bool delivery_has_slept_since(const struct delivery *d, mono_ns at)
-{
-    const struct notify_cluster *c = &d->pipeline->opt.cluster;
-    return d->pauses < PAUSES_HEEDED_MAX && c->woke_at && c->woke_at(c->owner) > at;
-}
-
-static void collect(struct delivery *d)
-{
-    struct pipeline *p = d->pipeline;
-    d->group->collect(d->group, env_now(p->opt.env), &d->alerts);
-    if (d->group->route_labels)
-        d->route_labels = d->group->route_labels(d->group, &d->alerts);
-}
-
-static enum notify_reason judge(struct delivery *d, const struct notify_log_entry *entry)
-{
-    stage_leave_out(&d->alerts, entry, &d->mem);
-    uint64_t *hashes = arena_array(&d->mem, uint64_t, d->alerts.count + 1);
-    d->in_message = news_from(&d->alerts, entry, hashes, &d->mem);
-    return d->alerts.count > 0 ? compare(d, &d->in_message, entry) : NOTIFY_NONE;
-}
-
-static void on_waited(void *owner)
-{
-    struct delivery *d = owner;
-    env_timer_after(d->pipeline->opt.env, &d->timer, 0);
-}
-
-static bool has_upstream_members(const struct notify_cluster *c)
-{
-    return c->old_news && c->old_news(c->owner) > 0;
-}
-
-// True: those in front of us are being asked first; then everything is looked at once more.
-static bool wait_for_peers(struct delivery *d)
-{
-    const struct notify_cluster *c = &d->pipeline->opt.cluster;
-    if (!c->is_caught_up || (d->has_caught_up && !delivery_has_slept_since(d, d->caught_up_at)))
-        return false;
-    d->pauses += d->has_caught_up;
-    d->has_caught_up = true;
-    d->caught_up_at = env_mono(d->pipeline->opt.env);
-    d->waiter = (struct waiter){.on_done = on_waited, .owner = d};
-    if (c->is_caught_up(c->owner, &d->waiter))
-        return false;
-    delivery_clear(d);
-    if (has_upstream_members(c)) // they hear no claim: the log must have it when their turn comes
-        env_timer_after(d->pipeline->opt.env, &d->timer, c->peer_timeout / 4);
-    return true;
-}
-
-#define NOTE_WAIT_MAX DUR_SECONDS(1) // a slow disk must not hold back a page
-#define NOTES_MAX     2              // news may have come during the first
-
-// True: what is to be told is being noted; then everything is looked at once more.
-static bool wait_for_note(struct delivery *d)
-{
-    if (!d->group->are_noted || d->notes == NOTES_MAX)
-        return false;
-    d->notes++;
-    d->waiter = (struct waiter){.on_done = on_waited, .owner = d};
-    if (d->group->are_noted(d->group, &d->alerts, &d->waiter))
-        return false;
-    delivery_clear(d);
-    env_timer_after(d->pipeline->opt.env, &d->timer, NOTE_WAIT_MAX);
-    return true;
-}
-
-// True: another member is telling these news.
-static bool wait_for_others_claim(struct delivery *d, const struct news *news)
-{
-    mono_ns until = claim_must_wait(&d->claim, news, d->turn_at, d->deadline);
-    if (until) {
-        delivery_note(d, &(struct decision){.kind = DECISION_WAITS_FOR_MEMBER}, NULL);
-        delivery_clear(d);
-        env_timer_set(d->pipeline->opt.env, &d->timer, until);
+    if (r->sender != d)
+        return;
+    r->sender = NULL;
+    ledger_intent_end(r);
+    list_each (node, &r->deliveries) {
+        struct delivery *other = list_item(node, struct delivery, in_record);
+        if (other != d && other->state == AWAIT_EARLIER)
+            wake(other);
     }
-    if (d->claim.has_lapsed)
-        d->claim.has_lapsed = d->has_caught_up = false;
-    return until != 0;
 }
 
-// True: the others may object first; then everything is looked at once more.
-static bool wait_for_own_claim(struct delivery *d)
+// ---- what the delivery is about ----------------------------------------------------------------
+
+static size_t select_hashes(const struct notify_alerts *alerts, unsigned roles, uint64_t *ret)
 {
-    dur_ns wait = claim_take(&d->claim, &d->in_message);
-    if (wait == 0)
-        return false;
-    delivery_clear(d);
-    env_timer_after(d->pipeline->opt.env, &d->timer, wait);
-    return true;
+    size_t count = 0;
+    for (size_t i = 0; i < alerts->total && roles; i++) {
+        if (!(roles & ROLE_BIT(alerts->items[i].role)))
+            continue;
+        if (ret)
+            ret[count] = alerts->items[i].hash;
+        count++;
+    }
+    return count;
 }
 
-static struct claim claim_of(struct delivery *d)
+void delivery_set_scope(struct delivery *d, const struct notify_alerts *alerts,
+                        unsigned firing_roles, unsigned resolved_roles)
 {
-    return (struct claim){
-        .all = d->pipeline->opt.claims,
-        .key = claim_key(&d->sending.key),
-        .send_resolved = d->integration->send_resolved,
-        .waiter = {.on_done = on_waited, .owner = d},
-    };
+    struct delivery_scope *s = &d->scope;
+    size_t count =
+        select_hashes(alerts, firing_roles, NULL) + select_hashes(alerts, resolved_roles, NULL);
+    *s = (struct delivery_scope){.firing = mem_resize(s->firing, count + 1, sizeof(*s->firing))};
+    s->firing_count = select_hashes(alerts, firing_roles, s->firing);
+    s->resolved = s->firing + s->firing_count;
+    s->resolved_count = select_hashes(alerts, resolved_roles, s->resolved);
 }
 
-// Goes on until the muted ones are off the list, then tells the rest if there is a reason.
-static void look(struct delivery *d)
+static bool is_firing_due(const struct delivery *d)
 {
-    d->state = DELIVERY_LOOKING;
-    if (!stage_mute(d->pipeline, d->group, d->now, &d->alerts, &d->muting, NULL)) {
-        env_timer_after(d->pipeline->opt.env, &d->timer, 0);
+    for (size_t i = 0; i < d->scope.firing_count; i++) {
+        const struct ledger_episode *e = ledger_episode(d->opt.record, d->scope.firing[i]);
+        if (episode_owes_firing(e) || e->state == EPISODE_OPEN)
+            return true;
+    }
+    return false;
+}
+
+static bool is_due(const struct delivery *d)
+{
+    const struct plan_input in = delivery_plan_input(&d->opt);
+    for (size_t i = 0; i < d->scope.resolved_count; i++) {
+        const struct ledger_episode *e = ledger_episode(in.record, d->scope.resolved[i]);
+        bool has_fired_again =
+            e->state == EPISODE_SENT && e->origin == ORIGIN_NEW_START && e->starts_at > d->opt.tick;
+        if (episode_is_open(e) && !has_fired_again)
+            return true;
+    }
+    return is_firing_due(d) || (d->scope.is_repeat && plan_is_repeat_due(&in));
+}
+
+// An entry under the group key of an old upstream version does not find its record by itself.
+static bool is_still_due(struct delivery *d)
+{
+    if (d->opt.group->group_key_alt.n > 0)
+        ledger_sync(d->opt.record, d->opt.group);
+    return is_due(d);
+}
+
+// ---- the waits ---------------------------------------------------------------------------------
+
+static bool has_paused_since(const struct delivery *d, mono_ns at)
+{
+    const struct notify_cluster *c = cluster_of(d);
+    return d->position.pauses < PAUSES_MAX && c->woke_at && c->woke_at(c->owner) > at;
+}
+
+static struct claim_wait claim_wait_of(const struct delivery *d)
+{
+    return (struct claim_wait){MAX(d->position.ready_at, d->retries.next_at), d->opt.deadline};
+}
+
+// Until when to wait for a peer that is sending; 0: no peer is.
+static mono_ns peer_claim_end(struct delivery *d)
+{
+    mono_ns until = claim_must_wait(&d->claim, claim_wait_of(d));
+    if (d->claim.has_lapsed) { // its owner may have logged the notification at other peers only
+        d->claim.has_lapsed = false;
+        d->position.asked_at = 0;
+    }
+    return until;
+}
+
+static void take_position(struct delivery *d, mono_ns now)
+{
+    struct delivery_position *p = &d->position;
+    p->position = pipeline_position(d->opt.pipeline);
+    p->ready_at = p->latest_at =
+        add_saturated(now, pipeline_position_wait(d->opt.pipeline, p->position));
+}
+
+// The first wait that is needed before the alerts are collected; MUTING: none.
+static struct step step_before_plan(struct delivery *d, mono_ns now)
+{
+    struct ledger_record *r = d->opt.record;
+    if (d->state == AWAIT_CLUSTER && !pipeline_is_settled(d->opt.pipeline)) {
+        cluster_of(d)->wait_settled(cluster_of(d)->owner, &d->waiter);
+        return (struct step){AWAIT_CLUSTER, MONO_NEVER};
+    }
+    if (d->state == AWAIT_CLUSTER)
+        take_position(d, now);
+    if (now < d->position.ready_at)
+        return (struct step){AWAIT_POSITION, d->position.ready_at};
+    if (r->sender && r->sender != d)
+        return (struct step){AWAIT_EARLIER, MONO_NEVER};
+    r->sender = d;
+    if (d->state == AWAIT_EARLIER) { // the time in the queue does not count
+        d->position.ready_at = d->position.latest_at = now;
+        d->opt.deadline = pipeline_deadline(d->opt.pipeline, d->opt.group);
+    }
+    d->retries.next_at = MAX(d->retries.next_at, r->retry_at);
+    if (now < d->retries.next_at)
+        return (struct step){AWAIT_RETRY, d->retries.next_at};
+    mono_ns until = peer_claim_end(d);
+    return until ? (struct step){AWAIT_PEER_CLAIM, until} : (struct step){MUTING, now};
+}
+
+static bool has_peer_state(struct delivery *d, mono_ns now)
+{
+    const struct notify_cluster *c = cluster_of(d);
+    struct delivery_position *p = &d->position;
+    if (!c->is_caught_up || (p->asked_at && !has_paused_since(d, p->asked_at)))
+        return true;
+    p->pauses += p->asked_at != 0;
+    p->asked_at = now;
+    return c->is_caught_up(c->owner, &d->waiter);
+}
+
+static bool has_durable_intent(struct delivery *d)
+{
+    if (d->retries.intent_waits == INTENT_WAITS_MAX ||
+        ledger_intent_is_durable(d->opt.record, &d->waiter))
+        return true;
+    d->retries.intent_waits++;
+    return false;
+}
+
+// The first wait that is needed once a notification is planned; CONNECTING: none.
+static struct step step_after_plan(struct delivery *d, mono_ns now)
+{
+    mono_ns until = peer_claim_end(d); // one may have come between two slices of muting
+    if (until)
+        return (struct step){AWAIT_PEER_CLAIM, until};
+    if (!has_peer_state(d, now)) {
+        // An upstream peer knows no claims: our entry must be logged before its own wait ends.
+        bool is_urgent = pipeline_stale_send_window(d->opt.pipeline) > 0;
+        return (struct step){AWAIT_PEER_STATE,
+                             is_urgent ? now + cluster_of(d)->peer_timeout / 4 : MONO_NEVER};
+    }
+    if (!has_durable_intent(d))
+        return (struct step){AWAIT_INTENT, now + INTENT_WAIT_MAX};
+    dur_ns wait = claim_take(&d->claim);
+    return (struct step){wait ? AWAIT_OWN_CLAIM : CONNECTING, now + wait};
+}
+
+bool delivery_is_overtaken(struct delivery *d)
+{
+    return has_paused_since(d, d->attempt.started_at) || !is_still_due(d) ||
+           claim_is_beaten(&d->claim, claim_wait_of(d));
+}
+
+static void take_step(struct delivery *d, struct step step)
+{
+    delivery_enter(d, step.state, step.until);
+    delivery_report_wait(d);
+}
+
+// ---- events ------------------------------------------------------------------------------------
+
+static void succeed(struct delivery *d)
+{
+    outages_settled(d->opt.pipeline->opt.outages, d->opt.integration, d->opt.group->group_key);
+    delivery_end(d, NULL);
+}
+
+static void mute_and_plan(struct delivery *d, mono_ns now)
+{
+    struct delivery_attempt *a = &d->attempt;
+    struct notify_group *group = d->opt.group;
+    if (!a->alerts.items) {
+        group->collect(group, env_now(delivery_env(d)), &a->alerts);
+        a->route_labels = group->route_labels ? group->route_labels(group, &a->alerts) : NULL;
+    }
+    // A time interval that began after the flush does not stop the flush's firing notification.
+    time_ns muted_at = is_firing_due(d) ? d->opt.tick : env_now(delivery_env(d));
+    if (!mute_alerts(d->opt.pipeline, group, muted_at, &a->alerts, &a->muting, NULL)) {
+        delivery_enter(d, MUTING, now);
         return;
     }
-    d->state = DELIVERY_WAITING;
-    struct notify_log_entry room;
-    const struct notify_log_entry *entry = delivery_entry(d, &room);
-    if (d->integration->hears_muted_ends)
-        stage_take_back_ends(&d->alerts, entry, &d->mem);
-    enum notify_reason reason = judge(d, entry);
-    if (reason == NOTIFY_NONE) {
-        note_no_news(d, &d->alerts, entry);
-        delivery_end(d, true, NULL);
-    } else if (!wait_for_others_claim(d, &d->in_message) && !wait_for_peers(d) &&
-               !wait_for_note(d) && !wait_for_own_claim(d)) {
-        delivery_attempt(d, reason, entry);
-    }
-}
-
-// Our turn, or the next try: looks at everything afresh.
-static void on_turn(void *owner)
-{
-    struct delivery *d = owner;
-    struct env *env = d->pipeline->opt.env;
-    if (d->state == DELIVERY_LOOKING) {
-        look(d);
+    struct plan_input in = delivery_plan_input(&d->opt);
+    in.omits_backlog = d->retries.omits_backlog;
+    a->plan = plan_make(&in, &a->alerts);
+    if (a->plan.reason == NOTIFY_NONE) {
+        delivery_report_nothing_due(&d->opt, &a->plan, &a->alerts);
+        ledger_log_amendment(in.record, group);
+        succeed(d);
         return;
     }
+    struct step step = step_after_plan(d, now);
+    if (step.state == CONNECTING)
+        delivery_attempt_start(d);
+    else
+        take_step(d, step);
+}
+
+// A delivery that only waited for another one, or for a Retry-After, has not failed.
+static void expire(struct delivery *d)
+{
+    if (!d->retries.error && (d->state == AWAIT_EARLIER || d->state == AWAIT_RETRY))
+        delivery_end(d, NULL);
+    else
+        delivery_fail(d, "");
+}
+
+static void on_wait_over(struct delivery *d, mono_ns now)
+{
     list_remove(&d->waiter.node);
-    if (delivery_is_told(d)) {
-        delivery_end(d, true, NULL);
-        return;
+    list_remove(&d->claim.waiter.node);
+    if (!is_still_due(d)) {
+        succeed(d);
+    } else if (now >= d->opt.deadline) {
+        expire(d);
+    } else {
+        struct step step = step_before_plan(d, now);
+        if (step.state == MUTING)
+            mute_and_plan(d, now);
+        else
+            take_step(d, step);
     }
-    if (env_mono(env) < d->turn_at) { // the log has changed once more
-        env_timer_set(env, &d->timer, d->turn_at);
-        return;
-    }
-    if (wait_for_others_claim(d, &d->at_start)) // as what is in the log ends us, what comes there
-        return;
-    collect(d);
-    look(d);
 }
 
-// The flush's; then that of the attempt under way, or the one that a busy receiver has put off.
-static void on_deadline(void *owner)
+static void on_timer(void *owner)
 {
     struct delivery *d = owner;
-    mono_ns until = d->attempt ? d->answer_by : d->deadline;
-    if (env_mono(d->pipeline->opt.env) < until) {
-        env_timer_set(d->pipeline->opt.env, &d->deadline_timer, until);
-        if (!d->attempt)
-            count_failure(d, d->last_failure);
-        bool is_known = d->is_overdue;
-        d->is_overdue = true;
-        if (!is_known)
-            d->hooks.on_overdue(d->hooks.owner);
+    mono_ns now = env_mono(delivery_env(d));
+    if (is_waiting(d->state))
+        on_wait_over(d, now);
+    else if (d->state == MUTING)
+        mute_and_plan(d, now);
+    else
+        delivery_attempt_on_timer(d);
+}
+
+// The peer gets through, so its next request is waited for as long as its first one.
+static void await_next_request(struct delivery *d)
+{
+    mono_ns now = env_mono(delivery_env(d));
+    if (d->position.peer_requests++ >= PEER_REQUESTS_MAX)
         return;
+    d->retries.next_at = now;
+    d->opt.deadline = MAX(d->opt.deadline, pipeline_deadline(d->opt.pipeline, d->opt.group));
+    wake(d);
+}
+
+// Beside an upstream peer a delivery keeps its position, to correct that peer's outdated entry.
+void delivery_record_changed(struct ledger_record *r)
+{
+    list_each (node, &r->deliveries) {
+        struct delivery *d = list_item(node, struct delivery, in_record);
+        bool keeps_position =
+            d->state == AWAIT_POSITION && pipeline_stale_send_window(d->opt.pipeline) > 0;
+        if (is_waiting(d->state) && !keeps_position && !is_due(d))
+            wake(d);
+        else if (d->state == AWAIT_PEER_CLAIM)
+            await_next_request(d);
     }
-    if (d->last_error.n == 0) {
-        err_set(&d->last_error, ERR_TIMEOUT, "context deadline exceeded");
-        d->last_failure = FAILURE_DEADLINE;
-    }
-    if (d->attempt)
-        delivery_cut_off(d);
-    delivery_fail(d, d->last_failure, "", &d->last_error);
 }
 
-// ---- turns -------------------------------------------------------------------------------------
-
-uint32_t delivery_position(const struct pipeline *p)
+// Each peer that is still ahead gets a whole peer timeout from now on.
+static void change_position(struct delivery *d, uint32_t position)
 {
-    const struct notify_cluster *c = &p->opt.cluster;
-    return c->position ? c->position(c->owner) : 0;
-}
-
-// Who hesitates still goes before those behind.
-dur_ns delivery_wait(const struct pipeline *p, uint32_t position)
-{
-    const struct notify_cluster *c = &p->opt.cluster;
-    dur_ns hesitation = c->hesitation ? c->hesitation(c->owner) : 0;
-    return add_saturated(mul_saturated(position, c->peer_timeout),
-                         MIN(hesitation, c->peer_timeout / 2));
-}
-
-// Those who are left have a whole peer timeout each, from now on.
-static void move_turn(struct delivery *d, uint32_t position)
-{
-    struct env *env = d->pipeline->opt.env;
-    mono_ns now = env_mono(env), before = d->turn_at;
-    if (d->state != DELIVERY_WAITING || d->attempts > 0 || d->position == position)
+    struct delivery_position *p = &d->position;
+    mono_ns now = env_mono(delivery_env(d)), before = p->ready_at;
+    if (!is_waiting(d->state) || d->state == AWAIT_CLUSTER || d->retries.count > 0 ||
+        p->position == position)
         return;
-    d->position = position;
-    d->turn_at = MIN(d->slot_at, add_saturated(now, delivery_wait(d->pipeline, position)));
-    if (before <= now && d->turn_at <= now)
-        return; // it has come, and others are being asked
-    d->has_caught_up = false;
-    env_timer_set(env, &d->timer, d->turn_at);
+    dur_ns wait = pipeline_position_wait(d->opt.pipeline, position);
+    p->position = position;
+    p->ready_at = MIN(p->latest_at, add_saturated(now, wait));
+    if (before <= now && p->ready_at <= now)
+        return;
+    p->asked_at = 0;
+    list_remove(&d->waiter.node);
+    stop_being_sender(d);
+    delivery_enter(d, AWAIT_POSITION, p->ready_at);
 }
 
-void pipeline_members_changed(struct pipeline *p)
+void delivery_peers_changed(struct pipeline *p)
 {
-    uint32_t position = delivery_position(p);
-    map_each (struct delivery, d, &p->deliveries)
-        move_turn(d, position);
+    uint32_t position = pipeline_position(p);
+    list_each (node, &p->deliveries)
+        change_position(list_item(node, struct delivery, in_pipeline), position);
 }
 
 // ---- life --------------------------------------------------------------------------------------
 
-static bool has_key(const void *item, const void *key)
+// Will a delivery of this group still be trying at the next flush?
+static bool is_under_way(const struct delivery_options *opt)
 {
-    return notify_log_key_eq(&((const struct delivery *)item)->sending.key, key);
-}
-
-static void schedule(struct delivery *d)
-{
-    struct env *env = d->pipeline->opt.env;
-    d->position = delivery_position(d->pipeline);
-    d->slot_at = add_saturated(env_mono(env), delivery_wait(d->pipeline, d->position));
-    d->turn_at = d->slot_at;
-    timer_init(&d->timer, on_turn, d);
-    timer_init(&d->deadline_timer, on_deadline, d);
-    env_timer_set(env, &d->timer, d->turn_at);
-    env_timer_set(env, &d->deadline_timer, d->deadline);
-}
-
-// The other integrations of the flush look at the same list.
-static struct news news_at_start(struct delivery *d, const struct notify_alerts *alerts,
-                                 const struct notify_log_entry *entry)
-{
-    struct notify_alerts own = *alerts;
-    if (d->integration->hears_muted_ends && alerts->muted_count > 0) {
-        size_t count = alerts->count + alerts->muted_count;
-        own.items = arena_array(&d->mem, struct notify_alert, count);
-        memcpy(own.items, alerts->items, count * sizeof(*own.items));
-        own.muted = own.items + own.count;
-        stage_take_back_ends(&own, entry, &d->mem);
+    mono_ns next_flush =
+        add_saturated(env_mono(opt->pipeline->opt.env), opt->group->group_interval);
+    list_each (node, &opt->record->deliveries) {
+        const struct delivery *d = list_item(node, struct delivery, in_record);
+        if (d->opt.group == opt->group && d->opt.deadline > next_flush && is_due(d))
+            return true;
     }
-    return news_from(&own, entry, d->hashes, &d->mem);
+    return false;
 }
 
-static bool is_nothing(const struct news *news)
+// An upstream peer sends what it read before its wait, which may be older than the last entry.
+static bool may_be_contradicted(const struct delivery_options *opt)
 {
-    return news->firing_count + news->resolved_count == 0;
+    dur_ns window = pipeline_stale_send_window(opt->pipeline);
+    return window > 0 && sub_saturated(opt->tick, opt->record->last.sent_at) < window;
 }
 
-static enum notify_reason first_reason(struct delivery *d, const struct notify_alerts *alerts,
-                                       const struct notify_log_entry *entry)
+static struct delivery *delivery_new(const struct delivery_options *opt)
 {
-    struct span *s = stage_span(d->hooks.span, "notify.DedupStage.Exec", alerts->count);
-    enum notify_reason reason =
-        is_nothing(&d->at_start) ? NOTIFY_NONE : compare(d, &d->at_start, entry);
-    span_set_text(s, "alerting.group.key", d->group->group_key);
-    span_set_text(s, "alerting.notify.reason", notify_reason_str(reason));
-    span_end(s);
-    return reason;
-}
-
-// Told so lately that an upstream member may still come with what was true before.
-static bool may_be_contradicted(const struct delivery *d, const struct notify_log_entry *entry)
-{
-    const struct notify_cluster *c = &d->pipeline->opt.cluster;
-    return entry && !is_nothing(&d->at_start) && has_upstream_members(c) &&
-           sub_saturated(d->now, entry->timestamp) < c->old_news(c->owner);
-}
-
-struct delivery *delivery_start(struct pipeline *p, struct notify_group *group,
-                                const struct integration *integration,
-                                const struct notify_alerts *alerts, time_ns now, mono_ns deadline,
-                                const struct delivery_hooks *hooks)
-{
-    struct delivery *d = mem_alloc(sizeof(*d));
-    *d = (struct delivery){
-        .pipeline = p,
-        .group = group,
-        .integration = integration,
-        .now = now,
-        .deadline = deadline,
-        .hooks = *hooks,
-        .sending = {.key = notify_log_key_of(group, integration), .group = group, .pipeline = p},
-        .hashes = mem_array(uint64_t, alerts->count + alerts->muted_count + 1),
-        .last_error = ERR_INIT,
-    };
-    d->key_hash = notify_log_key_hash(p->seed, &d->sending.key);
-    d->claim = claim_of(d);
-    map_insert(&p->deliveries, d->key_hash, d);
-    struct notify_log_entry room;
-    const struct notify_log_entry *entry = delivery_entry(d, &room);
-    if (p->opt.log.count && alerts->count > 0)
-        p->opt.log.count(p->opt.log.owner, entry != NULL);
-    d->at_start = news_at_start(d, alerts, entry);
-    if (first_reason(d, alerts, entry) == NOTIFY_NONE && !may_be_contradicted(d, entry)) {
-        note_no_news(d, alerts, entry);
-        delivery_free(d);
-        return NULL;
-    }
-    schedule(d);
-    note_turn(d);
+    struct delivery *d = mem_new(struct delivery);
+    d->opt = *opt;
+    d->waiter = (struct waiter){.on_done = wake, .owner = d};
+    d->claim = (struct claim){.all = opt->pipeline->opt.claims,
+                              .key = notify_log_key_id(&opt->record->key),
+                              .waiter = d->waiter};
+    timer_init(&d->timer, on_timer, d);
+    list_append(&opt->pipeline->deliveries, &d->in_pipeline);
+    list_append(&opt->record->deliveries, &d->in_record);
+    opt->record->refs++;
     return d;
 }
 
-// Two groups may have the same key (routes with equal matchers); then one of them is woken, and the
-// other looks when its turn has come. So do all where a member may yet tell what was true before:
-// who has waited then is the first to correct it.
-void pipeline_log_changed(struct pipeline *p, const struct notify_log_key *key)
+struct delivery *delivery_start(const struct delivery_options *opt, struct notify_alerts *alerts)
 {
-    if (has_upstream_members(&p->opt.cluster))
-        return;
-    struct delivery *d = map_find(&p->deliveries, notify_log_key_hash(p->seed, key), has_key, key);
-    if (d && d->state == DELIVERY_WAITING && delivery_is_told(d))
-        env_timer_after(p->opt.env, &d->timer, 0);
+    const struct plan_input in = delivery_plan_input(opt);
+    struct plan plan = plan_make(&in, alerts);
+    delivery_report_plan(opt, &plan, alerts);
+    ledger_log_amendment(opt->record, opt->group);
+    if (plan.reason == NOTIFY_NONE ? !may_be_contradicted(opt)
+                                   : !plan.has_changed && is_under_way(opt))
+        return NULL;
+    struct delivery *d = delivery_new(opt);
+    if (pipeline_stale_send_window(opt->pipeline) > 0)
+        delivery_set_scope(d, alerts, FIRING_ROLES, NEW_RESOLVED_ROLES | ROLE_BIT(ROLE_OMITTED));
+    else
+        delivery_set_scope(d, alerts, NEW_FIRING_ROLES, NEW_RESOLVED_ROLES);
+    d->scope.is_repeat = plan_is_repeat_due(&in);
+    take_step(d, step_before_plan(d, env_mono(delivery_env(d))));
+    return d;
+}
+
+void delivery_move_record(struct ledger_record *to, struct ledger_record *from)
+{
+    assert(!to->sender || !from->sender);
+    for (struct list *node; (node = list_take_first(&from->deliveries)) != NULL;) {
+        list_item(node, struct delivery, in_record)->opt.record = to;
+        list_append(&to->deliveries, node);
+        to->refs++;
+        from->refs--;
+    }
+    if (from->sender) {
+        to->sender = take(&from->sender);
+        to->has_intent = from->has_intent;
+        from->has_intent = false;
+    }
+    ledger_move(to, from);
 }
 
 void delivery_cancel(struct delivery *d)
 {
     if (!d)
         return;
-    if (d->attempt)
-        d->integration->ops->cancel(d->attempt);
-    if (d->write)
-        d->pipeline->opt.log.forget(d->write);
-    delivery_free(d);
+    delivery_attempt_cancel(d);
+    clear_attempt(d);
+    stop_being_sender(d);
+    env_timer_cancel(delivery_env(d), &d->timer);
+    list_remove(&d->waiter.node);
+    list_remove(&d->in_pipeline);
+    list_remove(&d->in_record);
+    d->opt.record->refs--;
+    span_end(d->report.step);
+    span_end(d->report.retries);
+    mem_free(d->scope.firing);
+    mem_free(d->retries.error);
+    mem_free(d);
+}
+
+void delivery_end(struct delivery *d, const struct err *err)
+{
+    struct delivery_options opt = d->opt;
+    delivery_cancel(d);
+    opt.on_done(opt.owner, err);
+}
+
+void delivery_fail(struct delivery *d, const char *how)
+{
+    const struct integration *in = d->opt.integration;
+    str why = d->retries.error ? err_str(d->retries.error) : S("context deadline exceeded");
+    struct err err = ERR_INIT;
+    err_set(&err, ERR_INVALID, "%.*s/%.*s[%u]: notify retry canceled %safter %u attempts: %.*s",
+            STR(in->receiver), STR(in->ops->name), in->idx, how, d->retries.count, STR(why));
+    span_fail(d->report.retries, why);
+    delivery_report_failure(d);
+    delivery_end(d, &err);
 }

@@ -1,89 +1,139 @@
 // SPDX-License-Identifier: Apache-2.0
-// delivery_internal.h: one integration's part of a flush, which delivery.c and delivery_attempt.c
-// share. stages.h has what others call.
+// delivery_internal.h: the state machine of a delivery. delivery.c has the waits before a request,
+// delivery_attempt.c the request, delivery_report.c metrics, spans, log lines and decisions.
 //
-//   WAITING ──our turn──► LOOKING ──news──► asked those in front? noted? claimed? ──► ATTEMPTING
-//    ▲  ▲                    │ none                        │ not yet                   │     │
-//    │  │                    ▼                             │                   refused │     │
-//    taken │  │                   end                            │                           │ ▼ │
-//    └──────────────────────────────────────────────────┘                           │  LOGGING
-//    └─────────────────────────── after a pause, until the deadline ───────────────────┘     │
-//                                                                                            ▼
-// Each time all is looked at afresh: the alerts, muting, the log, claims of others.         end
+// The states are in the order in which a delivery passes them; it skips a wait that it does not
+// need. After every wait and every failed attempt it starts from the top, with the group's current
+// alerts, so no notification is made from an outdated list.
 #pragma once
-#include "notify/stages.h"
+#include "notify/delivery.h"
+#include "notify/mute.h"
+#include "notify/pipeline_internal.h"
 
 enum delivery_state {
-    DELIVERY_WAITING,    // for our turn, or for the next attempt: `timer` is set
-    DELIVERY_LOOKING,    // at what there is to tell; `timer` is the next slice of muting
-    DELIVERY_ATTEMPTING, // `attempt` is under way
-    DELIVERY_LOGGING,    // the receiver has it; `write` is under way
+    AWAIT_CLUSTER,  // to settle after the start
+    AWAIT_POSITION, // peers with a lower position go first
+    AWAIT_EARLIER,  // another delivery of this process is the record's sender
+
+    // From here on the delivery is the record's sender.
+    AWAIT_RETRY,      // the backoff, or the destination's Retry-After
+    AWAIT_PEER_CLAIM, // a peer is sending
+    MUTING,           // the current alerts, in slices; then the plan is made
+    AWAIT_PEER_STATE, // the peers ahead are asked for their notification log
+    AWAIT_INTENT,     // the record is written to the disk
+    AWAIT_OWN_CLAIM,  // peers may object to our claim
+
+    // From here on the deadline does not end the delivery.
+    CONNECTING, // the attempt has written nothing yet
+    WITHDRAWN,  // it was stopped before its first byte, and is about to fail
+    SENDING,    // the request may have arrived
+    LOGGING,    // the destination has accepted it; the log entry is written to the disk
 };
 
-struct delivery {
-    struct pipeline *pipeline;
-    struct notify_group *group;
-    const struct integration *integration;
-    enum delivery_state state;
-    time_ns now;      // the tick
-    mono_ns deadline; // the flush's, or later where a busy receiver wishes to be left alone
-    bool is_overdue;  // the flush's has passed
-    struct delivery_hooks hooks;
+// The alerts that the delivery is about. Later changes go along, but do not keep it running.
+struct delivery_scope {
+    uint64_t *firing, *resolved; // hashes, in one heap block
+    size_t firing_count, resolved_count;
+    bool is_repeat;
+};
 
-    uint64_t key_hash;    // in pipeline->deliveries
-    struct news at_start; // what this delivery is about: the alerts when the flush began
-    uint64_t *hashes;     // of `at_start`
-    mono_ns turn_at;      // not before
-    mono_ns slot_at;      // the latest moment of the first turn
-    uint32_t position;    // that `turn_at` follows from
-    struct timer timer, deadline_timer;
-    struct waiter waiter; // for the cluster or for a note; `timer` may come first
-    bool has_caught_up;   // with those in front of us
-    mono_ns caught_up_at; // when they were asked
-    uint32_t pauses;      // after which they were asked again, since a request last left
-    bool is_withdrawn;    // the attempt under way, before it has said anything
-    bool has_left;        // it has begun to say something
-    uint32_t notes;       // taken for the next attempt
-    struct claim claim;   // so that no other member sends meanwhile
-    struct notify_attempt *attempt;
-    struct sending sending; // from the first attempt on
-    mono_ns answer_by;      // the attempt's own deadline, never before `deadline`
-    bool is_retired;        // after this attempt somebody else takes over
-    struct notify_log_write *write;
+struct delivery_position {
+    uint32_t position;
+    mono_ns ready_at, latest_at; // `latest_at` is `ready_at` by the position at the start
+    mono_ns asked_at;            // when the peers ahead were asked for their log; 0: not yet
+    uint32_t pauses;             // of this process, after which they were asked again
+    uint32_t peer_requests; // that peers have completed while the delivery waited for their claims
+};
 
-    // Of the attempt under way; cleared after it.
+struct delivery_attempt { // zeroed between two attempts
     struct notify_alerts alerts;
-    struct muting_at muting;
-    struct labels *route_labels; // as these alerts render them; NULL: none
-    struct news in_message;      // in mem
-    enum notify_reason reason;
+    struct mute_progress muting;
+    struct labels *route_labels; // NULL: none
+    struct plan plan;
     struct arena mem;
-    mono_ns attempt_started;
+    struct notify_attempt *request;
+    size_t alert_count; // of the request
+    mono_ns started_at, respond_by;
+};
 
-    uint32_t attempts, failures;
-    bool is_counted; // in notifications_total
-    struct err last_error;
-    enum notify_failure last_failure;
+struct delivery_retries {
+    uint32_t count;        // attempts that have ended
+    uint32_t intent_waits; // since the last of them
+    mono_ns next_at;
+    size_t alerts_max;  // after a response "too large"; 0: no limit
+    uint32_t parts;     // notifications that were delivered
+    bool omits_backlog; // the next attempt does: the last one had a backlog and was rejected
+    enum notify_failure failure;
+    struct err *error; // of the last attempt; heap. NULL: none has failed
+};
+
+struct delivery_report {
+    bool is_counted;      // in notifications_total
     struct span *retries; // over all attempts
     struct span *step;    // of the attempt or the logging under way
 };
 
+struct delivery {
+    struct delivery_options opt;
+    struct list in_pipeline, in_record;
+    enum delivery_state state;
+    struct timer timer;
+    struct waiter waiter; // for the cluster, the peers' state or the disk
+    bool is_draining;     // no further attempt follows
+
+    struct delivery_scope scope;
+    struct delivery_position position;
+    struct claim claim;
+    struct delivery_attempt attempt;
+    struct delivery_retries retries;
+    struct notify_log_write *write;
+    struct delivery_report report;
+};
+
+static inline struct env *delivery_env(const struct delivery *d)
+{
+    return d->opt.pipeline->opt.env;
+}
+
+static inline struct plan_input delivery_plan_input(const struct delivery_options *opt)
+{
+    return (struct plan_input){.record = opt->record,
+                               .group = opt->group,
+                               .integration = opt->integration,
+                               .tick = opt->tick};
+}
+
+static inline struct egress *delivery_egress(const struct delivery *d)
+{
+    return egress_of(d->opt.pipeline->opt.egress, d->opt.integration->destination);
+}
+
 // ---- delivery.c --------------------------------------------------------------------------------
 
-void delivery_end(struct delivery *d, bool ok, struct err *err);
-void delivery_fail(struct delivery *d, enum notify_failure failure, const char *how,
-                   const struct err *why);
-void delivery_clear(struct delivery *d); // what belongs to one attempt
-struct notify_counters *delivery_counters(const struct delivery *d);
-// What the log has now, in *room; or NULL.
-const struct notify_log_entry *delivery_entry(const struct delivery *d,
-                                              struct notify_log_entry *room);
-bool delivery_is_told(struct delivery *d); // going by the log
-bool delivery_has_slept_since(const struct delivery *d, mono_ns at);
-void delivery_note(const struct delivery *d, struct decision *what, const struct err *why);
+// The only function that assigns the state and arms the timer.
+void delivery_enter(struct delivery *d, enum delivery_state state, mono_ns until);
+void delivery_end(struct delivery *d, const struct err *err); // NULL: nothing failed
+void delivery_fail(struct delivery *d, const char *how);      // with retries.error
+
+#define ROLE_BIT(role) (1U << (role))
+void delivery_set_scope(struct delivery *d, const struct notify_alerts *alerts,
+                        unsigned firing_roles, unsigned resolved_roles);
+// Asked before the first byte: has a peer sent the notification, or may it have?
+bool delivery_is_overtaken(struct delivery *d);
 
 // ---- delivery_attempt.c ------------------------------------------------------------------------
 
-void delivery_attempt(struct delivery *d, enum notify_reason reason,
-                      const struct notify_log_entry *entry);
-void delivery_cut_off(struct delivery *d); // the attempt under way
+void delivery_attempt_start(struct delivery *d); // the plan is made
+void delivery_attempt_on_timer(struct delivery *d);
+void delivery_attempt_cancel(struct delivery *d);
+
+// ---- delivery_report.c -------------------------------------------------------------------------
+
+void delivery_report_plan(const struct delivery_options *opt, const struct plan *plan,
+                          const struct notify_alerts *alerts); // of the flush
+void delivery_report_nothing_due(const struct delivery_options *opt, const struct plan *plan,
+                                 const struct notify_alerts *alerts);
+void delivery_report_wait(const struct delivery *d);
+void delivery_report_attempt(struct delivery *d);
+void delivery_report_result(struct delivery *d, const struct notify_result *result);
+void delivery_report_failure(struct delivery *d);

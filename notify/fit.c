@@ -4,7 +4,7 @@
 #include "base/text/encode.h"
 
 struct draft {
-    struct texts texts;  // of all alerts, the firing ones first
+    struct texts texts;  // of all alerts, the new ones first
     struct tpldata data; // theirs
     str text;
     bool is_plain; // the template is of no use
@@ -17,26 +17,6 @@ static struct arena *mem_of(const struct draft *d)
 }
 
 // ---- fewer alerts ------------------------------------------------------------------------------
-
-static void put_with_status(struct tpldata_alert *to, size_t *count, const struct tpldata *d,
-                            bool are_resolved)
-{
-    for (size_t i = 0; i < d->alert_count; i++) {
-        if (str_eq(d->alerts[i].status, S("resolved")) == are_resolved)
-            to[(*count)++] = d->alerts[i];
-    }
-}
-
-// What is common to all alerts stays so where some are left out.
-static void sort_alerts(struct draft *d)
-{
-    size_t count = 0;
-    struct tpldata_alert *alerts =
-        arena_array(mem_of(d), struct tpldata_alert, d->data.alert_count);
-    put_with_status(alerts, &count, &d->data, false);
-    put_with_status(alerts, &count, &d->data, true);
-    d->data.alerts = alerts;
-}
 
 static str plain(const struct draft *d, str text)
 {
@@ -101,7 +81,7 @@ static str shorten(struct draft *d, const char *field, str whole)
     str ret;
     const struct texts *t = &d->texts;
     size_t count = d->data.alert_count, kept;
-    sort_alerts(d);
+    tpldata_put_news_first(&d->data, mem_of(d));
     if (!leave_out(d, d->is_plain ? MIN(count, TEXT_PLAIN_ALERTS_MAX) : count, &ret, &kept))
         ret = cut_first(d, whole);
     log_warn(&t->integration->context->env->log, "The message has no room for all of a text",

@@ -2,9 +2,9 @@
 // fit.h: the main text of a message for a service that takes only so much.
 //
 // Too long a text is rendered again for fewer alerts: whole ones are left out at its end, those
-// that are over first, and their number is said. So markup stays whole, and nobody reads half an
-// alert. Only where a single one is too long the text itself is cut.
-// Costs about as much as rendering the whole text twice.
+// that the destination knows first, and their number is said. So markup stays whole, and nobody
+// reads half an alert. Only where a single one is too long the text itself is cut. Costs about as
+// much as rendering the whole text twice.
 #pragma once
 #include "notify/texts.h"
 

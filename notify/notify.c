@@ -53,6 +53,30 @@ void notify_witness_answer(struct notify_witness *w, unsigned code, str text)
                              STR(truncate_runes(text, ANSWER_RUNES_MAX, &is_cut, w->mem)));
 }
 
+void notify_message_shorten(struct notify_message *m, size_t alerts_max)
+{
+    if (alerts_max == 0 || m->alert_count <= alerts_max)
+        return;
+    size_t room[NOTIFY_ROLE_COUNT] = {0}, count = 0;
+    for (size_t i = 0; i < m->alert_count; i++)
+        room[m->alerts[i].role]++;
+    for (size_t role = 0, left = alerts_max; role < NOTIFY_ROLE_COUNT; left -= room[role++])
+        room[role] = MIN(room[role], left);
+    struct notify_alert *kept = arena_array(m->mem, struct notify_alert, alerts_max);
+    for (size_t i = 0; i < m->alert_count; i++) {
+        const struct notify_alert *a = &m->alerts[i];
+        if (room[a->role] > 0) {
+            room[a->role]--;
+            kept[count++] = *a;
+        } else {
+            m->has_truncated_firing |= !a->is_resolved;
+        }
+    }
+    m->truncated_count += m->alert_count - count;
+    m->alerts = kept;
+    m->alert_count = count;
+}
+
 struct notify_log_key notify_log_key_of(const struct notify_group *group,
                                         const struct integration *in)
 {
@@ -77,4 +101,41 @@ bool notify_log_key_eq(const struct notify_log_key *a, const struct notify_log_k
 {
     return a->idx == b->idx && str_eq(a->group_key, b->group_key) &&
            str_eq(a->receiver, b->receiver) && str_eq(a->integration, b->integration);
+}
+
+uint64_t notify_log_key_id(const struct notify_log_key *key)
+{
+    const uint8_t end = 0xff, idx[] = {(uint8_t)key->idx, (uint8_t)(key->idx >> 8)};
+    const str parts[] = {key->group_key, key->receiver, key->integration};
+    struct xxh64 x;
+    xxh64_init(&x);
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        xxh64_update(&x, parts[i]);
+        xxh64_update(&x, str_from(&end, 1));
+    }
+    xxh64_update(&x, str_from(idx, sizeof(idx)));
+    return xxh64_digest(&x);
+}
+
+size_t notify_log_key_bytes(const struct notify_log_key *key)
+{
+    return key->group_key.n + key->receiver.n + key->integration.n;
+}
+
+static str put_text(char **at, str text)
+{
+    str copy = str_from(*at, text.n);
+    if (text.n)
+        memcpy(*at, text.p, text.n);
+    *at += text.n;
+    return copy;
+}
+
+struct notify_log_key notify_log_key_copy(const struct notify_log_key *key, char *texts)
+{
+    struct notify_log_key copy = {.idx = key->idx};
+    copy.group_key = put_text(&texts, key->group_key);
+    copy.receiver = put_text(&texts, key->receiver);
+    copy.integration = put_text(&texts, key->integration);
+    return copy;
 }

@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// notify.h: the words between an aggregation group and a delivered message.
+// notify.h: the types between an aggregation group and a delivered notification.
 //
-// The dispatcher owns groups and asks the pipeline (pipeline.h) to flush one. The pipeline asks the
-// group for its alerts, the muters whether they may be told, the cluster whose turn it is, the log
-// what was told already; it hands what is left to the integrations of the receiver. What belongs to
-// alertmanager (silences, inhibition, time intervals, the notification log, the cluster) is reached
-// through the small interfaces declared here.
-//
-// Times, order of stages and texts: upstream's notify package; where ours differs it says so.
+// The dispatcher owns groups and asks the pipeline (pipeline.h) to flush one. The pipeline mutes
+// the group's alerts, compares them with the ledger (ledger/ledger.h) and hands what is due to the
+// receiver's integrations. What belongs to alertmanager (silences, inhibition, time intervals, the
+// notification log, the cluster) is reached through the small interfaces declared here.
 #pragma once
 #include "base/core/waiter.h"
 #include "base/env.h"
 #include "base/model/labels.h"
 
 struct aws_environment;
-struct flush;
+struct integration;
+struct ledger_record;
 struct metric_family;
 struct span;
 struct tpl_set;
@@ -23,29 +21,46 @@ struct tzone;
 
 // ---- alerts ------------------------------------------------------------------------------------
 
-// One alert as a message shows it. Everything is borrowed from the list it is in.
+enum notify_evidence {
+    EVIDENCE_OBSERVED,    // a sender posted this version to this process
+    EVIDENCE_RESTORED,    // from the disk; senders have had time to correct it
+    EVIDENCE_UNCONFIRMED, // from the disk, and no reason for a notification by itself
+};
+
+enum notify_mute { MUTE_NONE, MUTE_BY_CONFIG /* inhibition, time interval */, MUTE_SILENCED };
+
+// An alert's part in the notification to one destination. A shortened notification keeps the
+// alerts in this order.
+enum notify_role {
+    ROLE_NEW_FIRING,
+    ROLE_LATE_FIRING, // resolved while "firing" was owed; shown as firing
+    ROLE_NEW_RESOLVED,
+    ROLE_FIRING,   // the destination has it already
+    ROLE_RESOLVED, // the destination never had it; goes along, but causes no notification
+    // Not shown:
+    ROLE_UNWANTED, // resolved, and send_resolved is off
+    ROLE_MUTED,
+    ROLE_DEFERRED, // news that did not fit, and follows in another notification
+    ROLE_OMITTED,
+};
+#define NOTIFY_ROLE_COUNT (ROLE_OMITTED + 1)
+
+// One alert as a notification shows it. Everything is borrowed from the list it is in.
 struct notify_alert {
     const struct labels *labels;
     const struct labels *annotations;
     struct zoned_time starts_at;
     struct zoned_time ends_at; // TIME_UNSET while it fires
     str generator_url;
-    uint64_t hash; // labels_xxh64
+    uint64_t hash;      // labels_xxh64
+    time_ns updated_at; // when this version arrived
+    time_ns changed_at; // when the alert began to fire, or resolved, by this peer's clock
+    // Not NULL: an edit has routed the alert elsewhere, and only this record still needs it.
+    const struct ledger_record *only_for;
     bool is_resolved;
-    bool is_noted; // that it fires, or is over, may have been told already: see
-                   // notify_group.are_noted
-    // Of one known from before a restart, of which its sender has not spoken since. It fires, as
-    // far as is known, but that is no news: it is left out where the log does not have it as told.
-    bool is_unconfirmed;
-    // It is over, and somebody may have been told that it fired, by a process that died before the
-    // log heard of it: the end is news even where the log has no start.
-    bool is_end_owed;
-    // It is over, and that was told. Left out, but for where the log has it as firing all the same:
-    // a member that says what was true a while ago has spoken last.
-    bool is_end_told;
-    // It fires again, and somebody may have been told its last end by a process that died before
-    // the log heard of it: that it fires is news unless it was told since it began.
-    bool is_start_owed;
+    enum notify_evidence evidence : 8;
+    enum notify_mute mute : 8; // set by mute_alerts
+    enum notify_role role : 8; // set by plan_make
 };
 
 enum notify_suppression {
@@ -58,20 +73,27 @@ enum notify_suppression {
 
 // The alerts of a group at one moment, in the order of a message: job, instance, labels.
 struct notify_alerts {
-    struct notify_alert *items; // in mem
-    size_t count;
-    // What muting took off the list; in mem, behind the others.
-    struct notify_alert *muted;
+    struct notify_alert *items; // [total], in mem; never NULL once collected
+    size_t total;
+    size_t count;               // of the unmuted ones, which come first
+    struct notify_alert *muted; // follow them
     size_t muted_count;
-    struct notify_alert *left_out; // by stage_leave_out
-    size_t left_out_count;
     uint32_t muted_by[NOTIFY_SUPPRESSION_COUNT];
     struct arena mem; // the list, and what it borrows of a group's own making
-    void *held;       // references that the group takes and gives back
+    void *refs;       // references that the group takes and gives back
 };
 
+static inline void notify_alerts_swap(struct notify_alerts *alerts, size_t i, size_t k)
+{
+    if (i == k)
+        return;
+    struct notify_alert moved = alerts->items[i];
+    alerts->items[i] = alerts->items[k];
+    alerts->items[k] = moved;
+}
+
 enum notify_reason {
-    NOTIFY_NONE, // nothing to tell
+    NOTIFY_NONE, // no notification is due
     NOTIFY_FIRST,
     NOTIFY_NEW_ALERTS,
     NOTIFY_SOME_RESOLVED,
@@ -91,30 +113,21 @@ struct notify_group {
     const struct labels *group_labels;
     str route_id;
     dur_ns group_interval, repeat_interval;
-    const str *mute_intervals, *active_intervals; // names
-    size_t mute_interval_count, active_interval_count;
-    uint64_t flush_id; // 1 for the group's first flush
+    const struct integration *const *integrations;
+    size_t integration_count;
+    time_ns flush_phase; // when the last regular flush was due
+    uint64_t flush_id;   // 1 for the group's first flush
     const char *uuid;
 
     // The group's alerts as they are now. Called once at the start of a flush and again before
     // every attempt, so that no stale copy is ever sent.
     void (*collect)(struct notify_group *, time_ns now, struct notify_alerts *ret);
-    void (*release)(struct notify_group *, struct notify_alerts *); // gives back `held`, frees mem
-    // Before it is told that alerts fire or are over, that is noted where a restart finds it.
-    // False: it is being noted, and w is called back once the note is on the disk, or can't be;
-    // list_remove(&w->node) takes it off. NULL: no notes are taken.
-    bool (*are_noted)(struct notify_group *, const struct notify_alerts *, struct waiter *w);
-    // These may have been told as they are, but nobody will ever say so: what comes after it is
-    // news even where the log does not know of it. NULL: nobody cares.
-    void (*doubt)(struct notify_group *, const struct notify_alerts *);
+    void (*release)(struct notify_group *, struct notify_alerts *); // gives back `refs`, frees mem
     // The route's labels for these alerts, rendered (NULL: none); the caller unrefs.
     struct labels *(*route_labels)(struct notify_group *, const struct notify_alerts *);
-    // The flush is past its deadline and only waits for answers: the group's next one may begin.
-    void (*on_overdue)(struct notify_group *, struct flush *); // NULL: not wanted
-    // Told when an integration can be told again that a flush has passed over because an earlier
-    // message was still without an answer. Set up by the group, which takes it off when it ends;
-    // without on_done nobody waits.
-    struct waiter passed_over;
+    // The record that a flush uses in place of the group's own one for a destination: after an edit
+    // of the route, that of an incident which is still open. NULL: always the own one.
+    struct ledger_record *(*choose_record)(struct notify_group *, struct ledger_record *own);
 };
 
 // ---- muting (implemented by inhibition and silences) -------------------------------------------
@@ -133,21 +146,19 @@ struct notify_muters { // any function may be NULL: mutes nothing
 struct notify_cluster { // without a cluster: all functions NULL, position 0, settled
     void *owner;
     bool (*is_settled)(void *owner);
-    void (*wait_settled)(void *owner, struct waiter *w); // told once, when it is
-    uint32_t (*position)(void *owner); // when it changes: pipeline_members_changed
+    void (*wait_settled)(void *owner, struct waiter *w); // woken once, when it is
+    uint32_t (*position)(void *owner);                   // when it changes: delivery_peers_changed
     dur_ns peer_timeout;
-    // For how long a member may wait that then tells what was true before, as upstream's do. 0:
-    // there is none; NULL: never.
-    dur_ns (*old_news)(void *owner);
-    // How much longer to wait because we may not have heard what others say; NULL: never.
-    dur_ns (*hesitation)(void *owner);
-    bool (*has_peers)(void *owner); // is anybody else there? NULL: no
-    // Before we say what is ours only because those in front of us have had their time: asks them
-    // what they know. False: w is told once they have answered and their log is merged, or soon.
-    // True, or NULL: nobody is in front of us.
+    // The longest position wait of an upstream peer, which then sends what it read before the wait.
+    // 0: the cluster has no such peer.
+    dur_ns (*stale_send_window)(void *owner);
+    // How much longer to wait because our own probes fail, so that we may be missing gossip.
+    dur_ns (*health_delay)(void *owner);
+    bool (*has_peers)(void *owner);
+    // Asks the peers ahead for their notification log. False: w is woken when their responses are
+    // merged, or are late. True: no peer is ahead.
     bool (*is_caught_up)(void *owner, struct waiter *w);
-    // When this process last went on after a pause: what the log said before may be over. 0: never;
-    // NULL: it does not matter.
+    // When this process last continued after a pause; 0: never.
     mono_ns (*woke_at)(void *owner);
 };
 
@@ -172,20 +183,28 @@ struct notify_log_entry {
     size_t firing_count, resolved_count;
     const struct notify_memo *memos;
     size_t memo_count;
+    str ledger; // the writer's episodes (ledger/ledger_wire.h); empty in upstream's entries
 };
 
 typedef void notify_logged_fn(void *owner, const struct err *err);
+
+struct notify_log_update {
+    struct notify_log_entry entry; // without times
+    dur_ns expiry;
+    bool is_amendment;           // stamped just after the entry that it replaces, instead of now
+    notify_logged_fn *on_logged; // when the entry is on the disk
+    void *owner;
+};
+
 struct notify_log_write;
 
 struct notify_log {
     void *owner;
     // Borrowed until the loop's next turn or the next write. False: no entry.
     bool (*find)(void *owner, const struct notify_log_key *, struct notify_log_entry *ret);
-    // Makes the entry durable and gossips it; on_logged when it is on the disk. The timestamp is
-    // the log's own. expiry: 2 × repeat_interval.
+    // Stores and gossips the entry, with a version above *version, which it updates.
     struct notify_log_write *(*write)(void *owner, const struct notify_log_key *,
-                                      const struct notify_log_entry *, dur_ns expiry,
-                                      notify_logged_fn *, void *done_owner);
+                                      const struct notify_log_update *, time_ns *version);
     void (*forget)(struct notify_log_write *); // no callback; the write goes on
     // A flush has asked for an integration's entry: once, for statistics. NULL: not wanted.
     void (*count)(void *owner, bool has_entry);
@@ -224,6 +243,8 @@ struct notify_message {
     struct notify_group *group;
     const struct notify_alert *alerts; // without the resolved ones where send_resolved is off
     size_t alert_count;
+    size_t truncated_count;    // alerts that notify_message_shorten has left out
+    bool has_truncated_firing; // so the status is "firing", whatever is left
     enum notify_reason reason;
     // The same for each attempt to tell this, by whichever peer, and another one for whatever comes
     // after it: what a receiver recognizes a repetition by. 32 hexadecimal digits.
@@ -241,10 +262,15 @@ struct notify_message {
     void *wanted_owner;
 };
 
+// Leaves at most alerts_max alerts (0: all), chosen by role, in their order.
+void notify_message_shorten(struct notify_message *m, size_t alerts_max);
+
 struct notify_result {
     bool is_delivered;
     bool may_retry;     // of a failure: another attempt may succeed
     bool is_unanswered; // of a failure: the message may have arrived
+    bool is_rejected;   // of a failure: the response may be due to the message's content
+    bool is_too_large;  // of a failure: fewer alerts may be accepted
     dur_ns retry_after; // not before; 0: as soon as we like
     enum notify_failure failure;
     struct err err;
@@ -274,7 +300,6 @@ struct notify_context {
     void *zones;
 };
 
-struct integration;
 struct notify_attempt; // defined by each integration
 
 struct integration_ops {
@@ -293,10 +318,11 @@ struct integration {
     const struct integration_ops *ops;
     const struct notify_context *context;
     str receiver;
-    uint32_t idx; // among those of its kind in the receiver
-    bool send_resolved;
-    // Also of alerts that were muted after it was told of them; ours alone.
-    bool hears_muted_ends;
+    uint32_t idx;        // among those of its kind in the receiver
+    uint32_t kind_count; // how many those are
+    // A hash of where it delivers; unique in the receiver, and independent of its position.
+    uint64_t destination;
+    bool send_resolved, send_resolved_when_muted;
     dur_ns timeout;   // of one request, as configured; 0: as long as the attempt may take
     const void *conf; // its own
 };
@@ -306,3 +332,7 @@ struct notify_log_key notify_log_key_of(const struct notify_group *group,
                                         const struct integration *in);
 uint64_t notify_log_key_hash(uint64_t seed, const struct notify_log_key *key);
 bool notify_log_key_eq(const struct notify_log_key *a, const struct notify_log_key *b);
+uint64_t notify_log_key_id(const struct notify_log_key *key); // the same on every peer
+// A copy without group_key_alt, with its texts in texts[notify_log_key_bytes(key)].
+size_t notify_log_key_bytes(const struct notify_log_key *key);
+struct notify_log_key notify_log_key_copy(const struct notify_log_key *key, char *texts);

@@ -50,6 +50,7 @@ struct tpldata *notify_data(const struct integration *integration, const struct 
             .ends_at = alert_time(a->ends_at),
             .generator_url = a->generator_url,
             .fingerprint = fingerprint_text(a->labels->fingerprint, mem),
+            .is_known = a->role >= ROLE_FIRING,
         };
     }
     *d = (struct tpldata){
@@ -63,6 +64,8 @@ struct tpldata *notify_data(const struct integration *integration, const struct 
         .are_route_labels_rendered = true,
     };
     tpldata_summarize(d, mem);
+    if (m->has_truncated_firing)
+        d->status = S("firing");
     return d;
 }
 

@@ -97,6 +97,20 @@ void tpldata_summarize(struct tpldata *d, struct arena *mem)
     d->common_annotations = common_of(d, offsetof(struct tpldata_alert, annotations), mem);
 }
 
+void tpldata_put_news_first(struct tpldata *d, struct arena *mem)
+{
+    struct tpldata_alert *sorted = arena_array(mem, struct tpldata_alert, d->alert_count);
+    size_t count = 0;
+    for (int rank = 0; count < d->alert_count; rank++) {
+        for (size_t i = 0; i < d->alert_count; i++) {
+            const struct tpldata_alert *a = &d->alerts[i];
+            if (2 * a->is_known + str_eq(a->status, S("resolved")) == rank)
+                sorted[count++] = *a;
+        }
+    }
+    d->alerts = sorted;
+}
+
 // ---- Pair, Pairs, Strings ---------------------------------------------------------------------
 
 static void pair_get_name(const void *obj, struct tpl_value *ret)

@@ -26,6 +26,7 @@ struct tpldata_alert {
     struct gotime ends_at; // gotime_zero() while it fires
     str generator_url;
     str fingerprint; // 16 hex digits
+    bool is_known;   // to the destination, or of no concern to it; templates do not see this
 };
 
 struct tpldata {
@@ -44,6 +45,10 @@ str tpldata_quote_receiver(str name, struct arena *mem);
 
 // Fills status, common_labels and common_annotations from the alerts.
 void tpldata_summarize(struct tpldata *d, struct arena *mem);
+
+// Orders a copy of the alerts for a text that has no room for all: new ones first, and firing ones
+// before resolved ones.
+void tpldata_put_news_first(struct tpldata *d, struct arena *mem);
 
 struct tpl_value tpldata_value(const struct tpldata *d);       // *template.Data: notifications
 struct tpl_value tpldata_plain_value(const struct tpldata *d); // template.Data: amtool

@@ -209,6 +209,14 @@ struct making {
     const struct integration **made;
 };
 
+// Integrations of one receiver that deliver to the same place are told apart by their order.
+static uint64_t unique_destination(const struct making *m, uint64_t destination)
+{
+    for (size_t i = 0; i < m->receiver->integration_count; i++)
+        destination += m->made[i]->destination == destination;
+    return destination;
+}
+
 static bool make(void *owner, const struct receiver_kind *kind, size_t idx,
                  struct integration_conf *conf)
 {
@@ -217,13 +225,19 @@ static bool make(void *owner, const struct receiver_kind *kind, size_t idx,
     conf->http = conf->written_http == c->global->http
                      ? m->global_http
                      : config_httpconf(conf->written_http, &c->mem);
+    enum receiver_kind_id id = 0;
+    while (KINDS[id] != kind)
+        id++;
+    uint64_t destination = receiver_destination(id, kind->ops->name, conf);
     struct integration *made = arena_new(&c->mem, struct integration);
     *made = (struct integration){.ops = kind->ops,
                                  .context = &c->context,
                                  .receiver = m->receiver->name,
                                  .idx = (uint32_t)idx,
+                                 .kind_count = (uint32_t)m->receiver->lists[id].count,
+                                 .destination = unique_destination(m, destination),
                                  .send_resolved = conf->send_resolved,
-                                 .hears_muted_ends = conf->send_resolved_when_muted,
+                                 .send_resolved_when_muted = conf->send_resolved_when_muted,
                                  .timeout = conf->timeout,
                                  .conf = conf};
     m->made[m->receiver->integration_count++] = made;

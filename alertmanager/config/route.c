@@ -288,3 +288,26 @@ bool buf_put_group_key_alt(struct buf *b, const struct route *r, const struct la
     buf_put_c(b, '}');
     return true;
 }
+
+// Reads from the end, where the last label stands, until the opening brace.
+struct labels *group_key_labels(str group_key, struct label_store *store,
+                                const struct labels *labels)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct label *found = arena_array(&mem, struct label, labels->count);
+    struct buf text = {.mem = &mem};
+    size_t count = 0;
+    str rest = str_trim_right(group_key, '}');
+    for (size_t i = labels->count; i-- > 0;) {
+        struct label label = {labels_name_at(labels, i), labels_value_at(labels, i)};
+        buf_clear(&text);
+        buf_printf(&text, "%.*s=", STR(label.name));
+        buf_put_quoted(&text, label.value);
+        str before = str_ends(rest, buf_str(&text)) ? str_slice(rest, 0, rest.n - text.n) : S("");
+        if (str_ends(before, S(", ")) || str_ends(before, S(":{"))) {
+            found[count++] = label;
+            rest = str_slice(before, 0, before.n - 2);
+        }
+    }
+    return labels_get(store, found, count);
+}

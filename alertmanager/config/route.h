@@ -79,3 +79,7 @@ void buf_put_group_key(struct buf *b, const struct route *r, const struct labels
 // The same as versions up to 0.27 print it: labels in the order of their printed texts. False, and
 // nothing is put, if that is no different.
 bool buf_put_group_key_alt(struct buf *b, const struct route *r, const struct labels *group_labels);
+
+// The group labels in a group key, given the labels of one of the group's alerts; a reference.
+struct labels *group_key_labels(str group_key, struct label_store *store,
+                                const struct labels *labels);

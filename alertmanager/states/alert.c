@@ -149,11 +149,6 @@ static struct alert *alert_make(size_t bytes, const struct alert *known, struct 
     return a;
 }
 
-struct alert *alert_new(struct label_store *store, const struct alert_draft *d, time_ns updated_at)
-{
-    return alert_new_after(NULL, alert_draft_labels(store, d), d, updated_at);
-}
-
 struct alert *alert_new_after(const struct alert *known, struct labels *labels,
                               const struct alert_draft *d, time_ns updated_at)
 {
@@ -166,7 +161,8 @@ struct alert_restored *alert_restored_new(const struct alert *known, struct labe
     struct alert_restored *r = container_of(alert_make(sizeof(*r), known, labels, d, updated_at),
                                             struct alert_restored, alert);
     r->alert.is_restored = true;
-    r->promised_end = r->confirm_by = d->ends_at.t;
+    r->promised_end = r->confirm_by = r->inhibits_until = d->ends_at.t;
+    r->may_have_sent_firing = r->may_have_sent_resolved = false;
     return r;
 }
 
@@ -190,10 +186,11 @@ bool alert_continues(const struct alert *known, const struct alert *news)
 static struct zoned_time merged_end(const struct alert *older, const struct alert *newer,
                                     time_ns now)
 {
-    bool is_older_later = older->ends_at.t > newer->ends_at.t;
+    struct zoned_time older_end = {alert_promised_end(older), older->ends_at.offset_s};
+    bool is_older_later = older_end.t > newer->ends_at.t;
     bool takes_later =
         alert_is_resolved(newer, now) ? alert_is_resolved(older, now) : !older->is_timeout;
-    return is_older_later && takes_later ? older->ends_at : newer->ends_at;
+    return is_older_later && takes_later ? older_end : newer->ends_at;
 }
 
 void alert_merge(const struct alert *known, struct alert *news, time_ns now)
@@ -240,65 +237,4 @@ int alert_rank_cmp(const struct alert_rank *a, const struct alert_rank *b)
             return !x.p ? 1 : !y.p ? -1 : str_cmp(x, y);
     }
     return labels_cmp(a->labels, b->labels);
-}
-
-int alert_labels_cmp(const struct labels *a, const struct labels *b)
-{
-    struct alert_rank x = alert_rank(a), y = alert_rank(b);
-    return alert_rank_cmp(&x, &y);
-}
-
-void buf_put_alert(struct buf *b, const struct alert *a, time_ns now)
-{
-    defer(buf_done) struct buf hex = {0};
-    buf_put_hex64(&hex, a->labels->fingerprint);
-    buf_put(b, labels_value(a->labels, S("alertname"), NULL));
-    buf_printf(b, "[%.7s]", hex.p);
-    buf_put(b, alert_is_resolved(a, now) ? S("[resolved]") : S("[active]"));
-}
-
-struct name_count {
-    str name;
-    size_t count, first; // how often, and where it came first
-};
-
-static int compare_names(const void *a, const void *b)
-{
-    const struct name_count *x = a, *y = b;
-    int order = str_cmp(x->name, y->name);
-    return order ? order : (x->first > y->first) - (x->first < y->first);
-}
-
-static int compare_counts(const void *a, const void *b)
-{
-    const struct name_count *x = a, *y = b;
-    if (x->count != y->count)
-        return x->count > y->count ? -1 : 1;
-    return (x->first > y->first) - (x->first < y->first);
-}
-
-void buf_put_alert_names(struct buf *b, const struct labels *const *alerts, size_t count,
-                         size_t names_max)
-{
-    if (count == 0)
-        return;
-    struct name_count *names = mem_array(struct name_count, count);
-    for (size_t i = 0; i < count; i++)
-        names[i] = (struct name_count){labels_value(alerts[i], S("alertname"), NULL), 1, i};
-    qsort(names, count, sizeof(*names), compare_names);
-    size_t distinct = 0;
-    for (size_t i = 0; i < count; i++) {
-        if (distinct && str_eq(names[distinct - 1].name, names[i].name))
-            names[distinct - 1].count++;
-        else
-            names[distinct++] = names[i];
-    }
-    qsort(names, distinct, sizeof(*names), compare_counts);
-
-    size_t shown = names_max ? MIN(names_max, distinct) : distinct;
-    for (size_t i = 0; i < shown; i++)
-        buf_printf(b, "%s%.*s: %zu", i ? ", " : "", STR(names[i].name), names[i].count);
-    if (shown < distinct)
-        buf_printf(b, ", … (%zu more)", distinct - shown);
-    mem_free(names);
 }

@@ -3,8 +3,8 @@
 //
 // An alert is known by its labels: equal sets are one pointer (base/model/labels.h), and that
 // pointer is its identity everywhere; the fingerprint is only for people and for the wire. A struct
-// alert is a version: immutable once stored but for the store's marks (alerts.h), shared by
-// reference. News about an alert makes another version, merged with the one known.
+// alert is a version: immutable once stored, but for corrections of its times by the store, shared
+// by reference. News about an alert makes another version, merged with the one known.
 //
 // Thread: core. Memory: 64 bytes a version; labels, annotations and URLs are shared texts.
 #pragma once
@@ -21,15 +21,11 @@ struct alert {
     uint32_t refs;
     bool is_timeout : 1;  // the end was set by resolve_timeout, not by the sender
     bool is_restored : 1; // comes from before a restart, see struct alert_restored
-    // Marks of the store, carried from version to version.
-    bool is_start_noted : 1; // that it fires may have been told to somebody; that is on the disk
-    bool is_end_noted : 1;   // the same of its end
-    // What was noted before a restart, or left without an answer, may have been told: then what
-    // comes after it is owed, whatever the log says.
-    bool is_end_owed : 1;
-    bool is_start_owed : 1; // if it fires again
-    bool is_end_told : 1;   // its end was told wherever it was wanted
+    // How long before updated_at the first version in this state, firing or resolved, arrived.
+    uint32_t age_ms : 30;
 };
+
+#define ALERT_AGE_MS_MAX ((1 << 30) - 1) // 12 days
 
 // An alert that was known before a restart, until its sender confirms or ends it. A firing one is
 // held for one more lifetime, so that a sender that still repeats it is not contradicted; the end
@@ -38,6 +34,9 @@ struct alert_restored {
     struct alert alert;
     time_ns promised_end;
     time_ns confirm_by; // senders that are alive have spoken by then
+    time_ns inhibits_until;
+    // Stored by a release without a ledger: some destination may have received this.
+    bool may_have_sent_firing, may_have_sent_resolved;
 };
 
 static inline const struct alert_restored *alert_restored(const struct alert *a)
@@ -54,6 +53,24 @@ static inline time_ns alert_promised_end(const struct alert *a)
 static inline bool alert_is_resolved(const struct alert *a, time_ns now)
 {
     return a->ends_at.t != TIME_UNSET && a->ends_at.t <= now;
+}
+
+// When the alert began to fire or resolved, as this process learned it; to a millisecond.
+static inline time_ns alert_changed_at(const struct alert *a, time_ns now)
+{
+    bool has_expired = a->ends_at.t > a->updated_at && alert_is_resolved(a, now);
+    return has_expired ? a->ends_at.t : sub_saturated(a->updated_at, DUR_MS(a->age_ms));
+}
+
+static inline void alert_set_changed_at(struct alert *a, time_ns at)
+{
+    a->age_ms = (uint32_t)CLAMP(a->updated_at / DUR_MS(1) - at / DUR_MS(1), 0, ALERT_AGE_MS_MAX);
+}
+
+static inline bool alert_inhibits(const struct alert *a, time_ns now)
+{
+    return !alert_is_resolved(a, now) &&
+           (!a->is_restored || now < alert_restored(a)->inhibits_until);
 }
 
 static inline struct alert *alert_ref(struct alert *a)
@@ -100,10 +117,8 @@ bool alert_draft_complete(struct alert_draft *d, struct zoned_time now, dur_ns r
 struct labels *alert_draft_labels(struct label_store *store,
                                   const struct alert_draft *d); // a reference
 
-// A version from a completed draft; its texts go into the store. One reference, the caller's.
-struct alert *alert_new(struct label_store *store, const struct alert_draft *d, time_ns updated_at);
-// The same where its label set has been looked up. What it repeats of the known version (NULL:
-// none) it shares with that: the same annotations or URL are the same pointer.
+// A version from a completed draft; one reference, the caller's. It shares what it repeats of the
+// known version (NULL: none): the same annotations or URL are the same pointer.
 struct alert *alert_new_after(const struct alert *known, struct labels *labels /* takes */,
                               const struct alert_draft *d, time_ns updated_at);
 // The same for one from before a restart; the caller sets what struct alert_restored adds.
@@ -128,10 +143,7 @@ void alert_merge(const struct alert *known, struct alert *news, time_ns now);
 // ---- order and texts ---------------------------------------------------------------------------
 
 // The order inside a notification: label job, then instance (having it goes before lacking it),
-// then the label set. <0, 0, >0.
-int alert_labels_cmp(const struct labels *a, const struct labels *b);
-
-// The same for sorting: what counts is looked up once.
+// then the label set. A rank has these looked up, for sorting.
 struct alert_rank {
     str first[2]; // NULL: it lacks that label
     const struct labels *labels;
@@ -139,11 +151,3 @@ struct alert_rank {
 
 struct alert_rank alert_rank(const struct labels *labels);
 int alert_rank_cmp(const struct alert_rank *a, const struct alert_rank *b);
-
-// "<alertname>[<7 digits of the fingerprint>][active]"
-void buf_put_alert(struct buf *b, const struct alert *a, time_ns now);
-
-// "CPUHigh: 2, MemoryLow: 2, DiskFull: 1": names by falling count, equal counts in order of
-// appearance. At most `names_max` names, then ", … (12 more)"; 0: all.
-void buf_put_alert_names(struct buf *b, const struct labels *const *alerts, size_t count,
-                         size_t names_max);

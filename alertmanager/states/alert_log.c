@@ -7,40 +7,6 @@
 
 #define FOLD_PART 1024 // alerts encoded per loop turn
 
-// What was queued in one loop turn, on its way to the disk.
-struct alert_commit {
-    struct list node;
-    struct alert_log *log;
-    struct list waits; // struct waiter
-};
-
-// ---- committing --------------------------------------------------------------------------------
-
-// With an error the records are in memory only, and the journal says so: whoever waits goes on, as
-// if there were no disk.
-static void on_committed(void *owner, const struct err *err)
-{
-    (void)err;
-    struct alert_commit *commit = owner;
-    list_remove(&commit->node);
-    waiters_tell(&commit->waits);
-    mem_free(commit);
-}
-
-static void commit_pending(void *owner)
-{
-    struct alert_log *log = owner;
-    struct alert_commit *commit = mem_new(struct alert_commit);
-    commit->log = log;
-    list_init(&commit->waits);
-    for (struct list *node; (node = list_take_first(&log->pending_waits)) != NULL;)
-        list_append(&commit->waits, node);
-    list_append(&log->commits, &commit->node);
-    log->has_pending = false;
-    env_timer_cancel(log->opt.env, &log->commit_timer);
-    journal_commit(log->journal, on_committed, commit);
-}
-
 void alert_log_put(struct alert_log *log, const struct alert *a)
 {
     if (log->is_closing)
@@ -53,23 +19,12 @@ void alert_log_put(struct alert_log *log, const struct alert *a)
                  LOG_STR("alertname", labels_value(a->labels, S("alertname"), NULL)));
         return;
     }
-    journal_add(log->journal, buf_str(&log->record));
-    if (!log->has_pending)
-        env_timer_after(log->opt.env, &log->commit_timer, 0);
-    log->has_pending = true;
+    journal_batch_add(&log->batch, buf_str(&log->record));
 }
 
 bool alert_log_is_durable(struct alert_log *log, struct waiter *w)
 {
-    if (log->has_pending) {
-        list_append(&log->pending_waits, &w->node);
-        return false;
-    }
-    if (list_is_empty(&log->commits))
-        return true;
-    struct alert_commit *newest = list_item(log->commits.prev, struct alert_commit, node);
-    list_append(&newest->waits, &w->node);
-    return false;
+    return journal_batch_is_durable(&log->batch, w);
 }
 
 // ---- folding -----------------------------------------------------------------------------------
@@ -96,8 +51,7 @@ static bool fold_part(void *owner, bool is_first, struct buf *out)
         const struct alert *a = log->holder.next(log->holder.owner, &log->fold_cursor);
         if (!a)
             return false;
-        if (!a->is_end_told)
-            fold_put(log, a, out);
+        fold_put(log, a, out);
     }
     return true;
 }
@@ -116,9 +70,6 @@ struct alert_log *alert_log_open(const struct alert_log_options *opt, struct jou
     log->opt = *opt;
     log->log = log_with(&opt->env->log, LOG_C("component", "alerts"));
     log->record.max = FRAMES_RECORD_BYTES_MAX;
-    list_init(&log->pending_waits);
-    list_init(&log->commits);
-    timer_init(&log->commit_timer, commit_pending, log);
     struct journal_options journal = {
         .path = opt->path,
         .kind = S("alerts"),
@@ -127,6 +78,7 @@ struct alert_log *alert_log_open(const struct alert_log_options *opt, struct jou
         .hooks = {.load = alert_log_load, .marshal = fold_part, .owner = log},
     };
     log->journal = journal_open(opt->env, &journal, report, err);
+    journal_batch_init(&log->batch, opt->env, log->journal);
     if (!log->journal) {
         alert_log_free(log);
         return NULL;
@@ -136,8 +88,7 @@ struct alert_log *alert_log_open(const struct alert_log_options *opt, struct jou
 
 void alert_log_close(struct alert_log *log, file_done_fn *on_done, void *owner)
 {
-    if (log->has_pending)
-        commit_pending(log);
+    journal_batch_commit(&log->batch);
     log->is_closing = true;
     journal_close(log->journal, on_done, owner);
 }
@@ -146,28 +97,15 @@ void alert_log_free(struct alert_log *log)
 {
     if (!log)
         return;
-    env_timer_cancel(log->opt.env, &log->commit_timer);
     journal_free(log->journal);
+    journal_batch_done(&log->batch);
     alert_log_forget_loaded(log);
-    while (list_take_first(&log->pending_waits))
-        continue;
-    for (struct list *node; (node = list_take_first(&log->commits)) != NULL;) {
-        struct alert_commit *commit = list_item(node, struct alert_commit, node);
-        while (list_take_first(&commit->waits))
-            continue;
-        mem_free(commit);
-    }
     buf_done(&log->record);
     arena_done(&log->scratch);
     mem_free(log);
 }
 
 // ---- reading -----------------------------------------------------------------------------------
-
-dur_ns alert_log_retention(const struct alert_log *log)
-{
-    return log->opt.retention;
-}
 
 const struct alert_log_stats *alert_log_stats(const struct alert_log *log)
 {

@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_log.h: the durability of alerts: a restart loses neither a firing alert nor its end.
 //
-//   alerts_put ──changed?──► record ─┐ one commit a loop turn      ┌─► POST answers
-//   dispatcher: told, over ──────────┴───► journal (fsync) ────────┴─► a message may go out
+// The journal has what a restart could not know otherwise: that an alert began, changed, resolved
+// or was seen to expire. A POST gets its response once those records are on the disk. A plain
+// resend writes none: it only moves endsAt, which each snapshot has.
 //
-// Journalled is what a restart could not know otherwise: that an alert began or changed, that it
-// ended or fires again, that it is about to be told for the first time, and that its end was told.
-// A sender's mere repetition is not: it moves the promised end, which each fold writes anew.
-//
-// After a restart each alert is held (struct alert_restored): a firing one for its lifetime, at
-// most ALERT_HOLD_MAX, from the start of the program, however old the promised end is; and nothing
-// is told of a held one before its sender has had time to repeat it (ALERT_CONFIRM_MAX). What was
-// noted as told is in doubt: whoever may have heard of it hears of its end, even where the
-// notification log was cut off between the receiver's answer and its own record.
+// After a restart a firing alert (struct alert_restored) is extended by its lifetime, at most
+// ALERT_HOLD_MAX, however old its endsAt is. It causes no new notification before its senders have
+// had time to resend it (ALERT_CONFIRM_MAX), and past its endsAt it inhibits only for a third of
+// its lifetime.
 //
 // While the disk takes nothing alerts live in memory only, and nobody waits for it for longer than
 // JOURNAL_ANSWER_MAX.
@@ -69,6 +65,5 @@ void alert_log_fold(struct alert_log *log); // a new snapshot: every --data.main
 void alert_log_close(struct alert_log *log, file_done_fn *on_done, void *owner); // see journal.h
 void alert_log_free(struct alert_log *log);                                      // NULL is fine
 
-dur_ns alert_log_retention(const struct alert_log *log);
 const struct alert_log_stats *alert_log_stats(const struct alert_log *log);
 const struct journal_stats *alert_log_journal_stats(const struct alert_log *log);

@@ -3,6 +3,7 @@
 #pragma once
 #include "alertmanager/states/alert_log.h"
 #include "alertmanager/states/alert_wire.h"
+#include "alertmanager/states/journal_batch.h"
 #include "base/model/labels_map.h"
 
 struct alert_loaded; // a label set that was read
@@ -19,11 +20,8 @@ struct alert_log {
     struct arena loaded_mem;
     struct arena scratch;
 
-    struct buf record;         // being encoded
-    bool has_pending;          // queued and not committed
-    struct list pending_waits; // struct waiter: for that
-    struct list commits;       // struct alert_commit, oldest first
-    struct timer commit_timer;
+    struct buf record; // being encoded
+    struct journal_batch batch;
 
     size_t fold_cursor; // among the holder's alerts
 

@@ -12,12 +12,12 @@ struct alert_loaded {
 static struct alert_restored *version_from(const struct alert_loaded *l,
                                            const struct alert_record *r)
 {
-    if (r->is_end_told)
+    if (r->is_removed)
         return NULL;
     struct alert_restored *v = alert_restored_new(l->version ? &l->version->alert : NULL,
                                                   labels_ref(l->labels), &r->draft, r->updated_at);
-    v->alert.is_start_noted = v->alert.is_end_owed = r->is_start_noted;
-    v->alert.is_start_owed = r->is_end_noted;
+    v->may_have_sent_firing = r->may_have_sent_firing;
+    v->may_have_sent_resolved = r->may_have_sent_resolved;
     return v;
 }
 
@@ -73,12 +73,13 @@ static dur_ns confirm_within(dur_ns lifetime)
 }
 
 // False: too old, nobody is owed anything any more.
-static bool hold(const struct alert_log *log, struct alert_restored *v, time_ns now)
+static bool extend_after_restart(const struct alert_log *log, struct alert_restored *v, time_ns now)
 {
     struct alert *a = &v->alert;
-    bool has_ended = a->ends_at.t <= a->updated_at; // its sender said so
+    bool has_ended = a->ends_at.t <= a->updated_at; // by its sender, or a flush saw it expire
     if (a->ends_at.t < sub_saturated(now, log->opt.retention))
         return false;
+    alert_set_changed_at(a, has_ended ? a->ends_at.t : a->starts_at.t); // the arrival is not stored
     if (has_ended) {
         v->confirm_by = add_saturated(now, confirm_within(log->opt.resolve_timeout));
         return true;
@@ -88,6 +89,7 @@ static bool hold(const struct alert_log *log, struct alert_restored *v, time_ns 
         a->ends_at.t = v->promised_end = add_saturated(now, lifetime);
     a->ends_at.t = MAX(a->ends_at.t, add_saturated(now, lifetime));
     v->confirm_by = add_saturated(now, confirm_within(lifetime));
+    v->inhibits_until = MAX(v->promised_end, add_saturated(now, lifetime / 3));
     return true;
 }
 
@@ -99,7 +101,7 @@ void alert_log_restore(struct alert_log *log, const struct alert_holder *holder)
     log->holder = *holder;
     struct alert_loaded *l;
     for (size_t i = 0; (l = labels_map_next(&log->loaded, &i)) != NULL;) {
-        if (!l->version || !hold(log, l->version, now))
+        if (!l->version || !extend_after_restart(log, l->version, now))
             continue;
         if (holder->restore(holder->owner, &take(&l->version)->alert, &err))
             log->stats.restored++;

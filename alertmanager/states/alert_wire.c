@@ -65,18 +65,14 @@ void alert_record_encode(const struct alert *a, uint64_t number, struct buf *out
     if (!p)
         return;
     *p++ = ALERT_RECORD_VERSION;
-    *p++ = (char)((a->is_timeout ? FLAG_TIMEOUT : 0) | (a->is_end_told ? FLAG_OVER : 0) |
-                  (a->is_start_noted ? FLAG_NOTED : 0) |
-                  (a->is_end_noted || a->is_start_owed ? FLAG_END_NOTED : 0));
+    *p++ = a->is_timeout ? FLAG_TIMEOUT : 0;
     p = put_varint(p, number);
     p = put_labels(p, a->labels);
-    if (!a->is_end_told) {
-        p = put_time(p, a->starts_at);
-        p = put_time(p, (struct zoned_time){alert_promised_end(a), a->ends_at.offset_s});
-        p = put_be(p, (uint64_t)a->updated_at, 8);
-        p = put_labels(p, a->annotations);
-        p = put_text(p, symbol_str(a->generator_url));
-    }
+    p = put_time(p, a->starts_at);
+    p = put_time(p, (struct zoned_time){alert_promised_end(a), a->ends_at.offset_s});
+    p = put_be(p, (uint64_t)a->updated_at, 8);
+    p = put_labels(p, a->annotations);
+    p = put_text(p, symbol_str(a->generator_url));
     out->n += (size_t)(p - begin);
 }
 
@@ -130,13 +126,13 @@ bool alert_record_decode(str record, struct arena *mem, struct alert_record *ret
     uint8_t version = cursor_u8(&c), flags = cursor_u8(&c);
     if (!c.failed && (version != ALERT_RECORD_VERSION || flags & ~FLAGS_KNOWN))
         return err_set(err, ERR_UNSUPPORTED, "alert record of an unknown version");
-    *ret = (struct alert_record){.is_end_told = flags & FLAG_OVER,
-                                 .is_start_noted = flags & FLAG_NOTED,
-                                 .is_end_noted = flags & FLAG_END_NOTED};
+    *ret = (struct alert_record){.is_removed = flags & FLAG_OVER,
+                                 .may_have_sent_firing = flags & FLAG_NOTED,
+                                 .may_have_sent_resolved = flags & FLAG_END_NOTED};
     ret->draft.is_timeout = flags & FLAG_TIMEOUT;
     ret->number = cursor_uvarint(&c);
     ret->draft.label_count = take_labels(&c, mem, &ret->draft.labels);
-    if (!ret->is_end_told)
+    if (!ret->is_removed)
         take_version(&c, mem, ret);
     if (c.failed || cursor_left(&c) > 0 || ret->draft.label_count == 0)
         return err_set(err, ERR_SYNTAX, "malformed alert record");

@@ -11,9 +11,10 @@
 #define ALERT_RECORD_VERSION 1
 
 struct alert_record {
-    uint64_t number;  // of two records about one label set the one with the higher number counts
-    bool is_end_told; // it was told that the alert is over: only number and labels are given
-    bool is_start_noted, is_end_noted;
+    uint64_t number; // of two records about one label set the one with the higher number counts
+    // Only releases without a ledger write these three.
+    bool is_removed; // the record has nothing but the number and the labels
+    bool may_have_sent_firing, may_have_sent_resolved;
     struct alert_draft
         draft; // completed: sorted, times set; lists in the arena, texts in the record
     time_ns updated_at;

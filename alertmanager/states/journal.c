@@ -249,7 +249,7 @@ struct journal *journal_open(struct env *env, const struct journal_options *opt,
     j->path = mem_dup(opt->path);
     j->files[0].path = path_with(opt->path, ".journal");
     j->files[1].path = path_with(opt->path, ".journal.1");
-    if (journal_load(j, report, err))
+    if (journal_load(j, opt->beside, report, err))
         return j;
     journal_free(j);
     return NULL;

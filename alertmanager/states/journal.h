@@ -57,6 +57,8 @@ struct journal_options {
     const char *meanwhile; // for the log: what it means when the disk takes nothing
     bool is_framed;        // the snapshot too: marshal appends frames
     struct journal_hooks hooks;
+    // Optional, with a path: runs inside journal_open, while another thread calls hooks.load.
+    struct task beside;
 };
 
 // What loading found, for the log of whoever starts the program.

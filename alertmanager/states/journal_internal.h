@@ -118,4 +118,5 @@ void journal_file_closed(struct journal *j);
 // ---- journal_load.c -----------------------------------------------------------------------------
 
 // Loads all files through the hooks and begins to append, if that can be.
-bool journal_load(struct journal *j, struct journal_report *report, struct err *err);
+bool journal_load(struct journal *j, struct task beside, struct journal_report *report,
+                  struct err *err);

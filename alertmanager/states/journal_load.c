@@ -119,24 +119,41 @@ static void choose_file(struct journal *j, const uint64_t cut[JOURNAL_FILES],
         journal_note_gap(j, damage);
 }
 
-bool journal_load(struct journal *j, struct journal_report *report, struct err *err)
+struct loading {
+    struct journal *journal;
+    struct journal_report *report;
+    struct err *err;
+    uint64_t cut[JOURNAL_FILES];
+    bool is_read;
+};
+
+static void load_files(void *job)
 {
-    env_file_tidy(j->env, str_c(j->path));
-    if (!load_snapshot(j, report, err))
-        return false;
+    struct loading *l = job;
+    struct journal *j = l->journal;
     struct buf files[JOURNAL_FILES] = {{.max = JOURNAL_BYTES_MAX}, {.max = JOURNAL_BYTES_MAX}};
-    uint64_t cut[JOURNAL_FILES] = {0};
-    bool is_read = true;
-    for (unsigned i = 0; i < JOURNAL_FILES && is_read; i++)
-        is_read = read_file(j, j->files[i].path, JOURNAL_BYTES_MAX, &files[i], err);
+    l->is_read = load_snapshot(j, l->report, l->err);
+    for (unsigned i = 0; i < JOURNAL_FILES && l->is_read; i++)
+        l->is_read = read_file(j, j->files[i].path, JOURNAL_BYTES_MAX, &files[i], l->err);
     for (unsigned i = 0; i < JOURNAL_FILES; i++) {
-        if (is_read)
-            load_journal(j, &j->files[i], &files[i], &cut[i], report);
+        if (l->is_read)
+            load_journal(j, &j->files[i], &files[i], &l->cut[i], l->report);
         buf_done(&files[i]);
     }
-    if (!is_read)
+}
+
+bool journal_load(struct journal *j, struct task beside, struct journal_report *report,
+                  struct err *err)
+{
+    struct loading l = {.journal = j, .report = report, .err = err};
+    env_file_tidy(j->env, str_c(j->path));
+    if (beside.run)
+        env_work_beside(j->env, (struct task){load_files, &l}, beside);
+    else
+        load_files(&l);
+    if (!l.is_read)
         return false;
-    choose_file(j, cut, &report->damage);
+    choose_file(j, l.cut, &report->damage);
     journal_schedule_fold(j);
     return true;
 }

@@ -196,11 +196,6 @@ void nflog_count_query(struct nflog *log, bool has_entry)
     log->stats.query_misses += !has_entry;
 }
 
-const struct nflog_entry *nflog_next(const struct nflog *log, size_t *cursor)
-{
-    return map_next(&log->entries, cursor);
-}
-
 // ---- local writes -------------------------------------------------------------------------------
 
 static void nflog_tell_peers(struct nflog *log, str record)
@@ -212,16 +207,24 @@ static void nflog_tell_peers(struct nflog *log, str record)
     log->opt.out.broadcast(log->opt.out.owner, buf_str(&log->framed));
 }
 
+// The step is random, so that two peers that do the same differ.
+static time_ns next_timestamp(struct nflog *log, const struct nflog_write *w, time_ns after)
+{
+    time_ns now = env_now(log->env);
+    if (!w->is_amendment && after < now)
+        return now;
+    dur_ns step_max = w->is_amendment ? NFLOG_AMENDMENT_STEP_MAX : NFLOG_STEP_MAX;
+    return add_saturated(after, step_max - (dur_ns)env_random_below(log->env, step_max / 2));
+}
+
 const struct nflog_entry *nflog_record(struct nflog *log, const struct nflog_write *w,
                                        file_done_fn *on_done, void *owner, struct err *err)
 {
-    time_ns now = env_now(log->env), timestamp = now;
+    time_ns now = env_now(log->env);
     struct nflog_key key = {w->group_key, &w->receiver};
     uint64_t hash = key_hash(log, &key);
     struct nflog_entry *old = map_find(&log->entries, hash, entry_has_key, &key);
-    if (old && old->timestamp >= now) // by chance so that two peers that do the same differ
-        timestamp =
-            add_saturated(old->timestamp, 1 + (dur_ns)env_random_below(log->env, NFLOG_STEP_MAX));
+    time_ns timestamp = next_timestamp(log, w, old ? MAX(old->timestamp, w->after) : w->after);
     dur_ns lifetime = w->expiry > 0 ? MIN(w->expiry, log->opt.retention) : log->opt.retention;
 
     arena_clear(&log->scratch);

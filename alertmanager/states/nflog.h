@@ -12,7 +12,7 @@
 // doesn't delay them.
 //
 // Durable: each accepted record, own or a peer's, goes to the journal (journal.h).
-// Thread: core. Memory: 24 bytes of table, a 64-byte head, 8 bytes per alert and the encoded record
+// Thread: core. Memory: 24 bytes of table, a 72-byte head, 8 bytes per alert and the encoded record
 // per entry: less than 300 bytes for one alert with a usual group key.
 // Wire: protobuf MeshEntry (nflog.proto); records are kept as they came, unknown fields included.
 #pragma once
@@ -23,10 +23,11 @@
 
 struct nflog;
 
-#define NFLOG_RECORD_BYTES_MAX ((size_t)4 << 20) // a longer record is refused, never cut
-#define NFLOG_ENTRIES_MAX      1000000           // default of entries_max
-#define NFLOG_AHEAD_MAX        DUR_MINUTES(5)    // default of ahead_max
-#define NFLOG_STEP_MAX         DUR_MS(1)
+#define NFLOG_RECORD_BYTES_MAX   ((size_t)4 << 20) // a longer record is refused, never cut
+#define NFLOG_ENTRIES_MAX        1000000           // default of entries_max
+#define NFLOG_AHEAD_MAX          DUR_MINUTES(5)    // default of ahead_max
+#define NFLOG_STEP_MAX           DUR_MS(1)
+#define NFLOG_AMENDMENT_STEP_MAX DUR_US(1)
 // A timestamp later than this is refused: nothing could ever replace it.
 #define NFLOG_TIMESTAMP_MAX (TIME_MAX - DUR_DAYS(366))
 
@@ -50,13 +51,15 @@ struct nflog_entry {
     uint32_t record_bytes : 30;
     uint32_t has_data : 1;
     uint32_t is_own : 1; // written here, by this process
-    struct nflog_span group_key, name, integration;
+    struct nflog_span group_key, name, integration, ledger;
+    // Without the alerts that upstream lists as muted.
     uint64_t hashes[]; // firing alerts, then resolved ones, each sorted and unique; then the record
 };
 
 // Borrowed from the entry.
 str nflog_entry_record(const struct nflog_entry *e); // the encoded MeshEntry
 str nflog_entry_group_key(const struct nflog_entry *e);
+str nflog_entry_ledger(const struct nflog_entry *e); // empty: its writer has no ledger
 struct nflog_receiver nflog_entry_receiver(const struct nflog_entry *e);
 
 static inline const uint64_t *nflog_entry_firing(const struct nflog_entry *e)
@@ -156,7 +159,10 @@ struct nflog_write {
     size_t firing_count, resolved_count;
     const struct nflog_data *data;
     size_t data_count;
-    dur_ns expiry; // 2 × repeat_interval; the entry lives min(retention, expiry); <= 0: retention
+    str ledger;
+    time_ns after;     // the timestamp is later than this, and than that of the replaced entry
+    bool is_amendment; // but only just, so that any notification of a peer replaces it
+    dur_ns expiry;     // the entry lives min(retention, expiry); <= 0: retention
 };
 
 // A notification was delivered. The entry is in force and broadcast at once; the notification
@@ -179,9 +185,6 @@ size_t nflog_gc(struct nflog *log); // removes expired ones; how many
 
 // Garbage collection and a new snapshot: every --data.maintenance-interval.
 void nflog_maintain(struct nflog *log, file_done_fn *on_done, void *owner);
-
-// Iterates in the order of first appearance: for (size_t i = 0; (e = nflog_next(log, &i)); ).
-const struct nflog_entry *nflog_next(const struct nflog *log, size_t *cursor);
 
 const struct nflog_stats *nflog_stats(const struct nflog *log);
 const struct journal_stats *nflog_journal_stats(const struct nflog *log);

@@ -20,10 +20,10 @@ struct timestamp { // absent: 1970, as upstream reads it
 
 struct fields {
     struct arena *mem;
-    str group_key, name, integration; // in the record
+    str group_key, name, integration, ledger; // in the record
     uint32_t idx;
     struct timestamp timestamp, expires_at;
-    struct buf firing, resolved; // uint64_t
+    struct buf firing, resolved, muted; // uint64_t
     bool has_receiver, has_data, has_bad_text;
 };
 
@@ -120,6 +120,10 @@ static bool entry_field(struct cursor *c, uint64_t tag, void *to)
         read_hashes(c, tag, &f->resolved);
     else if (tag == PB_TAG(8, PB_BYTES))
         check_data(c, f);
+    else if (tag == PB_TAG(9, PB_BYTES) || tag == PB_TAG(9, PB_VARINT))
+        read_hashes(c, tag, &f->muted);
+    else if (tag == PB_TAG(1000, PB_BYTES))
+        f->ledger = pb_read_bytes(c);
     else
         return false;
     return true;
@@ -154,13 +158,17 @@ static int hash_cmp(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-// Sorts and drops doubles; the new count.
-static size_t hashes_unique(uint64_t *hashes, size_t count)
+// Sorts the list and drops duplicates and muted alerts; returns the new count.
+static size_t keep_notified(struct buf *list, const struct buf *sorted_muted)
 {
+    uint64_t *hashes = (void *)list->p;
+    size_t count = list->n / sizeof(*hashes), muted_count = sorted_muted->n / sizeof(*hashes);
     sort_by_hash(hashes, count, sizeof(*hashes));
     size_t kept = 0;
     for (size_t i = 0; i < count; i++) {
-        if (kept == 0 || hashes[kept - 1] != hashes[i])
+        bool is_muted = muted_count > 0 && bsearch(&hashes[i], sorted_muted->p, muted_count,
+                                                   sizeof(*hashes), hash_cmp);
+        if (!is_muted && (kept == 0 || hashes[kept - 1] != hashes[i]))
             hashes[kept++] = hashes[i];
     }
     return kept;
@@ -178,8 +186,10 @@ static char *entry_bytes(struct nflog_entry *e)
 
 static struct nflog_entry *entry_make(struct fields *f, str record, time_ns now)
 {
-    size_t firing_count = hashes_unique((void *)f->firing.p, f->firing.n / sizeof(uint64_t));
-    size_t resolved_count = hashes_unique((void *)f->resolved.p, f->resolved.n / sizeof(uint64_t));
+    if (f->muted.n > 0)
+        sort_by_hash(f->muted.p, f->muted.n / sizeof(uint64_t), sizeof(uint64_t));
+    size_t firing_count = keep_notified(&f->firing, &f->muted);
+    size_t resolved_count = keep_notified(&f->resolved, &f->muted);
     struct nflog_entry *e =
         mem_alloc(sizeof(*e) + (firing_count + resolved_count) * sizeof(uint64_t) + record.n);
     time_ns timestamp = pb_time(f->timestamp.seconds, f->timestamp.nanos);
@@ -195,6 +205,7 @@ static struct nflog_entry *entry_make(struct fields *f, str record, time_ns now)
         .group_key = span_of(record, f->group_key),
         .name = span_of(record, f->name),
         .integration = span_of(record, f->integration),
+        .ledger = span_of(record, f->ledger),
     };
     if (firing_count > 0)
         memcpy(e->hashes, f->firing.p, firing_count * sizeof(uint64_t));
@@ -213,7 +224,8 @@ struct nflog_entry *nflog_entry_decode(str record, time_ns now, struct arena *sc
                 NFLOG_RECORD_BYTES_MAX);
         return NULL;
     }
-    struct fields f = {.mem = scratch, .firing.mem = scratch, .resolved.mem = scratch};
+    struct fields f = {
+        .mem = scratch, .firing.mem = scratch, .resolved.mem = scratch, .muted.mem = scratch};
     return record_read(record, &f, err) ? entry_make(&f, record, now) : NULL;
 }
 
@@ -232,6 +244,11 @@ static str entry_text(const struct nflog_entry *e, struct nflog_span span)
 str nflog_entry_group_key(const struct nflog_entry *e)
 {
     return entry_text(e, e->group_key);
+}
+
+str nflog_entry_ledger(const struct nflog_entry *e)
+{
+    return entry_text(e, e->ledger);
 }
 
 struct nflog_receiver nflog_entry_receiver(const struct nflog_entry *e)
@@ -389,6 +406,7 @@ bool nflog_write_encode(const struct nflog_write *w, time_ns timestamp, time_ns 
     entry.group_key = pb_bytes(w->group_key);
     entry.receiver = &receiver;
     entry.timestamp = &at;
+    entry.ledger = pb_bytes(w->ledger);
     entry.firing_alerts = hashes_write(w->firing, w->firing_count, scratch);
     entry.n_firing_alerts = w->firing_count;
     entry.resolved_alerts = hashes_write(w->resolved, w->resolved_count, scratch);

@@ -179,6 +179,7 @@ const struct silence *silences_find(struct silences *s, str id); // or NULL
 struct silence_ids {
     const str *items; // in order of addition
     size_t count;
+    time_ns ends_at; // the latest of them
 };
 
 // Is this label set muted now? ret (may be NULL): the active silences that match it; borrowed until

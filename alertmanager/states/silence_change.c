@@ -144,25 +144,6 @@ bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *ow
     return true;
 }
 
-// UUIDv4, RFC 9562 §5.4.
-static str make_id(struct env *env, char text[SILENCE_ID_BYTES])
-{
-    uint64_t high = env_random(env), low = env_random(env);
-    high = (high & ~0xf000ULL) | 0x4000;
-    low = (low & ~(3ULL << 62)) | 1ULL << 63;
-    char digits[32];
-    struct buf b = {.p = digits, .cap = sizeof(digits), .max = sizeof(digits)};
-    buf_put_hex64(&b, high);
-    buf_put_hex64(&b, low);
-    size_t n = 0;
-    for (size_t i = 0; i < sizeof(digits); i++) {
-        if (i == 8 || i == 12 || i == 16 || i == 20)
-            text[n++] = '-';
-        text[n++] = digits[i];
-    }
-    return str_from(text, n);
-}
-
 // Encodes into s->encoded. Errors: ERR_LIMIT.
 static bool encode_own(struct silences *s, const struct silence_input *in, str id,
                        time_ns updated_at, struct err *err)
@@ -203,7 +184,7 @@ static const struct silence *make_new(struct silence_change *c,
     }
     in->starts_at = MAX(in->starts_at, now);
     char text[SILENCE_ID_BYTES];
-    str id = make_id(s->env, text);
+    str id = env_uuid(s->env, text);
     if (!encode_own(s, in, id, now, err))
         return NULL;
     if (previous && silence_state(&previous->pub, now) != SILENCE_EXPIRED) {

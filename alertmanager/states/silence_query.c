@@ -13,6 +13,7 @@ bool silences_mutes(struct silences *s, struct labels *l, struct silence_ids *re
 {
     time_ns now = env_now(s->env);
     silence_index_advance(&s->index, &s->slots, now);
+    time_ns ends_at = now;
     size_t matched;
     struct silence_slot *const *slots = silence_index_match(&s->index, l, &matched);
     if (matched > s->muting_cap) {
@@ -22,11 +23,13 @@ bool silences_mutes(struct silences *s, struct labels *l, struct silence_ids *re
     size_t count = 0;
     for (size_t i = 0; i < matched; i++) {
         const struct silence *silence = &slots[i]->stored->pub;
-        if (silence_state(silence, now) == SILENCE_ACTIVE)
+        if (silence_state(silence, now) == SILENCE_ACTIVE) {
             s->muting[count++] = silence->id;
+            ends_at = MAX(ends_at, silence->ends_at);
+        }
     }
     if (ret)
-        *ret = (struct silence_ids){s->muting, count};
+        *ret = (struct silence_ids){s->muting, count, ends_at};
     return count > 0;
 }
 

@@ -10,15 +10,15 @@ struct waiter {
     void *owner;
 };
 
-// Tells all who wait now. Those who begin to wait meanwhile stay in the list.
-static inline void waiters_tell(struct list *waiters)
+// Wakes the current waiters. One that is added meanwhile stays in the list.
+static inline void waiters_wake(struct list *waiters)
 {
-    struct list told;
+    struct list woken;
     struct list *node;
-    list_init(&told);
+    list_init(&woken);
     while ((node = list_take_first(waiters)) != NULL)
-        list_append(&told, node);
-    while ((node = list_take_first(&told)) != NULL) {
+        list_append(&woken, node);
+    while ((node = list_take_first(&woken)) != NULL) {
         struct waiter *w = list_item(node, struct waiter, node);
         w->on_done(w->owner);
     }

@@ -341,3 +341,20 @@ bool url_query_unescape(str s, struct buf *out)
 {
     return url_unescape(s, URL_PART_QUERY, out, NULL);
 }
+
+str url_without_password(str url, struct arena *mem)
+{
+    size_t scheme = str_find_str(url, S("://"));
+    str origin = scheme == STR_NONE ? S("") : str_slice(url, 0, scheme + 3), rest, user, password;
+    str authority = str_skip(url, origin.n);
+    for (size_t i = 0; i < authority.n; i++) {
+        char c = authority.p[i];
+        if (c == '/' || c == '?' || c == '#')
+            authority.n = i;
+    }
+    rest = str_skip(url, origin.n + authority.n);
+    if (!str_cut_last(authority, '@', &user, &authority) || !str_cut(user, ':', &user, &password))
+        return arena_str(mem, url);
+    return arena_printf(mem, "%.*s%.*s:***@%.*s%.*s", STR(origin), STR(user), STR(authority),
+                        STR(rest));
+}

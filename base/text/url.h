@@ -54,3 +54,6 @@ str url_param_first(const struct url_params *p, str name, bool *ret_has); // ret
 str url_param_last(const struct url_params *p, str name, bool *ret_has);
 // Go's Values.Encode: sorted by name, values of one name in their order.
 void buf_put_params(struct buf *b, const struct url_params *p);
+
+// As Go's client shows a URL: user:***@host. The text need not be a valid URL. In mem.
+str url_without_password(str url, struct arena *mem);

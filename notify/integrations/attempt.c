@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/text/digest.h"
 #include "base/text/unicode.h"
+#include "base/text/url.h"
 #include "base/trace/span.h"
 #include "notify/truncate.h"
 
@@ -146,6 +147,7 @@ static void on_response(void *owner, const struct http_response *response, const
     span_http_end(take(&a->span), response, why);
     a->is_unanswered =
         a->has_left && (!response || response->status == 502 || response->status == 504);
+    a->status = response ? response->status : 0;
     if (response) {
         notify_witness_answer(a->message.witness, (unsigned)response->status, response->body);
         a->retry_after = notify_retry_after(response, env_now(attempt_env(a)));
@@ -167,24 +169,6 @@ static void on_response(void *owner, const struct http_response *response, const
         a->on_silence(a);
     else
         attempt_fail(a, FAIL_AND_RETRY, FAILURE_OTHER);
-}
-
-// As Go's client shows it: user:***@host.
-static str without_password(str url, struct arena *mem)
-{
-    size_t scheme = str_find_str(url, S("://"));
-    str origin = scheme == STR_NONE ? S("") : str_slice(url, 0, scheme + 3), rest, user, password;
-    str authority = str_skip(url, origin.n);
-    for (size_t i = 0; i < authority.n; i++) {
-        char c = authority.p[i];
-        if (c == '/' || c == '?' || c == '#')
-            authority.n = i;
-    }
-    rest = str_skip(url, origin.n + authority.n);
-    if (!str_cut_last(authority, '@', &user, &authority) || !str_cut(user, ':', &user, &password))
-        return arena_str(mem, url);
-    return arena_printf(mem, "%.*s%.*s:***@%.*s%.*s", STR(origin), STR(user), STR(authority),
-                        STR(rest));
 }
 
 // What an attempt has begun it ends, with all its requests.
@@ -221,7 +205,7 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
     if (a->timeout.after >= left) // the attempt keeps its own deadline
         a->timeout.after = 0;
     a->is_url_shown = r->is_url_shown;
-    a->url = without_password(r->url, a->mem);
+    a->url = url_without_password(r->url, a->mem);
     a->prefix = arena_str(a->mem, r->prefix);
     a->on_answer = on_answer;
     a->on_silence = r->on_silence;
@@ -265,10 +249,18 @@ void attempt_succeed(struct notify_attempt *a)
     finish(a);
 }
 
+static bool may_be_about_content(int status)
+{
+    return status != 0 && status != 429 && (status < 502 || status > 504);
+}
+
 void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum notify_failure why)
 {
     a->result = (struct notify_result){.may_retry = verdict == FAIL_AND_RETRY,
                                        .is_unanswered = a->is_unanswered,
+                                       .is_rejected = verdict != FAIL_AND_RETRY ||
+                                                      may_be_about_content(a->status),
+                                       .is_too_large = a->status == 413,
                                        .retry_after = a->retry_after,
                                        .failure = why,
                                        .err = a->err};

@@ -66,6 +66,7 @@ struct notify_attempt {
     bool is_begun;      // begin() has returned
     bool has_left;      // the first request, or nobody minds
     bool is_unanswered; // the last one; a gateway's word about a server's silence is no answer
+    int status;         // of the response to the last one; 0: none
     struct timer timer; // of an end inside of it, or of attempt_wait
     struct notify_result result;
 };

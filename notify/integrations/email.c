@@ -242,6 +242,8 @@ static bool write_mail(struct notify_attempt *a, bool is_plain, size_t bytes_max
 static bool compose(void *owner, size_t bytes_max, struct smtp_mail *ret, struct err *err)
 {
     struct notify_attempt *a = owner;
+    if (a->message.is_wanted && !a->message.is_wanted(a->message.wanted_owner))
+        return err_set(err, ERR_CANCELED, "the notification is no longer needed");
     a->data = notify_data(a->integration, &a->message, a->message.alert_count);
     a->texts = (struct texts){a->integration, &a->message, a->data};
     return put_envelope(a, ret, err) &&

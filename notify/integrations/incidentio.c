@@ -53,20 +53,21 @@ static void log_cut(struct notify_attempt *a, size_t before, size_t after)
                         LOG_INT("max_size", BODY_BYTES_MAX)));
 }
 
-// A message that is too large keeps its first alert alone: most incidents are made of that.
+// A message that is too large keeps its first new alert alone: most incidents are made of that.
 static str make_body(struct notify_attempt *a)
 {
     const struct incidentio_conf *conf = a->integration->conf;
-    uint64_t truncated = 0;
     if (conf->max_alerts && conf->max_alerts < a->message.alert_count) {
-        truncated = a->message.alert_count - conf->max_alerts;
+        notify_message_shorten(&a->message, (size_t)conf->max_alerts);
         attempt_make_data(a, (size_t)conf->max_alerts);
     }
+    uint64_t truncated = a->message.truncated_count;
     str body = encode(a, a->data, truncated);
     if (body.n <= BODY_BYTES_MAX || a->data->alert_count == 0)
         return body;
     size_t before = body.n;
     struct tpldata first = *a->data;
+    tpldata_put_news_first(&first, a->mem);
     first.alert_count = 1;
     body = encode(a, &first, truncated);
     log_cut(a, before, body.n);

@@ -155,8 +155,7 @@ static struct http_long_body measure_pieces(struct notify_attempt *a, size_t ale
     whole->alert_count = count;
     tpldata_summarize(whole, a->mem);
     put_head(whole, &p->head);
-    put_tail(whole, VERSION, a->message.group->group_key, a->message.alert_count - alert_count,
-             &p->tail);
+    put_tail(whole, VERSION, a->message.group->group_key, a->message.truncated_count, &p->tail);
     return (struct http_long_body){p->head.n + bytes + p->tail.n, count, put_piece};
 }
 
@@ -167,8 +166,7 @@ static void put_body(struct notify_attempt *a)
     const struct webhook_conf *conf = a->integration->conf;
     str group_key = a->message.group->group_key;
     if (!conf->payload)
-        webhook_put_body(a->data, VERSION, group_key, a->message.alert_count - a->data->alert_count,
-                         &a->body);
+        webhook_put_body(a->data, VERSION, group_key, a->message.truncated_count, &a->body);
     else if (!payload_put_json(a->integration, &a->message, a->data, conf->payload, &a->body,
                                &a->err))
         err_wrap(&a->err, "failed to render custom payload");
@@ -204,9 +202,8 @@ static bool has_own_header(const struct webhook_conf *conf, str name)
 static void webhook_begin(struct notify_attempt *a)
 {
     const struct webhook_conf *conf = a->integration->conf;
+    notify_message_shorten(&a->message, (size_t)conf->max_alerts);
     size_t count = a->message.alert_count;
-    if (conf->max_alerts && conf->max_alerts < count)
-        count = (size_t)conf->max_alerts;
     struct http_long_body long_body = {0};
     if (count > PIECE_ALERTS && !conf->payload) {
         long_body = measure_pieces(a, count);

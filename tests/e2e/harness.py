@@ -427,8 +427,8 @@ class Message:
 class Sink:
     """A webhook receiver that keeps every message. The last part of a path says who sent it.
 
-    `answers` maps a path to a status code, or to "never" for a receiver that accepts the request
-    and then keeps silent. Only messages answered with 200 are in `messages`; all are in `attempts`.
+    `answers` maps a path to a status code, a function from the message to one, or "never" for a receiver that
+    accepts the request and then keeps silent. Only messages answered with 200 are in `messages`; all are in `attempts`.
     `on_message` is called before the answer is sent, `on_answered` after it.
     """
 
@@ -444,6 +444,7 @@ class Sink:
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 message = Message(self.path, json.loads(body), self.headers)
                 answer = sink.answers.get(self.path, 200)
+                answer = answer(message) if callable(answer) else answer
                 with sink.lock:
                     sink.attempts.append(message)
                     if answer == 200:

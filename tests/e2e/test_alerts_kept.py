@@ -99,10 +99,10 @@ class AlertsKept(unittest.TestCase):
         self.sender_repeats(down=6)
 
     def test_killed_between_the_receivers_answer_and_the_log(self):
-        """The receiver has heard of an alert, the log has not: its end is owed all the same."""
+        """The outcome of the request is unknown, so "firing" is retried before "resolved"."""
         with World() as world:
             box = []
-            sink = world.sink(on_message=lambda m: box[0].popen.kill() if m.status == "firing" else None)
+            sink = world.sink(on_message=lambda m: box.pop().popen.kill() if box else None)
             am = start(world, sink)
             box.append(am)
             am.post_alerts([alert("Doubt", ends_in=60)])
@@ -110,7 +110,8 @@ class AlertsKept(unittest.TestCase):
             am.start()
             am.post_alerts([alert("Doubt", ends_in=-0.1)])
             sink.wait(1, status="resolved", alive=[am])
-            holds("one message of each kind", lambda: statuses(sink) == ["firing", "resolved"], GROUP_INTERVAL * 3)
+            expected = ["firing", "firing", "resolved"]
+            holds("one retry and one resolution", lambda: statuses(sink) == expected, GROUP_INTERVAL * 3)
             am.stop()
 
     def test_an_end_that_could_not_be_told(self):

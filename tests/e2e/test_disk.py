@@ -69,7 +69,7 @@ class Disk(unittest.TestCase):
             reply = self.took(ANSWER_MAX + SOON, lambda: silence(am, "Refused"))
             self.assertEqual(reply.status, 500, reply.text)
             self.assertEqual(am.get("/api/v2/silences").json(), [])
-            wait_for("all three states to be in trouble", lambda: broken(am) == 3, alive=[am])
+            wait_for("all four states to be in trouble", lambda: broken(am) == 4, alive=[am])
 
             disk.go_on()
             wait_for("the disk to have everything", lambda: broken(am) == 0, alive=[am])

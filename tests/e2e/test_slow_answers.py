@@ -103,9 +103,9 @@ class LostAnswers(unittest.TestCase):
         sink = world.sink(on_message=lose_the_first)
         am = world.alertmanager("am", am_config(sink.url("am")), cluster=False).start()
         am.post_alerts([alert("Lost")])
-        sink.wait(2, alive=[am])
-        self.assertEqual([m.status for m in sink.messages], ["firing", "resolved"])
-        holds("it is told once", lambda: len(sink.attempts) == 2, 4)
+        sink.wait(3, alive=[am])
+        self.assertEqual([m.status for m in sink.messages], ["firing", "firing", "resolved"])
+        holds("one retry and one resolution", lambda: len(sink.attempts) == 3, 4)
         am.stop()
 
 

@@ -2,7 +2,6 @@
 // What another member claims: whatever is accepted is over after a lease, and nobody waits longer.
 #include "notify/claims.h"
 
-#include "notify/stages.h"
 #include "tests/support/fake_env.h"
 
 static void check(bool claim)
@@ -21,8 +20,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
     struct fake_env fake;
     struct claims claims;
     bool is_woken = false;
-    uint64_t hash = 11;
-    const struct news news = {.firing = &hash, .firing_count = 1};
     fake_env_init(&fake);
     claims_init(&claims, &fake.env);
     struct err err = ERR_INIT;
@@ -31,7 +28,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
     struct claim ours = {.all = &claims,
                          .key = 42, // as in the corpus
                          .waiter = {.on_done = on_woken, .owner = &is_woken}};
-    bool waits = claim_must_wait(&ours, &news, fake.mono, fake.mono + DUR_HOURS(1)) != 0;
+    bool waits =
+        claim_must_wait(&ours, (struct claim_wait){fake.mono, fake.mono + DUR_HOURS(1)}) != 0;
     claims_hear(&claims, str_from(bytes, n), NULL); // once more
     fake_env_advance(&fake, CLAIM_LEASE + CLAIM_SPREAD);
     fake_env_advance(&fake, CLAIM_SPREAD);

@@ -25,7 +25,7 @@ static void use_entries(struct nflog *log)
 {
     struct arena mem = {0};
     const struct nflog_entry *e;
-    for (size_t i = 0; (e = nflog_next(log, &i)) != NULL;) {
+    for (struct map_walk walk = {0}; (e = nflog_walk(log, &walk)) != NULL;) {
         struct nflog_receiver r = nflog_entry_receiver(e);
         check(nflog_find(log, nflog_entry_group_key(e), &r) == e);
         check(nflog_entry_has_firing(e, nflog_entry_firing(e), e->firing_count));
@@ -40,6 +40,15 @@ static void use_entries(struct nflog *log)
 static bool is_time(time_ns ours, const Nflogpb__Timestamp *t)
 {
     return ours == (t ? pb_time(t->seconds, t->nanos) : 0);
+}
+
+static bool is_muted(const Nflogpb__Entry *in, uint64_t hash)
+{
+    for (size_t i = 0; i < in->n_muted_alerts; i++) {
+        if (in->muted_alerts[i] == hash)
+            return true;
+    }
+    return false;
 }
 
 static void compare_with_library(str record)
@@ -58,8 +67,13 @@ static void compare_with_library(str record)
     check(str_eq(r.integration, pb_str(in->receiver->integration)));
     check(is_time(e->timestamp, in->timestamp) && is_time(e->expires_at, m->expires_at));
     check(e->firing_count <= in->n_firing_alerts && e->resolved_count <= in->n_resolved_alerts);
-    check(nflog_entry_has_firing(e, in->firing_alerts, in->n_firing_alerts));
-    check(nflog_entry_has_resolved(e, in->resolved_alerts, in->n_resolved_alerts));
+    for (size_t i = 0; i < in->n_firing_alerts; i++)
+        check(nflog_entry_has_firing(e, &in->firing_alerts[i], 1) !=
+              is_muted(in, in->firing_alerts[i]));
+    for (size_t i = 0; i < in->n_resolved_alerts; i++)
+        check(nflog_entry_has_resolved(e, &in->resolved_alerts[i], 1) !=
+              is_muted(in, in->resolved_alerts[i]));
+    check(str_eq(nflog_entry_ledger(e), pb_str(in->ledger)));
     check(e->has_data == (in->n_receiver_data > 0));
     free(e);
 }

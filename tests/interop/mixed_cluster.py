@@ -9,6 +9,8 @@ two flushes: while an upstream peer waits for its turn it holds alerts as they w
 began, and would tell that old news.
 """
 
+import time
+
 from harness import alert, am_config, holds, wait_for
 
 ALERTS = 40
@@ -40,6 +42,9 @@ class Cluster:
                      alive=self.peers)
 
     def post(self, peers, **options):
+        if self.sink.messages:
+            wait_for("a time between flushes",
+                     lambda: 2 < (time.time() - self.sink.messages[0].at) % GROUP_INTERVAL < 6)
         for peer in peers:
             peer.post_alerts([alert(f"Mixed{i}", **options) for i in range(ALERTS)])
 

@@ -13,7 +13,6 @@
 
 #include <stdio.h>
 
-#include "notify/stages.h"
 #include "tests/support/fake_env.h"
 
 #define PEERS        3
@@ -30,8 +29,6 @@ static const struct fault {
 } FAULTS[] = {{0, 0}, {1, 0}, {3, 0}, {0, 1}, {0, 2}, {0, 12}, {1, 1}};
 
 static const str NAMES[PEERS] = {{"a", 1}, {"b", 1}, {"c", 1}};
-static uint64_t alert_hash = 7;
-static const struct news FIRING = {.firing = &alert_hash, .firing_count = 1};
 
 struct scenario {
     dur_ns starts[PEERS], response_time;
@@ -99,10 +96,11 @@ static void on_claim_changed(void *owner)
 
 static void try_to_send(struct cluster *c, struct peer *p)
 {
-    p->wake_at = claim_must_wait(&p->claim, &FIRING, p->turn_at, p->turn_at + DUR_HOURS(1));
+    p->wake_at =
+        claim_must_wait(&p->claim, (struct claim_wait){p->turn_at, p->turn_at + DUR_HOURS(1)});
     if (p->wake_at)
         return;
-    dur_ns wait = claim_take(&p->claim, &FIRING);
+    dur_ns wait = claim_take(&p->claim);
     p->wake_at = c->fake.mono + (wait ? wait : c->scenario->response_time);
     if (wait)
         return;

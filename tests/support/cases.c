@@ -81,6 +81,13 @@ void case_file_close(struct case_file *f)
     f->root = f->first = NULL;
 }
 
+const char CASE_NOT_APPLICABLE[] = "not applicable";
+
+const char *case_not_applicable(UNUSED const cJSON *c, UNUSED struct arena *mem)
+{
+    return CASE_NOT_APPLICABLE;
+}
+
 void case_file_run(const char *topic, const char *(*run)(const cJSON *c, struct arena *mem))
 {
     struct case_file f = case_file_open(topic);
@@ -89,17 +96,21 @@ void case_file_run(const char *topic, const char *(*run)(const cJSON *c, struct 
         return;
     }
     struct arena mem = {0};
-    size_t count = 0, failed = 0;
-    for (const cJSON *c = f.first; c; c = c->next, count++) {
+    size_t count = 0, failed = 0, not_applicable = 0;
+    for (const cJSON *c = f.first; c; c = c->next) {
         arena_clear(&mem);
         const char *why = run(c, &mem);
-        if (!why)
+        *(why == CASE_NOT_APPLICABLE ? &not_applicable : &count) += 1;
+        if (!why || why == CASE_NOT_APPLICABLE)
             continue;
         if (++failed <= FAILURES_PRINTED_MAX)
             print_error("FAILED %s: %s\n", cJSON_GetStringValue(case_get(c, "id")), why);
     }
     arena_done(&mem);
     print_message("%s: %zu cases, %zu failed\n", topic, count, failed);
+    if (not_applicable > 0)
+        print_message("SKIPPED: %zu cases of %s: no program has the function\n", not_applicable,
+                      topic);
     case_file_close(&f);
     if (count == 0)
         fail_msg("%s has no cases", topic);

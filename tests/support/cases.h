@@ -28,6 +28,9 @@ void case_report_skipped(const char *topic, size_t count, const char *reason);
 // Runs `run` for every case and fails the cmocka test if any failed. run returns NULL when the case
 // holds, else why not (any storage that lives until the next case).
 void case_file_run(const char *topic, const char *(*run)(const cJSON *c, struct arena *mem));
+// A runner's result for a case about upstream library code that neither program uses.
+extern const char CASE_NOT_APPLICABLE[];
+const char *case_not_applicable(const cJSON *c, struct arena *mem);
 
 // Getters. Text that is {"$b64": …} is decoded into mem.
 str case_text(const cJSON *v, struct arena *mem);

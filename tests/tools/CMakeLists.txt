@@ -63,11 +63,14 @@ endforeach()
 tocsin_preset_test(sim_alertmanager_release release COMMAND ${builds}/release/bin/sim_alertmanager)
 tocsin_preset_test(sim_alertmanager_release_long release NIGHTLY
   COMMAND ${builds}/release/bin/sim_alertmanager --first 2001 --seeds 18000)
+# Rare interleavings that the first 2,000 seeds do not reach.
+tocsin_preset_test(sim_alertmanager_rare dev
+  COMMAND sh -c "xargs -n 1 $<TARGET_FILE:sim_alertmanager> --seeds 1 --first <tests/sim/alertmanager/rare_seeds.txt")
 tocsin_preset_test(sim_alertmanager_long dev NIGHTLY COMMAND sim_alertmanager)
 tocsin_preset_test(sim_vmalert_long dev NIGHTLY COMMAND sim_vmalert)
 tocsin_preset_test(gossip_lab_release release COMMAND ${builds}/release/bin/gossip_lab --quick --check)
 set_property(TEST sim_alertmanager_release sim_alertmanager_release_long sim_alertmanager_long
-  sim_vmalert_long gossip_lab_release APPEND PROPERTY LABELS sim)
+  sim_alertmanager_rare sim_vmalert_long gossip_lab_release APPEND PROPERTY LABELS sim)
 set_tests_properties(sim_alertmanager_release PROPERTIES COST 500)
 
 file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/fuzz/fuzz_*.c)
@@ -78,3 +81,8 @@ endforeach()
 
 tocsin_preset_test(tsan tsan COMMAND ${tools}/check_threads.sh)
 set_tests_properties(tsan PROPERTIES COST 500)
+
+# Both make builds of their own.
+tocsin_preset_test(planted_faults release NIGHTLY
+  COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/alertmanager/planted_faults.py)
+tocsin_preset_test(coverage dev NIGHTLY COMMAND ${tools}/coverage.py)

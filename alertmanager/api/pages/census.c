@@ -76,7 +76,7 @@ static bool count_some(struct census *c)
 
 static void tell(void *owner)
 {
-    waiters_tell(&((struct census *)owner)->waiters);
+    waiters_wake(&((struct census *)owner)->waiters);
 }
 
 static void count_slice(void *owner)

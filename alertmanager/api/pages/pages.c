@@ -222,7 +222,7 @@ bool pages_group_read(struct web_request *r, struct pages_group *ret)
     ret->labels = route_group_labels(ret->route, &r->am->labels, given);
     buf_put_group_key(&key, ret->route, ret->labels);
     ret->key = buf_str(&key);
-    ret->live = dispatcher_find(runtime->dispatcher, ret->key);
+    ret->live = dispatcher_find(runtime->dispatcher, ret->route, ret->labels);
     return true;
 }
 
@@ -232,8 +232,17 @@ uint64_t pages_group_id(const struct route *route, const struct labels *labels)
 }
 
 const struct nflog_entry *pages_last_told(struct am *am, const struct route *route,
-                                          const struct labels *labels, const struct integration *in)
+                                          const struct labels *labels, size_t integration)
 {
+    const struct integration *in = route->receiver->integrations[integration];
+    const struct group *live = dispatcher_find(am->runtime->dispatcher, route, labels);
+    const struct ledger_record *r = live ? group_record(live, integration) : NULL;
+    if (r && r->last.version == 0) // the entry at its position is another destination's
+        return NULL;
+    if (r && !str_eq(r->key.group_key, group_notify(live)->group_key)) // from before an edit
+        return nflog_find(
+            am->nflog, r->key.group_key,
+            &(struct nflog_receiver){r->key.receiver, r->key.integration, r->key.idx});
     defer(buf_done) struct buf key = {0};
     defer(buf_done) struct buf old_key = {0};
     buf_put_group_key(&key, route, labels);

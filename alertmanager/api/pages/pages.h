@@ -88,8 +88,7 @@ bool pages_group_read(struct web_request *r, struct pages_group *ret); // false:
 uint64_t pages_group_id(const struct route *route, const struct labels *labels);
 // The log's entry about the group, or NULL.
 const struct nflog_entry *pages_last_told(struct am *am, const struct route *route,
-                                          const struct labels *labels,
-                                          const struct integration *in);
+                                          const struct labels *labels, size_t integration);
 
 // ---- between members (pages_members.c) ---------------------------------------------------------
 

@@ -58,15 +58,11 @@ static void put_row(struct json_writer *w, struct am *am, const struct card *c,
 static void put_route(struct json_writer *w, struct am *am, const struct card *c)
 {
     const struct config_receiver *receiver = c->route->receiver;
-    defer(buf_done) struct buf key = {0};
-    buf_put_group_key(&key, c->route, c->labels);
-    struct group *live = dispatcher_find(am->runtime->dispatcher, buf_str(&key));
-    const struct labels *route_labels =
-        live && group_route(live) == c->route ? group_route_labels(live) : NULL;
+    struct group *live = dispatcher_find(am->runtime->dispatcher, c->route, c->labels);
+    const struct labels *route_labels = live ? group_route_labels(live) : NULL;
     time_ns told_at = 0;
     for (size_t i = 0; i < receiver->integration_count; i++) {
-        const struct nflog_entry *e =
-            pages_last_told(am, c->route, c->labels, receiver->integrations[i]);
+        const struct nflog_entry *e = pages_last_told(am, c->route, c->labels, i);
         if (e && e->firing_count && e->notified_at >= c->since)
             told_at = MAX(told_at, e->notified_at);
     }

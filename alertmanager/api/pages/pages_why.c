@@ -36,9 +36,10 @@ void pages_put_decisions(struct json_writer *w, struct am *am, str question)
 }
 
 static void put_integration(struct json_writer *w, struct web_request *r,
-                            const struct pages_group *g, const struct integration *in)
+                            const struct pages_group *g, size_t i)
 {
-    const struct nflog_entry *told = pages_last_told(r->am, g->route, g->labels, in);
+    const struct integration *in = g->route->receiver->integrations[i];
+    const struct nflog_entry *told = pages_last_told(r->am, g->route, g->labels, i);
     json_object_begin(w);
     json_put_member(w, "name", arena_printf(r->x->mem, "%.*s[%u]", STR(in->ops->name), in->idx));
     if (told) {
@@ -68,7 +69,7 @@ void pages_get_why(struct web_request *r, str id)
             add_saturated(env_now(env), MAX(group_next_tick(g.live) - env_mono(env), 0)));
     pages_put_list_begin(&w, "integrations");
     for (size_t i = 0; i < receiver->integration_count; i++)
-        put_integration(&w, r, &g, receiver->integrations[i]);
+        put_integration(&w, r, &g, i);
     json_array_end(&w);
 
     struct buf question = {.mem = r->x->mem};

@@ -78,6 +78,9 @@ RECEIVER_KIND(WEBHOOK)
 RECEIVER_KIND(WECHAT)
 #undef RECEIVER_KIND
 
+// destination.c: a hash of where an integration of this kind and name delivers.
+uint64_t receiver_destination(enum receiver_kind_id kind, str name, const void *conf);
+
 // ---- for the tables of fields ------------------------------------------------------------------
 
 #define OMIT          .is_omitted_when_empty = true

@@ -7,8 +7,10 @@
 
 #include "alertmanager/config/config.h"
 #include "alertmanager/dispatch.h"
+#include "alertmanager/muting.h"
 #include "tests/support/cases.h"
 #include "tests/support/fake_env.h"
+#include "tests/unit/alertmanager/ledger_rig.h"
 
 struct am_case {
     struct fake_env fake;
@@ -121,6 +123,7 @@ static inline void am_case_post(struct am_case *c, struct alerts *alerts, const 
 
 struct am_groups {
     struct alerts *alerts;
+    struct ledger_rig rig;
     struct pipeline *pipeline;
     struct dispatch_stats stats;
     struct dispatcher *dispatcher;
@@ -134,12 +137,14 @@ static inline void am_groups_init(struct am_groups *g, struct am_case *c, struct
     *g = (struct am_groups){0};
     g->alerts = alerts_new(&(struct alerts_options){
         .env = &c->fake.env, .labels = &c->labels, .gc_interval = DUR_HOURS(1)});
+    ledger_rig_init(&g->rig, &c->fake.env);
     g->pipeline = pipeline_new(&(struct pipeline_options){.env = &c->fake.env});
     g->dispatcher = dispatcher_new(&(struct dispatcher_options){.env = &c->fake.env,
                                                                 .config = config,
                                                                 .alerts = g->alerts,
                                                                 .labels = &c->labels,
                                                                 .pipeline = g->pipeline,
+                                                                .ledger = &g->rig.ledger,
                                                                 .stats = &g->stats});
     am_case_post(c, g->alerts, alerts);
     struct group *group;
@@ -153,6 +158,7 @@ static inline void am_groups_done(struct am_groups *g)
 {
     dispatcher_free(g->dispatcher);
     pipeline_free(g->pipeline);
+    ledger_rig_done(&g->rig);
     alerts_free(g->alerts);
 }
 

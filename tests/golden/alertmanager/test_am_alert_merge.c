@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/golden/alertmanager/am_cases.h"
+#include "tests/unit/alertmanager/alert_tools.h"
 
 static struct alert *make(struct am_case *c, const cJSON *v)
 {

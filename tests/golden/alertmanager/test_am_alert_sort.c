@@ -1,27 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/golden/alertmanager/am_cases.h"
+#include "tests/support/cases.h"
+#include "tests/unit/alertmanager/alert_tools.h"
 
 static int compare(const void *a, const void *b)
 {
     return alert_labels_cmp(*(struct labels *const *)a, *(struct labels *const *)b);
-}
-
-static const char *run_names(struct am_case *c, const cJSON *v)
-{
-    const cJSON *names = case_get(v, "names");
-    size_t count = 0;
-    const struct labels **sets =
-        arena_array(c->mem, const struct labels *, (size_t)cJSON_GetArraySize(names));
-    for (const cJSON *n = names->child; n; n = n->next) {
-        struct label label = {S("alertname"), case_text(n, c->mem)};
-        sets[count++] = labels_get(&c->labels, &label, 1);
-    }
-    defer(buf_done) struct buf text = {0};
-    buf_put_alert_names(&text, sets, count, 0);
-    bool is_same = str_eq(buf_str(&text), case_get_text(v, "log", c->mem));
-    for (size_t i = 0; i < count; i++)
-        labels_unref((struct labels *)sets[i]);
-    return is_same ? NULL : case_fail(c->mem, "%.*s", STR(buf_str(&text)));
 }
 
 static const char *run_sort(struct am_case *c, const cJSON *v)
@@ -49,7 +33,7 @@ static const char *run(const cJSON *v, struct arena *mem)
 {
     struct am_case c;
     am_case_init(&c, mem);
-    const char *why = case_get(v, "names") ? run_names(&c, v) : run_sort(&c, v);
+    const char *why = case_get(v, "names") ? case_not_applicable(v, mem) : run_sort(&c, v);
     am_case_done(&c);
     return why;
 }

@@ -316,7 +316,8 @@ static const char *run_nflog(const cJSON *c, struct fake_env *fake, struct arena
     const cJSON *want = case_get(c, "entries");
     size_t count = 0;
     const struct nflog_entry *e;
-    for (size_t i = 0; want && !why && (e = nflog_next(log, &i)); count++) {
+    defer(map_walk_end) struct map_walk walk = {0};
+    for (; want && !why && (e = nflog_walk(log, &walk)); count++) {
         struct nflog_receiver r = nflog_entry_receiver(e);
         str key = nflog_entry_group_key(e);
         str text = arena_printf(mem, "%.*s:%.*s/%.*s/%u", STR(key), STR(r.name), STR(r.integration),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The notification timelines in virtual time: store, inhibition, dispatcher and pipeline are the
-// real ones; webhooks, silences and the notification log are kept here.
+// real ones; webhooks and silences are kept here.
 #include "base/core/alloc.h"
 #include "notify/integrations/webhook.h"
 #include "tests/golden/alertmanager/am_cases.h"
@@ -8,7 +8,6 @@
 #define TICK_S       0.01
 #define RECORDED_S   8.9 // how long the recorded cases were watched
 #define NOTES_MAX    256
-#define ENTRIES_MAX  256
 #define SILENCES_MAX 16
 
 struct note { // a notification that arrived
@@ -18,11 +17,6 @@ struct note { // a notification that arrived
     struct notify_alert *alerts;
     size_t count;
     bool is_matched;
-};
-
-struct entry { // of the log
-    str key;
-    struct notify_log_entry entry;
 };
 
 struct silence_case {
@@ -46,8 +40,7 @@ struct timeline {
     struct dispatcher *dispatcher;
     struct note notes[NOTES_MAX];
     size_t note_count;
-    struct entry log[ENTRIES_MAX];
-    size_t log_count;
+    struct ledger_rig rig;
     struct silence_case silences[SILENCES_MAX];
     size_t silence_count;
 };
@@ -130,92 +123,18 @@ static void attempt_cancel(struct notify_attempt *a)
 static const struct integration_ops TIMELINE_OPS = {
     .name = {"webhook", 7}, .start = attempt_start, .cancel = attempt_cancel};
 
-// ---- the notification log ----------------------------------------------------------------------
-
-struct notify_log_write {
-    struct timer timer;
-    notify_logged_fn *on_logged;
-    void *owner;
-};
-
-static struct entry *entry_at(struct timeline *t, const struct notify_log_key *key, str *ret_text)
-{
-    *ret_text =
-        arena_printf(t->c.mem, "%.*s %.*s %u", STR(key->group_key), STR(key->receiver), key->idx);
-    for (size_t i = 0; i < t->log_count; i++) {
-        if (str_eq(t->log[i].key, *ret_text))
-            return &t->log[i];
-    }
-    return NULL;
-}
-
-static bool find_entry(void *owner, const struct notify_log_key *key, struct notify_log_entry *ret)
-{
-    str text;
-    const struct entry *e = entry_at(owner, key, &text);
-    if (e)
-        *ret = e->entry;
-    return e != NULL;
-}
-
-static void on_written(void *owner)
-{
-    struct notify_log_write *write = owner;
-    struct err none = ERR_INIT;
-    write->on_logged(write->owner, &none);
-    mem_free(write);
-}
-
-static const uint64_t *copy_hashes(struct arena *mem, const uint64_t *hashes, size_t count)
-{
-    uint64_t *copy = arena_array(mem, uint64_t, count);
-    for (size_t i = 0; i < count; i++)
-        copy[i] = hashes[i];
-    return copy;
-}
-
-static struct notify_log_write *write_entry(void *owner, const struct notify_log_key *key,
-                                            const struct notify_log_entry *entry, dur_ns expiry,
-                                            notify_logged_fn *on_logged, void *done_owner)
-{
-    (void)expiry;
-    struct timeline *t = owner;
-    str text;
-    struct entry *e = entry_at(t, key, &text);
-    if (!e) {
-        assert_true(t->log_count < ENTRIES_MAX);
-        e = &t->log[t->log_count++];
-        e->key = text;
-    }
-    e->entry = *entry;
-    e->entry.timestamp = t->c.fake.now;
-    e->entry.firing = copy_hashes(t->c.mem, entry->firing, entry->firing_count);
-    e->entry.resolved = copy_hashes(t->c.mem, entry->resolved, entry->resolved_count);
-    struct notify_log_write *write = mem_new(struct notify_log_write);
-    *write = (struct notify_log_write){.on_logged = on_logged, .owner = done_owner};
-    timer_init(&write->timer, on_written, write);
-    env_timer_after(&t->c.fake.env, &write->timer, 0);
-    return write;
-}
-
-static void forget_entry(struct notify_log_write *write)
-{
-    env_timer_cancel(&current->c.fake.env, &write->timer);
-    mem_free(write);
-}
-
 // ---- silences ----------------------------------------------------------------------------------
 
-static bool is_silenced(void *owner, const struct labels *labels)
+static dur_ns silenced_for(void *owner, const struct labels *labels)
 {
     struct timeline *t = owner;
     for (size_t i = 0; i < t->silence_count; i++) {
         const struct silence_case *s = &t->silences[i];
         if (!s->is_deleted && seconds(t) >= case_get_f64(s->what, "starts") &&
             seconds(t) < case_get_f64(s->what, "ends") && matchers_match(&s->matchers, labels))
-            return true;
+            return (dur_ns)((case_get_f64(s->what, "ends") - seconds(t)) * 1e9) + 1;
     }
-    return false;
+    return 0;
 }
 
 static void add_silence(struct timeline *t, const cJSON *action)
@@ -297,6 +216,7 @@ static void start(struct timeline *t)
                                                                 .alerts = t->alerts,
                                                                 .labels = &t->c.labels,
                                                                 .pipeline = t->pipeline,
+                                                                .ledger = &t->rig.ledger,
                                                                 .stats = &t->stats});
 }
 
@@ -306,11 +226,13 @@ static void init(struct timeline *t)
     t->epoch = t->c.fake.now;
     t->alerts = alerts_new(&(struct alerts_options){
         .env = env, .labels = &t->c.labels, .gc_interval = DUR_MINUTES(30)});
-    t->muting = (struct muting){.env = env, .is_silenced = is_silenced, .silences = t};
+    t->muting = (struct muting){.env = env, .silenced_for = silenced_for, .silences = t};
+    ledger_rig_init(&t->rig, env);
     t->pipeline = pipeline_new(&(struct pipeline_options){
         .env = env,
         .muters = muting_muters(&t->muting),
-        .log = {.owner = t, .find = find_entry, .write = write_entry, .forget = forget_entry},
+        .ledger = &t->rig.ledger,
+        .egress = &t->rig.egress,
         .counters = counters_of,
         .counters_owner = t,
     });
@@ -321,6 +243,7 @@ static void done(struct timeline *t)
 {
     stop(t);
     pipeline_free(t->pipeline);
+    ledger_rig_done(&t->rig);
     alerts_free(t->alerts);
     for (size_t i = 0; i < t->note_count; i++) {
         for (size_t a = 0; a < t->notes[i].count; a++) {

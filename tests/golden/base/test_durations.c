@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/time.h"
-#include "tests/golden/not_applicable.h"
 #include "tests/support/cases.h"
 
 // Parses by the case's kind. ret: in ns or ms, as the case has it.
@@ -73,7 +72,7 @@ static const char *run_case(const cJSON *c, struct arena *mem)
 static void durations(void **state)
 {
     (void)state;
-    case_file_run_applicable("durations", run_case);
+    case_file_run("durations", run_case);
 }
 
 int test_durations(void);

@@ -2,7 +2,6 @@
 // Values of command lines: arrays with their quoting, sizes, and whole argument lists as a
 // Kubernetes operator hands them over. Cases of dictionaries and JSON maps belong to their flags.
 #include "base/core/flags.h"
-#include "tests/golden/not_applicable.h"
 #include "tests/support/cases.h"
 
 // ---- value types ---------------------------------------------------------------------------
@@ -105,7 +104,7 @@ static const char *run_value(const cJSON *c, struct arena *mem)
 static void values_are_read_as_upstream_reads_them(void **state)
 {
     (void)state;
-    case_file_run_applicable("vm-flags", run_value);
+    case_file_run("vm-flags", run_value);
 }
 
 // ---- whole command lines -------------------------------------------------------------------

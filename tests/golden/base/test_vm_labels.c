@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // VictoriaMetrics' label sets: setting, removing.
 #include "tests/golden/base/relabel_case.h"
-#include "tests/golden/not_applicable.h"
+#include "tests/support/cases.h"
 
 static str printed(const struct label_list *labels, struct arena *mem)
 {
@@ -37,7 +37,7 @@ static const char *run_case(const cJSON *c, struct arena *mem)
 static void label_sets(void **state)
 {
     (void)state;
-    case_file_run_applicable("vm-labels", run_case);
+    case_file_run("vm-labels", run_case);
 }
 
 int test_vm_labels(void)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Relabeling rules against label sets.
 #include "tests/golden/base/relabel_case.h"
-#include "tests/golden/not_applicable.h"
+#include "tests/support/cases.h"
 
 #define ORDERED_LABELS_MAX 6
 
@@ -109,7 +109,7 @@ static const char *run_case(const cJSON *c, struct arena *mem)
 static void rules_rewrite_labels(void **state)
 {
     (void)state;
-    case_file_run_applicable("vm-relabel", run_case);
+    case_file_run("vm-relabel", run_case);
 }
 
 int test_vm_relabel(void)

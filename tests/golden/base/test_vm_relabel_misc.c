@@ -3,7 +3,7 @@
 #include "base/model/graphite.h"
 #include "base/model/vm_regex.h"
 #include "tests/golden/base/relabel_case.h"
-#include "tests/golden/not_applicable.h"
+#include "tests/support/cases.h"
 
 static const char *check_text(str got, str want, struct arena *mem)
 {
@@ -140,7 +140,7 @@ static const char *run_case(const cJSON *c, struct arena *mem)
 static void pieces(void **state)
 {
     (void)state;
-    case_file_run_applicable("vm-relabel-misc", run_case);
+    case_file_run("vm-relabel-misc", run_case);
 }
 
 int test_vm_relabel_misc(void)

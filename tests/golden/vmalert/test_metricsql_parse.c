@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // MetricsQL expressions and their canonical texts, layouts and error texts.
 #include "rules/metricsql/metricsql.h"
-#include "tests/golden/not_applicable.h"
 #include "tests/support/cases.h"
 
 static const char *compare(str got, str want, struct arena *mem)
@@ -76,7 +75,7 @@ static const char *run(const cJSON *c, struct arena *mem)
 static void expressions(void **state)
 {
     (void)state;
-    case_file_run_applicable("metricsql-parse", run);
+    case_file_run("metricsql-parse", run);
 }
 
 int test_metricsql_parse(void)

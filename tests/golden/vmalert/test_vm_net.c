@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "base/io/env_uv.h"
-#include "tests/golden/not_applicable.h"
 #include "tests/support/cases.h"
 #include "tests/support/certs.h"
 #include "vmalert/net_flags.h"
@@ -152,7 +151,7 @@ static const char *run_case(const cJSON *c, struct arena *mem)
 static void cases_hold(void **state)
 {
     (void)state;
-    case_file_run_applicable("vm-net", run_case);
+    case_file_run("vm-net", run_case);
 }
 
 static int setup(void **state)

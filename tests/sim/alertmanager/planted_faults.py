@@ -57,6 +57,22 @@ FAULTS = [
           "= conf->send_resolved_when_muted,", "= false,"),
     Fault("idempotency-key-constant", "notify/integrations/webhook.c",
           "STR(a->message.key)", 'STR(S("constant"))'),
+    Fault("backlog-dropped", "notify/ledger/episode.c",
+          "e->state = EPISODE_OWED_RESOLVED;", "e->state = EPISODE_UNSENT;"),
+    Fault("second-outage-ignored", "notify/ledger/episode.c",
+          "return EPISODE_CLOSED;", "return EPISODE_SENT;"),
+    Fault("resolved-without-firing", "notify/ledger/episode.c",
+          "? ROLE_RESOLVED :", "? ROLE_NEW_RESOLVED :"),
+    Fault("ledger-not-loaded", "alertmanager/ledger_file.c",
+          "return ledger_record_load(", "return true || ledger_record_load("),
+    Fault("edits-not-followed", "alertmanager/dispatch_orphan_search.c",
+          "match(d, a, r, hash);", "(void)match;"),
+    Fault("no-flush-after-silence", "alertmanager/dispatch_schedule.c",
+          "!has_been_unmuted(g)", "(has_been_unmuted(g) || true)"),
+    Fault("claims-ignored", "notify/claims.c",
+          "return o && stands_in_our_way(c, o) ? o : NULL;", "return NULL;"),
+    Fault("no-hand-over", "notify/delivery_attempt.c",
+          "if (d->claim.state == CLAIM_RELEASED)", "if (true)"),
 ]
 
 

@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // dispatch_world.h: a dispatcher in virtual time with the real pipeline behind it; an integration
-// and a notification log made here.
+// made here.
 #pragma once
 #include "alertmanager/dispatch_internal.h"
+#include "alertmanager/muting.h"
 #include "base/core/alloc.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/unit/alertmanager/ledger_rig.h"
 
-#define LOG_ENTRIES_MAX 64
-#define TICK            DUR_MS(500)
-
-struct log_entry {
-    struct notify_log_entry entry;
-    char *key; // group key / receiver
-    uint64_t *hashes;
-};
+#define TICK DUR_MS(500)
 
 struct world {
     struct fake_env fake;
@@ -26,7 +21,7 @@ struct world {
     struct muting muting;
     struct pipeline_options pipeline_options;
     struct pipeline *pipeline;
-    struct sendings sendings;
+    struct ledger_rig rig;
     struct notify_counters counters;
     uint64_t suppressed[NOTIFY_SUPPRESSION_COUNT];
     bool has_peers;
@@ -42,8 +37,7 @@ struct world {
     time_ns fails_until;
     size_t attempts_open, attempts_begun;
 
-    struct log_entry log[LOG_ENTRIES_MAX];
-    size_t log_count;
+    struct buf keys; // receiver and group key of each notification
     struct buf events;
 };
 
@@ -74,8 +68,8 @@ static inline struct notify_attempt *attempt_start(const struct integration *in,
                                                    const struct notify_message *m,
                                                    notify_done_fn *on_done, void *owner)
 {
-    (void)in;
     struct world *w = the_world;
+    buf_printf(&w->keys, "%.*s %.*s; ", STR(in->receiver), STR(m->group->group_key));
     buf_printf(&w->told, "%.1f:", dur_to_seconds(w->fake.now - w->epoch));
     for (size_t i = 0; i < m->alert_count; i++)
         buf_printf(&w->told, " %s%.*s", m->alerts[i].is_resolved ? "-" : "",
@@ -99,77 +93,6 @@ static inline void attempt_cancel(struct notify_attempt *a)
 
 static const struct integration_ops TEST_OPS = {
     .name = {"test", 4}, .start = attempt_start, .cancel = attempt_cancel};
-
-// ---- the log -----------------------------------------------------------------------------------
-
-struct notify_log_write {
-    struct timer timer;
-    notify_logged_fn *on_logged;
-    void *owner;
-};
-
-static inline struct log_entry *entry_at(struct world *w, const struct notify_log_key *key)
-{
-    for (size_t i = 0; i < w->log_count; i++) {
-        if (str_eq(str_c(w->log[i].key), key->group_key))
-            return &w->log[i];
-    }
-    return NULL;
-}
-
-static inline bool find_entry(void *owner, const struct notify_log_key *key,
-                              struct notify_log_entry *ret)
-{
-    struct log_entry *e = entry_at(owner, key);
-    if (e)
-        *ret = e->entry;
-    return e != NULL;
-}
-
-static inline void on_written(void *owner)
-{
-    struct notify_log_write *write = owner;
-    struct err none = ERR_INIT;
-    write->on_logged(write->owner, &none);
-    mem_free(write);
-}
-
-static inline struct notify_log_write *write_entry(void *owner, const struct notify_log_key *key,
-                                                   const struct notify_log_entry *entry,
-                                                   dur_ns expiry, notify_logged_fn *on_logged,
-                                                   void *done_owner)
-{
-    (void)expiry;
-    struct world *w = owner;
-    struct log_entry *e = entry_at(w, key);
-    if (!e) {
-        assert_true(w->log_count < LOG_ENTRIES_MAX);
-        e = &w->log[w->log_count++];
-        e->key = mem_dup(key->group_key);
-    }
-    size_t count = entry->firing_count + entry->resolved_count;
-    mem_free(e->hashes);
-    e->hashes = mem_array(uint64_t, count + 1);
-    memcpy(e->hashes, entry->firing, entry->firing_count * sizeof(uint64_t));
-    memcpy(e->hashes + entry->firing_count, entry->resolved,
-           entry->resolved_count * sizeof(uint64_t));
-    e->entry = (struct notify_log_entry){.timestamp = w->fake.now,
-                                         .firing = e->hashes,
-                                         .firing_count = entry->firing_count,
-                                         .resolved = e->hashes + entry->firing_count,
-                                         .resolved_count = entry->resolved_count};
-    struct notify_log_write *write = mem_new(struct notify_log_write);
-    *write = (struct notify_log_write){.on_logged = on_logged, .owner = done_owner};
-    timer_init(&write->timer, on_written, write);
-    env_timer_after(&w->fake.env, &write->timer, 0);
-    return write;
-}
-
-static inline void forget_entry(struct notify_log_write *write)
-{
-    env_timer_cancel(&the_world->fake.env, &write->timer);
-    mem_free(write);
-}
 
 // ---- the world ---------------------------------------------------------------------------------
 
@@ -218,13 +141,18 @@ static inline struct config *load_config(struct world *w, const char *text)
     struct config *c =
         config_load(str_c(text), S("am.yml"), &(struct config_options){.env = &w->fake.env}, &err);
     check_err(&err, "");
-    // Receivers get an integration of the test's own.
-    static struct integration integration = {
-        .ops = &TEST_OPS, .receiver = {"r", 1}, .send_resolved = true};
-    static const struct integration *const integrations[] = {&integration};
+    // Each receiver gets an integration of the test's own; the first letter is its destination.
     for (size_t i = 0; i < c->receiver_count; i++) {
-        c->receivers[i].integrations = integrations;
-        c->receivers[i].integration_count = 1;
+        struct config_receiver *r = &c->receivers[i];
+        struct integration *in = arena_new(&c->mem, struct integration);
+        const struct integration **list = arena_new(&c->mem, const struct integration *);
+        *in = (struct integration){.ops = &TEST_OPS,
+                                   .receiver = r->name,
+                                   .destination = (uint8_t)r->name.p[0],
+                                   .send_resolved = true};
+        *list = in;
+        r->integrations = list;
+        r->integration_count = 1;
     }
     return c;
 }
@@ -257,16 +185,16 @@ static inline void world_init_with(struct world *w, const char *text, dur_ns sta
                                                              .rule_count = w->config->rule_count});
     w->muting = (struct muting){.env = &w->fake.env, .inhibitor = w->inhibitor};
     list_init(&w->retired);
-    sendings_init(&w->sendings, 4);
+    ledger_rig_init(&w->rig, &w->fake.env);
     w->pipeline_options = (struct pipeline_options){
         .env = &w->fake.env,
         .muters = muting_muters(&w->muting),
-        .cluster = {.owner = w, .has_peers = has_peers, .old_news = old_news},
-        .log = {.owner = w, .find = find_entry, .write = write_entry, .forget = forget_entry},
+        .cluster = {.owner = w, .has_peers = has_peers, .stale_send_window = old_news},
+        .ledger = &w->rig.ledger,
         .counters = counters_of,
         .counters_owner = w,
         .suppressed = w->suppressed,
-        .sendings = &w->sendings,
+        .egress = &w->rig.egress,
     };
     w->pipeline = pipeline_new(&w->pipeline_options);
     w->options = (struct dispatcher_options){.env = &w->fake.env,
@@ -274,6 +202,7 @@ static inline void world_init_with(struct world *w, const char *text, dur_ns sta
                                              .alerts = w->alerts,
                                              .labels = &w->labels,
                                              .pipeline = w->pipeline,
+                                             .ledger = &w->rig.ledger,
                                              .start_at = env_mono(&w->fake.env) + start_delay,
                                              .stats = &w->stats,
                                              .on_flush_failed = on_flush_failed,
@@ -316,7 +245,7 @@ static inline void reload(struct world *w)
     w->options.pipeline = w->pipeline = pipeline_new(&w->pipeline_options);
     w->dispatcher = dispatcher_new(&w->options);
     dispatcher_move_waiters(old->dispatcher, w->dispatcher);
-    dispatcher_hold(old->dispatcher, retired_free, old);
+    dispatcher_drain(old->dispatcher, retired_free, old);
     dispatcher_forget_alerts(old->dispatcher);
 }
 
@@ -326,17 +255,14 @@ static inline void world_done(struct world *w)
         retired_free(list_item(node, struct retired, node));
     dispatcher_free(w->dispatcher);
     pipeline_free(w->pipeline);
-    sendings_done(&w->sendings);
+    ledger_rig_done(&w->rig);
     assert_int_equal(w->attempts_open, 0);
     inhibitor_free(w->inhibitor);
     alerts_free(w->alerts);
     config_unref(w->config);
     label_store_done(&w->labels);
-    for (size_t i = 0; i < w->log_count; i++) {
-        mem_free(w->log[i].key);
-        mem_free(w->log[i].hashes);
-    }
     buf_done(&w->told);
+    buf_done(&w->keys);
     buf_done(&w->events);
     fake_env_done(&w->fake);
 }
@@ -382,4 +308,20 @@ static inline struct group *only_group(struct world *w)
     assert_non_null(g);
     assert_null(dispatcher_next(w->dispatcher, &i));
     return g;
+}
+
+// An upstream peer has notified the group {}:{} just now, with the alert n as firing.
+static inline void peer_notifies(struct world *w, const char *n)
+{
+    defer(labels_unref_p) struct labels *labels =
+        labels_get(&w->labels, &(struct label){S("n"), str_c(n)}, 1);
+    uint64_t hash = labels_xxh64(labels);
+    const struct nflog_write write = {.group_key = S("{}:{}"),
+                                      .receiver = {S("r"), S("test"), 0},
+                                      .firing = &hash,
+                                      .firing_count = 1};
+    const struct nflog_entry *e = nflog_record(w->rig.adapter.nflog, &write, NULL, NULL, NULL);
+    struct notify_log_key key = nflog_adapter_key(e);
+    struct notify_log_entry entry = nflog_adapter_entry(&w->rig.adapter, e);
+    dispatcher_merge_entry(w->dispatcher, &key, &entry);
 }

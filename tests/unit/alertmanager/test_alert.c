@@ -2,6 +2,7 @@
 #include "alertmanager/states/alert.h"
 
 #include "tests/support/check.h"
+#include "tests/unit/alertmanager/alert_tools.h"
 
 #define NOW DUR_DAYS(20000)
 
@@ -249,40 +250,6 @@ static void job_and_instance_come_first(void **state)
         labels_unref(l[i]);
 }
 
-static void texts_name_alerts(void **state)
-{
-    struct alert *a = make(*state, (struct version){0, 10, 0, false, ""});
-    defer(buf_done) struct buf text = {0};
-    buf_put_alert(&text, a, NOW);
-    buf_put_c(&text, ' ');
-    buf_put_alert(&text, a, NOW + DUR_SECONDS(10));
-    check_str(str_slice(buf_str(&text), 0, 5), S("Disk["));
-    check_str(str_slice(buf_str(&text), 12, 21), S("][active]"));
-    assert_true(str_ends(buf_str(&text), S("][resolved]")));
-    alert_unref(a);
-}
-
-static void names_are_counted_and_cut(void **state)
-{
-    static const char *names[] = {"A", "B", "C", "B", "C", "D"};
-    const struct labels *sets[ARRAY_LEN(names)];
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        struct label label = {S("alertname"), str_c(names[i])};
-        sets[i] = labels_get(*state, &label, 1);
-    }
-    defer(buf_done) struct buf text = {0};
-    buf_put_alert_names(&text, sets, ARRAY_LEN(names), 0);
-    check_str(buf_str(&text), S("B: 2, C: 2, A: 1, D: 1"));
-    buf_clear(&text);
-    buf_put_alert_names(&text, sets, ARRAY_LEN(names), 2);
-    check_str(buf_str(&text), S("B: 2, C: 2, … (2 more)"));
-    buf_clear(&text);
-    buf_put_alert_names(&text, sets, 0, 2);
-    check_str(buf_str(&text), S(""));
-    for (size_t i = 0; i < ARRAY_LEN(names); i++)
-        labels_unref((struct labels *)sets[i]);
-}
-
 int test_alert(void)
 {
     const struct CMUnitTest tests[] = {
@@ -299,8 +266,6 @@ int test_alert(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(episodes_overlap_only_strictly, setup, teardown),
         cmocka_unit_test_setup_teardown(job_and_instance_come_first, setup, teardown),
-        cmocka_unit_test_setup_teardown(texts_name_alerts, setup, teardown),
-        cmocka_unit_test_setup_teardown(names_are_counted_and_cut, setup, teardown),
     };
     return run_group("alert", tests);
 }

@@ -165,12 +165,11 @@ static void every_change_is_written(void **state)
     fake_env_advance(&w.fake, DUR_SECONDS(300)); // timed out
     put_with(&w, "A", -300, 240, "other");
     assert_int_equal(appends(&w), 1);
-    alerts_note(w.alerts, find(&w, "A")->labels, false);
+    fake_env_advance(&w.fake, DUR_SECONDS(300));
+    alerts_record_expiry(w.alerts, find(&w, "A"));
     assert_int_equal(appends(&w), 1);
-    alerts_note(w.alerts, find(&w, "A")->labels, false);
+    alerts_record_expiry(w.alerts, find(&w, "A"));
     assert_int_equal(appends(&w), 0);
-    alerts_end_told(w.alerts, find(&w, "A"));
-    assert_int_equal(appends(&w), 1);
     world_done(&w);
 }
 
@@ -226,7 +225,7 @@ static void a_firing_alert_is_held_for_its_lifetime(void **state)
     world_done(&w);
 }
 
-static void an_end_comes_back_until_it_was_told(void **state)
+static void a_resolved_alert_comes_back_until_it_is_collected(void **state)
 {
     (void)state;
     struct world w;
@@ -239,12 +238,10 @@ static void an_end_comes_back_until_it_was_told(void **state)
     const struct alert_restored *r = alert_restored(find(&w, "A"));
     assert_int_equal(r->alert.ends_at.t, end);
     assert_int_equal(r->confirm_by, w.fake.now + RESOLVE / 3);
-    alerts_gc(w.alerts); // it is owed
-    assert_non_null(find(&w, "A"));
-    alerts_end_told(w.alerts, find(&w, "A"));
-    alerts_gc(w.alerts);
+    fake_env_advance(&w.fake, DUR_MINUTES(30)); // no subscriber needs it
     assert_null(find(&w, "A"));
     assert_int_equal(alerts_stats(w.alerts).unconfirmed, 0);
+    alert_log_fold(w.log);
     fake_env_settle(&w.fake);
     world_crash(&w, 0);
     assert_null(find(&w, "A"));
@@ -261,8 +258,7 @@ static void nothing_is_owed_past_the_retention(void **state)
     fake_env_settle(&w.fake);
     world_crash(&w, RETENTION - DUR_SECONDS(10));
     assert_non_null(find(&w, "Ended"));
-    fake_env_advance(&w.fake, DUR_SECONDS(11));
-    alerts_gc(w.alerts);
+    world_crash(&w, DUR_SECONDS(11));
     assert_null(find(&w, "Ended"));
     world_crash(&w, DUR_SECONDS(300));
     assert_null(find(&w, "Ended"));
@@ -270,56 +266,32 @@ static void nothing_is_owed_past_the_retention(void **state)
     world_done(&w);
 }
 
-static void what_was_noted_is_in_doubt(void **state)
+static void an_expiry_that_was_seen_is_not_undone(UNUSED void **state)
 {
-    (void)state;
     struct world w;
     world_init(&w);
-    put(&w, "Noted", 0, 240);
-    put(&w, "Quiet", 0, 240);
-    alerts_note(w.alerts, find(&w, "Noted")->labels, false);
-    assert_false(find(&w, "Noted")->is_end_owed);
+    put(&w, "Seen", 0, 240);
+    put(&w, "Unseen", 0, 240);
+    fake_env_advance(&w.fake, DUR_SECONDS(241));
+    alerts_record_expiry(w.alerts, find(&w, "Seen"));
     fake_env_settle(&w.fake);
     world_crash(&w, 0);
-    assert_true(find(&w, "Noted")->is_end_owed);
-    assert_false(find(&w, "Quiet")->is_end_owed);
-    put(&w, "Noted", 0, 240); // its sender lives: the doubt stays until the end was told
-    assert_false(find(&w, "Noted")->is_restored);
-    assert_true(find(&w, "Noted")->is_end_owed);
-    fake_env_advance(&w.fake, DUR_SECONDS(5));
-    put(&w, "Noted", -5, 0);
-    assert_true(find(&w, "Noted")->is_end_owed);
-    alerts_end_told(w.alerts, find(&w, "Noted"));
-    assert_false(find(&w, "Noted")->is_end_owed);
-    fake_env_advance(&w.fake, DUR_SECONDS(5));
-    put(&w, "Noted", 0, 240); // another episode
-    assert_false(find(&w, "Noted")->is_start_noted);
+    assert_true(alert_is_resolved(find(&w, "Seen"), w.fake.now));
+    assert_false(alert_is_resolved(find(&w, "Unseen"), w.fake.now));
     world_done(&w);
 }
 
-static void after_an_end_that_was_noted_a_start_is_owed(void **state)
+static void past_its_end_a_restored_alert_inhibits_only_briefly(UNUSED void **state)
 {
-    (void)state;
     struct world w;
     world_init(&w);
-    put(&w, "Noted", -60, 0);
-    put(&w, "Quiet", -60, 0);
-    alerts_note(w.alerts, find(&w, "Noted")->labels, true);
+    put(&w, "Past", 0, 240);
+    put(&w, "Valid", 0, 900);
     fake_env_settle(&w.fake);
-    world_crash(&w, DUR_SECONDS(10));
-    put(&w, "Noted", -5, 240);
-    put(&w, "Quiet", -5, 240);
-    assert_true(find(&w, "Noted")->is_start_owed);
-    assert_false(find(&w, "Quiet")->is_start_owed);
-    fake_env_settle(&w.fake);
-    world_crash(&w, 0); // it may not have been told yet
-    assert_true(find(&w, "Noted")->is_start_owed);
-    fake_env_advance(&w.fake, DUR_SECONDS(5));
-    put(&w, "Noted", -15, 0);
-    alerts_end_told(w.alerts, find(&w, "Noted"));
-    fake_env_advance(&w.fake, DUR_SECONDS(5));
-    put(&w, "Noted", 0, 240);
-    assert_false(find(&w, "Noted")->is_start_owed);
+    world_crash(&w, DUR_SECONDS(300));
+    assert_true(alert_inhibits(find(&w, "Past"), w.fake.now + DUR_SECONDS(79)));
+    assert_false(alert_inhibits(find(&w, "Past"), w.fake.now + DUR_SECONDS(80)));
+    assert_true(alert_inhibits(find(&w, "Valid"), w.fake.now + DUR_SECONDS(599)));
     world_done(&w);
 }
 
@@ -405,7 +377,7 @@ static void a_fold_in_parts_loses_nothing(void **state)
         fake_env_step(&w.fake);
         fake_env_step(&w.fake); // between two parts
         name_of(EARLY, name);
-        alerts_end_told(w.alerts, find(&w, name));
+        put(&w, name, 0, 0);
         name_of(LATE, name);
         put_with(&w, name, 0, 240, "changed");
         name_of(NEW, name);
@@ -417,9 +389,9 @@ static void a_fold_in_parts_loses_nothing(void **state)
         for (unsigned i = 0; i < steps; i++)
             fake_env_step(&w.fake);
         world_crash(&w, 0);
-        assert_int_equal(alerts_stats(w.alerts).count, ALERTS); // one less, one more
+        assert_int_equal(alerts_stats(w.alerts).count, ALERTS + 1);
         name_of(EARLY, name);
-        assert_null(find(&w, name));
+        assert_true(alert_is_resolved(find(&w, name), w.fake.now));
         name_of(LATE, name);
         check_str(labels_value(find(&w, name)->annotations, S("summary"), NULL), S("changed"));
         name_of(NEW, name);
@@ -550,10 +522,10 @@ int test_alert_log(void)
         cmocka_unit_test(every_change_is_written),
         cmocka_unit_test(one_waits_for_what_was_put_before),
         cmocka_unit_test(a_firing_alert_is_held_for_its_lifetime),
-        cmocka_unit_test(an_end_comes_back_until_it_was_told),
+        cmocka_unit_test(a_resolved_alert_comes_back_until_it_is_collected),
         cmocka_unit_test(nothing_is_owed_past_the_retention),
-        cmocka_unit_test(what_was_noted_is_in_doubt),
-        cmocka_unit_test(after_an_end_that_was_noted_a_start_is_owed),
+        cmocka_unit_test(an_expiry_that_was_seen_is_not_undone),
+        cmocka_unit_test(past_its_end_a_restored_alert_inhibits_only_briefly),
         cmocka_unit_test(a_later_start_is_another_episode),
         cmocka_unit_test(an_end_made_by_a_clock_that_was_ahead_comes_nearer),
         cmocka_unit_test(a_fold_writes_the_newest_promise),

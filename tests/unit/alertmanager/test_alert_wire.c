@@ -2,6 +2,7 @@
 #include "alertmanager/states/alert_wire.h"
 
 #include "tests/support/check.h"
+#include "tests/unit/alertmanager/alert_tools.h"
 
 struct world {
     struct label_store labels;
@@ -49,13 +50,14 @@ static void a_version_comes_back_as_it_was(void **state)
     struct world w;
     world_init(&w);
     struct alert *a = make(&w);
-    a->is_start_noted = true;
     encode(&w, a);
+    w.record.p[1] |= 4; // as a release without a ledger marks it
     struct alert_record r;
     struct err err = ERR_INIT;
     assert_true(alert_record_decode(buf_str(&w.record), &w.mem, &r, &err));
     assert_int_equal(r.number, 300);
-    assert_true(r.is_start_noted && !r.is_end_told && r.draft.is_timeout);
+    assert_true(r.may_have_sent_firing && !r.may_have_sent_resolved && !r.is_removed &&
+                r.draft.is_timeout);
     assert_int_equal(r.updated_at, DUR_SECONDS(-7));
     struct alert *b = alert_new(&w.labels, &r.draft, r.updated_at);
     assert_ptr_equal(a->labels, b->labels);
@@ -90,11 +92,10 @@ static void the_bytes_are_those_of_the_page(void **state)
     buf_put_hex(&hex, buf_str(&w.record));
     check_str(buf_str(&hex), str_c(HEX));
 
-    a->is_end_told = true;
-    encode(&w, a);
-    buf_clear(&hex);
-    buf_put_hex(&hex, buf_str(&w.record));
-    check_str(buf_str(&hex), S("0103ac020209616c6572746e616d65044469736b076772c3b6c39f6502310a"));
+    struct alert_record r;
+    w.record.p[1] = 3; // removed: the record ends after the labels
+    assert_true(alert_record_decode(str_from(w.record.p, 31), &w.mem, &r, NULL));
+    assert_true(r.is_removed);
     alert_unref(a);
     world_done(&w);
 }

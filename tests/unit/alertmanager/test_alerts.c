@@ -4,6 +4,7 @@
 #include "alertmanager/alert_limit.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/unit/alertmanager/alert_tools.h"
 
 struct world {
     struct fake_env fake;
@@ -268,7 +269,7 @@ static void a_large_store_is_collected_in_slices(void **state)
         seen++;
     assert_int_equal(seen, 5000);
     fake_env_advance(&w.fake, DUR_HOURS(2));
-    alerts_gc(w.alerts);
+    fake_env_settle(&w.fake);
     assert_int_equal(alerts_stats(w.alerts).count, 0);
     world_done(&w);
 }

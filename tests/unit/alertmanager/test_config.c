@@ -341,7 +341,7 @@ static void a_webhook_becomes_an_integration(void **state)
     check_str(yaml_get(conf->payload, S("text"))->text, S("{{ .Status }}"));
     assert_int_equal(second->idx, 1);
     assert_true(second->send_resolved);
-    assert_true(second->hears_muted_ends && !first->hears_muted_ends);
+    assert_true(second->send_resolved_when_muted && !first->send_resolved_when_muted);
     check_str(((const struct webhook_conf *)second->conf)->url_file, S("url.txt"));
     assert_int_equal(c->routed_integrations, 2);
     config_unref(c);

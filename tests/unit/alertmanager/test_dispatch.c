@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/rand.h"
+#include "tests/unit/alertmanager/alert_tools.h"
 #include "tests/unit/alertmanager/dispatch_world.h"
 
 // ---- timers ------------------------------------------------------------------------------------
@@ -27,17 +28,21 @@ static void a_group_waits_then_tells_what_changes_and_repeats(void **state)
     world_done(&w);
 }
 
-static void a_group_whose_first_alert_is_old_is_told_at_once(void **state)
+static void group_wait_counts_from_the_arrival(void **state)
 {
     (void)state;
     struct world w;
     world_init(&w);
     put(&w, "n=1", -60, 1000);
     put(&w, "n=2", -60, 1000); // in the same batch
-    run_until(&w, 0.5);
-    check_told(&w, "0.0: 1 2; ");
+    run_until(&w, 1);
+    put(&w, "n=1", -60, 1000);
+    put(&w, "n=2", -60, 1000);
+    reload(&w);
+    run_until(&w, 2.5);
+    check_told(&w, "2.0: 1 2; ");
     run_until(&w, 20);
-    check_told(&w, "12.0: 1 2; "); // the first tick more than 10 s later
+    check_told(&w, "14.0: 1 2; "); // the first tick more than 10 s later
     world_done(&w);
 }
 
@@ -60,36 +65,18 @@ static void a_tick_during_a_flush_is_kept_and_the_flush_after_it_runs_at_once(vo
     world_done(&w);
 }
 
-// A message about the only group was logged just now.
-static void peer_tells(struct world *w)
+static void a_peers_phase_is_followed_without_delaying_a_flush(UNUSED void **state)
 {
-    size_t i = 0;
-    dispatcher_message_logged(w->dispatcher,
-                              group_notify(dispatcher_next(w->dispatcher, &i))->group_key);
-}
-
-static void a_message_sets_the_next_tick(void **state)
-{
-    (void)state;
     struct world w;
     world_init(&w);
     put(&w, "n=1", 0, 1000);
-    run_until(&w, 1);
-    peer_tells(&w); // before the first flush: no change
-    run_until(&w, 3);
-    put(&w, "n=2", 3, 1000);
-    run_until(&w, 5);
-    peer_tells(&w);
-    dispatcher_message_logged(w.dispatcher, S("{}:{other=\"group\"}"));
-    run_until(&w, 10);
-    check_told(&w, "2.0: 1; 9.0: 1 2; ");
-    put(&w, "n=3", 10, 1000);
-    for (int t = 10; t < 16; t++) { // a peer that tells more often than the interval allows
-        run_until(&w, t);
-        peer_tells(&w);
-    }
-    run_until(&w, 18);
-    check_told(&w, "14.0: 1 2 3; ");
+    run_until(&w, 4);
+    put(&w, "n=2", 4, 1000);
+    peer_notifies(&w, "1");
+    run_until(&w, 9);
+    put(&w, "n=3", 9, 1000);
+    run_until(&w, 13);
+    check_told(&w, "2.0: 1; 6.0: 1 2; 12.0: 1 2 3; ");
     world_done(&w);
 }
 
@@ -105,12 +92,9 @@ static void an_end_is_told_again_where_the_log_has_the_alert_as_firing(void **st
     put(&w, "n=1", 0, 5);
     run_until(&w, 8);
     check_told(&w, "2.0: 1; 6.0: -1; ");
-    w.log[0].entry.firing = w.log[0].entry.resolved;
-    w.log[0].entry.firing_count = 1;
-    w.log[0].entry.resolved_count = 0;
-    peer_tells(&w);
+    peer_notifies(&w, "1");
     run_until(&w, 14);
-    check_told(&w, "12.0: -1; ");
+    check_told(&w, "10.0: -1; ");
     run_until(&w, 60);
     check_told(&w, "");
     assert_int_equal(dispatcher_group_count(w.dispatcher), 0);
@@ -152,7 +136,7 @@ static void at_most_so_many_flushes_begin_per_turn(void **state)
         size_t now = 0;
         struct group *g;
         for (size_t i = 0; (g = dispatcher_next(w.dispatcher, &i)) != NULL;)
-            now += g->flush != NULL;
+            now += !list_is_empty(&g->flushes);
         assert_in_range(now - flushing, 0, DISPATCH_FLUSHES_PER_TURN);
         turns += now > flushing;
         flushing = now;
@@ -299,21 +283,6 @@ static void an_alert_can_be_in_several_groups_and_counts_once(void **state)
     struct alert_count count = count_alerts(&w, &slices);
     assert_int_equal(count.by_state[ALERT_UNPROCESSED], 0);
     assert_int_equal(count.by_state[ALERT_ACTIVE], 2);
-    world_done(&w);
-}
-
-static void too_many_groups_are_refused_and_counted(void **state)
-{
-    (void)state;
-    struct world w;
-    world_init_with(&w, "route: {receiver: r, group_by: [n], " TIMERS "}\n" RECEIVERS, 0);
-    dispatcher_free(w.dispatcher);
-    w.options.groups_max = 1;
-    w.dispatcher = dispatcher_new(&w.options);
-    put(&w, "n=1", 0, 1000);
-    put(&w, "n=2", 0, 1000);
-    assert_int_equal(dispatcher_group_count(w.dispatcher), 1);
-    assert_int_equal(w.stats.group_limit_reached, 1);
     world_done(&w);
 }
 
@@ -479,7 +448,7 @@ static void one_that_is_held_begins_nothing_new(void **state)
     run_until(&w, 1);
     put(&w, "n=2", 1, 1000);
     run_until(&w, 2.5);
-    dispatcher_hold(w.dispatcher, set_true, &is_held);
+    dispatcher_drain(w.dispatcher, set_true, &is_held);
     put(&w, "n=3", 2, 1000);
     run_until(&w, 4.5);
     assert_false(is_held);
@@ -504,7 +473,7 @@ static void a_group_built_late_falls_in_with_the_peers(void **state)
         run_until(&w, 3.5);
         put(&w, "n=2", 3, 1000);
         run_until(&w, 7.5);
-        check_told(&w, is_clustered ? "0.0: 1; 4.0: 1 2; " : "0.0: 1; 7.0: 1 2; ");
+        check_told(&w, is_clustered ? "2.0: 1; 6.0: 1 2; " : "2.0: 1; 7.0: 1 2; ");
         world_done(&w);
     }
 }
@@ -527,6 +496,7 @@ static void a_large_store_is_loaded_in_slices(void **state)
     }
     int loaded = 0;
     struct dispatch_waiter waiter = {.on_loaded = on_loaded, .owner = &loaded};
+    w.fake.now += DUR_SECONDS(2); // group_wait is over
     reload(&w);
     dispatcher_wait_loaded(w.dispatcher, &waiter);
     assert_int_equal(group_alert_count(only_group(&w)), ALERTS_BATCH_MAX);
@@ -555,6 +525,7 @@ static void freeing_while_loading_and_flushing_leaks_nothing(void **state)
     fake_env_step(&w.fake);
     int loaded = 0;
     struct dispatch_waiter waiter = {.on_loaded = on_loaded, .owner = &loaded};
+    w.fake.now += DUR_SECONDS(2); // group_wait is over
     reload(&w);
     dispatcher_wait_loaded(w.dispatcher, &waiter);
     world_done(&w);
@@ -569,11 +540,11 @@ static void freeing_while_loading_and_flushing_leaks_nothing(void **state)
 static void check_groups(struct world *w)
 {
     struct alert *a;
-    size_t unresolved = 0, members = 0;
+    size_t unresolved = 0, entries = 0;
     for (size_t i = 0; (a = alerts_next(w->alerts, &i)) != NULL;) {
         struct route_list routes = {0};
         route_match(w->config->route, a->labels, &routes);
-        struct member *p = placement_find(w->dispatcher, a->labels);
+        struct group_entry *p = placement_find(w->dispatcher, a->labels);
         for (size_t r = 0; r < routes.count && !alert_is_resolved(a, w->fake.now); r++) {
             unresolved++;
             assert_non_null(p);
@@ -588,16 +559,16 @@ static void check_groups(struct world *w)
     }
     struct group *g;
     for (size_t i = 0; (g = dispatcher_next(w->dispatcher, &i)) != NULL;) {
-        assert_true(g->member_count > 0);
-        members += g->member_count;
-        for (size_t m = 0; m < g->member_count; m++) {
-            assert_int_equal(g->members[m]->at, m);
+        assert_true(g->entry_count > 0 || !list_is_empty(&g->flushes));
+        entries += g->entry_count;
+        for (size_t m = 0; m < g->entry_count; m++) {
+            assert_int_equal(g->entries[m]->at, m);
             if (m > 0)
                 assert_true(alert_labels_cmp(group_alert_at(g, m - 1).alert->labels,
                                              group_alert_at(g, m).alert->labels) < 0);
         }
     }
-    assert_true(members >= unresolved);
+    assert_true(entries >= unresolved);
 }
 
 static void groups_follow_the_store_whatever_happens(void **state)
@@ -645,9 +616,9 @@ int test_dispatch(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_group_waits_then_tells_what_changes_and_repeats),
-        cmocka_unit_test(a_group_whose_first_alert_is_old_is_told_at_once),
+        cmocka_unit_test(group_wait_counts_from_the_arrival),
         cmocka_unit_test(a_tick_during_a_flush_is_kept_and_the_flush_after_it_runs_at_once),
-        cmocka_unit_test(a_message_sets_the_next_tick),
+        cmocka_unit_test(a_peers_phase_is_followed_without_delaying_a_flush),
         cmocka_unit_test(an_end_is_told_again_where_the_log_has_the_alert_as_firing),
         cmocka_unit_test(nothing_is_flushed_before_the_start),
         cmocka_unit_test(at_most_so_many_flushes_begin_per_turn),
@@ -658,7 +629,6 @@ int test_dispatch(void)
         cmocka_unit_test(retries_show_the_group_as_it_is_then),
         cmocka_unit_test(alerts_are_counted_in_slices),
         cmocka_unit_test(an_alert_can_be_in_several_groups_and_counts_once),
-        cmocka_unit_test(too_many_groups_are_refused_and_counted),
         cmocka_unit_test(muted_alerts_are_marked_and_not_told),
         cmocka_unit_test(a_muted_group_names_the_intervals),
         cmocka_unit_test(groups_tell_who_they_are),

@@ -6,18 +6,14 @@ struct was { // in seconds on the world's clock
     double starts, promised, held_until, confirm_by;
 };
 
-static struct labels *labels_of(struct world *w, const char *n)
-{
-    struct label label = {S("n"), str_c(n)};
-    return labels_get(&w->labels, &label, 1);
-}
+enum mark { UNMARKED, SENT_FIRING, SENT_RESOLVED }; // by a release without a ledger
 
 static time_ns at(const struct world *w, double seconds)
 {
     return w->epoch + (time_ns)(seconds * 1e9);
 }
 
-static struct alert *restore(struct world *w, const char *n, struct was was)
+static void restore_marked(struct world *w, const char *n, struct was was, enum mark mark)
 {
     struct label label = {S("n"), str_c(n)};
     struct alert_draft d = {.labels = &label,
@@ -28,24 +24,14 @@ static struct alert *restore(struct world *w, const char *n, struct was was)
         alert_restored_new(NULL, alert_draft_labels(&w->labels, &d), &d, at(w, was.starts));
     r->promised_end = at(w, was.promised);
     r->confirm_by = at(w, was.confirm_by);
+    r->may_have_sent_firing = mark == SENT_FIRING;
+    r->may_have_sent_resolved = mark == SENT_RESOLVED;
     assert_true(alerts_restore(w->alerts, &r->alert, NULL));
-    return &r->alert;
 }
 
-static void ignore_logged(void *owner, const struct err *err)
+static void restore(struct world *w, const char *n, struct was was)
 {
-    (void)owner;
-    (void)err;
-}
-
-// The log says that it was told as firing.
-static void was_told(struct world *w, const char *n)
-{
-    defer(labels_unref_p) struct labels *labels = labels_of(w, n);
-    uint64_t hash = labels_xxh64(labels);
-    const struct notify_log_key key = {.group_key = S("{}:{}"), .receiver = S("r")};
-    const struct notify_log_entry entry = {.firing = &hash, .firing_count = 1, .resolved = &hash};
-    write_entry(w, &key, &entry, 0, ignore_logged, NULL);
+    restore_marked(w, n, was, UNMARKED);
 }
 
 static void is_told_when_its_sender_has_had_time_to_speak(void **state)
@@ -78,7 +64,7 @@ static void is_told_as_over_when_nobody_speaks_of_it(void **state)
     (void)state;
     struct world w;
     world_init(&w);
-    was_told(&w, "1");
+    peer_notifies(&w, "1");
     restore(&w, "1", (struct was){-100, -10, 90, 20});
     run_until(&w, 200);
     check_told(&w, "92.0: -1; "); // the tick behind 90
@@ -90,7 +76,7 @@ static void is_told_as_over_when_it_may_have_been_told(void **state)
     (void)state;
     struct world w;
     world_init(&w);
-    restore(&w, "1", (struct was){-100, -10, 90, 20})->is_end_owed = true;
+    restore_marked(&w, "1", (struct was){-100, -10, 90, 20}, SENT_FIRING);
     restore(&w, "2", (struct was){-100, -10, 90, 20});
     run_until(&w, 200);
     check_told(&w, "92.0: -1 -2; ");
@@ -103,31 +89,33 @@ static void is_told_again_when_its_end_may_have_been_told(void **state)
     for (int is_owed = 0; is_owed <= 1; is_owed++) {
         struct world w;
         world_init(&w);
-        was_told(&w, "1");
-        restore(&w, "1", (struct was){-100, -10, -5, 20})->is_start_owed = is_owed;
+        peer_notifies(&w, "1");
+        w.has_peers = true;
+        restore_marked(&w, "1", (struct was){-100, -10, -5, 20},
+                       is_owed ? SENT_RESOLVED : UNMARKED);
         run_until(&w, 1);
         put(&w, "n=1", 1, 500);
         run_until(&w, 9);
-        check_told(&w, is_owed ? "1.0: 1; " : "");
+        check_told(&w, is_owed ? "2.0: 1; " : "");
         world_done(&w);
     }
 }
 
-static void is_told_at_once_when_all_senders_have_spoken(void **state)
+static void is_notified_soon_after_its_sender_has_confirmed_it(void **state)
 {
     (void)state;
     struct world w;
     world_init(&w);
-    was_told(&w, "1");
+    peer_notifies(&w, "1");
     restore(&w, "1", (struct was){-100, 40, 90, 20});
     restore(&w, "2", (struct was){-100, 40, 90, 30});
     run_until(&w, 5);
     put(&w, "n=1", -100, 5); // it is over
     run_until(&w, 10);
-    check_told(&w, "");
+    check_told(&w, "6.0: -1; "); // the unconfirmed alert delays nothing
     put(&w, "n=2", -100, 100);
     run_until(&w, 13);
-    check_told(&w, "10.0: -1 2; ");
+    check_told(&w, "11.0: 2; ");
     world_done(&w);
 }
 
@@ -155,10 +143,10 @@ static void news_of_others_does_not_make_it_news(void **state)
     run_until(&w, 11);
     put(&w, "n=2", 11, 100);
     run_until(&w, 16);
-    check_told(&w, "14.0: 2; ");
+    check_told(&w, "12.0: 2; ");
     put(&w, "n=1", -100, 100);
     run_until(&w, 20);
-    check_told(&w, "18.0: 1 2; ");
+    check_told(&w, "17.0: 1 2; ");
     world_done(&w);
 }
 
@@ -170,7 +158,7 @@ int test_dispatch_restored(void)
         cmocka_unit_test(is_told_as_over_when_nobody_speaks_of_it),
         cmocka_unit_test(is_told_as_over_when_it_may_have_been_told),
         cmocka_unit_test(is_told_again_when_its_end_may_have_been_told),
-        cmocka_unit_test(is_told_at_once_when_all_senders_have_spoken),
+        cmocka_unit_test(is_notified_soon_after_its_sender_has_confirmed_it),
         cmocka_unit_test(each_has_its_own_time),
         cmocka_unit_test(news_of_others_does_not_make_it_news),
     };

@@ -480,8 +480,8 @@ static void replicas_converge(void **state)
             for (int i = 0; i < PEERS * PEERS; i++)
                 peer_take(&peers[i % PEERS], buf_str(&full[i / PEERS]));
         }
-        for (size_t c = 0, e = 0; e < nflog_stats(peers[0].log)->entries; e++) {
-            const struct nflog_entry *first = nflog_next(peers[0].log, &c);
+        const struct nflog_entry *first;
+        for (struct map_walk walk = {0}; (first = nflog_walk(peers[0].log, &walk)) != NULL;) {
             for (int i = 1; i < PEERS; i++) {
                 struct nflog_receiver r = nflog_entry_receiver(first);
                 const struct nflog_entry *other =

@@ -72,6 +72,18 @@ static void a_message_in_pieces_is_one(void **state)
     mem_free(e);
 }
 
+static void muted_alerts_do_not_count_as_notified(UNUSED void **state)
+{
+    struct err err = ERR_INIT;
+    // Alerts 1 to 4 fire. Muted are 4 and 9, packed and in front, and 2 as a single number.
+    struct nflog_entry *e = decode(S("\x4a\x02\x04\x09\x32\x04\x01\x02\x03\x04\x48\x02"), &err);
+    assert_non_null(e);
+    assert_int_equal(e->firing_count, 2);
+    assert_int_equal(nflog_entry_firing(e)[0], 1);
+    assert_int_equal(nflog_entry_firing(e)[1], 3);
+    mem_free(e);
+}
+
 static void what_others_refuse_is_refused(void **state)
 {
     (void)state;
@@ -97,6 +109,7 @@ int test_nflog_wire(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_others_skip_is_skipped),
         cmocka_unit_test(a_message_in_pieces_is_one),
+        cmocka_unit_test(muted_alerts_do_not_count_as_notified),
         cmocka_unit_test(what_others_refuse_is_refused),
     };
     return run_group("nflog_wire", tests);

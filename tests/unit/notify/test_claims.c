@@ -2,7 +2,6 @@
 // Three members that want to tell the same, on one clock, with a network that can be cut.
 #include "notify/claims.h"
 
-#include "notify/stages.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 
@@ -63,10 +62,8 @@ static void crowd_init(struct crowd *c)
         claims_init(&m->claims, &c->fake.env);
         claims_join(&m->claims, &(struct claims_out){m, count_listeners, tell_others}, NAMES[i],
                     PEER_TIMEOUT);
-        m->claim = (struct claim){.all = &m->claims,
-                                  .key = KEY,
-                                  .send_resolved = true,
-                                  .waiter = {.on_done = on_woken, .owner = m}};
+        m->claim = (struct claim){
+            .all = &m->claims, .key = KEY, .waiter = {.on_done = on_woken, .owner = m}};
     }
 }
 
@@ -79,23 +76,12 @@ static void crowd_done(struct crowd *c)
     fake_env_done(&c->fake);
 }
 
-static uint64_t ALERTS[] = {11, 12, 13};
-static const struct news ONE_FIRES = {.firing = ALERTS, .firing_count = 1};
-static const struct news TWO_FIRE = {.firing = ALERTS, .firing_count = 2};
-static const struct news ONE_IS_OVER = {.resolved = ALERTS, .resolved_count = 1};
-static const struct news ONE_OF_TWO_IS_OVER = {
-    .firing = ALERTS, .resolved = ALERTS + 1, .firing_count = 1, .resolved_count = 1};
-
 // What a delivery does whose turn has come: does it send now?
-static bool turn_of(struct crowd *c, size_t i, const struct news *news)
-{
-    struct claim *claim = &c->members[i].claim;
-    return !claim_must_wait(claim, news, c->fake.mono, c->deadline) && !claim_take(claim, news);
-}
-
 static bool sends(struct crowd *c, size_t i)
 {
-    return turn_of(c, i, &ONE_FIRES);
+    struct claim *claim = &c->members[i].claim;
+    return !claim_must_wait(claim, (struct claim_wait){c->fake.mono, c->deadline}) &&
+           !claim_take(claim);
 }
 
 // In steps, so that timers fire in time.
@@ -194,42 +180,20 @@ static void patience_ends(void **state)
     pass(&c, CLAIM_SPREAD);
     struct claim *claim = &c.members[1].claim;
     mono_ns turn_at = c.fake.mono, end = turn_at + CLAIM_PATIENCE;
-    assert_int_equal(claim_must_wait(claim, &ONE_FIRES, turn_at, c.deadline), end);
+    assert_int_equal(claim_must_wait(claim, (struct claim_wait){turn_at, c.deadline}), end);
     pass(&c, CLAIM_PATIENCE - 1);
-    assert_int_equal(claim_must_wait(claim, &ONE_FIRES, turn_at, c.deadline), end);
+    assert_int_equal(claim_must_wait(claim, (struct claim_wait){turn_at, c.deadline}), end);
     pass(&c, 1);
-    assert_int_equal(claim_must_wait(claim, &ONE_FIRES, turn_at, c.deadline), 0);
+    assert_int_equal(claim_must_wait(claim, (struct claim_wait){turn_at, c.deadline}), 0);
 
     turn_at = c.fake.mono;
     c.deadline = turn_at + DUR_SECONDS(10);
     end = c.deadline - CLAIM_LAST_CALL;
-    assert_int_equal(claim_must_wait(claim, &ONE_FIRES, turn_at, c.deadline), end);
+    assert_int_equal(claim_must_wait(claim, (struct claim_wait){turn_at, c.deadline}), end);
     pass(&c, end - turn_at);
-    assert_int_equal(claim_must_wait(claim, &ONE_FIRES, turn_at, c.deadline), 0);
+    assert_int_equal(claim_must_wait(claim, (struct claim_wait){turn_at, c.deadline}), 0);
     claim->failures = 1; // it has tried
-    assert_true(claim_must_wait(claim, &ONE_FIRES, turn_at, c.deadline) > c.deadline);
-    crowd_done(&c);
-}
-
-static void only_what_says_as_much_is_waited_for(void **state)
-{
-    (void)state;
-    struct crowd c;
-    crowd_init(&c);
-    assert_true(turn_of(&c, 0, &ONE_OF_TWO_IS_OVER));
-    pass(&c, CLAIM_SPREAD);
-    struct claim *claim = &c.members[1].claim;
-    mono_ns now = c.fake.mono;
-    assert_true(claim_must_wait(claim, &ONE_OF_TWO_IS_OVER, now, c.deadline));
-    assert_true(claim_must_wait(claim, &ONE_FIRES, now, c.deadline));
-    assert_false(claim_must_wait(claim, &TWO_FIRE, now, c.deadline));
-    assert_false(claim_must_wait(claim, &ONE_IS_OVER, now, c.deadline));
-    uint64_t other = 99;
-    const struct news another_end = {
-        .firing = ALERTS, .resolved = &other, .firing_count = 1, .resolved_count = 1};
-    assert_false(claim_must_wait(claim, &another_end, now, c.deadline));
-    claim->send_resolved = false; // then the log need not have it either
-    assert_true(claim_must_wait(claim, &another_end, now, c.deadline));
+    assert_true(claim_must_wait(claim, (struct claim_wait){turn_at, c.deadline}) > c.deadline);
     crowd_done(&c);
 }
 
@@ -334,8 +298,9 @@ static void alone_nobody_is_asked(void **state)
     fake_env_init(&fake);
     claims_init(&claims, &fake.env);
     struct claim claim = {.all = &claims, .key = KEY};
-    assert_int_equal(claim_must_wait(&claim, &ONE_FIRES, fake.mono, fake.mono + DUR_HOURS(1)), 0);
-    assert_int_equal(claim_take(&claim, &ONE_FIRES), 0);
+    assert_int_equal(
+        claim_must_wait(&claim, (struct claim_wait){fake.mono, fake.mono + DUR_HOURS(1)}), 0);
+    assert_int_equal(claim_take(&claim), 0);
     assert_int_equal(claim_failed(&claim, 5), 5);
     claim_delivered(&claim);
     claim_end(&claim);
@@ -349,14 +314,10 @@ static void many_share_few_messages(void **state)
     (void)state;
     struct crowd c;
     crowd_init(&c);
-    static uint64_t hashes[5000];
     static struct claim claims[3000];
-    for (size_t i = 0; i < ARRAY_LEN(hashes); i++)
-        hashes[i] = i * 0x9e3779b97f4a7c15ULL;
-    const struct news many = {.firing = hashes, .firing_count = ARRAY_LEN(hashes)};
     for (size_t i = 0; i < ARRAY_LEN(claims); i++) {
         claims[i] = (struct claim){.all = &c.members[0].claims, .key = i};
-        assert_int_equal(claim_take(&claims[i], i ? &ONE_FIRES : &many), 0);
+        assert_int_equal(claim_take(&claims[i]), 0);
     }
     pass(&c, CLAIM_SPREAD);
     assert_in_range(c.messages, 50, 150);
@@ -365,7 +326,7 @@ static void many_share_few_messages(void **state)
     for (int i = 0; i < 20; i++) { // beyond the limit they are dropped, and counted
         for (size_t k = 0; k < ARRAY_LEN(claims); k++) {
             claim_end(&claims[k]);
-            claim_take(&claims[k], &ONE_FIRES);
+            claim_take(&claims[k]);
         }
     }
     assert_int_equal(c.messages, CLAIM_MESSAGES_MAX);
@@ -383,7 +344,7 @@ static void too_many_are_not_kept(void **state)
     static struct claim claims[CLAIMS_MAX + 1];
     for (size_t i = 0; i < ARRAY_LEN(claims); i++) {
         claims[i] = (struct claim){.all = &c.members[0].claims, .key = i};
-        assert_int_equal(claim_take(&claims[i], &ONE_FIRES), 0);
+        assert_int_equal(claim_take(&claims[i]), 0);
     }
     assert_int_equal(c.members[0].claims.ours.count, CLAIMS_MAX);
     assert_int_equal(c.members[0].claims.stats.dropped % 2, 1);
@@ -406,10 +367,10 @@ static void what_is_no_claim_is_refused(void **state)
         {"\x0a\x01z\x1a\x01x", 6, true},         // an unknown field
         {"\x12\x02\x10\x02", 4, false},          // nobody's
         {"\x0a\x01z\x12\x02\x10\x03", 7, false}, // of no known state
-        {"\x0a\x01z\x12\x02\x10\x02", 7, false}, // says nothing
+        {"\x0a\x01z\x12\x02\x10\x02", 7, true},  // without a filter
         {"\x0a\x01z\x12\x09\x10\x02\x2a\x05"
          "12345",
-         14, false}, // of an odd size
+         14, true}, // the filter is not read
         {"\x0a\x01z\x12\x0c\x10\x02\x2a\x08"
          "12345678",
          17, true},
@@ -435,7 +396,6 @@ int test_claims(void)
         cmocka_unit_test(who_is_not_heard_of_has_nothing),
         cmocka_unit_test(a_frozen_owner_wakes_without_its_claim),
         cmocka_unit_test(patience_ends),
-        cmocka_unit_test(only_what_says_as_much_is_waited_for),
         cmocka_unit_test(of_those_at_the_same_moment_the_first_sends),
         cmocka_unit_test(who_comes_later_waits_whatever_its_position),
         cmocka_unit_test(a_lost_claim_is_told_to_who_wants_the_same),

@@ -32,7 +32,7 @@ static void note(struct room *r, str group, enum decision_kind kind)
 {
     struct notify_log_key key = key_of(group);
     fake_env_advance(&r->fake, DUR_SECONDS(1));
-    decisions_note(&r->all, &key, NULL, &(struct decision){.kind = kind}, NULL);
+    decisions_record(&r->all, &key, NULL, &(struct decision){.kind = kind}, NULL);
 }
 
 static const struct decided *find(const struct room *r, str group)
@@ -98,8 +98,8 @@ static void a_flush_whose_news_a_peer_told_has_that_for_its_outcome(void **state
     time_ns began = r.fake.now;
     note(&r, S("g"), DECISION_WAITS_FOR_TURN);
     note(&r, S("g"), DECISION_TOLD_BY_PEER);
-    decisions_note(&r.all, &key, NULL,
-                   &(struct decision){.kind = DECISION_NOTHING_NEW, .since = began}, NULL);
+    decisions_record(&r.all, &key, NULL,
+                     &(struct decision){.kind = DECISION_NOTHING_NEW, .since = began}, NULL);
     check_kinds(find(&r, S("g")), DECISION_TOLD_BY_PEER);
     note(&r, S("g"), DECISION_NOTHING_NEW); // the next one
     check_kinds(find(&r, S("g")), DECISION_TOLD_BY_PEER, DECISION_NOTHING_NEW);
@@ -116,7 +116,7 @@ static void the_last_ones_are_kept_with_their_errors(void **state)
     err_set(&err, ERR_IO, "%0*d", DECISION_ERROR_BYTES_MAX + 9, 0);
     for (int i = 0; i < 2 * DECISIONS_KEPT; i++) {
         note(&r, S("g"), DECISION_TOLD);
-        decisions_note(&r.all, &key, NULL, &(struct decision){.kind = DECISION_FAILED}, &err);
+        decisions_record(&r.all, &key, NULL, &(struct decision){.kind = DECISION_FAILED}, &err);
     }
     const struct decided *d = find(&r, S("g"));
     assert_int_equal(d->count, DECISIONS_KEPT);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // A flush from its tick to its end: turns, looks at the log, retries, texts.
-#include "notify/stages.h"
-
 #include "base/core/alloc.h"
+#include "notify/delivery.h"
+#include "notify/ledger/ledger_log.h"
+#include "notify/mute.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 
@@ -48,6 +49,8 @@ struct rig {
     struct pipeline *pipeline;
     struct notify_counters counters;
     uint64_t suppressed[NOTIFY_SUPPRESSION_COUNT];
+    struct ledger ledger;
+    struct map egress;
     struct outages outages;
     struct decisions decisions;
 
@@ -63,7 +66,7 @@ struct rig {
     const struct integration *receivers[2];
 
     struct logged log[2]; // by integration
-    struct notify_log_write writes[4];
+    struct notify_log_write writes[8];
     size_t write_count;
     dur_ns expiry;
 
@@ -83,7 +86,7 @@ struct rig {
     size_t attempt_count;
 
     struct flush *flush;
-    int done_count, overdue_count, free_count;
+    int done_count;
     bool is_ok;
     char error[512];
 };
@@ -99,7 +102,7 @@ static void collect(struct notify_group *g, time_ns now, struct notify_alerts *r
 {
     struct rig *r = rig_of(g);
     (void)now;
-    *ret = (struct notify_alerts){.count = r->alert_count};
+    *ret = (struct notify_alerts){.total = r->alert_count, .count = r->alert_count};
     ret->items = arena_array(&ret->mem, struct notify_alert, r->alert_count + 1);
     memcpy(ret->items, r->alerts, r->alert_count * sizeof(r->alerts[0]));
     r->lists_open++;
@@ -117,18 +120,6 @@ static struct labels *route_labels(struct notify_group *g, const struct notify_a
     struct rig *r = rig_of(g);
     (void)alerts;
     return r->owner.n ? labels_get(&r->store, &(struct label){S("owner"), r->owner}, 1) : NULL;
-}
-
-static void on_overdue(struct notify_group *g, struct flush *flush)
-{
-    struct rig *r = rig_of(g);
-    assert_ptr_equal(flush, r->flush);
-    r->overdue_count++;
-}
-
-static void on_way_free(void *owner)
-{
-    ((struct rig *)owner)->free_count++;
 }
 
 static struct logged *logged_of(struct rig *r, const struct notify_log_key *key)
@@ -155,13 +146,13 @@ static bool log_find(void *owner, const struct notify_log_key *key, struct notif
 }
 
 static struct notify_log_write *log_put(void *owner, const struct notify_log_key *key,
-                                        const struct notify_log_entry *entry, dur_ns expiry,
-                                        notify_logged_fn *on_logged, void *done_owner)
+                                        const struct notify_log_update *update, time_ns *version)
 {
+    const struct notify_log_entry *entry = &update->entry;
     struct rig *r = owner;
     struct logged *l = logged_of(r, key);
     l->is_there = true;
-    l->timestamp = r->fake.now;
+    l->timestamp = *version = MAX(r->fake.now, *version + 1);
     l->firing_count = entry->firing_count;
     l->resolved_count = entry->resolved_count;
     memcpy(l->firing, entry->firing, entry->firing_count * sizeof(uint64_t));
@@ -174,11 +165,11 @@ static struct notify_log_write *log_put(void *owner, const struct notify_log_key
         l->memo.key = str_slice(str_c(l->memo_text), 0, name.n);
         l->memo.value = str_skip(str_c(l->memo_text), name.n);
     }
-    r->expiry = expiry;
+    r->expiry = update->expiry;
     assert_true(r->write_count < ARRAY_LEN(r->writes));
     struct notify_log_write *w = &r->writes[r->write_count++];
     *w = (struct notify_log_write){
-        .rig = r, .on_logged = on_logged, .owner = done_owner, .is_open = true};
+        .rig = r, .on_logged = update->on_logged, .owner = update->owner, .is_open = true};
     return w;
 }
 
@@ -336,6 +327,7 @@ static struct rig *rig_new(void)
                                                   .context = &r->context,
                                                   .receiver = S("team"),
                                                   .idx = i,
+                                                  .destination = i,
                                                   .send_resolved = true,
                                                   .conf = r};
         r->receivers[i] = &r->integrations[i];
@@ -348,10 +340,13 @@ static struct rig *rig_new(void)
         .collect = collect,
         .release = release,
         .route_labels = route_labels,
-        .on_overdue = on_overdue,
-        .passed_over = {.on_done = on_way_free, .owner = r},
+        .integrations = r->receivers,
     };
     claims_start(r);
+    ledger_init(&r->ledger, &(struct ledger_options){&r->fake.env,
+                                                     {r, log_find, log_put, log_forget, NULL},
+                                                     DUR_HOURS(1),
+                                                     DUR_HOURS(120)});
     r->pipeline = pipeline_new(&(struct pipeline_options){
         .env = &r->fake.env,
         .muters = {.owner = r, .is_silenced = is_silenced},
@@ -360,11 +355,12 @@ static struct rig *rig_new(void)
                     .wait_settled = wait_settled,
                     .position = position,
                     .peer_timeout = PEER_TIMEOUT,
-                    .hesitation = hesitation,
-                    .old_news = old_news,
+                    .health_delay = hesitation,
+                    .stale_send_window = old_news,
                     .is_caught_up = is_caught_up,
                     .woke_at = woke_at},
-        .log = {r, log_find, log_put, log_forget},
+        .ledger = &r->ledger,
+        .egress = &r->egress,
         .counters = counters,
         .counters_owner = r,
         .suppressed = r->suppressed,
@@ -379,6 +375,8 @@ static void rig_free(struct rig *r)
 {
     assert_int_equal(r->lists_open, 0);
     pipeline_free(r->pipeline);
+    ledger_done(&r->ledger);
+    egress_done(&r->egress);
     outages_done(&r->outages);
     claims_done(&r->claims);
     claims_done(&r->members_claims);
@@ -396,25 +394,27 @@ static void rig_free(struct rig *r)
 static void set_alert(struct rig *r, uint64_t n, bool is_resolved)
 {
     static struct labels some[ALERTS_MAX];
-    r->alerts[n - 1] =
-        (struct notify_alert){.labels = &some[n - 1], .hash = n, .is_resolved = is_resolved};
+    r->alerts[n - 1] = (struct notify_alert){.labels = &some[n - 1],
+                                             .hash = n,
+                                             .updated_at = r->fake.now,
+                                             .changed_at = r->fake.now,
+                                             .is_resolved = is_resolved};
     r->alert_count = MAX(r->alert_count, n);
 }
 
-static void on_flushed(void *owner, bool ok, const struct err *err)
+static void on_flushed(void *owner, const struct err *err)
 {
     struct rig *r = owner;
     r->flush = NULL;
     r->done_count++;
-    r->is_ok = ok;
-    snprintf(r->error, sizeof(r->error), "%.*s", STR(err_str(err)));
+    r->is_ok = !err;
+    snprintf(r->error, sizeof(r->error), "%.*s", STR(err ? err_str(err) : S("")));
 }
 
 static void flush_to(struct rig *r, size_t integration_count)
 {
-    r->flush =
-        pipeline_flush_start(r->pipeline, &r->group, r->receivers, integration_count, r->fake.now,
-                             pipeline_deadline(r->pipeline, &r->group), on_flushed, r);
+    r->group.integration_count = integration_count;
+    r->flush = pipeline_flush_start(r->pipeline, &r->group, r->fake.now, on_flushed, r);
     fake_env_settle(&r->fake);
 }
 
@@ -452,6 +452,14 @@ static void sync_log(struct rig *r, size_t write, const char *why)
     fake_env_settle(&r->fake);
 }
 
+static void log_changed(struct rig *r)
+{
+    struct ledger_record *record = ledger_open(&r->ledger, r->group.group_key, r->integrations);
+    r->log[0].timestamp = MAX(r->log[0].timestamp, record->log_version + 1);
+    ledger_sync(record, &r->group);
+    delivery_record_changed(record);
+}
+
 // A peer has told this.
 static void peer_tells(struct rig *r, uint64_t firing, uint64_t resolved)
 {
@@ -461,9 +469,7 @@ static void peer_tells(struct rig *r, uint64_t firing, uint64_t resolved)
         l->firing[l->firing_count++] = firing;
     if (resolved)
         l->resolved[l->resolved_count++] = resolved;
-    pipeline_log_changed(r->pipeline, &(struct notify_log_key){.group_key = S("{}:{}"),
-                                                               .receiver = S("team"),
-                                                               .integration = S("fake")});
+    log_changed(r);
     fake_env_settle(&r->fake);
 }
 
@@ -525,7 +531,6 @@ static void unwanted_ends_are_logged_without_a_message(void **state)
     set_alert(r, 1, true);
     flush_to(r, 1);
     assert_int_equal(r->attempt_count, 0);
-    sync_log(r, 0, NULL);
     assert_done(r, true);
     assert_int_equal(r->log[0].firing_count, 0);
     assert_int_equal(r->log[0].resolved[0], 1);
@@ -586,6 +591,7 @@ static void memos_come_back_except_for_a_first_message(void **state)
     assert_int_equal(r->attempts[0].memo_count, 1);
     pipeline_flush_cancel(r->flush);
     r->log[0].firing_count = 0;
+    log_changed(r);
     flush_to(r, 1);
     assert_int_equal(r->attempts[1].reason, NOTIFY_FIRST);
     assert_int_equal(r->attempts[1].memo_count, 0);
@@ -610,8 +616,7 @@ static void many_alerts_are_muted_in_slices(void **state)
 
     set_alert(r, 1, true);
     for (int steps = 1; steps <= 4; steps++) { // and may be interrupted between them
-        r->flush = pipeline_flush_start(r->pipeline, &r->group, r->receivers, 1, r->fake.now,
-                                        pipeline_deadline(r->pipeline, &r->group), on_flushed, r);
+        r->flush = pipeline_flush_start(r->pipeline, &r->group, r->fake.now, on_flushed, r);
         for (int i = 0; i < steps; i++)
             assert_true(fake_env_step(&r->fake));
         assert_int_equal(r->attempt_count, 1);
@@ -643,7 +648,7 @@ static void each_peer_waits_for_those_before_it(void **state)
 static void set_position(struct rig *r, uint32_t position)
 {
     r->position = position;
-    pipeline_members_changed(r->pipeline);
+    delivery_peers_changed(r->pipeline);
     fake_env_settle(&r->fake);
 }
 
@@ -701,12 +706,12 @@ static void who_comes_back_in_time_keeps_its_turn(void **state)
     set_position(r, 0);
     assert_false(list_is_empty(&r->catch_up_waiters));
     set_position(r, 1); // it has heard that it is thought dead
-    waiters_tell(&r->catch_up_waiters);
+    waiters_wake(&r->catch_up_waiters);
     fake_env_settle(&r->fake);
     fake_env_advance(&r->fake, DUR_SECONDS(8) - 1);
     assert_int_equal(r->attempt_count, 0);
     fake_env_advance(&r->fake, 1);
-    waiters_tell(&r->catch_up_waiters); // asked once more
+    waiters_wake(&r->catch_up_waiters); // asked once more
     fake_env_settle(&r->fake);
     assert_int_equal(r->attempt_count, 1);
     pipeline_flush_cancel(r->flush);
@@ -786,13 +791,12 @@ static void a_message_shows_the_present(void **state)
     set_alert(r, 2, true);
     set_alert(r, 3, false);
     fake_env_advance(&r->fake, PEER_TIMEOUT);
-    assert_int_equal(r->attempts[0].firing_count, 2);
-    assert_int_equal(r->attempts[0].resolved[0], 2);
+    assert_int_equal(r->attempts[0].firing_count, 3); // the second one is still owed
     pipeline_flush_cancel(r->flush);
     rig_free(r);
 }
 
-static void what_is_over_before_it_was_told_is_not_told(void **state)
+static void an_alert_that_resolves_during_the_wait_is_notified_as_both(void **state)
 {
     (void)state;
     struct rig *r = rig_new();
@@ -801,8 +805,13 @@ static void what_is_over_before_it_was_told_is_not_told(void **state)
     flush_to(r, 1);
     set_alert(r, 1, true);
     fake_env_advance(&r->fake, PEER_TIMEOUT);
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(r->attempts[i].firing_count, i == 0);
+        assert_int_equal(r->attempts[i].resolved_count, i == 1);
+        deliver(r, i);
+        sync_log(r, i, NULL);
+    }
     assert_done(r, true);
-    assert_int_equal(r->attempt_count, 0);
     rig_free(r);
 }
 
@@ -813,12 +822,11 @@ static void a_record_that_goes_again_gives_nobody_an_earlier_turn(void **state)
     r->position = 1;
     set_alert(r, 1, false);
     flush_to(r, 1);
-    const struct notify_log_key key = {
-        .group_key = S("{}:{}"), .receiver = S("team"), .integration = S("fake")};
     r->log[0] = (struct logged){
         .is_there = true, .timestamp = r->fake.now, .firing = {1}, .firing_count = 1};
-    pipeline_log_changed(r->pipeline, &key);
+    log_changed(r);
     r->log[0] = (struct logged){.is_there = true, .timestamp = r->fake.now + 1};
+    log_changed(r);
     fake_env_settle(&r->fake);
     assert_int_equal(r->done_count, 0);
     fake_env_advance(&r->fake, PEER_TIMEOUT - 1);
@@ -842,7 +850,7 @@ static void those_in_front_are_asked_before_our_turn(void **state)
     fake_env_advance(&r->fake, 1);
     assert_false(list_is_empty(&r->catch_up_waiters));
     assert_int_equal(r->attempt_count, 0);
-    waiters_tell(&r->catch_up_waiters);
+    waiters_wake(&r->catch_up_waiters);
     fake_env_settle(&r->fake);
     assert_int_equal(r->attempt_count, 1); // they knew nothing, and are not asked again
     assert_true(list_is_empty(&r->catch_up_waiters));
@@ -852,7 +860,8 @@ static void those_in_front_are_asked_before_our_turn(void **state)
     fake_env_advance(&r->fake, PEER_TIMEOUT);
     r->log[0] = (struct logged){
         .is_there = true, .timestamp = r->fake.now, .firing = {1}, .firing_count = 1};
-    waiters_tell(&r->catch_up_waiters);
+    log_changed(r);
+    waiters_wake(&r->catch_up_waiters);
     fake_env_settle(&r->fake);
     assert_done(r, true); // one of them had told it
     assert_int_equal(r->attempt_count, 1);
@@ -899,7 +908,6 @@ static void what_a_peer_has_told_while_we_connected_does_not_leave(void **state)
     struct rig *r = rig_new();
     set_alert(r, 1, false);
     flush_to(r, 1);
-    assert_true(connect_attempt(r, 0));
     fake_env_advance(&r->fake, DUR_SECONDS(1));
     peer_tells(r, 1, 0);
     assert_int_equal(r->done_count, 0);
@@ -922,7 +930,7 @@ static void after_a_pause_others_are_heard_before_anything_leaves(void **state)
     assert_false(connect_attempt(r, 0));
     assert_false(list_is_empty(&r->catch_up_waiters));
     assert_int_equal(r->attempt_count, 1);
-    waiters_tell(&r->catch_up_waiters); // nobody has told it
+    waiters_wake(&r->catch_up_waiters); // nobody has told it
     fake_env_settle(&r->fake);
     assert_int_equal(r->attempt_count, 2);
     assert_true(connect_attempt(r, 1));
@@ -960,9 +968,11 @@ static void old_news_of_an_upstream_member_are_corrected_in_our_turn(void **stat
                                 .timestamp = r->fake.now,
                                 .firing = {1},
                                 .firing_count = 1};
+    log_changed(r);
     flush_to(r, 1);
     fake_env_advance(&r->fake, PEER_TIMEOUT / 2);
     r->log[0].firing[0] = 2;
+    log_changed(r);
     fake_env_advance(&r->fake, PEER_TIMEOUT / 2);
     assert_int_equal(r->attempt_count, 1);
     pipeline_flush_cancel(r->flush);
@@ -977,9 +987,9 @@ static void who_has_to_end_does_not_begin_again_after_a_pause(void **state)
     flush_to(r, 1);
     fake_env_advance(&r->fake, DUR_SECONDS(1));
     r->woke_at = r->fake.mono;
-    assert_true(pipeline_flush_retire(r->flush));
+    assert_true(pipeline_flush_drain(r->flush));
     assert_false(connect_attempt(r, 0));
-    assert_done(r, false);
+    assert_done(r, true);
     assert_int_equal(r->attempt_count, 1);
     rig_free(r);
 }
@@ -988,10 +998,8 @@ static void who_has_to_end_does_not_begin_again_after_a_pause(void **state)
 static void member_sends(struct rig *r)
 {
     const struct notify_log_key key = notify_log_key_of(&r->group, &r->integrations[0]);
-    uint64_t hash = 1;
-    const struct news news = {.firing = &hash, .firing_count = 1};
-    r->members_claim = (struct claim){.all = &r->members_claims, .key = claim_key(&key)};
-    assert_int_equal(claim_take(&r->members_claim, &news), 0);
+    r->members_claim = (struct claim){.all = &r->members_claims, .key = notify_log_key_id(&key)};
+    assert_int_equal(claim_take(&r->members_claim), 0);
     fake_env_advance(&r->fake, CLAIM_SPREAD);
 }
 
@@ -1163,49 +1171,83 @@ static void a_busy_receiver_is_left_alone_for_as_long_as_it_wishes(void **state)
     rig_free(r);
 }
 
-// The group's next flush may begin meanwhile, and passes over the receiver.
-static void its_wish_outlives_the_flush(void **state)
+static void its_wish_outlives_the_flush(UNUSED void **state)
 {
-    (void)state;
     struct rig *r = rig_new();
     r->group.group_interval = DUR_SECONDS(15);
     set_alert(r, 1, false);
     flush_to(r, 1);
     fail_busy(r, 0, DUR_SECONDS(40));
-    fake_env_advance(&r->fake, DUR_SECONDS(40) - 1);
+    for (int i = 0; i < 2; i++) {
+        fake_env_advance(&r->fake, DUR_SECONDS(15));
+        flush_to(r, 1);
+    }
+    fake_env_advance(&r->fake, DUR_SECONDS(10) - 1);
     assert_int_equal(r->attempt_count, 1);
-    assert_int_equal(r->overdue_count, 1);
-    assert_int_equal(r->done_count, 0);
-    assert_int_equal(r->counters.failed[FAILURE_RATE_LIMITED], 1); // as that of any flush
     fake_env_advance(&r->fake, 1);
-    assert_int_equal(r->attempt_count, 2);
-    fail_busy(r, 1, DUR_SECONDS(30));
-    fake_env_advance(&r->fake, DUR_SECONDS(30));
-    assert_int_equal(r->attempt_count, 3);
-    deliver(r, 2);
+    deliver(r, 1);
     sync_log(r, 0, NULL);
-    assert_int_equal(r->overdue_count, 1);
-    assert_int_equal(r->counters.notifications, 3);
-    assert_int_equal(r->counters.failed[FAILURE_RATE_LIMITED], 2);
-    assert_done(r, true);
+    assert_int_equal(r->done_count, 3);
+    assert_int_equal(r->counters.notifications, 2);
+    assert_int_equal(r->counters.failed[FAILURE_RATE_LIMITED], 1);
     rig_free(r);
 }
 
-static void a_receiver_that_stays_busy_fails_when_it_says_nothing_more(void **state)
+static void a_notification_that_is_too_large_is_halved(UNUSED void **state)
 {
-    (void)state;
     struct rig *r = rig_new();
-    r->group.group_interval = DUR_SECONDS(15);
+    for (uint64_t n = 1; n <= 4; n++)
+        set_alert(r, n, false);
+    peer_tells(r, 1, 0);
+    flush_to(r, 1);
+    for (size_t i = 0; i < 3; i++) {
+        assert_int_equal(r->attempts[i].alert_count, 4 >> i);
+        finish(r, i, &(struct notify_result){.is_too_large = true, .err = ERR_INIT});
+    }
+    assert_int_equal(r->attempts[2].firing[0], 2);
+    assert_done(r, false);
+    rig_free(r);
+}
+
+static void a_peer_that_cannot_connect_hands_over_after_a_peer_timeout(UNUSED void **state)
+{
+    struct rig *r = rig_new();
+    r->has_member = true;
     set_alert(r, 1, false);
     flush_to(r, 1);
-    fail_busy(r, 0, DUR_SECONDS(40));
-    fake_env_advance(&r->fake, DUR_SECONDS(40));
-    for (size_t i = 1; r->done_count == 0; i++) {
-        fail_attempt(r, i, true, "busy");
-        fake_env_advance(&r->fake, DUR_SECONDS(3));
-    }
-    assert_true(r->fake.mono > 0 && r->attempt_count > 2);
-    assert_done(r, false);
+    pass_in_steps(r, PEER_TIMEOUT - DUR_MS(500));
+    assert_int_equal(r->members_claims.others.count, 1);
+    pass_in_steps(r, DUR_SECONDS(1));
+    assert_int_equal(r->members_claims.others.count, 0);
+    member_sends(r);
+    assert_false(connect_attempt(r, 0));
+    pipeline_flush_cancel(r->flush);
+    claim_end(&r->members_claim);
+    rig_free(r);
+}
+
+static void a_peer_whose_request_hung_is_waited_for_again_after_a_success(UNUSED void **state)
+{
+    struct rig *r = rig_new();
+    r->has_member = true;
+    r->group.group_interval = DUR_MINUTES(5);
+    set_alert(r, 1, false);
+    flush_to(r, 1);
+    assert_true(connect_attempt(r, 0));
+    pass_in_steps(r, CLAIM_PATIENCE - DUR_MS(500));
+    assert_int_equal(r->members_claims.others.count, 1);
+    pass_in_steps(r, DUR_SECONDS(1));
+    assert_int_equal(r->members_claims.others.count, 0);
+    fail_attempt(r, 0, true, "reset");
+    pass_in_steps(r, DUR_SECONDS(2) + CLAIM_LEASE);
+    assert_int_equal(r->members_claims.others.count, 0);
+    deliver(r, 1);
+    sync_log(r, 0, NULL);
+    set_alert(r, 2, false);
+    flush_to(r, 1);
+    pass_in_steps(r, 2 * CLAIM_LEASE);
+    assert_int_equal(r->members_claims.others.count, 1);
+    pipeline_flush_cancel(r->flush);
     rig_free(r);
 }
 
@@ -1220,15 +1262,18 @@ static void nobody_tells_before_the_cluster_has_settled(void **state)
     assert_int_equal(r->attempt_count, 0);
     struct list *node = list_take_first(&r->settle_waiters);
     struct waiter *w = list_item(node, struct waiter, node);
+    r->is_settled = true;
     w->on_done(w->owner);
     fake_env_settle(&r->fake);
     assert_int_equal(r->attempt_count, 1);
     pipeline_flush_cancel(r->flush);
 
+    r->is_settled = false;
     flush_to(r, 1);
     fake_env_advance(&r->fake, DUR_MINUTES(1));
     assert_done(r, false);
-    check_str(str_c(r->error), S("context deadline exceeded"));
+    check_str(str_c(r->error),
+              S("team/fake[0]: notify retry canceled after 0 attempts: context deadline exceeded"));
     rig_free(r);
 }
 
@@ -1256,7 +1301,7 @@ static void the_end_of_what_was_told_is_heard_although_muted(void **state)
     (void)state;
     for (int is_wanted = 0; is_wanted < 2; is_wanted++) {
         struct rig *r = rig_new();
-        r->integrations[0].hears_muted_ends = is_wanted;
+        r->integrations[0].send_resolved_when_muted = is_wanted;
         set_alert(r, 1, false);
         set_alert(r, 2, false);
         flush_to(r, 1);
@@ -1290,7 +1335,7 @@ static void an_end_is_not_owed_to_who_was_never_told(void **state)
 {
     (void)state;
     struct rig *r = rig_new();
-    r->integrations[0].hears_muted_ends = true;
+    r->integrations[0].send_resolved_when_muted = true;
     set_alert(r, 1, false);
     r->silenced = 1;
     flush_to(r, 2);
@@ -1313,7 +1358,7 @@ static void an_end_is_not_owed_to_who_was_never_told(void **state)
     assert_ptr_equal(r->attempts[2].integration, &r->integrations[0]);
     assert_int_equal(r->attempts[2].reason, NOTIFY_ALL_RESOLVED);
     deliver(r, 2);
-    sync_log(r, 2, NULL);
+    sync_log(r, r->write_count - 1, NULL);
     rig_free(r);
 }
 
@@ -1445,11 +1490,9 @@ static void an_answer_may_come_after_the_deadline_of_the_flush(void **state)
     r->group.group_interval = SHORT_INTERVAL;
     set_alert(r, 1, false);
     flush_to(r, 1);
-    assert_int_equal(r->attempts[0].deadline - r->fake.mono, ANSWER_TIME);
+    assert_int_equal(r->attempts[0].deadline - r->fake.mono, DELIVERY_RESPONSE_TIME);
     fake_env_advance(&r->fake, FLUSH_TIME_MIN - 1);
-    assert_int_equal(r->overdue_count, 0);
     fake_env_advance(&r->fake, DUR_SECONDS(3));
-    assert_int_equal(r->overdue_count, 1);
     assert_int_equal(r->done_count, 0);
     deliver(r, 0);
     sync_log(r, 0, NULL);
@@ -1467,9 +1510,8 @@ static void a_request_may_take_as_long_as_its_configuration_says(void **state)
     set_alert(r, 1, false);
     flush_to(r, 1);
     fake_env_advance(&r->fake, DUR_MINUTES(10));
-    assert_int_equal(r->overdue_count, 1);
     assert_false(r->attempts[0].is_canceled);
-    fake_env_advance(&r->fake, ANSWER_TIME);
+    fake_env_advance(&r->fake, DELIVERY_RESPONSE_TIME);
     assert_true(r->attempts[0].is_canceled);
     assert_done(r, false);
     rig_free(r);
@@ -1492,27 +1534,8 @@ static void after_the_deadline_nothing_is_tried_again(void **state)
     rig_free(r);
 }
 
-static void the_group_waits_for_log_entries_but_not_for_answers(void **state)
-{
-    (void)state;
-    struct rig *r = rig_new();
-    r->group.group_interval = SHORT_INTERVAL;
-    set_alert(r, 1, false);
-    flush_to(r, 2);
-    fake_env_advance(&r->fake, FLUSH_TIME_MIN - 1);
-    deliver(r, 1);
-    fake_env_advance(&r->fake, 1);
-    assert_int_equal(r->overdue_count, 0);
-    sync_log(r, 0, NULL);
-    assert_int_equal(r->overdue_count, 1);
-    deliver(r, 0);
-    sync_log(r, 1, NULL);
-    assert_done(r, true);
-    rig_free(r);
-}
-
 // The next flush tells news to the others; it leaves them to be told to this one.
-static void who_has_yet_to_answer_is_passed_over(void **state)
+static void a_slow_integration_delays_no_other(void **state)
 {
     (void)state;
     struct rig *r = rig_new();
@@ -1522,7 +1545,6 @@ static void who_has_yet_to_answer_is_passed_over(void **state)
     deliver(r, 1);
     sync_log(r, 0, NULL);
     fake_env_advance(&r->fake, FLUSH_TIME_MIN);
-    assert_int_equal(r->overdue_count, 1);
 
     set_alert(r, 2, false);
     flush_to(r, 2);
@@ -1530,18 +1552,12 @@ static void who_has_yet_to_answer_is_passed_over(void **state)
     assert_ptr_equal(r->attempts[2].integration, &r->integrations[1]);
     deliver(r, 2);
     sync_log(r, 1, NULL);
-    assert_done(r, false);
-    check_str(str_c(r->error), S(""));
-    assert_int_equal(r->free_count, 0);
+    assert_int_equal(r->done_count, 0);
 
     deliver(r, 0);
     sync_log(r, 2, NULL);
-    assert_int_equal(r->done_count, 2);
-    assert_true(r->is_ok);
-    assert_int_equal(r->free_count, 1);
-
+    assert_done(r, true);
     r->done_count = 0;
-    flush_to(r, 2);
     assert_int_equal(r->attempt_count, 4);
     assert_ptr_equal(r->attempts[3].integration, &r->integrations[0]);
     assert_int_equal(r->attempts[3].firing_count, 2);
@@ -1648,7 +1664,9 @@ static void each_decision_can_be_asked_for(void **state)
     set_alert(r, 1, false);
     flush_to(r, 1);
     check_decided(r, DECISION_WAITS_FOR_CLUSTER, 1);
-    waiters_tell(&r->settle_waiters);
+    r->is_settled = true;
+    waiters_wake(&r->settle_waiters);
+    fake_env_settle(&r->fake);
     check_decided(r, DECISION_WAITS_FOR_TURN, 1);
     fake_env_advance(&r->fake, PEER_TIMEOUT);
     fail_attempt(r, 0, true, "down");
@@ -1672,7 +1690,6 @@ static void each_decision_can_be_asked_for(void **state)
     set_alert(r, 1, true);
     flush_to(r, 1);
     check_decided(r, DECISION_END_UNWANTED, 1);
-    sync_log(r, 1, NULL);
     rig_free(r);
 }
 
@@ -1681,8 +1698,7 @@ static void a_flush_can_be_canceled_at_any_point(void **state)
     (void)state;
     struct rig *r = rig_new();
     set_alert(r, 1, false);
-    r->flush = pipeline_flush_start(r->pipeline, &r->group, r->receivers, 1, r->fake.now,
-                                    pipeline_deadline(r->pipeline, &r->group), on_flushed, r);
+    r->flush = pipeline_flush_start(r->pipeline, &r->group, r->fake.now, on_flushed, r);
     pipeline_flush_cancel(r->flush); // before it began
     r->position = 1;
     flush_to(r, 1);
@@ -1700,18 +1716,19 @@ static void a_flush_can_be_canceled_at_any_point(void **state)
     rig_free(r);
 }
 
-static void the_deadline_leaves_room_for_those_before_us(void **state)
+static void the_deadline_leaves_room_for_those_before_us(UNUSED void **state)
 {
-    (void)state;
     struct rig *r = rig_new();
-    mono_ns now = r->fake.mono;
-    assert_int_equal(pipeline_deadline(r->pipeline, &r->group) - now, DUR_MINUTES(1));
     r->position = 2;
-    assert_int_equal(pipeline_deadline(r->pipeline, &r->group) - now,
-                     DUR_MINUTES(1) + 2 * PEER_TIMEOUT);
     r->group.group_interval = DUR_SECONDS(1);
-    assert_int_equal(pipeline_deadline(r->pipeline, &r->group) - now,
-                     FLUSH_TIME_MIN + 2 * PEER_TIMEOUT);
+    set_alert(r, 1, false);
+    flush_to(r, 1);
+    fake_env_advance(&r->fake, 2 * PEER_TIMEOUT);
+    fail_busy(r, 0, DUR_HOURS(1));
+    fake_env_advance(&r->fake, FLUSH_TIME_MIN - 1);
+    assert_int_equal(r->done_count, 0);
+    fake_env_advance(&r->fake, 1);
+    assert_done(r, false);
     rig_free(r);
 }
 
@@ -1734,7 +1751,7 @@ int test_pipeline(void)
         cmocka_unit_test(what_a_peer_tells_ends_the_wait),
         cmocka_unit_test(news_that_comes_during_the_wait_has_to_wait),
         cmocka_unit_test(a_message_shows_the_present),
-        cmocka_unit_test(what_is_over_before_it_was_told_is_not_told),
+        cmocka_unit_test(an_alert_that_resolves_during_the_wait_is_notified_as_both),
         cmocka_unit_test(a_record_that_goes_again_gives_nobody_an_earlier_turn),
         cmocka_unit_test(those_in_front_are_asked_before_our_turn),
         cmocka_unit_test(asking_ends_before_the_turn_of_an_upstream_member),
@@ -1751,7 +1768,9 @@ int test_pipeline(void)
         cmocka_unit_test(of_two_that_begin_at_once_one_request_leaves),
         cmocka_unit_test(a_busy_receiver_is_left_alone_for_as_long_as_it_wishes),
         cmocka_unit_test(its_wish_outlives_the_flush),
-        cmocka_unit_test(a_receiver_that_stays_busy_fails_when_it_says_nothing_more),
+        cmocka_unit_test(a_notification_that_is_too_large_is_halved),
+        cmocka_unit_test(a_peer_that_cannot_connect_hands_over_after_a_peer_timeout),
+        cmocka_unit_test(a_peer_whose_request_hung_is_waited_for_again_after_a_success),
         cmocka_unit_test(nobody_tells_before_the_cluster_has_settled),
         cmocka_unit_test(muted_alerts_are_not_told_and_counted_once),
         cmocka_unit_test(the_end_of_what_was_told_is_heard_although_muted),
@@ -1766,8 +1785,7 @@ int test_pipeline(void)
         cmocka_unit_test(an_answer_may_come_after_the_deadline_of_the_flush),
         cmocka_unit_test(a_request_may_take_as_long_as_its_configuration_says),
         cmocka_unit_test(after_the_deadline_nothing_is_tried_again),
-        cmocka_unit_test(the_group_waits_for_log_entries_but_not_for_answers),
-        cmocka_unit_test(who_has_yet_to_answer_is_passed_over),
+        cmocka_unit_test(a_slow_integration_delays_no_other),
         cmocka_unit_test(integrations_fail_each_for_itself),
         cmocka_unit_test(an_outage_lasts_until_all_have_been_told),
         cmocka_unit_test(a_receiver_without_an_answer_has_an_outage),

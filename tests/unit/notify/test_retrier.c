@@ -2,7 +2,7 @@
 // What a receiver's answer means, and how long to wait before the next try.
 #include "notify/retrier.h"
 
-#include "notify/stages.h"
+#include "notify/backoff.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 

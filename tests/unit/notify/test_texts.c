@@ -83,7 +83,7 @@ static void the_plain_form_has_an_end(void **state)
     init(&r);
     attempt_rig_crowd(&r, TEXT_PLAIN_ALERTS_MAX + 1);
     const struct texts t = texts_of(&r);
-    assert_true(str_ends(text_plain(&t), S("It is <49> & bad.\n\n… and 1 more alert")));
+    assert_true(str_ends(text_plain(&t), S("It is <47> & bad.\n\n… and 1 more alert")));
     attempt_rig_done(&r);
 }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The notification log as the pipeline sees it, over nflog.h.
-#include "alertmanager/am.h"
+#include "alertmanager/nflog_adapter.h"
+
 #include "base/core/alloc.h"
 
 struct notify_log_write {
     struct list node;
-    struct am *am;
+    struct nflog_adapter *adapter;
     notify_logged_fn *on_logged; // NULL: forgotten
     void *owner;
     struct timer timer; // of a write that was refused
@@ -18,12 +18,13 @@ static struct nflog_receiver receiver_of(const struct notify_log_key *key)
 }
 
 // Only texts are remembered by integrations.
-static void find_memos(struct am *am, const struct nflog_entry *e, struct notify_log_entry *ret)
+static void find_memos(struct nflog_adapter *a, const struct nflog_entry *e,
+                       struct notify_log_entry *ret)
 {
     struct nflog_data *data;
-    arena_clear(&am->log_scratch);
-    size_t count = nflog_entry_data(e, &am->log_scratch, &data);
-    struct notify_memo *memos = arena_array(&am->log_scratch, struct notify_memo, count + 1);
+    arena_clear(&a->scratch);
+    size_t count = nflog_entry_data(e, &a->scratch, &data);
+    struct notify_memo *memos = arena_array(&a->scratch, struct notify_memo, count + 1);
     ret->memos = memos;
     for (size_t i = 0; i < count; i++) {
         if (data[i].kind == NFLOG_DATA_TEXT)
@@ -31,29 +32,42 @@ static void find_memos(struct am *am, const struct nflog_entry *e, struct notify
     }
 }
 
-static bool find_entry(void *owner, const struct notify_log_key *key, struct notify_log_entry *ret)
+struct notify_log_key nflog_adapter_key(const struct nflog_entry *e)
 {
-    struct am *am = owner;
-    struct nflog_receiver receiver = receiver_of(key);
-    const struct nflog_entry *e =
-        nflog_find_either(am->nflog, key->group_key, key->group_key_alt, &receiver);
-    if (!e)
-        return false;
-    *ret = (struct notify_log_entry){
+    struct nflog_receiver r = nflog_entry_receiver(e);
+    return (struct notify_log_key){nflog_entry_group_key(e), S(""), r.name, r.integration, r.idx};
+}
+
+struct notify_log_entry nflog_adapter_entry(struct nflog_adapter *a, const struct nflog_entry *e)
+{
+    struct notify_log_entry entry = {
         .timestamp = e->notified_at,
         .version = e->timestamp,
         .firing = nflog_entry_firing(e),
         .resolved = nflog_entry_resolved(e),
         .firing_count = e->firing_count,
         .resolved_count = e->resolved_count,
+        .ledger = nflog_entry_ledger(e),
     };
-    find_memos(am, e, ret);
-    return true;
+    if (e->has_data)
+        find_memos(a, e, &entry);
+    return entry;
+}
+
+static bool find_entry(void *owner, const struct notify_log_key *key, struct notify_log_entry *ret)
+{
+    struct nflog_adapter *a = owner;
+    struct nflog_receiver receiver = receiver_of(key);
+    const struct nflog_entry *e =
+        nflog_find_either(a->nflog, key->group_key, key->group_key_alt, &receiver);
+    if (e)
+        *ret = nflog_adapter_entry(a, e);
+    return e != NULL;
 }
 
 static void write_free(struct notify_log_write *w)
 {
-    env_timer_cancel(w->am->env, &w->timer);
+    env_timer_cancel(w->adapter->env, &w->timer);
     list_remove(&w->node);
     mem_free(w);
 }
@@ -81,10 +95,11 @@ static void on_refused(void *owner)
 }
 
 static struct notify_log_write *write_entry(void *owner, const struct notify_log_key *key,
-                                            const struct notify_log_entry *entry, dur_ns expiry,
-                                            notify_logged_fn *on_logged, void *done_owner)
+                                            const struct notify_log_update *update,
+                                            time_ns *version)
 {
-    struct am *am = owner;
+    const struct notify_log_entry *entry = &update->entry;
+    struct nflog_adapter *a = owner;
     struct notify_log_write *w = mem_new(struct notify_log_write);
     struct nflog_data *data = mem_array(struct nflog_data, entry->memo_count + 1);
     for (size_t i = 0; i < entry->memo_count; i++)
@@ -99,15 +114,20 @@ static struct notify_log_write *write_entry(void *owner, const struct notify_log
         .resolved_count = entry->resolved_count,
         .data = data,
         .data_count = entry->memo_count,
-        .expiry = expiry,
+        .ledger = entry->ledger,
+        .after = *version,
+        .is_amendment = update->is_amendment,
+        .expiry = update->expiry,
     };
-    *w = (struct notify_log_write){.am = am, .on_logged = on_logged, .owner = done_owner};
-    list_append(&am->log_writes, &w->node);
+    *w = (struct notify_log_write){
+        .adapter = a, .on_logged = update->on_logged, .owner = update->owner};
+    list_append(&a->writes, &w->node);
     timer_init(&w->timer, on_refused, w);
-    if (!nflog_record(am->nflog, &record, on_durable, w, &w->err))
-        env_timer_after(am->env, &w->timer, 0);
-    if (am->runtime)
-        dispatcher_message_logged(am->runtime->dispatcher, key->group_key);
+    const struct nflog_entry *written = nflog_record(a->nflog, &record, on_durable, w, &w->err);
+    if (written)
+        *version = written->timestamp;
+    else
+        env_timer_after(a->env, &w->timer, 0);
     mem_free(data);
     return w;
 }
@@ -119,25 +139,27 @@ static void forget_write(struct notify_log_write *w)
 
 static void count_query(void *owner, bool has_entry)
 {
-    struct am *am = owner;
-    nflog_count_query(am->nflog, has_entry);
+    struct nflog_adapter *a = owner;
+    nflog_count_query(a->nflog, has_entry);
 }
 
-struct notify_log am_notify_log(struct am *am)
+struct notify_log nflog_adapter_init(struct nflog_adapter *a, struct env *env, struct nflog *nflog)
 {
-    return (struct notify_log){.owner = am,
+    *a = (struct nflog_adapter){.env = env, .nflog = nflog};
+    list_init(&a->writes);
+    return (struct notify_log){.owner = a,
                                .find = find_entry,
                                .write = write_entry,
                                .forget = forget_write,
                                .count = count_query};
 }
 
-void am_notify_log_done(struct am *am)
+void nflog_adapter_done(struct nflog_adapter *a)
 {
-    list_each_safe (node, &am->log_writes) {
+    list_each_safe (node, &a->writes) {
         struct notify_log_write *w = list_item(node, struct notify_log_write, node);
-        nflog_cancel(am->nflog, w);
+        nflog_cancel(a->nflog, w);
         write_free(w);
     }
-    arena_done(&am->log_scratch);
+    arena_done(&a->scratch);
 }

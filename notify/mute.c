@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Muting, in upstream's order: inhibition, active intervals, mute intervals, silences.
-#include "notify/stages.h"
+#include "notify/mute.h"
+
+#include "notify/pipeline_internal.h"
 
 typedef bool muted_fn(void *owner, struct notify_group *, const struct labels *);
 typedef bool gate_fn(void *owner, struct notify_group *, time_ns now);
@@ -14,6 +15,8 @@ static void count_dropped(struct notify_alerts *alerts, size_t count,
     alerts->muted_count += count;
     alerts->count -= count;
     alerts->muted = alerts->items + alerts->count;
+    for (size_t i = 0; i < count; i++)
+        alerts->muted[i].mute = reason == SUPPRESSED_SILENCE ? MUTE_SILENCED : MUTE_BY_CONFIG;
 }
 
 static void end_span(struct span *s, size_t muted, enum notify_suppression reason)
@@ -27,34 +30,25 @@ static void end_span(struct span *s, size_t muted, enum notify_suppression reaso
     span_end(s);
 }
 
-static void swap(struct notify_alert *a, struct notify_alert *b)
-{
-    struct notify_alert old = *a;
-    *a = *b;
-    *b = old;
-}
-
 // Looks at the alerts that are left. False: the slice is over.
 static bool drop_muted(const struct pipeline *p, muted_fn *is_muted, struct notify_group *group,
-                       struct notify_alerts *alerts, struct muting_at *at, struct slice *slice,
+                       struct notify_alerts *alerts, struct mute_progress *at, struct slice *slice,
                        enum notify_suppression reason, uint64_t *suppressed)
 {
     if (!is_muted)
         return true;
     if (!at->span)
-        at->span = stage_span(at->parent, "notify.MuteStage.Exec", alerts->count);
+        at->span = pipeline_span(at->parent, "notify.MuteStage.Exec", alerts->count);
     for (; at->next < alerts->count; at->next++) {
         if (!slice_goes_on(slice))
             return false;
         struct notify_alert *a = &alerts->items[at->next];
         if (is_muted(p->opt.muters.owner, group, a->labels)) {
             if (suppressed)
-                decisions_note_muted(p->opt.decisions, a->labels, reason);
+                decisions_record_muted(p->opt.decisions, a->labels, reason);
             continue;
         }
-        if (at->kept < at->next)
-            swap(a, &alerts->items[at->kept]);
-        at->kept++;
+        notify_alerts_swap(alerts, at->next, at->kept++);
     }
     end_span(take(&at->span), alerts->count - at->kept, reason);
     count_dropped(alerts, alerts->count - at->kept, reason, suppressed);
@@ -62,24 +56,23 @@ static bool drop_muted(const struct pipeline *p, muted_fn *is_muted, struct noti
     return true;
 }
 
-static void drop_all_if(const struct notify_muters *m, gate_fn *is_closed,
-                        struct notify_group *group, time_ns now, struct notify_alerts *alerts,
-                        const struct muting_at *at, enum notify_suppression reason,
-                        uint64_t *suppressed)
+static void drop_all_if(const struct pipeline *p, gate_fn *is_closed, struct notify_group *group,
+                        time_ns now, struct notify_alerts *alerts, const struct mute_progress *at,
+                        enum notify_suppression reason, uint64_t *suppressed)
 {
     if (alerts->count == 0 || !is_closed)
         return;
     const char *name = reason == SUPPRESSED_MUTE_INTERVAL ? "notify.TimeMuteStage.Exec"
                                                           : "notify.TimeActiveStage.Exec";
-    struct span *s = stage_span(at->parent, name, alerts->count);
-    size_t muted = is_closed(m->owner, group, now) ? alerts->count : 0;
+    struct span *s = pipeline_span(at->parent, name, alerts->count);
+    size_t muted = is_closed(p->opt.muters.owner, group, now) ? alerts->count : 0;
     end_span(s, muted, reason);
     if (muted > 0)
         count_dropped(alerts, muted, reason, suppressed);
 }
 
-bool stage_mute(const struct pipeline *p, struct notify_group *group, time_ns now,
-                struct notify_alerts *alerts, struct muting_at *at, uint64_t *suppressed)
+bool mute_alerts(const struct pipeline *p, struct notify_group *group, time_ns now,
+                 struct notify_alerts *alerts, struct mute_progress *at, uint64_t *suppressed)
 {
     const struct notify_muters *m = &p->opt.muters;
     struct slice slice = slice_begin(p->opt.env, MUTE_SLICE);
@@ -88,9 +81,9 @@ bool stage_mute(const struct pipeline *p, struct notify_group *group, time_ns no
                         suppressed))
             return false;
         at->is_inhibition_done = true;
-        drop_all_if(m, m->is_inactive, group, now, alerts, at, SUPPRESSED_ACTIVE_INTERVAL,
+        drop_all_if(p, m->is_inactive, group, now, alerts, at, SUPPRESSED_ACTIVE_INTERVAL,
                     suppressed);
-        drop_all_if(m, m->is_time_muted, group, now, alerts, at, SUPPRESSED_MUTE_INTERVAL,
+        drop_all_if(p, m->is_time_muted, group, now, alerts, at, SUPPRESSED_MUTE_INTERVAL,
                     suppressed);
     }
     return drop_muted(p, m->is_silenced, group, alerts, at, &slice, SUPPRESSED_SILENCE, suppressed);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "notify/stages.h"
+#include "notify/backoff.h"
 
 #define BACKOFF_FIRST DUR_MS(500)
 #define BACKOFF_MAX   DUR_SECONDS(60)

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+// Which settings say where an integration delivers. Passwords and tokens do not, unless they also
+// choose the recipient. The hash is stored: a change here notifies every firing alert again.
+#include "alertmanager/config/receivers/kinds.h"
+#include "base/text/cursor.h"
+#include "base/text/digest.h"
+#include "base/text/url.h"
+#include "notify/integrations/discord.h"
+#include "notify/integrations/email.h"
+#include "notify/integrations/incidentio.h"
+#include "notify/integrations/jira.h"
+#include "notify/integrations/mattermost.h"
+#include "notify/integrations/msteams.h"
+#include "notify/integrations/msteamsv2.h"
+#include "notify/integrations/opsgenie.h"
+#include "notify/integrations/pagerduty.h"
+#include "notify/integrations/pushover.h"
+#include "notify/integrations/rocketchat.h"
+#include "notify/integrations/slack.h"
+#include "notify/integrations/sns.h"
+#include "notify/integrations/telegram.h"
+#include "notify/integrations/victorops.h"
+#include "notify/integrations/webex.h"
+#include "notify/integrations/webhook.h"
+#include "notify/integrations/wechat.h"
+
+#define SETTINGS_MAX 5
+
+struct setting {
+    void (*put)(struct buf *out, const void *value); // NULL: the end of the list
+    size_t offset;
+};
+
+static void put_text(struct buf *out, const void *value)
+{
+    buf_put(out, *(const str *)value);
+}
+
+static void put_number(struct buf *out, const void *value)
+{
+    buf_put_i64(out, *(const int64_t *)value);
+}
+
+static void put_url(struct buf *out, const void *value)
+{
+    buf_put(out, url_without_password(((const struct yaml_url *)value)->text, out->mem));
+}
+
+// clang-format off
+#define TEXT(kind, member)   {put_text, offsetof(struct kind##_conf, member)}
+#define NUMBER(kind, member) {put_number, offsetof(struct kind##_conf, member)}
+#define URL(kind, member)    {put_url, offsetof(struct kind##_conf, member)}
+// clang-format on
+
+static const struct setting SETTINGS[RECEIVER_KIND_COUNT][SETTINGS_MAX + 1] = {
+    [KIND_WEBHOOK] = {URL(webhook, url), TEXT(webhook, url_file)},
+    [KIND_EMAIL] = {TEXT(email, to)},
+    [KIND_PAGERDUTY] = {URL(pagerduty, url), TEXT(pagerduty, service_key),
+                        TEXT(pagerduty, service_key_file), TEXT(pagerduty, routing_key),
+                        TEXT(pagerduty, routing_key_file)},
+    [KIND_OPSGENIE] = {URL(opsgenie, api_url), TEXT(opsgenie, api_key),
+                       TEXT(opsgenie, api_key_file)},
+    [KIND_WECHAT] = {TEXT(wechat, corp_id), TEXT(wechat, to_user), TEXT(wechat, to_party),
+                     TEXT(wechat, to_tag), TEXT(wechat, agent_id)},
+    [KIND_SLACK] = {URL(slack, api_url), TEXT(slack, api_url_file), TEXT(slack, channel)},
+    [KIND_VICTOROPS] = {URL(victorops, api_url), TEXT(victorops, routing_key)},
+    [KIND_PUSHOVER] = {TEXT(pushover, user_key), TEXT(pushover, user_key_file),
+                       TEXT(pushover, device)},
+    [KIND_SNS] = {TEXT(sns, topic_arn), TEXT(sns, phone_number), TEXT(sns, target_arn)},
+    [KIND_TELEGRAM] = {NUMBER(telegram, chat_id), TEXT(telegram, chat_id_file),
+                       NUMBER(telegram, message_thread_id)},
+    [KIND_DISCORD] = {URL(discord, webhook_url), TEXT(discord, webhook_url_file)},
+    [KIND_WEBEX] = {URL(webex, api_url), TEXT(webex, room_id)},
+    [KIND_MSTEAMS] = {URL(msteams, webhook_url), TEXT(msteams, webhook_url_file)},
+    [KIND_MSTEAMSV2] = {URL(msteamsv2, webhook_url), TEXT(msteamsv2, webhook_url_file)},
+    [KIND_JIRA] = {URL(jira, api_url), TEXT(jira, project)},
+    [KIND_INCIDENTIO] = {URL(incidentio, url), TEXT(incidentio, url_file)},
+    [KIND_ROCKETCHAT] = {URL(rocketchat, api_url), TEXT(rocketchat, channel)},
+    [KIND_MATTERMOST] = {URL(mattermost, webhook_url), TEXT(mattermost, webhook_url_file),
+                         TEXT(mattermost, channel)},
+};
+
+uint64_t receiver_destination(enum receiver_kind_id kind, str name, const void *conf)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct buf text = {.mem = &mem};
+    assert(SETTINGS[kind][0].put);
+    buf_put(&text, name);
+    for (const struct setting *s = SETTINGS[kind]; s->put; s++) {
+        buf_put_c(&text, '\0');
+        s->put(&text, (const char *)conf + s->offset);
+    }
+    uint8_t digest[SHA256_BYTES];
+    sha256(buf_str(&text), digest);
+    struct cursor c = cursor_from(str_from(digest, sizeof(digest)));
+    return cursor_u64le(&c);
+}

@@ -1,0 +1,340 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "notify/ledger/episode.h"
+
+bool episode_owes_firing(const struct ledger_episode *e)
+{
+    return e->state == EPISODE_OWED || e->state == EPISODE_OWED_RESOLVED;
+}
+
+bool episode_is_open(const struct ledger_episode *e)
+{
+    return episode_owes_firing(e) || e->state == EPISODE_SENT || e->state == EPISODE_OPEN ||
+           e->state == EPISODE_RESOLVING;
+}
+
+bool episode_is_shown(const struct ledger_episode *e)
+{
+    return episode_is_open(e) || e->state == EPISODE_SUPPRESSED;
+}
+
+static enum episode_origin origin_after(const struct ledger_episode *previous, time_ns starts_at)
+{
+    if (previous->state == EPISODE_NONE)
+        return ORIGIN_FIRST;
+    if (starts_at > previous->starts_at)
+        return ORIGIN_NEW_START;
+    bool is_relisted = previous->state == EPISODE_OPEN && previous->origin == ORIGIN_RELISTED;
+    return is_relisted ? ORIGIN_RELISTED : ORIGIN_SAME_START;
+}
+
+// ---- what a flush sees -------------------------------------------------------------------------
+
+// A peer has notified the resolution since this copy of the alert was posted.
+static bool is_outdated_firing(const struct ledger_episode *e, const struct notify_alert *a)
+{
+    bool is_same_episode = e->starts_at == TIME_UNSET ? a->evidence != EVIDENCE_OBSERVED
+                                                      : e->starts_at >= a->starts_at.t;
+    return is_same_episode && e->at > a->updated_at;
+}
+
+// A peer has notified a later episode since this copy of the alert resolved.
+static bool is_outdated_resolution(const struct ledger_episode *e, const struct notify_alert *a)
+{
+    return e->starts_at > a->starts_at.t && e->at > a->changed_at;
+}
+
+static void owe_firing(struct ledger_episode *e, const struct notify_alert *a, time_ns now)
+{
+    bool is_news = a->mute == MUTE_NONE && a->evidence != EVIDENCE_UNCONFIRMED && !a->only_for;
+    if (!is_news && !episode_owes_firing(e))
+        return;
+    if (!episode_owes_firing(e))
+        e->may_be_open = episode_is_shown(e);
+    e->origin = origin_after(e, a->starts_at.t);
+    if (e->state == EPISODE_CLOSED && e->starts_at == a->starts_at.t && a->changed_at < e->at)
+        e->origin = ORIGIN_RELISTED; // only a peer has seen it resolve
+    e->state = EPISODE_OWED;
+    e->starts_at = a->starts_at.t;
+    e->at = MIN(MAX(a->changed_at, e->at + 1), now);
+}
+
+void episode_cancel_firing(struct ledger_episode *e)
+{
+    assert(episode_owes_firing(e));
+    e->state = e->may_be_open ? EPISODE_OPEN : EPISODE_NONE;
+}
+
+static void observe_firing(struct ledger_episode *e, const struct notify_alert *a, time_ns now)
+{
+    switch (e->state) {
+    case EPISODE_OWED:
+        return;
+    case EPISODE_SENT:
+        if (e->starts_at == TIME_UNSET)
+            e->starts_at = a->starts_at.t;
+        return;
+    case EPISODE_NONE:
+    case EPISODE_OPEN:
+    case EPISODE_OWED_RESOLVED:
+    case EPISODE_UNSENT:
+        owe_firing(e, a, now);
+        return;
+    case EPISODE_RESOLVING:
+    case EPISODE_SUPPRESSED:
+    case EPISODE_CLOSED:
+        if (is_outdated_firing(e, a))
+            return;
+        if (e->state != EPISODE_CLOSED && a->mute != MUTE_NONE) {
+            e->origin = origin_after(e, a->starts_at.t);
+            e->state = EPISODE_OPEN;
+        }
+        owe_firing(e, a, now);
+        return;
+    }
+}
+
+static enum episode_state state_after_resolution(const struct ledger_episode *e,
+                                                 const struct notify_alert *a,
+                                                 const struct episode_policy *policy, time_ns now)
+{
+    if (!policy->send_resolved)
+        return EPISODE_CLOSED;
+    if (sub_saturated(now, a->changed_at) > policy->resolved_owed_max)
+        return EPISODE_SUPPRESSED;
+    if (a->mute == MUTE_NONE || policy->send_resolved_when_muted)
+        return EPISODE_RESOLVING;
+    bool is_postponed = e->state == EPISODE_RESOLVING && a->mute != MUTE_SILENCED;
+    return is_postponed ? EPISODE_RESOLVING : EPISODE_SUPPRESSED;
+}
+
+static void observe_resolved(struct ledger_episode *e, const struct notify_alert *a,
+                             const struct episode_policy *policy, time_ns now)
+{
+    switch (e->state) {
+    case EPISODE_OWED:
+    case EPISODE_OWED_RESOLVED:
+        e->state = EPISODE_OWED_RESOLVED;
+        return;
+    case EPISODE_CLOSED:
+        return;
+    case EPISODE_NONE:
+    case EPISODE_UNSENT:
+        e->state = EPISODE_UNSENT;
+        e->starts_at = a->starts_at.t;
+        break;
+    case EPISODE_SENT:
+    case EPISODE_OPEN:
+    case EPISODE_RESOLVING:
+    case EPISODE_SUPPRESSED:
+        if (a->evidence == EVIDENCE_UNCONFIRMED ||
+            (e->state == EPISODE_SENT && is_outdated_resolution(e, a)))
+            return;
+        e->state = state_after_resolution(e, a, policy, now);
+        break;
+    }
+    e->at = MIN(MAX(e->at, a->changed_at), now);
+}
+
+bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
+                     const struct episode_policy *policy, time_ns now)
+{
+    dur_ns resolved_for = a->is_resolved ? sub_saturated(now, a->changed_at) : 0;
+    bool is_too_old = episode_owes_firing(e) ? resolved_for > policy->firing_owed_max
+                                             : e->state == EPISODE_RESOLVING &&
+                                                   resolved_for > policy->resolved_owed_max;
+    e->at = MIN(e->at, now); // the wall clock may have been set back
+    bool was_sent = a->is_resolved && e->origin == ORIGIN_RELISTED;
+    if (episode_owes_firing(e) && (is_too_old || was_sent || a->mute == MUTE_SILENCED))
+        episode_cancel_firing(e);
+    if (a->is_resolved)
+        observe_resolved(e, a, policy, now);
+    else
+        observe_firing(e, a, now);
+    return !is_too_old || a->mute != MUTE_NONE;
+}
+
+enum notify_role episode_role(const struct ledger_episode *e, const struct notify_alert *a,
+                              const struct episode_policy *policy)
+{
+    bool is_resolved = a->is_resolved && a->evidence != EVIDENCE_UNCONFIRMED;
+    bool is_resolution_due = is_resolved && e->state == EPISODE_RESOLVING;
+    bool must_close =
+        is_resolution_due || (is_resolved && episode_owes_firing(e) && e->may_be_open);
+    if (a->mute != MUTE_NONE && !(must_close && policy->send_resolved_when_muted))
+        return ROLE_MUTED;
+    if (episode_owes_firing(e))
+        return a->is_resolved ? ROLE_LATE_FIRING : ROLE_NEW_FIRING;
+    if (e->state == EPISODE_SENT && !a->is_resolved)
+        return ROLE_FIRING;
+    if (!is_resolved)
+        return ROLE_OMITTED;
+    if (!policy->send_resolved)
+        return ROLE_UNWANTED;
+    if (is_resolution_due)
+        return ROLE_NEW_RESOLVED;
+    bool is_unseen_episode =
+        e->state == EPISODE_CLOSED && a->starts_at.t > e->starts_at && a->changed_at > e->at;
+    return e->state == EPISODE_UNSENT || is_unseen_episode ? ROLE_RESOLVED : ROLE_OMITTED;
+}
+
+// ---- our own requests --------------------------------------------------------------------------
+
+static void enter(struct ledger_episode *e, enum episode_state state, const struct notify_alert *a,
+                  time_ns planned_at)
+{
+    e->state = state;
+    e->starts_at = a->starts_at.t;
+    e->at = MAX(e->at, planned_at);
+}
+
+static void firing_delivered(struct ledger_episode *e, const struct notify_alert *a,
+                             time_ns planned_at)
+{
+    bool is_later_episode = e->at > planned_at;
+    switch (e->state) {
+    case EPISODE_OWED:
+    case EPISODE_OWED_RESOLVED:
+        if (is_later_episode)
+            e->may_be_open = true;
+        else
+            enter(e, e->state == EPISODE_OWED ? EPISODE_SENT : EPISODE_RESOLVING, a, planned_at);
+        return;
+    case EPISODE_NONE: // silenced during the request
+    case EPISODE_OPEN:
+        enter(e, a->role == ROLE_LATE_FIRING ? EPISODE_OPEN : EPISODE_SENT, a, planned_at);
+        return;
+    case EPISODE_UNSENT:
+        enter(e, EPISODE_SUPPRESSED, a, planned_at);
+        return;
+    case EPISODE_CLOSED: // by a peer, whose request may have overtaken ours
+        enter(e, EPISODE_RESOLVING, a, planned_at);
+        return;
+    case EPISODE_SENT:
+    case EPISODE_RESOLVING:
+    case EPISODE_SUPPRESSED:
+        e->at = MAX(e->at, planned_at);
+        return;
+    }
+}
+
+void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, time_ns planned_at)
+{
+    switch (a->role) {
+    case ROLE_NEW_FIRING:
+    case ROLE_LATE_FIRING:
+        firing_delivered(e, a, planned_at);
+        return;
+    case ROLE_FIRING: // a peer may have reported the end of an earlier episode meanwhile
+        if (e->state == EPISODE_SENT || (a->starts_at.t > e->starts_at && e->at <= planned_at))
+            enter(e, EPISODE_SENT, a, planned_at);
+        return;
+    case ROLE_NEW_RESOLVED:
+    case ROLE_RESOLVED:
+        if (episode_owes_firing(e))
+            e->may_be_open = false;
+        else if (e->state != EPISODE_SENT || e->at <= planned_at)
+            enter(e, EPISODE_CLOSED, a, planned_at);
+        return;
+    case ROLE_MUTED:
+        if (e->state == EPISODE_SENT && e->at <= planned_at) {
+            enter(e, EPISODE_OPEN, a, planned_at);
+            e->origin = ORIGIN_RELISTED;
+        }
+        return;
+    case ROLE_UNWANTED:
+    case ROLE_DEFERRED:
+    case ROLE_OMITTED:
+        return;
+    }
+}
+
+void episode_unanswered(struct ledger_episode *e, const struct notify_alert *a, time_ns planned_at)
+{
+    if (a->role != ROLE_NEW_FIRING && a->role != ROLE_LATE_FIRING)
+        return;
+    if (episode_owes_firing(e))
+        e->may_be_open = true;
+    else if (e->state == EPISODE_NONE || e->state == EPISODE_UNSENT)
+        enter(e, EPISODE_OPEN, a, planned_at);
+}
+
+// ---- the notification log ----------------------------------------------------------------------
+
+enum episode_state episode_logged_state(const struct ledger_episode *e)
+{
+    if (episode_owes_firing(e))
+        return e->may_be_open ? EPISODE_OPEN : EPISODE_NONE;
+    return e->state == EPISODE_UNSENT ? EPISODE_NONE : e->state;
+}
+
+// Peers' clocks differ and senders' replicas name different starts, so either sign is enough.
+static bool is_same_or_later(const struct ledger_episode *logged, const struct ledger_episode *e)
+{
+    return logged->at >= e->at ||
+           (logged->starts_at >= e->starts_at && e->origin < ORIGIN_SAME_START);
+}
+
+static bool is_later(const struct ledger_episode *logged, const struct ledger_episode *e)
+{
+    return logged->at > e->at || logged->starts_at > e->starts_at;
+}
+
+static bool replaces(const struct ledger_episode *logged, const struct ledger_episode *e)
+{
+    bool is_sent = logged->state == EPISODE_SENT, is_open = logged->state == EPISODE_OPEN;
+    switch (e->state) {
+    case EPISODE_NONE:
+    case EPISODE_UNSENT:
+        return true;
+    case EPISODE_OWED:
+    case EPISODE_OWED_RESOLVED:
+        return !is_open && (is_same_or_later(logged, e) || (is_sent && e->origin == ORIGIN_FIRST));
+    case EPISODE_SENT:
+    case EPISODE_OPEN:
+        return is_sent ? is_later(logged, e) : is_same_or_later(logged, e);
+    case EPISODE_RESOLVING:
+    case EPISODE_SUPPRESSED:
+        if (logged->state == EPISODE_CLOSED)
+            return logged->at >= e->at || logged->starts_at >= e->starts_at;
+        return is_sent && is_later(logged, e);
+    case EPISODE_CLOSED:
+        if (is_open || logged->state == EPISODE_SUPPRESSED)
+            return logged->starts_at > e->starts_at;
+        return is_later(logged, e);
+    }
+    return false;
+}
+
+// An entry without episodes is about the current one, unless a later one is known to be owed.
+static void assume_current(struct ledger_episode *logged, const struct ledger_episode *e)
+{
+    if (logged->starts_at != TIME_UNSET || e->state == EPISODE_NONE || episode_owes_firing(e))
+        return;
+    if (logged->state == EPISODE_SENT)
+        logged->at = MAX(logged->at, e->at + 1);
+    if (logged->state != EPISODE_SENT || e->state == EPISODE_SENT)
+        logged->starts_at = e->starts_at;
+}
+
+void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
+{
+    assume_current(&logged, e);
+    if (!replaces(&logged, e)) {
+        if (episode_owes_firing(e))
+            e->may_be_open = logged.state != EPISODE_CLOSED;
+        return;
+    }
+    bool is_sent = logged.state == EPISODE_SENT;
+    bool has_resolved = e->state == EPISODE_OWED_RESOLVED
+                            ? logged.starts_at <= e->starts_at
+                            : e->state == EPISODE_UNSENT && !is_later(&logged, e);
+    if (is_sent && !episode_owes_firing(e) && e->state != EPISODE_SENT)
+        e->origin = origin_after(e, logged.starts_at);
+    if (logged.state == EPISODE_OPEN)
+        e->origin = logged.origin;
+    if (!episode_owes_firing(e) || logged.starts_at != TIME_UNSET)
+        e->starts_at = logged.starts_at;
+    e->state = is_sent && has_resolved ? EPISODE_RESOLVING : logged.state;
+    e->at = logged.at;
+    e->seen_s = MAX(e->seen_s, logged.seen_s);
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// episode.h: what one destination has received, and is still owed, about one alert.
+//
+// An episode is one firing period of a label set. A resolution that a flush has seen separates two
+// episodes; a different startsAt does not, because replicas of a sender disagree about it.
+//
+//          fires          delivered           resolves                delivered
+//   NONE ─────────► OWED ───────────► SENT ──────────────► RESOLVING ───────────► CLOSED
+//    │               │ resolves        │ left out           ▲  ▲  ▲
+//    │ resolves      ▼                 ▼          resolves  │  │  │ posted again, unmuted
+//    ▼         OWED_RESOLVED          OPEN ─────────────────┘  │ SUPPRESSED
+//   UNSENT           └──────────── delivered as firing ────────┘
+//
+// An unmuted firing alert leads from every state but SENT to OWED. A resolution leads straight to
+// CLOSED without send_resolved, and to SUPPRESSED while the alert is muted. A silence cancels what
+// is owed; an inhibition or a time interval only postpones it.
+//
+// Every function here is pure: one per input, without clock, I/O or allocation.
+#pragma once
+#include "notify/notify.h"
+
+enum episode_state {       // the numbers are stored and gossiped
+    EPISODE_NONE,          // the ledger has no entry for the alert
+    EPISODE_OWED,          // "firing" is owed
+    EPISODE_OWED_RESOLVED, // "firing" is owed, and "resolved" after it
+    EPISODE_SENT,          // the destination shows the alert as firing
+    EPISODE_OPEN,          // the destination may show it; the latest notification left it out
+    EPISODE_RESOLVING,     // "resolved" is owed
+    EPISODE_SUPPRESSED,    // resolved while muted; the destination may still show it as firing
+    EPISODE_CLOSED,        // resolved, and the destination needs nothing more
+    EPISODE_UNSENT,        // resolved, and the destination never received it
+};
+
+// How an episode can be told from the one before it. Stored.
+enum episode_origin {
+    ORIGIN_FIRST,      // the ledger knows no earlier episode
+    ORIGIN_NEW_START,  // by its later startsAt
+    ORIGIN_SAME_START, // only by the time: the sender kept startsAt, as after an expiry
+    ORIGIN_RELISTED,   // it is the same one: sent, then left out of a notification or closed
+};
+
+struct ledger_episode {
+    uint64_t hash;     // labels_xxh64; first, for sort_by_hash
+    time_ns starts_at; // by the sender's clock; TIME_UNSET: from a log entry without episodes
+    time_ns at;        // when the alert changed, or a notification last listed it
+    uint32_t seen_s;   // Unix time of the last flush or notification that had the alert
+    enum episode_state state : 8;
+    enum episode_origin origin : 8;
+    bool may_be_open; // while "firing" is owed: the destination may show the alert already
+};
+
+struct episode_policy {
+    bool send_resolved, send_resolved_when_muted;
+    dur_ns firing_owed_max, resolved_owed_max; // both count from the resolution
+};
+
+bool episode_owes_firing(const struct ledger_episode *e);
+bool episode_is_open(const struct ledger_episode *e); // does the destination still need the alert?
+// Open or suppressed: the destination may show the alert as firing, now or later.
+bool episode_is_shown(const struct ledger_episode *e);
+
+// A flush or an attempt sees the alert. False: an owed notification was too old and is given up.
+bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
+                     const struct episode_policy *policy, time_ns now);
+
+void episode_cancel_firing(struct ledger_episode *e); // of one that episode_owes_firing
+
+// How the next notification shows an alert that has just been observed.
+enum notify_role episode_role(const struct ledger_episode *e, const struct notify_alert *a,
+                              const struct episode_policy *policy);
+
+// The destination accepted a notification that was planned at `planned_at`, with the alert in
+// a->role. Later flushes and peers may have changed the episode during the request.
+void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, time_ns planned_at);
+
+// A request with the alert in a->role got no response, and may have arrived.
+void episode_unanswered(struct ledger_episode *e, const struct notify_alert *a, time_ns planned_at);
+
+// The state that a log entry gives for the episode; EPISODE_NONE: the entry omits it.
+enum episode_state episode_logged_state(const struct ledger_episode *e);
+
+// A log entry has `logged` for the alert.
+void episode_merge(struct ledger_episode *e, struct ledger_episode logged);

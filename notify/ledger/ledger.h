@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+// ledger.h: one durable record per aggregation group and destination, with the episodes that are
+// owed to the destination or were sent to it (episode.h).
+//
+//   flush, attempt ── plan.h ──► record ◄── ledger_log.h ──► notification log ◄──► peers
+//                                  └── ledger_store ──► disk
+//
+// The ledger belongs to the process: it outlives flushes, groups, configurations and log entries.
+// It holds hashes and times only. A resolved alert stays in its group, and so in the alert store,
+// until no record needs it.
+//
+// Thread: core. Memory: about 300 bytes per record and 32 per episode. Disk: docs/wire/ledger.md.
+#pragma once
+#include "base/core/map.h"
+#include "notify/ledger/episode.h"
+
+// How long a finished episode is kept. Senders resend a resolved alert for 15 minutes.
+#define LEDGER_FINISHED_KEPT_MIN DUR_HOURS(1)
+#define LEDGER_SAVE_DELAY        DUR_MS(50) // for changes that no request waits for
+#define LEDGER_IDX_NONE          UINT32_MAX // key.idx after another destination took the position
+
+struct delivery;
+
+struct ledger_notification { // the latest one of a record, by any peer; all 0: none
+    time_ns version;         // of its log entry
+    time_ns sent_at;         // when its request was written
+    time_ns flush_phase;     // a regular flush of the peer that sent it
+};
+
+struct ledger_record {
+    struct ledger *ledger;
+    struct notify_log_key key; // as the destination and the peers know the group; no alt key
+    uint64_t destination;      // integration.destination
+    uint32_t kind_count;       // integration.kind_count
+    dur_ns group_interval;     // at the last flush, for when the route is gone; 0: there was none
+
+    uint32_t count;
+    struct ledger_episode *episodes; // [count], sorted by hash, none in EPISODE_NONE
+    struct ledger_notification last;
+    str memos;           // of `last`, encoded; heap
+    time_ns log_version; // of the newest log entry that was merged or written
+    uint32_t merged_idx; // position of the last merged entry that did not name this destination
+    uint64_t number;     // of two stored copies the one with the higher number counts
+    bool is_firing;      // `last` showed a firing alert, and the group has not been empty since
+    bool has_intent;     // requests are under way: after a crash, what is owed may have arrived
+
+    // Not stored.
+    bool is_log_stale;       // the log entry shows an alert that has finished, or has moved
+    uint32_t refs;           // a record in use is not collected
+    struct list unsaved;     // in ledger.unsaved
+    struct list deliveries;  // under way, of any configuration; oldest first
+    struct delivery *sender; // the one of them that may make requests; NULL: none
+    mono_ns retry_at;        // the destination's Retry-After
+    char texts[];            // of `key`
+};
+
+struct ledger_store { // all NULL: nothing is kept on disk
+    void *owner;
+    void (*put)(void *owner, const struct ledger_record *);
+    // Is everything that was put on the disk? False: w is woken when it is, or cannot be.
+    bool (*is_durable)(void *owner, struct waiter *w);
+};
+
+struct ledger_options {
+    struct env *env;
+    struct notify_log log;
+    dur_ns firing_owed_max; // --dispatch.give-up-after
+    dur_ns retention;       // --data.retention
+};
+
+struct ledger {
+    struct ledger_options opt;
+    struct ledger_store store;
+    uint64_t seed;
+    struct map records; // hashed by group key and receiver
+    uint64_t number;    // of the record that was saved last
+    struct list unsaved;
+    struct timer save_timer;
+    struct map_walk gc_walk;
+    struct timer gc_timer;
+    uint64_t given_up; // episodes whose owed notification became too old
+};
+
+void ledger_init(struct ledger *l, const struct ledger_options *opt);
+void ledger_done(struct ledger *l); // no record is in use
+
+// ---- records: borrowed for this iteration of the event loop, unless `refs` is raised -----------
+
+struct ledger_record *ledger_find(const struct ledger *l, const struct notify_log_key *key,
+                                  uint64_t destination); // key->idx is ignored; NULL: none
+struct ledger_record *ledger_add(struct ledger *l, const struct notify_log_key *key,
+                                 uint64_t destination); // one that ledger_find does not find
+// The record of an integration of the active configuration: found or added, and moved to the
+// integration's position.
+struct ledger_record *ledger_open(struct ledger *l, str group_key, const struct integration *in);
+
+// The first record that `accepts` among those of one group, receiver and kind of integration.
+struct ledger_record *ledger_search(const struct ledger *l, const struct notify_log_key *key,
+                                    bool (*accepts)(const struct ledger_record *, const void *arg),
+                                    const void *arg);
+
+const struct ledger_episode *ledger_episode(const struct ledger_record *r,
+                                            uint64_t hash); // or one in EPISODE_NONE
+bool ledger_is_open(const struct ledger_record *r);         // is any episode_is_shown?
+// No episode can have reached the destination, so no peer knows them.
+bool ledger_is_unsent(const struct ledger_record *r);
+
+// ---- changing episodes -------------------------------------------------------------------------
+
+struct ledger_edit {
+    struct ledger_record *record;
+    struct buf added; // struct ledger_episode
+};
+
+// The episode to change, in EPISODE_NONE if it is new; valid until the next call.
+struct ledger_episode *ledger_edit(struct ledger_edit *edit, uint64_t hash);
+void ledger_edit_end(struct ledger_edit *edit); // drops episodes in EPISODE_NONE, sorts new ones in
+
+// An edit has changed the key: `to` takes over the episodes of `from`, for the same destination.
+void ledger_move(struct ledger_record *to, struct ledger_record *from);
+
+// The destination was replaced: `to` is owed what `from` was, and may show what `from` showed.
+void ledger_inherit(struct ledger_record *to, const struct ledger_record *from);
+
+static inline uint32_t ledger_seconds(time_ns t)
+{
+    return (uint32_t)CLAMP(t / DUR_SECONDS(1), 0, (int64_t)UINT32_MAX);
+}
+
+// ---- durability and upkeep ---------------------------------------------------------------------
+
+void ledger_changed(struct ledger_record *r); // the record is saved within LEDGER_SAVE_DELAY
+void ledger_save(struct ledger *l);           // all changed records, now
+
+// Before a request: is the record on the disk, with has_intent? False: w is woken when it is.
+bool ledger_intent_is_durable(struct ledger_record *r, struct waiter *w);
+void ledger_intent_end(struct ledger_record *r); // the outcome of every request is recorded
+
+dur_ns ledger_finished_kept(const struct ledger *l);
+// Drops, in slices, finished episodes after ledger_finished_kept, the others when no flush has seen
+// their alert for the retention, and then empty records.
+void ledger_gc(struct ledger *l);

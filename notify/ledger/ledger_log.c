@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "notify/ledger/ledger_log.h"
+
+#include "notify/ledger/ledger_wire.h"
+
+// Entries without episodes list notified alerts that are muted in this memo, in hexadecimal.
+#define MUTED_MEMO  S("tocsin_muted")
+#define HASH_DIGITS 16
+
+struct incoming {
+    const struct notify_log_entry *entry;
+    uint32_t idx;
+    bool has_summary;
+    struct ledger_summary summary;
+    struct cursor episodes;
+};
+
+static struct incoming incoming_from(const struct notify_log_entry *entry, uint32_t idx)
+{
+    struct incoming in = {.entry = entry, .idx = idx, .episodes = cursor_from(entry->ledger)};
+    in.has_summary = ledger_summary_read(&in.episodes, &in.summary);
+    if (!in.has_summary)
+        in.summary.last = (struct ledger_notification){0, entry->timestamp, entry->timestamp};
+    return in;
+}
+
+bool ledger_entry_is_for(const struct notify_log_entry *entry, const struct integration *in)
+{
+    struct incoming read = incoming_from(entry, 0);
+    return read.has_summary && read.summary.tag == ledger_tag(in->destination);
+}
+
+bool ledger_entry_is_amendment(const struct notify_log_entry *entry)
+{
+    return incoming_from(entry, 0).summary.last.version != 0;
+}
+
+// ---- whose entry it is -------------------------------------------------------------------------
+
+static bool has_tag(const struct ledger_record *r, const void *incoming)
+{
+    const struct incoming *in = incoming;
+    return in->has_summary && ledger_tag(r->destination) == in->summary.tag;
+}
+
+static bool has_position(const struct ledger_record *r, const void *incoming)
+{
+    const struct incoming *in = incoming;
+    return r->key.idx == in->idx && (!in->has_summary || in->summary.kind_count == r->kind_count);
+}
+
+// Did the record merge the entry while it had that position, before an edit of the receiver?
+static bool had_position(const struct ledger_record *r, const void *incoming)
+{
+    const struct incoming *in = incoming;
+    return r->merged_idx == in->idx && r->key.idx != in->idx &&
+           r->log_version >= in->entry->version;
+}
+
+static struct ledger_record *find_owner(struct ledger *l, const struct notify_log_key *key,
+                                        const struct incoming *in)
+{
+    struct ledger_record *at_position = ledger_search(l, key, has_position, in);
+    if (at_position && has_tag(at_position, in))
+        return at_position;
+    struct ledger_record *tagged = ledger_search(l, key, has_tag, in);
+    if (tagged)
+        return tagged;
+    return ledger_search(l, key, had_position, in) ? NULL : at_position;
+}
+
+// ---- merging -----------------------------------------------------------------------------------
+
+struct merge {
+    struct ledger_edit edit;
+    time_ns now, sent_at;
+    bool *is_mentioned; // for each episode that the record had
+};
+
+static void merge_episode(struct merge *m, struct ledger_episode logged)
+{
+    const struct ledger_record *r = m->edit.record;
+    struct ledger_episode *e = ledger_edit(&m->edit, logged.hash);
+    if (e->state != EPISODE_NONE)
+        m->is_mentioned[e - r->episodes] = true;
+    logged.at = MIN(logged.at, m->now);
+    logged.seen_s = MIN(logged.seen_s, ledger_seconds(m->now));
+    if (episode_logged_state(&logged) == logged.state)
+        episode_merge(e, logged);
+}
+
+static void merge_hash(struct merge *m, uint64_t hash, enum episode_state state)
+{
+    merge_episode(m, (struct ledger_episode){.hash = hash,
+                                             .starts_at = TIME_UNSET,
+                                             .at = m->sent_at,
+                                             .seen_s = ledger_seconds(m->sent_at),
+                                             .state = state});
+}
+
+static void merge_lists(struct merge *m, const struct notify_log_entry *entry)
+{
+    for (size_t i = 0; i < entry->firing_count; i++)
+        merge_hash(m, entry->firing[i], EPISODE_SENT);
+    for (size_t i = 0; i < entry->resolved_count; i++)
+        merge_hash(m, entry->resolved[i], EPISODE_CLOSED);
+}
+
+static void merge_muted_memo(struct merge *m, str text)
+{
+    for (; text.n >= HASH_DIGITS; text = str_skip(text, HASH_DIGITS)) {
+        uint64_t hash = 0;
+        for (size_t i = 0; i < HASH_DIGITS; i++)
+            hash = hash << 4 | ((uint64_t)char_hex(text.p[i]) & 15);
+        merge_hash(m, hash, EPISODE_OPEN);
+    }
+}
+
+static void merge_memos(struct merge *m, const struct notify_log_entry *entry, struct arena *mem)
+{
+    struct notify_memo *memos = arena_array(mem, struct notify_memo, entry->memo_count + 1);
+    size_t count = 0;
+    for (size_t i = 0; i < entry->memo_count; i++) {
+        if (str_eq(entry->memos[i].key, MUTED_MEMO))
+            merge_muted_memo(m, entry->memos[i].value);
+        else
+            memos[count++] = entry->memos[i];
+    }
+    ledger_memos_set(m->edit.record, memos, count);
+}
+
+// The writer has forgotten such an episode, or never knew it: either state of the alert is news.
+static void doubt_unmentioned(struct merge *m)
+{
+    struct ledger_record *r = m->edit.record;
+    for (size_t i = 0; i < r->count; i++) {
+        struct ledger_episode *e = &r->episodes[i];
+        if (!m->is_mentioned[i] && e->state == EPISODE_SENT && e->at <= m->sent_at)
+            e->state = EPISODE_OPEN;
+    }
+}
+
+static void merge_entry(struct ledger_record *r, struct incoming *in)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct ledger_notification last = in->summary.last;
+    struct merge m = {.edit.record = r, .now = env_now(r->ledger->opt.env)};
+    m.sent_at = MIN(last.sent_at, in->entry->timestamp);
+    m.is_mentioned = arena_array(&mem, bool, r->count + 1);
+    if (cursor_left(&in->episodes) == 0)
+        merge_lists(&m, in->entry);
+    struct ledger_episode logged = ledger_episode_first(&last);
+    while (ledger_episode_read(&in->episodes, &logged))
+        merge_episode(&m, logged);
+    merge_memos(&m, in->entry, &mem);
+    doubt_unmentioned(&m);
+    ledger_edit_end(&m.edit);
+
+    time_ns version = last.version ? last.version : in->entry->version;
+    dur_ns clock_ahead = sub_saturated(last.sent_at, m.sent_at);
+    if (version <= r->last.version)
+        return;
+    r->last = (struct ledger_notification){version, m.sent_at,
+                                           sub_saturated(last.flush_phase, clock_ahead)};
+    r->is_firing = in->entry->firing_count > 0;
+}
+
+struct ledger_record *ledger_merge(struct ledger *l, const struct notify_log_key *key,
+                                   const struct notify_log_entry *entry)
+{
+    struct incoming in = incoming_from(entry, key->idx);
+    struct ledger_record *r = find_owner(l, key, &in);
+    if (!r || entry->version <= r->log_version)
+        return NULL;
+    merge_entry(r, &in);
+    r->log_version = entry->version;
+    if (!has_tag(r, &in))
+        r->merged_idx = key->idx;
+    ledger_changed(r);
+    return r;
+}
+
+bool ledger_sync(struct ledger_record *r, const struct notify_group *group)
+{
+    const struct notify_log *log = &r->ledger->opt.log;
+    struct notify_log_key key = r->key;
+    struct notify_log_entry entry;
+    if (group->group_key_alt.n > 0 && str_eq(key.group_key, group->group_key))
+        key.group_key_alt = group->group_key_alt;
+    if (!log->find(log->owner, &key, &entry))
+        return false;
+    if (entry.version > r->log_version)
+        ledger_merge(r->ledger, &key, &entry);
+    return true;
+}
+
+// ---- writing -----------------------------------------------------------------------------------
+
+// Finished episodes tell a peer that was down what became of the alerts that it remembers. The
+// entry has those seen since the time that is returned.
+static uint32_t finished_since_s(const struct ledger_record *r)
+{
+    uint32_t sent_s = ledger_seconds(r->last.sent_at);
+    for (uint32_t age_s = ledger_seconds(ledger_finished_kept(r->ledger)); age_s > 0; age_s /= 2) {
+        uint32_t since_s = sent_s - MIN(age_s, sent_s);
+        size_t count = 0;
+        for (size_t i = 0; i < r->count; i++) {
+            const struct ledger_episode *e = &r->episodes[i];
+            count += e->seen_s >= since_s && e->seen_s < sent_s && !episode_is_open(e);
+        }
+        if (count <= LEDGER_LOGGED_FINISHED_MAX)
+            return since_s;
+    }
+    return sent_s;
+}
+
+static struct notify_log_entry make_entry(const struct ledger_record *r, bool is_amendment,
+                                          struct arena *mem)
+{
+    uint64_t *firing = arena_alloc_raw(mem, (r->count + 1) * sizeof(*firing));
+    uint64_t *resolved = arena_alloc_raw(mem, (r->count + 1) * sizeof(*resolved));
+    struct notify_log_entry entry = {.firing = firing, .resolved = resolved};
+    entry.memo_count = ledger_memos(r, mem, &entry.memos);
+    struct ledger_summary summary = {ledger_tag(r->destination), r->kind_count, r->last};
+    if (!is_amendment)
+        summary.last.version = 0;
+    struct buf bytes = {.mem = mem};
+    ledger_summary_put(&bytes, &summary);
+
+    uint32_t since_s = finished_since_s(r);
+    struct ledger_episode previous = ledger_episode_first(&r->last);
+    for (size_t i = 0; i < r->count; i++) {
+        struct ledger_episode e = r->episodes[i];
+        e.state = episode_logged_state(&e);
+        if (e.state == EPISODE_NONE || (!episode_is_open(&e) && e.seen_s < since_s))
+            continue;
+        if (e.state == EPISODE_SENT || e.state == EPISODE_RESOLVING)
+            firing[entry.firing_count++] = e.hash;
+        else if (e.state == EPISODE_CLOSED)
+            resolved[entry.resolved_count++] = e.hash;
+        if (r->count <= LEDGER_LOGGED_MAX)
+            ledger_episode_put(&bytes, &previous, &e);
+    }
+    entry.ledger = buf_str(&bytes);
+    return entry;
+}
+
+static struct notify_log_write *write_entry(struct ledger_record *r,
+                                            const struct notify_group *group,
+                                            struct notify_log_update *update)
+{
+    const struct notify_log *log = &r->ledger->opt.log;
+    defer(arena_done) struct arena mem = {0};
+    update->entry = make_entry(r, update->is_amendment, &mem);
+    update->expiry = MAX(mul_saturated(group->repeat_interval, 2), ledger_finished_kept(r->ledger));
+    r->is_log_stale = false;
+    ledger_changed(r);
+    return log->write(log->owner, &r->key, update, &r->log_version);
+}
+
+struct notify_log_write *ledger_log_notification(struct ledger_record *r,
+                                                 const struct notify_group *group,
+                                                 notify_logged_fn *on_logged, void *owner)
+{
+    struct notify_log_write *write =
+        write_entry(r, group, &(struct notify_log_update){.on_logged = on_logged, .owner = owner});
+    r->last.version = r->log_version;
+    return write;
+}
+
+void ledger_log_amendment(struct ledger_record *r, const struct notify_group *group)
+{
+    if (r->is_log_stale && r->last.version != 0)
+        r->ledger->opt.log.forget(
+            write_entry(r, group, &(struct notify_log_update){.is_amendment = true}));
+}

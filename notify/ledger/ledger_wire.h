@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// ledger_wire.h: the ledger as bytes: whole records on the disk, and the summary that a log entry
+// carries to the peers. Layouts: docs/wire/ledger.md.
+#pragma once
+#include "base/text/cursor.h"
+#include "notify/ledger/ledger.h"
+
+void ledger_record_put(struct buf *out, const struct ledger_record *r);
+// Adds a stored record to the ledger, unless a newer copy is there.
+// Errors: ERR_UNSUPPORTED (another version), ERR_SYNTAX.
+bool ledger_record_load(struct ledger *l, str bytes, struct err *err);
+
+// The head of notify_log_entry.ledger. Episodes follow it, unless they are too many for an entry.
+struct ledger_summary {
+    uint16_t tag;        // ledger_tag of the destination
+    uint32_t kind_count; // integrations of that kind in the writer's receiver
+    // `version` is 0 where the entry itself logs this notification, and set in an amendment.
+    struct ledger_notification last;
+};
+
+// Enough bits to tell a receiver's destinations apart, and too few to confirm a guessed secret.
+static inline uint16_t ledger_tag(uint64_t destination)
+{
+    return (uint16_t)destination;
+}
+
+void ledger_summary_put(struct buf *out, const struct ledger_summary *s);
+bool ledger_summary_read(struct cursor *c, struct ledger_summary *ret); // false: absent or unknown
+
+// Times are differences from *previous, which both functions update.
+struct ledger_episode ledger_episode_first(const struct ledger_notification *last);
+void ledger_episode_put(struct buf *out, struct ledger_episode *previous,
+                        const struct ledger_episode *e);
+bool ledger_episode_read(struct cursor *c, struct ledger_episode *previous); // false: no more
+
+void ledger_memos_set(struct ledger_record *r, const struct notify_memo *memos, size_t count);
+size_t ledger_memos(const struct ledger_record *r, struct arena *mem,
+                    const struct notify_memo **ret); // copies, in mem

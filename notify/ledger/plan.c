@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "notify/ledger/plan.h"
+
+#include "base/core/sort.h"
+#include "base/text/digest.h"
+#include "notify/ledger/ledger_wire.h"
+
+#define FLUSH_TO_REQUEST_MAX DUR_SECONDS(1)
+#define TICK_JITTER_MAX      DUR_MS(50)
+#define KEY_BYTES            16
+
+size_t plan_firing_count(const struct plan *plan)
+{
+    const uint32_t *n = plan->counts;
+    return n[ROLE_NEW_FIRING] + n[ROLE_LATE_FIRING] + n[ROLE_FIRING];
+}
+
+size_t plan_resolved_count(const struct plan *plan)
+{
+    return plan->counts[ROLE_NEW_RESOLVED] + plan->counts[ROLE_RESOLVED];
+}
+
+// A request that directly followed its flush counts from the flush. Otherwise a repeat_interval
+// that is a multiple of group_interval would always be one flush late.
+bool plan_is_repeat_due(const struct plan_input *in)
+{
+    const struct ledger_notification *last = &in->record->last;
+    dur_ns delay = sub_saturated(last->sent_at, last->flush_phase);
+    time_ns since = delay > 0 && delay < FLUSH_TO_REQUEST_MAX ? last->flush_phase : last->sent_at;
+    dur_ns jitter = MIN(TICK_JITTER_MAX, in->group->group_interval / 4);
+    return sub_saturated(in->tick, since) > in->group->repeat_interval - jitter;
+}
+
+bool plan_can_omit_backlog(const struct plan_input *in, const struct plan *plan)
+{
+    const uint32_t *n = plan->counts;
+    return n[ROLE_LATE_FIRING] > 0 && (n[ROLE_NEW_FIRING] + n[ROLE_NEW_RESOLVED] > 0 ||
+                                       (n[ROLE_FIRING] > 0 && plan_is_repeat_due(in)));
+}
+
+// ---- planning ----------------------------------------------------------------------------------
+
+static bool has_open_episode(const struct ledger_record *r)
+{
+    for (size_t i = 0; i < r->count; i++) {
+        if (episode_is_open(&r->episodes[i]))
+            return true;
+    }
+    return false;
+}
+
+// The reasons and their order are upstream's (DedupStage.needsUpdate).
+static enum notify_reason find_reason(const struct plan_input *in, const struct plan *plan,
+                                      bool may_repeat)
+{
+    if (plan->counts[ROLE_NEW_FIRING] + plan->counts[ROLE_LATE_FIRING] > 0)
+        return in->record->is_firing ? NOTIFY_NEW_ALERTS : NOTIFY_FIRST;
+    if (plan->counts[ROLE_NEW_RESOLVED] > 0)
+        return plan->counts[ROLE_FIRING] > 0 ? NOTIFY_SOME_RESOLVED : NOTIFY_ALL_RESOLVED;
+    return may_repeat && plan_is_repeat_due(in) ? NOTIFY_REPEAT : NOTIFY_NONE;
+}
+
+static void report_given_up(const struct plan_input *in, size_t count)
+{
+    struct ledger *l = in->record->ledger;
+    l->given_up += count;
+    log_error(&l->opt.env->log, "Giving up on notifications about alerts that resolved long ago",
+              LOG_STR("receiver", in->integration->receiver),
+              LOG_STR("integration", in->integration->ops->name),
+              LOG_STR("aggrGroup", in->group->group_key), LOG_INT("alerts", count));
+}
+
+struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
+{
+    struct ledger_record *r = in->record;
+    const struct ledger_options *opt = &r->ledger->opt;
+    const struct episode_policy policy = {in->integration->send_resolved,
+                                          in->integration->send_resolved_when_muted,
+                                          opt->firing_owed_max, opt->retention};
+    struct plan plan = {.made_at = env_now(opt->env)};
+    plan.sent_at = plan.made_at;
+    struct ledger_edit edit = {.record = r};
+    size_t given_up = 0;
+    bool may_repeat = false;
+    for (size_t i = 0; i < alerts->total; i++) {
+        struct notify_alert *a = &alerts->items[i];
+        a->role = ROLE_OMITTED;
+        if (a->only_for && a->only_for != r)
+            continue;
+        struct ledger_episode *e = ledger_edit(&edit, a->hash), before = *e;
+        given_up += !episode_observe(e, a, &policy, plan.made_at);
+        e->seen_s = ledger_seconds(plan.made_at);
+        a->role = episode_role(e, a, &policy);
+        if (in->omits_backlog && (a->role == ROLE_LATE_FIRING || a->role == ROLE_RESOLVED))
+            a->role = ROLE_OMITTED;
+        plan.counts[a->role]++;
+        may_repeat |= a->role == ROLE_FIRING && a->evidence != EVIDENCE_UNCONFIRMED && !a->only_for;
+        if (e->state != before.state) {
+            plan.has_changed = true;
+            r->is_log_stale |= e->state == EPISODE_CLOSED || e->state == EPISODE_SUPPRESSED;
+        }
+    }
+    ledger_edit_end(&edit);
+    r->last.sent_at = MIN(r->last.sent_at, plan.made_at); // the wall clock may have been set back
+    r->is_firing = r->is_firing && has_open_episode(r);
+    r->group_interval = in->group->group_interval;
+    if (plan.has_changed)
+        ledger_changed(r);
+    if (given_up > 0)
+        report_given_up(in, given_up);
+    plan.reason = find_reason(in, &plan, may_repeat);
+    return plan;
+}
+
+// Moves the alerts with roles up to `last` to the front of items[from…]; returns where they end.
+static size_t move_to_front(struct notify_alerts *alerts, size_t from, enum notify_role last)
+{
+    for (size_t i = from; i < alerts->total; i++) {
+        if (alerts->items[i].role <= last)
+            notify_alerts_swap(alerts, i, from++);
+    }
+    return from;
+}
+
+size_t plan_arrange(struct notify_alerts *alerts)
+{
+    size_t shown = move_to_front(alerts, 0, ROLE_RESOLVED);
+    alerts->count = move_to_front(alerts, shown, ROLE_UNWANTED);
+    alerts->muted = alerts->items + alerts->count;
+    alerts->muted_count = move_to_front(alerts, alerts->count, ROLE_MUTED) - alerts->count;
+    for (size_t i = 0; i < shown; i++) {
+        struct notify_alert *a = &alerts->items[i];
+        if (a->role == ROLE_LATE_FIRING) {
+            a->is_resolved = false;
+            a->ends_at = (struct zoned_time){TIME_UNSET, 0};
+        }
+    }
+    return shown;
+}
+
+void plan_defer_truncated(struct notify_alerts *alerts, const struct notify_message *sent)
+{
+    for (size_t i = 0, next = 0; i < alerts->count && sent->truncated_count > 0; i++) {
+        struct notify_alert *a = &alerts->items[i];
+        if (next < sent->alert_count && sent->alerts[next].hash == a->hash)
+            next++;
+        else if (a->role < ROLE_FIRING)
+            a->role = ROLE_DEFERRED;
+    }
+}
+
+// ---- the idempotency key -----------------------------------------------------------------------
+
+struct fact { // hashed as it is: no padding
+    uint64_t hash;
+    time_ns starts_at;
+    uint64_t is_resolved;
+};
+
+str plan_idempotency_key(const struct ledger_record *r, const struct notify_alert *alerts,
+                         size_t count, struct arena *mem)
+{
+    struct arena_mark mark = arena_mark(mem);
+    struct fact *facts = arena_alloc_raw(mem, (count + 1) * sizeof(*facts));
+    size_t n = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct notify_alert *a = &alerts[i];
+        if (a->role != ROLE_RESOLVED)
+            facts[n++] = (struct fact){a->hash, a->starts_at.t, a->is_resolved};
+    }
+    sort_by_hash(facts, n, sizeof(*facts));
+    facts[n++] = (struct fact){notify_log_key_id(&r->key), r->last.version, 0};
+    uint8_t digest[SHA256_BYTES];
+    sha256(str_from(facts, n * sizeof(*facts)), digest);
+    arena_rewind(mem, mark);
+    struct buf hex = {.mem = mem};
+    buf_put_hex(&hex, str_from(digest, KEY_BYTES));
+    return buf_str(&hex);
+}
+
+// ---- outcomes ----------------------------------------------------------------------------------
+
+typedef void outcome_fn(struct ledger_episode *, const struct notify_alert *, time_ns planned_at);
+
+static void record_outcome(struct ledger_record *r, const struct plan *plan,
+                           const struct notify_alerts *alerts, outcome_fn *outcome)
+{
+    struct ledger_edit edit = {.record = r};
+    for (size_t i = 0; i < alerts->total; i++) {
+        struct ledger_episode *e = ledger_edit(&edit, alerts->items[i].hash);
+        outcome(e, &alerts->items[i], plan->made_at);
+        e->seen_s = MAX(e->seen_s, ledger_seconds(plan->sent_at));
+    }
+    ledger_edit_end(&edit);
+    ledger_changed(r);
+}
+
+// A firing alert that only a peer knows stays sent, or the two peers would take turns notifying.
+// That ends with its repeat_interval, and with a notification that closes the group's incident.
+// An entry without episodes may list alerts that resolved long ago, so those are not kept.
+static void expire_unlisted(const struct plan_input *in, const struct plan *plan)
+{
+    time_ns kept_since = sub_saturated(plan->made_at, in->group->repeat_interval);
+    for (size_t i = 0; i < in->record->count; i++) {
+        struct ledger_episode *e = &in->record->episodes[i];
+        if (e->state == EPISODE_SENT && e->at < plan->made_at &&
+            (e->at < kept_since || e->starts_at == TIME_UNSET || plan_firing_count(plan) == 0)) {
+            e->state = EPISODE_OPEN;
+            e->at = plan->made_at;
+        }
+    }
+}
+
+void plan_delivered(const struct plan_input *in, const struct plan *plan,
+                    const struct notify_alerts *alerts, const struct notify_result *result)
+{
+    struct ledger_record *r = in->record;
+    record_outcome(r, plan, alerts, episode_delivered);
+    expire_unlisted(in, plan);
+    ledger_memos_set(r, result->memos, result->memo_count);
+    r->last.sent_at = MAX(r->last.sent_at, plan->sent_at);
+    r->is_firing = plan_firing_count(plan) > 0;
+    r->last.flush_phase = in->group->flush_phase;
+}
+
+void plan_unanswered(const struct plan_input *in, const struct plan *plan,
+                     const struct notify_alerts *alerts)
+{
+    record_outcome(in->record, plan, alerts, episode_unanswered);
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// plan.h: deduplication: from a group's alerts and a ledger record to the next notification.
+//
+// Cost: a binary search per alert.
+#pragma once
+#include "notify/ledger/ledger.h"
+
+struct plan_input {
+    struct ledger_record *record;
+    const struct notify_group *group;
+    const struct integration *integration;
+    time_ns tick;       // of the flush: decides about a repeat
+    bool omits_backlog; // resolved alerts that the destination never got are left for later
+};
+
+struct plan {
+    enum notify_reason reason; // NOTIFY_NONE: no notification is due
+    time_ns made_at;
+    time_ns sent_at; // made_at, until the caller knows when the request was written
+    uint32_t counts[NOTIFY_ROLE_COUNT];
+    bool has_changed; // the record, by what this plan saw
+};
+
+// Records what the alerts, muted ones included, mean for the destination, and sets their roles.
+struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts);
+
+size_t plan_firing_count(const struct plan *plan);   // alerts that the notification shows as firing
+size_t plan_resolved_count(const struct plan *plan); // and as resolved
+bool plan_is_repeat_due(const struct plan_input *in);
+
+// Has the notification a backlog, and a reason to be sent without it?
+bool plan_can_omit_backlog(const struct plan_input *in, const struct plan *plan);
+
+// Moves the alerts of the notification to the front of the list, in their order, and returns how
+// many they are. alerts->count also includes those in ROLE_UNWANTED, which follow them.
+size_t plan_arrange(struct notify_alerts *alerts);
+
+// The arranged notification was shortened to `sent`: the news that it lacks stays owed.
+void plan_defer_truncated(struct notify_alerts *alerts, const struct notify_message *sent);
+
+// notify_message.key, in mem, from what all peers know alike: the record's key, its previous
+// notification, the firing alerts with their starts, and the new resolutions.
+str plan_idempotency_key(const struct ledger_record *r, const struct notify_alert *alerts,
+                         size_t count, struct arena *mem);
+
+// The outcomes of a request that change the record.
+void plan_delivered(const struct plan_input *in, const struct plan *plan,
+                    const struct notify_alerts *alerts, const struct notify_result *result);
+void plan_unanswered(const struct plan_input *in, const struct plan *plan,
+                     const struct notify_alerts *alerts);

@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The parts of docs/never-lost.md that the simulation lacks: size limits, giving up, real files and secrets."""
+
+import json
+import pathlib
+import unittest
+
+from harness import World, alert, holds, request, wait_for
+
+
+def config(*webhooks):
+    return json.dumps({"route": {"receiver": "team", "group_wait": "0s", "group_interval": "300ms"},
+                       "receivers": [{"name": "team", "webhook_configs": webhooks}]})
+
+
+class Delivery(unittest.TestCase):
+    def setUp(self):
+        self.world = self.enterContext(World())
+        self.sink = self.world.sink()
+        self.url = self.sink.url("am")
+
+    def start(self, *flags, **webhook):
+        self.am = self.world.alertmanager("am", config({"url": self.url, **webhook}), cluster=False, flags=flags).start()
+
+    def reload(self, *webhooks):
+        self.world.write("am.yml", config(*webhooks))
+        self.assertEqual(request("POST", self.am.address, "/-/reload").status, 200)
+
+    def resolve_during_outage(self):
+        self.sink.answers["/hook/am"] = 503
+        self.am.post_alerts([alert("Short", starts_in=-60)])
+        wait_for("two attempts", lambda: len(self.sink.attempts) >= 2, alive=[self.am])
+        self.am.post_alerts([alert("Short", starts_in=-60, ends_in=-0.1)])
+
+    def test_backlog_survives_kill(self):
+        self.start()
+        self.resolve_during_outage()
+        self.am.kill()
+        self.sink.answers.clear()
+        self.am.start()
+        self.sink.wait(1, status="resolved", alive=[self.am])
+        self.assertEqual([m.status for m in self.sink.find()][-2:], ["firing", "resolved"])
+        self.am.stop()
+
+    def test_backlog_is_given_up(self):
+        self.start("--dispatch.give-up-after=1s")
+        self.resolve_during_outage()
+        wait_for("the counter", lambda: self.am.metric("tocsin_notifications_given_up_total") == 1, alive=[self.am])
+        self.am.stop()
+        self.assertIn("Giving up on notifications", self.am.log())
+
+    def test_max_alerts_keeps_news_and_status(self):
+        self.start(max_alerts=1)
+        for count, posted in enumerate([alert("A"), alert("B"), alert("B", ends_in=-0.1)], 1):
+            self.am.post_alerts([posted])
+            self.sink.wait(count, alive=[self.am])
+        self.assertEqual([(m.names, m.status, m.body["truncatedAlerts"]) for m in self.sink.find()],
+                         [(["A"], "firing", 0), (["B"], "firing", 1), (["B"], "firing", 1)])
+        self.am.stop()
+
+    def test_413_halves_the_notification(self):
+        self.start()
+        self.sink.answers["/hook/am"] = 413
+        self.am.post_alerts([alert(name) for name in "ABCD"])
+        wait_for("three attempts", lambda: len(self.sink.attempts) >= 3, alive=[self.am])
+        self.assertEqual([(len(m.names), m.body["truncatedAlerts"]) for m in self.sink.attempts[:3]], [(4, 0), (2, 2), (1, 3)])
+        self.am.stop()
+
+    def test_news_that_413_cuts_off_follows(self):
+        self.start()
+        self.sink.answers["/hook/am"] = lambda m: 413 if len(m.names) > 2 else 200
+        self.am.post_alerts([alert(name) for name in "ABCDEFGH"])
+        self.sink.wait(4, alive=[self.am])
+        self.assertEqual(sorted(name for m in self.sink.messages for name in m.names), list("ABCDEFGH"))
+        self.am.stop()
+
+    def test_rejected_backlog_holds_back_no_other_alert(self):
+        self.start()
+        self.resolve_during_outage()
+        for status in (400, 413, 500):
+            self.sink.answers["/hook/am"] = lambda m, status=status: status if "Short" in m.names else 200
+            self.am.post_alerts([alert(f"After{status}")])
+            self.sink.wait(1, name=f"After{status}", alive=[self.am])
+        self.sink.answers.clear()
+        self.sink.wait(2, name="Short", alive=[self.am])
+        self.am.stop()
+
+    def test_corrected_url_gets_what_was_owed(self):
+        self.start()
+        self.resolve_during_outage()
+        self.reload({"url": self.sink.url("corrected")})
+        self.sink.wait(2, alive=[self.am])
+        self.assertEqual([(m.peer, m.status) for m in self.sink.messages], [("corrected", "firing"), ("corrected", "resolved")])
+        self.am.stop()
+
+    def test_new_url_is_a_new_destination_and_new_password_is_not(self):
+        self.start(url=self.url.replace("//", "//user:first@"))
+        self.am.post_alerts([alert("A")])
+        self.sink.wait(1, alive=[self.am])
+        self.reload({"url": self.sink.url("marker")}, {"url": self.url.replace("//", "//user:marker@")})
+        self.sink.wait(1, peer="marker", alive=[self.am])
+        holds("each destination is notified once", lambda: len(self.sink.find()) == 2, 1)
+        self.am.stop()
+        for path in pathlib.Path(self.am.data).iterdir():
+            self.assertNotIn(b"marker", path.read_bytes())
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

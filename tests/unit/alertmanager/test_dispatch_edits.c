@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+// Open incidents through edits of the routes.
+#include "tests/unit/alertmanager/dispatch_world.h"
+
+#define ROUTES(routes)                                                                             \
+    "route: {receiver: q, group_wait: 2s, group_interval: 4s, routes: [" routes "]}\n"
+#define FIRST   ROUTES("{receiver: r, matchers: [a=1]}") RECEIVERS
+#define OLD_KEY "{}/{a=\"1\"}:{}"
+
+static void edit(struct world *w, const char *text)
+{
+    w->options.config = load_config(w, text);
+    reload(w);
+    config_unref(w->options.config);
+}
+
+// Alerts 1 and 2 are notified before the edit. They resolve in turn, and 1 fires again.
+static void check_edit(const char *text, const char *notified, const char *keys)
+{
+    struct world w;
+    world_init_with(&w, FIRST, 0);
+    put(&w, "n=1 a=1", 0, 9);
+    put(&w, "n=2 a=1", 0, 17);
+    run_until(&w, 3);
+    check_told(&w, "2.0: 1 2; ");
+    buf_clear(&w.keys);
+    edit(&w, text);
+    run_until(&w, 30);
+    assert_int_equal(dispatcher_group_count(w.dispatcher), 0);
+    put(&w, "n=1 a=1", 30, 100);
+    run_until(&w, 33);
+    check_told(&w, notified);
+    check_str(buf_str(&w.keys), str_c(keys));
+    world_done(&w);
+}
+
+static void an_incident_keeps_its_key_when_the_matchers_change(UNUSED void **state)
+{
+    check_edit(ROUTES("{receiver: r, matchers: [a!=2]}") RECEIVERS,
+               "11.0: -1 2; 19.0: -2; 32.0: 1; ",
+               "r " OLD_KEY "; r " OLD_KEY "; r {}/{a!=\"2\"}:{}; ");
+}
+
+static void a_renamed_receiver_is_not_notified_again(UNUSED void **state)
+{
+    check_edit(ROUTES("{receiver: r2, matchers: [a=1]}") "receivers: [{name: r2}, {name: q}]",
+               "11.0: -1 2; 19.0: -2; 32.0: 1; ",
+               "r2 " OLD_KEY "; r2 " OLD_KEY "; r2 " OLD_KEY "; ");
+}
+
+static void a_rerouted_alert_resolves_at_both_destinations(UNUSED void **state)
+{
+    check_edit(ROUTES("{matchers: [n=1]}, {receiver: r, matchers: [a=1]}") RECEIVERS,
+               "3.0: 1; 11.0: -1; 11.0: 2 -1; 19.0: -2; 32.0: 1; ",
+               "q {}/{n=\"1\"}:{}; q {}/{n=\"1\"}:{}; r " OLD_KEY "; r " OLD_KEY
+               "; q {}/{n=\"1\"}:{}; ");
+}
+
+static void a_rerouted_alert_does_not_keep_its_former_group_firing(UNUSED void **state)
+{
+    check_edit(ROUTES("{matchers: [n=2]}, {receiver: r, matchers: [a=1]}") RECEIVERS,
+               "3.0: 2; 11.0: -1; 18.0: -2; 19.0: -2; 32.0: 1; ",
+               "q {}/{n=\"2\"}:{}; r " OLD_KEY "; r " OLD_KEY "; q {}/{n=\"2\"}:{}; r " OLD_KEY
+               "; ");
+}
+
+static void a_removed_route_still_closes_its_incident(UNUSED void **state)
+{
+    check_edit(ROUTES("") RECEIVERS,
+               "3.0: 1 2; 10.0: -1 2; 11.0: -1 2; 18.0: -2; 19.0: -2; 32.0: 1; ",
+               "q {}:{}; r " OLD_KEY "; q {}:{}; r " OLD_KEY "; q {}:{}; q {}:{}; ");
+}
+
+static void a_destination_that_returns_gets_the_next_outage(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, FIRST, 0);
+    put(&w, "n=1 a=1", 0, 9);
+    run_until(&w, 3);
+    edit(&w, ROUTES("") "receivers: [{name: q}]");
+    run_until(&w, 20);
+    check_told(&w, "2.0: 1; 3.0: 1; 11.0: -1; ");
+    put(&w, "n=1 a=1", 20, 100);
+    edit(&w, FIRST);
+    run_until(&w, 23);
+    check_told(&w, "22.0: 1; ");
+    world_done(&w);
+}
+
+int test_dispatch_edits(void)
+{
+    static const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_incident_keeps_its_key_when_the_matchers_change),
+        cmocka_unit_test(a_renamed_receiver_is_not_notified_again),
+        cmocka_unit_test(a_rerouted_alert_resolves_at_both_destinations),
+        cmocka_unit_test(a_rerouted_alert_does_not_keep_its_former_group_firing),
+        cmocka_unit_test(a_removed_route_still_closes_its_incident),
+        cmocka_unit_test(a_destination_that_returns_gets_the_next_outage),
+    };
+    return run_group("dispatch_edits", tests);
+}
