@@ -162,12 +162,14 @@ static mono_ns peer_claim_end(struct delivery *d)
     return until;
 }
 
+// Until the cluster has settled, the deadline cannot allow for the position.
 static void take_position(struct delivery *d, mono_ns now)
 {
     struct delivery_position *p = &d->position;
     p->position = pipeline_position(d->opt.pipeline);
     p->ready_at = p->latest_at =
         add_saturated(now, pipeline_position_wait(d->opt.pipeline, p->position));
+    d->opt.deadline = pipeline_deadline(d->opt.pipeline, d->opt.group);
 }
 
 // The first wait that is needed before the alerts are collected; MUTING: none.
