@@ -329,7 +329,7 @@ bool dur_ms_parse_metricsql(str s, int64_t step_ms, int64_t *ret_ms, struct err 
 
 bool dur_parse_vm(str s, dur_ns *ret, struct err *err)
 {
-    int64_t ms;
+    int64_t ms = 0;
     if (!dur_ms_parse_metricsql(s, 0, &ms, err))
         return false;
     if (ms > INT64_MAX / DUR_MS(1) || ms < INT64_MIN / DUR_MS(1))

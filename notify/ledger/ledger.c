@@ -176,7 +176,7 @@ void ledger_edit_end(struct ledger_edit *edit)
 {
     struct ledger_record *r = edit->record;
     struct ledger_episode *added = (struct ledger_episode *)edit->added.p;
-    uint32_t added_count = compact(added, edit->added.n / sizeof(*added));
+    uint32_t added_count = added ? compact(added, edit->added.n / sizeof(*added)) : 0;
     if (added_count > 0) {
         r->episodes = mem_resize(r->episodes, r->count + added_count, sizeof(*added));
         memcpy(r->episodes + r->count, added, added_count * sizeof(*added));
