@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/notifiers/notifier_listing.h"
+
+#include "base/core/hash.h"
+#include "base/text/json_reader.h"
+
+void listing_done(struct listing *l)
+{
+    buf_done(&l->text);
+    map_done(&l->alerts);
+    arena_done(&l->mem);
+    *l = (struct listing){.seed = l->seed};
+}
+
+static bool refuse(struct err *err)
+{
+    return err_set(err, ERR_SYNTAX, "the response is not a list of alerts");
+}
+
+static bool add_alert(struct listing *l, struct err *err)
+{
+    struct listed_alert parsed;
+    if (!listed_alert_parse(buf_str(&l->text), l->seed, &parsed))
+        return refuse(err);
+    buf_clear(&l->text);
+    if (listing_find(l, parsed.key))
+        return true;
+    if (l->alerts.count == LISTING_ALERTS_MAX)
+        return err_set(err, ERR_LIMIT, "the response has more than %u alerts", LISTING_ALERTS_MAX);
+    struct listed_alert *a = arena_new(&l->mem, struct listed_alert);
+    *a = parsed;
+    map_insert(&l->alerts, a->key, a);
+    return true;
+}
+
+// Finds where the alert ends and leaves its grammar to listed_alert_parse. Returns how many bytes
+// of the piece belong to it.
+static size_t scan_alert(struct listing *l, str piece)
+{
+    size_t n = 0;
+    while (n < piece.n && l->state != LISTING_BETWEEN_ALERTS) {
+        char c = piece.p[n++];
+        if (l->state == LISTING_IN_ESCAPE)
+            l->state = LISTING_IN_STRING;
+        else if (c == '"')
+            l->state = l->state == LISTING_IN_STRING ? LISTING_IN_ALERT : LISTING_IN_STRING;
+        else if (l->state == LISTING_IN_STRING)
+            l->state = c == '\\' ? LISTING_IN_ESCAPE : LISTING_IN_STRING;
+        else if (c == '{')
+            l->depth++;
+        else if (c == '}' && --l->depth == 0)
+            l->state = LISTING_BETWEEN_ALERTS;
+    }
+    return n;
+}
+
+static bool parse_inside_alert(struct listing *l, str *piece, struct err *err)
+{
+    size_t n = scan_alert(l, *piece);
+    if (l->text.n + n > LISTING_ALERT_BYTES_MAX)
+        return err_set(err, ERR_LIMIT, "the response has an alert of more than %zu bytes",
+                       LISTING_ALERT_BYTES_MAX);
+    buf_put(&l->text, str_slice(*piece, 0, n));
+    *piece = str_skip(*piece, n);
+    return l->state != LISTING_BETWEEN_ALERTS || add_alert(l, err);
+}
+
+static bool parse_outside_alert(struct listing *l, str *piece, struct err *err)
+{
+    char c = piece->p[0];
+    bool is_in_array = l->state == LISTING_BETWEEN_ALERTS;
+    if (is_in_array && c == '{') {
+        l->state = LISTING_IN_ALERT;
+        return true;
+    }
+    *piece = str_skip(*piece, 1);
+    if (l->state == LISTING_BEFORE_ARRAY && c == '[')
+        l->state = LISTING_BETWEEN_ALERTS;
+    else if (is_in_array && c == ']')
+        l->state = LISTING_COMPLETE;
+    else if (!(is_in_array && c == ',') && c != ' ' && c != '\t' && c != '\r' && c != '\n')
+        return refuse(err);
+    return true;
+}
+
+bool listing_parse_piece(struct listing *l, str piece, struct err *err)
+{
+    bool ok = true;
+    while (ok && piece.n) {
+        switch (l->state) {
+        case LISTING_BEFORE_ARRAY:
+        case LISTING_BETWEEN_ALERTS:
+        case LISTING_COMPLETE:
+            ok = parse_outside_alert(l, &piece, err);
+            break;
+        case LISTING_IN_ALERT:
+        case LISTING_IN_STRING:
+        case LISTING_IN_ESCAPE:
+            ok = parse_inside_alert(l, &piece, err);
+            break;
+        }
+    }
+    return ok;
+}
+
+static bool has_key(const void *item, const void *key)
+{
+    return ((const struct listed_alert *)item)->key == *(const uint64_t *)key;
+}
+
+const struct listed_alert *listing_find(const struct listing *l, uint64_t key)
+{
+    return map_find(&l->alerts, key, has_key, &key);
+}
+
+static uint64_t read_key(struct json_reader *r, uint64_t seed)
+{
+    uint64_t key = 0;
+    str name;
+    for (json_read_object(r); json_read_member(r, &name);) {
+        uint64_t name_hash = hash_seeded(seed, name);
+        str value = json_read_str(r);
+        if (value.n)
+            key += hash_seeded(name_hash, value);
+    }
+    return key;
+}
+
+static time_ns read_time(struct json_reader *r)
+{
+    struct zoned_time t;
+    return time_parse_rfc3339(json_read_str(r), &t) ? t.t : TIME_UNSET;
+}
+
+bool listed_alert_parse(str text, uint64_t seed, struct listed_alert *ret)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct json_reader r = json_reader_of(text, &mem);
+    struct listed_alert a = {.start = TIME_UNSET, .end = TIME_UNSET};
+    str name;
+    for (json_read_object(&r); json_read_member(&r, &name);) {
+        if (str_eq(name, S("labels")))
+            a.key = read_key(&r, seed);
+        else if (str_eq(name, S("startsAt")))
+            a.start = read_time(&r);
+        else if (str_eq(name, S("endsAt")))
+            a.end = read_time(&r);
+        else
+            json_read_raw(&r);
+    }
+    if (!json_read_end(&r) || a.end == TIME_UNSET)
+        return false;
+    *ret = a;
+    return true;
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// notifier_listing.h: the active alerts of an Alertmanager, from its response to
+// GET /api/v2/alerts.
+//
+// The response is parsed piece by piece as it arrives. Memory: about 60 bytes for each alert, and
+// the text of one.
+#pragma once
+#include "base/core/arena.h"
+#include "base/core/buf.h"
+#include "base/core/err.h"
+#include "base/core/map.h"
+#include "base/core/time.h"
+
+#define LISTING_ALERTS_MAX      ((uint32_t)1000000)
+#define LISTING_ALERT_BYTES_MAX ((size_t)4 << 20)
+
+struct listed_alert {
+    uint64_t key; // hash of the labels in any order, without empty ones: Alertmanager drops those
+    time_ns start, end;
+};
+
+enum listing_state {
+    LISTING_BEFORE_ARRAY,
+    LISTING_BETWEEN_ALERTS,
+    LISTING_IN_ALERT,
+    LISTING_IN_STRING,
+    LISTING_IN_ESCAPE,
+    LISTING_COMPLETE,
+};
+
+// Zeroed, with a seed, it is ready for the first piece.
+struct listing {
+    uint64_t seed; // of keys
+    enum listing_state state;
+    size_t depth;      // of objects in the alert that is arriving
+    struct buf text;   // of that alert
+    struct map alerts; // struct listed_alert, by key
+    struct arena mem;
+};
+
+void listing_done(struct listing *l);
+// Errors: ERR_SYNTAX (not an array of alerts), ERR_LIMIT. No piece may follow an error.
+bool listing_parse_piece(struct listing *l, str piece, struct err *err);
+const struct listed_alert *listing_find(const struct listing *l, uint64_t key); // or NULL
+
+// One alert, as it is listed or posted. False: it is malformed, or has no endsAt.
+bool listed_alert_parse(str text, uint64_t seed, struct listed_alert *ret);
