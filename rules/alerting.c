@@ -254,6 +254,7 @@ static bool survives_absence(struct alerting_rule *r, struct rule_alert *a, time
             return true;
         a->state = ALERT_INACTIVE;
         a->resolved_at = ts;
+        a->owed_to = ALERT_TO_ALL;
         alert_put_stale(a, "firing", ts, out);
         return false;
     }
@@ -264,6 +265,8 @@ static void fire(struct alerting_rule *r, struct rule_alert *a, time_ns ts, stru
 {
     a->state = ALERT_FIRING;
     a->start = ts;
+    a->episode++;
+    a->owed_to = ALERT_TO_ALL;
     r->rule.shared->counters->alerts_fired++;
     if (r->rule.conf->for_ns > 0)
         alert_put_stale_state(a, "pending", ts, out);

@@ -12,6 +12,9 @@
 // What a partial answer lacks is not absent yet: for shared->partial_answer_hold the alert stays as
 // it is, neither ending nor beginning to fire.
 //
+// An alert is sent as observed if an evaluation has just produced its state, and as remembered if
+// the rule's query fails or hangs, or if the alert is only missing from a partial answer.
+//
 // An evaluation has two halves: alerting_prepare works out labels and annotations of what the query
 // returned (templates; may have to wait for their queries), alerting_apply_slice moves the states.
 // upstream: app/vmalert/rule/alerting.go.
@@ -29,7 +32,9 @@ struct rule_alert {
     uint32_t refs; // the rule's, and one for each message about it that is on its way
     enum rule_alert_state state;
     bool is_restored;
-    bool is_seen; // in the evaluation under way
+    bool is_seen;       // in the evaluation under way
+    bool is_remembered; // as it was last sent
+    uint32_t episode;   // how often it has begun to fire
     struct labels *labels;
     struct label *annotations; // one heap block with its texts, sorted by name
     size_t annotation_count;
@@ -38,6 +43,7 @@ struct rule_alert {
     time_ns active_at, start, end, resolved_at, last_sent, keep_firing_since;
     time_ns missing_since; // from answers that were all partial
     uint64_t missed_by;    // the notifiers that did not get what was last sent
+    uint64_t owed_to;      // the notifiers to which its start or resolution has not been delivered
 };
 
 struct alerting_rule {
@@ -140,13 +146,19 @@ struct alert_due {
     uint64_t to;
 };
 
+enum alert_round_kind {
+    ALERT_ROUND_COMPLETE, // after an evaluation
+    ALERT_ROUND_PARTIAL,  // after one with a partial answer
+    ALERT_ROUND_REPEAT,   // without an evaluation: deletes what that would have
+};
+
 // A walk over a rule's alerts, to send what is due.
 struct alert_round {
     time_ns now;
     dur_ns resolve_duration, resend_delay;
     size_t next;         // place in the rule's alerts
     uint64_t unknown_to; // the rule's, when it began
-    bool is_repeat;      // without an evaluation: deletes what that would have
+    enum alert_round_kind kind;
     bool is_over;
 };
 
@@ -155,7 +167,8 @@ struct alert_round alerting_round(struct alerting_rule *r, time_ns now, dur_ns r
 
 // Looks at the next `count` alerts for those to send now, in their present state; marks them as
 // sent. An alert is due for all as upstream has it (a new state, or resend_delay has passed), and
-// before that for those who missed it. ret[count]. Returns how many.
+// when it is observed after it was sent as remembered; before that for those who missed it.
+// ret[count]. Returns how many.
 size_t alerting_collect(struct alerting_rule *r, struct alert_round *round, size_t count,
                         struct alert_due *ret);
 
@@ -163,6 +176,10 @@ size_t alerting_collect(struct alerting_rule *r, struct alert_round *round, size
 // be evaluated, its alerts are therefore sent as they were, for shared->failure_hold. Is it so
 // long?
 bool alerting_may_repeat(const struct alerting_rule *r);
+
+// Until when the episode of a remembered alert is known to have lasted. evaluated_at: the good_at
+// of its rule.
+time_ns alert_observed_until(const struct rule_alert *a, time_ns evaluated_at);
 
 // Whoever carries alerts beyond the call that brought them holds a reference.
 struct rule_alert *rule_alert_ref(struct rule_alert *a);

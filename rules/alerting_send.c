@@ -14,6 +14,26 @@ bool alerting_may_repeat(const struct alerting_rule *r)
     return hold > 0 && sub_saturated(env_now(r->rule.shared->env), r->rule.good_at) < hold;
 }
 
+time_ns alert_observed_until(const struct rule_alert *a, time_ns evaluated_at)
+{
+    if (a->missing_since != TIME_UNSET)
+        return a->missing_since;
+    return a->state == ALERT_FIRING ? MAX(a->start, evaluated_at) : a->resolved_at;
+}
+
+static bool is_remembered_in(const struct alert_round *round, const struct rule_alert *a)
+{
+    switch (round->kind) {
+    case ALERT_ROUND_COMPLETE:
+        return false;
+    case ALERT_ROUND_PARTIAL:
+        return !a->is_seen && !(a->state == ALERT_FIRING && a->keep_firing_since != TIME_UNSET);
+    case ALERT_ROUND_REPEAT:
+        return true;
+    }
+    return true;
+}
+
 // TIME_UNSET is earlier than every instant, as Go's zero time is.
 static bool needs_sending(const struct rule_alert *a, time_ns now, dur_ns resend_delay)
 {
@@ -47,16 +67,21 @@ size_t alerting_collect(struct alerting_rule *r, struct alert_round *round, size
             round->is_over = true;
             break;
         }
-        if (round->is_repeat && alerting_forget_if_old(r, a, now))
+        if (round->kind == ALERT_ROUND_REPEAT && alerting_forget_if_old(r, a, now))
             continue;
-        bool is_due = needs_sending(a, now, round->resend_delay);
+        bool is_remembered = is_remembered_in(round, a);
+        bool is_due =
+            needs_sending(a, now, round->resend_delay) || (a->is_remembered && !is_remembered);
         a->missed_by |= round->unknown_to;
+        if (is_remembered) // a notifier that came after the last observation has missed no change
+            a->owed_to &= ~round->unknown_to;
         if (a->state == ALERT_PENDING || (!is_due && !a->missed_by))
             continue;
         a->end =
             a->state == ALERT_FIRING ? add_saturated(now, round->resolve_duration) : a->resolved_at;
         if (is_due)
             a->last_sent = now;
+        a->is_remembered = is_remembered;
         ret[due++] = (struct alert_due){a, is_due ? ALERT_TO_ALL : a->missed_by};
         a->missed_by = 0;
     }

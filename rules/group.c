@@ -307,6 +307,12 @@ static void begin_late(struct group *g)
     buf_done(&why);
 }
 
+dur_ns group_alert_lifetime(const struct group *g)
+{
+    return alert_resolve_duration(g->conf->interval, g->shared->resend_delay,
+                                  g->shared->max_resolve_duration);
+}
+
 time_ns group_rule_late_since(const struct group *g, const struct any_rule *rule)
 {
     const struct rule_update *last = rule_history_at(&any_rule_base(rule)->history, 0);

@@ -90,6 +90,9 @@ void group_update(struct group *g, struct rule_files *files, const struct group_
 // start.
 void group_take_over(struct group *g, struct group *from);
 
+// From sending a firing alert of the group to its endsAt.
+dur_ns group_alert_lifetime(const struct group *g);
+
 // When the rule was last evaluated, if that is two intervals ago because its group still waits for
 // answers. TIME_UNSET: it is not late.
 time_ns group_rule_late_since(const struct group *g, const struct any_rule *rule);

@@ -148,14 +148,12 @@ static void all_rules_done(struct iteration *it)
 }
 
 static struct alert_round begin_round(const struct group *g, struct alerting_rule *r,
-                                      bool is_repeat)
+                                      enum alert_round_kind kind)
 {
     const struct rules_shared *shared = g->shared;
-    dur_ns resolve = alert_resolve_duration(g->conf->interval, shared->resend_delay,
-                                            shared->max_resolve_duration);
     struct alert_round round =
-        alerting_round(r, env_now(shared->env), resolve, shared->resend_delay);
-    round.is_repeat = is_repeat; // as the last good evaluation left them
+        alerting_round(r, env_now(shared->env), group_alert_lifetime(g), shared->resend_delay);
+    round.kind = kind;
     return round;
 }
 
@@ -212,6 +210,14 @@ static void hand_over(void *owner)
     start_rules(it);
 }
 
+static enum alert_round_kind round_kind_after(const struct group *g, const struct evaluation *e)
+{
+    if (e->err.code != ERR_NONE)
+        return ALERT_ROUND_REPEAT;
+    bool is_partial = e->result.is_partial && g->shared->partial_answer_hold > 0;
+    return is_partial ? ALERT_ROUND_PARTIAL : ALERT_ROUND_COMPLETE;
+}
+
 static void on_evaluated(void *owner, struct evaluation *e)
 {
     struct slot *s = owner;
@@ -230,7 +236,7 @@ static void on_evaluated(void *owner, struct evaluation *e)
         it->repeated += is_told && alerting_count(r, ALERT_FIRING) > 0;
     }
     if (s->has_alerts)
-        s->alerts = begin_round(it->group, r, is_failed);
+        s->alerts = begin_round(it->group, r, round_kind_after(it->group, e));
     hand_over(s);
 }
 
@@ -276,7 +282,7 @@ static void on_repeat(void *owner)
         struct alerting_rule *next = next_to_repeat(it);
         if (!next)
             return;
-        it->repeated_alerts = begin_round(g, next, true);
+        it->repeated_alerts = begin_round(g, next, ALERT_ROUND_REPEAT);
     }
     it->is_repeating =
         !send_alerts(g, g->rules[it->next_repeat - 1].alerting, &it->repeated_alerts);

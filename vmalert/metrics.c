@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // What vmalert counts, under upstream's names (spec: vmalert HTTP §10).
 #include "base/core/alloc.h"
+#include "vmalert/notifiers/notifier_hold.h"
 #include "vmalert/vmalert.h"
 
 struct vmalert_metrics {
     struct metric_family *iteration_duration;
     struct metric_family *alerts_sent, *alerts_send_errors, *alerts_send_duration;
-    struct metric_family *alerts_waiting, *alerts_put_off;
+    struct metric_family *alerts_waiting, *alerts_put_off, *alerts_held;
+    struct metric_family *reads, *read_errors;
     struct metric *executions, *execution_errors, *alerts_fired;
     struct metric *requests, *old_connections;
     struct metric_family *listener_accepts, *listener_errors, *listener_conns;
@@ -131,6 +133,13 @@ void vmalert_metrics_init(struct vmalert *v)
                                "Alerts that wait until the notifier has answered", "addr");
     m->alerts_put_off = family(v, METRIC_COUNTER, "tocsin_notifier_alerts_put_off_total",
                                "Alerts that found too many waiting and came again later", "addr");
+    m->alerts_held = family(
+        v, METRIC_GAUGE, "tocsin_notifier_alerts_held",
+        "Remembered alerts that are resent only if the notifier lists them as active", "addr");
+    m->reads = family(v, METRIC_COUNTER, "tocsin_notifier_reads_total",
+                      "Requests for the notifier's active alerts", "addr");
+    m->read_errors = family(v, METRIC_COUNTER, "tocsin_notifier_read_errors_total",
+                            "Failed requests for the notifier's active alerts", "addr");
     m->executions = metrics_counter(v->metrics, "vmalert_execution_total", "Evaluations of rules");
     m->execution_errors = metrics_counter(v->metrics, "vmalert_execution_errors_total",
                                           "Failed evaluations of rules");
@@ -200,8 +209,9 @@ static void collect(void *owner)
 {
     struct vmalert *v = owner;
     struct vmalert_metrics *m = v->families;
-    struct metric_family *const families[] = {m->alerts_sent, m->alerts_send_errors,
-                                              m->alerts_waiting, m->alerts_put_off};
+    struct metric_family *const families[] = {
+        m->alerts_sent, m->alerts_send_errors, m->alerts_waiting, m->alerts_put_off, m->alerts_held,
+        m->reads,       m->read_errors};
     for (size_t i = 0; i < ARRAY_LEN(families); i++)
         metric_remove_all(families[i]);
     for (size_t i = 0; v->notifiers && i < notifiers_count(v->notifiers); i++) {
@@ -210,6 +220,9 @@ static void collect(void *owner)
         metric_add(metric_get(m->alerts_send_errors, &n->shown), (double)n->stats.errors);
         metric_add(metric_get(m->alerts_waiting, &n->shown), (double)n->queue.waiting.count);
         metric_add(metric_get(m->alerts_put_off, &n->shown), (double)n->stats.put_off);
+        metric_add(metric_get(m->alerts_held, &n->shown), (double)notifier_holds_count(n));
+        metric_add(metric_get(m->reads, &n->shown), (double)n->stats.reads);
+        metric_add(metric_get(m->read_errors, &n->shown), (double)n->stats.read_errors);
     }
     if (v->watch)
         collect_discovery(v);

@@ -195,11 +195,12 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
         F("rule.evalDelay", FLAG_DUR, rule_eval_delay, "30s",
           "How far in the past queries ask, so that slow samples are there"),
         F("rule.keepFiringOnError", FLAG_DUR, rule_failure_hold, "24h0m0s",
-          "How long notifiers are told that alerts go on whose rule cannot be evaluated; 0: they "
-          "are not told, and Alertmanager ends the alerts"),
+          "How long to keep resending firing alerts while their rule cannot be evaluated. An alert "
+          "that another vmalert has resolved stays resolved, if the notifier is Tocsin or allows "
+          "GET /api/v2/alerts; 0: nothing is resent, and the alerts expire"),
         F("rule.keepFiringOnPartialResponse", FLAG_DUR, rule_partial_answer_hold, "10m0s",
-          "How long alerts go on that partial answers of a clustered datasource lack; 0: they end "
-          "at once"),
+          "How long to keep an alert firing while it is missing from partial responses; it is "
+          "resent as with -rule.keepFiringOnError; 0: it resolves at once"),
         F("rule.maxResolveDuration", FLAG_DUR, rule_max_resolve_duration, "0",
           "Upper limit of the time after which Alertmanager resolves an alert by itself; 0: 4 "
           "times "

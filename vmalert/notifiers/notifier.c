@@ -2,10 +2,12 @@
 #include "vmalert/notifiers/notifier.h"
 
 #include "base/core/alloc.h"
+#include "base/service/client_auth.h"
 #include "base/text/shown_url.h"
 #include "base/text/url.h"
 #include "vmalert/notifiers/notifier_body.h"
 #include "vmalert/notifiers/notifier_config.h"
+#include "vmalert/notifiers/notifier_hold.h"
 
 struct notifiers {
     struct env *env;
@@ -50,6 +52,24 @@ void notifier_set_labels(struct notifier *n, const struct label *labels, size_t 
         copies[i] = (struct label){arena_str(mem, labels[i].name), arena_str(mem, labels[i].value)};
     n->opt.labels = copies;
     n->opt.label_count = count;
+}
+
+struct http_header *notifier_headers(const struct notifier *n, const struct group_conf *group,
+                                     struct http_header first, size_t *ret_count)
+{
+    size_t count = 0;
+    struct http_header *headers =
+        mem_array(struct http_header, 2 + n->opt.header_count + group->notifier_header_count);
+    headers[count++] = first;
+    for (size_t i = 0; i < n->opt.header_count; i++)
+        headers_set(headers, &count, n->opt.headers[i].name, n->opt.headers[i].value);
+    for (size_t i = 0; i < group->notifier_header_count; i++) {
+        const struct http_header *h = &group->notifier_headers[i];
+        if (h->name.n)
+            headers_set(headers, &count, h->name, h->value);
+    }
+    *ret_count = count;
+    return headers;
 }
 
 struct notifier *notifier_new(const struct notifier_options *opt, bool show_url, struct err *err)
@@ -279,6 +299,8 @@ static void on_drain_timer(void *owner)
 
 void notifiers_drain(struct notifiers *n, void (*on_drained)(void *owner), void *owner)
 {
+    for (size_t i = 0; i < n->count; i++)
+        notifier_holds_free(n->items[i]);
     n->on_drained = on_drained;
     n->drain_owner = owner;
     n->requests.on_idle = on_idle;

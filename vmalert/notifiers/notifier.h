@@ -13,6 +13,7 @@
 
 struct notifiers;
 struct notifier_config;
+struct notifier_hold;
 
 struct notifier_options {
     str url;
@@ -30,9 +31,10 @@ struct notifier_options {
 };
 
 struct notifier_stats {
-    uint64_t sent, errors;    // in alerts
-    uint64_t put_off;         // alerts for which the queue had no room
-    struct vmrange *duration; // NULL: not observed
+    uint64_t sent, errors;       // in alerts
+    uint64_t put_off;            // alerts for which the queue had no room
+    uint64_t reads, read_errors; // of its active alerts
+    struct vmrange *duration;    // NULL: not observed
 };
 
 struct notifier {
@@ -42,6 +44,9 @@ struct notifier {
     struct notifier_options opt;
     struct notifier_stats stats;
     struct notifier_queue queue;
+    bool accepts_remembered;     // its last response to alerts said so
+    struct notifier_hold *holds; // remembered alerts while it does not; a list
+    mono_ns read_error_logged_at;
     uint64_t bit;                         // of it in sets of notifiers, see alert_due
     char *last_error;                     // heap; NULL: none
     mono_ns failing_since, complained_at; // while there is a last error
@@ -71,6 +76,11 @@ struct notifier *notifiers_at(struct notifiers *n, size_t i);
 struct notifier *notifier_new(const struct notifier_options *opt, bool show_url, struct err *err);
 struct notifier *notifier_ref(struct notifier *n);
 void notifier_unref(struct notifier *n); // NULL is fine
+
+// The headers of a request about that group's alerts: `first`, the notifier's, the group's; a later
+// one replaces an earlier one. Heap, with room for one more; the texts are borrowed.
+struct http_header *notifier_headers(const struct notifier *n, const struct group_conf *group,
+                                     struct http_header first, size_t *ret_count);
 
 // Those that discovery has for it now; copied.
 void notifier_set_labels(struct notifier *n, const struct label *labels, size_t count);

@@ -143,6 +143,7 @@ struct notices *notices_new(struct alert_batch *batch, const struct relabel *rel
                           .files = rule_files_ref(w->group->files),
                           .group = w->group->conf,
                           .trace = w->rule->rule.trace,
+                          .evaluated_at = w->rule->rule.good_at,
                           .count = batch->count};
     for (size_t i = 0; i < batch->count; i++) {
         struct label_list own = {.mem = &batch->mem};
@@ -156,8 +157,16 @@ struct notices *notices_new(struct alert_batch *batch, const struct relabel *rel
         }
         if (labels->count)
             put_alert(&text, due->alert, labels, w, &drafts);
-        n->items[i] = (struct notice){
-            .all = n, .alert = rule_alert_ref(due->alert), .to = due->to, .json.n = text.n - start};
+        n->items[i] = (struct notice){.all = n,
+                                      .alert = rule_alert_ref(due->alert),
+                                      .to = due->to,
+                                      .json.n = text.n - start,
+                                      .end = due->alert->end,
+                                      .episode = due->alert->episode,
+                                      .is_firing = due->alert->state == ALERT_FIRING,
+                                      .is_remembered = due->alert->is_remembered};
+        if (due->alert->is_remembered)
+            n->lifetime = group_alert_lifetime(w->group);
         arena_rewind(&batch->mem, mark);
         if (i == 0) // the others are much like it
             buf_reserve(&text, text.n * (batch->count - 1) / 16 * 17);

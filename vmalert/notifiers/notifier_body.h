@@ -31,6 +31,10 @@ struct notice {
     struct rule_alert *alert; // one reference
     uint64_t to;
     str json; // empty: relabeling left no label; it is counted and not sent
+    // Of the alert, when this was written.
+    time_ns end;
+    uint32_t episode;
+    bool is_firing, is_remembered;
 };
 
 // Immutable and shared by the queues of all notifiers without relabeling of their own.
@@ -39,6 +43,8 @@ struct notices {
     struct rule_files *files;
     const struct group_conf *group; // in `files`; its headers go with them
     struct span_place trace;        // of the evaluation
+    time_ns evaluated_at;           // the rule's good_at
+    dur_ns lifetime;                // of firing alerts; set if a notice is remembered
     char *text;                     // of all
     size_t count;
     struct notice items[];
@@ -50,3 +56,18 @@ struct notices *notices_new(struct alert_batch *batch, const struct relabel *rel
                             const struct alert_writer *w);
 struct notices *notices_ref(struct notices *n);
 void notices_unref(struct notices *n); // NULL is fine
+
+// Does the notice carry a start or resolution that has not been delivered to that notifier?
+static inline bool notice_is_owed(const struct notice *notice, const struct notifier *to)
+{
+    const struct rule_alert *a = notice->alert;
+    return (a->owed_to & to->bit) && notice->episode == a->episode &&
+           notice->is_firing == (a->state == ALERT_FIRING);
+}
+
+// Afterwards the notice is not owed to that notifier.
+static inline void notice_settle(const struct notice *notice, const struct notifier *to)
+{
+    if (notice_is_owed(notice, to))
+        notice->alert->owed_to &= ~to->bit;
+}

@@ -2,8 +2,10 @@
 #include "vmalert/notifiers/notifier_queue.h"
 
 #include "base/core/alloc.h"
-#include "base/service/client_auth.h"
 #include "vmalert/notifiers/notifier_body.h"
+#include "vmalert/notifiers/notifier_hold.h"
+
+#define REMEMBERED_TAIL S(",\"remembered\":true}") // in the place of the closing brace
 
 struct notifier_request {
     struct list link; // in `all`
@@ -43,6 +45,13 @@ static void put_off(struct notifier *n, struct notice *notice)
     n->queue.is_full = true;
 }
 
+// An observed notice is replaced by a remembered one only when it has waited beyond its endsAt.
+static bool outranks(const struct notice *older, const struct notice *newer, struct env *env)
+{
+    return newer->is_remembered && !older->is_remembered &&
+           (!older->is_firing || older->end > env_now(env));
+}
+
 static void put(struct notifier *n, struct notice *notice)
 {
     struct notifier_queue *q = &n->queue;
@@ -52,12 +61,28 @@ static void put(struct notifier *n, struct notice *notice)
         put_off(n, notice);
         return;
     }
+    if (older && outranks(older, notice, q->requests->env)) {
+        notice->alert->missed_by |= n->bit;
+        return;
+    }
     notices_ref(notice->all);
     if (older) {
         map_replace_item(&q->waiting, labels_hash(labels), older, notice);
         notices_unref(older->all);
     } else {
         map_insert(&q->waiting, labels_hash(labels), notice);
+    }
+}
+
+// They come back with their next evaluation.
+static void drop_remembered(struct notifier *n)
+{
+    map_each (struct notice, notice, &n->queue.waiting) {
+        if (!notice->is_remembered)
+            continue;
+        notice->alert->missed_by |= n->bit;
+        map_remove_item(&n->queue.waiting, labels_hash(notice->alert->labels), notice);
+        notices_unref(notice->all);
     }
 }
 
@@ -81,6 +106,18 @@ static bool may_travel_together(const struct notifier_queue *q, const struct not
     return !q->is_apart && (a->group == b->group || !has_headers);
 }
 
+static size_t body_bytes(const struct notice *notice)
+{
+    return notice->json.n + 1 + (notice->is_remembered ? REMEMBERED_TAIL.n : 0);
+}
+
+// A start that was never delivered is a late observation: with the mark it would be ignored where
+// an earlier episode has resolved.
+static bool is_marked(const struct notice *notice, const struct notifier *to)
+{
+    return notice->is_remembered && !(notice->is_firing && notice_is_owed(notice, to));
+}
+
 // From the front, as many as fit into one request.
 static void take_waiting(struct notifier_queue *q, struct notifier_request *r)
 {
@@ -89,7 +126,7 @@ static void take_waiting(struct notifier_queue *q, struct notifier_request *r)
     size_t cap = 0;
     for (size_t at = 0; (notice = map_next(&q->waiting, &at)) != NULL;) {
         const struct notices *first = r->count ? r->told[0]->all : notice->all;
-        bytes += notice->json.n + 1;
+        bytes += body_bytes(notice);
         if (!may_travel_together(q, first, notice->all) ||
             (r->count && bytes > NOTIFIER_BODY_BYTES_MAX))
             return;
@@ -107,7 +144,7 @@ static void put_body(struct buf *b, const struct notifier_request *r)
 {
     size_t bytes = 2;
     for (size_t i = 0; i < r->count; i++)
-        bytes += r->told[i]->json.n + 1;
+        bytes += body_bytes(r->told[i]);
     buf_reserve(b, bytes);
     buf_put_c(b, '[');
     for (size_t i = 0; i < r->count; i++) {
@@ -115,6 +152,10 @@ static void put_body(struct buf *b, const struct notifier_request *r)
         if (json.n && b->n > 1)
             buf_put_c(b, ',');
         buf_put(b, json);
+        if (json.n && is_marked(r->told[i], r->to)) {
+            b->n--;
+            buf_put(b, REMEMBERED_TAIL);
+        }
     }
     buf_put_c(b, ']');
 }
@@ -126,17 +167,9 @@ static void request_start(struct notifier_request *r)
     const struct notifier_options *opt = &r->to->opt;
     const struct group_conf *group = r->told[0]->all->group;
     struct buf body = {0};
-    size_t count = 0;
-    struct http_header *headers =
-        mem_array(struct http_header, 2 + opt->header_count + group->notifier_header_count);
-    headers[count++] = (struct http_header){S("Content-Type"), S("application/json")};
-    for (size_t i = 0; i < opt->header_count; i++)
-        headers_set(headers, &count, opt->headers[i].name, opt->headers[i].value);
-    for (size_t i = 0; i < group->notifier_header_count; i++) {
-        const struct http_header *h = &group->notifier_headers[i];
-        if (h->name.n)
-            headers_set(headers, &count, h->name, h->value);
-    }
+    size_t count;
+    struct http_header *headers = notifier_headers(
+        r->to, group, (struct http_header){S("Content-Type"), S("application/json")}, &count);
     r->span = span_http_begin(r->told[0]->all->trace, S("POST"), headers, &count);
     put_body(&body, r);
     const struct http_request request = {
@@ -201,6 +234,37 @@ static void note_success(struct notifier *n, const struct env *env)
     mem_free(take(&n->last_error));
 }
 
+static bool accepts_remembered(const struct http_response *response)
+{
+    str rest = http_header_find(response->headers, response->header_count, S("Tocsin-Accepts"));
+    for (str word; rest.n;) {
+        str_cut(rest, ',', &word, &rest);
+        if (str_eq(str_trim(word), S("remembered")))
+            return true;
+    }
+    return false;
+}
+
+// Only a success says what the notifier accepts: an error may come from a proxy.
+static void request_succeeded(struct notifier_request *r, const struct http_response *response)
+{
+    struct notifier *n = r->to;
+    bool did_accept = n->accepts_remembered;
+    n->accepts_remembered = accepts_remembered(response);
+    if (did_accept && !n->accepts_remembered)
+        drop_remembered(n);
+    time_ns now = env_now(r->all->env);
+    struct notifier_hold *hold = notifier_hold_find(n, r->told[0]->all);
+    for (size_t i = 0; i < r->count; i++) {
+        const struct notice *notice = r->told[i];
+        if (!notice->is_firing || notice->end > now) // an expired copy starts nothing
+            notice_settle(notice, n);
+        if (hold)
+            notifier_hold_on_delivered(hold, notice);
+    }
+    note_success(n, r->all->env);
+}
+
 static void note_failure(struct notifier *n, struct env *env, const struct err *err)
 {
     mono_ns now = env_mono(env);
@@ -229,7 +293,7 @@ static void tell_again(struct notifier_request *r, bool is_at_once)
         struct notice *notice = r->told[i];
         if (find_waiting(&n->queue, notice->alert->labels))
             continue;
-        if (is_at_once)
+        if (is_at_once && !notice->is_remembered)
             put(n, notice);
         else
             notice->alert->missed_by |= n->bit;
@@ -278,7 +342,7 @@ static void on_response(void *owner, const struct http_response *response, const
     if (n->stats.duration)
         vmrange_observe(n->stats.duration, dur_to_seconds(took));
     if (response && response->status / 100 == 2) {
-        note_success(n, all->env);
+        request_succeeded(r, response);
     } else if (response) {
         err_set(&err, ERR_INVALID, "invalid SC %d from \"%.*s\"; response body: %.*s",
                 response->status, STR(n->shown), STR(response->body));
@@ -299,16 +363,40 @@ static void on_response(void *owner, const struct http_response *response, const
 
 void notifier_queue_put(struct notifier *n, struct notices *notices)
 {
+    struct notifier_hold *hold = notifier_hold_find(n, notices);
     for (size_t i = 0; i < notices->count; i++) {
-        if (notices->items[i].to & n->bit)
-            put(n, &notices->items[i]);
+        struct notice *notice = &notices->items[i];
+        if (!(notice->to & n->bit))
+            continue;
+        bool is_direct = !notice->is_remembered || n->accepts_remembered;
+        if (!is_direct && (notice->is_firing || notice_is_owed(notice, n))) {
+            hold = hold ? hold : notifier_hold_new(n, notices);
+            if (!notifier_hold_put(hold, notice))
+                put_off(n, notice);
+            continue;
+        }
+        if (hold)
+            notifier_hold_remove(hold, notice);
+        if (is_direct)
+            put(n, notice);
     }
+    notifier_queue_send(n);
+}
+
+void notifier_queue_release(struct notifier *n, struct notice *notice)
+{
+    put(n, notice);
+}
+
+void notifier_queue_send(struct notifier *n)
+{
     if (!n->queue.request)
         send_waiting(n);
 }
 
 void notifier_queue_leave(struct notifier *n)
 {
+    notifier_holds_free(n);
     drop_waiting(&n->queue);
     n->queue.requests = NULL;
 }

@@ -9,6 +9,10 @@
 // follows something newer, and nothing is lost. There are no retries besides: an alert that is
 // still worth telling comes back with its next evaluation.
 //
+// A remembered alert (rules/alerting.h) has the member "remembered":true. It waits here if the
+// notifier's last successful response had the header "Tocsin-Accepts: remembered", and goes through
+// notifier_hold.h otherwise.
+//
 // A request carries what waits, of several rules if need be. Should it be refused, one of them may
 // be to blame: each rule's alerts then go in requests of their own until nothing waits any more.
 #pragma once
@@ -28,6 +32,7 @@
 #define NOTIFIER_COMPLAINT_INTERVAL DUR_MINUTES(5)
 
 struct notifier;
+struct notice;
 struct notices;
 struct notifier_request;
 
@@ -51,6 +56,9 @@ struct notifier_queue {
 // Takes those that are for this notifier, each in the place of an older one of the same alert, and
 // sends them as soon as no request is under way.
 void notifier_queue_put(struct notifier *n, struct notices *notices);
+// The same for a held notice, in two steps, so that many share a request.
+void notifier_queue_release(struct notifier *n, struct notice *notice);
+void notifier_queue_send(struct notifier *n);
 // The notifier leaves its set. A request under way comes to its end.
 void notifier_queue_leave(struct notifier *n);
 void notifier_requests_cancel(struct notifier_requests *r);

@@ -68,6 +68,10 @@ static void take_alerts(void *owner, const struct http_exchange *request,
         return;
     }
     check_str(request->path, S("/api/v2/alerts"));
+    if (!str_eq(request->method, S("POST"))) {
+        answer->status = 405;
+        return;
+    }
     const json *list = json_parse(request->body, false, &mem, &err);
     check_err(&err, "");
     json_each (alert, list) {

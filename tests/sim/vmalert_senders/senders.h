@@ -3,5 +3,6 @@
 
 int test_notifiers(void);    // the queue of each
 int test_resend(void);       // a whole vmalert: what comes back with the next evaluation
+int test_remembered(void);   // two of them, while queries fail
 int test_remote_write(void); // no sample is lost to a short outage
 int test_kept(void);         // nor, with a folder, to a long one

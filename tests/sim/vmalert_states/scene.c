@@ -55,7 +55,10 @@ static void take_alerts(void *owner, const struct http_exchange *request,
     struct scene *s = owner;
     struct arena mem = {0};
     struct err err = ERR_INIT;
-    (void)answer;
+    if (!str_eq(request->method, S("POST"))) {
+        answer->status = 405;
+        return;
+    }
     const json *list = json_parse(request->body, false, &mem, &err);
     check_err(&err, "");
     json_each (alert, list) {

@@ -1,0 +1,353 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/notifiers/notifier_hold.h"
+
+#include "base/core/alloc.h"
+#include "vmalert/notifiers/notifier_body.h"
+#include "vmalert/notifiers/notifier_listing.h"
+
+#define DECISIONS_PER_TURN 1024
+
+// What the successful reads have shown of an alert.
+enum held_state {
+    HELD_OURS,      // nothing, or that no other sender refreshes it
+    HELD_REFRESHED, // by another sender
+    HELD_RESOLVED,  // the episode is not active
+};
+
+struct held {
+    struct notice *notice; // the newest; one reference
+    enum held_state state;
+    uint64_t key;           // in listings
+    time_ns observed_until; // an episode that starts after it is a later one
+    time_ns own_end_bound;  // the copies that this vmalert has delivered all end before it
+};
+
+enum read_result {
+    READ_LISTED,
+    READ_FAILED,
+    READ_REJECTED, // the notifier only accepts POST
+};
+
+// A cycle: read, decide on each held alert, wait for the gap. It ends when nothing is held.
+struct notifier_hold {
+    struct notifier_hold *next; // of the notifier
+    struct notifier *notifier;
+    struct env *env;
+    struct rule_files *files;       // one reference
+    const struct group_conf *group; // in `files`: one of those with the hold's headers
+    struct map held;                // by the alert's labels
+    dur_ns lifetime;                // the shortest of the alerts that it has held
+
+    struct timer timer;
+    struct http_call *call;
+    struct listing listing;
+    struct err parse_err;
+    enum read_result result; // of the last read
+    struct map_walk deciding;
+};
+
+static void start_read(void *owner);
+
+// ---- holds -------------------------------------------------------------------------------------
+
+static bool have_same_headers(const struct group_conf *a, const struct group_conf *b)
+{
+    if (a->notifier_header_count != b->notifier_header_count)
+        return false;
+    for (size_t i = 0; i < a->notifier_header_count; i++) {
+        const struct http_header *x = &a->notifier_headers[i], *y = &b->notifier_headers[i];
+        if (!str_eq(x->name, y->name) || !str_eq(x->value, y->value))
+            return false;
+    }
+    return true;
+}
+
+struct notifier_hold *notifier_hold_find(const struct notifier *n, const struct notices *notices)
+{
+    struct notifier_hold *h = n->holds;
+    while (h && !have_same_headers(h->group, notices->group))
+        h = h->next;
+    return h;
+}
+
+static dur_ns lifetime_of(const struct notices *notices)
+{
+    return MAX(notices->lifetime, HOLD_LIFETIME_MIN);
+}
+
+struct notifier_hold *notifier_hold_new(struct notifier *n, const struct notices *notices)
+{
+    struct notifier_hold *h = mem_new(struct notifier_hold);
+    h->next = n->holds;
+    h->notifier = n;
+    h->env = n->queue.requests->env;
+    h->files = rule_files_ref(notices->files);
+    h->group = notices->group;
+    h->lifetime = lifetime_of(notices);
+    h->listing.seed = env_random(h->env);
+    n->holds = h;
+    timer_init(&h->timer, start_read, h);
+    env_timer_after(h->env, &h->timer, 0);
+    return h;
+}
+
+static void held_free(struct notifier_hold *h, struct held *held)
+{
+    map_remove_item(&h->held, labels_hash(held->notice->alert->labels), held);
+    notices_unref(held->notice->all);
+    mem_free(held);
+}
+
+static void hold_free(struct notifier_hold *h)
+{
+    struct notifier_hold **at = &h->notifier->holds;
+    while (*at != h)
+        at = &(*at)->next;
+    *at = h->next;
+    env_timer_cancel(h->env, &h->timer);
+    env_http_cancel(h->env, h->call);
+    map_walk_end(&h->deciding);
+    map_each (struct held, held, &h->held)
+        held_free(h, held);
+    map_done(&h->held);
+    listing_done(&h->listing);
+    rule_files_unref(h->files);
+    mem_free(h);
+}
+
+size_t notifier_holds_count(const struct notifier *n)
+{
+    size_t count = 0;
+    for (const struct notifier_hold *h = n->holds; h; h = h->next)
+        count += h->held.count;
+    return count;
+}
+
+void notifier_holds_free(struct notifier *n)
+{
+    for (struct notifier_hold *h = n->holds, *next; h; h = next) {
+        next = h->next;
+        hold_free(h);
+    }
+}
+
+// ---- held alerts -------------------------------------------------------------------------------
+
+static bool has_labels(const void *item, const void *labels)
+{
+    return ((const struct held *)item)->notice->alert->labels == labels;
+}
+
+static struct held *find_held(const struct notifier_hold *h, const struct notice *notice)
+{
+    const struct labels *labels = notice->alert->labels;
+    return map_find(&h->held, labels_hash(labels), has_labels, labels);
+}
+
+bool notifier_hold_put(struct notifier_hold *h, struct notice *notice)
+{
+    const struct rule_alert *a = notice->alert;
+    struct listed_alert posted; // with the labels that relabeling has left
+    if (!listed_alert_parse(notice->json, h->listing.seed, &posted))
+        return true; // it has left none
+    struct held *held = find_held(h, notice);
+    if (!held && h->held.count >= h->notifier->queue.requests->waiting_max)
+        return false;
+    notices_ref(notice->all);
+    if (held) {
+        notices_unref(held->notice->all);
+    } else {
+        held = mem_new(struct held);
+        held->own_end_bound = notice->is_firing ? notice->end : TIME_MAX;
+        map_insert(&h->held, labels_hash(a->labels), held);
+    }
+    held->notice = notice;
+    held->key = posted.key;
+    held->observed_until = alert_observed_until(a, notice->all->evaluated_at);
+    h->lifetime = MIN(h->lifetime, lifetime_of(notice->all));
+    return true;
+}
+
+void notifier_hold_remove(struct notifier_hold *h, const struct notice *newer)
+{
+    struct held *held = find_held(h, newer);
+    // Two rules can have an alert with the same labels, and one's resolution is not the other's.
+    if (held && (newer->is_firing || held->notice->alert == newer->alert))
+        held_free(h, held);
+}
+
+void notifier_hold_on_delivered(struct notifier_hold *h, const struct notice *notice)
+{
+    struct held *held = find_held(h, notice);
+    if (held)
+        held->own_end_bound = MAX(held->own_end_bound, add_saturated(notice->end, 1));
+}
+
+// ---- deciding ----------------------------------------------------------------------------------
+
+static void learn_from_listing(struct held *held, const struct listed_alert *listed)
+{
+    if (!listed || listed->start > held->observed_until)
+        held->state = HELD_RESOLVED;
+    else
+        held->state = listed->end >= held->own_end_bound ? HELD_REFRESHED : HELD_OURS;
+}
+
+static bool may_extend(const struct held *held, const struct listed_alert *listed, time_ns now)
+{
+    return listed && held->state != HELD_RESOLVED && listed->end < held->notice->end &&
+           sub_saturated(listed->end, now) <= HOLD_EXTEND_WITHIN(held->notice->all->lifetime);
+}
+
+static bool may_extend_unread(const struct notifier_hold *h, const struct held *held, time_ns now)
+{
+    bool is_delivered = held->notice->end < held->own_end_bound;
+    return held->state == HELD_OURS && !is_delivered &&
+           (h->result == READ_REJECTED || now < held->own_end_bound);
+}
+
+static void decide_firing(struct notifier_hold *h, struct held *held,
+                          const struct listed_alert *listed, time_ns now)
+{
+    if (held->notice->end <= now) {
+        held_free(h, held);
+        return;
+    }
+    if (listed)
+        notice_settle(held->notice, h->notifier);
+    bool is_due =
+        h->result == READ_LISTED ? may_extend(held, listed, now) : may_extend_unread(h, held, now);
+    if (is_due || notice_is_owed(held->notice, h->notifier)) {
+        held->state = HELD_OURS;
+        notifier_queue_release(h->notifier, held->notice);
+    }
+}
+
+// If the request fails, the resolution comes back with the next evaluation.
+static void decide_resolved(struct notifier_hold *h, struct held *held)
+{
+    if (held->state != HELD_OURS)
+        notice_settle(held->notice, h->notifier);
+    if (notice_is_owed(held->notice, h->notifier))
+        notifier_queue_release(h->notifier, held->notice);
+    held_free(h, held);
+}
+
+static void decide(struct notifier_hold *h, struct held *held, time_ns now)
+{
+    const struct listed_alert *listed = listing_find(&h->listing, held->key);
+    if (listed && listed->end <= now)
+        listed = NULL;
+    if (h->result == READ_LISTED)
+        learn_from_listing(held, listed);
+    if (held->notice->is_firing)
+        decide_firing(h, held, listed, now);
+    else
+        decide_resolved(h, held);
+}
+
+static void decide_slice(void *owner)
+{
+    struct notifier_hold *h = owner;
+    struct slice slice = slice_begin(h->env, DECISIONS_PER_TURN);
+    time_ns now = env_now(h->env);
+    bool is_over = false;
+    while (!is_over && slice_goes_on(&slice)) {
+        struct held *held = map_walk_next(&h->held, &h->deciding);
+        is_over = !held;
+        if (held)
+            decide(h, held, now);
+    }
+    notifier_queue_send(h->notifier);
+    if (is_over)
+        listing_done(&h->listing);
+    timer_init(&h->timer, is_over ? start_read : decide_slice, h);
+    env_timer_after(h->env, &h->timer, is_over ? HOLD_READ_GAP(h->lifetime) : 0);
+}
+
+// ---- reading -----------------------------------------------------------------------------------
+
+static bool is_rejection(int status)
+{
+    return status == 501 || (status < 500 && status != 408 && status != 429);
+}
+
+static enum read_result result_of(const struct notifier_hold *h,
+                                  const struct http_response *response, const struct err *why,
+                                  struct err *err)
+{
+    if (h->parse_err.code != ERR_NONE || !response) {
+        *err = h->parse_err.code != ERR_NONE ? h->parse_err : *why;
+        return h->parse_err.code == ERR_SYNTAX ? READ_REJECTED : READ_FAILED;
+    }
+    if (response->status != 200) {
+        err_set(err, ERR_INVALID, "status %d", response->status);
+        return is_rejection(response->status) ? READ_REJECTED : READ_FAILED;
+    }
+    if (h->listing.state == LISTING_COMPLETE)
+        return READ_LISTED;
+    err_set(err, ERR_SYNTAX, "the response is empty or incomplete");
+    return h->listing.state == LISTING_BEFORE_ARRAY ? READ_REJECTED : READ_FAILED;
+}
+
+static void note_read_error(const struct notifier_hold *h, const struct err *err)
+{
+    struct notifier *n = h->notifier;
+    mono_ns now = env_mono(h->env);
+    if (n->stats.read_errors++ > 0 && now - n->read_error_logged_at < NOTIFIER_COMPLAINT_INTERVAL)
+        return;
+    n->read_error_logged_at = now;
+    log_printf(&h->env->log, LOG_WARN, LOG_WHERE,
+               "cannot read the active alerts of addr \"%.*s\": %.*s; alerts of rules that cannot "
+               "be evaluated are resent unchecked, and may fire again after another vmalert has "
+               "resolved them; allow GET there, or set -rule.keepFiringOnError=0",
+               STR(n->shown), STR(err_str(err)));
+}
+
+static void on_response(void *owner, const struct http_response *response, const struct err *why)
+{
+    struct notifier_hold *h = owner;
+    struct err err = ERR_INIT;
+    h->call = NULL;
+    h->result = result_of(h, response, why, &err);
+    if (h->result != READ_LISTED) {
+        listing_done(&h->listing);
+        note_read_error(h, &err);
+    }
+    decide_slice(h);
+}
+
+static bool on_piece(void *owner, str piece)
+{
+    struct notifier_hold *h = owner;
+    return listing_parse_piece(&h->listing, piece, &h->parse_err);
+}
+
+static void start_read(void *owner)
+{
+    struct notifier_hold *h = owner;
+    struct notifier *n = h->notifier;
+    if (h->held.count == 0) {
+        hold_free(h);
+        return;
+    }
+    size_t count;
+    struct http_header *headers = notifier_headers(
+        n, h->group, (struct http_header){S("Accept"), S("application/json")}, &count);
+    dur_ns timeout = HOLD_READ_TIMEOUT(h->lifetime);
+    const struct http_request request = {
+        .method = S("GET"),
+        .url = n->url,
+        .headers = headers,
+        .header_count = count,
+        .timeout = n->opt.timeout > 0 ? MIN(timeout, n->opt.timeout) : timeout,
+        .conf = n->opt.conf,
+        .requester = &n->holds,
+        .new_connection = h->result == READ_FAILED,
+        .on_piece = on_piece,
+    };
+    n->stats.reads++;
+    h->parse_err = (struct err)ERR_INIT;
+    h->call = env_http(h->env, &request, on_response, h);
+    mem_free(headers);
+}
