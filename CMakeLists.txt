@@ -10,6 +10,7 @@ option(TOCSIN_FUZZ "Build the libFuzzer targets" OFF)
 option(TOCSIN_COVERAGE "Instrument for gcov" OFF)
 option(TOCSIN_KAFKA "Events to Kafka, if librdkafka's header is found" ON)
 set(TOCSIN_SANITIZE "" CACHE STRING "Value for -fsanitize=")
+set(TOCSIN_DEBUG_LEVEL 1 CACHE STRING "Value for -g: 1 has line numbers, 2 also variables")
 set(TOCSIN_COMMIT "" CACHE STRING "What --version calls the commit; empty: git is asked")
 
 # ---- compiler ------------------------------------------------------------------------------
@@ -18,10 +19,11 @@ set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_CXX_STANDARD 17)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
-set(CMAKE_C_FLAGS_DEBUG "-O1 -g")
-set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g")
-set(CMAKE_C_FLAGS_RELEASE "-O2 -g1") # asserts stay on
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
+foreach(language C CXX) # asserts stay on in every build
+  set(CMAKE_${language}_FLAGS_DEBUG "-O1 -g${TOCSIN_DEBUG_LEVEL}")
+  set(CMAKE_${language}_FLAGS_RELWITHDEBINFO "-O2 -g${TOCSIN_DEBUG_LEVEL}")
+  set(CMAKE_${language}_FLAGS_RELEASE "-O2 -g${TOCSIN_DEBUG_LEVEL}")
+endforeach()
 
 if(NOT CMAKE_C_BYTE_ORDER STREQUAL "LITTLE_ENDIAN")
   message(FATAL_ERROR "Only little-endian machines are supported")

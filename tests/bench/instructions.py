@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Counts instructions on the hot paths of a program (paths.h), and fails if one needs a tenth more than recorded.
 
-The counts are those of the release preset with Debian 12's compiler and libraries on x86-64, on any such machine and
+The counts are those of the opt preset with Debian 12's compiler and libraries on x86-64, on any such machine and
 however busy it is. Elsewhere they are shown and not judged.
 """
 
@@ -42,7 +42,7 @@ def is_comparable() -> bool:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("program", help="paths_alertmanager or paths_vmalert of the release preset")
+    parser.add_argument("program", help="paths_alertmanager or paths_vmalert of the opt preset")
     parser.add_argument("--record", action="store_true", help="make these counts the ones to keep to")
     parser.add_argument("--profiles", metavar="FOLDER", help="keeps them there, for callgrind_annotate")
     options = parser.parse_args()

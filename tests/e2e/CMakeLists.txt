@@ -43,4 +43,4 @@ target_link_options(hanging_disk PRIVATE -fno-sanitize=all)
 target_link_libraries(hanging_disk PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(hanging_disk PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 # This test measures latency, so it starts after the last build.
-set_tests_properties(e2e_responsive PROPERTIES LABELS "e2e;gossip" DEPENDS build_tsan)
+set_tests_properties(e2e_responsive PROPERTIES LABELS "e2e;gossip" DEPENDS build_fuzz)

@@ -15,10 +15,10 @@ function(tocsin_lint name script)
 endfunction()
 
 tocsin_lint(layers check_layers.py)
-tocsin_lint(format check_format.sh)
 tocsin_lint(banned check_banned.sh)
-tocsin_lint(shell check_shell.sh)
-tocsin_lint(python check_python.sh)
+tocsin_lint(format check_format.sh CONFIGURATIONS lint nightly)
+tocsin_lint(shell check_shell.sh CONFIGURATIONS lint nightly)
+tocsin_lint(python check_python.sh CONFIGURATIONS lint nightly)
 tocsin_lint(eslint check_pages.sh eslint CONFIGURATIONS lint nightly)
 tocsin_lint(tsc check_pages.sh tsc CONFIGURATIONS lint nightly)
 tocsin_lint(settings check_settings.py ${CMAKE_BINARY_DIR} CONFIGURATIONS lint nightly)
@@ -37,9 +37,9 @@ function(tocsin_build preset cost)
 endfunction()
 
 tocsin_build(dev 4000)
-tocsin_build(release 3000 paths_alertmanager paths_vmalert sim_alertmanager gossip_lab)
-tocsin_build(fuzz 2000 fuzzers)
-tocsin_build(tsan 1000 unit_base_io)
+tocsin_build(opt 3000 paths_alertmanager paths_vmalert sim_alertmanager gossip_lab)
+tocsin_build(tsan 2000 unit_base_io)
+tocsin_build(fuzz 1000 fuzzers)
 
 # tocsin_preset_test(<test> <preset> [NIGHTLY] COMMAND <word>…): a test of that preset's programs.
 function(tocsin_preset_test name preset)
@@ -55,23 +55,23 @@ function(tocsin_preset_test name preset)
 endfunction()
 
 foreach(program alertmanager vmalert)
-  tocsin_preset_test(instructions_${program} release
-    COMMAND ${CMAKE_SOURCE_DIR}/tests/bench/instructions.py ${builds}/release/bin/paths_${program})
+  tocsin_preset_test(instructions_${program} opt
+    COMMAND ${CMAKE_SOURCE_DIR}/tests/bench/instructions.py ${builds}/opt/bin/paths_${program})
 endforeach()
 
 # Without options the program runs 2,000 seeds.
-tocsin_preset_test(sim_alertmanager_release release COMMAND ${builds}/release/bin/sim_alertmanager)
-tocsin_preset_test(sim_alertmanager_release_long release NIGHTLY
-  COMMAND ${builds}/release/bin/sim_alertmanager --first 2001 --seeds 18000)
+tocsin_preset_test(sim_alertmanager_opt opt COMMAND ${builds}/opt/bin/sim_alertmanager)
+tocsin_preset_test(sim_alertmanager_opt_long opt NIGHTLY
+  COMMAND ${builds}/opt/bin/sim_alertmanager --first 2001 --seeds 18000)
 # Rare interleavings that the first 2,000 seeds do not reach.
-tocsin_preset_test(sim_alertmanager_rare dev
-  COMMAND sh -c "xargs -n 1 $<TARGET_FILE:sim_alertmanager> --seeds 1 --first <tests/sim/alertmanager/rare_seeds.txt")
+tocsin_preset_test(sim_alertmanager_rare opt
+  COMMAND sh -c "xargs -n 1 ${builds}/opt/bin/sim_alertmanager --seeds 1 --first <tests/sim/alertmanager/rare_seeds.txt")
 tocsin_preset_test(sim_alertmanager_long dev NIGHTLY COMMAND sim_alertmanager)
 tocsin_preset_test(sim_vmalert_long dev NIGHTLY COMMAND sim_vmalert)
-tocsin_preset_test(gossip_lab_release release COMMAND ${builds}/release/bin/gossip_lab --quick --check)
-set_property(TEST sim_alertmanager_release sim_alertmanager_release_long sim_alertmanager_long
-  sim_alertmanager_rare sim_vmalert_long gossip_lab_release APPEND PROPERTY LABELS sim)
-set_tests_properties(sim_alertmanager_release PROPERTIES COST 500)
+tocsin_preset_test(gossip_lab_opt opt COMMAND ${builds}/opt/bin/gossip_lab --quick --check)
+set_property(TEST sim_alertmanager_opt sim_alertmanager_opt_long sim_alertmanager_long
+  sim_alertmanager_rare sim_vmalert_long gossip_lab_opt APPEND PROPERTY LABELS sim)
+set_tests_properties(sim_alertmanager_opt PROPERTIES COST 500)
 
 file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/fuzz/fuzz_*.c)
 foreach(source ${fuzzers})
@@ -83,6 +83,6 @@ tocsin_preset_test(tsan tsan COMMAND ${tools}/check_threads.sh)
 set_tests_properties(tsan PROPERTIES COST 500)
 
 # Both make builds of their own.
-tocsin_preset_test(planted_faults release NIGHTLY
+tocsin_preset_test(planted_faults opt NIGHTLY
   COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/alertmanager/planted_faults.py)
 tocsin_preset_test(coverage dev NIGHTLY COMMAND ${tools}/coverage.py)

@@ -1,3 +1,3 @@
 # SPDX-License-Identifier: Apache-2.0
-# Simulated Alertmanager clusters. Most seeds run in the release build: tests/tools/CMakeLists.txt.
+# Simulated Alertmanager clusters. Most seeds run in the `opt` build: tests/tools/CMakeLists.txt.
 tocsin_simulation(alertmanager SEEDS 48 LINK alertmanager_core vmalert_core)
