@@ -137,10 +137,10 @@ static void collect_nflog(struct am *am)
     struct state_metrics *s = &am->metrics->nflog;
     const struct nflog_stats *stats = nflog_stats(am->nflog);
     const struct journal_stats *journal = nflog_journal_stats(am->nflog);
-    set_gc(s, stats->gc_runs, stats->gc_ns);
+    set_gc(s, stats->store.gc_runs, stats->store.gc_ns);
     set_journal(s, journal);
     set_queries(s, stats->queries, stats->query_misses);
-    metric_set(s->propagated, (double)stats->merged);
+    metric_set(s->propagated, (double)stats->store.merged);
     set_own(am->metrics, 0, journal);
 }
 
@@ -151,14 +151,14 @@ static void collect_silences(struct am *am)
     const struct silences_stats *stats = silences_stats(am->silences);
     const struct journal_stats *journal = silences_journal_stats(am->silences);
     size_t by_state[3];
-    set_gc(s, stats->gc_runs, stats->gc_ns);
+    set_gc(s, stats->store.gc_runs, stats->store.gc_ns);
     set_journal(s, journal);
     set_queries(s, stats->queries, stats->query_errors);
-    metric_set(s->propagated, (double)stats->merged);
+    metric_set(s->propagated, (double)stats->store.merged);
     silences_count(am->silences, by_state);
     for (int i = 0; i < 3; i++) {
         metric_set(m->silences_by_state[i], (double)by_state[i]);
-        metric_set(m->silence_sizes[i], (double)stats->stored);
+        metric_set(m->silence_sizes[i], (double)stats->store.count);
     }
     metric_set(m->silence_gc_errors, (double)stats->gc_errors);
     metric_set(m->compile_errors_index, (double)stats->compile_errors_index);

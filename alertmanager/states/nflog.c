@@ -4,19 +4,14 @@
 #include "alertmanager/states/nflog_wire.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
-#include "base/core/map.h"
-#include "base/text/pb.h"
 
 struct nflog {
     struct env *env;
     struct nflog_options opt;
     uint64_t seed;
-    struct map entries; // struct nflog_entry by key
-    struct journal *journal;
-    struct map_walk folding; // into a new snapshot
-    struct arena scratch;    // of one decode or encode
-    struct buf encoded;      // the record being written
-    struct buf framed;       // with its length, for peers
+    struct store store;   // of struct nflog_entry
+    struct arena scratch; // of one decode or encode
+    struct buf encoded;   // the record being written
     struct nflog_stats stats;
 };
 
@@ -45,93 +40,93 @@ static bool entry_has_key(const void *item, const void *k)
 
 static struct nflog_entry *lookup(const struct nflog *log, const struct nflog_key *key)
 {
-    return map_find(&log->entries, key_hash(log, key), entry_has_key, key);
+    return map_find(&log->store.items, key_hash(log, key), entry_has_key, key);
 }
 
-static uint64_t entry_hash(const struct nflog *log, const struct nflog_entry *e)
-{
-    struct nflog_receiver r = nflog_entry_receiver(e);
-    return key_hash(log, &(struct nflog_key){nflog_entry_group_key(e), &r});
-}
+// ---- entries as the store's items ---------------------------------------------------------------
 
-// The entry of that map with the key of e, or NULL.
-static struct nflog_entry *find_same(const struct nflog *log, const struct map *in,
-                                     const struct nflog_entry *e, uint64_t *ret_hash)
+static void *decode(void *owner, str record, struct err *err)
 {
-    struct nflog_receiver r = nflog_entry_receiver(e);
-    *ret_hash = entry_hash(log, e);
-    return map_find(in, *ret_hash, entry_has_key,
-                    &(struct nflog_key){nflog_entry_group_key(e), &r});
-}
-
-static void put(struct nflog *log, uint64_t hash, struct nflog_entry *old,
-                struct nflog_entry *takes)
-{
-    if (old) {
-        map_replace_item(&log->entries, hash, old, takes);
-        log->stats.record_bytes -= old->record_bytes;
-        mem_free(old);
-    } else {
-        map_insert(&log->entries, hash, takes);
-    }
-    log->stats.record_bytes += takes->record_bytes;
-    log->stats.entries = log->entries.count;
-}
-
-static struct nflog_entry *decode(struct nflog *log, str record, struct err *err)
-{
+    struct nflog *log = owner;
     arena_clear(&log->scratch);
     return nflog_entry_decode(record, env_now(log->env), &log->scratch, err);
 }
 
+static struct store_record record_of(const void *item)
+{
+    const struct nflog_entry *e = item;
+    return (struct store_record){nflog_entry_record(e), e->timestamp, e->expires_at};
+}
+
+static uint64_t entry_hash(const void *owner, const void *item)
+{
+    struct nflog_receiver r = nflog_entry_receiver(item);
+    return key_hash(owner, &(struct nflog_key){nflog_entry_group_key(item), &r});
+}
+
+static bool has_same_key(const void *item, const void *other)
+{
+    struct nflog_receiver r = nflog_entry_receiver(other);
+    return entry_has_key(item, &(struct nflog_key){nflog_entry_group_key(other), &r});
+}
+
+static void *put(void *owner, void *old, void *item, enum store_source from)
+{
+    const struct nflog_out *out = &((struct nflog *)owner)->opt.out;
+    const struct nflog_entry *replaced = old;
+    if (from == STORE_FROM_PEER && replaced && replaced->is_own && out->on_own_replaced)
+        out->on_own_replaced(out->owner, replaced, item);
+    mem_free(old);
+    return item;
+}
+
+static void on_merged(void *owner, const void *item)
+{
+    struct nflog *log = owner;
+    const struct nflog_entry *e = item;
+    log->stats.merge_ahead += e->timestamp > add_saturated(env_now(log->env), log->opt.ahead_max);
+    if (log->opt.out.on_merged)
+        log->opt.out.on_merged(log->opt.out.owner, e);
+}
+
+static void remove_entry(void *owner, void *item)
+{
+    (void)owner;
+    mem_free(item);
+}
+
 // ---- life ---------------------------------------------------------------------------------------
-
-// Expired entries are loaded too, and a journal's record counts whether it is expired or not: it
-// may have ended what the snapshot still has.
-static bool nflog_load(void *owner, enum journal_source from, str record, struct err *err)
-{
-    struct nflog *log = owner;
-    struct nflog_entry *e = decode(log, record, err);
-    if (!e)
-        return false;
-    uint64_t hash;
-    struct nflog_entry *old = find_same(log, &log->entries, e, &hash);
-    if (old && from == FROM_JOURNAL && old->timestamp >= e->timestamp)
-        mem_free(e);
-    else
-        put(log, hash, old, e);
-    return true;
-}
-
-static bool nflog_fold_part(void *owner, bool is_first, struct buf *out)
-{
-    struct nflog *log = owner;
-    if (is_first)
-        map_walk_end(&log->folding);
-    return nflog_marshal(log, &log->folding, out);
-}
 
 struct nflog *nflog_new(struct env *env, const struct nflog_options *opt,
                         struct journal_report *report, struct err *err)
 {
+    static const struct store_ops OPS = {
+        .decode = decode,
+        .discard = mem_free,
+        .record = record_of,
+        .hash = entry_hash,
+        .has_same_key = has_same_key,
+        .put = put,
+        .on_merged = on_merged,
+        .remove = remove_entry,
+    };
     struct nflog *log = mem_new(struct nflog);
     log->env = env;
     log->opt = *opt;
-    log->opt.entries_max = opt->entries_max ? opt->entries_max : NFLOG_ENTRIES_MAX;
     log->opt.ahead_max = opt->ahead_max ? opt->ahead_max : NFLOG_AHEAD_MAX;
     log->seed = env_random(env);
-    struct journal_options journal = {
+    const struct store_options store = {
+        .ops = &OPS,
+        .owner = log,
         .path = opt->path,
         .kind = S("nflog"),
         .meanwhile = "a restart may repeat notifications",
-        .hooks = {.load = nflog_load, .marshal = nflog_fold_part, .owner = log},
+        .count_max = opt->entries_max ? opt->entries_max : NFLOG_ENTRIES_MAX,
     };
-    log->journal = journal_open(env, &journal, report, err);
-    if (!log->journal) {
-        nflog_free(log);
-        return NULL;
-    }
-    return log;
+    if (store_open(&log->store, env, &store, &log->stats.store, report, err))
+        return log;
+    nflog_free(log);
+    return NULL;
 }
 
 void nflog_set_out(struct nflog *log, const struct nflog_out *out)
@@ -142,20 +137,16 @@ void nflog_set_out(struct nflog *log, const struct nflog_out *out)
 void nflog_close(struct nflog *log, file_done_fn *on_done, void *owner)
 {
     nflog_gc(log);
-    journal_close(log->journal, on_done, owner);
+    journal_close(log->store.journal, on_done, owner);
 }
 
 void nflog_free(struct nflog *log)
 {
     if (!log)
         return;
-    journal_free(log->journal);
-    map_each (struct nflog_entry, e, &log->entries)
-        mem_free(e);
-    map_done(&log->entries);
+    store_done(&log->store);
     arena_done(&log->scratch);
     buf_done(&log->encoded);
-    buf_done(&log->framed);
     mem_free(log);
 }
 
@@ -166,7 +157,7 @@ const struct nflog_stats *nflog_stats(const struct nflog *log)
 
 const struct journal_stats *nflog_journal_stats(const struct nflog *log)
 {
-    return journal_stats(log->journal);
+    return journal_stats(log->store.journal);
 }
 
 // ---- reading ------------------------------------------------------------------------------------
@@ -198,15 +189,6 @@ void nflog_count_query(struct nflog *log, bool has_entry)
 
 // ---- local writes -------------------------------------------------------------------------------
 
-static void nflog_tell_peers(struct nflog *log, str record)
-{
-    if (!log->opt.out.broadcast)
-        return;
-    buf_clear(&log->framed);
-    pb_put_record(&log->framed, record);
-    log->opt.out.broadcast(log->opt.out.owner, buf_str(&log->framed));
-}
-
 // The step is random, so that two peers that do the same differ.
 static time_ns next_timestamp(struct nflog *log, const struct nflog_write *w, time_ns after)
 {
@@ -221,9 +203,7 @@ const struct nflog_entry *nflog_record(struct nflog *log, const struct nflog_wri
                                        file_done_fn *on_done, void *owner, struct err *err)
 {
     time_ns now = env_now(log->env);
-    struct nflog_key key = {w->group_key, &w->receiver};
-    uint64_t hash = key_hash(log, &key);
-    struct nflog_entry *old = map_find(&log->entries, hash, entry_has_key, &key);
+    const struct nflog_entry *old = lookup(log, &(struct nflog_key){w->group_key, &w->receiver});
     time_ns timestamp = next_timestamp(log, w, old ? MAX(old->timestamp, w->after) : w->after);
     dur_ns lifetime = w->expiry > 0 ? MIN(w->expiry, log->opt.retention) : log->opt.retention;
 
@@ -237,135 +217,39 @@ const struct nflog_entry *nflog_record(struct nflog *log, const struct nflog_wri
     if (!e)
         return NULL;
     e->is_own = true;
-    put(log, hash, old, e);
+    str framed = store_write(&log->store, e);
     log->stats.written++;
-    journal_add(log->journal, record);
-    journal_commit(log->journal, on_done, owner);
-    nflog_tell_peers(log, record);
+    journal_add(log->store.journal, record);
+    journal_commit(log->store.journal, on_done, owner);
+    if (log->opt.out.broadcast)
+        log->opt.out.broadcast(log->opt.out.owner, framed);
     return e;
 }
 
 void nflog_cancel(struct nflog *log, const void *owner)
 {
-    journal_cancel(log->journal, owner);
+    journal_cancel(log->store.journal, owner);
 }
 
-// ---- merging ------------------------------------------------------------------------------------
-
-// Decodes all records into `batch`. Of two with the same key the later one is kept before anything
-// else happens, whatever their timestamps.
-static bool merge_decode(struct nflog *log, str records, struct map *batch, struct err *err)
-{
-    for (;;) {
-        str record;
-        switch (pb_take_record(&records, NFLOG_RECORD_BYTES_MAX, &record, err)) {
-        case PB_END:
-            return true;
-        case PB_MALFORMED:
-            return false;
-        case PB_RECORD:
-            break;
-        }
-        struct nflog_entry *e = decode(log, record, err);
-        if (!e)
-            return false;
-        uint64_t hash;
-        struct nflog_entry *earlier = find_same(log, batch, e, &hash);
-        if (earlier)
-            map_replace_item(batch, hash, earlier, e);
-        else
-            map_insert(batch, hash, e);
-        mem_free(earlier);
-    }
-}
-
-// Last writer wins; of equal timestamps the one that is here stays.
-static bool merge_entry(struct nflog *log, struct nflog_entry *takes, time_ns now)
-{
-    struct nflog_entry *e = takes;
-    uint64_t hash;
-    struct nflog_entry *old = find_same(log, &log->entries, e, &hash);
-    bool is_news = e->expires_at >= now && (!old || old->timestamp < e->timestamp);
-    if (is_news && e->timestamp > NFLOG_TIMESTAMP_MAX) {
-        log->stats.merge_refused++;
-        is_news = false;
-    } else if (is_news && !old && log->entries.count >= log->opt.entries_max) {
-        log->stats.merge_over_limit++;
-        is_news = false;
-    }
-    if (!is_news) {
-        mem_free(e);
-        return false;
-    }
-    log->stats.merge_ahead += e->timestamp > add_saturated(now, log->opt.ahead_max);
-    if (old && old->is_own && log->opt.out.on_own_replaced)
-        log->opt.out.on_own_replaced(log->opt.out.owner, old, e);
-    put(log, hash, old, e);
-    journal_add(log->journal, nflog_entry_record(e));
-    if (log->opt.out.on_merged)
-        log->opt.out.on_merged(log->opt.out.owner, e);
-    return true;
-}
+// ---- merging and upkeep -------------------------------------------------------------------------
 
 bool nflog_merge(struct nflog *log, str records, size_t *ret_changed, struct err *err)
 {
-    *ret_changed = 0;
-    defer(map_done) struct map batch = {0};
-    if (!merge_decode(log, records, &batch, err)) {
-        log->stats.merge_errors++;
-        map_each (struct nflog_entry, e, &batch)
-            mem_free(e);
-        return false;
-    }
-    time_ns now = env_now(log->env);
-    map_each (struct nflog_entry, e, &batch)
-        *ret_changed += merge_entry(log, e, now);
-    log->stats.merged += *ret_changed;
-    if (*ret_changed > 0)
-        journal_commit(log->journal, NULL, NULL);
-    return true;
+    return store_merge(&log->store, records, ret_changed, err);
 }
-
-// ---- upkeep -------------------------------------------------------------------------------------
 
 const struct nflog_entry *nflog_walk(struct nflog *log, struct map_walk *walk)
 {
-    return map_walk_next(&log->entries, walk);
-}
-
-bool nflog_marshal(struct nflog *log, struct map_walk *walk, struct buf *out)
-{
-    for (size_t end = out->n + SNAPSHOT_PART_BYTES; out->n < end && !out->is_full;) {
-        const struct nflog_entry *e = nflog_walk(log, walk);
-        if (!e)
-            return false;
-        pb_put_record(out, nflog_entry_record(e));
-    }
-    return !out->is_full;
+    return map_walk_next(&log->store.items, walk);
 }
 
 size_t nflog_gc(struct nflog *log)
 {
-    time_ns now = env_now(log->env);
-    mono_ns start = env_mono(log->env);
-    size_t removed = 0;
-    map_each (struct nflog_entry, e, &log->entries) {
-        if (e->expires_at > now)
-            continue;
-        map_remove_item(&log->entries, entry_hash(log, e), e);
-        log->stats.record_bytes -= e->record_bytes;
-        mem_free(e);
-        removed++;
-    }
-    log->stats.entries = log->entries.count;
-    log->stats.gc_runs++;
-    log->stats.gc_removed += removed;
-    log->stats.gc_ns += env_mono(log->env) - start;
-    return removed;
+    return store_gc(&log->store);
 }
 
 void nflog_maintain(struct nflog *log, file_done_fn *on_done, void *owner)
 {
     nflog_gc(log);
-    journal_fold(log->journal, on_done, owner);
+    journal_fold(log->store.journal, on_done, owner);
 }

@@ -11,25 +11,22 @@
 // of the notification: decisions about repeating it use that one, so a timestamp from the future
 // doesn't delay them.
 //
-// Durable: each accepted record, own or a peer's, goes to the journal (journal.h).
+// Durable: each accepted record, own or a peer's, goes to the journal (store.h).
 // Thread: core. Memory: 24 bytes of table, a 72-byte head, 8 bytes per alert and the encoded record
 // per entry: less than 300 bytes for one alert with a usual group key.
 // Wire: protobuf MeshEntry (nflog.proto); records are kept as they came, unknown fields included.
 #pragma once
-#include "alertmanager/states/journal.h"
+#include "alertmanager/states/store.h"
 #include "base/core/arena.h"
 #include "base/core/map.h"
 #include "base/env.h"
 
 struct nflog;
 
-#define NFLOG_RECORD_BYTES_MAX   ((size_t)4 << 20) // a longer record is refused, never cut
-#define NFLOG_ENTRIES_MAX        1000000           // default of entries_max
-#define NFLOG_AHEAD_MAX          DUR_MINUTES(5)    // default of ahead_max
+#define NFLOG_ENTRIES_MAX        1000000        // default of entries_max
+#define NFLOG_AHEAD_MAX          DUR_MINUTES(5) // default of ahead_max
 #define NFLOG_STEP_MAX           DUR_MS(1)
 #define NFLOG_AMENDMENT_STEP_MAX DUR_US(1)
-// A timestamp later than this is refused: nothing could ever replace it.
-#define NFLOG_TIMESTAMP_MAX (TIME_MAX - DUR_DAYS(366))
 
 struct nflog_receiver {
     str name;        // in the configuration
@@ -115,18 +112,11 @@ struct nflog_options {
 };
 
 struct nflog_stats {
-    size_t entries;
-    size_t record_bytes;       // of all entries
-    uint64_t queries;          // nflog_count_query
-    uint64_t query_misses;     // upstream counts "not found" as a query error
-    uint64_t written;          // nflog_record
-    uint64_t merged;           // peers' records that changed the log
-    uint64_t merge_errors;     // malformed merges
-    uint64_t merge_ahead;      // merged although more than ahead_max ahead of our clock
-    uint64_t merge_refused;    // timestamp past NFLOG_TIMESTAMP_MAX
-    uint64_t merge_over_limit; // entries_max
-    uint64_t gc_runs, gc_removed;
-    dur_ns gc_ns;
+    struct store_stats store;
+    uint64_t queries;      // nflog_count_query
+    uint64_t query_misses; // upstream counts "not found" as a query error
+    uint64_t written;      // nflog_record
+    uint64_t merge_ahead;  // merged although more than ahead_max ahead of our clock
 };
 
 // Loads what was kept (report: see journal.h; may be NULL). Errors (NULL): ERR_IO, ERR_LIMIT.
@@ -178,9 +168,6 @@ bool nflog_merge(struct nflog *log, str records, size_t *ret_changed, struct err
 
 // Visits all entries, expired ones included, while the log changes; NULL after the last.
 const struct nflog_entry *nflog_walk(struct nflog *log, struct map_walk *walk);
-// Appends the next records of such a walk, a slice of them, each with its length. True: there are
-// more.
-bool nflog_marshal(struct nflog *log, struct map_walk *walk, struct buf *out);
 size_t nflog_gc(struct nflog *log); // removes expired ones; how many
 
 // Garbage collection and a new snapshot: every --data.maintenance-interval.

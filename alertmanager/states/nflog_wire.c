@@ -219,9 +219,9 @@ static struct nflog_entry *entry_make(struct fields *f, str record, time_ns now)
 struct nflog_entry *nflog_entry_decode(str record, time_ns now, struct arena *scratch,
                                        struct err *err)
 {
-    if (record.n > NFLOG_RECORD_BYTES_MAX) {
+    if (record.n > STORE_RECORD_BYTES_MAX) {
         err_set(err, ERR_LIMIT, "entry of %zu bytes exceeds the limit of %zu bytes", record.n,
-                NFLOG_RECORD_BYTES_MAX);
+                STORE_RECORD_BYTES_MAX);
         return NULL;
     }
     struct fields f = {
@@ -419,9 +419,9 @@ bool nflog_write_encode(const struct nflog_write *w, time_ns timestamp, time_ns 
     mesh.entry = &entry;
     mesh.expires_at = &expires;
     size_t bytes = pb_packed_bytes(&mesh);
-    if (bytes > NFLOG_RECORD_BYTES_MAX)
+    if (bytes > STORE_RECORD_BYTES_MAX)
         return err_set(err, ERR_LIMIT, "entry of %zu bytes exceeds the limit of %zu bytes", bytes,
-                       NFLOG_RECORD_BYTES_MAX);
+                       STORE_RECORD_BYTES_MAX);
     pb_pack(&mesh, out);
     return true;
 }

@@ -4,7 +4,6 @@
 #include "alertmanager/states/silence_internal.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
-#include "base/text/pb.h"
 
 // ---- slots --------------------------------------------------------------------------------------
 
@@ -20,48 +19,7 @@ static bool slot_has_id(const void *item, const void *id)
 
 struct silence_slot *silences_slot(const struct silences *s, str id)
 {
-    return map_find(&s->slots, id_hash(s, id), slot_has_id, &id);
-}
-
-static void count_stored(struct silences *s, const struct silence_stored *stored, int by)
-{
-    s->stats.inert += (size_t)(stored->pub.is_inert * by);
-    s->stats.record_bytes += stored->record.n * (size_t)by;
-}
-
-// Puts a silence into the slot of its id; slot NULL: a new one.
-static struct silence_slot *slot_put(struct silences *s, struct silence_slot *slot,
-                                     struct silence_stored *takes)
-{
-    if (!slot) {
-        slot = mem_new(struct silence_slot);
-        slot->serial = ++s->next_serial;
-        slot->stored = takes;
-        map_insert(&s->slots, id_hash(s, takes->pub.id), slot);
-    } else {
-        silence_index_forget(&s->index, slot);
-        count_stored(s, slot->stored, -1);
-        silence_stored_free(slot->stored);
-        slot->stored = takes;
-    }
-    count_stored(s, takes, 1);
-    s->stats.stored = s->slots.count;
-    if (takes->pub.is_inert) {
-        s->stats.compile_errors_load += s->is_loading;
-        s->stats.compile_errors_index += !s->is_loading;
-    }
-    silence_index_changed(&s->index, slot, env_now(s->env));
-    return slot;
-}
-
-static void slot_remove(struct silences *s, struct silence_slot *slot)
-{
-    silence_index_remove(&s->index, slot);
-    map_remove_item(&s->slots, id_hash(s, slot->stored->pub.id), slot);
-    count_stored(s, slot->stored, -1);
-    silence_stored_free(slot->stored);
-    mem_free(slot);
-    s->stats.stored = s->slots.count;
+    return map_find(&s->store.items, id_hash(s, id), slot_has_id, &id);
 }
 
 struct silence_stored *silences_decode(struct silences *s, str record, struct err *err)
@@ -70,57 +28,123 @@ struct silence_stored *silences_decode(struct silences *s, str record, struct er
     return silence_decode(record, &s->scratch, err);
 }
 
+// ---- slots as the store's items -----------------------------------------------------------------
+
+static struct silence_slot *slot_new(struct silence_stored *takes)
+{
+    struct silence_slot *slot = mem_new(struct silence_slot);
+    slot->stored = takes;
+    return slot;
+}
+
+static void slot_free(void *item)
+{
+    struct silence_slot *slot = item;
+    silence_stored_free(slot->stored);
+    mem_free(slot);
+}
+
+static const struct silence *silence_of(const void *item)
+{
+    return &((const struct silence_slot *)item)->stored->pub;
+}
+
+static void *decode(void *owner, str record, struct err *err)
+{
+    struct silence_stored *stored = silences_decode(owner, record, err);
+    return stored ? slot_new(stored) : NULL;
+}
+
+static struct store_record record_of(const void *item)
+{
+    const struct silence_stored *stored = ((const struct silence_slot *)item)->stored;
+    return (struct store_record){stored->record, stored->pub.updated_at, stored->pub.expires_at};
+}
+
+static uint64_t slot_hash(const void *owner, const void *item)
+{
+    return id_hash(owner, silence_of(item)->id);
+}
+
+static bool has_same_id(const void *item, const void *other)
+{
+    return slot_has_id(item, &silence_of(other)->id);
+}
+
+// An id keeps its first slot, to which the index refers.
+static void *put(void *owner, void *old, void *item, enum store_source from)
+{
+    struct silences *s = owner;
+    struct silence_slot *slot = old ? old : item, *fresh = item;
+    if (old) {
+        struct silence_stored *replaced = slot->stored;
+        silence_index_forget(&s->index, slot);
+        s->stats.inert -= replaced->pub.is_inert;
+        slot->stored = fresh->stored;
+        fresh->stored = replaced;
+        slot_free(fresh);
+    } else {
+        slot->serial = ++s->next_serial;
+    }
+    if (slot->stored->pub.is_inert) {
+        s->stats.inert++;
+        s->stats.compile_errors_load += from == STORE_FROM_DISK;
+        s->stats.compile_errors_index += from != STORE_FROM_DISK;
+    }
+    silence_index_changed(&s->index, slot, env_now(s->env));
+    return slot;
+}
+
+static void on_changed(void *owner, const void *item)
+{
+    const struct silences_out *out = &((struct silences *)owner)->opt.out;
+    if (out->on_change)
+        out->on_change(out->owner, silence_of(item));
+}
+
+static void remove_slot(void *owner, void *item)
+{
+    struct silences *s = owner;
+    s->stats.inert -= silence_of(item)->is_inert;
+    s->stats.gc_errors += silence_of(item)->expires_at == TIME_UNSET;
+    silence_index_remove(&s->index, item);
+    slot_free(item);
+}
+
 // ---- life ---------------------------------------------------------------------------------------
-
-// Expired silences are loaded too, and a journal's record counts whether it is expired or not: it
-// may have ended what the snapshot still has.
-static bool silences_load(void *owner, enum journal_source from, str record, struct err *err)
-{
-    struct silences *s = owner;
-    struct silence_stored *stored = silences_decode(s, record, err);
-    if (!stored)
-        return false;
-    struct silence_slot *slot = silences_slot(s, stored->pub.id);
-    if (slot && from == FROM_JOURNAL && slot->stored->pub.updated_at >= stored->pub.updated_at)
-        silence_stored_free(stored);
-    else
-        slot_put(s, slot, stored);
-    return true;
-}
-
-static bool silences_fold_part(void *owner, bool is_first, struct buf *out)
-{
-    struct silences *s = owner;
-    if (is_first)
-        map_walk_end(&s->folding);
-    return silences_marshal(s, &s->folding, out);
-}
 
 struct silences *silences_new(struct env *env, const struct silences_options *opt,
                               struct journal_report *report, struct err *err)
 {
+    static const struct store_ops OPS = {
+        .decode = decode,
+        .discard = slot_free,
+        .record = record_of,
+        .hash = slot_hash,
+        .has_same_key = has_same_id,
+        .put = put,
+        .on_merged = on_changed,
+        .remove = remove_slot,
+    };
     struct silences *s = mem_new(struct silences);
     s->env = env;
     s->opt = *opt;
-    s->opt.stored_max = opt->stored_max ? opt->stored_max : SILENCES_STORED_MAX;
     s->seed = env_random(env);
     silence_index_init(&s->index, s->seed, &s->stats);
     list_init(&s->changes);
-    struct journal_options journal = {
+    const struct store_options store = {
+        .ops = &OPS,
+        .owner = s,
         .path = opt->path,
         .kind = S("silences"),
         .meanwhile =
             "no silence can be made or changed here, and a restart forgets peers' new ones",
-        .hooks = {.load = silences_load, .marshal = silences_fold_part, .owner = s},
+        .count_max = opt->stored_max ? opt->stored_max : SILENCES_STORED_MAX,
     };
-    s->is_loading = true;
-    s->journal = journal_open(env, &journal, report, err);
-    s->is_loading = false;
-    if (!s->journal) {
-        silences_free(s);
-        return NULL;
-    }
-    return s;
+    if (store_open(&s->store, env, &store, &s->stats.store, report, err))
+        return s;
+    silences_free(s);
+    return NULL;
 }
 
 void silences_set_out(struct silences *s, const struct silences_out *out)
@@ -131,22 +155,18 @@ void silences_set_out(struct silences *s, const struct silences_out *out)
 void silences_close(struct silences *s, file_done_fn *on_done, void *owner)
 {
     silences_gc(s);
-    journal_close(s->journal, on_done, owner);
+    journal_close(s->store.journal, on_done, owner);
 }
 
 void silences_free(struct silences *s)
 {
     if (!s)
         return;
-    journal_free(s->journal);
+    store_done(&s->store);
     silences_forget_changes(s);
-    map_each (struct silence_slot, slot, &s->slots)
-        slot_remove(s, slot);
-    map_done(&s->slots);
     silence_index_done(&s->index);
     arena_done(&s->scratch);
     buf_done(&s->encoded);
-    buf_done(&s->framed);
     mem_free(s->muting);
     mem_free(s);
 }
@@ -158,7 +178,7 @@ const struct silences_stats *silences_stats(const struct silences *s)
 
 const struct journal_stats *silences_journal_stats(const struct silences *s)
 {
-    return journal_stats(s->journal);
+    return journal_stats(s->store.journal);
 }
 
 void silences_accept(struct silences *s, struct silence_stored *takes)
@@ -168,138 +188,37 @@ void silences_accept(struct silences *s, struct silence_stored *takes)
         silence_stored_free(takes);
         return;
     }
-    slot_put(s, slot, takes);
-    if (s->opt.out.broadcast) {
-        buf_clear(&s->framed);
-        pb_put_record(&s->framed, takes->record);
-        s->opt.out.broadcast(s->opt.out.owner, buf_str(&s->framed));
-    }
-    if (s->opt.out.on_change)
-        s->opt.out.on_change(s->opt.out.owner, &takes->pub);
+    str id = takes->pub.id, framed = store_write(&s->store, slot_new(takes));
+    if (s->opt.out.broadcast)
+        s->opt.out.broadcast(s->opt.out.owner, framed);
+    on_changed(s, silences_slot(s, id));
 }
 
-// ---- merging ------------------------------------------------------------------------------------
-
-static bool stored_has_id(const void *item, const void *id)
-{
-    return str_eq(((const struct silence_stored *)item)->pub.id, *(const str *)id);
-}
-
-// Decodes all records into `batch`. Of two with the same id the later one is kept before anything
-// else happens, whatever their timestamps.
-static bool merge_decode(struct silences *s, str records, struct map *batch, struct err *err)
-{
-    for (;;) {
-        str record;
-        switch (pb_take_record(&records, SILENCE_RECORD_BYTES_MAX, &record, err)) {
-        case PB_END:
-            return true;
-        case PB_MALFORMED:
-            return false;
-        case PB_RECORD:
-            break;
-        }
-        struct silence_stored *stored = silences_decode(s, record, err);
-        if (!stored)
-            return false;
-        uint64_t hash = id_hash(s, stored->pub.id);
-        struct silence_stored *earlier = map_find(batch, hash, stored_has_id, &stored->pub.id);
-        if (earlier)
-            map_replace_item(batch, hash, earlier, stored);
-        else
-            map_insert(batch, hash, stored);
-        silence_stored_free(earlier);
-    }
-}
-
-// Last writer wins; of equal timestamps the one that is here stays.
-static bool merge_silence(struct silences *s, struct silence_stored *takes, time_ns now)
-{
-    struct silence_stored *stored = takes;
-    struct silence_slot *slot = silences_slot(s, stored->pub.id);
-    bool is_news = stored->pub.expires_at >= now &&
-                   (!slot || slot->stored->pub.updated_at < stored->pub.updated_at);
-    if (is_news && stored->pub.updated_at > SILENCE_UPDATED_AT_MAX) {
-        s->stats.merge_refused++;
-        is_news = false;
-    } else if (is_news && !slot && s->slots.count >= s->opt.stored_max) {
-        s->stats.merge_over_limit++;
-        is_news = false;
-    }
-    if (!is_news) {
-        silence_stored_free(stored);
-        return false;
-    }
-    slot_put(s, slot, stored);
-    journal_add(s->journal, stored->record);
-    if (s->opt.out.on_change)
-        s->opt.out.on_change(s->opt.out.owner, &stored->pub);
-    return true;
-}
+// ---- merging and upkeep -------------------------------------------------------------------------
 
 bool silences_merge(struct silences *s, str records, size_t *ret_changed, struct err *err)
 {
-    *ret_changed = 0;
-    defer(map_done) struct map batch = {0};
-    if (!merge_decode(s, records, &batch, err)) {
-        s->stats.merge_errors++;
-        map_each (struct silence_stored, stored, &batch)
-            silence_stored_free(stored);
-        return false;
-    }
-    time_ns now = env_now(s->env);
-    map_each (struct silence_stored, stored, &batch)
-        *ret_changed += merge_silence(s, stored, now);
-    s->stats.merged += *ret_changed;
-    if (*ret_changed > 0)
-        journal_commit(s->journal, NULL, NULL);
-    return true;
+    return store_merge(&s->store, records, ret_changed, err);
 }
-
-// ---- upkeep -------------------------------------------------------------------------------------
 
 const struct silence *silences_walk(struct silences *s, struct map_walk *walk, str *ret_record)
 {
-    const struct silence_slot *slot = map_walk_next(&s->slots, walk);
+    const struct silence_slot *slot = map_walk_next(&s->store.items, walk);
     if (!slot)
         return NULL;
     *ret_record = slot->stored->record;
     return &slot->stored->pub;
 }
 
-bool silences_marshal(struct silences *s, struct map_walk *walk, struct buf *out)
-{
-    for (size_t end = out->n + SNAPSHOT_PART_BYTES; out->n < end && !out->is_full;) {
-        str record;
-        if (!silences_walk(s, walk, &record))
-            return false;
-        pb_put_record(out, record);
-    }
-    return !out->is_full;
-}
-
 size_t silences_gc(struct silences *s)
 {
-    time_ns now = env_now(s->env);
-    mono_ns start = env_mono(s->env);
-    size_t removed = 0;
-    map_each (struct silence_slot, slot, &s->slots) {
-        time_ns expires_at = slot->stored->pub.expires_at;
-        if (expires_at > now)
-            continue;
-        s->stats.gc_errors += expires_at == TIME_UNSET;
-        slot_remove(s, slot);
-        removed++;
-    }
+    size_t removed = store_gc(&s->store);
     silence_index_sweep(&s->index);
-    s->stats.gc_runs++;
-    s->stats.gc_removed += removed;
-    s->stats.gc_ns += env_mono(s->env) - start;
     return removed;
 }
 
 void silences_maintain(struct silences *s, file_done_fn *on_done, void *owner)
 {
     silences_gc(s);
-    journal_fold(s->journal, on_done, owner);
+    journal_fold(s->store.journal, on_done, owner);
 }

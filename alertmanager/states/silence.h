@@ -9,13 +9,13 @@
 // What peers send is checked before it is evaluated: a silence whose matchers don't compile, or
 // with an empty matcher set, is inert: kept, shown and forwarded, never evaluated.
 //
-// Durable: each accepted record, own or a peer's, goes to the journal (journal.h).
+// Durable: each accepted record, own or a peer's, goes to the journal (store.h).
 //
 // Cost of a check: a label set seen before costs the silences changed since, by version; a new one
 // costs a lookup per label plus the silences that demand no value (matcher_index.h).
 // Thread: core. Wire: protobuf MeshSilence (silence.proto).
 #pragma once
-#include "alertmanager/states/journal.h"
+#include "alertmanager/states/store.h"
 #include "base/core/arena.h"
 #include "base/core/map.h"
 #include "base/env.h"
@@ -24,14 +24,11 @@
 
 struct silences;
 
-#define SILENCE_RECORD_BYTES_MAX ((size_t)4 << 20) // of one from a peer
-#define SILENCES_STORED_MAX      500000            // default of stored_max
-#define SILENCES_CACHE_MAX       2000000           // label sets whose result is remembered
-#define SILENCE_ID_BYTES         36                // of the ids that we give
-#define SILENCE_MATCHERS_MAX     1000              // of all sets of one; more: refused or inert
-#define SILENCE_STEP_MAX         DUR_MS(1)
-// An updated_at later than this is refused: nothing could ever replace it.
-#define SILENCE_UPDATED_AT_MAX (TIME_MAX - DUR_DAYS(366))
+#define SILENCES_STORED_MAX  500000  // default of stored_max
+#define SILENCES_CACHE_MAX   2000000 // label sets whose result is remembered
+#define SILENCE_ID_BYTES     36      // of the ids that we give
+#define SILENCE_MATCHERS_MAX 1000    // of all sets of one; more: refused or inert
+#define SILENCE_STEP_MAX     DUR_MS(1)
 
 struct silence_annotation {
     str key, value;
@@ -84,20 +81,15 @@ struct silences_options {
 };
 
 struct silences_stats {
-    size_t stored; // all states
+    struct store_stats store;
     size_t inert;
-    size_t record_bytes;
     size_t indexed_sets; // matcher sets of those that have not ended
     size_t cached;       // label sets
     uint64_t queries, query_errors;
     uint64_t evaluated; // silences tried against label sets
     uint64_t skipped;   // silences not tried thanks to the cache or the index
-    uint64_t merged, merge_errors;
-    uint64_t merge_refused; // updated_at past SILENCE_UPDATED_AT_MAX
-    uint64_t merge_over_limit;
     uint64_t compile_errors_load, compile_errors_index; // inert ones, by where they came from
-    uint64_t gc_runs, gc_removed, gc_errors;            // error: a record without expires_at
-    dur_ns gc_ns;
+    uint64_t gc_errors;                                 // records without expires_at
 };
 
 // Loads what was kept (report: see journal.h; may be NULL). Errors (NULL): ERR_IO, ERR_LIMIT.
@@ -165,9 +157,6 @@ bool silences_merge(struct silences *s, str records, size_t *ret_changed, struct
 // Visits all silences, expired ones included, with their records, while the store changes; NULL
 // after the last.
 const struct silence *silences_walk(struct silences *s, struct map_walk *walk, str *ret_record);
-// Appends the next records of such a walk, a slice of them, each with its length. True: there are
-// more.
-bool silences_marshal(struct silences *s, struct map_walk *walk, struct buf *out);
 size_t silences_gc(struct silences *s);
 void silences_maintain(struct silences *s, file_done_fn *on_done, void *owner); // GC, snapshot
 

@@ -40,7 +40,7 @@ static void on_durable(void *owner, const struct err *err)
 static void change_start(struct silence_change *c)
 {
     list_append(&c->silences->changes, &c->link);
-    journal_commit(c->silences->journal, on_durable, c);
+    journal_commit(c->silences->store.journal, on_durable, c);
 }
 
 // The record in silences.encoded.
@@ -49,7 +49,7 @@ static const struct silence *change_add(struct silence_change *c)
     struct silence_stored *v = silences_decode(c->silences, buf_str(&c->silences->encoded), NULL);
     assert(v); // we encoded it
     c->versions[c->count++] = v;
-    journal_add(c->silences->journal, v->record);
+    journal_add(c->silences->store.journal, v->record);
     return &v->pub;
 }
 
@@ -60,7 +60,7 @@ void silences_cancel(struct silences *s, const void *owner)
         if (c->owner == owner)
             c->on_done = NULL;
     }
-    journal_cancel(s->journal, owner);
+    journal_cancel(s->store.journal, owner);
 }
 
 void silences_forget_changes(struct silences *s)
@@ -93,7 +93,7 @@ static const struct silence_stored *newest(const struct silences *s, str id)
 
 static size_t count_with_new(const struct silences *s)
 {
-    size_t count = s->slots.count;
+    size_t count = s->store.items.count;
     list_each (node, &s->changes) {
         const struct silence_change *c = list_item(node, struct silence_change, link);
         count += c->count > 0 && !silences_slot(s, c->versions[c->count - 1]->pub.id);
@@ -137,7 +137,7 @@ bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *ow
     const struct silence_slot *slot = silences_slot(s, id);
     bool is_over = slot && slot->stored == old && silence_state(&old->pub, now) == SILENCE_EXPIRED;
     if (is_over) // once more: what the answer promises may not be on the disk yet
-        journal_add(s->journal, old->record);
+        journal_add(s->store.journal, old->record);
     else
         expire(c, old, now);
     change_start(c);
@@ -163,10 +163,10 @@ static bool encode_own(struct silences *s, const struct silence_input *in, str i
                        "silence exceeded maximum size: %zu bytes (limit: %zu bytes)", bytes,
                        bytes_max);
     silence_encode(in, id, &times, &s->scratch, &s->encoded);
-    if (s->encoded.n > SILENCE_RECORD_BYTES_MAX)
+    if (s->encoded.n > STORE_RECORD_BYTES_MAX)
         return err_set(err, ERR_LIMIT,
                        "silence exceeded maximum size: %zu bytes (limit: %zu bytes)", s->encoded.n,
-                       SILENCE_RECORD_BYTES_MAX);
+                       STORE_RECORD_BYTES_MAX);
     return true;
 }
 

@@ -10,15 +10,11 @@ struct silences {
     struct silences_options opt;
     uint64_t seed;
     uint64_t next_serial;
-    struct map slots; // struct silence_slot by id, in order of addition
+    struct store store; // of struct silence_slot
     struct silence_index index;
-    struct list changes; // struct silence_change: on their way to the disk, oldest first
-    struct journal *journal;
-    struct map_walk folding; // into a new snapshot
-    bool is_loading;
+    struct list changes;  // struct silence_change: on their way to the disk, oldest first
     struct arena scratch; // of one decode or encode
     struct buf encoded;   // the record being written
-    struct buf framed;    // with its length, for peers
     str *muting;          // the latest answer of silences_mutes
     size_t muting_cap;
     struct silences_stats stats;

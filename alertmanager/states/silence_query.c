@@ -12,7 +12,7 @@ const struct silence *silences_find(struct silences *s, str id)
 bool silences_mutes(struct silences *s, struct labels *l, struct silence_ids *ret)
 {
     time_ns now = env_now(s->env);
-    silence_index_advance(&s->index, &s->slots, now);
+    silence_index_advance(&s->index, &s->store.items, now);
     time_ns ends_at = now;
     size_t matched;
     struct silence_slot *const *slots = silence_index_match(&s->index, l, &matched);
@@ -56,9 +56,9 @@ static struct silence_slot **query_slots(const struct silences *s, const struct 
 {
     size_t count = 0;
     struct silence_slot **slots =
-        arena_array(mem, struct silence_slot *, q->has_ids ? q->id_count : s->slots.count);
+        arena_array(mem, struct silence_slot *, q->has_ids ? q->id_count : s->store.items.count);
     if (!q->has_ids) {
-        map_each (struct silence_slot, slot, &s->slots)
+        map_each (struct silence_slot, slot, &s->store.items)
             slots[count++] = slot;
         *ret_count = count;
         return slots;
@@ -104,6 +104,6 @@ void silences_count(const struct silences *s, size_t ret[3])
 {
     time_ns now = env_now(s->env);
     ret[SILENCE_ACTIVE] = ret[SILENCE_PENDING] = ret[SILENCE_EXPIRED] = 0;
-    map_each (const struct silence_slot, slot, &s->slots)
+    map_each (const struct silence_slot, slot, &s->store.items)
         ret[silence_state(&slot->stored->pub, now)]++;
 }

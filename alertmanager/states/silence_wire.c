@@ -245,9 +245,9 @@ struct silence_stored *silence_decode(str record, struct arena *scratch, struct 
     }
     modernise(m->silence, scratch);
     size_t bytes = pb_packed_bytes(m);
-    if (bytes > SILENCE_RECORD_BYTES_MAX) {
+    if (bytes > STORE_RECORD_BYTES_MAX) {
         err_set(err, ERR_LIMIT, "silence of %zu bytes exceeds the limit of %zu bytes", bytes,
-                SILENCE_RECORD_BYTES_MAX);
+                STORE_RECORD_BYTES_MAX);
         return NULL;
     }
     return stored_make(m, scratch);

@@ -6,6 +6,7 @@
 #include "alertmanager/states/nflog_wire.h"
 #include "base/text/pb.h"
 #include "tests/support/fake_env.h"
+#include "tests/support/state_records.h"
 
 static void check(bool claim)
 {
@@ -81,7 +82,7 @@ static void compare_with_library(str record)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
 {
     str rest = str_from(bytes, n), record;
-    while (pb_take_record(&rest, NFLOG_RECORD_BYTES_MAX, &record, NULL) == PB_RECORD)
+    while (pb_take_record(&rest, STORE_RECORD_BYTES_MAX, &record, NULL) == PB_RECORD)
         compare_with_library(record);
     struct fake_env fake;
     fake_env_init(&fake);
@@ -91,14 +92,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
     struct err err = ERR_INIT;
     bool is_merged = nflog_merge(log, str_from(bytes, n), &changed, &err);
     check(is_merged == (err.code == ERR_NONE));
-    check(changed == nflog_stats(log)->entries);
+    check(changed == nflog_stats(log)->store.count);
     use_entries(log);
     struct buf ours = {0}, theirs = {0};
-    check(!nflog_marshal(log, &(struct map_walk){0}, &ours));
+    nflog_put_records(log, &ours);
     size_t copied;
     check(nflog_merge(replica, buf_str(&ours), &copied, NULL));
     check(copied == changed);
-    check(!nflog_marshal(replica, &(struct map_walk){0}, &theirs));
+    nflog_put_records(replica, &theirs);
     check(str_eq(buf_str(&ours), buf_str(&theirs)));
     buf_done(&ours);
     buf_done(&theirs);

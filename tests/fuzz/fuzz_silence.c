@@ -3,6 +3,7 @@
 // index answers as trying every silence does.
 #include "alertmanager/states/silence.h"
 #include "tests/support/fake_env.h"
+#include "tests/support/state_records.h"
 
 static void check(bool claim)
 {
@@ -46,12 +47,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
     struct err err = ERR_INIT;
     bool is_merged = silences_merge(s, str_from(bytes, n), &changed, &err);
     check(is_merged == (err.code == ERR_NONE));
-    check(changed == silences_stats(s)->stored);
+    check(changed == silences_stats(s)->store.count);
     struct buf ours = {0}, theirs = {0};
-    check(!silences_marshal(s, &(struct map_walk){0}, &ours));
+    silences_put_records(s, &ours);
     check(silences_merge(replica, buf_str(&ours), &copied, NULL));
     check(copied == changed);
-    check(!silences_marshal(replica, &(struct map_walk){0}, &theirs));
+    silences_put_records(replica, &theirs);
     check(str_eq(buf_str(&ours), buf_str(&theirs)));
 
     struct label_store store;

@@ -38,14 +38,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
     fake_file_set(&fake, "nflog.journal.1", str_slice(input, second, input.n));
     struct journal_report report;
     struct nflog *log = start(&fake, &report);
-    size_t entries = nflog_stats(log)->entries;
+    size_t entries = nflog_stats(log)->store.count;
     nflog_record(log, &(struct nflog_write){.group_key = S("one more")}, NULL, NULL, NULL);
-    bool is_new = nflog_stats(log)->entries > entries;
+    bool is_new = nflog_stats(log)->store.count > entries;
     fake_env_settle(&fake);
     stop(&fake, log);
     log = start(&fake, &report);
     check(report.damage.code == ERR_NONE);
-    check(nflog_stats(log)->entries == entries + is_new);
+    check(nflog_stats(log)->store.count == entries + is_new);
     stop(&fake, log);
     fake_env_done(&fake);
     return 0;

@@ -87,7 +87,7 @@ static void count_slice(void *owner)
         env_timer_after(am->env, &c->timer, 0);
         return;
     }
-    size_t items = alerts_stats(am->alerts).count + silences_stats(am->silences)->stored;
+    size_t items = alerts_stats(am->alerts).count + silences_stats(am->silences)->store.count;
     c->good_until = env_mono(am->env) + CENSUS_GOOD_FOR + (dur_ns)items * CENSUS_GOOD_PER_ITEM;
     tell(c);
 }

@@ -44,7 +44,7 @@ static uint64_t revision_now(const struct pages *p)
 {
     struct am *am = p->am;
     const struct nflog_stats *told = nflog_stats(am->nflog);
-    uint64_t hash = hash_mix(p->census.figures.details, told->written + told->merged);
+    uint64_t hash = hash_mix(p->census.figures.details, told->written + told->store.merged);
     hash = hash_mix(hash, (uint64_t)am->reloaded_at + am->is_reload_ok);
     return hash_mix(hash, count_members(am)) >> 12;
 }

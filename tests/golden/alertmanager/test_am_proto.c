@@ -8,6 +8,7 @@
 #include "gossip/cluster.pb-c.h"
 #include "tests/golden/alertmanager/state_cases.h"
 #include "tests/support/fake_env.h"
+#include "tests/support/state_records.h"
 
 // ---- JSON to messages, by descriptor ------------------------------------------------------------
 
@@ -374,7 +375,7 @@ static const char *check_silences(struct silences *s, const cJSON *want, struct 
             !str_eq(got->created_by, case_get_text(w, "created_by", mem)))
             return case_fail(mem, "author or comment of %s", w->string);
     }
-    return silences_stats(s)->stored == (size_t)cJSON_GetArraySize(want) ? NULL : "too many";
+    return silences_stats(s)->store.count == (size_t)cJSON_GetArraySize(want) ? NULL : "too many";
 }
 
 static const char *run_silences(const cJSON *c, struct fake_env *fake, struct arena *mem)
@@ -387,7 +388,7 @@ static const char *run_silences(const cJSON *c, struct fake_env *fake, struct ar
         why = check_silences(s, case_get(c, "silences"), mem);
     if (!why && case_get(c, "written")) {
         struct buf written = {0};
-        silences_marshal(s, &(struct map_walk){0}, &written);
+        silences_put_records(s, &written);
         why = check_bytes(buf_str(&written), case_get_hex(c, "written", mem), "written", mem);
         buf_done(&written);
     }

@@ -130,7 +130,7 @@ static const char *check_state(const struct story *t, const cJSON *state)
         if (why)
             return why;
     }
-    size_t count = silences_stats(t->silences)->stored;
+    size_t count = silences_stats(t->silences)->store.count;
     return count == (size_t)cJSON_GetArraySize(state) ? NULL : "too many silences";
 }
 

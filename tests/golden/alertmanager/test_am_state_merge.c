@@ -62,7 +62,7 @@ static const char *check_nflog(struct nflog *log, const cJSON *want, time_ns now
             e->expires_at != case_time(c, "expires_at", now))
             return case_fail(mem, "entry %s is missing or differs", c->string);
     }
-    size_t count = nflog_stats(log)->entries, wanted = (size_t)cJSON_GetArraySize(want);
+    size_t count = nflog_stats(log)->store.count, wanted = (size_t)cJSON_GetArraySize(want);
     return count == wanted ? NULL : case_fail(mem, "%zu entries, want %zu", count, wanted);
 }
 
@@ -75,7 +75,7 @@ static const char *check_silences(struct silences *s, const cJSON *want, time_ns
             silence->expires_at != case_time(c, "expires_at", now))
             return case_fail(mem, "silence %s is missing or differs", c->string);
     }
-    size_t count = silences_stats(s)->stored, wanted = (size_t)cJSON_GetArraySize(want);
+    size_t count = silences_stats(s)->store.count, wanted = (size_t)cJSON_GetArraySize(want);
     return count == wanted ? NULL : case_fail(mem, "%zu silences, want %zu", count, wanted);
 }
 

@@ -7,6 +7,7 @@
 #include "base/text/pb.h"
 #include "tests/golden/alertmanager/state_cases.h"
 #include "tests/support/fake_env.h"
+#include "tests/support/state_records.h"
 
 static bool read_binary(const char *name, struct buf *out)
 {
@@ -87,7 +88,7 @@ static void the_log_is_read_and_written_back(void **state)
     size_t count = 0;
     for (const cJSON *r = case_get(f.root, "entries")->child; r; r = r->next, count++)
         check_entry(log, r, &mem);
-    assert_int_equal(nflog_stats(log)->entries, count);
+    assert_int_equal(nflog_stats(log)->store.count, count);
     print_message("nflog-0.25: %zu entries\n", count);
 
     bool is_closed = false;
@@ -158,16 +159,15 @@ static void the_silences_are_read_and_written_back(void **state)
     size_t count = 0;
     for (const cJSON *r = case_get(f.root, "silences")->child; r; r = r->next, count++)
         check_silence(s, r, fake.now, &mem);
-    assert_int_equal(silences_stats(s)->stored, count);
+    assert_int_equal(silences_stats(s)->store.count, count);
     print_message("silences-0.25: %zu silences\n", count);
 
     // Written back, each record is the old one plus the set in today's form.
     struct buf written = {0};
-    silences_marshal(s, &(struct map_walk){0}, &written);
+    silences_put_records(s, &written);
     str stream = buf_str(&written), record;
     for (const cJSON *r = case_get(f.root, "silences")->child; r; r = r->next) {
-        assert_int_equal(pb_take_record(&stream, SILENCE_RECORD_BYTES_MAX, &record, NULL),
-                         PB_RECORD);
+        assert_int_equal(pb_take_record(&stream, STORE_RECORD_BYTES_MAX, &record, NULL), PB_RECORD);
         struct silence_stored *old =
             silence_decode(case_get_hex(r, "message_hex", &mem), &mem, NULL);
         check_str(record, old->record);

@@ -5,6 +5,7 @@
 #include "base/text/pb.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/support/state_records.h"
 
 // A peer: a log, what it has told the others, and which callbacks came.
 struct peer {
@@ -23,7 +24,7 @@ static void peer_broadcast(void *owner, str records)
 
 static void peer_merged(void *owner, const struct nflog_entry *e)
 {
-    assert_in_range(e->record_bytes, 1, NFLOG_RECORD_BYTES_MAX);
+    assert_in_range(e->record_bytes, 1, STORE_RECORD_BYTES_MAX);
     ((struct peer *)owner)->merged++;
 }
 
@@ -264,10 +265,10 @@ static void a_timestamp_that_nothing_could_replace_is_refused(void **state)
     struct peer bad, p;
     peer_init(&bad);
     peer_init(&p);
-    bad.fake.now = NFLOG_TIMESTAMP_MAX + 1;
+    bad.fake.now = STORE_VERSION_MAX + 1;
     peer_write(&bad, S("k"), NULL, 0);
     assert_int_equal(peer_take(&p, buf_str(&bad.sent)), 0);
-    assert_int_equal(nflog_stats(p.log)->merge_refused, 1);
+    assert_int_equal(nflog_stats(p.log)->store.merge_refused, 1);
     peer_done(&bad);
     peer_done(&p);
 }
@@ -302,11 +303,11 @@ static void a_merge_is_all_or_nothing(void **state)
     assert_false(nflog_merge(b.log, buf_str(&a.sent), &changed, &err));
     check_err(&err, "invalid state");
     assert_int_equal(changed, 0);
-    assert_int_equal(nflog_stats(b.log)->entries, 0);
+    assert_int_equal(nflog_stats(b.log)->store.count, 0);
     a.sent.n -= 1;
     assert_false(nflog_merge(b.log, buf_str(&a.sent), &changed, &err));
     check_err(&err, "unexpected EOF");
-    assert_int_equal(nflog_stats(b.log)->merge_errors, 2);
+    assert_int_equal(nflog_stats(b.log)->store.merge_errors, 2);
     a.sent.n -= 2;
     assert_int_equal(peer_take(&b, buf_str(&a.sent)), 2);
     assert_int_equal(b.merged, 2);
@@ -333,7 +334,7 @@ static void merged_records_survive_a_crash_as_they_came(void **state)
     assert_int_equal(e->timestamp, 0); // it had none
     check_str(nflog_entry_record(e), record);
     struct buf all = {0};
-    assert_false(nflog_marshal(p.log, &(struct map_walk){0}, &all));
+    nflog_put_records(p.log, &all);
     check_str(buf_str(&all), buf_str(&stream));
     buf_done(&all);
     buf_done(&stream);
@@ -351,11 +352,11 @@ static void peers_records_are_bounded_own_ones_always_fit(void **state)
         int n = snprintf(key, sizeof(key), "k%d", i);
         peer_write(&a, str_from(key, (size_t)n), NULL, 0);
     }
-    assert_int_equal(nflog_stats(a.log)->entries, 1005);
+    assert_int_equal(nflog_stats(a.log)->store.count, 1005);
     assert_int_equal(peer_take(&b, buf_str(&a.sent)), 1000);
-    assert_int_equal(nflog_stats(b.log)->merge_over_limit, 5);
+    assert_int_equal(nflog_stats(b.log)->store.merge_over_limit, 5);
     peer_write(&b, S("own"), NULL, 0);
-    assert_int_equal(nflog_stats(b.log)->entries, 1001);
+    assert_int_equal(nflog_stats(b.log)->store.count, 1001);
     peer_done(&a);
     peer_done(&b);
 }
@@ -365,7 +366,7 @@ static void an_entry_past_the_limit_is_refused(void **state)
     (void)state;
     struct peer p;
     peer_init(&p);
-    size_t count = NFLOG_RECORD_BYTES_MAX / 10 + 1;
+    size_t count = STORE_RECORD_BYTES_MAX / 10 + 1;
     uint64_t *hashes = test_malloc(count * sizeof(*hashes));
     for (size_t i = 0; i < count; i++)
         hashes[i] = UINT64_MAX - i;
@@ -399,7 +400,7 @@ static void expired_entries_are_served_until_collected(void **state)
     assert_non_null(nflog_find(p.log, S("short"), &RECEIVER));
     assert_int_equal(nflog_gc(p.log), 1);
     assert_null(nflog_find(p.log, S("short"), &RECEIVER));
-    assert_int_equal(nflog_stats(p.log)->record_bytes,
+    assert_int_equal(nflog_stats(p.log)->store.record_bytes,
                      nflog_find(p.log, S("long"), &RECEIVER)->record_bytes);
     nflog_maintain(p.log, peer_answer, &p);
     fake_env_settle(&p.fake);
@@ -475,7 +476,7 @@ static void replicas_converge(void **state)
         for (int round = 0; round < 2; round++) {
             for (int i = 0; i < PEERS; i++) {
                 buf_clear(&full[i]);
-                assert_false(nflog_marshal(peers[i].log, &(struct map_walk){0}, &full[i]));
+                nflog_put_records(peers[i].log, &full[i]);
             }
             for (int i = 0; i < PEERS * PEERS; i++)
                 peer_take(&peers[i % PEERS], buf_str(&full[i / PEERS]));

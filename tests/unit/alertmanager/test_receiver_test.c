@@ -110,7 +110,7 @@ static void nothing_is_kept_of_it(void **state)
     check_reply(&w, 200, "[]\n");
     api_world_ask(&w.api, "GET", "/api/v2/alerts", NULL);
     check_reply(&w, 200, "[]\n");
-    assert_int_equal(nflog_stats(w.api.am->nflog)->entries, 0);
+    assert_int_equal(nflog_stats(w.api.am->nflog)->store.count, 0);
     receiver_world_stop(&w);
 }
 

@@ -6,6 +6,7 @@
 #include "base/text/pb.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/support/state_records.h"
 
 struct peer {
     struct fake_env fake;
@@ -203,7 +204,7 @@ static void ids_are_uuids_of_version_4(void **state)
         for (size_t k = 0; k < p.id.n; k++)
             assert_int_equal(p.id.p[k] == '-', k == 8 || k == 13 || k == 18 || k == 23);
     }
-    assert_int_equal(silences_stats(p.s)->stored, 200); // all differ
+    assert_int_equal(silences_stats(p.s)->store.count, 200); // all differ
     peer_done(&p);
 }
 
@@ -233,7 +234,7 @@ static void a_silence_is_durable_and_told(void **state)
     check_str(s->comment, S("why"));
     assert_int_equal(s->expires_at, s->ends_at + DUR_HOURS(120));
     struct buf all = {0};
-    assert_false(silences_marshal(p.s, &(struct map_walk){0}, &all));
+    silences_put_records(p.s, &all);
     check_str(buf_str(&all), buf_str(&p.sent));
     buf_done(&all);
     peer_done(&p);
@@ -261,7 +262,7 @@ static void what_the_disk_refuses_is_not_in_force(void **state)
     assert_int_equal(p.answers, 5);
     assert_int_equal(p.errors, 4);
     for (int i = 0; i < 2; i++) {
-        assert_int_equal(silences_stats(p.s)->stored, 1);
+        assert_int_equal(silences_stats(p.s)->store.count, 1);
         assert_int_equal(silences_find(p.s, old)->ends_at,
                          silences_find(p.s, old)->starts_at + DUR_HOURS(1));
         assert_int_equal(mute_count(&p, "a=1"), 1);
@@ -335,7 +336,7 @@ static void bad_silences_are_refused_with_upstreams_texts(void **state)
     struct err err = ERR_INIT;
     assert_null(silences_set(p.s, &none, NULL, NULL, &err));
     check_err(&err, "invalid silence: at least one matcher set required");
-    assert_int_equal(silences_stats(p.s)->stored, 1);
+    assert_int_equal(silences_stats(p.s)->store.count, 1);
     fake_env_settle(&p.fake);
     assert_int_equal(p.answers, 1); // refused ones have no callback
     peer_done(&p);
@@ -501,11 +502,11 @@ static void bad_silences_of_peers_are_kept_and_forwarded_but_not_evaluated(void 
     check_str(str_c(silences_find(p.s, S("bad-regex"))->inert_why), S("invalid matcher"));
     check_str(silences_find(p.s, S("bad-regex"))->sets[0].items[0].value, S("("));
     struct buf full = {0};
-    assert_false(silences_marshal(p.s, &(struct map_walk){0}, &full));
+    silences_put_records(p.s, &full);
     assert_int_equal(peer_take(&q, buf_str(&full)), 5);
     fake_env_settle(&p.fake);
     peer_crash(&p);
-    assert_int_equal(silences_stats(p.s)->stored, 5);
+    assert_int_equal(silences_stats(p.s)->store.count, 5);
     assert_int_equal(silences_stats(p.s)->compile_errors_load, 4);
     buf_done(&full);
     buf_done(&records);
@@ -525,7 +526,7 @@ static void a_merge_is_all_or_nothing_and_the_later_double_counts(void **state)
     struct err err = ERR_INIT;
     assert_false(silences_merge(b.s, buf_str(&a.sent), &changed, &err));
     check_err(&err, "invalid state");
-    assert_int_equal(silences_stats(b.s)->stored, 0);
+    assert_int_equal(silences_stats(b.s)->store.count, 0);
     a.sent.n--;
     struct buf both = {0};
     a.fake.now += DUR_SECONDS(1);
@@ -796,7 +797,7 @@ static void a_record_without_expiry_is_an_error_of_the_collection(void **state)
     fake_file_set(&fake, "silences", S("\006\012\004\012\002id"));
     struct silences_options opt = {.path = S("silences"), .retention = DUR_HOURS(1)};
     struct silences *s = silences_new(&fake.env, &opt, NULL, NULL);
-    assert_int_equal(silences_stats(s)->stored, 1);
+    assert_int_equal(silences_stats(s)->store.count, 1);
     assert_int_equal(silences_gc(s), 1);
     assert_int_equal(silences_stats(s)->gc_errors, 1);
     silences_free(s);
