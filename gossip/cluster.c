@@ -32,7 +32,7 @@ static void on_join(void *owner, struct member *m)
 {
     struct cluster *c = owner;
     c->stats.peers_joined++;
-    peers_on_join(c, m);
+    discovery_on_join(c, m);
     members_changed(c);
     log_debug(&c->log, "peer joined", LOG_STR("peer", m->name));
 }
@@ -42,8 +42,8 @@ static void on_leave(void *owner, struct member *m)
     struct cluster *c = owner;
     c->stats.peers_left++;
     outbox_free(m);
-    rest_forget(c, m);
-    peers_on_leave(c, m);
+    anti_entropy_forget(c, m);
+    discovery_on_leave(c, m);
     members_changed(c);
     log_debug(&c->log, "peer left", LOG_STR("peer", m->name));
 }
@@ -86,7 +86,7 @@ static void on_ack(void *owner, uint32_t seq_no)
 
 static bool local_state(void *owner, str remote, struct local_state *ret)
 {
-    return giving_answer(owner, remote, ret);
+    return state_writer_respond(owner, remote, ret);
 }
 
 static bool remote_state(void *owner, str state, struct buf *home, struct member *from)
@@ -170,7 +170,7 @@ static bool cluster_start(struct cluster *c, const struct cluster_options *optio
     str bind_host;
     struct addr bind, advertise;
     if (!options_take(c, options, err) || !options_bind(c, &bind_host, &bind, err) ||
-        !options_advertise(c, &advertise, err) || !peers_init(c, options, err))
+        !options_advertise(c, &advertise, err) || !discovery_init(c, options, err))
         return false;
     uint16_t port = advertise.port; // given, or 0
     if (!advertise.ip_bytes && addr_is_unspecified(&bind) &&
@@ -196,14 +196,14 @@ struct cluster *cluster_new(struct env *env, const struct cluster_options *optio
     c->env = env;
     c->log = log_with(&env->log, LOG_C("component", "cluster"));
     list_init(&c->watches);
-    list_init(&c->peers.failed);
-    list_init(&c->peers.dials);
+    list_init(&c->discovery.failed);
+    list_init(&c->discovery.dials);
     timer_init(&c->notify_timer, notify, c);
     timer_init(&c->settle_timer, settle_poll, c);
     timer_init(&c->leave_timer, leave_step, c);
-    giving_init(c);
+    state_writer_init(c);
     merges_init(c);
-    rest_init(c);
+    anti_entropy_init(c);
     catch_up_init(c);
     parcels_init(c);
     if (cluster_start(c, options, err))
@@ -221,10 +221,10 @@ void cluster_free(struct cluster *c)
     env_timer_cancel(c->env, &c->leave_timer);
     catch_up_done(c);
     parcels_done(c);
-    rest_done(c);
-    giving_done(c);
+    anti_entropy_done(c);
+    state_writer_done(c);
     merges_done(c);
-    peers_done(c);
+    discovery_done(c);
     for (size_t i = 0; c->swim && i < c->swim->members.count; i++)
         outbox_free(c->swim->members.items[i]);
     swim_free(c->swim);
@@ -238,7 +238,7 @@ void cluster_free(struct cluster *c)
 
 void cluster_join(struct cluster *c)
 {
-    peers_join(c);
+    discovery_join(c);
 }
 
 // ---- settling ------------------------------------------------------------------------------
@@ -273,8 +273,8 @@ static void settle_poll(void *owner)
         return;
     }
     size_t count = members_live_count(&c->swim->members);
-    if (c->settle_ok >= SETTLE_OK_POLLS && c->peers.joins_pending == 0 &&
-        list_is_empty(&c->merges.queue) && !rest_is_awaited(c)) {
+    if (c->settle_ok >= SETTLE_OK_POLLS && c->discovery.joins_pending == 0 &&
+        list_is_empty(&c->merges.queue) && !anti_entropy_is_awaited(c)) {
         log_info(&c->log, "gossip settled; proceeding", LOG_DUR("elapsed", elapsed));
         become_ready(c);
         return;
@@ -336,7 +336,7 @@ void cluster_leave(struct cluster *c, dur_ns timeout,
     c->on_left = on_done;
     c->left_owner = owner;
     c->leave_deadline = add_saturated(env_mono(c->env), timeout);
-    peers_stop(c);
+    discovery_stop(c);
     env_timer_cancel(c->env, &c->settle_timer);
     env_timer_after(c->env, &c->leave_timer, 0);
     swim_leave(c->swim);
@@ -437,7 +437,7 @@ const struct cluster_stats *cluster_stats(struct cluster *c)
     st->position = cluster_position(c);
     st->health_score = s->awareness;
     st->messages_queued = s->user_queue.count + c->parcels.count;
-    st->failed_peers = c->peers.failed_count;
+    st->failed_peers = c->discovery.failed_count;
     st->messages_sent[CLUSTER_UPDATE] = s->user_sent;
     st->messages_sent_bytes[CLUSTER_UPDATE] = s->user_sent_bytes;
     st->messages_pruned = s->user_queue.pruned;

@@ -14,8 +14,8 @@
 #include "base/core/waiter.h"
 #include "base/env.h"
 #include "gossip/channel.h"
-#include "gossip/tls_config.h"
-#include "gossip/transport.h"
+#include "gossip/membership/tls_config.h"
+#include "gossip/membership/transport.h"
 
 struct cluster;
 

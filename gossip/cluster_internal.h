@@ -14,8 +14,8 @@
 //   direct.c    words for members like us
 #pragma once
 #include "gossip/cluster.h"
-#include "gossip/envelope.h"
-#include "gossip/swim.h"
+#include "gossip/membership/swim.h"
+#include "gossip/replication/envelope.h"
 
 #define PEERS_REFRESH_INTERVAL DUR_SECONDS(15)
 #define PEERS_SEEK_INTERVAL    DUR_SECONDS(2) // while we are alone or names are unknown at start
@@ -72,7 +72,7 @@ struct ages { // of the records of a channel
     size_t room;                 // for some of the next class
 };
 
-struct giving {
+struct state_writer {
     struct list wishes; // struct local_state, the first is being fulfilled
     struct timer timer;
     uint64_t last_number;
@@ -86,12 +86,12 @@ struct giving {
     struct summary summary;
 };
 
-void giving_init(struct cluster *c);
-void giving_done(struct cluster *c);
+void state_writer_init(struct cluster *c);
+void state_writer_done(struct cluster *c);
 // True: the bytes are there. False: the waiter will be told.
-bool giving_add(struct cluster *c, struct local_state *wish);
+bool state_writer_add(struct cluster *c, struct local_state *wish);
 // The same, for a member that has sent this state; what it asks for there is the wish.
-bool giving_answer(struct cluster *c, str remote, struct local_state *wish);
+bool state_writer_respond(struct cluster *c, str remote, struct local_state *wish);
 
 // ---- merges.c ------------------------------------------------------------------------------
 
@@ -109,7 +109,7 @@ bool merges_add(struct cluster *c, str full_state, struct buf *home);
 
 // ---- rest.c --------------------------------------------------------------------------------
 
-struct rest {
+struct anti_entropy {
     struct member *from;           // who is asked; NULL: nobody
     struct session *asking;        // the question, or NULL
     struct local_state own;        // becomes `ours`
@@ -120,12 +120,13 @@ struct rest {
     struct timer retry_timer;
 };
 
-void rest_init(struct cluster *c);
-void rest_done(struct cluster *c);
-void rest_take_extras(struct cluster *c, str full_state);
-void rest_continue(struct cluster *c); // another state has been merged
-void rest_forget(struct cluster *c, struct member *m);
-bool rest_is_awaited(const struct cluster *c); // somebody has records that we have never asked for
+void anti_entropy_init(struct cluster *c);
+void anti_entropy_done(struct cluster *c);
+void anti_entropy_take_extras(struct cluster *c, str full_state);
+void anti_entropy_continue(struct cluster *c); // another state has been merged
+void anti_entropy_forget(struct cluster *c, struct member *m);
+bool anti_entropy_is_awaited(
+    const struct cluster *c); // somebody has records that we have never asked for
 
 // ---- catch_up.c ----------------------------------------------------------------------------
 
@@ -228,7 +229,7 @@ struct dial {
     struct timer deadline;   // of a last call
 };
 
-struct peers {
+struct discovery {
     struct peer_host **hosts;
     size_t host_count;
     struct peer_search *searches;
@@ -248,13 +249,13 @@ struct peers {
     bool is_joining;
 };
 
-bool peers_init(struct cluster *c, const struct cluster_options *options, struct err *err);
-void peers_stop(struct cluster *c); // cancels everything
-void peers_done(struct cluster *c);
-void peers_join(struct cluster *c);
-void peers_on_join(struct cluster *c, const struct member *m);
-void peers_on_leave(struct cluster *c, const struct member *m);
-bool peers_have_unlike(const struct cluster *c); // an address that is not loopback
+bool discovery_init(struct cluster *c, const struct cluster_options *options, struct err *err);
+void discovery_stop(struct cluster *c); // cancels everything
+void discovery_done(struct cluster *c);
+void discovery_join(struct cluster *c);
+void discovery_on_join(struct cluster *c, const struct member *m);
+void discovery_on_leave(struct cluster *c, const struct member *m);
+bool discovery_have_unlike(const struct cluster *c); // an address that is not loopback
 
 // ---- cluster.c -----------------------------------------------------------------------------
 
@@ -269,12 +270,12 @@ struct cluster {
     struct channel *channels[CLUSTER_CHANNELS_MAX];
     size_t channel_count;
     uint64_t update_serial; // of the latest channel_broadcast
-    struct giving giving;
+    struct state_writer state_writer;
     struct merges merges;
-    struct rest rest;
+    struct anti_entropy anti_entropy;
     struct catch_up catch_up;
     struct parcels parcels;
-    struct peers peers;
+    struct discovery discovery;
 
     struct list watches;
     struct timer notify_timer; // calls to watches, from the event loop

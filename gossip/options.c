@@ -2,8 +2,8 @@
 // The options of a cluster: defaults, checks, and what follows from them: name and addresses.
 #include "base/core/alloc.h"
 #include "base/text/unicode.h"
-#include "gossip/advertise.h"
 #include "gossip/cluster_internal.h"
+#include "gossip/membership/advertise.h"
 
 struct cluster_options cluster_options_default(void)
 {
@@ -174,7 +174,8 @@ bool advertise_find(struct cluster *c, str bind_host, struct addr *ret, struct e
 
 void advertise_warn(struct cluster *c, const struct addr *advertise)
 {
-    if (!peers_have_unlike(c) || (!addr_is_unspecified(advertise) && !addr_is_loopback(advertise)))
+    if (!discovery_have_unlike(c) ||
+        (!addr_is_unspecified(advertise) && !addr_is_loopback(advertise)))
         return;
     defer(buf_done) struct buf addr = {0};
     buf_put_ip(&addr, advertise);

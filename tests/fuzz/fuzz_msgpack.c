@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Any bytes as each of the messages: what is accepted, written and read again, is the same.
-#include "gossip/packet.h"
+#include "gossip/membership/packet.h"
 
 #include "base/text/msgpack.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Any bytes as a push/pull body: coming in pieces it is found complete when the whole is; what is
 // accepted, written and read again, is the same; so are the parts of its user state.
-#include "gossip/envelope.h"
-#include "gossip/packet.h"
-#include "gossip/summary.h"
+#include "gossip/membership/packet.h"
+#include "gossip/replication/envelope.h"
+#include "gossip/replication/summary.h"
 #include "tests/unit/gossip/pushpull_put.h"
 
 static void check_user_state(str state)

@@ -4,9 +4,9 @@
 // on to nothing.
 #include "base/core/alloc.h"
 #include "base/core/timer.h"
-#include "gossip/tls_config.h"
-#include "gossip/tls_frame.h"
-#include "gossip/transport.h"
+#include "gossip/membership/tls_config.h"
+#include "gossip/membership/tls_frame.h"
+#include "gossip/membership/transport.h"
 
 struct stream {
     struct stream_events events;

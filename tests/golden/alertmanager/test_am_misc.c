@@ -5,8 +5,8 @@
 #include "base/text/assets.h"
 #include "base/text/encode.h"
 #include "base/text/yaml/yaml_types.h"
-#include "gossip/advertise.h"
-#include "gossip/tls_frame.h"
+#include "gossip/membership/advertise.h"
+#include "gossip/membership/tls_frame.h"
 #include "tests/golden/alertmanager/am_cases.h"
 
 static size_t left_out;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cluster's own messages among the protobuf cases.
-#include "gossip/envelope.h"
+#include "gossip/replication/envelope.h"
 #include "tests/support/cases.h"
 
 static size_t count;

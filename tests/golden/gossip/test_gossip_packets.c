@@ -3,7 +3,7 @@
 // would be the sender, building it again gives the same bytes.
 #include "base/core/hash.h"
 #include "base/text/cursor.h"
-#include "gossip/envelope.h"
+#include "gossip/replication/envelope.h"
 #include "tests/support/cases.h"
 #include "tests/unit/gossip/pushpull_put.h"
 #include "tests/unit/gossip/still.h"

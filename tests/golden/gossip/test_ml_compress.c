@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/hash.h"
 #include "base/text/lzw.h"
-#include "gossip/packet.h"
+#include "gossip/membership/packet.h"
 #include "tests/support/cases.h"
 
 // hex, or {repeat: [hex, n]}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text/encode.h"
-#include "gossip/keyring.h"
+#include "gossip/membership/keyring.h"
 #include "tests/support/cases.h"
 
 static const char *run_pad(const cJSON *c, struct arena *mem)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gossip/packet.h"
+#include "gossip/membership/packet.h"
 #include "tests/support/cases.h"
 
 static str hex_of(const cJSON *v, struct arena *mem)

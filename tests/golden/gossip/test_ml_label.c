@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gossip/packet.h"
+#include "gossip/membership/packet.h"
 #include "tests/support/cases.h"
 
 static const char *run_remove(const cJSON *c, struct arena *mem)

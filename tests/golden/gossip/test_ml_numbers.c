@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <math.h>
 
-#include "gossip/broadcast.h"
-#include "gossip/member.h"
-#include "gossip/suspicion.h"
+#include "gossip/membership/broadcast.h"
+#include "gossip/membership/member.h"
+#include "gossip/membership/suspicion.h"
 #include "tests/support/cases.h"
 
 static size_t skipped; // what is not a choice here: other bounds, taking over a dead member's name

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text/cursor.h"
-#include "gossip/broadcast.h"
+#include "gossip/membership/broadcast.h"
 #include "tests/support/cases.h"
 
 struct finished {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The TLS transport against somebody who writes frames by hand: good, bad, cut and endless ones.
 #include "base/core/alloc.h"
-#include "gossip/tls_config.h"
-#include "gossip/tls_frame.h"
-#include "gossip/transport.h"
+#include "gossip/membership/tls_config.h"
+#include "gossip/membership/tls_frame.h"
+#include "gossip/membership/transport.h"
 #include "tests/sim/sim_env.h"
 #include "tests/support/check.h"
 

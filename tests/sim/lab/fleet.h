@@ -6,7 +6,7 @@
 // by polling: times are those of the events themselves.
 #pragma once
 #include "gossip/cluster.h"
-#include "gossip/swim.h"
+#include "gossip/membership/swim.h"
 #include "tests/sim/sim_env.h"
 
 #define FLEET_MEMBERS_MAX 512

@@ -6,7 +6,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/rand.h"
-#include "gossip/broadcast.h"
+#include "gossip/membership/broadcast.h"
 
 #define TICK_S    0.2
 #define FANOUT    3

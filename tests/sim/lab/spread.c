@@ -3,7 +3,7 @@
 // laboratory takes no part in push/pull.
 #include <math.h>
 
-#include "gossip/swim.h"
+#include "gossip/membership/swim.h"
 #include "tests/sim/lab/lab.h"
 #include "tests/sim/lab/model.h"
 

@@ -4,7 +4,7 @@
 #pragma once
 #include "base/core/alloc.h"
 #include "base/core/rand.h"
-#include "gossip/swim.h"
+#include "gossip/membership/swim.h"
 
 struct stream {
     const struct stream_events *events;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gossip/broadcast.h"
+#include "gossip/membership/broadcast.h"
 
 #include "base/core/rand.h"
 #include "tests/support/check.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gossip/keyring.h"
+#include "gossip/membership/keyring.h"
 
 #include "tests/support/check.h"
 #include "tests/unit/gossip/pushpull_put.h"

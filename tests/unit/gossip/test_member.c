@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gossip/member.h"
+#include "gossip/membership/member.h"
 
 #include "tests/support/check.h"
 #include "tests/unit/gossip/still.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gossip/packet.h"
+#include "gossip/membership/packet.h"
 
-#include "gossip/envelope.h"
+#include "gossip/replication/envelope.h"
 #include "tests/support/check.h"
 #include "tests/unit/gossip/pushpull_put.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gossip/summary.h"
+#include "gossip/replication/summary.h"
 
 #include "base/core/alloc.h"
 #include "base/core/rand.h"
-#include "gossip/envelope.h"
+#include "gossip/replication/envelope.h"
 #include "tests/support/check.h"
 
 // ---- on the wire ---------------------------------------------------------------------------

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What one member does with what it is told, message by message, with the time in the test's hands.
-#include "gossip/advertise.h"
+#include "gossip/membership/advertise.h"
 #include "tests/support/check.h"
 #include "tests/unit/gossip/pushpull_put.h"
 #include "tests/unit/gossip/still.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gossip/tls_config.h"
+#include "gossip/membership/tls_config.h"
 
 #include "tests/support/check.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gossip/tls_frame.h"
+#include "gossip/membership/tls_frame.h"
 
 #include "tests/support/check.h"
 

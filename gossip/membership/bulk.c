@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "gossip/membership/bulk.h"
+
+#include "base/core/alloc.h"
+#include "base/text/lzw.h"
+#include "gossip/membership/packet.h"
+
+// The worker touches only these bytes, the result and the keys; the rest is the core thread's.
+struct bulk {
+    enum bulk_kind kind;
+    struct buf head;
+    struct buf home; // of the bytes
+    str bytes;
+    struct buf label;
+    struct keyring *keyring; // a reference, or NULL
+    struct nonce nonce;
+    struct buf result;
+    struct err err;
+    bulk_fn *on_done; // NULL: cancelled
+    void *owner;
+};
+
+static void pack(str message, const struct keyring *keyring, struct nonce nonce, str label,
+                 struct buf *out)
+{
+    if (!keyring) {
+        compress_put(out, message);
+        return;
+    }
+    defer(buf_done) struct buf packed = {0};
+    compress_put(&packed, message);
+    keyring_seal_stream(keyring, nonce, buf_str(&packed), label, out);
+}
+
+static void work(struct bulk *b)
+{
+    str label = buf_str(&b->label);
+    switch (b->kind) {
+    case BULK_PACK:
+        buf_put(&b->head, b->bytes);
+        pack(buf_str(&b->head), b->keyring, b->nonce, label, &b->result);
+        return;
+    case BULK_OPEN:
+        keyring_open_stream(b->keyring, b->bytes, label, &b->result, &b->err);
+        return;
+    case BULK_UNPACK:
+        lzw_decode(b->bytes, &b->result, &b->err);
+        return;
+    }
+}
+
+// The input goes here too: giving back megabytes takes milliseconds.
+static void bulk_run(void *job)
+{
+    struct bulk *b = job;
+    work(b);
+    buf_done(&b->head);
+    buf_done(&b->home);
+}
+
+static void bulk_done(void *job)
+{
+    struct bulk *b = job;
+    if (b->on_done)
+        b->on_done(b->owner, &b->result, &b->err);
+    buf_done(&b->label);
+    buf_done(&b->result);
+    keyring_unref(b->keyring);
+    mem_free(b);
+}
+
+struct bulk *bulk_start(struct env *env, const struct bulk_input *in, bulk_fn *on_done, void *owner)
+{
+    struct bulk *b = mem_new(struct bulk);
+    b->kind = in->kind;
+    b->result.max = in->kind == BULK_PACK ? 0 : STREAM_BYTES_MAX;
+    b->on_done = on_done;
+    b->owner = owner;
+    b->home = *in->takes;
+    *in->takes = (struct buf){0};
+    b->bytes = in->bytes;
+    buf_put(&b->head, in->head);
+    buf_put(&b->label, in->label);
+    if (in->keyring)
+        b->keyring = keyring_ref(in->keyring);
+    if (in->keyring && in->kind == BULK_PACK)
+        b->nonce = nonce_new(env);
+    env_work(env, WORK_BULK, bulk_run, bulk_done, b);
+    return b;
+}
+
+void bulk_cancel(struct bulk *b)
+{
+    if (b)
+        b->on_done = NULL;
+}
+
+void bulk_pack(struct env *env, str message, const struct keyring *keyring, str label,
+               struct buf *out)
+{
+    pack(message, keyring, keyring ? nonce_new(env) : (struct nonce){{0}}, label, out);
+}

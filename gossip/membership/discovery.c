@@ -1,0 +1,571 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finding the others: the peer list is looked up again and again, because pods come late and move;
+// addresses that failed are tried until they have failed for too long.
+#include "base/core/alloc.h"
+#include "gossip/cluster_internal.h"
+#include "gossip/membership/advertise.h"
+
+static void discovery_refresh(void *owner);
+static void discovery_reconnect(void *owner);
+
+// ---- life ----------------------------------------------------------------------------------
+
+#define JOIN_ERRORS_BYTES_MAX ((size_t)16 << 10)
+
+static void join_failed(struct cluster *c, const char *what, str peer, const struct err *err)
+{
+    struct discovery *p = &c->discovery;
+    p->join_error_count++;
+    if (p->join_errors.n < JOIN_ERRORS_BYTES_MAX)
+        buf_printf(&p->join_errors, "\t* failed to %s %.*s: %.*s\n", what, STR(peer),
+                   STR(err_str(err)));
+}
+
+static struct peer_host *host_add(struct cluster *c, str text)
+{
+    struct discovery *p = &c->discovery;
+    struct peer_host *h = mem_zalloc(sizeof(*h) + text.n + 1);
+    if (text.n)
+        memcpy(h->bytes, text.p, text.n);
+    h->cluster = c;
+    h->text = str_from(h->bytes, text.n);
+    p->hosts = mem_resize(p->hosts, p->host_count + 1, sizeof(*p->hosts));
+    p->hosts[p->host_count++] = h;
+    return h;
+}
+
+static void host_free(struct peer_host *h)
+{
+    env_resolve_cancel(h->cluster->env, h->query);
+    mem_free(h->addrs);
+    mem_free(h);
+}
+
+static bool host_parse(struct peer_host *h, struct err *err)
+{
+    struct addr literal;
+    if (!hostport_split(h->text, &h->host, &h->port, err)) {
+        h->is_literal = h->is_looked_up = true;
+        if (str_find_str(err_str(err), S(": invalid port")) == STR_NONE)
+            return err_wrap(err, "split host/port for peer %.*s", STR(h->text));
+        join_failed(h->cluster, "resolve", h->text, err); // as a name that nobody knows
+        err_clear(err);
+        return true;
+    }
+    h->is_literal = addr_parse_ip(h->host, &literal);
+    if (!h->is_literal)
+        return true;
+    literal.port = h->port;
+    h->addrs = mem_new(struct addr);
+    h->addrs[0] = addr_normal(literal);
+    h->addr_count = 1;
+    h->is_looked_up = true;
+    return true;
+}
+
+bool discovery_init(struct cluster *c, const struct cluster_options *options, struct err *err)
+{
+    struct discovery *p = &c->discovery;
+    list_init(&p->failed);
+    list_init(&p->dials);
+    timer_init(&p->refresh_timer, discovery_refresh, c);
+    timer_init(&p->reconnect_timer, discovery_reconnect, c);
+    if (options->peer_count > CLUSTER_PEERS_MAX)
+        return err_set(err, ERR_LIMIT, "resolve peers: more than %d peers", CLUSTER_PEERS_MAX);
+    p->searches = arena_array(&c->mem, struct peer_search, options->search_count);
+    p->search_count = options->search_count;
+    for (size_t i = 0; i < p->search_count; i++)
+        p->searches[i].text = arena_str(&c->mem, options->searches[i]);
+    for (size_t i = 0; i < options->peer_count; i++) {
+        if (!host_parse(host_add(c, options->peers[i]), err))
+            return err_wrap(err, "resolve peers");
+    }
+    return true;
+}
+
+static void dial_free(struct dial *d)
+{
+    struct discovery *p = &d->cluster->discovery;
+    p->dials_under_way -= d->session != NULL;
+    p->dial_count--;
+    session_cancel(d->session);
+    env_timer_cancel(d->cluster->env, &d->deadline);
+    list_remove(&d->link);
+    mem_free(d);
+}
+
+void discovery_stop(struct cluster *c)
+{
+    struct discovery *p = &c->discovery;
+    env_timer_cancel(c->env, &p->refresh_timer);
+    env_timer_cancel(c->env, &p->reconnect_timer);
+    for (size_t i = 0; i < p->host_count; i++) {
+        env_resolve_cancel(c->env, p->hosts[i]->query);
+        p->hosts[i]->query = NULL;
+    }
+    while (!list_is_empty(&p->dials))
+        dial_free(list_item(p->dials.next, struct dial, link));
+}
+
+static void failed_free(struct cluster *c, struct failed_peer *f)
+{
+    list_remove(&f->link);
+    c->discovery.failed_count--;
+    mem_free(f);
+}
+
+void discovery_done(struct cluster *c)
+{
+    discovery_stop(c);
+    while (!list_is_empty(&c->discovery.failed))
+        failed_free(c, list_item(c->discovery.failed.next, struct failed_peer, link));
+    for (size_t i = 0; i < c->discovery.host_count; i++)
+        host_free(c->discovery.hosts[i]);
+    mem_free(c->discovery.hosts);
+    buf_done(&c->discovery.join_errors);
+}
+
+// ---- addresses -----------------------------------------------------------------------------
+
+static bool is_own_addr(const struct cluster *c, const struct addr *a)
+{
+    struct addr self = addr_normal(c->swim->self->addr);
+    struct addr bound = addr_normal(c->swim->transport->bound);
+    if (addr_eq(a, &self) || addr_eq(a, &bound))
+        return true;
+    if (a->port != bound.port || !addr_is_unspecified(&bound))
+        return false;
+    for (size_t i = 0; i < c->options.interface_count; i++) {
+        struct addr own = addr_normal(c->options.interfaces[i].addr);
+        own.port = a->port;
+        if (addr_eq(a, &own))
+            return true;
+    }
+    return addr_is_loopback(a);
+}
+
+bool discovery_have_unlike(const struct cluster *c)
+{
+    for (size_t i = 0; i < c->discovery.host_count; i++) {
+        const struct peer_host *h = c->discovery.hosts[i];
+        if (h->is_literal ? h->addr_count && !addr_is_loopback(&h->addrs[0])
+                          : !str_eq(h->host, S("localhost")))
+            return true;
+    }
+    return c->discovery.search_count > 0;
+}
+
+static struct failed_peer *failed_find(const struct cluster *c, const struct addr *a)
+{
+    list_each (node, &c->discovery.failed) {
+        struct failed_peer *f = list_item(node, struct failed_peer, link);
+        if (addr_eq(&f->addr, a))
+            return f;
+    }
+    return NULL;
+}
+
+static void failed_add(struct cluster *c, const struct addr *a)
+{
+    struct discovery *p = &c->discovery;
+    if (failed_find(c, a) || members_find_addr(&c->swim->members, a))
+        return;
+    if (p->failed_count >= CLUSTER_PEERS_MAX)
+        failed_free(c, list_item(p->failed.next, struct failed_peer, link));
+    struct failed_peer *f = mem_new(struct failed_peer);
+    f->addr = *a;
+    f->since = env_mono(c->env);
+    list_append(&p->failed, &f->link);
+    p->failed_count++;
+}
+
+static void failed_remove(struct cluster *c, const struct addr *a)
+{
+    struct failed_peer *f = failed_find(c, a);
+    if (f)
+        failed_free(c, f);
+}
+
+// The address counts, whatever name lives there now: a restart under another name is no failure.
+void discovery_on_join(struct cluster *c, const struct member *m)
+{
+    struct addr a = addr_normal(m->addr);
+    failed_remove(c, &a);
+}
+
+void discovery_on_leave(struct cluster *c, const struct member *m)
+{
+    struct addr a = addr_normal(m->addr);
+    if (m->state == MEMBER_DEAD && m != c->swim->self)
+        failed_add(c, &a);
+}
+
+// ---- exchanging states ---------------------------------------------------------------------
+
+static void log_join_errors(struct cluster *c)
+{
+    struct discovery *p = &c->discovery;
+    defer(buf_done) struct buf text = {0};
+    buf_printf(&text, "%zu error%s occurred:\n", p->join_error_count,
+               p->join_error_count == 1 ? "" : "s");
+    buf_put(&text, buf_str(&p->join_errors));
+    buf_put_c(&text, '\n');
+    log_warn(&c->log, "failed to join cluster", LOG_STR("err", buf_str(&text)));
+    log_info(&c->log, "will retry joining cluster",
+             LOG_DUR("interval", c->options.reconnect_interval));
+    log_warn(&c->env->log, "unable to join gossip mesh", LOG_STR("err", buf_str(&text)));
+}
+
+static void join_ended(struct cluster *c)
+{
+    struct discovery *p = &c->discovery;
+    assert(p->joins_pending > 0);
+    if (--p->joins_pending > 0 || !p->is_joining)
+        return;
+    p->is_joining = false;
+    if (p->joins_succeeded == 0 && p->join_error_count > 0)
+        log_join_errors(c);
+    else
+        log_debug(&c->log, "joined cluster", LOG_INT("peers", p->joins_succeeded));
+    buf_done(&p->join_errors);
+}
+
+static void dial_count(struct cluster *c, const struct dial *d, const struct err *err)
+{
+    bool is_good = err->code == ERR_NONE;
+    defer(buf_done) struct buf addr = {0};
+    buf_put_addr(&addr, &d->addr);
+    switch (d->purpose) {
+    case DIAL_JOIN:
+        c->discovery.joins_succeeded += is_good;
+        if (!is_good)
+            join_failed(c, "join", buf_str(&addr), err);
+        return;
+    case DIAL_REFRESH:
+        c->stats.refresh_join += is_good;
+        c->stats.refresh_join_failed += !is_good;
+        log_debug(&c->log, "refresh", LOG_STR("result", is_good ? S("success") : S("failure")),
+                  LOG_STR("addr", buf_str(&addr)), LOG_ERR(err));
+        return;
+    case DIAL_RECONNECT:
+        c->stats.reconnections += is_good;
+        c->stats.reconnections_failed += !is_good;
+        log_debug(&c->log, "reconnect", LOG_STR("result", is_good ? S("success") : S("failure")),
+                  LOG_STR("addr", buf_str(&addr)), LOG_ERR(err));
+        return;
+    case DIAL_LAST_CALL:
+        return;
+    }
+}
+
+static void dials_pump(struct cluster *c);
+static void last_call_failed(void *owner);
+
+static void dial_done(void *owner, const struct err *err)
+{
+    struct dial *d = owner;
+    struct cluster *c = d->cluster;
+    bool is_join = d->purpose == DIAL_JOIN;
+    d->session = NULL;
+    c->discovery.dials_under_way--;
+    if (d->purpose == DIAL_LAST_CALL && err->code != ERR_NONE) {
+        last_call_failed(d);
+        return;
+    }
+    dial_count(c, d, err);
+    if (err->code == ERR_NONE) // whoever answered there is known now, under whatever address
+        failed_remove(c, &d->addr);
+    dial_free(d);
+    if (is_join)
+        join_ended(c);
+    dials_pump(c);
+}
+
+static void dials_pump(struct cluster *c)
+{
+    struct discovery *p = &c->discovery;
+    list_each (node, &p->dials) {
+        struct dial *d = list_item(node, struct dial, link);
+        if (p->dials_under_way >= DIALS_MAX)
+            return;
+        if (d->session)
+            continue;
+        d->session = swim_pushpull(c->swim, &d->addr, true, dial_done, d);
+        p->dials_under_way++;
+    }
+}
+
+static struct dial *dial_find(const struct cluster *c, const struct addr *to)
+{
+    list_each (node, &c->discovery.dials) {
+        struct dial *d = list_item(node, struct dial, link);
+        if (addr_eq(&d->addr, to))
+            return d;
+    }
+    return NULL;
+}
+
+// All at the same time: an address that does not answer delays nobody.
+static void discovery_dial(struct cluster *c, const struct addr *to, enum dial_purpose purpose)
+{
+    struct discovery *p = &c->discovery;
+    if (dial_find(c, to) || p->dial_count >= (size_t)2 * CLUSTER_PEERS_MAX)
+        return;
+    struct dial *d = mem_new(struct dial);
+    *d = (struct dial){.cluster = c, .addr = *to, .purpose = purpose};
+    timer_init(&d->deadline, last_call_failed, d);
+    if (purpose == DIAL_LAST_CALL)
+        env_timer_after(c->env, &d->deadline, CLUSTER_LAST_CALL);
+    list_append(&p->dials, &d->link);
+    p->dial_count++;
+    p->joins_pending += purpose == DIAL_JOIN;
+    dials_pump(c);
+}
+
+// ---- looking up ----------------------------------------------------------------------------
+
+// At first everybody is exchanged with; later only addresses that are not members' and that the
+// reconnect loop does not care for already.
+static void host_dial_addrs(struct cluster *c, const struct peer_host *h, bool is_first)
+{
+    for (size_t i = 0; i < h->addr_count; i++) {
+        const struct addr *a = &h->addrs[i];
+        if (is_own_addr(c, a))
+            continue;
+        if (is_first) {
+            failed_add(c, a);
+            discovery_dial(c, a, DIAL_JOIN);
+        } else if (!members_find_addr(&c->swim->members, a) && !failed_find(c, a)) {
+            discovery_dial(c, a, DIAL_REFRESH);
+        }
+    }
+}
+
+static void host_answered(void *owner, const struct dns_record *records, size_t count,
+                          const struct err *err)
+{
+    struct peer_host *h = owner;
+    struct cluster *c = h->cluster;
+    bool is_first = h->is_awaited;
+    h->is_awaited = false;
+    h->query = NULL;
+    if (err->code != ERR_NONE && is_first)
+        join_failed(c, "resolve", h->text, err);
+    else if (err->code != ERR_NONE)
+        log_debug(&c->log, "cannot resolve peer", LOG_STR("peer", h->text), LOG_ERR(err));
+    count = MIN(count, PEER_ADDRS_MAX);
+    if (err->code == ERR_NONE && count > 0) { // otherwise the last good answer stays
+        h->addrs = mem_resize(h->addrs, count, sizeof(*h->addrs));
+        for (size_t i = 0; i < count; i++) {
+            h->addrs[i] = addr_normal(records[i].addr);
+            h->addrs[i].port = h->port;
+        }
+        h->addr_count = count;
+    }
+    h->is_looked_up = true;
+    host_dial_addrs(c, h, is_first);
+    if (is_first)
+        join_ended(c);
+}
+
+static void host_seek(struct peer_host *h, bool is_first)
+{
+    if (h->is_literal) {
+        host_dial_addrs(h->cluster, h, is_first);
+        return;
+    }
+    h->is_awaited |= is_first;
+    h->cluster->discovery.joins_pending += is_first;
+    if (!h->query)
+        h->query = env_resolve(h->cluster->env, h->host, DNS_ADDR,
+                               h->cluster->options.peers_resolve_timeout, host_answered, h);
+}
+
+// Soon again while we are alone or a name is not known yet: at a rollout the names come one by one.
+static dur_ns refresh_interval(const struct cluster *c)
+{
+    bool is_seeking = members_live_count(&c->swim->members) < 2;
+    for (size_t i = 0; i < c->discovery.host_count; i++)
+        is_seeking |= c->discovery.hosts[i]->addr_count == 0;
+    bool is_early = env_mono(c->env) - c->discovery.joined_at < PEERS_SEEK_TIME;
+    return is_seeking && is_early ? PEERS_SEEK_INTERVAL : PEERS_REFRESH_INTERVAL;
+}
+
+static void discovery_refresh(void *owner)
+{
+    struct cluster *c = owner;
+    struct discovery *p = &c->discovery;
+    env_timer_after(c->env, &p->refresh_timer, refresh_interval(c));
+    for (size_t i = 0; i < p->host_count; i++)
+        host_seek(p->hosts[i], false);
+}
+
+void discovery_join(struct cluster *c)
+{
+    struct discovery *p = &c->discovery;
+    p->joined_at = env_mono(c->env);
+    p->is_joining = true;
+    p->joins_pending = p->search_count + 1; // and ourselves, lest it end while it begins
+    for (size_t i = 0; i < p->host_count; i++)
+        host_seek(p->hosts[i], true);
+    join_ended(c);
+    if (p->host_count + p->search_count > 0)
+        env_timer_after(c->env, &p->refresh_timer, refresh_interval(c));
+    env_timer_after(c->env, &p->reconnect_timer, c->options.reconnect_interval);
+}
+
+// ---- what searches find --------------------------------------------------------------------
+
+// They may have heard from us of somebody whom their own search never named, and so never misses.
+static void tell_newcomers(struct cluster *c)
+{
+    for (size_t i = 0; i < c->swim->members.count; i++) {
+        const struct member *m = c->swim->members.items[i];
+        struct addr its = addr_normal(m->addr);
+        bool is_new = env_mono(c->env) - m->state_change < PEERS_SEEK_INTERVAL;
+        if (m != c->swim->self && m->state == MEMBER_ALIVE && is_new)
+            discovery_dial(c, &its, DIAL_REFRESH);
+    }
+}
+
+static void last_call_failed(void *owner)
+{
+    struct dial *d = owner;
+    struct cluster *c = d->cluster;
+    struct addr addr = d->addr;
+    bool may_be_slow = d->session != NULL;
+    dial_free(d);
+    failed_remove(c, &addr);
+    swim_give_up(c->swim, &addr);
+    if (may_be_slow) // then it learns what we think of it, and refutes that
+        discovery_dial(c, &addr, DIAL_REFRESH);
+    tell_newcomers(c);
+    discovery_refresh(c); // a successor may have been refused for its name
+    dials_pump(c);
+}
+
+static bool is_named(const struct discovery *p, const struct addr *a)
+{
+    for (size_t i = 0; i < p->host_count; i++) {
+        for (size_t j = 0; j < p->hosts[i]->addr_count; j++) {
+            if (addr_eq(&p->hosts[i]->addrs[j], a))
+                return true;
+        }
+    }
+    return false;
+}
+
+// A label that was taken from a living pod must not split the cluster: members are asked first.
+static void addr_forget(struct cluster *c, const struct addr *a)
+{
+    if (is_own_addr(c, a) || is_named(&c->discovery, a))
+        return;
+    struct dial *d = dial_find(c, a);
+    if (d && d->purpose == DIAL_JOIN)
+        join_ended(c);
+    if (d)
+        dial_free(d);
+    failed_remove(c, a);
+    if (members_find_addr(&c->swim->members, a))
+        discovery_dial(c, a, DIAL_LAST_CALL);
+    else
+        swim_give_up(c->swim, a);
+}
+
+static void host_forget(struct cluster *c, size_t index)
+{
+    struct discovery *p = &c->discovery;
+    struct peer_host *h = p->hosts[index];
+    p->hosts[index] = p->hosts[--p->host_count];
+    for (size_t i = 0; i < h->addr_count; i++)
+        addr_forget(c, &h->addrs[i]);
+    if (h->is_awaited)
+        join_ended(c);
+    host_free(h);
+}
+
+static void host_found(struct cluster *c, const struct peer_search *search, str text)
+{
+    struct err err = ERR_INIT;
+    for (size_t i = 0; i < c->discovery.host_count; i++) {
+        if (c->discovery.hosts[i]->search == search && str_eq(c->discovery.hosts[i]->text, text))
+            return;
+    }
+    struct peer_host *h = host_add(c, text);
+    h->search = search;
+    if (host_parse(h, &err))
+        host_seek(h, !search->has_told);
+    else
+        log_warn(&c->log, "cannot resolve peer", LOG_STR("peer", text), LOG_ERR(&err));
+}
+
+void cluster_found_peers(struct cluster *c, size_t index, const str *peers, size_t count)
+{
+    struct discovery *p = &c->discovery;
+    struct peer_search *search = &p->searches[index];
+    if (c->is_leaving)
+        return;
+    if (count > PEER_ADDRS_MAX)
+        log_warn(&c->log, "too many peers were found: the others are left out",
+                 LOG_STR("peer", search->text), LOG_INT("max", PEER_ADDRS_MAX));
+    search->found_count = count = MIN(count, PEER_ADDRS_MAX);
+    for (size_t i = p->host_count; i-- > 0;) {
+        bool stays = p->hosts[i]->search != search;
+        for (size_t j = 0; j < count && !stays; j++)
+            stays = str_eq(peers[j], p->hosts[i]->text);
+        if (!stays)
+            host_forget(c, i);
+    }
+    for (size_t i = 0; i < count; i++)
+        host_found(c, search, peers[i]);
+    if (!search->has_told)
+        join_ended(c);
+    search->has_told = true;
+    dials_pump(c);
+}
+
+// ---- failed peers --------------------------------------------------------------------------
+
+static void discovery_reconnect(void *owner)
+{
+    struct cluster *c = owner;
+    mono_ns now = env_mono(c->env);
+    env_timer_after(c->env, &c->discovery.reconnect_timer, c->options.reconnect_interval);
+    list_each_safe (node, &c->discovery.failed) {
+        struct failed_peer *f = list_item(node, struct failed_peer, link);
+        if (now - f->since > c->options.reconnect_timeout) {
+            defer(buf_done) struct buf addr = {0};
+            buf_put_addr(&addr, &f->addr);
+            log_debug(&c->log, "failed peer has timed out", LOG_STR("addr", buf_str(&addr)));
+            failed_free(c, f);
+        } else {
+            discovery_dial(c, &f->addr, DIAL_RECONNECT);
+        }
+    }
+}
+
+const struct cluster_absent *cluster_absent_peers(const struct cluster *c, struct arena *mem,
+                                                  size_t *ret_count)
+{
+    const struct discovery *p = &c->discovery;
+    struct cluster_absent *absent = arena_array(
+        mem, struct cluster_absent, p->failed_count + p->host_count + p->search_count + 1);
+    size_t count = 0;
+    list_each (node, &p->failed) {
+        const struct failed_peer *f = list_item(node, struct failed_peer, link);
+        defer(buf_done) struct buf addr = {0};
+        buf_put_addr(&addr, &f->addr);
+        absent[count++] = (struct cluster_absent){arena_str(mem, buf_str(&addr)), f->since};
+    }
+    for (size_t i = 0; i < p->host_count; i++) {
+        const struct peer_host *h = p->hosts[i];
+        if (h->is_looked_up && h->addr_count == 0)
+            absent[count++] = (struct cluster_absent){arena_str(mem, h->text), p->joined_at};
+    }
+    for (size_t i = 0; i < p->search_count; i++) {
+        if (p->searches[i].has_told && p->searches[i].found_count == 0)
+            absent[count++] = (struct cluster_absent){p->searches[i].text, p->joined_at};
+    }
+    *ret_count = count;
+    return absent;
+}

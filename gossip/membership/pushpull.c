@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+// Full-state exchange: with a random member now and then, and at once with a member that came or
+// came back, so that what it missed does not have to wait.
+#include "base/core/alloc.h"
+#include "gossip/membership/swim.h"
+
+#define SYNC_DELAY       DUR_MS(500)    // lets the joiner's own exchange come first
+#define SYNC_SPACING     DUR_SECONDS(5) // between two attempts with one member
+#define SUSPECT_PATIENCE DUR_SECONDS(1)
+
+static void pushpull_tick(void *owner);
+static void sync_tick(void *owner);
+
+void pushpull_init(struct swim *s)
+{
+    timer_init(&s->pushpull_timer, pushpull_tick, s);
+    timer_init(&s->sync_timer, sync_tick, s);
+}
+
+// Staggered, so that nodes started together do not all exchange at the same time.
+void pushpull_start(struct swim *s)
+{
+    dur_ns interval = s->options.pushpull_interval;
+    dur_ns delay = (dur_ns)env_random_below(s->env, (uint64_t)interval);
+    env_timer_after(s->env, &s->pushpull_timer, add_saturated(delay, interval));
+    env_timer_after(s->env, &s->sync_timer, SYNC_DELAY);
+}
+
+void pushpull_stop(struct swim *s)
+{
+    env_timer_cancel(s->env, &s->pushpull_timer);
+    env_timer_cancel(s->env, &s->sync_timer);
+}
+
+static void pushpull_done(void *owner, const struct err *err)
+{
+    struct swim *s = owner;
+    if (err->code != ERR_NONE)
+        log_debug(&s->log, "Push/Pull with a member failed", LOG_ERR(err));
+}
+
+// One exchange at a time with each member, and none soon after one that took long: large states
+// would leave no time for anything else.
+static bool may_exchange(const struct swim *s, const struct member *m)
+{
+    return m->sync_not_before <= env_mono(s->env) && !session_is_exchanging(s, m);
+}
+
+static void pushpull_tick(void *owner)
+{
+    struct swim *s = owner;
+    dur_ns interval = pushpull_interval_scaled(s->options.pushpull_interval, s->members.count);
+    env_timer_after(s->env, &s->pushpull_timer, interval);
+    struct member *chosen = NULL;
+    uint64_t seen = 0;
+    for (size_t i = 0; i < s->members.count; i++) {
+        struct member *m = s->members.items[i];
+        bool is_fit = m != s->self && m->state == MEMBER_ALIVE && may_exchange(s, m);
+        if (is_fit && env_random_below(s->env, ++seen) == 0)
+            chosen = m;
+    }
+    if (chosen)
+        swim_pushpull(s, &chosen->addr, false, pushpull_done, s);
+}
+
+// ---- members that came or came back --------------------------------------------------------
+
+void pushpull_wanted(struct swim *s, struct member *m)
+{
+    if (m == s->self || s->is_leaving)
+        return;
+    m->wants_sync = true;
+    m->is_synced = false;
+    mono_ns soon = add_saturated(env_mono(s->env), SYNC_DELAY);
+    m->sync_not_before = MAX(m->sync_not_before, soon);
+}
+
+// Is an exchange with it due? A suspect hears of the suspicion that way even if packets get lost.
+static bool wants_exchange(const struct member *m, mono_ns now)
+{
+    switch (m->state) {
+    case MEMBER_ALIVE:
+        return m->wants_sync;
+    case MEMBER_SUSPECT:
+        return now - m->state_change >= SUSPECT_PATIENCE;
+    case MEMBER_DEAD:
+    case MEMBER_LEFT:
+        return false;
+    }
+    return false;
+}
+
+// Suspects are told again and again, so that a few lost packets do not make a member dead. One
+// exchange at a time: when a cluster starts, many members come at once.
+static void sync_tick(void *owner)
+{
+    struct swim *s = owner;
+    mono_ns now = env_mono(s->env);
+    env_timer_after(s->env, &s->sync_timer, SYNC_DELAY);
+    if (members_live_count(&s->members) > FAIR_MEMBERS_MAX)
+        return; // the members it joined through have the states already
+    struct member *due = NULL;
+    for (size_t i = 0; i < s->members.count; i++) {
+        struct member *m = s->members.items[i];
+        if (m == s->self)
+            continue;
+        if (m->state == MEMBER_SUSPECT)
+            probe_remind(s, m, ++s->seq_no);
+        if (!due && wants_exchange(m, now) && may_exchange(s, m))
+            due = m;
+    }
+    if (!due)
+        return;
+    due->sync_not_before = add_saturated(now, SYNC_SPACING);
+    swim_pushpull(s, &due->addr, false, pushpull_done, s);
+}
+
+// ---- the message ---------------------------------------------------------------------------
+
+void pushpull_put_local(struct swim *s, bool join, str user_state, struct buf *out)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct msg_state *states = arena_array(&mem, struct msg_state, s->members.count);
+    for (size_t i = 0; i < s->members.count; i++) {
+        struct member *m = s->members.items[i];
+        states[i] = (struct msg_state){
+            .name = m->name,
+            .addr = addr_bytes(&m->addr),
+            .port = m->addr.port,
+            .meta = m->meta,
+            .incarnation = m->incarnation,
+            .state = m->state,
+            .vsn = str_from(m->vsn, VSN_BYTES),
+        };
+    }
+    pushpull_put_head(out, &(struct pushpull){join, states, s->members.count, user_state});
+}
