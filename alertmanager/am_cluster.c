@@ -19,7 +19,8 @@ static bool next_nflog(void *owner, struct map_walk *walk, struct channel_record
 }
 
 // While the cluster is left the states are closed already: what comes then is the others' to keep.
-static bool merge_nflog(void *owner, str data, size_t *ret_changed, struct err *err)
+static bool merge_nflog(void *owner, UNUSED const struct channel_source *from, str data,
+                        size_t *ret_changed, struct err *err)
 {
     struct am *am = owner;
     *ret_changed = 0;
@@ -86,7 +87,8 @@ static bool next_silence(void *owner, struct map_walk *walk, struct channel_reco
     return true;
 }
 
-static bool merge_silences(void *owner, str data, size_t *ret_changed, struct err *err)
+static bool merge_silences(void *owner, UNUSED const struct channel_source *from, str data,
+                           size_t *ret_changed, struct err *err)
 {
     struct am *am = owner;
     *ret_changed = 0;
@@ -111,7 +113,8 @@ static void on_silence_changed(void *owner, const struct silence *silence)
 
 // ---- claims ------------------------------------------------------------------------------------
 
-static bool hear_claims(void *owner, str message, size_t *ret_changed, struct err *err)
+static bool hear_claims(void *owner, UNUSED const struct channel_source *from, str message,
+                        size_t *ret_changed, struct err *err)
 {
     *ret_changed = 0; // nobody passes them on
     return claims_hear(&((struct am *)owner)->claims, message, err);
@@ -119,18 +122,22 @@ static bool hear_claims(void *owner, str message, size_t *ret_changed, struct er
 
 static void tell_claims(void *owner, str message)
 {
-    channel_tell(((struct am *)owner)->claim_channel, message);
+    channel_send_datagram(((struct am *)owner)->claim_channel, S(""), message);
 }
 
 static size_t count_listeners(void *owner, size_t *ret_ahead)
 {
-    return channel_listeners(((struct am *)owner)->claim_channel, ret_ahead);
+    const struct am *am = owner;
+    *ret_ahead = channel_peers_ahead(am->claim_channel);
+    return channel_peer_count(am->claim_channel);
 }
 
 static void join_claims(struct am *am)
 {
     static const struct channel_ops OPS = {.merge = hear_claims};
-    am->claim_channel = cluster_channel(am->cluster, S("clm"), &OPS, am);
+    am->claim_channel = cluster_channel(
+        am->cluster, &(struct channel_options){
+                         .key = S("clm"), .capability = CHANNEL_CLAIMS, .ops = &OPS, .owner = am});
     claims_join(&am->claims, &(struct claims_out){am, count_listeners, tell_claims},
                 cluster_self_name(am->cluster), cluster_peer_timeout(am->cluster));
 }
@@ -205,15 +212,21 @@ static void on_members(void *owner)
 
 void am_cluster_join(struct am *am)
 {
-    static const struct channel_ops NFLOG_OPS = {next_nflog, merge_nflog};
-    static const struct channel_ops SILENCE_OPS = {next_silence, merge_silences};
+    static const struct channel_ops NFLOG_OPS = {.next = next_nflog, .merge = merge_nflog};
+    static const struct channel_ops SILENCE_OPS = {.next = next_silence, .merge = merge_silences};
     silences_set_out(am->silences, &(struct silences_out){am->cluster ? broadcast_silences : NULL,
                                                           on_silence_changed, am});
     if (!am->cluster)
         return;
     // Silences first: a peer that lacks one tells what nobody wants to hear.
-    am->silence_channel = cluster_channel(am->cluster, S("sil"), &SILENCE_OPS, am);
-    am->nflog_channel = cluster_channel(am->cluster, S("nfl"), &NFLOG_OPS, am);
+    am->silence_channel = cluster_channel(
+        am->cluster,
+        &(struct channel_options){
+            .key = S("sil"), .priority = CHANNEL_HIGH, .ops = &SILENCE_OPS, .owner = am});
+    am->nflog_channel = cluster_channel(
+        am->cluster,
+        &(struct channel_options){
+            .key = S("nfl"), .priority = CHANNEL_NORMAL, .ops = &NFLOG_OPS, .owner = am});
     nflog_set_out(am->nflog, &(struct nflog_out){.broadcast = broadcast_nflog,
                                                  .on_merged = on_nflog_merged,
                                                  .on_own_replaced = on_own_replaced,
@@ -257,7 +270,7 @@ static bool has_peers(void *owner)
 static dur_ns stale_send_window(void *owner)
 {
     struct am *am = owner;
-    size_t count, ahead, like_us = channel_listeners(am->claim_channel, &ahead) + 1;
+    size_t count, like_us = channel_peer_count(am->claim_channel) + 1;
     cluster_members(am->cluster, &count);
     return like_us < count ? mul_saturated((int64_t)count - 1, cluster_peer_timeout(am->cluster))
                            : 0;

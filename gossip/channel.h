@@ -1,47 +1,59 @@
 // SPDX-License-Identifier: Apache-2.0
 // channel.h: replicated states. A channel carries one of them between the peers of a cluster.
 //
-// A state is a set of records that merges the same way in any order (notification log, silences).
-// Records reach a peer in three ways:
+// A state is a set of records that merges the same way in any order and any number of times. Its
+// owner broadcasts each change; the channel keeps the change until every peer has acknowledged it.
+// A peer that is new, or too far behind, gets the full state.
 //
-//   small update   channel_broadcast, at most CHANNEL_SMALL_BYTES_MAX: sent at once in a packet to
-//                  every member and resent until acknowledged. A member passes on what is new to it
-//   batch          channel_broadcast, for longer updates and bursts of small ones: the waiting
-//                  updates of a channel share a stream to each member, oldest first. A batch is
-//                  retried with backoff until the member has read it or is gone
-//   full state     next/merge, whenever two peers push/pull: on joining, on returning, and once per
-//                  push/pull interval with a random member; put together and merged in slices,
-//                  over several turns of the event loop
+// A channel's capability says which peers take part, and how its full state travels:
 //
-// All full states of one exchange have CHANNEL_STATE_BYTES_MAX together: upstream peers take no
-// more. Where there is more, the channel that was registered first goes before the others, and of
-// each the newest records go. What is left out follows
+//   CHANNEL_ANY_PEER  upstream peers too. The full state is part of memberlist's push/pull: on
+//                     joining, on returning, before a peer's turn, and once per push/pull interval.
+//                     An exchange holds CHANNEL_STATE_BYTES_MAX: high priorities and new records
+//                     first. Tocsin peers request the remainder; upstream peers do not get it.
+//                     A small update may overtake others, and a peer passes it on if it was new
+//   CHANNEL_CLAIMS    Tocsin peers. Short-lived messages, see channel_send_datagram
+//   CHANNEL_ALERTS    Tocsin peers that replicate alerts. Updates arrive in order and are never
+//                     passed on. Two peers exchange full states when one joins, restarts, returns
+//                     from the dead or falls too far behind, and on channel_resync
 //
-//   to members like us   in further exchanges, which they ask for as soon as they have merged the
-//                        first one, until they lack nothing (rest.c)
-//   to upstream peers    never at once: only when a record changes, as an update
-//
-// channel_tell is for short-lived messages that are not part of a state. It sends one datagram to
-// each Tocsin peer; the datagram may be lost, late or duplicated, and no peer passes it on.
-//
-// What a merge learned is broadcast again, unchanged, if it is small: the owner need not care.
-// Thread: core. Calls come from inside the event loop, never from inside channel_broadcast.
+// Thread: core. Callbacks come from the event loop, never from inside a channel_* call, and may
+// make such calls. Design: gossip/replication/replication.h. Wire: docs/wire/gossip.md.
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/err.h"
 #include "base/core/map.h"
 #include "base/core/time.h"
+#include "base/core/waiter.h"
 
 struct channel;
 
 #define CHANNEL_SMALL_BYTES_MAX  700                // half of a packet: two fit
 #define CHANNEL_UPDATE_BYTES_MAX ((size_t)4 << 20)  // what newer upstream peers read as one record
-#define CHANNEL_STATE_BYTES_MAX  ((size_t)20 << 20) // of all states in one exchange
+#define CHANNEL_STATE_BYTES_MAX  ((size_t)20 << 20) // of all states in one push/pull
+#define CHANNEL_QUERY_BYTES_MAX  ((size_t)256 << 10)
+#define CHANNEL_QUERY_TIME_MAX   DUR_SECONDS(2)
 #define CHANNEL_KEY_BYTES_MAX    64
+
+// A backlog of a higher priority is sent and merged first.
+enum channel_priority { CHANNEL_HIGH, CHANNEL_NORMAL, CHANNEL_LOW };
+
+// Bits in a member's meta data. A process advertises those of the channels that it has registered
+// before cluster_join.
+enum channel_capability { CHANNEL_ANY_PEER = 0, CHANNEL_CLAIMS = 1, CHANNEL_ALERTS = 2 };
 
 struct channel_record {
     str bytes;    // without a length; until the next call. Empty: nobody needs it any more
-    time_ns time; // the newest go first
+    time_ns time; // the newest go first where a push/pull has no room for all
+};
+
+// Where records come from. Valid during the callback.
+struct channel_source {
+    str peer;          // its name; empty: unknown
+    uint64_t instance; // differs after each restart of that peer; 0: unknown
+    // Added to a time of that peer's monotonic clock, it gives ours. Records that have waited in a
+    // queue or a socket do not look newer for it. For CHANNEL_ALERTS only.
+    dur_ns clock_offset;
 };
 
 struct channel_ops {
@@ -50,20 +62,49 @@ struct channel_ops {
     // without a map may count in walk->at. NULL for a channel that has updates only.
     bool (*next)(void *owner, struct map_walk *walk, struct channel_record *ret);
 
-    // Merges an update, a full state or some of its records. Hostile input: any bytes may come.
-    // *ret_changed is how many records are different now, also when it fails half-way.
-    bool (*merge)(void *owner, str data, size_t *ret_changed, struct err *err);
+    // Merges length-prefixed records: some of an update, a full state or a response, cut between
+    // any two records. Hostile input: any bytes may come. `from` is never NULL. *ret_changed is how
+    // many records are different now, also when it fails half-way.
+    bool (*merge)(void *owner, const struct channel_source *from, str records, size_t *ret_changed,
+                  struct err *err);
+
+    // Optional. Appends length-prefixed records to `response` for a peer's channel_query, which
+    // comes whole. Hostile input.
+    void (*respond)(void *owner, const struct channel_source *from, str records,
+                    struct buf *response);
 };
 
-// Tells all peers about a change of the local state. `records` is copied. Cheap when there is no
-// other member: the first to come gets the full state. Longer than CHANNEL_UPDATE_BYTES_MAX: only
-// push/pull will carry it, and the message counts as dropped.
+struct channel_options {
+    str key; // copied, as are the ops
+    enum channel_priority priority;
+    enum channel_capability capability;
+    const struct channel_ops *ops;
+    void *owner;
+};
+
+// Sends length-prefixed records to every live peer with the capability. They are appended to a
+// buffer, or dropped if there is no such peer: the first to come gets the full state. A record
+// above CHANNEL_UPDATE_BYTES_MAX is not sent and counts as dropped.
 void channel_broadcast(struct channel *ch, str records);
 
-// Tells the other members like us, none of upstream's; merge hears it there. Up to 1100 bytes fit
-// into a packet.
-void channel_tell(struct channel *ch, str message);
-void channel_tell_member(struct channel *ch, str name, str message); // one of them; no name: all
+// The same, but not back to the peer that they came from.
+void channel_relay(struct channel *ch, str records, const struct channel_source *from);
 
-// How many would hear it; *ret_ahead: of these, how many are in front of us.
-size_t channel_listeners(const struct channel *ch, size_t *ret_ahead);
+// Exchanges the full state with every capable peer again, in both directions.
+void channel_resync(struct channel *ch);
+
+// Sends at most CHANNEL_QUERY_BYTES_MAX of records to every live capable peer; each response goes
+// to ops.merge. `w` is woken when all peers have responded or failed, at the latest after
+// CHANNEL_QUERY_TIME_MAX. Peers that are suspect or whose last connection failed are not waited
+// for. One query per channel at a time: the next may start when `w` is woken or removed.
+// True: there is nobody to ask, and `w` is not woken. For CHANNEL_ALERTS only.
+bool channel_query(struct channel *ch, str records, struct waiter *w);
+
+size_t channel_peer_count(const struct channel *ch);  // live peers with the capability; O(1)
+size_t channel_peers_ahead(const struct channel *ch); // of these, those at a lower position
+
+// Sends a short-lived message that is not part of a state to the capable peer of that name, or to
+// all of them if the name is empty; it goes to ops.merge there. It may be lost, late or duplicated,
+// and no peer passes it on. Up to 1100 bytes fit into a packet. Where packets may not arrive, it
+// also travels over TCP.
+void channel_send_datagram(struct channel *ch, str peer, str message);

@@ -32,6 +32,8 @@ static void on_join(void *owner, struct member *m)
 {
     struct cluster *c = owner;
     c->stats.peers_joined++;
+    if (m != c->swim->self)
+        peer_new(c, m);
     discovery_on_join(c, m);
     members_changed(c);
     log_debug(&c->log, "peer joined", LOG_STR("peer", m->name));
@@ -41,8 +43,7 @@ static void on_leave(void *owner, struct member *m)
 {
     struct cluster *c = owner;
     c->stats.peers_left++;
-    outbox_free(m);
-    anti_entropy_forget(c, m);
+    peer_free(m->peer);
     discovery_on_leave(c, m);
     members_changed(c);
     log_debug(&c->log, "peer left", LOG_STR("peer", m->name));
@@ -52,12 +53,13 @@ static void on_update(void *owner, struct member *m)
 {
     struct cluster *c = owner;
     c->stats.peers_update++;
+    peer_update(m->peer, peer_meta_read(m->meta));
     log_debug(&c->log, "peer updated", LOG_STR("peer", m->name));
 }
 
 static void on_suspect(void *owner, struct member *m)
 {
-    (void)m;
+    peer_on_suspicion(m->peer);
     members_changed(owner);
 }
 
@@ -76,12 +78,12 @@ static void on_conflict(void *owner, struct member *m, const struct addr *other)
 
 static void on_user(void *owner, str message, struct member *from)
 {
-    channels_on_user(owner, message, from);
+    replication_on_user(owner, message, from);
 }
 
 static void on_ack(void *owner, uint32_t seq_no)
 {
-    parcel_on_ack(owner, seq_no);
+    acked_packets_on_ack(owner, seq_no);
 }
 
 static bool local_state(void *owner, str remote, struct local_state *ret)
@@ -91,19 +93,25 @@ static bool local_state(void *owner, str remote, struct local_state *ret)
 
 static bool remote_state(void *owner, str state, struct buf *home, struct member *from)
 {
-    return channels_merge(owner, state, home, from);
+    return replication_on_state(owner, state, home, from);
 }
 
 static void on_left(void *owner)
 {
     struct cluster *c = owner;
-    c->is_left = true;
+    c->leave_state = LEAVE_ANNOUNCED;
     env_timer_after(c->env, &c->leave_timer, 0);
 }
 
+static void on_link(void *owner, struct stream *stream, const struct addr *from, str head)
+{
+    struct cluster *c = owner;
+    link_accept(&c->replication.links, c->swim, stream, from, head);
+}
+
 static const struct swim_ops SWIM_OPS = {
-    on_join, on_leave, on_update,   on_suspect,   on_conflict,
-    on_user, on_ack,   local_state, remote_state, on_left,
+    on_join, on_leave,    on_update,    on_suspect, on_conflict, on_user,
+    on_ack,  local_state, remote_state, on_left,    on_link,
 };
 
 // ---- life ----------------------------------------------------------------------------------
@@ -116,7 +124,6 @@ static struct swim *start_swim(struct cluster *c)
                     &(struct swim_options){
                         .name = o->peer_name,
                         .label = o->label,
-                        .meta = direct_meta(),
                         .gossip_interval = o->gossip_interval,
                         .pushpull_interval = o->pushpull_interval,
                         .tcp_timeout = o->tcp_timeout,
@@ -201,11 +208,7 @@ struct cluster *cluster_new(struct env *env, const struct cluster_options *optio
     timer_init(&c->notify_timer, notify, c);
     timer_init(&c->settle_timer, settle_poll, c);
     timer_init(&c->leave_timer, leave_step, c);
-    state_writer_init(c);
-    merges_init(c);
-    anti_entropy_init(c);
-    catch_up_init(c);
-    parcels_init(c);
+    replication_init(c);
     if (cluster_start(c, options, err))
         return c;
     cluster_free(c);
@@ -219,18 +222,10 @@ void cluster_free(struct cluster *c)
     env_timer_cancel(c->env, &c->notify_timer);
     env_timer_cancel(c->env, &c->settle_timer);
     env_timer_cancel(c->env, &c->leave_timer);
-    catch_up_done(c);
-    parcels_done(c);
-    anti_entropy_done(c);
-    state_writer_done(c);
-    merges_done(c);
+    replication_done(c);
     discovery_done(c);
-    for (size_t i = 0; c->swim && i < c->swim->members.count; i++)
-        outbox_free(c->swim->members.items[i]);
     swim_free(c->swim);
     keyring_unref(c->keyring);
-    for (size_t i = 0; i < c->channel_count; i++)
-        mem_free(c->channels[i]);
     arena_done(&c->answers);
     arena_done(&c->mem);
     mem_free(c);
@@ -238,6 +233,7 @@ void cluster_free(struct cluster *c)
 
 void cluster_join(struct cluster *c)
 {
+    replication_advertise(c);
     discovery_join(c);
 }
 
@@ -274,7 +270,7 @@ static void settle_poll(void *owner)
     }
     size_t count = members_live_count(&c->swim->members);
     if (c->settle_ok >= SETTLE_OK_POLLS && c->discovery.joins_pending == 0 &&
-        list_is_empty(&c->merges.queue) && !anti_entropy_is_awaited(c)) {
+        merge_queue_await_states(c, NULL) && !anti_entropy_is_awaited(c)) {
         log_info(&c->log, "gossip settled; proceeding", LOG_DUR("elapsed", elapsed));
         become_ready(c);
         return;
@@ -296,16 +292,15 @@ static void settle_poll(void *owner)
 
 // ---- leaving -------------------------------------------------------------------------------
 
-static bool has_unsent_updates(const struct cluster *c)
+static void drain(struct cluster *c)
 {
-    const struct members *all = &c->swim->members;
-    if (members_live_count(all) == 0)
-        return false; // nobody to send them to
-    for (size_t i = 0; i < all->count; i++) {
-        if (all->items[i]->outbox)
-            return true;
+    if (env_mono(c->env) < c->drain_deadline && replication_has_backlog(c)) {
+        env_timer_after(c->env, &c->leave_timer, DRAIN_POLL);
+        return;
     }
-    return c->swim->user_queue.count > 0 || parcels_are_fresh(c);
+    c->leave_state = LEAVE_ANNOUNCING;
+    env_timer_after(c->env, &c->leave_timer, 0);
+    swim_leave(c->swim);
 }
 
 // Waits for the goodbye to be spread, and for the last updates as well.
@@ -313,13 +308,17 @@ static void leave_step(void *owner)
 {
     struct cluster *c = owner;
     struct err err = ERR_INIT;
-    bool is_late = env_mono(c->env) >= c->leave_deadline;
-    if (!is_late && (!c->is_left || has_unsent_updates(c))) {
+    if (c->leave_state == LEAVE_DRAINING) {
+        drain(c);
+        return;
+    }
+    bool is_announced = c->leave_state == LEAVE_ANNOUNCED;
+    if (env_mono(c->env) < c->leave_deadline && (!is_announced || replication_is_sending(c))) {
         mono_ns soon = add_saturated(env_mono(c->env), c->options.gossip_interval);
         env_timer_set(c->env, &c->leave_timer, MIN(soon, c->leave_deadline));
         return;
     }
-    if (!c->is_left)
+    if (!is_announced)
         err_set(&err, ERR_TIMEOUT, "timeout waiting for leave broadcast");
     void (*on_done)(void *, const struct err *) = c->on_left;
     c->on_left = NULL;
@@ -330,16 +329,16 @@ static void leave_step(void *owner)
 void cluster_leave(struct cluster *c, dur_ns timeout,
                    void (*on_done)(void *owner, const struct err *err), void *owner)
 {
-    assert(!c->is_leaving);
+    assert(c->leave_state == LEAVE_NONE);
     log_info(&c->log, "leaving cluster");
-    c->is_leaving = true;
+    c->leave_state = LEAVE_DRAINING;
     c->on_left = on_done;
     c->left_owner = owner;
+    c->drain_deadline = env_mono(c->env) + MIN(timeout / 2, DRAIN_TIME_MAX);
     c->leave_deadline = add_saturated(env_mono(c->env), timeout);
     discovery_stop(c);
     env_timer_cancel(c->env, &c->settle_timer);
-    env_timer_after(c->env, &c->leave_timer, 0);
-    swim_leave(c->swim);
+    drain(c);
 }
 
 // ---- questions -----------------------------------------------------------------------------
@@ -413,6 +412,20 @@ const struct cluster_member *cluster_members(struct cluster *c, size_t *ret_coun
     return out;
 }
 
+// The lag of a peer in each replicated state that it shares with us.
+static const struct cluster_lag *peer_lags(struct cluster *c, const struct peer *p,
+                                           size_t *ret_count)
+{
+    struct cluster_lag *lags = arena_array(&c->answers, struct cluster_lag, CLUSTER_CHANNELS_MAX);
+    *ret_count = 0;
+    for (size_t i = 0; p && i < c->replication.channel_count; i++) {
+        const struct peer_cursor *pc = &p->cursors[i];
+        if (pc->state != CURSOR_OFF && pc->channel->ops.next)
+            lags[(*ret_count)++] = peer_cursor_lag(pc);
+    }
+    return lags;
+}
+
 const struct cluster_stats *cluster_stats(struct cluster *c)
 {
     struct cluster_stats *st = &c->stats;
@@ -425,26 +438,28 @@ const struct cluster_stats *cluster_stats(struct cluster *c)
         peers[i] = live[i]->stats;
         peers[i].name = arena_str(&c->answers, live[i]->name);
         peers[i].alive_messages += live[i] == s->self; // a node begins by telling itself
+        peers[i].lags = peer_lags(c, live[i]->peer, &peers[i].lag_count);
     }
     struct cluster_channel_stats *channels =
-        arena_array(&c->answers, struct cluster_channel_stats, c->channel_count);
-    for (size_t i = 0; i < c->channel_count; i++)
-        channels[i] = c->channels[i]->stats;
+        arena_array(&c->answers, struct cluster_channel_stats, c->replication.channel_count);
+    for (size_t i = 0; i < c->replication.channel_count; i++)
+        channels[i] = c->replication.channels[i]->stats;
     st->peers = peers;
     st->channels = channels;
-    st->channel_count = c->channel_count;
+    st->channel_count = c->replication.channel_count;
     st->members = st->peer_count;
     st->position = cluster_position(c);
     st->health_score = s->awareness;
-    st->messages_queued = s->user_queue.count + c->parcels.count;
+    st->messages_queued = s->user_queue.count + c->replication.acked_packets.count;
     st->failed_peers = c->discovery.failed_count;
     st->messages_sent[CLUSTER_UPDATE] = s->user_sent;
     st->messages_sent_bytes[CLUSTER_UPDATE] = s->user_sent_bytes;
     st->messages_pruned = s->user_queue.pruned;
-    st->catch_ups = c->catch_up.rounds;
-    st->catch_ups_incomplete = c->catch_up.incomplete;
+    st->catch_ups = c->replication.catch_up.rounds;
+    st->catch_ups_incomplete = c->replication.catch_up.incomplete;
     st->packets_refused = s->packets_refused;
     st->streams_refused = s->streams_refused;
+    st->frames_refused = c->replication.links.frames_refused;
     st->members_refused = s->members_refused;
     st->secrets_refused = s->secrets_refused;
     st->streams_open = s->accepted_count;

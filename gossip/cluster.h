@@ -86,10 +86,9 @@ bool cluster_reload_keys(struct cluster *c, struct err *err);
 void cluster_free(struct cluster *c); // closes everything at once, without saying goodbye
 
 // Registers a replicated state, before cluster_join. Upstream's keys are "nfl" and "sil"; peers
-// that do not know a key ignore its updates. The channel belongs to the cluster. One that has no
-// full state may come at any time.
-struct channel *cluster_channel(struct cluster *c, str key, const struct channel_ops *ops,
-                                void *owner);
+// that do not know a key ignore its updates. The channel belongs to the cluster. A channel without
+// a full state may come at any time, but adds no capability after cluster_join.
+struct channel *cluster_channel(struct cluster *c, const struct channel_options *options);
 
 // Looks the peers up and exchanges states with every address, all at the same time; keeps looking
 // for new and failed ones from then on.
@@ -107,8 +106,9 @@ void cluster_found_peers(struct cluster *c, size_t index, const str *peers, size
 // (a poll each ten gossip intervals); at the latest after settle_timeout.
 void cluster_settle(struct cluster *c);
 
-// Tells the others and stops all tasks but those that spread the news. on_done comes once, from
-// the event loop: ERR_NONE, or ERR_TIMEOUT ("timeout waiting for leave broadcast").
+// Gives unacknowledged updates up to a second, then says goodbye to the peers and stops all tasks
+// but gossiping that. on_done comes once, from the event loop: ERR_NONE, or ERR_TIMEOUT ("timeout
+// waiting for leave broadcast").
 void cluster_leave(struct cluster *c, dur_ns timeout,
                    void (*on_done)(void *owner, const struct err *err), void *owner);
 
@@ -190,21 +190,38 @@ extern const double cluster_oversize_bounds_s[CLUSTER_OVERSIZE_BUCKETS];
 
 enum cluster_msg { CLUSTER_FULL_STATE, CLUSTER_UPDATE };
 
+// What one peer has not acknowledged of one channel.
+struct cluster_lag {
+    str key;
+    uint64_t bytes;
+    dur_ns age;            // of the oldest such update; 0: there is none
+    bool is_sending_state; // a full state is due or under way, apart from push/pull
+};
+
 struct cluster_peer_stats {
     str name;
     uint64_t alive_messages;
     uint64_t ping_buckets[CLUSTER_PING_BUCKETS + 1]; // not cumulative; the last one: above all
     uint64_t ping_count;
     double ping_sum_s;
+    const struct cluster_lag *lags; // of the replicated states that it shares with us
+    size_t lag_count;
 };
 
 struct cluster_channel_stats {
     str key;
-    uint64_t oversize_sent;    // deliveries, per member
+    uint64_t oversize_sent;    // batches delivered, per peer
     uint64_t oversize_failed;  // attempts that failed; they are repeated
-    uint64_t oversize_dropped; // messages given up; push/pull carries them
+    uint64_t oversize_dropped; // updates given up; a full state carries them
     uint64_t oversize_buckets[CLUSTER_OVERSIZE_BUCKETS + 1]; // durations of deliveries
     double oversize_sum_s;
+
+    // Not upstream's.
+    uint64_t overflows;          // a peer fell off the change log
+    uint64_t full_states;        // begun on links
+    uint64_t merges_failed;      // received messages that were rejected, in whole or in part
+    uint64_t queries;            // channel_query
+    uint64_t queries_incomplete; // of these, ended by the time limit
 };
 
 struct cluster_stats {
@@ -228,6 +245,7 @@ struct cluster_stats {
     uint64_t rest_questions;  // for what did not fit into others'
     uint64_t packets_refused; // malformed, of another label, of unknown type
     uint64_t streams_refused; // malformed or more than fit
+    uint64_t frames_refused;  // on links: malformed, oversized or out of turn
     uint64_t members_refused; // more than CLUSTER_MEMBERS_MAX names
     uint64_t secrets_refused; // packets and streams that no key of ours opens
     uint64_t streams_open;

@@ -1,21 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // cluster_internal.h: what the files of a cluster share; not for others.
 //
-//   cluster.c   life, settling, leaving, questions, metrics
-//   options.c   flags, name, addresses
-//   peers.c     looking peers up, joining, failed peers
-//   channel.c   replicated states: in and out
-//   catch_up.c  states asked for before one's turn
-//   giving.c    our full states, put together for other members
-//   merges.c    full states of others that take more than one turn of the event loop to merge
-//   rest.c      what did not fit into a full state
-//   parcels.c   small updates on their way to each member
-//   outbox.c    large ones, and many small ones
-//   direct.c    words for members like us
+//   cluster.c      life, settling, leaving, questions, metrics
+//   options.c      flags, name, addresses
+//   membership/    who is in the cluster: SWIM on memberlist's wire (swim.h), finding peers
+//                  (discovery.c)
+//   replication/   what the live members share (replication.h)
 #pragma once
 #include "gossip/cluster.h"
 #include "gossip/membership/swim.h"
-#include "gossip/replication/envelope.h"
+#include "gossip/replication/replication.h"
 
 #define PEERS_REFRESH_INTERVAL DUR_SECONDS(15)
 #define PEERS_SEEK_INTERVAL    DUR_SECONDS(2) // while we are alone or names are unknown at start
@@ -23,6 +17,8 @@
 #define PEER_ADDRS_MAX         256 // addresses behind one name
 #define DIALS_MAX              64  // exchanges under way for joining; further ones wait
 #define SETTLE_OK_POLLS        3
+#define DRAIN_TIME_MAX         DUR_SECONDS(1)
+#define DRAIN_POLL             DUR_MS(5)
 #define WARNINGS_PER_MINUTE    20 // of those that anybody who can send packets can cause
 
 // ---- options.c -----------------------------------------------------------------------------
@@ -37,155 +33,7 @@ bool options_advertise(const struct cluster *c, struct addr *ret, struct err *er
 bool advertise_find(struct cluster *c, str bind_host, struct addr *ret, struct err *err);
 void advertise_warn(struct cluster *c, const struct addr *advertise); // if nobody can reach it
 
-// ---- channel.c -----------------------------------------------------------------------------
-
-struct channel {
-    struct cluster *cluster;
-    str key; // owned
-    struct channel_ops ops;
-    void *owner;
-    struct cluster_channel_stats stats;
-};
-
-#define STATE_SHORT_BYTES_MAX ((size_t)64 << 10) // merged in one turn: a millisecond's work
-
-void channels_on_user(struct cluster *c, str message, const struct member *from);
-// `home` holds the state and may be emptied. False: there is no room for it now.
-bool channels_merge(struct cluster *c, str full_state, struct buf *home, const struct member *from);
-// Takes the next part that we have a channel for; false: there are no more.
-bool channels_next_part(struct cluster *c, str *parts, struct channel **ret_channel,
-                        struct part *ret);
-void channels_warn_merge(struct cluster *c, str key, const struct err *err);
-
-// ---- direct.c ------------------------------------------------------------------------------
-
-str direct_meta(void); // what we say of ourselves
-
-// ---- giving.c ------------------------------------------------------------------------------
-
-#define AGE_CLASSES 336
-
-struct ages { // of the records of a channel
-    time_ns now;
-    uint64_t bytes[AGE_CLASSES]; // newest first
-    unsigned full;               // up to here there is room for all
-    size_t room;                 // for some of the next class
-};
-
-struct state_writer {
-    struct list wishes; // struct local_state, the first is being fulfilled
-    struct timer timer;
-    uint64_t last_number;
-    uint64_t number; // of the wish that what follows is for; 0: none
-    size_t channel;
-    struct map_walk walk;
-    bool is_weighing;
-    struct ages ages;
-    struct buf state, part;
-    bool is_cut;
-    struct summary summary;
-};
-
-void state_writer_init(struct cluster *c);
-void state_writer_done(struct cluster *c);
-// True: the bytes are there. False: the waiter will be told.
-bool state_writer_add(struct cluster *c, struct local_state *wish);
-// The same, for a member that has sent this state; what it asks for there is the wish.
-bool state_writer_respond(struct cluster *c, str remote, struct local_state *wish);
-
-// ---- merges.c ------------------------------------------------------------------------------
-
-struct merges {
-    struct list queue;
-    size_t bytes;         // of the states in it
-    uint64_t added, done; // states so far, in this order
-    struct timer timer;
-};
-
-void merges_init(struct cluster *c);
-void merges_done(struct cluster *c);
-// Merges a full state in slices, and takes `home`, which holds it. False: there is no room.
-bool merges_add(struct cluster *c, str full_state, struct buf *home);
-
-// ---- rest.c --------------------------------------------------------------------------------
-
-struct anti_entropy {
-    struct member *from;           // who is asked; NULL: nobody
-    struct session *asking;        // the question, or NULL
-    struct local_state own;        // becomes `ours`
-    struct summary *ours, *theirs; // NULL: not known yet
-    unsigned next_bucket;          // to be compared
-    uint64_t waits_for;            // so many states to be merged before we go on
-    mono_ns began;                 // the round
-    struct timer retry_timer;
-};
-
-void anti_entropy_init(struct cluster *c);
-void anti_entropy_done(struct cluster *c);
-void anti_entropy_take_extras(struct cluster *c, str full_state);
-void anti_entropy_continue(struct cluster *c); // another state has been merged
-void anti_entropy_forget(struct cluster *c, struct member *m);
-bool anti_entropy_is_awaited(
-    const struct cluster *c); // somebody has records that we have never asked for
-
-// ---- catch_up.c ----------------------------------------------------------------------------
-
-#define CATCH_UP_MEMBERS_MAX 4              // asked in a round: the first by name
-#define CATCH_UP_SPACING     DUR_SECONDS(1) // between the starts of two rounds, at least
-#define CATCH_UP_SHARE       10             // a round takes at most this part of the time
-#define CATCH_UP_POLL        DUR_MS(1)
-#define LAST_WORDS_TIME      DUR_SECONDS(10) // after a death in front of us others are asked, too
-
-struct catch_up_ask {
-    struct cluster *cluster;
-    struct session *session; // NULL: answered, or failed
-};
-
-struct catch_up {
-    struct list waiting, running; // struct waiter: for the next round, for this one; may leave
-    bool is_running;              // a round, whoever is left to wait for it
-    bool asks_all;                // that round
-    struct catch_up_ask asks[CATCH_UP_MEMBERS_MAX];
-    struct timer timer; // the start of a round, or its end
-    mono_ns started, not_before;
-    mono_ns heard_all_at; // a round began then that had all answers
-    uint64_t waits_for;   // so many states to be merged before a round ends
-    uint64_t rounds, incomplete;
-};
-
-void catch_up_init(struct cluster *c);
-void catch_up_done(struct cluster *c);
-
-// ---- parcels.c -----------------------------------------------------------------------------
-
-struct parcels {
-    struct list items;
-    size_t count;
-    mono_ns burst_at;
-    unsigned burst; // updates since then
-};
-
-enum parcel_road {
-    PARCEL_SENT,   // to everybody, and it will be sent again
-    PARCEL_BUSY,   // too many at once for packets of their own
-    PARCEL_CANNOT, // nobody is there, or too many
-};
-
-void parcels_init(struct cluster *c);
-void parcels_done(struct cluster *c);
-enum parcel_road parcel_add(struct cluster *c, struct channel *ch, uint64_t serial, str records);
-void parcel_on_ack(struct cluster *c, uint32_t seq_no);
-bool parcels_are_fresh(const struct cluster *c); // is there one that has been sent only once?
-
-// ---- outbox.c ------------------------------------------------------------------------------
-
-// Queues an update for every other member, or for one.
-void outbox_add_all(struct cluster *c, struct channel *ch, uint64_t serial, str records);
-void outbox_add_one(struct cluster *c, struct member *m, struct channel *ch, uint64_t serial,
-                    str records);
-void outbox_free(struct member *m); // what is in it counts as dropped; no outbox: nothing
-
-// ---- peers.c -------------------------------------------------------------------------------
+// ---- membership/discovery.c ----------------------------------------------------------------
 
 // One of cluster_options.searches.
 struct peer_search {
@@ -259,6 +107,13 @@ bool discovery_have_unlike(const struct cluster *c); // an address that is not l
 
 // ---- cluster.c -----------------------------------------------------------------------------
 
+enum leave_state {
+    LEAVE_NONE,
+    LEAVE_DRAINING,   // peers get their last updates while they still count us as alive
+    LEAVE_ANNOUNCING, // the goodbye is being gossiped
+    LEAVE_ANNOUNCED,
+};
+
 struct cluster {
     struct env *env;
     struct log log;
@@ -267,14 +122,7 @@ struct cluster {
     struct swim *swim;
     struct keyring *keyring; // NULL: nothing is encrypted
 
-    struct channel *channels[CLUSTER_CHANNELS_MAX];
-    size_t channel_count;
-    uint64_t update_serial; // of the latest channel_broadcast
-    struct state_writer state_writer;
-    struct merges merges;
-    struct anti_entropy anti_entropy;
-    struct catch_up catch_up;
-    struct parcels parcels;
+    struct replication replication;
     struct discovery discovery;
 
     struct list watches;
@@ -289,9 +137,8 @@ struct cluster {
     bool is_ready;
 
     struct timer leave_timer;
-    mono_ns leave_deadline;
-    bool is_leaving;
-    bool is_left; // everybody has been told
+    enum leave_state leave_state;
+    mono_ns drain_deadline, leave_deadline;
     void (*on_left)(void *owner, const struct err *err);
     void *left_owner;
 

@@ -503,7 +503,7 @@ void cluster_found_peers(struct cluster *c, size_t index, const str *peers, size
 {
     struct discovery *p = &c->discovery;
     struct peer_search *search = &p->searches[index];
-    if (c->is_leaving)
+    if (c->leave_state != LEAVE_NONE)
         return;
     if (count > PEER_ADDRS_MAX)
         log_warn(&c->log, "too many peers were found: the others are left out",

@@ -15,7 +15,7 @@
 #define MEMBERS_MAX CLUSTER_MEMBERS_MAX
 
 struct swim;
-struct outbox;
+struct peer;
 
 struct member {
     str name;         // owned, as are meta's bytes
@@ -36,11 +36,8 @@ struct member {
     bool is_synced;        // states have been exchanged since it became alive
     bool wants_sync;
     mono_ns sync_not_before;
-    bool has_rest;      // more records than it could send
-    bool is_rest_known; // they have been compared with ours since it became alive
-    mono_ns rest_not_before;
-    struct outbox *outbox; // updates on their way to it by stream, or NULL
-    mono_ns outbox_not_before;
+    bool acks_packets; // it answered our last probe directly, in a packet
+    struct peer *peer; // of the layer above, while it is live; NULL for ourselves
     struct cluster_peer_stats stats;
 };
 

@@ -45,6 +45,7 @@ enum msg_type {
     MSG_NACK = 11,
     MSG_CRC = 12,
     MSG_ERR = 13,
+    MSG_LINK = 76, // not memberlist's: the stream is a link (gossip/replication/link.h)
     MSG_LABEL = 244,
 };
 

@@ -191,6 +191,7 @@ static void probe_indirectly(struct swim *s)
     struct addr self = s->self->addr;
     struct member *target = p->target;
     p->is_indirect = true;
+    target->acks_packets = false;
     for (size_t i = 0; i < count; i++) {
         defer(buf_done) struct buf message = {0};
         bool nack = helpers[i]->vsn[VSN_PMAX] >= PMAX_NACK;
@@ -344,6 +345,7 @@ void probe_on_ack(struct swim *s, uint32_t seq_no)
 {
     struct probe *p = &s->probe;
     if (p->target && p->seq_no == seq_no) {
+        p->target->acks_packets = !p->is_indirect;
         if (!p->is_indirect)
             stats_add_ping(&p->target->stats, env_mono(s->env) - p->sent_at);
         s->awareness = awareness_add(s->awareness, -1);

@@ -124,11 +124,29 @@ static enum scan_result serve_message(struct session *n, struct incoming_message
     return result;
 }
 
+static bool is_link(const struct session *n)
+{
+    return n->stream && !n->is_unsealed && n->in.n > 0 && n->in.p[0] == MSG_LINK;
+}
+
+static void hand_over_link(struct session *n)
+{
+    struct swim *s = n->swim;
+    struct stream *stream = n->stream;
+    n->stream = NULL;
+    s->ops->on_link(s->owner, stream, &n->peer, str_skip(buf_str(&n->in), 1));
+    session_end(n, NULL);
+}
+
 static void session_serve(struct session *n)
 {
     struct err err = ERR_INIT;
     defer(incoming_done) struct incoming_message m = {0};
     enum scan_result result = read_label(n, &err);
+    if (result == SCAN_COMPLETE && is_link(n)) {
+        hand_over_link(n);
+        return;
+    }
     if (result == SCAN_COMPLETE) {
         result = read_message(n, &m, &err);
         if (result == SCAN_BAD) {

@@ -94,6 +94,7 @@ static void member_became_alive(struct swim *s, struct member *m)
 {
     m->gossip_order = (uint64_t)s->gossip_round << 32 | (uint32_t)env_random(s->env);
     m->is_synced = m == s->self;
+    m->acks_packets = false;
     broadcast_forget(&s->queue, m->bit);
     broadcast_forget(&s->user_queue, m->bit);
     pushpull_wanted(s, m);
@@ -108,7 +109,6 @@ void swim_start(struct swim *s, struct transport *takes, const struct addr *adve
     s->self = self;
     members_set_addr(&s->members, self, advertise);
     memcpy(self->vsn, SWIM_VSN, VSN_BYTES);
-    member_set_meta(self, s->options.meta);
     self->incarnation = 1;
     members_set_state(&s->members, self, MEMBER_ALIVE);
     queue_alive(s, self);
@@ -120,6 +120,20 @@ void swim_start(struct swim *s, struct transport *takes, const struct addr *adve
     s->gossip_due = add_saturated(env_mono(s->env), delay);
     probe_start(s);
     pushpull_start(s);
+}
+
+// Members that know us already accept the change only with a higher incarnation.
+void swim_set_meta(struct swim *s, str meta)
+{
+    member_set_meta(s->self, meta);
+    s->self->incarnation += s->members.count > 1;
+    queue_alive(s, s->self);
+}
+
+void swim_put_alive(const struct swim *s, struct buf *out)
+{
+    struct msg_alive a = alive_of(s->self);
+    message_put(out, MSG_ALIVE, &a);
 }
 
 // ---- the member table ----------------------------------------------------------------------

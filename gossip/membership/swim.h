@@ -38,9 +38,8 @@ enum { VSN_PMIN, VSN_PMAX, VSN_PCUR, VSN_DMIN, VSN_DMAX, VSN_DCUR }; // places i
 extern const uint8_t SWIM_VSN[VSN_BYTES];                            // what we speak: 1 5 2 0 0 0
 
 struct swim_options {
-    str name; // borrowed, as are the label and the meta data
+    str name; // borrowed, as is the label
     str label;
-    str meta; // said of ourselves
     dur_ns gossip_interval;
     dur_ns pushpull_interval;
     dur_ns tcp_timeout;
@@ -81,6 +80,8 @@ struct swim_ops {
     // `home` holds the bytes of the state and may be emptied. False: there is no room for it now.
     bool (*remote_state)(void *owner, str state, struct buf *home, struct member *from);
     void (*on_left)(void *owner); // everybody has been told that we leave
+    // An accepted stream began with MSG_LINK. The contract is that of transport_events.on_stream.
+    void (*on_link)(void *owner, struct stream *stream, const struct addr *from, str head);
 };
 
 // err->code ERR_NONE: done. `from` is the member that was talked to, if known.
@@ -159,6 +160,10 @@ void swim_free(struct swim *s);
 // Makes ourselves alive under the advertised address and starts all schedules. The transport is
 // taken. Without one (tests) nothing is sent.
 void swim_start(struct swim *s, struct transport *takes, const struct addr *advertise);
+
+// Changes our meta data, which is empty at first, and gossips the change.
+void swim_set_meta(struct swim *s, str meta);
+void swim_put_alive(const struct swim *s, struct buf *out); // our own alive message
 
 // Tells the others that we leave; ops->on_left comes when they know, at once if there are none.
 void swim_leave(struct swim *s);

@@ -1,69 +1,85 @@
 // SPDX-License-Identifier: Apache-2.0
-// Small updates leave at once, to each member in a packet of its own that also holds a ping. Any
-// kind of peer answers a ping, and a packet arrives whole or not at all: who answers has the
-// update. Who does not gets it again, in the end on a stream.
+#include "gossip/replication/acked_packets.h"
+
 #include "base/core/alloc.h"
 #include "gossip/cluster_internal.h"
 
-#define BURST_MAX   8          // updates that leave like this in a BURST_TIME
-#define BURST_TIME  DUR_MS(50) // those beyond share streams
-#define PARCELS_MAX 1024       // updates under way
-#define SEQ_NOS     64         // of an update: one for each bit of a member
+#define BURST_MAX   8          // updates that get packets in a BURST_TIME
+#define BURST_TIME  DUR_MS(50) // further ones share batches
+#define UPDATES_MAX 1024
+#define SEQ_NOS     64 // of an update: one for each bit of a member
 
-// Until the next packet; after the last of them comes the stream.
-static const dur_ns PATIENCE[] = {DUR_MS(200), DUR_MS(400), DUR_MS(800)};
+// After each attempt.
+static const dur_ns ACK_TIMEOUTS[] = {DUR_MS(200), DUR_MS(400), DUR_MS(800)};
 
-struct parcel {
-    struct list link;
-    struct cluster *cluster;
+struct packet_update {
+    struct list node;
     struct channel *channel;
-    uint64_t serial;
-    uint64_t open; // bits of members that have not answered
+    uint64_t position; // in the change log, which may have dropped it
+    uint64_t unacked;  // bits of members
     uint32_t first_seq_no;
-    unsigned sent; // how often
+    unsigned attempts;
     struct timer timer;
-    size_t n;
-    char bytes[]; // records
+    struct buf message;
 };
 
-static void parcel_end(struct parcel *p)
+static void update_free(struct packet_update *u)
 {
-    env_timer_cancel(p->cluster->env, &p->timer);
-    list_remove(&p->link);
-    p->cluster->parcels.count--;
-    mem_free(p);
+    struct cluster *c = u->channel->cluster;
+    env_timer_cancel(c->env, &u->timer);
+    list_remove(&u->node);
+    c->replication.acked_packets.count--;
+    buf_done(&u->message);
+    mem_free(u);
 }
 
-static void parcel_send(struct parcel *p, const struct member *m)
+// NULL: every cursor has passed it.
+static struct change *change_of(const struct packet_update *u)
 {
-    defer(buf_done) struct buf message = {0};
-    part_put(&message, &(struct part){p->channel->key, str_from(p->bytes, p->n)});
-    swim_send_asking(p->cluster->swim, m, buf_str(&message),
-                     p->first_seq_no + (uint32_t)__builtin_ctzll(m->bit));
+    const struct change_log *log = &u->channel->log;
+    return u->position < log->first ? NULL : change_log_at(log, u->position);
 }
 
-static void parcel_attempt(void *owner)
+static void update_end(struct packet_update *u)
 {
-    struct parcel *p = owner;
-    const struct members *members = &p->cluster->swim->members;
-    bool is_last = p->sent == ARRAY_LEN(PATIENCE);
-    for (size_t i = 0; i < members->count; i++) {
-        struct member *m = members->items[i];
-        if (!(p->open & m->bit) || !swim_wants_news(p->cluster->swim, m))
-            continue;
-        if (!is_last)
-            parcel_send(p, m);
-        else if (member_is_live(m))
-            outbox_add_one(p->cluster, m, p->channel, p->serial, str_from(p->bytes, p->n));
+    struct change *change = change_of(u);
+    if (change) {
+        change->route = CHANGE_IN_BATCHES;
+        channel_schedule(u->channel);
     }
-    if (is_last)
-        parcel_end(p);
-    else
-        env_timer_after(p->cluster->env, &p->timer, PATIENCE[p->sent++]);
+    update_free(u);
 }
 
-// Bits of all that are to hear news; 0: they are too many, or there are none.
-static uint64_t receivers(const struct cluster *c)
+static void update_attempt(void *owner)
+{
+    struct packet_update *u = owner;
+    struct swim *s = u->channel->cluster->swim;
+    if (u->attempts == ARRAY_LEN(ACK_TIMEOUTS)) {
+        update_end(u);
+        return;
+    }
+    for (size_t i = 0; i < s->members.count; i++) {
+        const struct member *m = s->members.items[i];
+        if ((u->unacked & m->bit) && swim_wants_news(s, m))
+            swim_send_asking(s, m, buf_str(&u->message),
+                             u->first_seq_no + (uint32_t)__builtin_ctzll(m->bit));
+    }
+    env_timer_after(s->env, &u->timer, ACK_TIMEOUTS[u->attempts++]);
+}
+
+void acked_packets_init(struct cluster *c)
+{
+    list_init(&c->replication.acked_packets.updates);
+}
+
+void acked_packets_done(struct cluster *c)
+{
+    struct list *updates = &c->replication.acked_packets.updates;
+    while (!list_is_empty(updates))
+        update_free(list_item(updates->next, struct packet_update, node));
+}
+
+uint64_t acked_packets_receivers(const struct cluster *c)
 {
     const struct members *members = &c->swim->members;
     uint64_t bits = 0;
@@ -80,67 +96,72 @@ static uint64_t receivers(const struct cluster *c)
     return bits;
 }
 
-enum parcel_road parcel_add(struct cluster *c, struct channel *ch, uint64_t serial, str records)
+bool acked_packets_admit(struct cluster *c)
 {
-    struct parcels *all = &c->parcels;
+    struct acked_packets *all = &c->replication.acked_packets;
     mono_ns now = env_mono(c->env);
-    uint64_t to = receivers(c);
-    if (!to)
-        return PARCEL_CANNOT;
     if (now - all->burst_at >= BURST_TIME) {
         all->burst_at = now;
         all->burst = 0;
     }
-    if (all->burst == BURST_MAX || all->count == PARCELS_MAX)
-        return PARCEL_BUSY;
+    if (all->burst == BURST_MAX || all->count == UPDATES_MAX)
+        return false;
     all->burst++;
-    struct parcel *p = mem_alloc(sizeof(*p) + records.n);
-    *p = (struct parcel){.cluster = c,
-                         .channel = ch,
-                         .serial = serial,
-                         .open = to,
-                         .first_seq_no = c->swim->seq_no + 1,
-                         .n = records.n};
-    c->swim->seq_no += SEQ_NOS;
-    memcpy(p->bytes, records.p, records.n);
-    timer_init(&p->timer, parcel_attempt, p);
-    list_append(&all->items, &p->link);
-    all->count++;
-    parcel_attempt(p);
-    return PARCEL_SENT;
+    return true;
 }
 
-void parcel_on_ack(struct cluster *c, uint32_t seq_no)
+void acked_packets_send(struct channel *ch, uint64_t position, uint64_t receivers)
 {
-    list_each (node, &c->parcels.items) {
-        struct parcel *p = list_item(node, struct parcel, link);
-        uint32_t bit = seq_no - p->first_seq_no; // far out where it is another's
-        if (bit >= SEQ_NOS)
+    struct cluster *c = ch->cluster;
+    struct packet_update *u = mem_new(struct packet_update);
+    *u = (struct packet_update){.channel = ch,
+                                .position = position,
+                                .unacked = receivers,
+                                .first_seq_no = c->swim->seq_no + 1};
+    c->swim->seq_no += SEQ_NOS;
+    part_put(&u->message,
+             &(struct part){ch->key, buf_str(&change_log_at(&ch->log, position)->records)});
+    timer_init(&u->timer, update_attempt, u);
+    list_append(&c->replication.acked_packets.updates, &u->node);
+    c->replication.acked_packets.count++;
+    update_attempt(u);
+}
+
+static void update_acknowledged(struct packet_update *u, uint64_t bit)
+{
+    struct change *change = change_of(u);
+    if (change)
+        change->acked_by |= bit;
+    list_each (node, &u->channel->cursors) {
+        struct peer_cursor *pc = list_item(node, struct peer_cursor, node);
+        if (pc->peer->member->bit != bit)
             continue;
-        p->open &= ~((uint64_t)1 << bit);
-        if (!p->open)
-            parcel_end(p);
-        return;
+        peer_cursor_skip(pc);
+        if (peer_cursor_is_behind(pc))
+            peer_schedule(pc->peer);
+    }
+    u->unacked &= ~bit;
+    if (!u->unacked)
+        update_end(u);
+}
+
+void acked_packets_on_ack(struct cluster *c, uint32_t seq_no)
+{
+    list_each (node, &c->replication.acked_packets.updates) {
+        struct packet_update *u = list_item(node, struct packet_update, node);
+        uint32_t index = seq_no - u->first_seq_no; // wraps around for an earlier number
+        if (index < SEQ_NOS) {
+            update_acknowledged(u, (uint64_t)1 << index);
+            return;
+        }
     }
 }
 
-// A member that has gone does not answer any more: what was sent twice is left to fate.
-bool parcels_are_fresh(const struct cluster *c)
+bool acked_packets_has_fresh(const struct cluster *c)
 {
-    list_each (node, &c->parcels.items) {
-        if (list_item(node, struct parcel, link)->sent < 2)
+    list_each (node, &c->replication.acked_packets.updates) {
+        if (list_item(node, struct packet_update, node)->attempts < 2)
             return true;
     }
     return false;
-}
-
-void parcels_init(struct cluster *c)
-{
-    list_init(&c->parcels.items);
-}
-
-void parcels_done(struct cluster *c)
-{
-    while (!list_is_empty(&c->parcels.items))
-        parcel_end(list_item(c->parcels.items.next, struct parcel, link));
 }

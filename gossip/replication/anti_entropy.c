@@ -1,87 +1,130 @@
 // SPDX-License-Identifier: Apache-2.0
-// What did not fit into the full states of other members.
-//
-// A member like us says when it has more records than it could send. It is then asked, in rounds:
-// first for a summary of all it has, which is compared with ours, then for the records of those
-// buckets in which we lack something. Some megabytes at a time, and the next when they are merged.
-// Members are asked one after the other: what the first has told need not be told by the second.
+#include "gossip/replication/anti_entropy.h"
+
 #include "base/core/alloc.h"
 #include "gossip/cluster_internal.h"
 
-#define ROUND_SPACING DUR_MINUTES(1)  // between two rounds with one member, at least
-#define ROUND_SHARE   10              // they take at most this part of the time
-#define ROUND_RETRY   DUR_SECONDS(10) // after one that failed
+#define ROUND_SPACING DUR_MINUTES(1)  // between two rounds with one peer, at least
+#define ROUND_SHARE   10              // rounds take at most this part of the time
+#define ROUND_RETRY   DUR_SECONDS(10) // after a round that failed
 
-static struct member *next_member(const struct cluster *c)
+static void round_continue(struct cluster *c);
+
+// ---- rounds --------------------------------------------------------------------------------
+
+// The peer whose round is due first, or NULL.
+static struct peer *next_peer(const struct cluster *c)
 {
-    for (size_t i = 0; i < c->swim->members.count; i++) {
-        struct member *m = c->swim->members.items[i];
-        if (m->has_rest && member_is_live(m) && m->rest_not_before <= env_mono(c->env))
-            return m;
+    struct peer *next = NULL;
+    list_each (node, &c->replication.peers) {
+        struct peer *p = list_item(node, struct peer, node);
+        if (p->anti_entropy.has_more &&
+            (!next || p->anti_entropy.not_before < next->anti_entropy.not_before))
+            next = p;
     }
-    return NULL;
+    return next;
 }
 
-static void round_clear(struct anti_entropy *r)
+static void round_schedule(struct cluster *c)
 {
-    session_cancel(r->asking);
-    list_remove(&r->own.waiter.node);
-    buf_done(&r->own.bytes);
-    mem_free(r->ours);
-    mem_free(r->theirs);
-    r->asking = NULL;
-    r->ours = r->theirs = NULL;
-    r->from = NULL;
-    r->next_bucket = 0;
+    struct anti_entropy *a = &c->replication.anti_entropy;
+    const struct peer *p = next_peer(c);
+    if (p && a->state == ROUND_IDLE)
+        env_timer_set(c->env, &a->timer, MAX(env_mono(c->env), p->anti_entropy.not_before));
 }
 
-static void round_end(struct cluster *c, bool is_good)
+static void round_clear(struct anti_entropy *a)
 {
-    struct anti_entropy *r = &c->anti_entropy;
-    struct member *m = r->from;
+    session_cancel(a->request);
+    list_remove(&a->merged.node);
+    list_remove(&a->own.waiter.node);
+    buf_done(&a->own.bytes);
+    mem_free(a->ours);
+    mem_free(a->theirs);
+    a->state = ROUND_IDLE;
+    a->request = NULL;
+    a->ours = a->theirs = NULL;
+    a->from = NULL;
+    a->next_bucket = 0;
+}
+
+static void round_end(struct cluster *c, bool has_succeeded)
+{
+    struct anti_entropy *a = &c->replication.anti_entropy;
+    struct anti_entropy_peer *peer = &a->from->anti_entropy;
     mono_ns now = env_mono(c->env);
-    dur_ns pause = MAX(ROUND_SPACING, mul_saturated(now - r->began, ROUND_SHARE));
-    m->has_rest = !is_good;
-    m->is_rest_known |= is_good;
-    m->rest_not_before = add_saturated(now, is_good ? pause : ROUND_RETRY);
-    round_clear(r);
-    if (!is_good)
-        env_timer_after(c->env, &r->retry_timer, ROUND_RETRY);
-    anti_entropy_continue(c);
+    dur_ns spacing = MAX(ROUND_SPACING, mul_saturated(now - a->began, ROUND_SHARE));
+    peer->has_more = !has_succeeded;
+    peer->is_compared |= has_succeeded;
+    peer->not_before = add_saturated(now, has_succeeded ? spacing : ROUND_RETRY);
+    round_clear(a);
+    round_schedule(c);
 }
 
-// Without a summary the question was not understood: somebody else lives there now.
-static void on_answer(void *owner, const struct err *err)
+static void continue_when_merged(struct cluster *c)
+{
+    struct anti_entropy *a = &c->replication.anti_entropy;
+    a->state = ROUND_MERGING;
+    if (merge_queue_await_states(c, &a->merged))
+        round_continue(c);
+}
+
+static void on_merged(void *owner)
+{
+    round_continue(owner);
+}
+
+static void on_timer(void *owner)
 {
     struct cluster *c = owner;
-    c->anti_entropy.asking = NULL;
-    c->anti_entropy.waits_for = c->merges.added;
+    struct anti_entropy *a = &c->replication.anti_entropy;
+    struct peer *p = next_peer(c);
+    assert(a->state == ROUND_IDLE);
+    if (c->leave_state != LEAVE_NONE)
+        return;
+    if (!p || p->anti_entropy.not_before > env_mono(c->env)) {
+        round_schedule(c);
+        return;
+    }
+    a->from = p;
+    a->began = env_mono(c->env);
+    continue_when_merged(c);
+}
+
+// ---- the steps of a round ------------------------------------------------------------------
+
+// A response without a summary comes from another program that has taken the address.
+static void on_response(void *owner, const struct err *err)
+{
+    struct cluster *c = owner;
+    struct anti_entropy *a = &c->replication.anti_entropy;
+    a->request = NULL;
     if (err->code != ERR_NONE)
-        log_debug(&c->log, "A member could not be asked for the rest of its state", LOG_ERR(err));
-    if (err->code != ERR_NONE || !c->anti_entropy.theirs)
+        log_debug(&c->log, "Cannot request the rest of a peer's state", LOG_ERR(err));
+    if (err->code != ERR_NONE || !a->theirs)
         round_end(c, err->code == ERR_NONE);
     else
-        anti_entropy_continue(c);
+        continue_when_merged(c);
 }
 
-static void ask(struct cluster *c, const struct full_state_extras *question)
+static void send_request(struct cluster *c, struct full_state_extras request)
 {
-    struct anti_entropy *r = &c->anti_entropy;
+    struct anti_entropy *a = &c->replication.anti_entropy;
     defer(buf_done) struct buf state = {0};
-    full_state_put_extras(&state, question);
+    full_state_put_extras(&state, &request);
     c->stats.rest_questions++;
-    r->asking = swim_ask(c->swim, &r->from->addr, &state, on_answer, c);
+    a->state = ROUND_REQUESTING;
+    a->request = swim_ask(c->swim, &a->from->member->addr, &state, on_response, c);
 }
 
-static void ask_for_records(struct cluster *c)
+static void request_records(struct cluster *c)
 {
-    struct anti_entropy *r = &c->anti_entropy;
+    struct anti_entropy *a = &c->replication.anti_entropy;
     struct buckets lacking;
-    size_t answer_bytes = c->options.state_bytes_max / 2; // buckets differ
-    if (summary_lacks(r->ours, r->theirs, answer_bytes, &r->next_bucket, &lacking))
-        ask(c, &(struct full_state_extras){
-                   .wants_buckets = str_from(lacking.bits, sizeof(lacking.bits)),
-               });
+    size_t response_bytes = c->options.state_bytes_max / 2; // buckets differ in size
+    if (summary_lacks(a->ours, a->theirs, response_bytes, &a->next_bucket, &lacking))
+        send_request(c, (struct full_state_extras){
+                            .wants_buckets = str_from(lacking.bits, sizeof(lacking.bits))});
     else
         round_end(c, true);
 }
@@ -98,78 +141,78 @@ static struct summary *summary_of(str encoded)
 static void on_own_summary(void *owner)
 {
     struct cluster *c = owner;
+    struct anti_entropy *a = &c->replication.anti_entropy;
     struct full_state_extras extras;
-    full_state_extras(buf_str(&c->anti_entropy.own.bytes), &extras);
-    c->anti_entropy.ours = summary_of(extras.summary);
-    buf_done(&c->anti_entropy.own.bytes);
-    ask_for_records(c);
+    full_state_extras(buf_str(&a->own.bytes), &extras);
+    a->ours = summary_of(extras.summary);
+    buf_done(&a->own.bytes);
+    request_records(c);
 }
 
-void anti_entropy_continue(struct cluster *c)
+static void round_continue(struct cluster *c)
 {
-    struct anti_entropy *r = &c->anti_entropy;
-    bool is_waiting = r->asking || list_is_linked(&r->own.waiter.node);
-    if (is_waiting || c->merges.done < r->waits_for || c->is_leaving)
-        return;
-    if (!r->from) {
-        r->from = next_member(c);
-        r->began = env_mono(c->env);
+    struct anti_entropy *a = &c->replication.anti_entropy;
+    assert(a->state == ROUND_MERGING && a->from);
+    if (c->leave_state != LEAVE_NONE) {
+        round_clear(a);
+    } else if (!a->theirs) {
+        send_request(c, (struct full_state_extras){.wants_summary = true});
+    } else if (a->ours) {
+        request_records(c);
+    } else {
+        a->state = ROUND_SUMMARIZING;
+        if (state_writer_add(c, &a->own))
+            on_own_summary(c);
     }
-    if (!r->from)
-        return;
-    if (!r->theirs)
-        ask(c, &(struct full_state_extras){.wants_summary = true});
-    else if (r->ours)
-        ask_for_records(c);
-    else if (state_writer_add(c, &r->own))
-        on_own_summary(c);
 }
 
-void anti_entropy_take_extras(struct cluster *c, str full_state)
-{
-    struct full_state_extras extras;
-    full_state_extras(full_state, &extras);
-    struct member *m =
-        extras.rest_at.n > 0 ? members_find(&c->swim->members, extras.rest_at) : NULL;
-    if (m && m != c->swim->self)
-        m->has_rest = true;
-    if (extras.summary.n > 0 && c->anti_entropy.asking && !c->anti_entropy.theirs)
-        c->anti_entropy.theirs = summary_of(extras.summary);
-}
-
-void anti_entropy_forget(struct cluster *c, struct member *m)
-{
-    m->has_rest = m->is_rest_known = false;
-    m->rest_not_before = 0;
-    if (c->anti_entropy.from == m)
-        round_clear(&c->anti_entropy);
-}
-
-bool anti_entropy_is_awaited(const struct cluster *c)
-{
-    for (size_t i = 0; i < c->swim->members.count; i++) {
-        const struct member *m = c->swim->members.items[i];
-        if (m->has_rest && !m->is_rest_known && member_is_live(m))
-            return true;
-    }
-    return false;
-}
-
-static void on_retry(void *owner)
-{
-    anti_entropy_continue(owner);
-}
+// ---- events --------------------------------------------------------------------------------
 
 void anti_entropy_init(struct cluster *c)
 {
-    struct anti_entropy *r = &c->anti_entropy;
-    r->own.wants = WANTS_SUMMARY;
-    r->own.waiter = (struct waiter){.on_done = on_own_summary, .owner = c};
-    timer_init(&r->retry_timer, on_retry, c);
+    struct anti_entropy *a = &c->replication.anti_entropy;
+    a->own.wants = WANTS_SUMMARY;
+    a->own.waiter = (struct waiter){.on_done = on_own_summary, .owner = c};
+    a->merged = (struct waiter){.on_done = on_merged, .owner = c};
+    timer_init(&a->timer, on_timer, c);
 }
 
 void anti_entropy_done(struct cluster *c)
 {
-    env_timer_cancel(c->env, &c->anti_entropy.retry_timer);
-    round_clear(&c->anti_entropy);
+    env_timer_cancel(c->env, &c->replication.anti_entropy.timer);
+    round_clear(&c->replication.anti_entropy);
+}
+
+void anti_entropy_take_extras(struct cluster *c, str full_state)
+{
+    struct anti_entropy *a = &c->replication.anti_entropy;
+    struct full_state_extras extras;
+    full_state_extras(full_state, &extras);
+    const struct member *m =
+        extras.rest_at.n > 0 ? members_find(&c->swim->members, extras.rest_at) : NULL;
+    if (m && m->peer) {
+        m->peer->anti_entropy.has_more = true;
+        round_schedule(c);
+    }
+    if (extras.summary.n > 0 && a->state == ROUND_REQUESTING && !a->theirs)
+        a->theirs = summary_of(extras.summary);
+}
+
+void anti_entropy_forget(struct cluster *c, struct peer *p)
+{
+    p->anti_entropy.has_more = false;
+    if (c->replication.anti_entropy.from != p)
+        return;
+    round_clear(&c->replication.anti_entropy);
+    round_schedule(c);
+}
+
+bool anti_entropy_is_awaited(const struct cluster *c)
+{
+    list_each (node, &c->replication.peers) {
+        const struct anti_entropy_peer *peer = &list_item(node, struct peer, node)->anti_entropy;
+        if (peer->has_more && !peer->is_compared)
+            return true;
+    }
+    return false;
 }

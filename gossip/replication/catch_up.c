@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// Before one's turn: the states of those whose turn was before are asked for, in rounds. A round
-// serves all who wait when it begins; who comes later waits for the next one, since an answer that
-// is on its way already may not know what just happened.
+#include "gossip/replication/catch_up.h"
+
 #include "gossip/cluster_internal.h"
+
+#define CATCH_UP_SPACING  DUR_SECONDS(1)  // between the starts of two rounds, at least
+#define CATCH_UP_SHARE    10              // a round takes at most this part of the time
+#define RECENT_DEATH_TIME DUR_SECONDS(10) // after a death at a lower position, all peers are asked
 
 static bool is_asking(const struct catch_up *u)
 {
-    for (size_t i = 0; i < ARRAY_LEN(u->asks); i++) {
-        if (u->asks[i].session)
+    for (size_t i = 0; i < ARRAY_LEN(u->requests); i++) {
+        if (u->requests[i].session)
             return true;
     }
     return false;
@@ -20,7 +23,7 @@ static bool is_ahead(const struct cluster *c, const struct member *m)
 
 static bool died_just_now(const struct cluster *c, const struct member *m)
 {
-    return m->state == MEMBER_DEAD && env_mono(c->env) - m->state_change < LAST_WORDS_TIME;
+    return m->state == MEMBER_DEAD && env_mono(c->env) - m->state_change < RECENT_DEATH_TIME;
 }
 
 static bool has_death_ahead(const struct cluster *c)
@@ -36,7 +39,7 @@ static bool has_death_ahead(const struct cluster *c)
 // Have the others not been heard since a pause? Only a round among all of them answers that.
 static bool has_slept(const struct cluster *c)
 {
-    return swim_woke_at(c->swim) > c->catch_up.heard_all_at;
+    return swim_woke_at(c->swim) > c->replication.catch_up.heard_all_at;
 }
 
 // The first members by name that may know what we do not.
@@ -65,59 +68,66 @@ static size_t members_to_ask(const struct cluster *c, const struct member **ret)
 
 static void round_schedule(struct cluster *c)
 {
-    struct catch_up *u = &c->catch_up;
+    struct catch_up *u = &c->replication.catch_up;
     if (!list_is_empty(&u->waiting))
         env_timer_set(c->env, &u->timer, MAX(env_mono(c->env), u->not_before));
 }
 
 static void round_end(struct cluster *c)
 {
-    struct catch_up *u = &c->catch_up;
+    struct catch_up *u = &c->replication.catch_up;
     if (is_asking(u))
         u->incomplete++;
-    else if (u->asks_all)
+    else if (u->state == CATCH_UP_ASKING_ALL)
         u->heard_all_at = u->started;
-    for (size_t i = 0; i < ARRAY_LEN(u->asks); i++) {
-        session_cancel(u->asks[i].session);
-        u->asks[i].session = NULL;
+    for (size_t i = 0; i < ARRAY_LEN(u->requests); i++) {
+        session_cancel(u->requests[i].session);
+        u->requests[i].session = NULL;
     }
-    // Large states take longer, and are asked for less often; but a page may be waiting.
+    // Large states take longer, and are asked for less often; but a notification may be waiting.
     dur_ns took = env_mono(c->env) - u->started;
     dur_ns spacing = MIN(mul_saturated(took, CATCH_UP_SHARE), c->options.peer_timeout / 4);
     u->not_before = add_saturated(u->started, MAX(CATCH_UP_SPACING, spacing));
-    u->is_running = false;
+    list_remove(&u->merged.node);
+    u->state = CATCH_UP_IDLE;
     waiters_wake(&u->running);
     round_schedule(c);
 }
 
-static void on_answer(void *owner, const struct err *err)
+static void on_merged(void *owner)
 {
-    struct catch_up_ask *ask = owner;
-    struct cluster *c = ask->cluster;
-    ask->session = NULL;
-    c->catch_up.waits_for = c->merges.added;
+    struct cluster *c = owner;
+    env_timer_after(c->env, &c->replication.catch_up.timer, 0);
+}
+
+static void on_response(void *owner, const struct err *err)
+{
+    struct catch_up_request *request = owner;
+    struct cluster *c = request->cluster;
+    struct catch_up *u = &c->replication.catch_up;
+    request->session = NULL;
     if (err->code != ERR_NONE)
-        log_debug(&c->log, "A member could not be asked what it knows", LOG_ERR(err));
-    if (!is_asking(&c->catch_up))
-        env_timer_after(c->env, &c->catch_up.timer, 0);
+        log_debug(&c->log, "Cannot catch up with a peer", LOG_ERR(err));
+    if (!is_asking(u) && merge_queue_await_states(c, &u->merged))
+        on_merged(c);
 }
 
 static void round_start(struct cluster *c)
 {
-    struct catch_up *u = &c->catch_up;
+    struct catch_up *u = &c->replication.catch_up;
     if (list_is_empty(&u->waiting)) // they have gone
         return;
     const struct member *asked[CATCH_UP_MEMBERS_MAX];
     size_t count = members_to_ask(c, asked);
     for (struct list *node; (node = list_take_first(&u->waiting)) != NULL;)
         list_append(&u->running, node);
-    u->is_running = true;
+    u->state = has_slept(c) ? CATCH_UP_ASKING_ALL : CATCH_UP_ASKING_AHEAD;
     u->started = env_mono(c->env);
-    u->asks_all = has_slept(c);
     u->rounds++;
     for (size_t i = 0; i < count; i++) {
-        u->asks[i] = (struct catch_up_ask){.cluster = c};
-        u->asks[i].session = swim_pushpull(c->swim, &asked[i]->addr, false, on_answer, &u->asks[i]);
+        u->requests[i] = (struct catch_up_request){.cluster = c};
+        u->requests[i].session =
+            swim_pushpull(c->swim, &asked[i]->addr, false, on_response, &u->requests[i]);
     }
     env_timer_after(c->env, &u->timer, count ? CLUSTER_CATCH_UP_MAX : 0);
 }
@@ -125,24 +135,20 @@ static void round_start(struct cluster *c)
 static void on_timer(void *owner)
 {
     struct cluster *c = owner;
-    struct catch_up *u = &c->catch_up;
-    bool is_late = env_mono(c->env) - u->started >= CLUSTER_CATCH_UP_MAX;
-    if (!u->is_running)
+    if (c->replication.catch_up.state == CATCH_UP_IDLE)
         round_start(c);
-    else if (is_late || c->merges.done >= u->waits_for)
-        round_end(c);
     else
-        env_timer_after(c->env, &u->timer, CATCH_UP_POLL); // an answer is being merged
+        round_end(c);
 }
 
 bool cluster_is_caught_up(struct cluster *c, struct waiter *w)
 {
     const struct member *asked[CATCH_UP_MEMBERS_MAX];
-    if (c->swim->is_leaving || members_to_ask(c, asked) == 0)
+    if (c->leave_state != LEAVE_NONE || members_to_ask(c, asked) == 0)
         return true;
-    bool is_first = list_is_empty(&c->catch_up.waiting);
-    list_append(&c->catch_up.waiting, &w->node);
-    if (is_first && !c->catch_up.is_running)
+    bool is_first = list_is_empty(&c->replication.catch_up.waiting);
+    list_append(&c->replication.catch_up.waiting, &w->node);
+    if (is_first && c->replication.catch_up.state == CATCH_UP_IDLE)
         round_schedule(c);
     return false;
 }
@@ -160,17 +166,20 @@ dur_ns cluster_hesitation(const struct cluster *c)
 
 void catch_up_init(struct cluster *c)
 {
-    list_init(&c->catch_up.waiting);
-    list_init(&c->catch_up.running);
-    timer_init(&c->catch_up.timer, on_timer, c);
+    struct catch_up *u = &c->replication.catch_up;
+    list_init(&u->waiting);
+    list_init(&u->running);
+    u->merged = (struct waiter){.on_done = on_merged, .owner = c};
+    timer_init(&u->timer, on_timer, c);
 }
 
 void catch_up_done(struct cluster *c)
 {
-    struct catch_up *u = &c->catch_up;
+    struct catch_up *u = &c->replication.catch_up;
     env_timer_cancel(c->env, &u->timer);
-    for (size_t i = 0; i < ARRAY_LEN(u->asks); i++)
-        session_cancel(u->asks[i].session);
+    list_remove(&u->merged.node);
+    for (size_t i = 0; i < ARRAY_LEN(u->requests); i++)
+        session_cancel(u->requests[i].session);
     while (list_take_first(&u->running) || list_take_first(&u->waiting))
         ;
 }

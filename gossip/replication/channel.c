@@ -3,117 +3,201 @@
 
 #include "base/core/alloc.h"
 #include "gossip/cluster_internal.h"
-#include "gossip/replication/envelope.h"
 
-struct channel *cluster_channel(struct cluster *c, str key, const struct channel_ops *ops,
-                                void *owner)
+#define DATAGRAM_PENDING_BYTES_MAX ((size_t)1 << 20) // on a link; behind more it would be stale
+
+// ---- registering ---------------------------------------------------------------------------
+
+static void insert_by_priority(struct replication *r, struct channel *ch)
 {
-    assert(c->channel_count < CLUSTER_CHANNELS_MAX && key.n > 0 && key.n <= CHANNEL_KEY_BYTES_MAX);
+    size_t i = r->channel_count;
+    for (; i > 0 && r->by_priority[i - 1]->priority > ch->priority; i--)
+        r->by_priority[i] = r->by_priority[i - 1];
+    r->by_priority[i] = ch;
+}
+
+struct channel *cluster_channel(struct cluster *c, const struct channel_options *options)
+{
+    struct replication *r = &c->replication;
+    assert(r->channel_count < CLUSTER_CHANNELS_MAX && !channel_find(c, options->key));
+    assert(options->key.n > 0 && options->key.n <= CHANNEL_KEY_BYTES_MAX);
     struct channel *ch = mem_new(struct channel);
-    ch->cluster = c;
-    ch->key = arena_str(&c->mem, key);
-    ch->ops = *ops;
-    ch->owner = owner;
+    *ch = (struct channel){
+        .cluster = c,
+        .index = r->channel_count,
+        .key = arena_str(&c->mem, options->key),
+        .priority = options->priority,
+        .capability = options->capability,
+        .ops = *options->ops,
+        .owner = options->owner,
+    };
     ch->stats.key = ch->key;
-    c->channels[c->channel_count++] = ch;
+    list_init(&ch->cursors);
+    query_init(ch);
+    insert_by_priority(r, ch);
+    r->channels[r->channel_count++] = ch;
+    replication_update_peers(c);
     return ch;
 }
 
-static void channel_gossip(struct channel *ch, str records, uint64_t known_to)
+struct channel *channel_find(const struct cluster *c, str key)
+{
+    for (size_t i = 0; i < c->replication.channel_count; i++) {
+        if (str_eq(c->replication.channels[i]->key, key))
+            return c->replication.channels[i];
+    }
+    return NULL;
+}
+
+// ---- the change log ------------------------------------------------------------------------
+
+static struct peer_cursor *cursor_at(const struct list *node)
+{
+    return list_item(node, struct peer_cursor, node);
+}
+
+void channel_schedule(struct channel *ch)
+{
+    list_each (node, &ch->cursors)
+        peer_schedule(cursor_at(node)->peer);
+}
+
+void channel_trim(struct channel *ch)
+{
+    uint64_t first = ch->log.end;
+    list_each (node, &ch->cursors)
+        first = MIN(first, cursor_at(node)->acked);
+    change_log_trim(&ch->log, first);
+}
+
+// The cursors that are furthest behind fall off the log.
+static void enforce_log_limit(struct channel *ch)
+{
+    while (change_log_bytes(&ch->log) > CHANGE_LOG_BYTES_MAX) {
+        list_each (node, &ch->cursors) {
+            if (cursor_at(node)->acked == ch->log.first)
+                peer_cursor_overflow(cursor_at(node));
+        }
+        channel_trim(ch);
+    }
+}
+
+static void log_for_batches(struct channel *ch, str records, uint64_t origin)
+{
+    if (records.n > CHANNEL_UPDATE_BYTES_MAX) {
+        ch->stats.oversize_dropped++;
+        return;
+    }
+    if (!change_log_extend(&ch->log, records, origin)) {
+        change_log_append(&ch->log, records, origin, CHANGE_IN_BATCHES, env_mono(ch->cluster->env));
+        channel_schedule(ch);
+    }
+    enforce_log_limit(ch);
+}
+
+static void log_for_packets(struct channel *ch, str records, uint64_t origin, uint64_t receivers)
+{
+    uint64_t position =
+        change_log_append(&ch->log, records, origin, CHANGE_IN_PACKETS, env_mono(ch->cluster->env));
+    list_each (node, &ch->cursors) {
+        struct peer *p = cursor_at(node)->peer;
+        bool is_origin = origin != 0 && origin == p->meta.instance;
+        if (is_origin)
+            receivers &= ~p->member->bit;
+        if (is_origin || peer_prefers_link(p))
+            peer_schedule(p);
+    }
+    acked_packets_send(ch, position, receivers);
+    channel_trim(ch); // the receivers may all be dead, and have no cursors
+    enforce_log_limit(ch);
+}
+
+// ---- sending -------------------------------------------------------------------------------
+
+void channel_gossip(struct channel *ch, str records, uint64_t known_to)
 {
     defer(buf_done) struct buf message = {0};
     part_put(&message, &(struct part){ch->key, records});
     swim_broadcast_user(ch->cluster->swim, buf_str(&message), known_to);
 }
 
+// False: the update needs a batch.
+static bool send_in_packets(struct channel *ch, str records, uint64_t origin)
+{
+    if (ch->capability != CHANNEL_ANY_PEER ||
+        part_bytes(&(struct part){ch->key, records}) > CHANNEL_SMALL_BYTES_MAX)
+        return false;
+    uint64_t receivers = acked_packets_receivers(ch->cluster);
+    if (!receivers)
+        channel_gossip(ch, records, 0);
+    else if (acked_packets_admit(ch->cluster))
+        log_for_packets(ch, records, origin, receivers);
+    else
+        return false;
+    return true;
+}
+
+static bool has_receivers(const struct channel *ch, uint64_t origin)
+{
+    if (ch->cursor_count != 1 || origin == 0)
+        return ch->cursor_count > 0;
+    return cursor_at(ch->cursors.next)->peer->meta.instance != origin;
+}
+
+static void send_update(struct channel *ch, str records, uint64_t origin)
+{
+    if (records.n == 0 || send_in_packets(ch, records, origin) || !has_receivers(ch, origin))
+        return;
+    while (records.n > BATCH_BYTES_MAX)
+        log_for_batches(ch, records_take(&records, BATCH_BYTES_MAX, 0), origin);
+    if (records.n > 0)
+        log_for_batches(ch, records, origin);
+}
+
 void channel_broadcast(struct channel *ch, str records)
 {
-    uint64_t serial = ++ch->cluster->update_serial;
-    enum parcel_road road = PARCEL_BUSY;
-    if (part_bytes(&(struct part){ch->key, records}) <= CHANNEL_SMALL_BYTES_MAX)
-        road = parcel_add(ch->cluster, ch, serial, records);
-    if (road == PARCEL_CANNOT)
-        channel_gossip(ch, records, 0);
-    else if (road == PARCEL_BUSY && records.n <= CHANNEL_UPDATE_BYTES_MAX)
-        outbox_add_all(ch->cluster, ch, serial, records);
-    else if (road == PARCEL_BUSY)
-        ch->stats.oversize_dropped++;
+    send_update(ch, records, 0);
 }
 
-static struct channel *channel_find(const struct cluster *c, str key)
+void channel_relay(struct channel *ch, str records, const struct channel_source *from)
 {
-    for (size_t i = 0; i < c->channel_count; i++) {
-        if (str_eq(c->channels[i]->key, key))
-            return c->channels[i];
+    send_update(ch, records, from->instance);
+}
+
+void channel_resync(struct channel *ch)
+{
+    list_each (node, &ch->cursors)
+        peer_cursor_resync(cursor_at(node));
+}
+
+void channel_send_datagram(struct channel *ch, str peer, str message)
+{
+    defer(buf_done) struct buf packet = {0};
+    assert(!channel_needs_link(ch));
+    buf_put_c(&packet, MSG_USER);
+    part_put(&packet, &(struct part){ch->key, message});
+    list_each (node, &ch->cursors) {
+        struct peer *p = cursor_at(node)->peer;
+        if (peer.n > 0 && !str_eq(p->member->name, peer))
+            continue;
+        swim_send_packet(ch->cluster->swim, &p->member->addr, buf_str(&packet), true);
+        if (peer_prefers_link(p) && link_pending_bytes(p->link) <= DATAGRAM_PENDING_BYTES_MAX)
+            link_send(p->link,
+                      (struct frame){.type = FRAME_DATAGRAM, .key = ch->key, .body = message});
     }
-    return NULL;
 }
 
-// What was news to us is passed on as it came. The limit is on the records here, and such a message
-// is never large: its key may carry it a few bytes over the limit, a packet holds it all the same.
-static bool channel_merge(struct channel *ch, str data, const struct member *from, struct err *err)
+// ---- peers ---------------------------------------------------------------------------------
+
+size_t channel_peer_count(const struct channel *ch)
 {
-    size_t changed = 0;
-    bool is_good = ch->ops.merge(ch->owner, data, &changed, err);
-    if (changed > 0 && data.n <= CHANNEL_SMALL_BYTES_MAX)
-        channel_gossip(ch, data, from ? from->bit : 0);
-    return is_good;
+    return ch->cursor_count;
 }
 
-void channels_on_user(struct cluster *c, str message, const struct member *from)
+size_t channel_peers_ahead(const struct channel *ch)
 {
-    struct err err = ERR_INIT;
-    struct part part;
-    c->stats.messages_received[CLUSTER_UPDATE]++;
-    c->stats.messages_received_bytes[CLUSTER_UPDATE] += message.n;
-    if (!part_read(message, &part, &err)) {
-        if (cluster_may_warn(c))
-            log_warn(&c->log, "decode broadcast", LOG_ERR(&err));
-        return;
-    }
-    struct channel *ch = channel_find(c, part.key);
-    if (ch && !channel_merge(ch, part.data, from, &err) && cluster_may_warn(c))
-        log_warn(&c->log, "merge broadcast", LOG_STR("key", part.key), LOG_ERR(&err));
-}
-
-void channels_warn_merge(struct cluster *c, str key, const struct err *err)
-{
-    if (cluster_may_warn(c))
-        log_warn(&c->log, "merge remote state", LOG_STR("key", key), LOG_ERR(err));
-}
-
-// Parts with a key that we do not have are passed over.
-bool channels_next_part(struct cluster *c, str *parts, struct channel **ret_channel,
-                        struct part *ret)
-{
-    struct err err = ERR_INIT;
-    while (full_state_next(parts, ret, &err)) {
-        *ret_channel = channel_find(c, ret->key);
-        if (*ret_channel)
-            return true;
-        if (cluster_may_warn(c))
-            log_warn(&c->log, "unknown state key", LOG_INT("len", ret->data.n),
-                     LOG_STR("key", ret->key));
-    }
-    if (err.code != ERR_NONE && cluster_may_warn(c))
-        log_warn(&c->log, "merge remote state", LOG_ERR(&err));
-    return false;
-}
-
-// One part that cannot be merged does not keep the others from it.
-bool channels_merge(struct cluster *c, str full_state, struct buf *home, const struct member *from)
-{
-    struct channel *ch;
-    struct part part;
-    c->stats.messages_received[CLUSTER_FULL_STATE]++;
-    c->stats.messages_received_bytes[CLUSTER_FULL_STATE] += full_state.n;
-    anti_entropy_take_extras(c, full_state);
-    if (full_state.n > STATE_SHORT_BYTES_MAX)
-        return merges_add(c, full_state, home);
-    while (channels_next_part(c, &full_state, &ch, &part)) {
-        struct err err = ERR_INIT;
-        if (!channel_merge(ch, part.data, from, &err))
-            channels_warn_merge(c, part.key, &err);
-    }
-    return true;
+    size_t count = 0;
+    list_each (node, &ch->cursors)
+        count += str_cmp(cursor_at(node)->peer->member->name, ch->cluster->swim->self->name) < 0;
+    return count;
 }

@@ -85,6 +85,22 @@ bool full_state_next(str *bytes, struct part *ret, struct err *err)
     return false;
 }
 
+str records_take(str *records, size_t cost_max, size_t record_cost)
+{
+    struct cursor c = cursor_from(*records);
+    size_t taken = 0;
+    for (size_t count = 1; cursor_left(&c) > 0; count++) {
+        pb_read_bytes(&c);
+        size_t end = records->n - cursor_left(&c);
+        if (taken > 0 && (c.failed || end + count * record_cost > cost_max))
+            break;
+        taken = end;
+    }
+    str slice = str_slice(*records, 0, taken);
+    *records = str_skip(*records, taken);
+    return slice;
+}
+
 // ---- extras --------------------------------------------------------------------------------
 
 enum { REST_AT = 1000, WANTS_SUMMARY, WANTS_BUCKETS, SUMMARY }; // field numbers

@@ -27,6 +27,10 @@ void full_state_put(struct buf *out, const struct part *p); // appends one more 
 // Takes the next part off *bytes. False at the end (err->code ERR_NONE) or where it is malformed.
 bool full_state_next(str *bytes, struct part *ret, struct err *err);
 
+// Takes the next whole length-prefixed records off *records: at least one, and more while their
+// bytes, plus record_cost for each, stay within cost_max. Where none is whole: all that is left.
+str records_take(str *records, size_t cost_max, size_t record_cost);
+
 // What a full state says beside its parts, between members like us (cluster.proto). Empty: nothing.
 struct full_state_extras {
     str rest_at;       // the name of who has more records than these

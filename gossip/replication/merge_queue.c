@@ -1,105 +1,213 @@
 // SPDX-License-Identifier: Apache-2.0
-// Full states of other members on their way into ours.
-//
-// A hundred thousand records take longer than a probe waits for its ack, so a long state is merged
-// in slices, one per turn of the event loop. Its records stand for themselves: in whatever order,
-// and with whatever between them, they lead to the same state.
+#include "gossip/replication/merge_queue.h"
+
 #include "base/core/alloc.h"
-#include "base/text/pb.h"
 #include "gossip/cluster_internal.h"
 
-#define SLICE_COST        ((size_t)64 << 10) // bytes: a millisecond's work
-#define RECORD_COST       ((size_t)200)      // of a record beside its bytes
-#define WAITING_BYTES_MAX ((size_t)256 << 20)
+#define SLICE_COST  ((size_t)64 << 10) // bytes: a millisecond's work
+#define RECORD_COST ((size_t)200)      // of a record beside its bytes
+
+#define UPDATE_WARNING S("merge broadcast")
+#define STATE_WARNING  S("merge remote state")
 
 struct merge {
-    struct list link;
-    struct buf bytes;        // in which all that follows lies
-    str parts;               // still to come
-    struct channel *channel; // of the part being merged
-    str records;             // what is left of it
-    bool is_warned;          // of a record that was refused
+    struct list node;
+    struct buf bytes;        // holds `parts` and `records`
+    str parts;               // of a push/pull, still to come
+    struct channel *channel; // of `records`
+    str records;             // still to be merged
+    struct channel_source from;
+    struct list waiters;
+    char peer_name[]; // of `from`: the peer may leave meanwhile
 };
 
-static void merge_free(struct merges *q, struct merge *m)
-{
-    list_remove(&m->link);
-    q->done++;
-    q->bytes -= m->bytes.n;
-    buf_done(&m->bytes);
-    mem_free(m);
-}
+// ---- merging -------------------------------------------------------------------------------
 
-// The next whole records, as many as a slice holds. Where none is whole: all that is left, to be
-// refused.
-static str take_slice(str *records)
+static bool merge_records(struct channel *ch, const struct channel_source *from, str records,
+                          str warning)
 {
-    str rest = *records, record;
-    size_t cost = 0;
-    while (cost < SLICE_COST &&
-           pb_take_record(&rest, CHANNEL_STATE_BYTES_MAX, &record, NULL) == PB_RECORD)
-        cost += RECORD_COST + record.n;
-    if (cost == 0)
-        rest = S("");
-    str slice = str_slice(*records, 0, records->n - rest.n);
-    *records = rest;
-    return slice;
-}
-
-static void merge_slice(struct cluster *c, struct merge *m)
-{
-    struct channel *ch = m->channel;
     struct err err = ERR_INIT;
     size_t changed = 0;
-    if (!ch->ops.merge(ch->owner, take_slice(&m->records), &changed, &err) && !m->is_warned) {
-        m->is_warned = true;
-        channels_warn_merge(c, ch->key, &err);
+    if (!ch->ops.merge(ch->owner, from, records, &changed, &err)) {
+        ch->stats.merges_failed++;
+        if (cluster_may_warn(ch->cluster))
+            log_write(&ch->cluster->log, LOG_WARN, LOG_WHERE, warning,
+                      LOG_ATTRS(LOG_STR("key", ch->key), LOG_ERR(&err)));
+    }
+    return changed > 0;
+}
+
+// As upstream does, a peer passes on a small message that was new to it. The limit is on the
+// records here: the key may carry the message a few bytes over it, and a packet still holds it.
+static void merge_and_gossip(struct channel *ch, const struct peer *from, str records, str warning)
+{
+    struct channel_source source = peer_source(from);
+    bool is_new = merge_records(ch, &source, records, warning);
+    if (is_new && ch->capability == CHANNEL_ANY_PEER && records.n <= CHANNEL_SMALL_BYTES_MAX)
+        channel_gossip(ch, records, from ? from->member->bit : 0);
+}
+
+void merge_at_once(struct channel *ch, const struct peer *from, str message)
+{
+    merge_and_gossip(ch, from, message, UPDATE_WARNING);
+}
+
+// Takes the next part that we have a channel for. NULL: there are no more.
+static struct channel *next_part(struct cluster *c, str *parts, str *ret_records)
+{
+    struct err err = ERR_INIT;
+    struct part part;
+    while (full_state_next(parts, &part, &err)) {
+        struct channel *ch = channel_find(c, part.key);
+        if (ch && ch->capability == CHANNEL_ANY_PEER) {
+            *ret_records = part.data;
+            return ch;
+        }
+        if (cluster_may_warn(c))
+            log_warn(&c->log, "unknown state key", LOG_INT("len", part.data.n),
+                     LOG_STR("key", part.key));
+    }
+    if (err.code != ERR_NONE && cluster_may_warn(c))
+        log_warn(&c->log, "merge remote state", LOG_ERR(&err));
+    *parts = S("");
+    return NULL;
+}
+
+// ---- the queue -----------------------------------------------------------------------------
+
+// The first lane that is not empty, or LANE_COUNT.
+static enum merge_lane first_lane(const struct merge_queue *q)
+{
+    enum merge_lane lane = LANE_HIGH;
+    while (lane < LANE_COUNT && list_is_empty(&q->lanes[lane]))
+        lane++;
+    return lane;
+}
+
+static void merge_dequeue(struct merge_queue *q, struct merge *m)
+{
+    list_remove(&m->node);
+    q->bytes -= sizeof(*m) + m->bytes.n;
+    buf_done(&m->bytes);
+}
+
+static void on_timer(void *owner)
+{
+    struct cluster *c = owner;
+    struct merge_queue *q = &c->replication.merge_queue;
+    enum merge_lane lane = first_lane(q);
+    assert(lane < LANE_COUNT);
+    struct merge *m = list_item(q->lanes[lane].next, struct merge, node);
+    if (m->records.n == 0)
+        m->channel = next_part(c, &m->parts, &m->records);
+    if (m->records.n > 0)
+        merge_records(m->channel, &m->from, records_take(&m->records, SLICE_COST, RECORD_COST),
+                      lane == LANE_PUSHPULL ? STATE_WARNING : UPDATE_WARNING);
+    if (m->records.n == 0 && m->parts.n == 0) {
+        merge_dequeue(q, m);
+        waiters_wake(&m->waiters);
+        mem_free(m);
+    }
+    if (first_lane(q) < LANE_COUNT)
+        env_timer_after(c->env, &q->timer, 0);
+}
+
+void merge_queue_init(struct cluster *c)
+{
+    struct merge_queue *q = &c->replication.merge_queue;
+    for (size_t i = 0; i < LANE_COUNT; i++)
+        list_init(&q->lanes[i]);
+    timer_init(&q->timer, on_timer, c);
+}
+
+void merge_queue_done(struct cluster *c)
+{
+    struct merge_queue *q = &c->replication.merge_queue;
+    env_timer_cancel(c->env, &q->timer);
+    for (size_t i = 0; i < LANE_COUNT; i++) {
+        list_each_safe (node, &q->lanes[i]) {
+            struct merge *m = list_item(node, struct merge, node);
+            assert(list_is_empty(&m->waiters));
+            merge_dequeue(q, m);
+            mem_free(m);
+        }
     }
 }
 
-static void merge_turn(void *owner)
+static struct merge *merge_enqueue(struct cluster *c, enum merge_lane lane, const struct peer *from,
+                                   struct buf *takes)
 {
-    struct cluster *c = owner;
-    struct merge *m = list_item(c->merges.queue.next, struct merge, link);
-    struct part part;
-    if (m->records.n == 0 && channels_next_part(c, &m->parts, &m->channel, &part))
-        m->records = part.data;
-    if (m->records.n > 0)
-        merge_slice(c, m);
-    bool is_done = m->records.n == 0 && m->parts.n == 0;
-    if (is_done)
-        merge_free(&c->merges, m);
-    if (!list_is_empty(&c->merges.queue))
-        env_timer_after(c->env, &c->merges.timer, 0);
-    if (is_done)
-        anti_entropy_continue(c);
+    struct merge_queue *q = &c->replication.merge_queue;
+    struct channel_source source = peer_source(from);
+    struct merge *m = mem_zalloc(sizeof(*m) + source.peer.n);
+    memcpy(m->peer_name, source.peer.p, source.peer.n);
+    m->from = source;
+    m->from.peer = str_from(m->peer_name, source.peer.n);
+    m->bytes = *takes;
+    *takes = (struct buf){0};
+    list_init(&m->waiters);
+    list_append(&q->lanes[lane], &m->node);
+    q->bytes += sizeof(*m) + m->bytes.n;
+    if (!timer_is_set(&q->timer))
+        env_timer_after(c->env, &q->timer, 0);
+    return m;
 }
 
-bool merges_add(struct cluster *c, str full_state, struct buf *home)
+static bool is_one_slice(str records)
 {
-    if (c->merges.bytes + home->n > WAITING_BYTES_MAX)
-        return false;
-    struct merge *m = mem_new(struct merge);
-    m->parts = full_state;
-    m->bytes = *home;
-    *home = (struct buf){0};
-    list_append(&c->merges.queue, &m->link);
-    c->merges.added++;
-    c->merges.bytes += m->bytes.n;
-    if (!timer_is_set(&c->merges.timer))
-        env_timer_after(c->env, &c->merges.timer, 0);
+    if (records.n <= CHANNEL_SMALL_BYTES_MAX)
+        return true;
+    records_take(&records, SLICE_COST, RECORD_COST);
+    return records.n == 0;
+}
+
+bool merge_queue_add(struct channel *ch, const struct peer *from, str records,
+                     struct waiter *merged, struct err *err)
+{
+    static const enum merge_lane LANES[] = {
+        [CHANNEL_HIGH] = LANE_HIGH, [CHANNEL_NORMAL] = LANE_NORMAL, [CHANNEL_LOW] = LANE_LOW};
+    struct merge_queue *q = &ch->cluster->replication.merge_queue;
+    enum merge_lane lane = LANES[ch->priority];
+    if (first_lane(q) > lane && is_one_slice(records)) {
+        if (records.n > 0)
+            merge_at_once(ch, from, records);
+        if (merged)
+            merged->on_done(merged->owner);
+        return true;
+    }
+    if (q->bytes + records.n > MERGE_QUEUE_BYTES_MAX)
+        return err_set(err, ERR_LIMIT, "too many records are waiting to be merged");
+    struct buf copy = {0};
+    buf_put(&copy, records);
+    struct merge *m = merge_enqueue(ch->cluster, lane, from, &copy);
+    m->channel = ch;
+    m->records = buf_str(&m->bytes);
+    if (merged)
+        list_append(&m->waiters, &merged->node);
     return true;
 }
 
-void merges_init(struct cluster *c)
+bool merge_queue_add_state(struct cluster *c, const struct peer *from, str full_state,
+                           struct buf *home)
 {
-    list_init(&c->merges.queue);
-    timer_init(&c->merges.timer, merge_turn, c);
+    if (full_state.n <= SLICE_COST) {
+        str records;
+        for (struct channel *ch; (ch = next_part(c, &full_state, &records)) != NULL;)
+            merge_and_gossip(ch, from, records, STATE_WARNING);
+        return true;
+    }
+    if (c->replication.merge_queue.bytes + home->n > MERGE_QUEUE_BYTES_MAX)
+        return false;
+    merge_enqueue(c, LANE_PUSHPULL, from, home)->parts = full_state;
+    return true;
 }
 
-void merges_done(struct cluster *c)
+bool merge_queue_await_states(struct cluster *c, struct waiter *w)
 {
-    env_timer_cancel(c->env, &c->merges.timer);
-    while (!list_is_empty(&c->merges.queue))
-        merge_free(&c->merges, list_item(c->merges.queue.next, struct merge, link));
+    struct list *lane = &c->replication.merge_queue.lanes[LANE_PUSHPULL];
+    if (list_is_empty(lane))
+        return true;
+    if (w)
+        list_append(&list_item(lane->prev, struct merge, node)->waiters, &w->node);
+    return false;
 }

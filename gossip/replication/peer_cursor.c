@@ -1,115 +1,192 @@
 // SPDX-License-Identifier: Apache-2.0
-// Updates on streams: a queue per member, one stream at a time, so that a peer that does not answer
-// delays nobody else. A stream carries a batch: the oldest update and the following ones of its
-// channel. A batch is retried with backoff until the member has read it. When a queue is full, or
-// the member is gone, push/pull takes over.
-//
 // Of several versions of a record in one message, a receiver merges only the last, whatever their
-// timestamps (upstream: decodeState). The queue is therefore sorted by the updates' serial numbers.
-#include "base/core/alloc.h"
+// timestamps (upstream: decodeState). A batch therefore keeps the order of the log, and records of
+// the full state, which are the newest, come last.
+#include "gossip/replication/peer_cursor.h"
+
+#include "base/text/pb.h"
 #include "gossip/cluster_internal.h"
 
-#define OUTBOX_ITEMS_MAX 16384
-#define OUTBOX_BYTES_MAX ((size_t)32 << 20)
-#define BATCH_BYTES_MAX  ((size_t)256 << 10) // merged in one turn; a longer update goes alone
-#define SPACING          DUR_MS(20) // from the start of a batch that is not full to the next
-#define PAUSE_FIRST      DUR_SECONDS(1)
-#define PAUSE_MAX        DUR_SECONDS(30)
+#define PACKET_GRACE   DUR_MS(20) // for the ack of a packet, before a batch repeats its update
+#define STREAM_SPACING DUR_MS(25) // from the start of a stream that is not full to the next
+#define BACKOFF_MIN    DUR_SECONDS(1)
+#define BACKOFF_MAX    DUR_SECONDS(30)
+#define RECORD_COST    ((size_t)200) // of reading a record of the full state, as bytes copied
 
 const double cluster_oversize_bounds_s[CLUSTER_OVERSIZE_BUCKETS] = {
     .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10,
 };
 
-// Shared by the queues of all members.
-struct update {
-    uint32_t refs;
-    struct channel *channel;
-    uint64_t serial;
-    size_t n;
-    char bytes[]; // records
-};
+static void on_merged(void *owner);
 
-struct outbox_item {
-    struct list link;
-    struct update *update;
-};
-
-struct outbox {
-    struct cluster *cluster;
-    struct member *member;
-    struct list waiting;     // oldest first
-    struct list batch;       // being delivered or retried; all of one channel
-    size_t count, bytes;     // of both lists
-    struct session *session; // delivering the batch
-    mono_ns started;         // that delivery
-    struct timer timer;      // the next attempt
-    dur_ns pause;
-};
-
-static void outbox_attempt(void *owner);
-static void outbox_schedule(struct outbox *o);
-
-static struct update *update_new(struct channel *ch, uint64_t serial, str records)
+static struct env *env_of(const struct peer_cursor *pc)
 {
-    struct update *u = mem_alloc(sizeof(*u) + records.n);
-    *u = (struct update){.refs = 1, .channel = ch, .serial = serial, .n = records.n};
-    memcpy(u->bytes, records.p, records.n);
-    return u;
+    return pc->channel->cluster->env;
 }
 
-static void update_unref(struct update *u)
+static void cursor_enter(struct peer_cursor *pc, enum cursor_state state)
 {
-    if (--u->refs == 0)
-        mem_free(u);
+    const struct change_log *log = &pc->channel->log;
+    assert(log->first <= pc->acked && pc->acked <= pc->sent && pc->sent <= log->end);
+    assert(state != CURSOR_IDLE || (pc->acked == pc->sent && pc->batch.records.n == 0));
+    assert((state == CURSOR_ON_STREAM) == (pc->stream != NULL));
+    assert(state != CURSOR_ON_LINK || peer_is_linked(pc->peer));
+    pc->state = state;
 }
 
-static void outbox_pop(struct outbox *o, struct list *items)
+static bool is_needed(const struct peer_cursor *pc, const struct change *change)
 {
-    struct outbox_item *item = list_item(list_take_first(items), struct outbox_item, link);
-    o->count--;
-    o->bytes -= item->update->n;
-    update_unref(item->update);
-    mem_free(item);
+    bool is_origin = change->origin != 0 && change->origin == pc->peer->meta.instance;
+    return !is_origin && !(change->acked_by & pc->peer->member->bit);
 }
 
-static const struct update *update_at(const struct list *node)
+static void batch_clear(struct batch *batch)
 {
-    return list_item(node, struct outbox_item, link)->update;
+    buf_done(&batch->records);
+    *batch = (struct batch){0};
 }
 
-static struct channel *first_channel(const struct list *items)
+// ---- life ----------------------------------------------------------------------------------
+
+void peer_cursor_open(struct peer_cursor *pc, struct peer *p, struct channel *ch)
 {
-    return update_at(items->next)->channel;
+    assert(pc->state == CURSOR_OFF);
+    *pc = (struct peer_cursor){
+        .peer = p,
+        .channel = ch,
+        .acked = ch->log.end,
+        .sent = ch->log.end,
+        .merged = {.on_done = on_merged, .owner = pc},
+    };
+    change_log_seal(&ch->log, pc->sent);
+    list_append(&ch->cursors, &pc->node);
+    ch->cursor_count++;
+    cursor_enter(pc, CURSOR_IDLE);
+    if (channel_needs_link(ch))
+        peer_cursor_resync(pc);
 }
 
-void outbox_free(struct member *m)
+static void drop_changes(struct peer_cursor *pc, uint64_t from)
 {
-    struct outbox *o = m->outbox;
-    if (!o)
-        return;
-    env_timer_cancel(o->cluster->env, &o->timer);
-    session_cancel(o->session);
-    while (o->count > 0) {
-        struct list *items = list_is_empty(&o->batch) ? &o->waiting : &o->batch;
-        first_channel(items)->stats.oversize_dropped++;
-        outbox_pop(o, items);
+    struct change_log *log = &pc->channel->log;
+    for (uint64_t position = from; position < log->end; position++) {
+        const struct change *change = change_log_at(log, position);
+        if (change->route == CHANGE_IN_BATCHES && is_needed(pc, change))
+            pc->channel->stats.oversize_dropped += change->update_count;
     }
-    mem_free(o);
-    m->outbox = NULL;
+    pc->acked = pc->sent = log->end;
+    change_log_seal(log, pc->sent);
 }
 
-static struct outbox *outbox_of(struct cluster *c, struct member *m)
+void peer_cursor_close(struct peer_cursor *pc)
 {
-    if (m->outbox)
-        return m->outbox;
-    struct outbox *o = mem_new(struct outbox);
-    *o = (struct outbox){.cluster = c, .member = m, .pause = PAUSE_FIRST};
-    list_init(&o->waiting);
-    list_init(&o->batch);
-    timer_init(&o->timer, outbox_attempt, o);
-    m->outbox = o;
-    return o;
+    if (pc->state == CURSOR_OFF)
+        return;
+    struct channel *ch = pc->channel;
+    drop_changes(pc, pc->acked);
+    query_forget(pc);
+    session_cancel(pc->stream);
+    map_walk_end(&pc->walk);
+    batch_clear(&pc->batch);
+    list_remove(&pc->merged.node);
+    list_remove(&pc->node);
+    *pc = (struct peer_cursor){0};
+    ch->cursor_count--;
+    channel_trim(ch);
 }
+
+void peer_cursor_restart(struct peer_cursor *pc)
+{
+    assert(pc->state == CURSOR_IDLE || pc->state == CURSOR_RETRY);
+    batch_clear(&pc->batch);
+    map_walk_end(&pc->walk);
+    pc->transfer = TRANSFER_NONE;
+    drop_changes(pc, pc->acked);
+    cursor_enter(pc, CURSOR_IDLE);
+    channel_trim(pc->channel);
+    peer_cursor_resync(pc);
+}
+
+// ---- building a batch ----------------------------------------------------------------------
+
+// Is the change left to its packet? Not if packets may be lost and a link costs nothing.
+static bool is_in_packet(const struct peer_cursor *pc, const struct change *change)
+{
+    return change->route == CHANGE_IN_PACKETS && !peer_prefers_link(pc->peer);
+}
+
+// A change that no packet carries starts a batch, once the packets before it have had their grace.
+static mono_ns batch_due_at(const struct peer_cursor *pc)
+{
+    const struct change_log *log = &pc->channel->log;
+    mono_ns due_at = 0;
+    if (pc->state == CURSOR_RETRY || pc->due != DUE_NOTHING || pc->transfer != TRANSFER_NONE)
+        return due_at;
+    for (uint64_t position = pc->sent; position < log->end; position++) {
+        const struct change *change = change_log_at(log, position);
+        if (!is_needed(pc, change))
+            continue;
+        if (!is_in_packet(pc, change))
+            return due_at;
+        due_at = change->created_at + PACKET_GRACE;
+    }
+    return MONO_NEVER;
+}
+
+static void batch_add_changes(struct peer_cursor *pc, mono_ns now)
+{
+    struct change_log *log = &pc->channel->log;
+    struct buf *records = &pc->batch.records;
+    for (; pc->sent < log->end; pc->sent++) {
+        const struct change *change = change_log_at(log, pc->sent);
+        if (!is_needed(pc, change))
+            continue;
+        if (is_in_packet(pc, change) && now < change->created_at + PACKET_GRACE)
+            break;
+        pc->batch.is_full = records->n > 0 && records->n + change->records.n > BATCH_BYTES_MAX;
+        if (pc->batch.is_full)
+            break;
+        buf_put(records, buf_str(&change->records));
+    }
+    change_log_seal(log, pc->sent);
+}
+
+static void transfer_start(struct peer_cursor *pc)
+{
+    if (pc->due == DUE_EXCHANGE)
+        pc->batch.flags |= FRAME_WANTS_STATE;
+    pc->due = DUE_NOTHING;
+    pc->transfer = TRANSFER_STARTED;
+    pc->walk = (struct map_walk){0};
+    pc->channel->stats.full_states++;
+}
+
+static void batch_add_state(struct peer_cursor *pc)
+{
+    struct channel *ch = pc->channel;
+    struct channel_record r;
+    for (size_t cost = 0; cost < BATCH_BYTES_MAX; cost += RECORD_COST + r.bytes.n) {
+        if (!ch->ops.next || !ch->ops.next(ch->owner, &pc->walk, &r)) {
+            pc->batch.ends_state = true;
+            return;
+        }
+        if (r.bytes.n > CHANNEL_UPDATE_BYTES_MAX)
+            ch->stats.oversize_dropped++;
+        else if (r.bytes.n > 0)
+            pb_put_record(&pc->batch.records, r.bytes);
+    }
+}
+
+static void batch_build(struct peer_cursor *pc, mono_ns now)
+{
+    batch_add_changes(pc, now);
+    if (pc->transfer == TRANSFER_NONE && pc->due != DUE_NOTHING)
+        transfer_start(pc);
+    if (pc->transfer != TRANSFER_NONE)
+        batch_add_state(pc);
+}
+
+// ---- sending it ----------------------------------------------------------------------------
 
 static void stats_add_delivery(struct cluster_channel_stats *stats, dur_ns took)
 {
@@ -121,114 +198,184 @@ static void stats_add_delivery(struct cluster_channel_stats *stats, dur_ns took)
     stats->oversize_sum_s += dur_to_seconds(took);
 }
 
-static void outbox_delivered(void *owner, const struct err *err)
+static void batch_acknowledged(struct peer_cursor *pc)
 {
-    struct outbox *o = owner;
-    struct cluster *c = o->cluster;
-    struct cluster_channel_stats *stats = &first_channel(&o->batch)->stats;
-    o->session = NULL;
-    if (err->code != ERR_NONE) {
-        stats->oversize_failed++;
-        log_debug(&c->log, "failed to send reliable", LOG_STR("key", stats->key),
-                  LOG_STR("peer", o->member->name), LOG_ERR(err));
-        // Spread by up to a quarter, so that peers do not come back in step.
-        dur_ns jitter = (dur_ns)env_random_below(c->env, (uint64_t)o->pause / 4);
-        env_timer_after(c->env, &o->timer, o->pause + jitter);
-        o->pause = MIN(o->pause * 2, PAUSE_MAX);
+    stats_add_delivery(&pc->channel->stats, env_mono(env_of(pc)) - pc->batch.sent_at);
+    if (pc->transfer != TRANSFER_NONE)
+        pc->transfer = pc->batch.ends_state ? TRANSFER_NONE : TRANSFER_RUNNING;
+    batch_clear(&pc->batch);
+    pc->acked = pc->sent;
+    pc->backoff = 0;
+    cursor_enter(pc, CURSOR_IDLE);
+    channel_trim(pc->channel);
+    peer_schedule(pc->peer);
+}
+
+static void batch_failed(struct peer_cursor *pc)
+{
+    pc->channel->stats.oversize_failed++;
+    cursor_enter(pc, CURSOR_RETRY);
+    peer_schedule(pc->peer);
+}
+
+static void on_stream_done(void *owner, const struct err *err)
+{
+    struct peer_cursor *pc = owner;
+    struct env *env = env_of(pc);
+    pc->stream = NULL;
+    if (err->code == ERR_NONE) {
+        batch_acknowledged(pc);
         return;
     }
-    stats_add_delivery(stats, env_mono(c->env) - o->started);
-    o->pause = PAUSE_FIRST;
-    while (!list_is_empty(&o->batch))
-        outbox_pop(o, &o->batch);
-    if (o->count > 0)
-        outbox_schedule(o);
-    else
-        outbox_free(o->member);
+    log_debug(&pc->channel->cluster->log, "failed to send reliable",
+              LOG_STR("key", pc->channel->key), LOG_STR("peer", pc->peer->member->name),
+              LOG_ERR(err));
+    pc->backoff = MIN(MAX(2 * pc->backoff, BACKOFF_MIN), BACKOFF_MAX);
+    dur_ns jitter = (dur_ns)env_random_below(env, (uint64_t)pc->backoff / 4);
+    pc->stream_not_before = env_mono(env) + pc->backoff + jitter;
+    batch_failed(pc);
 }
 
-// Moves the oldest update and the following ones of its channel to the batch. True: it is full.
-static bool outbox_fill_batch(struct outbox *o)
+static void send_on_stream(struct peer_cursor *pc)
 {
-    const struct channel *ch = first_channel(&o->waiting);
-    size_t bytes = 0;
-    list_each_safe (node, &o->waiting) {
-        const struct update *u = update_at(node);
-        if (u->channel != ch)
-            continue;
-        if (bytes > 0 && bytes + u->n > BATCH_BYTES_MAX)
-            return true;
-        bytes += u->n;
-        list_remove(node);
-        list_append(&o->batch, node);
-    }
-    return bytes >= BATCH_BYTES_MAX;
-}
-
-static void outbox_put_batch(struct outbox *o, struct buf *out)
-{
-    defer(buf_done) struct buf records = {0};
-    list_each (node, &o->batch)
-        buf_put(&records, str_from(update_at(node)->bytes, update_at(node)->n));
-    part_put(out, &(struct part){first_channel(&o->batch)->key, buf_str(&records)});
-}
-
-static void outbox_attempt(void *owner)
-{
-    struct outbox *o = owner;
-    struct cluster *c = o->cluster;
-    o->started = env_mono(c->env);
-    if (list_is_empty(&o->batch)) {
-        bool is_full = outbox_fill_batch(o);
-        o->member->outbox_not_before = add_saturated(o->started, is_full ? 0 : SPACING);
-    }
     defer(buf_done) struct buf message = {0};
-    outbox_put_batch(o, &message);
-    o->session = swim_send_user(c->swim, &o->member->addr, buf_str(&message), outbox_delivered, o);
+    part_put(&message, &(struct part){pc->channel->key, buf_str(&pc->batch.records)});
+    pc->stream_not_before = pc->batch.sent_at + (pc->batch.is_full ? 0 : STREAM_SPACING);
+    pc->stream = swim_send_user(pc->channel->cluster->swim, &pc->peer->member->addr,
+                                buf_str(&message), on_stream_done, pc);
+    cursor_enter(pc, CURSOR_ON_STREAM);
 }
 
-static void outbox_schedule(struct outbox *o)
+static void send_on_link(struct peer_cursor *pc)
 {
-    struct env *env = o->cluster->env;
-    env_timer_set(env, &o->timer, MAX(env_mono(env), o->member->outbox_not_before));
+    link_send(pc->peer->link, (struct frame){.type = FRAME_BATCH,
+                                             .flags = pc->batch.flags,
+                                             .key = pc->channel->key,
+                                             .body = buf_str(&pc->batch.records)});
+    cursor_enter(pc, CURSOR_ON_LINK);
 }
 
-static void outbox_add(struct outbox *o, struct update *u)
+mono_ns peer_cursor_send(struct peer_cursor *pc)
 {
-    if (o->count >= OUTBOX_ITEMS_MAX || o->bytes + u->n > OUTBOX_BYTES_MAX) {
-        u->channel->stats.oversize_dropped++;
-        pushpull_wanted(o->cluster->swim, o->member);
+    if (pc->state != CURSOR_IDLE && pc->state != CURSOR_RETRY)
+        return MONO_NEVER;
+    peer_cursor_skip(pc);
+    bool is_linked = peer_is_linked(pc->peer);
+    if (!is_linked && channel_needs_link(pc->channel))
+        return MONO_NEVER;
+    mono_ns now = env_mono(env_of(pc));
+    mono_ns due_at = MAX(batch_due_at(pc), is_linked ? 0 : pc->stream_not_before);
+    if (due_at > now)
+        return due_at;
+    if (pc->state == CURSOR_IDLE)
+        batch_build(pc, now);
+    pc->batch.sent_at = now;
+    if (is_linked)
+        send_on_link(pc);
+    else
+        send_on_stream(pc);
+    return MONO_NEVER;
+}
+
+bool peer_cursor_has_backlog(const struct peer_cursor *pc)
+{
+    return (pc->state == CURSOR_ON_LINK || pc->state == CURSOR_ON_STREAM) && pc->batch.is_full;
+}
+
+bool peer_cursor_has_batch(const struct peer_cursor *pc)
+{
+    return pc->state == CURSOR_IDLE ? batch_due_at(pc) != MONO_NEVER : pc->state != CURSOR_OFF;
+}
+
+bool peer_cursor_is_behind(const struct peer_cursor *pc)
+{
+    return pc->state != CURSOR_OFF && pc->acked < pc->channel->log.end;
+}
+
+// ---- moving without a batch ----------------------------------------------------------------
+
+void peer_cursor_skip(struct peer_cursor *pc)
+{
+    struct change_log *log = &pc->channel->log;
+    if (pc->state != CURSOR_IDLE)
         return;
-    }
-    struct outbox_item *item = mem_new(struct outbox_item);
-    item->update = u;
-    u->refs++;
-    struct list *successor = &o->waiting; // an update whose packets were lost is queued late
-    while (successor->prev != &o->waiting && update_at(successor->prev)->serial > u->serial)
-        successor = successor->prev;
-    list_insert_before(successor, &item->link);
-    o->count++;
-    o->bytes += u->n;
-    if (!o->session && !timer_is_set(&o->timer))
-        outbox_schedule(o);
+    while (pc->sent < log->end && !is_needed(pc, change_log_at(log, pc->sent)))
+        pc->sent++;
+    if (pc->acked == pc->sent)
+        return;
+    pc->acked = pc->sent;
+    change_log_seal(log, pc->sent);
+    channel_trim(pc->channel);
 }
 
-void outbox_add_one(struct cluster *c, struct member *m, struct channel *ch, uint64_t serial,
-                    str records)
+void peer_cursor_resync(struct peer_cursor *pc)
 {
-    struct update *u = update_new(ch, serial, records);
-    outbox_add(outbox_of(c, m), u);
-    update_unref(u);
+    if (channel_needs_link(pc->channel))
+        pc->due = DUE_EXCHANGE;
+    else
+        pushpull_wanted(pc->channel->cluster->swim, pc->peer->member);
+    peer_schedule(pc->peer);
 }
 
-void outbox_add_all(struct cluster *c, struct channel *ch, uint64_t serial, str records)
+// The batch under way has its own copy of the records, and continues.
+void peer_cursor_overflow(struct peer_cursor *pc)
 {
-    const struct members *members = &c->swim->members;
-    struct update *u = update_new(ch, serial, records);
-    for (size_t i = 0; i < members->count; i++) {
-        struct member *m = members->items[i];
-        if (m != c->swim->self && member_is_live(m))
-            outbox_add(outbox_of(c, m), u);
-    }
-    update_unref(u);
+    pc->channel->stats.overflows++;
+    drop_changes(pc, pc->sent);
+    peer_cursor_resync(pc);
+}
+
+// ---- the peer's frames ---------------------------------------------------------------------
+
+bool peer_cursor_on_ack(struct peer_cursor *pc, struct err *err)
+{
+    if (pc->state != CURSOR_ON_LINK)
+        return err_set(err, ERR_SYNTAX, "acknowledgement without a batch");
+    batch_acknowledged(pc);
+    return true;
+}
+
+static void on_merged(void *owner)
+{
+    struct peer_cursor *pc = owner;
+    link_send(pc->peer->link, (struct frame){.type = FRAME_ACK, .key = pc->channel->key});
+}
+
+// Both peers usually want an exchange at once. The peer's request begins its own state, so ours
+// needs no request; and a transfer of which the peer had merged nothing is as good as a new one.
+static void on_state_requested(struct peer_cursor *pc)
+{
+    if (!channel_needs_link(pc->channel) || pc->transfer == TRANSFER_STARTED)
+        return;
+    pc->due = DUE_STATE;
+    peer_schedule(pc->peer);
+}
+
+bool peer_cursor_on_batch(struct peer_cursor *pc, uint8_t flags, str records, struct err *err)
+{
+    if (list_is_linked(&pc->merged.node))
+        return err_set(err, ERR_SYNTAX, "batch before the last one was acknowledged");
+    if (flags & FRAME_WANTS_STATE)
+        on_state_requested(pc);
+    return merge_queue_add(pc->channel, pc->peer, records, &pc->merged, err);
+}
+
+void peer_cursor_on_link_closed(struct peer_cursor *pc)
+{
+    list_remove(&pc->merged.node);
+    if (pc->state == CURSOR_ON_LINK)
+        batch_failed(pc);
+}
+
+struct cluster_lag peer_cursor_lag(const struct peer_cursor *pc)
+{
+    const struct change_log *log = &pc->channel->log;
+    struct cluster_lag lag = {
+        .key = pc->channel->key,
+        .bytes = change_log_bytes_from(log, pc->acked),
+        .is_sending_state = pc->due != DUE_NOTHING || pc->transfer != TRANSFER_NONE,
+    };
+    if (peer_cursor_is_behind(pc))
+        lag.age = env_mono(env_of(pc)) - change_log_at(log, pc->acked)->created_at;
+    return lag;
 }

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Our states on their way to other members. They are put together one after the other and in
-// slices, one per turn of the event loop: a million records take longer than a probe waits.
-//
-// So that the newest records are taken where not all fit, each channel is walked twice: first its
-// records are weighed by age, then they are written as far as there is room for their age.
+#include "gossip/replication/state_writer.h"
+
 #include "base/text/pb.h"
 #include "gossip/cluster_internal.h"
 
@@ -45,132 +42,138 @@ static bool ages_take(struct ages *a, time_ns time, size_t bytes)
 
 // ---- one state -----------------------------------------------------------------------------
 
-static struct local_state *first_wish(const struct state_writer *g)
+static struct local_state *first_request(const struct state_writer *w)
 {
-    return list_item(g->wishes.next, struct local_state, waiter.node);
+    return list_item(w->requests.next, struct local_state, waiter.node);
 }
 
-static void walk_begin(struct state_writer *g, bool is_weighing)
+static bool is_in_pushpull(const struct channel *ch)
 {
-    map_walk_end(&g->walk);
-    g->walk = (struct map_walk){0};
-    g->is_weighing = is_weighing;
+    return ch->ops.next && ch->capability == CHANNEL_ANY_PEER;
+}
+
+static void walk_begin(struct state_writer *w, bool is_weighing)
+{
+    map_walk_end(&w->walk);
+    w->walk = (struct map_walk){0};
+    w->is_weighing = is_weighing;
 }
 
 static void channel_begin(struct cluster *c, size_t index)
 {
-    struct state_writer *g = &c->state_writer;
-    g->channel = index;
-    g->ages = (struct ages){.now = env_now(c->env)};
-    walk_begin(g, first_wish(g)->wants == WANTS_NEWEST);
+    struct state_writer *w = &c->replication.state_writer;
+    w->channel = index;
+    w->ages = (struct ages){.now = env_now(c->env)};
+    walk_begin(w, first_request(w)->wants == WANTS_NEWEST);
 }
 
 static void state_begin(struct cluster *c)
 {
-    struct state_writer *g = &c->state_writer;
-    g->number = first_wish(g)->number;
-    g->is_cut = false;
-    g->summary = (struct summary){0};
-    buf_clear(&g->state);
-    buf_clear(&g->part);
+    struct state_writer *w = &c->replication.state_writer;
+    w->number = first_request(w)->number;
+    w->is_cut = false;
+    w->summary = (struct summary){0};
+    buf_clear(&w->state);
+    buf_clear(&w->part);
     channel_begin(c, 0);
 }
 
 static size_t room_left(const struct cluster *c)
 {
-    size_t used = c->state_writer.state.n + c->state_writer.part.n + EXTRAS_BYTES_MAX;
+    size_t used =
+        c->replication.state_writer.state.n + c->replication.state_writer.part.n + EXTRAS_BYTES_MAX;
     return c->options.state_bytes_max - MIN(used, c->options.state_bytes_max);
 }
 
-static bool is_wanted(struct state_writer *g, const struct channel *ch,
+static bool is_wanted(struct state_writer *w, const struct channel *ch,
                       const struct channel_record *r, size_t bytes)
 {
-    const struct local_state *wish = first_wish(g);
-    switch (wish->wants) {
+    const struct local_state *request = first_request(w);
+    switch (request->wants) {
     case WANTS_NEWEST:
-        return ages_take(&g->ages, r->time, bytes);
+        return ages_take(&w->ages, r->time, bytes);
     case WANTS_BUCKETS:
-        return buckets_has(&wish->buckets, record_bucket(record_hash(ch->key, r->bytes)));
+        return buckets_has(&request->buckets, record_bucket(record_hash(ch->key, r->bytes)));
     case WANTS_SUMMARY:
-        summary_add(&g->summary, record_hash(ch->key, r->bytes), bytes);
+        summary_add(&w->summary, record_hash(ch->key, r->bytes), bytes);
         return false;
     }
     return false;
 }
 
-static void part_end(struct state_writer *g, const struct channel *ch)
+static void part_end(struct state_writer *w, const struct channel *ch)
 {
-    full_state_put(&g->state, &(struct part){ch->key, buf_str(&g->part)});
-    buf_clear(&g->part);
+    full_state_put(&w->state, &(struct part){ch->key, buf_str(&w->part)});
+    buf_clear(&w->part);
 }
 
 static void record_visit(struct cluster *c, const struct channel *ch,
                          const struct channel_record *r)
 {
-    struct state_writer *g = &c->state_writer;
+    struct state_writer *w = &c->replication.state_writer;
     size_t bytes = r->bytes.n + LENGTH_BYTES_MAX;
     if (r->bytes.n == 0)
         return;
-    if (g->is_weighing)
-        g->ages.bytes[age_class(&g->ages, r->time)] += bytes;
-    else if (!is_wanted(g, ch, r, bytes))
+    if (w->is_weighing)
+        w->ages.bytes[age_class(&w->ages, r->time)] += bytes;
+    else if (!is_wanted(w, ch, r, bytes))
         return;
     else if (bytes <= room_left(c))
-        pb_put_record(&g->part, r->bytes);
+        pb_put_record(&w->part, r->bytes);
     else
-        g->is_cut = true; // it has come since they were weighed, or buckets are uneven
-    if (g->part.n >= PART_BYTES)
-        part_end(g, ch);
+        w->is_cut = true; // it has come since they were weighed, or buckets are uneven
+    if (w->part.n >= PART_BYTES)
+        part_end(w, ch);
 }
 
-// An empty state is told too, as an empty part.
+// An empty state is sent too, as an empty part.
 static void walk_end(struct cluster *c, const struct channel *ch)
 {
-    struct state_writer *g = &c->state_writer;
-    if (g->is_weighing) {
-        g->is_cut |= !ages_fill(&g->ages, room_left(c));
-        walk_begin(g, false);
+    struct state_writer *w = &c->replication.state_writer;
+    if (w->is_weighing) {
+        w->is_cut |= !ages_fill(&w->ages, room_left(c));
+        walk_begin(w, false);
         return;
     }
-    if (ch->ops.next && (g->part.n > 0 || first_wish(g)->wants == WANTS_NEWEST))
-        part_end(g, ch);
-    channel_begin(c, g->channel + 1);
+    if (is_in_pushpull(ch) && (w->part.n > 0 || first_request(w)->wants == WANTS_NEWEST))
+        part_end(w, ch);
+    channel_begin(c, w->channel + 1);
 }
 
 static void state_end(struct cluster *c)
 {
-    struct state_writer *g = &c->state_writer;
+    struct state_writer *w = &c->replication.state_writer;
     struct full_state_extras extras = {0};
     defer(buf_done) struct buf summary = {0};
-    if (g->is_cut)
+    if (w->is_cut)
         extras.rest_at = c->options.peer_name;
-    if (g->is_cut && c->stats.states_cut == 0)
+    if (w->is_cut && c->stats.states_cut == 0)
         log_info(&c->log, "Not all records fit into an exchange: upstream peers get the newest",
                  LOG_INT("limit", c->options.state_bytes_max));
-    if (first_wish(g)->wants == WANTS_SUMMARY)
-        summary_put(&g->summary, &summary);
+    if (first_request(w)->wants == WANTS_SUMMARY)
+        summary_put(&w->summary, &summary);
     extras.summary = buf_str(&summary);
-    full_state_put_extras(&g->state, &extras);
-    g->number = 0;
-    first_wish(g)->bytes = g->state;
-    g->state = (struct buf){0};
-    c->stats.states_cut += g->is_cut;
+    full_state_put_extras(&w->state, &extras);
+    w->number = 0;
+    first_request(w)->bytes = w->state;
+    w->state = (struct buf){0};
+    c->stats.states_cut += w->is_cut;
     c->stats.messages_sent[CLUSTER_FULL_STATE]++;
-    c->stats.messages_sent_bytes[CLUSTER_FULL_STATE] += first_wish(g)->bytes.n;
+    c->stats.messages_sent_bytes[CLUSTER_FULL_STATE] += first_request(w)->bytes.n;
 }
 
-// Goes on with the first wish. True: it is fulfilled.
-static bool give_slice(struct cluster *c)
+// Goes on with the first request. True: its state is complete.
+static bool write_slice(struct cluster *c)
 {
-    struct state_writer *g = &c->state_writer;
+    struct state_writer *w = &c->replication.state_writer;
     struct channel_record r;
-    if (first_wish(g)->number != g->number)
+    if (first_request(w)->number != w->number)
         state_begin(c);
-    for (size_t cost = 0; g->channel < c->channel_count;) {
-        const struct channel *ch = c->channels[g->channel];
+    for (size_t cost = 0; w->channel < c->replication.channel_count;) {
+        const struct channel *ch = c->replication.by_priority[w->channel];
         if (cost >= SLICE_COST)
             return false;
-        if (ch->ops.next && ch->ops.next(ch->owner, &g->walk, &r)) {
+        if (is_in_pushpull(ch) && ch->ops.next(ch->owner, &w->walk, &r)) {
             record_visit(c, ch, &r);
             cost += RECORD_COST + r.bytes.n;
         } else {
@@ -183,66 +186,66 @@ static bool give_slice(struct cluster *c)
 
 // ---- all of them ---------------------------------------------------------------------------
 
-static void giving_clear(struct state_writer *g)
+static void writer_clear(struct state_writer *w)
 {
-    g->number = 0;
-    map_walk_end(&g->walk);
-    buf_done(&g->state);
-    buf_done(&g->part);
+    w->number = 0;
+    map_walk_end(&w->walk);
+    buf_done(&w->state);
+    buf_done(&w->part);
 }
 
-static void give_turn(void *owner)
+static void on_timer(void *owner)
 {
     struct cluster *c = owner;
-    struct state_writer *g = &c->state_writer;
-    if (list_is_empty(&g->wishes)) { // the last one was given up
-        giving_clear(g);
+    struct state_writer *w = &c->replication.state_writer;
+    if (list_is_empty(&w->requests)) { // the last one was given up
+        writer_clear(w);
         return;
     }
-    env_timer_after(c->env, &g->timer, 0);
-    if (!give_slice(c))
+    env_timer_after(c->env, &w->timer, 0);
+    if (!write_slice(c))
         return;
-    struct waiter *w = &first_wish(g)->waiter;
-    list_remove(&w->node);
-    w->on_done(w->owner);
+    struct waiter *waiter = &first_request(w)->waiter;
+    list_remove(&waiter->node);
+    waiter->on_done(waiter->owner);
 }
 
-bool state_writer_add(struct cluster *c, struct local_state *wish)
+bool state_writer_add(struct cluster *c, struct local_state *request)
 {
-    struct state_writer *g = &c->state_writer;
-    bool is_first = list_is_empty(&g->wishes);
-    wish->number = ++g->last_number;
-    list_append(&g->wishes, &wish->waiter.node);
-    if (is_first && give_slice(c)) {
-        list_remove(&wish->waiter.node);
+    struct state_writer *w = &c->replication.state_writer;
+    bool is_first = list_is_empty(&w->requests);
+    request->number = ++w->last_number;
+    list_append(&w->requests, &request->waiter.node);
+    if (is_first && write_slice(c)) {
+        list_remove(&request->waiter.node);
         return true;
     }
-    if (!timer_is_set(&g->timer))
-        env_timer_after(c->env, &g->timer, 0);
+    if (!timer_is_set(&w->timer))
+        env_timer_after(c->env, &w->timer, 0);
     return false;
 }
 
-bool state_writer_respond(struct cluster *c, str remote, struct local_state *wish)
+bool state_writer_respond(struct cluster *c, str remote, struct local_state *request)
 {
     struct full_state_extras extras;
     full_state_extras(remote, &extras);
-    wish->wants = extras.wants_summary ? WANTS_SUMMARY : WANTS_NEWEST;
-    if (extras.wants_buckets.n == sizeof(wish->buckets.bits)) {
-        wish->wants = WANTS_BUCKETS;
-        memcpy(wish->buckets.bits, extras.wants_buckets.p, sizeof(wish->buckets.bits));
+    request->wants = extras.wants_summary ? WANTS_SUMMARY : WANTS_NEWEST;
+    if (extras.wants_buckets.n == sizeof(request->buckets.bits)) {
+        request->wants = WANTS_BUCKETS;
+        memcpy(request->buckets.bits, extras.wants_buckets.p, sizeof(request->buckets.bits));
     }
-    wish->is_partial = wish->wants != WANTS_NEWEST;
-    return state_writer_add(c, wish);
+    request->is_partial = request->wants != WANTS_NEWEST;
+    return state_writer_add(c, request);
 }
 
 void state_writer_init(struct cluster *c)
 {
-    list_init(&c->state_writer.wishes);
-    timer_init(&c->state_writer.timer, give_turn, c);
+    list_init(&c->replication.state_writer.requests);
+    timer_init(&c->replication.state_writer.timer, on_timer, c);
 }
 
 void state_writer_done(struct cluster *c)
 {
-    env_timer_cancel(c->env, &c->state_writer.timer);
-    giving_clear(&c->state_writer);
+    env_timer_cancel(c->env, &c->replication.state_writer.timer);
+    writer_clear(&c->replication.state_writer);
 }

@@ -55,7 +55,8 @@ static bool record_set_has(const struct record_set *set, str record)
     return false;
 }
 
-static bool record_set_merge(void *owner, str data, size_t *ret_changed, struct err *err)
+static bool record_set_merge(void *owner, UNUSED const struct channel_source *from, str data,
+                             size_t *ret_changed, struct err *err)
 {
     struct record_set *set = owner;
     struct cursor c = cursor_from(data);
@@ -73,7 +74,8 @@ static bool record_set_merge(void *owner, str data, size_t *ret_changed, struct 
     return true;
 }
 
-static const struct channel_ops RECORD_SET_OPS = {record_set_next, record_set_merge};
+static const struct channel_ops RECORD_SET_OPS = {.next = record_set_next,
+                                                  .merge = record_set_merge};
 
 static void record_set_done(struct record_set *set)
 {
@@ -161,7 +163,8 @@ static void on_usr2(void *owner, int signum)
     size_t changed = 0;
     defer(buf_done) struct buf records = {0};
     if (!env_file_read(p->env, p->announce, ANNOUNCE_BYTES_MAX, &records, &err) ||
-        !record_set_merge(&p->sil, buf_str(&records), &changed, &err)) {
+        !record_set_merge(&p->sil, &(struct channel_source){0}, buf_str(&records), &changed,
+                          &err)) {
         printf("announce %.*s\n", STR(err_str(&err)));
         return;
     }
@@ -235,8 +238,13 @@ int main(int argc, char **argv)
         env_uv_free(p.env);
         return 1;
     }
-    cluster_channel(p.cluster, S("nfl"), &RECORD_SET_OPS, &p.nfl);
-    p.sil_channel = cluster_channel(p.cluster, S("sil"), &RECORD_SET_OPS, &p.sil);
+    cluster_channel(p.cluster, &(struct channel_options){.key = S("nfl"),
+                                                         .priority = CHANNEL_NORMAL,
+                                                         .ops = &RECORD_SET_OPS,
+                                                         .owner = &p.nfl});
+    p.sil_channel = cluster_channel(
+        p.cluster,
+        &(struct channel_options){.key = S("sil"), .ops = &RECORD_SET_OPS, .owner = &p.sil});
     p.watch = (struct cluster_watch){.on_ready = on_ready, .on_members = on_members, .owner = &p};
     cluster_watch(p.cluster, &p.watch);
     env_uv_on_signal(p.env, SIGTERM, on_term, &p);

@@ -8,7 +8,8 @@
 
 // ---- life --------------------------------------------------------------------------------------
 
-static bool hear(void *owner, str message, size_t *ret_changed, struct err *err)
+static bool hear(void *owner, UNUSED const struct channel_source *from, str message,
+                 size_t *ret_changed, struct err *err)
 {
     *ret_changed = 0; // nobody passes it on
     return inquiries_hear(&((struct pages *)owner)->inquiries, message, err);
@@ -16,14 +17,13 @@ static bool hear(void *owner, str message, size_t *ret_changed, struct err *err)
 
 static void tell(void *owner, str member, str message)
 {
-    channel_tell_member(((struct pages *)owner)->channel, member, message);
+    channel_send_datagram(((struct pages *)owner)->channel, member, message);
 }
 
 static size_t count_others(void *owner)
 {
     const struct pages *p = owner;
-    size_t ahead;
-    return p->channel ? channel_listeners(p->channel, &ahead) : 0;
+    return p->channel ? channel_peer_count(p->channel) : 0;
 }
 
 struct pages *pages_new(struct am *am)
@@ -34,7 +34,10 @@ struct pages *pages_new(struct am *am)
     list_init(&p->surveys);
     census_init(&p->census, am);
     if (am->cluster)
-        p->channel = cluster_channel(am->cluster, S("inq"), &OPS, p);
+        p->channel = cluster_channel(
+            am->cluster,
+            &(struct channel_options){
+                .key = S("inq"), .capability = CHANNEL_CLAIMS, .ops = &OPS, .owner = p});
     inquiries_init(&p->inquiries, am->env,
                    am->cluster ? cluster_self_name(am->cluster) : am->opt.hostname,
                    &(struct inquiries_out){p, count_others, tell, pages_on_question});

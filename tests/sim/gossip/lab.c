@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/text/cursor.h"
+#include "gossip/cluster_internal.h"
 
 // ---- the replicated state ------------------------------------------------------------------
 
@@ -44,7 +45,8 @@ static bool state_next(void *owner, struct map_walk *walk, struct channel_record
     return true;
 }
 
-static bool state_merge(void *owner, str data, size_t *ret_changed, struct err *err)
+static bool state_merge(void *owner, UNUSED const struct channel_source *from, str data,
+                        size_t *ret_changed, struct err *err)
 {
     struct node *n = owner;
     struct cursor c = cursor_from(data);
@@ -63,7 +65,7 @@ static bool state_merge(void *owner, str data, size_t *ret_changed, struct err *
     return true;
 }
 
-static const struct channel_ops STATE_OPS = {state_next, state_merge};
+static const struct channel_ops STATE_OPS = {.next = state_next, .merge = state_merge};
 
 uint64_t add_record(struct node *n, size_t filling)
 {
@@ -138,7 +140,10 @@ void node_start(struct node *n, const char *peer_name)
     n->cluster = cluster_new(sim_node_env(n->machine), &o, &err);
     if (!n->cluster)
         fail_msg("%.*s", STR(err_str(&err)));
-    n->channel = cluster_channel(n->cluster, S("sil"), &STATE_OPS, n);
+    n->channel = cluster_channel(
+        n->cluster, &(struct channel_options){.key = S("sil"), .ops = &STATE_OPS, .owner = n});
+    if (n->lab->on_channels)
+        n->lab->on_channels(n);
     n->record_count = 0;
     n->is_ready = n->is_left = false;
     n->watch = (struct cluster_watch){.on_ready = on_ready, .on_members = on_members, .owner = n};
@@ -159,6 +164,31 @@ void node_crash(struct node *n)
 {
     sim_node_crash(n->machine);
     node_free(n);
+}
+
+static void drop_packet(UNUSED struct transport *t, UNUSED const struct addr *to, UNUSED str packet)
+{
+}
+
+static struct stream *dial_closed_port(struct transport *t, const struct addr *to,
+                                       const struct stream_events *events, void *owner)
+{
+    const struct node *n = (const void *)((const char *)t->ops - offsetof(struct node, firewall));
+    struct addr closed = *to;
+    closed.port++;
+    return n->unblocked->dial(t, &closed, events, owner);
+}
+
+void node_block(struct node *n, enum blocked what)
+{
+    struct transport *t = n->cluster->swim->transport;
+    n->unblocked = t->ops;
+    n->firewall = *t->ops;
+    if (what == BLOCKED_PACKETS)
+        n->firewall.send = drop_packet;
+    else
+        n->firewall.dial = dial_closed_port;
+    t->ops = &n->firewall;
 }
 
 struct lab *lab_start(const struct sim_options *opt, size_t count)

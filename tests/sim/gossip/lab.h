@@ -10,6 +10,9 @@
 #define PORT        9094
 #define BALLAST     UINT64_MAX
 
+// What a node's firewall drops on the way out.
+enum blocked { BLOCKED_PACKETS, BLOCKED_DIALS };
+
 struct node {
     struct lab *lab;
     struct sim_node *machine;
@@ -22,6 +25,8 @@ struct node {
     size_t filling_bytes; // of each other record there
     bool has_bad_record;  // one more there, that nobody can merge
     struct buf record;    // the one that is looked at
+    struct transport_ops firewall;
+    const struct transport_ops *unblocked; // the transport's own
     char name[24];
     bool is_ready;
     bool is_left;
@@ -38,6 +43,7 @@ struct lab {
     size_t peer_count;
     // Changes the options of a node that starts; NULL: not.
     void (*on_options)(struct node *n, struct cluster_options *o);
+    void (*on_channels)(struct node *n); // registers further ones before it joins; NULL: none
     uint64_t next_record;
 };
 
@@ -50,6 +56,7 @@ void lab_free(struct lab *lab); // checks that nothing is left open
 void node_start(struct node *n, const char *peer_name); // empty: a new name
 void node_free(struct node *n);
 void node_crash(struct node *n);
+void node_block(struct node *n, enum blocked what);    // once, and until it is freed
 void node_on_left(void *owner, const struct err *err); // for cluster_leave; owner: the node
 
 // Adds a record and tells the others; returns its number.

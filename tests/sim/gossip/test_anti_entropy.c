@@ -34,7 +34,8 @@ static bool pile_next(void *owner, struct map_walk *walk, struct channel_record 
     return true;
 }
 
-static bool pile_merge(void *owner, str data, size_t *ret_changed, struct err *err)
+static bool pile_merge(void *owner, UNUSED const struct channel_source *from, str data,
+                       size_t *ret_changed, struct err *err)
 {
     (void)owner;
     (void)data;
@@ -80,7 +81,7 @@ struct giver {
 
 static void giver_init(struct giver *g)
 {
-    static const struct channel_ops OPS = {pile_next, pile_merge};
+    static const struct channel_ops OPS = {.next = pile_next, .merge = pile_merge};
     *g = (struct giver){.world = sim_world_new(&(struct sim_options){.seed = 1})};
     struct env *env = sim_node_env(sim_node_new(g->world, "0", "10.0.0.1"));
     struct cluster_options o = cluster_options_default();
@@ -90,8 +91,12 @@ static void giver_init(struct giver *g)
     g->cluster = cluster_new(env, &o, NULL);
     g->silences.env = g->entries.env = env;
     g->got.waiter = (struct waiter){.on_done = on_complete, .owner = &g->is_complete};
-    cluster_channel(g->cluster, S("sil"), &OPS, &g->silences);
-    cluster_channel(g->cluster, S("nfl"), &OPS, &g->entries);
+    cluster_channel(g->cluster,
+                    &(struct channel_options){.key = S("sil"), .ops = &OPS, .owner = &g->silences});
+    cluster_channel(g->cluster, &(struct channel_options){.key = S("nfl"),
+                                                          .priority = CHANNEL_NORMAL,
+                                                          .ops = &OPS,
+                                                          .owner = &g->entries});
 }
 
 static void giver_done(struct giver *g)
@@ -144,7 +149,7 @@ static void what_comes_too_late_for_the_room_is_not_forgotten(void **state)
     giver_init(&g);
     g.entries.count = 1800; // there is room for these
     assert_false(state_writer_add(g.cluster, &g.got));
-    while (g.cluster->state_writer.is_weighing)
+    while (g.cluster->replication.state_writer.is_weighing)
         assert_true(sim_step(g.world));
     assert_false(g.is_complete);
     g.entries.count = 2200;
@@ -244,9 +249,9 @@ static void when_the_one_that_is_asked_dies_another_one_goes_on(void **state)
     poor->filling_bytes = FILLING;
     assert_true(sim_run_until(lab->world, has_half, poor, DUR_SECONDS(3)));
     assert_false(has_all(poor));
-    const struct member *asked = poor->cluster->anti_entropy.from;
+    const struct peer *asked = poor->cluster->replication.anti_entropy.from;
     assert_non_null(asked);
-    node_crash(str_eq(asked->name, S("0")) ? &lab->nodes[0] : &lab->nodes[1]);
+    node_crash(str_eq(asked->member->name, S("0")) ? &lab->nodes[0] : &lab->nodes[1]);
     assert_true(sim_run_until(lab->world, has_all, poor, DUR_SECONDS(30)));
     lab_free(lab);
 }

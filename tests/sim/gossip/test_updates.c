@@ -91,7 +91,8 @@ struct versioned {
 };
 
 // As with silences and the notification log, only a message's last version of a record is merged.
-static bool merge_version(void *owner, str data, UNUSED size_t *ret_changed, UNUSED struct err *err)
+static bool merge_version(void *owner, UNUSED const struct channel_source *from, str data,
+                          UNUSED size_t *ret_changed, UNUSED struct err *err)
 {
     struct versioned *v = owner;
     v->bytes += data.n;
@@ -104,8 +105,10 @@ static bool merge_version(void *owner, str data, UNUSED size_t *ret_changed, UNU
 static struct channel *versioned_channel(struct lab *lab, str key, struct versioned *v)
 {
     static const struct channel_ops OPS = {.merge = merge_version};
-    cluster_channel(lab->nodes[1].cluster, key, &OPS, v);
-    return cluster_channel(lab->nodes[0].cluster, key, &OPS, v);
+    cluster_channel(lab->nodes[1].cluster,
+                    &(struct channel_options){.key = key, .ops = &OPS, .owner = v});
+    return cluster_channel(lab->nodes[0].cluster,
+                           &(struct channel_options){.key = key, .ops = &OPS, .owner = v});
 }
 
 static void send_version(struct channel *ch, char version, size_t bytes)

@@ -139,6 +139,12 @@ static void on_left(void *owner)
     o->protocol_ops->on_left(o->protocol_owner);
 }
 
+static void on_link(void *owner, struct stream *stream, const struct addr *from, str head)
+{
+    struct fleet_member *o = owner;
+    o->protocol_ops->on_link(o->protocol_owner, stream, from, head);
+}
+
 static const struct swim_ops LISTENER = {
     .on_join = on_join,
     .on_leave = on_leave,
@@ -150,6 +156,7 @@ static const struct swim_ops LISTENER = {
     .local_state = local_state,
     .remote_state = remote_state,
     .on_left = on_left,
+    .on_link = on_link,
 };
 
 // ---- updates -------------------------------------------------------------------------------
@@ -170,7 +177,8 @@ static void take_update(struct fleet_member *m, uint64_t number)
 // One record of a real entry's size: its number, and filling.
 enum { UPDATE_BYTES = 120 };
 
-static bool merge_update(void *owner, str data, size_t *ret_changed, struct err *err)
+static bool merge_update(void *owner, UNUSED const struct channel_source *from, str data,
+                         size_t *ret_changed, struct err *err)
 {
     struct fleet_member *m = owner;
     struct cursor c = cursor_from(data);
@@ -225,7 +233,9 @@ static void member_start(struct fleet_member *m)
     s->ops = &LISTENER;
     s->owner = m;
     wire_install(m, s);
-    m->channel = cluster_channel(m->cluster, S("nfl"), &OPS, m);
+    m->channel = cluster_channel(
+        m->cluster, &(struct channel_options){
+                        .key = S("nfl"), .priority = CHANNEL_NORMAL, .ops = &OPS, .owner = m});
     memset(m->updates, 0, sizeof(m->updates));
     cluster_join(m->cluster);
 }

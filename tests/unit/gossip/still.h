@@ -225,9 +225,17 @@ static UNUSED void still_on_left(void *owner)
     still_note(owner, "left", S("us"));
 }
 
+static UNUSED void still_on_link(void *owner, struct stream *stream, UNUSED const struct addr *from,
+                                 str head)
+{
+    still_note(owner, "link", head);
+    still_stream_close(stream);
+}
+
 static const struct swim_ops STILL_SWIM_OPS = {
-    still_on_join, still_on_leave, still_on_update,   still_on_suspect,   still_on_conflict,
-    still_on_user, still_on_ack,   still_local_state, still_remote_state, still_on_left,
+    still_on_join,      still_on_leave, still_on_update, still_on_suspect,
+    still_on_conflict,  still_on_user,  still_on_ack,    still_local_state,
+    still_remote_state, still_on_left,  still_on_link,
 };
 
 static UNUSED struct still *still_new(const char *name, const char *addr_text)

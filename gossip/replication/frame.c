@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "gossip/replication/frame.h"
+
+#include "base/text/cursor.h"
+
+#define MESSAGE_HEAD_BYTES 23 // up to the key
+
+static void message_write(struct buf *out, const struct frame *f)
+{
+    assert(f->key.n <= UINT8_MAX);
+    buf_put_be(out, f->type, 1);
+    buf_put_be(out, f->flags, 1);
+    buf_put_be(out, f->id, 4);
+    buf_put_be(out, (uint64_t)f->sent_at, 8);
+    buf_put_be(out, (uint64_t)f->echo, 8);
+    buf_put_be(out, f->key.n, 1);
+    buf_put(out, f->key);
+    buf_put(out, f->body);
+}
+
+void frame_put(struct buf *out, const struct frame *f, struct frame_secret secret, struct env *env)
+{
+    if (!secret.keyring) {
+        buf_put_c(out, MSG_LINK);
+        buf_put_be(out, MESSAGE_HEAD_BYTES + f->key.n + f->body.n, 4);
+        message_write(out, f);
+        return;
+    }
+    defer(buf_done) struct buf message = {0};
+    message_write(&message, f);
+    keyring_seal_stream(secret.keyring, nonce_new(env), buf_str(&message), secret.label, out);
+}
+
+static bool message_read(str message, struct frame *ret, struct err *err)
+{
+    struct cursor c = cursor_from(message);
+    uint8_t type = cursor_u8(&c);
+    struct frame f = {.flags = cursor_u8(&c)};
+    f.id = cursor_u32be(&c);
+    f.sent_at = (mono_ns)cursor_be(&c, 8);
+    f.echo = (mono_ns)cursor_be(&c, 8);
+    f.key = cursor_bytes(&c, cursor_u8(&c));
+    f.body = cursor_rest(&c);
+    if (c.failed)
+        return err_set(err, ERR_SYNTAX, "truncated frame");
+    if (type < FRAME_HELLO || type > FRAME_DATAGRAM)
+        return err_set(err, ERR_UNSUPPORTED, "unknown frame type %u", type);
+    f.type = type;
+    *ret = f;
+    return true;
+}
+
+static bool head_is_valid(uint8_t marker, size_t bytes, size_t bytes_max, bool is_encrypted,
+                          struct err *err)
+{
+    if (marker != MSG_LINK && marker != MSG_ENCRYPT)
+        return err_set(err, ERR_SYNTAX, "not a frame");
+    if ((marker == MSG_ENCRYPT) != is_encrypted)
+        return err_set(err, ERR_INVALID, "only one side of the link is encrypted");
+    return bytes <= bytes_max ||
+           err_set(err, ERR_LIMIT, "frame of %zu bytes, more than %zu", bytes, bytes_max);
+}
+
+enum scan_result frame_take(str *stream, size_t bytes_max, struct frame_secret secret,
+                            struct buf *plain, struct frame *ret, struct err *err)
+{
+    struct cursor c = cursor_from(*stream);
+    uint8_t marker = cursor_u8(&c);
+    size_t bytes = cursor_u32be(&c);
+    if (c.failed)
+        return SCAN_MORE;
+    if (!head_is_valid(marker, bytes, bytes_max, secret.keyring != NULL, err))
+        return SCAN_BAD;
+    str message = cursor_bytes(&c, bytes);
+    if (c.failed)
+        return SCAN_MORE;
+    if (secret.keyring) {
+        buf_clear(plain);
+        if (!keyring_open_stream(secret.keyring, *stream, secret.label, plain, err))
+            return SCAN_BAD;
+        message = buf_str(plain);
+    }
+    if (!message_read(message, ret, err))
+        return SCAN_BAD;
+    *stream = cursor_rest(&c);
+    return SCAN_COMPLETE;
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+// link.h: a lasting connection between two Tocsin peers that carries frames in both directions.
+//
+// A link starts as a memberlist stream, so it has the cluster's port, label, TLS and encryption.
+// Each side's first frame is a hello. Frames are not compressed. The link fails when the other side
+// owes a reply and sends nothing for the TCP timeout; an idle link has no timer.
+//
+//   dialled    LINK_DIALLING ─► LINK_GREETING ─► LINK_OPEN
+//   accepted                    LINK_GREETING ─► LINK_OPEN
+//
+// Memory: an incomplete frame counts toward STREAMS_HELD_BYTES_MAX. A peer that leaves
+// LINK_PENDING_BYTES_MAX unread loses its link.
+#pragma once
+#include "gossip/membership/swim.h"
+#include "gossip/replication/frame.h"
+
+#define LINKS_ANONYMOUS_MAX    256 // accepted, and without a valid hello yet
+#define LINK_PENDING_BYTES_MAX ((size_t)64 << 20)
+
+struct link;
+struct peer;
+
+struct link_events {
+    // Must not close this link. False: the link fails with that error, and unless the error is
+    // ERR_NOT_FOUND the frame counts as refused.
+    bool (*on_frame)(void *owner, struct link *link, const struct frame *f, struct err *err);
+    // The link is freed when this returns.
+    void (*on_failure)(void *owner, struct link *link, const struct err *err);
+};
+
+// All links of a process.
+struct links {
+    const struct link_events *events;
+    void *owner;
+    struct list anonymous;
+    size_t anonymous_count;
+    uint64_t frames_refused; // malformed, oversized or out of turn; each ends its link
+};
+
+enum link_state {
+    LINK_DIALLING, // no connection yet
+    LINK_GREETING, // the other side's hello has not been accepted yet
+    LINK_OPEN,
+};
+
+struct link {
+    struct links *links;
+    struct swim *swim;
+    struct list node;  // in links.anonymous
+    struct peer *peer; // NULL: anonymous
+    enum link_state state;
+    struct stream *stream;
+    struct addr remote;
+    struct buf in;        // received and not handled yet
+    mono_ns last_sent_at; // of the last frame read, on the other side's clock
+    size_t replies_owed;  // by the other side
+    struct timer deadline;
+    str peer_name; // for our hello; borrowed from the peer
+};
+
+void links_init(struct links *all, const struct link_events *events, void *owner);
+void links_done(struct links *all); // closes the anonymous ones
+
+struct link *link_dial(struct links *all, struct swim *s, struct peer *peer,
+                       const struct member *member);
+// `head` is what has been read of the stream behind MSG_LINK.
+void link_accept(struct links *all, struct swim *s, struct stream *stream, const struct addr *from,
+                 str head);
+// The other side's hello is accepted. A link that was anonymous responds with ours.
+void link_open(struct link *l, struct peer *peer, const struct member *member);
+void link_close(struct link *l); // no event follows; NULL is fine
+
+// Fills in the frame's times. A failure is reported from the event loop.
+void link_send(struct link *l, struct frame f);
+size_t link_pending_bytes(const struct link *l); // sent and not taken by the network yet

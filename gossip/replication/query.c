@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "gossip/replication/query.h"
+
+#include "gossip/cluster_internal.h"
+
+#define RESPONSE_BYTES_MAX (LINK_PENDING_BYTES_MAX / 2) // records beyond are left out
+
+// ---- asking --------------------------------------------------------------------------------
+
+static void query_clear(struct channel *ch)
+{
+    list_each (node, &ch->cursors)
+        query_forget(list_item(node, struct peer_cursor, node));
+    assert(ch->query.awaited_count == 0);
+    env_timer_cancel(ch->cluster->env, &ch->query.timer);
+    buf_done(&ch->query.records);
+}
+
+static void on_end(void *owner)
+{
+    struct channel *ch = owner;
+    ch->stats.queries_incomplete += ch->query.awaited_count > 0;
+    query_clear(ch);
+    waiters_wake(&ch->query.waiters);
+}
+
+void query_init(struct channel *ch)
+{
+    list_init(&ch->query.waiters);
+    timer_init(&ch->query.timer, on_end, ch);
+}
+
+void query_done(struct channel *ch)
+{
+    query_clear(ch);
+    list_take_first(&ch->query.waiters);
+}
+
+static void on_response_merged(void *owner)
+{
+    query_forget(owner);
+}
+
+bool channel_query(struct channel *ch, str records, struct waiter *w)
+{
+    struct query *q = &ch->query;
+    assert(channel_needs_link(ch) && records.n <= CHANNEL_QUERY_BYTES_MAX);
+    assert(list_is_empty(&q->waiters));
+    if (ch->cursor_count == 0)
+        return true;
+    query_clear(ch);
+    q->id++;
+    buf_put(&q->records, records);
+    list_append(&q->waiters, &w->node);
+    ch->stats.queries++;
+    list_each (node, &ch->cursors) {
+        struct peer_cursor *pc = list_item(node, struct peer_cursor, node);
+        pc->query = (struct peer_query){.state = QUERY_DUE,
+                                        .is_awaited = peer_is_responsive(pc->peer),
+                                        .merged = {.on_done = on_response_merged, .owner = pc}};
+        q->awaited_count += pc->query.is_awaited;
+        if (peer_is_linked(pc->peer))
+            query_send(pc);
+    }
+    env_timer_after(ch->cluster->env, &q->timer, q->awaited_count ? CHANNEL_QUERY_TIME_MAX : 0);
+    return false;
+}
+
+void query_send(struct peer_cursor *pc)
+{
+    if (pc->query.state != QUERY_DUE)
+        return;
+    const struct channel *ch = pc->channel;
+    pc->query.state = QUERY_SENT;
+    link_send(pc->peer->link, (struct frame){.type = FRAME_QUERY,
+                                             .id = ch->query.id,
+                                             .key = ch->key,
+                                             .body = buf_str(&ch->query.records)});
+}
+
+void query_resend(struct peer_cursor *pc)
+{
+    if (pc->query.state == QUERY_SENT && !list_is_linked(&pc->query.merged.node))
+        pc->query.state = QUERY_DUE;
+}
+
+void query_stop_waiting(struct peer_cursor *pc)
+{
+    if (!pc->query.is_awaited)
+        return;
+    struct channel *ch = pc->channel;
+    pc->query.is_awaited = false;
+    if (--ch->query.awaited_count == 0)
+        env_timer_after(ch->cluster->env, &ch->query.timer, 0);
+}
+
+void query_forget(struct peer_cursor *pc)
+{
+    query_stop_waiting(pc);
+    list_remove(&pc->query.merged.node);
+    pc->query.state = QUERY_NONE;
+}
+
+// A late response is merged all the same.
+bool query_on_response(struct peer_cursor *pc, const struct frame *f, struct err *err)
+{
+    bool completes = pc->query.state == QUERY_SENT && f->id == pc->channel->query.id &&
+                     !(f->flags & FRAME_HAS_MORE) && !list_is_linked(&pc->query.merged.node);
+    return merge_queue_add(pc->channel, pc->peer, f->body, completes ? &pc->query.merged : NULL,
+                           err);
+}
+
+// ---- responding ----------------------------------------------------------------------------
+
+bool query_respond(struct peer_cursor *pc, const struct frame *f, struct err *err)
+{
+    struct channel *ch = pc->channel;
+    struct channel_source from = peer_source(pc->peer);
+    defer(buf_done) struct buf response = {0};
+    if (f->body.n > CHANNEL_QUERY_BYTES_MAX)
+        return err_set(err, ERR_LIMIT, "query of %zu bytes", f->body.n);
+    if (ch->ops.respond)
+        ch->ops.respond(ch->owner, &from, f->body, &response);
+    str rest = buf_str(&response);
+    for (bool has_more = true; has_more;) {
+        str slice = records_take(&rest, BATCH_BYTES_MAX, 0);
+        bool fits = slice.n <= CHANNEL_UPDATE_BYTES_MAX;
+        has_more = rest.n > 0 && response.n - rest.n < RESPONSE_BYTES_MAX;
+        ch->stats.oversize_dropped += !fits || (rest.n > 0 && !has_more);
+        link_send(pc->peer->link, (struct frame){.type = FRAME_RESPONSE,
+                                                 .flags = has_more ? FRAME_HAS_MORE : 0,
+                                                 .id = f->id,
+                                                 .key = ch->key,
+                                                 .body = fits ? slice : S("")});
+    }
+    return true;
+}
