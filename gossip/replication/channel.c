@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "gossip/channel.h"
+
+#include "base/core/alloc.h"
+#include "gossip/cluster_internal.h"
+
+#define DATAGRAM_PENDING_BYTES_MAX ((size_t)1 << 20) // on a link; behind more it would be stale
+
+// ---- registering ---------------------------------------------------------------------------
+
+static void insert_by_priority(struct replication *r, struct channel *ch)
+{
+    size_t i = r->channel_count;
+    for (; i > 0 && r->by_priority[i - 1]->priority > ch->priority; i--)
+        r->by_priority[i] = r->by_priority[i - 1];
+    r->by_priority[i] = ch;
+}
+
+struct channel *cluster_channel(struct cluster *c, const struct channel_options *options)
+{
+    struct replication *r = &c->replication;
+    assert(r->channel_count < CLUSTER_CHANNELS_MAX && !channel_find(c, options->key));
+    assert(options->key.n > 0 && options->key.n <= CHANNEL_KEY_BYTES_MAX);
+    struct channel *ch = mem_new(struct channel);
+    *ch = (struct channel){
+        .cluster = c,
+        .index = r->channel_count,
+        .key = arena_str(&c->mem, options->key),
+        .priority = options->priority,
+        .capability = options->capability,
+        .ops = *options->ops,
+        .owner = options->owner,
+    };
+    ch->stats.key = ch->key;
+    list_init(&ch->cursors);
+    query_init(ch);
+    insert_by_priority(r, ch);
+    r->channels[r->channel_count++] = ch;
+    replication_update_peers(c);
+    return ch;
+}
+
+struct channel *channel_find(const struct cluster *c, str key)
+{
+    for (size_t i = 0; i < c->replication.channel_count; i++) {
+        if (str_eq(c->replication.channels[i]->key, key))
+            return c->replication.channels[i];
+    }
+    return NULL;
+}
+
+// ---- the change log ------------------------------------------------------------------------
+
+static struct peer_cursor *cursor_at(const struct list *node)
+{
+    return list_item(node, struct peer_cursor, node);
+}
+
+void channel_schedule(struct channel *ch)
+{
+    list_each (node, &ch->cursors)
+        peer_schedule(cursor_at(node)->peer);
+}
+
+void channel_trim(struct channel *ch)
+{
+    uint64_t first = ch->log.end;
+    list_each (node, &ch->cursors)
+        first = MIN(first, cursor_at(node)->acked);
+    change_log_trim(&ch->log, first);
+}
+
+// The cursors that are furthest behind fall off the log.
+static void enforce_log_limit(struct channel *ch)
+{
+    while (change_log_bytes(&ch->log) > CHANGE_LOG_BYTES_MAX) {
+        list_each (node, &ch->cursors) {
+            if (cursor_at(node)->acked == ch->log.first)
+                peer_cursor_overflow(cursor_at(node));
+        }
+        channel_trim(ch);
+    }
+}
+
+static void log_for_batches(struct channel *ch, str records, uint64_t origin)
+{
+    if (records.n > CHANNEL_UPDATE_BYTES_MAX) {
+        ch->stats.oversize_dropped++;
+        return;
+    }
+    if (!change_log_extend(&ch->log, records, origin)) {
+        change_log_append(&ch->log, records, origin, CHANGE_IN_BATCHES, env_mono(ch->cluster->env));
+        channel_schedule(ch);
+    }
+    enforce_log_limit(ch);
+}
+
+static void log_for_packets(struct channel *ch, str records, uint64_t origin, uint64_t receivers)
+{
+    uint64_t position =
+        change_log_append(&ch->log, records, origin, CHANGE_IN_PACKETS, env_mono(ch->cluster->env));
+    list_each (node, &ch->cursors) {
+        struct peer *p = cursor_at(node)->peer;
+        bool is_origin = origin != 0 && origin == p->meta.instance;
+        if (is_origin)
+            receivers &= ~p->member->bit;
+        if (is_origin || peer_prefers_link(p))
+            peer_schedule(p);
+    }
+    acked_packets_send(ch, position, receivers);
+    channel_trim(ch); // the receivers may all be dead, and have no cursors
+    enforce_log_limit(ch);
+}
+
+// ---- sending -------------------------------------------------------------------------------
+
+void channel_gossip(struct channel *ch, str records, uint64_t known_to)
+{
+    defer(buf_done) struct buf message = {0};
+    part_put(&message, &(struct part){ch->key, records});
+    swim_broadcast_user(ch->cluster->swim, buf_str(&message), known_to);
+}
+
+// False: the update needs a batch.
+static bool send_in_packets(struct channel *ch, str records, uint64_t origin)
+{
+    if (ch->capability != CHANNEL_ANY_PEER ||
+        part_bytes(&(struct part){ch->key, records}) > CHANNEL_SMALL_BYTES_MAX)
+        return false;
+    uint64_t receivers = acked_packets_receivers(ch->cluster);
+    if (!receivers)
+        channel_gossip(ch, records, 0);
+    else if (acked_packets_admit(ch->cluster))
+        log_for_packets(ch, records, origin, receivers);
+    else
+        return false;
+    return true;
+}
+
+static bool has_receivers(const struct channel *ch, uint64_t origin)
+{
+    if (ch->cursor_count != 1 || origin == 0)
+        return ch->cursor_count > 0;
+    return cursor_at(ch->cursors.next)->peer->meta.instance != origin;
+}
+
+static void send_update(struct channel *ch, str records, uint64_t origin)
+{
+    if (records.n == 0 || send_in_packets(ch, records, origin) || !has_receivers(ch, origin))
+        return;
+    while (records.n > BATCH_BYTES_MAX)
+        log_for_batches(ch, records_take(&records, BATCH_BYTES_MAX, 0), origin);
+    if (records.n > 0)
+        log_for_batches(ch, records, origin);
+}
+
+void channel_broadcast(struct channel *ch, str records)
+{
+    send_update(ch, records, 0);
+}
+
+void channel_relay(struct channel *ch, str records, const struct channel_source *from)
+{
+    send_update(ch, records, from->instance);
+}
+
+void channel_resync(struct channel *ch)
+{
+    list_each (node, &ch->cursors)
+        peer_cursor_resync(cursor_at(node));
+}
+
+void channel_send_datagram(struct channel *ch, str peer, str message)
+{
+    defer(buf_done) struct buf packet = {0};
+    assert(!channel_needs_link(ch));
+    buf_put_c(&packet, MSG_USER);
+    part_put(&packet, &(struct part){ch->key, message});
+    list_each (node, &ch->cursors) {
+        struct peer *p = cursor_at(node)->peer;
+        if (peer.n > 0 && !str_eq(p->member->name, peer))
+            continue;
+        swim_send_packet(ch->cluster->swim, &p->member->addr, buf_str(&packet), true);
+        if (peer_prefers_link(p) && link_pending_bytes(p->link) <= DATAGRAM_PENDING_BYTES_MAX)
+            link_send(p->link,
+                      (struct frame){.type = FRAME_DATAGRAM, .key = ch->key, .body = message});
+    }
+}
+
+// ---- peers ---------------------------------------------------------------------------------
+
+size_t channel_peer_count(const struct channel *ch)
+{
+    return ch->cursor_count;
+}
+
+size_t channel_peers_ahead(const struct channel *ch)
+{
+    size_t count = 0;
+    list_each (node, &ch->cursors)
+        count += str_cmp(cursor_at(node)->peer->member->name, ch->cluster->swim->self->name) < 0;
+    return count;
+}
