@@ -7,13 +7,25 @@
 
 #define GC_PER_TURN 4096 // alerts looked at in one loop turn
 
+// Replicas that began to fire a while ago come from a peer's full state, one batch after another.
+#define BACKLOG_AGE_MIN  DUR_SECONDS(2)
+#define BACKLOG_GAP_MAX  DUR_SECONDS(1) // between two batches
+#define BACKLOG_WAIT_MAX DUR_SECONDS(10)
+#define EXPIRY_RECHECK   DUR_SECONDS(1)
+
 struct alerts {
     struct alerts_options opt;
     struct labels_map alerts;
     uint64_t *bits; // of their values, at the same places
+    struct alert_histories histories;
     struct list subscribers;
     struct alert_limit limit;
     struct alerts_stats stats;
+
+    alerts_post_fn *on_post;
+    void *post_owner;
+    time_ns expired_until;
+    mono_ns backlog_began_at, backlog_until;
 
     struct log log; // component=provider
     struct timer gc_timer;
@@ -32,6 +44,9 @@ struct alerts *alerts_new(const struct alerts_options *opt)
         s->opt.alerts_max = ALERTS_MAX;
     s->log = log_with(&opt->env->log, LOG_C("component", "provider"));
     list_init(&s->subscribers);
+    s->expired_until = TIME_MAX;
+    s->backlog_began_at = s->backlog_until = env_mono(opt->env);
+    s->histories.seed = opt->labels->symbols.seed;
     alert_limit_init(&s->limit, opt->per_alertname_limit, env_random(opt->env));
     timer_init(&s->gc_timer, on_gc, s);
     s->gc_started_at = env_mono(opt->env);
@@ -50,6 +65,7 @@ void alerts_free(struct alerts *s)
         alert_unref(a);
     labels_map_done(&s->alerts);
     mem_free(s->bits);
+    alert_histories_done(&s->histories);
     alert_limit_done(&s->limit);
     mem_free(s);
 }
@@ -113,10 +129,7 @@ static bool is_worth_keeping(const struct alert *known, const struct alert *news
     bool was_resolved = alert_is_resolved(known, now), is_resolved = alert_is_resolved(news, now);
     if (was_resolved || is_resolved)
         return was_resolved != is_resolved || known->ends_at.t != news->ends_at.t;
-    time_ns promised = alert_promised_end(known);
-    dur_ns lifetime = sub_saturated(promised, known->updated_at);
-    return news->ends_at.t < promised ||
-           sub_saturated(news->ends_at.t, news->updated_at) > mul_saturated(lifetime, 2);
+    return news->ends_at.t < alert_promised_end(known) || alert_outlasts(news, known);
 }
 
 static void insert(struct alerts *s, struct alert *a)
@@ -132,26 +145,75 @@ static void insert(struct alerts *s, struct alert *a)
     s->bits[labels_number(a->labels)] = bits;
 }
 
-// Takes the reference. False: the store is full.
-static bool store_alert(struct alerts *s, struct alert *news, time_ns now, struct err *err)
+static bool has_room(const struct alerts *s, const struct alert *known)
 {
-    defer(alert_unref_p) struct alert *a = news;
-    struct alert *known = alerts_find(s, a->labels);
-    if (!known && s->alerts.count >= s->opt.alerts_max)
-        return refuse_full(s, err);
+    return known || s->alerts.count < s->opt.alerts_max;
+}
+
+static bool is_admitted(struct alerts *s, const struct alert *a, time_ns now)
+{
+    str name = s->limit.per_name ? labels_value(a->labels, S("alertname"), NULL) : S("");
+    if (alert_limit_admit(&s->limit, name, a->labels->fingerprint, a->ends_at.t, now))
+        return true;
+    tell_limited(s, a);
+    return false;
+}
+
+struct alert_history alerts_history(const struct alerts *s, const struct alert *a)
+{
+    return a->has_history ? *alert_histories_find(&s->histories, a->labels)
+                          : alert_history_implied(a);
+}
+
+// The update takes `next`, and a reference to the known version; end_update gives both back.
+static void begin_update(struct alerts *s, struct alert_update *u, struct alert *known,
+                         struct alert *next, time_ns now)
+{
     if (known && known->updated_at > now && known->updated_at > env_now(s->opt.env))
         known->updated_at = now; // the wall clock was set back
-    if (known && alert_continues(known, a))
-        alert_merge(known, a, now);
-    str name = s->limit.per_name ? labels_value(a->labels, S("alertname"), NULL) : S("");
-    if (!alert_limit_admit(&s->limit, name, a->labels->fingerprint, a->ends_at.t, now)) {
-        tell_limited(s, a);
-        return true;
-    }
+    const struct alert_history *stored =
+        !known || known->has_history ? alert_histories_find(&s->histories, next->labels) : NULL;
+    u->known = known ? alert_ref(known) : NULL;
+    u->history = stored ? *stored : alert_history_implied(known);
+    u->next = next;
+    u->now = now;
+    u->expired_until = s->expired_until;
+}
+
+static void end_update(struct alert_update *u)
+{
+    alert_unref((struct alert *)u->known);
+    alert_unref(u->next);
+}
+
+static void save_history(struct alerts *s, struct alert *a, const struct alert_update *u)
+{
+    a->has_history = !alert_history_is_implied(&u->history, a);
+    if (a->has_history)
+        alert_histories_put(&s->histories, a->labels, &u->history);
+    else if (!u->known || u->known->has_history)
+        alert_histories_remove(&s->histories, a->labels);
+}
+
+// A replica of a later episode brings the time of its own start.
+static void keep_changed_at(const struct alert_update *u)
+{
+    bool is_firing = alert_update_is_firing(u, u->next);
+    bool is_later_episode = u->next->is_replica && u->next->starts_at.t > u->known->starts_at.t;
+    if (is_firing == alert_update_is_firing(u, u->known) && !(is_firing && is_later_episode))
+        alert_set_changed_at(u->next, alert_changed_at(u->known, is_firing ? TIME_MIN : u->now));
+}
+
+// False: the limit per name leaves the alert out.
+static bool store_update(struct alerts *s, const struct alert_update *u)
+{
+    struct alert *a = u->next, *known = (struct alert *)u->known;
+    if (!is_admitted(s, a, u->now))
+        return false;
+    save_history(s, a, u);
     s->stats.unconfirmed += a->is_restored;
     if (known) {
-        if (alert_is_resolved(known, now) == alert_is_resolved(a, now))
-            alert_set_changed_at(a, alert_changed_at(known, now));
+        keep_changed_at(u);
         s->stats.unconfirmed -= known->is_restored;
         labels_map_set(&s->alerts, a->labels, alert_ref(a));
         s->stats.merged++;
@@ -159,31 +221,53 @@ static bool store_alert(struct alerts *s, struct alert *news, time_ns now, struc
         insert(s, a);
         s->stats.created++;
     }
-    if (s->opt.log && !a->is_restored && is_worth_keeping(known, a, now))
+    if (s->opt.log && !a->is_restored && is_worth_keeping(known, a, u->now))
         alert_log_put(s->opt.log, a);
     tell_stored(s, a, !known);
-    alert_unref(known); // after the others have let go of it: they compare versions
+    alert_unref(known);
+    return true;
+}
+
+static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns now, struct err *err)
+{
+    struct labels *labels = alert_draft_labels(s->opt.labels, d);
+    struct alert *known = alerts_find(s, labels);
+    defer(end_update) struct alert_update u;
+    begin_update(s, &u, known, alert_new_after(known, labels, d, now), now);
+    if (!has_room(s, known))
+        return refuse_full(s, err);
+    bool was_resolved = u.history.phase == PHASE_RESOLVED;
+    enum post_effect effect = alert_update_by_post(&u);
+    s->stats.contested += was_resolved && u.history.phase == PHASE_CONTESTED;
+    s->stats.ignored += effect == POST_IGNORED;
+    if (effect == POST_IGNORED && known)
+        save_history(s, known, &u);
+    else if (effect != POST_IGNORED && store_update(s, &u) && s->on_post)
+        s->on_post(s->post_owner, known, u.next, effect);
     return true;
 }
 
 bool alerts_put(struct alerts *s, const struct alert_draft *drafts, size_t count, time_ns now,
                 size_t *ret_done, struct err *err)
 {
-    for (size_t i = 0; i < count; i++) {
-        struct labels *labels = alert_draft_labels(s->opt.labels, &drafts[i]);
-        struct alert *news = alert_new_after(alerts_find(s, labels), labels, &drafts[i], now);
-        if (!store_alert(s, news, now, err)) {
-            *ret_done = i;
+    for (*ret_done = 0; *ret_done < count; ++*ret_done) {
+        if (!store_post(s, &drafts[*ret_done], now, err))
             return false;
-        }
     }
-    *ret_done = count;
     return true;
 }
 
 bool alerts_restore(struct alerts *s, struct alert *a, struct err *err)
 {
-    return store_alert(s, a, env_now(s->opt.env), err);
+    defer(end_update) struct alert_update u;
+    begin_update(s, &u, alerts_find(s, a->labels), a, env_now(s->opt.env));
+    if (!has_room(s, u.known))
+        return refuse_full(s, err);
+    if (u.known && alert_continues(u.known, a))
+        alert_merge(u.known, a, u.now);
+    u.history = alert_history_implied(a);
+    store_update(s, &u);
+    return true;
 }
 
 static bool holder_restore(void *owner, struct alert *a, struct err *err)
@@ -217,10 +301,67 @@ void alerts_record_expiry(struct alerts *s, struct alert *a)
         return;
     a->updated_at = a->ends_at.t; // as if a sender had resolved it then
     a->age_ms = 0;
+    a->has_expired = true;
     if (a->is_restored)
         container_of(a, struct alert_restored, alert)->promised_end = a->ends_at.t;
     if (s->opt.log)
         alert_log_put(s->opt.log, a);
+}
+
+// ---- peers -------------------------------------------------------------------------------------
+
+void alerts_on_post(struct alerts *s, alerts_post_fn *on_post, void *owner)
+{
+    s->on_post = on_post;
+    s->post_owner = owner;
+}
+
+static void extend_backlog(struct alerts *s)
+{
+    mono_ns now = env_mono(s->opt.env);
+    if (now >= s->backlog_until)
+        s->backlog_began_at = now;
+    s->backlog_until = now + BACKLOG_GAP_MAX;
+}
+
+bool alerts_merge(struct alerts *s, struct alert *replica, const struct alert_history *history,
+                  bool may_take, enum replica_effect *ret)
+{
+    defer(end_update) struct alert_update u;
+    begin_update(s, &u, alerts_find(s, replica->labels), replica, env_now(s->opt.env));
+    *ret = alert_update_by_replica(&u, history, may_take);
+    if (*ret == REPLICA_KNOWN || (u.known && *ret != REPLICA_TAKEN && *ret != REPLICA_AMENDED))
+        return true;
+    if (!alert_update_is_firing(&u, u.known) && alert_update_is_firing(&u, u.next) &&
+        alert_changed_at(u.next, u.now) < u.now - BACKLOG_AGE_MIN)
+        extend_backlog(s);
+    return has_room(s, u.known) && store_update(s, &u);
+}
+
+void alerts_believe_expiries(struct alerts *s, time_ns until)
+{
+    s->expired_until = until;
+}
+
+bool alerts_is_over(const struct alerts *s, const struct alert *a, time_ns now)
+{
+    return alert_is_over(a, now, s->expired_until);
+}
+
+bool alerts_inhibits(const struct alerts *s, const struct alert *a, time_ns now)
+{
+    return a->is_restored ? !alert_is_resolved(a, now) && now < alert_restored(a)->inhibits_until
+                          : !alerts_is_over(s, a, now);
+}
+
+dur_ns alerts_awaits_peers(const struct alerts *s, const struct alert *a, time_ns now)
+{
+    if (alert_is_resolved(a, now))
+        return alerts_is_over(s, a, now) ? 0 : EXPIRY_RECHECK;
+    if (!a->is_replica)
+        return 0;
+    mono_ns until = MIN(s->backlog_until, s->backlog_began_at + BACKLOG_WAIT_MAX);
+    return MAX(until - env_mono(s->opt.env), 0);
 }
 
 // ---- reading -----------------------------------------------------------------------------------
@@ -228,6 +369,17 @@ void alerts_record_expiry(struct alerts *s, struct alert *a)
 struct alert *alerts_next(const struct alerts *s, size_t *cursor)
 {
     return labels_map_next(&s->alerts, cursor);
+}
+
+struct alert *alerts_at(const struct alerts *s, size_t number)
+{
+    assert(number < s->alerts.end);
+    return s->alerts.items[number];
+}
+
+size_t alerts_numbers_end(const struct alerts *s)
+{
+    return s->alerts.end;
 }
 
 // Four bits are best for about a dozen labels: then one alert in thirteen is looked at in vain, and
@@ -253,6 +405,8 @@ struct alerts_stats alerts_stats(const struct alerts *s)
 {
     struct alerts_stats stats = s->stats;
     stats.count = s->alerts.count;
+    stats.tombstones = s->histories.tombstone_count;
+    stats.tombstones_evicted = s->histories.evicted;
     return stats;
 }
 
@@ -261,6 +415,8 @@ struct alerts_stats alerts_stats(const struct alerts *s)
 static void drop(struct alerts *s, struct alert *a)
 {
     labels_map_set(&s->alerts, a->labels, NULL);
+    if (a->has_history)
+        alert_histories_drop_alert(&s->histories, a->labels, env_now(s->opt.env));
     s->stats.unconfirmed -= a->is_restored;
     s->stats.dropped_end = MAX(s->stats.dropped_end, a->ends_at.t);
     list_each_safe (node, &s->subscribers) {
@@ -273,7 +429,7 @@ static void drop(struct alerts *s, struct alert *a)
 
 static bool is_garbage(const struct alerts *s, const struct alert *a, time_ns now)
 {
-    if (!alert_is_resolved(a, now))
+    if (!alerts_is_over(s, a, now) || alerts_history(s, a).remembered_until > now)
         return false;
     list_each (node, &s->subscribers) {
         const struct alerts_subscriber *sub = list_item(node, struct alerts_subscriber, node);
@@ -283,12 +439,15 @@ static bool is_garbage(const struct alerts *s, const struct alert *a, time_ns no
     return true;
 }
 
-// Looks at up to `count` alerts. True: that was the last of them.
+// Looks at up to `count` alerts, and after the last one at the tombstones. True: that was the last
+// of them.
 static bool gc_slice(struct alerts *s, size_t count)
 {
     time_ns now = env_now(s->opt.env);
     for (size_t i = 0; i < count; i++) {
         struct alert *a = alerts_next(s, &s->gc_cursor);
+        if (!a && !alert_histories_gc(&s->histories, count - i, now))
+            return false;
         if (!a) {
             s->gc_cursor = 0;
             return true;

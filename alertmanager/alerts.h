@@ -4,12 +4,13 @@
 // Whoever wants to hear of every version (inhibition, dispatch) subscribes;
 // subscribers are called one after another inside the put, in the order in which they came, so
 // versions of one alert can't overtake each other and nothing is queued (upstream's channels do
-// both). What a restart must not forget goes to the log of alerts first.
+// both). What a restart must not forget goes to the log of alerts first. alert_update.h decides
+// what a post or a peer's replica makes of a known alert.
 //
 // Thread: core. Cost of an alert that is sent again: one table lookup and one allocation of 64
 // bytes. Memory: 80 bytes per alert beside its texts.
 #pragma once
-#include "alertmanager/states/alert.h"
+#include "alertmanager/alert_update.h"
 #include "alertmanager/states/alert_log.h"
 #include "base/core/list.h"
 #include "base/core/map.h"
@@ -35,7 +36,11 @@ struct alerts_stats {
     uint64_t limited;         // refused by per_alertname_limit
     uint64_t refused_full;    // refused by alerts_max
     uint64_t merged, created; // versions that met a known one, that did not
-    time_ns dropped_end;      // the latest end of those that were collected; 0: none was
+    uint64_t ignored;         // posts that a later or better report has overruled
+    uint64_t contested;       // episodes that fired again after their resolution
+    size_t tombstones;
+    uint64_t tombstones_evicted;
+    time_ns dropped_end; // the latest end of those that were collected; 0: none was
 };
 
 // One who hears of alerts. Filled by its owner, who takes it off before it goes.
@@ -77,6 +82,30 @@ bool alerts_are_durable(struct alerts *s, struct waiter *w);
 // The caller has seen this version resolved. If it merely expired, a restart must not extend it.
 void alerts_record_expiry(struct alerts *s, struct alert *a);
 
+// ---- peers -------------------------------------------------------------------------------------
+
+// Called after a post was stored; `known` is the version that it replaced, or NULL.
+typedef void alerts_post_fn(void *owner, const struct alert *known, const struct alert *a,
+                            enum post_effect effect);
+void alerts_on_post(struct alerts *s, alerts_post_fn *on_post /* NULL: nobody */, void *owner);
+
+// See alert_update_by_replica. False: a limit leaves no room for the alert.
+bool alerts_merge(struct alerts *s, struct alert *replica /* takes */,
+                  const struct alert_history *history, bool may_take, enum replica_effect *ret);
+struct alert_history alerts_history(const struct alerts *s, const struct alert *a); // a stored one
+
+// The peers have been asked about all alerts that end by then. TIME_MAX: there are no peers.
+void alerts_believe_expiries(struct alerts *s, time_ns until);
+// Has the alert resolved, or expired with no later endsAt at any peer?
+bool alerts_is_over(const struct alerts *s, const struct alert *a, time_ns now);
+bool alerts_inhibits(const struct alerts *s, const struct alert *a, time_ns now);
+// Not 0: the alert is no reason for a notification yet, and is worth another look after that time.
+// Either the peers are being asked about its expiry, or it is a replica and more are arriving, of
+// which one may inhibit it.
+dur_ns alerts_awaits_peers(const struct alerts *s, const struct alert *a, time_ns now);
+
+// ---- reading -----------------------------------------------------------------------------------
+
 // The newest version, or NULL. Borrowed: valid until the next put or the loop's next turn.
 struct alert *alerts_find(const struct alerts *s, const struct labels *labels);
 
@@ -84,6 +113,10 @@ struct alert *alerts_find(const struct alerts *s, const struct labels *labels);
 // have gone: for (size_t i = 0; (a = alerts_next(s, &i)); ). A cursor may be kept while alerts come
 // and go: what is there all the time comes once.
 struct alert *alerts_next(const struct alerts *s, size_t *cursor);
+
+// The same by labels_number, which is below alerts_numbers_end; NULL: none.
+struct alert *alerts_at(const struct alerts *s, size_t number);
+size_t alerts_numbers_end(const struct alerts *s);
 
 // The index for filters (a signature file: Faloutsos, Christodoulakis 1984). Each value of a label
 // stands for a few of 64 bits, and those of each alert's values are kept side by side.

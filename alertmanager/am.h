@@ -7,6 +7,7 @@
 //
 // app.h starts and ends the whole.
 #pragma once
+#include "alertmanager/alert_replication.h"
 #include "alertmanager/alerts.h"
 #include "alertmanager/config/config.h"
 #include "alertmanager/config/templates.h"
@@ -68,6 +69,7 @@ struct am {
     struct silences *silences;
     struct alert_log *alert_log; // NULL: its files can't be read, alerts live in memory only
     struct alerts *alerts;
+    struct alert_replication *replication; // NULL: alerts stay on this peer
     struct templates builtin_templates;
     struct am_runtime *runtime; // NULL before the first configuration is in force
     struct list retired;        // runtimes before it, whose messages have yet to be answered
@@ -85,6 +87,7 @@ struct am {
     struct http_server_counts http; // of all servers
     str external_url;               // no slash at the end
     str route_prefix;               // "" or "/am"
+    bool is_web_protected;          // by TLS or users, at the start
     struct api *api;                // api/api.h
     struct am_api_counts api_counts;
 

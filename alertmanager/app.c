@@ -81,6 +81,7 @@ static bool start_servers(struct am *am, struct err *err)
     if (!read_web_config(am, &web, err))
         return err_wrap(err, "alertmanager: HTTP listener failed");
     config->path = am->opt.web_config_file;
+    am->is_web_protected = web.has_tls || web.users.count > 0;
     bool is_activated = am->opt.web_systemd_socket;
     size_t count = is_activated ? am->opt.socket_count : am->opt.web_listen.count;
     if (count == 0)
@@ -236,6 +237,22 @@ static void start_alerts(void *job)
     alerts_read_log(am->alerts);
 }
 
+// Gossip must not become a way around the API's protection.
+static void start_replication(struct am *am)
+{
+    const struct am_options *o = &am->opt;
+    bool is_gossip_clear = o->cluster_tls_config.n == 0 && o->cluster_key_file.n == 0;
+    if (!am->cluster || !o->cluster_replicate_alerts)
+        return;
+    if (am->is_web_protected && is_gossip_clear && !o->is_replicate_alerts_given) {
+        log_warn(&am->log, "Alerts are not replicated, because the API is protected and gossip is "
+                           "in clear text; encrypt gossip, or pass --cluster.replicate-alerts");
+        return;
+    }
+    am->replication = alert_replication_new(
+        &(struct alert_replication_options){am->env, &am->labels, am->alerts, am->cluster});
+}
+
 // ---- start -------------------------------------------------------------------------------------
 
 static void log_start(struct am *am)
@@ -296,8 +313,9 @@ static bool start(struct am *am, struct err *err)
         am_runtime_free(first);
         return false;
     }
-    am_cluster_join(am);
     open_ledger_file(am, (struct task){start_alerts, &(struct alerts_start){am, first->config}});
+    start_replication(am);
+    am_cluster_join(am);
     am_metrics_watch_alerts(am);
     am->api = api_new(am);
     am_runtime_apply(am, first);
@@ -516,6 +534,7 @@ void am_free(struct am *am)
     outages_done(&am->outages);
     decisions_done(&am->decisions);
     am_metrics_unwatch_alerts(am);
+    alert_replication_free(am->replication);
     alert_log_free(am->alert_log);
     alerts_free(am->alerts);
     am_cluster_free(am);

@@ -41,7 +41,7 @@ static void drop_resolved(struct group *g, time_ns seen_at)
     seen_at = MIN(seen_at, env_now(opt->env)); // the wall clock may have been set back
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct alert *a = g->entries[i]->alert;
-        if (!alert_is_resolved(a, seen_at) || alert_changed_at(a, seen_at) > seen_at ||
+        if (!alerts_is_over(opt->alerts, a, seen_at) || alert_changed_at(a, seen_at) > seen_at ||
             is_needed(g, a))
             continue;
         finished_count++;

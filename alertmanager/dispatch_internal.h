@@ -41,7 +41,7 @@ enum group_state {
 enum group_tick {
     TICK_REGULAR,    // group_wait, then group_interval
     TICK_PEER_PHASE, // the regular tick of the peer that notified last; ours continue from it
-    TICK_CONFIRM,    // a restored alert is confirmed, or its senders have had their time
+    TICK_CONFIRM,    // an unconfirmed alert is confirmed, or senders and peers have had their time
     TICK_UNMUTE,     // a silence or time interval may have ended; flushes only if one has
     TICK_COUNT
 };
@@ -153,8 +153,9 @@ struct ledger_record *group_own_record(const struct group *g, size_t i);
 void schedule_init(struct group *g);
 void schedule_cancel(struct group *g);
 void schedule_alert(struct group *g,
-                    const struct alert *a); // before the first flush, or while idle
-void schedule_confirmed(struct group *g);   // a sender posted a restored alert
+                    const struct alert *a);              // before the first flush, or while idle
+void schedule_confirmed(struct group *g);                // a sender posted a restored alert
+void schedule_await_peers(struct group *g, dur_ns wait); // see alerts_awaits_peers
 // The group continues an incident from before a reload or restart, or one that a peer opened.
 void schedule_resume(struct group *g, const struct ledger_record *r,
                      const struct ledger_episode *e);

@@ -136,7 +136,7 @@ static bool is_listed(const struct group *g, const struct rerouted *item)
     const struct ledger_episode *e = ledger_episode(item->record, item->hash);
     if (g->orphan || (e->state != EPISODE_SENT && e->state != EPISODE_OPEN))
         return episode_is_open(e);
-    return alert_is_resolved(item->alert, env_now(g->dispatcher->opt.env));
+    return alerts_is_over(g->dispatcher->opt.alerts, item->alert, env_now(g->dispatcher->opt.env));
 }
 
 size_t group_put_rerouted(const struct group *g, struct buf *out)
@@ -166,7 +166,7 @@ static void drop_finished(struct orphan *o)
         const struct alert *a = alerts_find(opt->alerts, labels);
         struct ledger_episode *e = ledger_edit(&edit, labels_xxh64(labels));
         if (a && !o->integration && e->state == EPISODE_SENT &&
-            alert_is_resolved(a, env_now(opt->env))) {
+            alerts_is_over(opt->alerts, a, env_now(opt->env))) {
             e->state = EPISODE_SUPPRESSED;
             ledger_changed(o->record);
         }

@@ -129,7 +129,13 @@ void schedule_alert(struct group *g, const struct alert *a)
     }
 }
 
-// ---- restored alerts ---------------------------------------------------------------------------
+// ---- unconfirmed alerts ------------------------------------------------------------------------
+
+void schedule_await_peers(struct group *g, dur_ns wait)
+{
+    if (g->schedule.state == GROUP_ACTIVE)
+        tick_within(g, TICK_CONFIRM, wait);
+}
 
 void schedule_confirmed(struct group *g)
 {

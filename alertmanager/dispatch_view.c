@@ -31,11 +31,15 @@ static enum notify_evidence evidence_of(const struct group *g, const struct aler
     return is_unconfirmed ? EVIDENCE_UNCONFIRMED : EVIDENCE_RESTORED;
 }
 
-static struct notify_alert show(const struct group *g, struct alert *a, uint64_t hash, time_ns now)
+static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash, time_ns now)
 {
-    bool is_resolved = alert_is_resolved(a, now);
+    struct alerts *alerts = g->dispatcher->opt.alerts;
+    dur_ns wait = alerts_awaits_peers(alerts, a, now);
+    bool is_resolved = !wait && alert_is_resolved(a, now);
+    if (wait)
+        schedule_await_peers(g, wait);
     if (is_resolved)
-        alerts_record_expiry(g->dispatcher->opt.alerts, a);
+        alerts_record_expiry(alerts, a);
     return (struct notify_alert){
         .labels = a->labels,
         .annotations = a->annotations,
@@ -44,9 +48,9 @@ static struct notify_alert show(const struct group *g, struct alert *a, uint64_t
         .generator_url = symbol_str(a->generator_url),
         .hash = hash,
         .updated_at = a->updated_at,
-        .changed_at = alert_changed_at(a, now),
+        .changed_at = alert_changed_at(a, is_resolved ? now : TIME_MIN),
         .is_resolved = is_resolved,
-        .evidence = evidence_of(g, a, now),
+        .evidence = wait ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
 }
 

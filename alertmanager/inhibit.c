@@ -191,7 +191,7 @@ static void on_alert(void *owner, struct alert *a, bool is_created)
         return;
     alert_unref(k->alert);
     k->alert = alert_ref(a);
-    if (alert_is_resolved(a, env_now(in->opt.env)))
+    if (alerts_is_over(in->opt.alerts, a, env_now(in->opt.env)))
         return;
     for (uint32_t i = 0; i < k->source_count; i++) {
         struct source *source = &k->sources[i];
@@ -234,11 +234,12 @@ void inhibitor_free(struct inhibitor *in)
 // ---- questions ---------------------------------------------------------------------------------
 
 // Those that have ended leave the list: each is looked at once, and the next question ends at once.
-static const struct alert *first_firing(struct list *sources, time_ns now)
+static const struct alert *first_firing(const struct inhibitor *in, struct list *sources,
+                                        time_ns now)
 {
     while (!list_is_empty(sources)) {
         const struct source *source = list_item(sources->next, struct source, node);
-        if (alert_inhibits(source->known->alert, now))
+        if (alerts_inhibits(in->opt.alerts, source->known->alert, now))
             return source->known->alert;
         list_remove(sources->next);
     }
@@ -252,11 +253,11 @@ static const struct alert *find_source(struct inhibitor *in, uint32_t rule,
     struct source_set *set = set_find(in, rule, labels);
     if (!set)
         return NULL;
-    const struct alert *source = first_firing(&set->only_source, now);
+    const struct alert *source = first_firing(in, &set->only_source, now);
     if (source || list_is_empty(&set->both_sides) ||
         matchers_match(&in->opt.rules[rule].source, labels))
         return source;
-    return first_firing(&set->both_sides, now);
+    return first_firing(in, &set->both_sides, now);
 }
 
 bool inhibitor_mutes(struct inhibitor *in, const struct labels *labels, time_ns now,

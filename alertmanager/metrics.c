@@ -312,6 +312,7 @@ static void collect(void *owner)
     collect_dispatcher(am);
     am_metrics_collect_notifications(am);
     am_metrics_collect_states(am);
+    am_metrics_collect_replication(am);
     collect_troubles(am);
     if (am->cluster)
         am_metrics_collect_cluster(am);
@@ -330,6 +331,7 @@ void am_metrics_init(struct am *am)
     register_dispatcher(m);
     am_metrics_register_notifications(m);
     am_metrics_register_states(m);
+    am_metrics_register_replication(m);
     register_troubles(m);
     if (am->opt.cluster_listen.n)
         am_metrics_register_cluster(m);

@@ -35,6 +35,9 @@ struct am_metrics {
     const size_t *counted_alerts; // by state, for the exposition under way; NULL: not counted yet
     struct alerts_subscriber limit_subscriber;
 
+    struct metric *ignored, *contested, *tombstones, *tombstones_evicted;
+    struct metric_family *replicas_sent, *replicas_received;
+
     struct metric *groups;
     struct histogram *alert_processing;
 
@@ -64,6 +67,9 @@ void am_metrics_register_notifications(struct am_metrics *m);
 void am_metrics_collect_notifications(struct am *am);
 void am_metrics_count_integrations(struct am *am);
 void am_metrics_free_notifications(struct am_metrics *m);
+
+void am_metrics_register_replication(struct am_metrics *m);
+void am_metrics_collect_replication(struct am *am);
 
 void am_metrics_register_states(struct am_metrics *m);
 void am_metrics_collect_states(struct am *am);

@@ -130,6 +130,10 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
         F("cluster.allow-insecure-public-advertise-address-discovery", FLAG_BOOL,
           cluster_allow_public, "false",
           "Advertise a public address where there is no private one."),
+        F("cluster.replicate-alerts", FLAG_BOOL, cluster_replicate_alerts, "true",
+          "Share alerts with Tocsin peers that have the same routes. Off unless given if the web "
+          "configuration has TLS or users and gossip is not encrypted.",
+          .is_set = &o->is_replicate_alerts_given),
         F("cluster.label", FLAG_STR, cluster_label, "",
           "Label of all gossip messages; peers with another one are ignored."),
         F("enable-feature", FLAG_STR, enable_feature, "",

@@ -42,6 +42,7 @@ struct am_options {
         cluster_probe_interval, cluster_settle_timeout, cluster_reconnect_interval,
         cluster_reconnect_timeout;
     bool cluster_allow_public;
+    bool cluster_replicate_alerts, is_replicate_alerts_given;
 
     str enable_feature, log_level, log_format;
     struct flags_asked asked;

@@ -22,9 +22,9 @@ struct tzone;
 // ---- alerts ------------------------------------------------------------------------------------
 
 enum notify_evidence {
-    EVIDENCE_OBSERVED,    // a sender posted this version to this process
+    EVIDENCE_OBSERVED,    // a sender posted this version, here or to a peer
     EVIDENCE_RESTORED,    // from the disk; senders have had time to correct it
-    EVIDENCE_UNCONFIRMED, // from the disk, and no reason for a notification by itself
+    EVIDENCE_UNCONFIRMED, // no reason for a notification until senders or peers have had time
 };
 
 enum notify_mute { MUTE_NONE, MUTE_BY_CONFIG /* inhibition, time interval */, MUTE_SILENCED };

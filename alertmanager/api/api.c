@@ -125,6 +125,12 @@ void api_reply_empty(struct web_request *r, int status)
     reply_as_json(r, &(struct http_reply){.status = status});
 }
 
+void api_reply_accepted(struct web_request *r)
+{
+    const struct http_header accepts = {S("Tocsin-Accepts"), S("remembered")};
+    reply_as_json(r, &(struct http_reply){.status = 200, .headers = &accepts, .header_count = 1});
+}
+
 // Appends about API_PIECE_BYTES. False: the list is complete.
 static bool list_put_piece(struct api_list *l, struct buf *out)
 {

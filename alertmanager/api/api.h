@@ -56,6 +56,7 @@ struct api_list {
 };
 void api_reply_list(struct web_request *r, struct api_list *l);
 void api_reply_empty(struct web_request *r, int status);
+void api_reply_accepted(struct web_request *r); // to posted alerts: 200, and what senders may mark
 void api_reply_text(struct web_request *r, int status, str text); // as a JSON string
 // {"code":…,"message":…}; codes above 599 go out as 422.
 void api_reply_code(struct web_request *r, int code, str message);

@@ -179,6 +179,8 @@ static void decode_alert(struct decoder *d, const json *v, struct alert_draft *a
             decode_time(d, member, "endsAt", &a->ends_at);
         } else if (str_eq_nocase(key, S("generatorURL"))) {
             seen->generator_url = member;
+        } else if (str_eq(key, S("remembered"))) { // upstream ignores it, so no value is an error
+            a->is_remembered = json_is_bool(member) && json_bool(member);
         }
     }
     if (has_problem(d))

@@ -103,7 +103,7 @@ static void finish(void *owner)
     } else if (p->invalid.n) {
         api_reply_text(r, 400, buf_str(&p->invalid));
     } else {
-        api_reply_empty(r, 200);
+        api_reply_accepted(r);
     }
     post_free(p);
 }

@@ -54,6 +54,8 @@ static struct alert_draft read_alert(struct json_reader *r, struct last_time *st
             a.ends_at = read_time(r, end);
         else if (str_eq(key, S("generatorURL")))
             a.generator_url = json_read_str(r);
+        else if (str_eq(key, S("remembered")))
+            a.is_remembered = str_eq(json_read_raw(r), S("true"));
         else
             json_reader_fail(r);
     }

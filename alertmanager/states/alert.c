@@ -145,6 +145,7 @@ static struct alert *alert_make(size_t bytes, const struct alert *known, struct 
         .updated_at = updated_at,
         .refs = 1,
         .is_timeout = d->is_timeout,
+        .is_remembered = d->is_remembered,
     };
     return a;
 }
@@ -153,6 +154,18 @@ struct alert *alert_new_after(const struct alert *known, struct labels *labels,
                               const struct alert_draft *d, time_ns updated_at)
 {
     return alert_make(sizeof(struct alert), known, labels, d, updated_at);
+}
+
+struct alert *alert_copy(const struct alert *a)
+{
+    struct alert *copy = slab_alloc(&a->labels->names->store->symbols.slab, sizeof(*copy));
+    *copy = *a;
+    labels_ref(copy->labels);
+    labels_ref(copy->annotations);
+    symbol_ref(copy->generator_url);
+    copy->refs = 1;
+    copy->is_restored = false;
+    return copy;
 }
 
 struct alert_restored *alert_restored_new(const struct alert *known, struct labels *labels,

@@ -18,7 +18,11 @@ struct alert {
     struct zoned_time starts_at;
     struct zoned_time ends_at; // always set
     time_ns updated_at;        // when this version arrived
-    uint32_t refs;
+    bool is_replica : 1;       // a peer has sent this version, and no sender of ours
+    bool is_remembered : 1;    // its sender has resent it without a successful evaluation
+    bool has_expired : 1;      // a flush has seen ends_at pass, and has set updated_at to it
+    bool has_history : 1;      // in the store's alert_histories
+    uint32_t refs : 28;
     bool is_timeout : 1;  // the end was set by resolve_timeout, not by the sender
     bool is_restored : 1; // comes from before a restart, see struct alert_restored
     // How long before updated_at the first version in this state, firing or resolved, arrived.
@@ -55,6 +59,26 @@ static inline bool alert_is_resolved(const struct alert *a, time_ns now)
     return a->ends_at.t != TIME_UNSET && a->ends_at.t <= now;
 }
 
+// Was the alert over when it arrived?
+static inline bool alert_is_resolution(const struct alert *a)
+{
+    return a->ends_at.t <= a->updated_at && !a->has_expired;
+}
+
+// As alert_is_resolved, but an expiry after `expired_until` does not count yet: a peer may have had
+// a resend.
+static inline bool alert_is_over(const struct alert *a, time_ns now, time_ns expired_until)
+{
+    return alert_is_resolved(a, now) && a->ends_at.t <= MAX(a->updated_at, expired_until);
+}
+
+// Is its lifetime much longer than that of the known version?
+static inline bool alert_outlasts(const struct alert *a, const struct alert *known)
+{
+    dur_ns lifetime = sub_saturated(alert_promised_end(known), known->updated_at);
+    return sub_saturated(a->ends_at.t, a->updated_at) > mul_saturated(lifetime, 2);
+}
+
 // When the alert began to fire or resolved, as this process learned it; to a millisecond.
 static inline time_ns alert_changed_at(const struct alert *a, time_ns now)
 {
@@ -65,12 +89,6 @@ static inline time_ns alert_changed_at(const struct alert *a, time_ns now)
 static inline void alert_set_changed_at(struct alert *a, time_ns at)
 {
     a->age_ms = (uint32_t)CLAMP(a->updated_at / DUR_MS(1) - at / DUR_MS(1), 0, ALERT_AGE_MS_MAX);
-}
-
-static inline bool alert_inhibits(const struct alert *a, time_ns now)
-{
-    return !alert_is_resolved(a, now) &&
-           (!a->is_restored || now < alert_restored(a)->inhibits_until);
 }
 
 static inline struct alert *alert_ref(struct alert *a)
@@ -96,6 +114,7 @@ struct alert_draft {
     size_t annotation_count;
     struct zoned_time starts_at, ends_at;
     str generator_url;
+    bool is_remembered;
     bool is_utf8;    // all its texts are known to be
     bool is_timeout; // set when completed
     uint64_t hash;   // label_set_hash of a prepared one; 0: it is not
@@ -121,7 +140,10 @@ struct labels *alert_draft_labels(struct label_store *store,
 // known version (NULL: none): the same annotations or URL are the same pointer.
 struct alert *alert_new_after(const struct alert *known, struct labels *labels /* takes */,
                               const struct alert_draft *d, time_ns updated_at);
-// The same for one from before a restart; the caller sets what struct alert_restored adds.
+// A new version with the same content, which is not restored.
+struct alert *alert_copy(const struct alert *a);
+// The same as alert_new_after for one from before a restart; the caller sets what struct
+// alert_restored adds.
 struct alert_restored *alert_restored_new(const struct alert *known,
                                           struct labels *labels /* takes */,
                                           const struct alert_draft *d, time_ns updated_at);

@@ -81,6 +81,7 @@ static bool extend_after_restart(const struct alert_log *log, struct alert_resto
         return false;
     alert_set_changed_at(a, has_ended ? a->ends_at.t : a->starts_at.t); // the arrival is not stored
     if (has_ended) {
+        a->has_expired = a->ends_at.t == a->updated_at;
         v->confirm_by = add_saturated(now, confirm_within(log->opt.resolve_timeout));
         return true;
     }

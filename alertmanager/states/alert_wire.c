@@ -68,8 +68,9 @@ void alert_record_encode(const struct alert *a, uint64_t number, struct buf *out
     *p++ = a->is_timeout ? FLAG_TIMEOUT : 0;
     p = put_varint(p, number);
     p = put_labels(p, a->labels);
-    p = put_time(p, a->starts_at);
-    p = put_time(p, (struct zoned_time){alert_promised_end(a), a->ends_at.offset_s});
+    time_ns end = alert_promised_end(a); // a replica's is by our clock, and may precede its start
+    p = put_time(p, (struct zoned_time){MIN(a->starts_at.t, end), a->starts_at.offset_s});
+    p = put_time(p, (struct zoned_time){end, a->ends_at.offset_s});
     p = put_be(p, (uint64_t)a->updated_at, 8);
     p = put_labels(p, a->annotations);
     p = put_text(p, symbol_str(a->generator_url));

@@ -289,9 +289,9 @@ static void past_its_end_a_restored_alert_inhibits_only_briefly(UNUSED void **st
     put(&w, "Valid", 0, 900);
     fake_env_settle(&w.fake);
     world_crash(&w, DUR_SECONDS(300));
-    assert_true(alert_inhibits(find(&w, "Past"), w.fake.now + DUR_SECONDS(79)));
-    assert_false(alert_inhibits(find(&w, "Past"), w.fake.now + DUR_SECONDS(80)));
-    assert_true(alert_inhibits(find(&w, "Valid"), w.fake.now + DUR_SECONDS(599)));
+    assert_true(alerts_inhibits(w.alerts, find(&w, "Past"), w.fake.now + DUR_SECONDS(79)));
+    assert_false(alerts_inhibits(w.alerts, find(&w, "Past"), w.fake.now + DUR_SECONDS(80)));
+    assert_true(alerts_inhibits(w.alerts, find(&w, "Valid"), w.fake.now + DUR_SECONDS(599)));
     world_done(&w);
 }
 

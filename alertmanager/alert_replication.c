@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+// Changes of alerts on their way to the peers, and from them.
+#include "alertmanager/alert_replica.h"
+#include "alertmanager/alert_replication_internal.h"
+#include "alertmanager/config/config.h"
+#include "base/core/alloc.h"
+#include "base/text/pb.h"
+
+// Annotations that show a value change with every resend. Beyond this rate they reach the peers
+// with the next query, unless that is far away.
+#define TEXTS_PER_SECOND_MAX 100
+#define TEXTS_LIFETIME_MAX   DUR_MINUTES(10)
+
+// ---- to the peers ------------------------------------------------------------------------------
+
+static str encode(struct alert_replication *r, const struct alert *a)
+{
+    const struct alert_replica replica = {(struct alert *)a, alerts_history(r->opt.alerts, a),
+                                          r->routes, a->is_restored};
+    buf_clear(&r->record);
+    alert_replica_encode(&replica, alert_replica_epoch(r->opt.env), &r->record);
+    r->stats.too_large += r->record.is_full;
+    return r->record.is_full ? S("") : buf_str(&r->record);
+}
+
+bool replication_put_record(struct alert_replication *r, const struct alert *a, struct buf *out)
+{
+    str record = encode(r, a);
+    if (record.n > 0)
+        pb_put_record(out, record);
+    return record.n > 0;
+}
+
+// except: NULL, or the peer that has it already.
+static void send_alert(struct alert_replication *r, const struct alert *a,
+                       const struct channel_source *except)
+{
+    buf_clear(&r->framed);
+    if (channel_peer_count(r->channel) <= (except != NULL) ||
+        !replication_put_record(r, a, &r->framed))
+        return;
+    r->stats.sent++;
+    if (except)
+        channel_relay(r->channel, buf_str(&r->framed), except);
+    else
+        channel_broadcast(r->channel, buf_str(&r->framed));
+}
+
+static bool may_send_texts(struct alert_replication *r, const struct alert *a)
+{
+    mono_ns second = env_mono(r->opt.env) / DUR_SECONDS(1);
+    if (second != r->texts_second) {
+        r->texts_second = second;
+        r->texts_sent = 0;
+    }
+    return sub_saturated(a->ends_at.t, a->updated_at) > TEXTS_LIFETIME_MAX ||
+           r->texts_sent++ < TEXTS_PER_SECOND_MAX;
+}
+
+static bool is_resend_needed(struct alert_replication *r, const struct alert *known,
+                             const struct alert *a)
+{
+    if (!known || alert_is_resolution(a))
+        return false;
+    dur_ns left = sub_saturated(known->ends_at.t, a->updated_at);
+    return left < EXPIRY_QUERIED_WITHIN || alert_outlasts(a, known) ||
+           (a->annotations != known->annotations && may_send_texts(r, a));
+}
+
+static void on_post(void *owner, const struct alert *known, const struct alert *a,
+                    enum post_effect effect)
+{
+    struct alert_replication *r = owner;
+    if (effect == POST_RESENT && !is_resend_needed(r, known, a))
+        return;
+    expiry_check_again(r, a);
+    send_alert(r, a, NULL);
+}
+
+static bool next_record(void *owner, struct map_walk *walk, struct channel_record *ret)
+{
+    struct alert_replication *r = owner;
+    const struct alert *a = alerts_next(r->opt.alerts, &walk->at);
+    if (a)
+        *ret = (struct channel_record){encode(r, a), a->updated_at};
+    return a != NULL;
+}
+
+// ---- from the peers ----------------------------------------------------------------------------
+
+struct incoming {
+    const struct channel_source *from;
+    struct buf *response; // NULL: the records are no query
+    size_t changed;
+};
+
+// During a rollout, an alert that came from a peer goes on following the peers.
+static bool is_routed_alike(const struct alert_replication *r, const struct alert_replica *replica)
+{
+    const struct alert *known = alerts_find(r->opt.alerts, replica->alert->labels);
+    return replica->routes == r->routes || (known && known->is_replica);
+}
+
+static void merge_replica(struct alert_replication *r, struct incoming *in,
+                          const struct alert_replica *replica)
+{
+    defer(labels_unref_p) struct labels *labels = labels_ref(replica->alert->labels);
+    bool is_alike = is_routed_alike(r, replica);
+    enum replica_effect effect;
+    if (!alerts_merge(r->opt.alerts, replica->alert, &replica->history,
+                      is_alike && !replica->is_restored, &effect)) {
+        r->stats.over_limit++;
+        return;
+    }
+    const struct alert *a = alerts_find(r->opt.alerts, labels);
+    bool is_taken = effect == REPLICA_TAKEN || effect == REPLICA_AMENDED;
+    ++*(is_taken ? &r->stats.taken : is_alike ? &r->stats.known : &r->stats.other_routes);
+    if (is_taken) {
+        in->changed++;
+        expiry_check_again(r, a);
+        send_alert(r, a, effect == REPLICA_TAKEN ? in->from : NULL);
+    } else if (effect != REPLICA_KNOWN && in->response) {
+        replication_put_record(r, a, in->response);
+    } else if (effect == REPLICA_OUTDATED) {
+        send_alert(r, a, NULL);
+    }
+}
+
+// A bad record is dropped, and the others count.
+static bool merge_records(struct alert_replication *r, struct incoming *in, str records,
+                          struct err *err)
+{
+    const struct alert_replica_reader reader = {
+        .labels = r->opt.labels,
+        .alerts = r->opt.alerts,
+        .scratch = &r->scratch,
+        .now = env_now(r->opt.env),
+        .epoch = add_saturated(alert_replica_epoch(r->opt.env), in->from->clock_offset),
+    };
+    uint64_t malformed = r->stats.malformed;
+    enum pb_record framing;
+    str record;
+    while ((framing = pb_take_record(&records, records.n, &record, err)) == PB_RECORD) {
+        struct alert_replica replica;
+        arena_clear(&r->scratch);
+        if (alert_replica_decode(&reader, record, &replica, err))
+            merge_replica(r, in, &replica);
+        else
+            r->stats.malformed++;
+    }
+    r->stats.malformed += framing == PB_MALFORMED;
+    return r->stats.malformed == malformed;
+}
+
+static bool on_records(void *owner, const struct channel_source *from, str records,
+                       size_t *ret_changed, struct err *err)
+{
+    struct incoming in = {.from = from};
+    bool is_valid = merge_records(owner, &in, records, err);
+    *ret_changed = in.changed;
+    return is_valid;
+}
+
+static void on_query(void *owner, const struct channel_source *from, str records,
+                     struct buf *response)
+{
+    merge_records(owner, &(struct incoming){.from = from, .response = response}, records, NULL);
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+static void on_members(void *owner)
+{
+    struct alert_replication *r = owner;
+    if (channel_peer_count(r->channel) > 0)
+        expiry_start(r);
+    else
+        expiry_stop(r);
+}
+
+struct alert_replication *alert_replication_new(const struct alert_replication_options *opt)
+{
+    static const struct channel_ops OPS = {next_record, on_records, on_query};
+    struct alert_replication *r = mem_new(struct alert_replication);
+    r->opt = *opt;
+    r->record.max = ALERT_REPLICA_BYTES_MAX;
+    r->channel = cluster_channel(opt->cluster, &(struct channel_options){
+                                                   .key = S("alr"),
+                                                   .priority = CHANNEL_LOW,
+                                                   .capability = CHANNEL_ALERTS,
+                                                   .ops = &OPS,
+                                                   .owner = r,
+                                               });
+    r->watch = (struct cluster_watch){.on_members = on_members, .owner = r};
+    cluster_watch(opt->cluster, &r->watch);
+    alerts_on_post(opt->alerts, on_post, r);
+    return r;
+}
+
+void alert_replication_free(struct alert_replication *r)
+{
+    if (!r)
+        return;
+    cluster_unwatch(&r->watch);
+    alerts_on_post(r->opt.alerts, NULL, NULL);
+    expiry_stop(r);
+    buf_done(&r->record);
+    buf_done(&r->framed);
+    arena_done(&r->scratch);
+    mem_free(r);
+}
+
+static void hash_text(struct xxh64 *hash, str text)
+{
+    xxh64_update(hash, str_from(&(uint64_t){text.n}, sizeof(uint64_t)));
+    xxh64_update(hash, text);
+}
+
+// Everything that decides which receiver gets an alert, and in which group.
+static void hash_route(void *hash, const struct route *route)
+{
+    const uint64_t shape[] = {route->child_count, route->is_continue, route->is_grouped_by_all,
+                              route->group_by.count};
+    xxh64_update(hash, str_from(shape, sizeof(shape)));
+    hash_text(hash, route->key);
+    hash_text(hash, route->receiver->name);
+    for (size_t i = 0; i < route->group_by.count; i++)
+        hash_text(hash, route->group_by.items[i]);
+}
+
+void alert_replication_set_routes(struct alert_replication *r, const struct route *root)
+{
+    struct xxh64 hash;
+    xxh64_init(&hash);
+    route_walk(root, hash_route, &hash);
+    uint64_t before = r->routes;
+    r->routes = xxh64_digest(&hash);
+    if (before != 0 && before != r->routes)
+        channel_resync(r->channel);
+}
+
+const struct alert_replication_stats *alert_replication_stats(const struct alert_replication *r)
+{
+    return &r->stats;
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+// alert_replication_internal.h: what alert_replication.c (changes) and alert_replication_expiry.c
+// (queries before an expiry) share.
+#pragma once
+#include "alertmanager/alert_replication.h"
+
+#define EXPIRY_ROUND_INTERVAL DUR_SECONDS(1)
+#define EXPIRY_LEAD           DUR_SECONDS(3) // a round's interval, and the timeout of its query
+// A peer may have made its last query this long before an alert's end, so a resend is sent on.
+#define EXPIRY_QUERIED_WITHIN (EXPIRY_LEAD + DUR_SECONDS(1) + CLOCK_TOLERANCE)
+
+enum expiry_state {
+    EXPIRY_OFF,      // there are no peers
+    EXPIRY_WAITING,  // for the next round
+    EXPIRY_SCANNING, // for alerts to ask about, in slices
+    EXPIRY_QUERYING,
+};
+
+struct expiry {
+    enum expiry_state state;
+    uint32_t *check_at_s; // by labels_number: the Unix time at which to look at the alert again
+    size_t count;
+    size_t cursor;    // of this round, in check_at_s
+    time_ns began_at; // this round
+    mono_ns began_mono;
+    struct buf query;
+    struct timer timer;
+    struct waiter waiter;
+};
+
+struct alert_replication {
+    struct alert_replication_options opt;
+    struct channel *channel;
+    struct cluster_watch watch;
+    uint64_t routes; // their hash; 0: no configuration is active yet
+    struct expiry expiry;
+    mono_ns texts_second; // in which texts_sent changes of annotations were sent
+    uint32_t texts_sent;
+    struct buf record, framed;
+    struct arena scratch;
+    struct alert_replication_stats stats;
+};
+
+// Appends the stored alert's record with its length. False: it is too large.
+bool replication_put_record(struct alert_replication *r, const struct alert *a, struct buf *out);
+
+void expiry_start(struct alert_replication *r); // running already: nothing
+void expiry_stop(struct alert_replication *r);
+void expiry_check_again(struct alert_replication *r, const struct alert *a); // it has changed

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+// alert_peers.h: alert stores with one alert, and replicas carried between them by hand.
+//
+// All times are seconds since the test began, by the senders' clock. Monotonic clocks agree.
+#pragma once
+#include "alertmanager/alert_replica.h"
+#include "base/core/alloc.h"
+#include "tests/support/check.h"
+#include "tests/support/fake_env.h"
+
+#define PEERS    3
+#define NO_TIME  INT64_MIN
+#define GC_AFTER 1800
+
+struct peer {
+    struct fake_env fake;
+    struct label_store labels;
+    struct alerts *alerts;
+    enum post_effect effect; // of the last post
+};
+
+struct peers {
+    struct peer at[PEERS];
+    time_ns began_at;
+    int64_t now;
+};
+
+struct post {
+    int64_t starts, ends;
+    bool is_remembered;
+    const char *summary;
+};
+
+static inline void peer_on_post(void *owner, const struct alert *known, const struct alert *a,
+                                enum post_effect effect)
+{
+    (void)known;
+    (void)a;
+    ((struct peer *)owner)->effect = effect;
+}
+
+static inline void peer_init(struct peer *p)
+{
+    fake_env_init(&p->fake);
+    label_store_init(&p->labels, 3);
+    p->alerts = alerts_new(&(struct alerts_options){
+        .env = &p->fake.env, .labels = &p->labels, .gc_interval = DUR_SECONDS(GC_AFTER)});
+    alerts_on_post(p->alerts, peer_on_post, p);
+}
+
+static inline void peer_done(struct peer *p)
+{
+    alerts_free(p->alerts);
+    label_store_done(&p->labels);
+    fake_env_done(&p->fake);
+}
+
+static inline void peers_init(struct peers *w)
+{
+    for (size_t i = 0; i < PEERS; i++)
+        peer_init(&w->at[i]);
+    w->began_at = w->at[0].fake.now;
+    w->now = 0;
+}
+
+static inline void peers_done(struct peers *w)
+{
+    for (size_t i = 0; i < PEERS; i++)
+        peer_done(&w->at[i]);
+}
+
+static inline void run_until(struct peers *w, int64_t at)
+{
+    for (size_t i = 0; i < PEERS; i++)
+        fake_env_advance(&w->at[i].fake, DUR_SECONDS(at - w->now));
+    w->now = at;
+}
+
+static inline time_ns time_at(const struct peers *w, int64_t at)
+{
+    return at == NO_TIME ? TIME_UNSET : w->began_at + DUR_SECONDS(at);
+}
+
+static inline enum post_effect post(struct peers *w, size_t to, struct post what)
+{
+    struct peer *p = &w->at[to];
+    struct label name = {S("alertname"), S("A")};
+    struct label summary = {S("summary"), str_c(what.summary ? what.summary : "")};
+    struct alert_draft d = {.labels = &name,
+                            .label_count = 1,
+                            .annotations = &summary,
+                            .annotation_count = 1,
+                            .starts_at.t = time_at(w, what.starts),
+                            .ends_at.t = time_at(w, what.ends),
+                            .is_remembered = what.is_remembered};
+    size_t done;
+    assert_true(alert_draft_complete(&d, (struct zoned_time){p->fake.now, 0}, DUR_MINUTES(5),
+                                     NAME_UTF8, NULL));
+    p->effect = POST_IGNORED;
+    assert_true(alerts_put(p->alerts, &d, 1, p->fake.now, &done, NULL));
+    return p->effect;
+}
+
+static inline enum post_effect report(struct peers *w, size_t to, int64_t starts, int64_t ends)
+{
+    return post(w, to, (struct post){.starts = starts, .ends = ends});
+}
+
+static inline enum post_effect remember(struct peers *w, size_t to, int64_t starts, int64_t ends)
+{
+    return post(w, to, (struct post){.starts = starts, .ends = ends, .is_remembered = true});
+}
+
+static inline const struct alert *alert_of(const struct peer *p)
+{
+    return alerts_next(p->alerts, &(size_t){0});
+}
+
+static inline bool fires(const struct peers *w, size_t at)
+{
+    const struct peer *p = &w->at[at];
+    return alert_of(p) && !alerts_is_over(p->alerts, alert_of(p), p->fake.now);
+}
+
+static inline void put_replica(struct peer *p, struct buf *out)
+{
+    const struct alert *a = alert_of(p);
+    const struct alert_replica r = {(struct alert *)a, alerts_history(p->alerts, a), 0, false};
+    alert_replica_encode(&r, alert_replica_epoch(&p->fake.env), out);
+}
+
+static inline enum replica_effect merge_replica(struct peer *p, str record)
+{
+    defer(arena_done) struct arena scratch = {0};
+    const struct alert_replica_reader reader = {&p->labels, p->alerts, &scratch, p->fake.now,
+                                                alert_replica_epoch(&p->fake.env)};
+    struct alert_replica r;
+    enum replica_effect effect;
+    assert_true(alert_replica_decode(&reader, record, &r, NULL));
+    assert_true(alerts_merge(p->alerts, r.alert, &r.history, !r.is_restored, &effect));
+    return effect;
+}
+
+static inline enum replica_effect replicate(struct peers *w, size_t from, size_t to)
+{
+    defer(buf_done) struct buf record = {0};
+    if (!alert_of(&w->at[from]))
+        return REPLICA_KNOWN;
+    put_replica(&w->at[from], &record);
+    return merge_replica(&w->at[to], buf_str(&record));
+}
+
+// Every peer sends its state to every other one, until nothing changes.
+static inline void converge(struct peers *w)
+{
+    for (int round = 0, changes = 1; changes > 0; round++) {
+        assert_true(round < 8);
+        changes = 0;
+        for (size_t i = 0; i < (size_t)PEERS * PEERS; i++) {
+            if (i / PEERS != i % PEERS)
+                changes += replicate(w, i / PEERS, i % PEERS) >= REPLICA_OUTDATED;
+        }
+    }
+}
+
+static inline void check_all(struct peers *w, bool is_firing)
+{
+    converge(w);
+    for (size_t i = 0; i < PEERS; i++)
+        assert_int_equal(fires(w, i), is_firing);
+}
+
+static inline int peers_setup(void **state)
+{
+    peers_init(*state = mem_new(struct peers));
+    return 0;
+}
+
+static inline int peers_teardown(void **state)
+{
+    peers_done(*state);
+    mem_free(*state);
+    return 0;
+}
+
+#define peers_test(name) cmocka_unit_test_setup_teardown(name, peers_setup, peers_teardown)
