@@ -138,6 +138,7 @@ static bool merge_records(struct alert_replication *r, struct incoming *in, str 
         .epoch = add_saturated(alert_replica_epoch(r->opt.env), in->from->clock_offset),
     };
     uint64_t malformed = r->stats.malformed;
+    expiry_start(r); // the peer may have gained the capability without a change of the members
     enum pb_record framing;
     str record;
     while ((framing = pb_take_record(&records, records.n, &record, err)) == PB_RECORD) {

@@ -9,6 +9,8 @@
 #define SCAN_STEPS_MAX  1024            // of a slice
 #define SCAN_STEP_ITEMS 1024            // that are not due count as one step
 #define ROUND_TIME_MAX  DUR_SECONDS(10) // a longer round holds back no expiry
+#define PAUSE_MIN       DUR_SECONDS(3)  // a round that is so late follows a pause
+#define RECONNECT_TIME  DUR_SECONDS(5)  // for peers that have taken us for dead
 #define CHECK_NEVER     UINT32_MAX
 
 static void on_timer(void *owner);
@@ -94,7 +96,12 @@ static void on_timer(void *owner)
     struct alert_replication *r = owner;
     struct expiry *x = &r->expiry;
     mono_ns now = env_mono(r->opt.env);
-    if (x->state == EXPIRY_WAITING)
+    if (x->state == EXPIRY_WAITING && now - x->began_mono > EXPIRY_ROUND_INTERVAL + PAUSE_MIN &&
+        cluster_woke_at(r->opt.cluster) > x->began_mono) {
+        enter(r, EXPIRY_RESUMING, now + RECONNECT_TIME);
+        return;
+    }
+    if (x->state == EXPIRY_WAITING || x->state == EXPIRY_RESUMING)
         begin_round(r);
     if (!scan(r)) {
         enter(r, EXPIRY_SCANNING, now);
@@ -125,8 +132,9 @@ void expiry_start(struct alert_replication *r)
         return;
     timer_init(&x->timer, on_timer, r);
     x->waiter = (struct waiter){.on_done = on_responses, .owner = r};
+    x->began_mono = env_mono(r->opt.env);
     alerts_believe_expiries(r->opt.alerts, env_now(r->opt.env));
-    enter(r, EXPIRY_WAITING, env_mono(r->opt.env));
+    enter(r, EXPIRY_WAITING, x->began_mono);
 }
 
 void expiry_stop(struct alert_replication *r)

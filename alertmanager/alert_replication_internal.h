@@ -12,6 +12,7 @@
 enum expiry_state {
     EXPIRY_OFF,      // there are no peers
     EXPIRY_WAITING,  // for the next round
+    EXPIRY_RESUMING, // after a pause, until the peers are connected again
     EXPIRY_SCANNING, // for alerts to ask about, in slices
     EXPIRY_QUERYING,
 };
