@@ -3,8 +3,9 @@
 
 #include "base/core/alloc.h"
 
-#define RING_CAPACITY_MIN 16
-#define CHANGE_OVERHEAD   (2 * sizeof(struct change)) // the ring may be half empty
+#define RING_CAPACITY_MIN  16
+#define RING_CAPACITY_KEPT 1024                        // a larger ring is freed when it is empty
+#define CHANGE_OVERHEAD    (2 * sizeof(struct change)) // the ring may be half empty
 
 void change_log_done(struct change_log *log)
 {
@@ -66,6 +67,11 @@ void change_log_trim(struct change_log *log, uint64_t first)
     for (; log->first < first; log->first++)
         buf_done(&change_log_at(log, log->first)->records);
     change_log_seal(log, first);
+    if (first == log->end && log->capacity > RING_CAPACITY_KEPT) {
+        mem_free(log->ring);
+        log->ring = NULL;
+        log->capacity = 0;
+    }
 }
 
 struct change *change_log_at(const struct change_log *log, uint64_t position)
