@@ -20,16 +20,18 @@ struct bulk {
     void *owner;
 };
 
-static void pack(str message, const struct keyring *keyring, struct nonce nonce, str label,
-                 struct buf *out)
+static void pack(enum bulk_kind kind, str message, const struct keyring *keyring,
+                 struct nonce nonce, str label, struct buf *out)
 {
-    if (!keyring) {
-        compress_put(out, message);
-        return;
-    }
     defer(buf_done) struct buf packed = {0};
-    compress_put(&packed, message);
-    keyring_seal_stream(keyring, nonce, buf_str(&packed), label, out);
+    if (kind == BULK_PACK) {
+        compress_put(&packed, message);
+        message = buf_str(&packed);
+    }
+    if (keyring)
+        keyring_seal_stream(keyring, nonce, message, label, out);
+    else
+        buf_put(out, message);
 }
 
 static void work(struct bulk *b)
@@ -37,8 +39,9 @@ static void work(struct bulk *b)
     str label = buf_str(&b->label);
     switch (b->kind) {
     case BULK_PACK:
+    case BULK_SEAL:
         buf_put(&b->head, b->bytes);
-        pack(buf_str(&b->head), b->keyring, b->nonce, label, &b->result);
+        pack(b->kind, buf_str(&b->head), b->keyring, b->nonce, label, &b->result);
         return;
     case BULK_OPEN:
         keyring_open_stream(b->keyring, b->bytes, label, &b->result, &b->err);
@@ -72,8 +75,9 @@ static void bulk_done(void *job)
 struct bulk *bulk_start(struct env *env, const struct bulk_input *in, bulk_fn *on_done, void *owner)
 {
     struct bulk *b = mem_new(struct bulk);
+    bool is_writing = in->kind == BULK_PACK || in->kind == BULK_SEAL;
     b->kind = in->kind;
-    b->result.max = in->kind == BULK_PACK ? 0 : STREAM_BYTES_MAX;
+    b->result.max = is_writing ? 0 : STREAM_BYTES_MAX;
     b->on_done = on_done;
     b->owner = owner;
     b->home = *in->takes;
@@ -83,7 +87,7 @@ struct bulk *bulk_start(struct env *env, const struct bulk_input *in, bulk_fn *o
     buf_put(&b->label, in->label);
     if (in->keyring)
         b->keyring = keyring_ref(in->keyring);
-    if (in->keyring && in->kind == BULK_PACK)
+    if (in->keyring && is_writing)
         b->nonce = nonce_new(env);
     env_work(env, WORK_BULK, bulk_run, bulk_done, b);
     return b;
@@ -95,8 +99,8 @@ void bulk_cancel(struct bulk *b)
         b->on_done = NULL;
 }
 
-void bulk_pack(struct env *env, str message, const struct keyring *keyring, str label,
-               struct buf *out)
+void bulk_pack(struct env *env, enum bulk_kind kind, str message, const struct keyring *keyring,
+               str label, struct buf *out)
 {
-    pack(message, keyring, keyring ? nonce_new(env) : (struct nonce){{0}}, label, out);
+    pack(kind, message, keyring, keyring ? nonce_new(env) : (struct nonce){{0}}, label, out);
 }

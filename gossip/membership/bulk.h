@@ -9,13 +9,14 @@
 
 enum bulk_kind {
     BULK_PACK,   // a message → a compress message, encrypted if there is a keyring
+    BULK_SEAL,   // the same without compression
     BULK_OPEN,   // an encrypted message → what is in it
     BULK_UNPACK, // the LZW bytes of a compress message → what is in it
 };
 
 struct bulk_input {
     enum bulk_kind kind;
-    str head;                // what the message begins with, copied; BULK_PACK only
+    str head;                // what the message begins with, copied; for writing only
     struct buf *takes;       // holds the bytes; megabytes are not copied
     str bytes;               // in there
     struct keyring *keyring; // kept until the work is done; NULL: nothing is encrypted
@@ -24,7 +25,7 @@ struct bulk_input {
 
 struct bulk;
 
-// The callback may take the result's bytes. Errors: none of BULK_PACK, those of keyring_open_stream
+// The callback may take the result's bytes. Errors: none when writing, those of keyring_open_stream
 // and lzw_decode.
 typedef void bulk_fn(void *owner, struct buf *result, const struct err *err);
 
@@ -32,6 +33,6 @@ struct bulk *bulk_start(struct env *env, const struct bulk_input *in, bulk_fn *o
                         void *owner); // which is called from the event loop
 void bulk_cancel(struct bulk *b);     // the callback will not come; NULL is fine
 
-// The same as BULK_PACK, at once.
-void bulk_pack(struct env *env, str message, const struct keyring *keyring, str label,
-               struct buf *out);
+// BULK_PACK or BULK_SEAL, at once.
+void bulk_pack(struct env *env, enum bulk_kind kind, str message, const struct keyring *keyring,
+               str label, struct buf *out);

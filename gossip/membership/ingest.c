@@ -140,7 +140,6 @@ static void swim_handle(struct swim *s, struct incoming in, str message)
     case MSG_ENCRYPT:
     case MSG_CRC:
     case MSG_ERR:
-    case MSG_LINK:
     case MSG_LABEL:
         break;
     }

@@ -36,8 +36,9 @@ struct member {
     bool is_synced;        // states have been exchanged since it became alive
     bool wants_sync;
     mono_ns sync_not_before;
-    bool acks_packets; // it answered our last probe directly, in a packet
-    struct peer *peer; // of the layer above, while it is live; NULL for ourselves
+    bool acks_packets;      // it answered our last probe directly, in a packet
+    bool skips_compression; // of push/pulls; set by the layer above
+    struct peer *peer;      // of the layer above, while it is live; NULL for ourselves
     struct cluster_peer_stats stats;
 };
 

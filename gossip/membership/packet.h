@@ -45,9 +45,11 @@ enum msg_type {
     MSG_NACK = 11,
     MSG_CRC = 12,
     MSG_ERR = 13,
-    MSG_LINK = 76, // not memberlist's: the stream is a link (gossip/replication/link.h)
     MSG_LABEL = 244,
 };
+
+// Not memberlist's. In place of a type: the stream is a link (gossip/replication/link.h).
+#define LINK_MARKER 0x4c
 
 enum member_state { MEMBER_ALIVE = 0, MEMBER_SUSPECT = 1, MEMBER_DEAD = 2, MEMBER_LEFT = 3 };
 

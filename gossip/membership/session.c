@@ -141,12 +141,13 @@ static void session_packed(void *owner, struct buf *result, const struct err *er
 void session_write(struct session *n, str head, struct buf *body)
 {
     struct swim *s = n->swim;
+    enum bulk_kind kind = n->local.skips_compression ? BULK_SEAL : BULK_PACK;
     if (!n->stream)
         return;
     if (head.n + body->n >= BULK_BYTES_MIN) {
         n->packing = bulk_start(s->env,
                                 &(struct bulk_input){
-                                    .kind = BULK_PACK,
+                                    .kind = kind,
                                     .head = head,
                                     .takes = body,
                                     .bytes = buf_str(body),
@@ -159,7 +160,7 @@ void session_write(struct session *n, str head, struct buf *body)
     defer(buf_done) struct buf message = {0}, packed = {0};
     buf_put(&message, head);
     buf_put(&message, buf_str(body));
-    bulk_pack(s->env, buf_str(&message), s->keyring, s->options.label, &packed);
+    bulk_pack(s->env, kind, buf_str(&message), s->keyring, s->options.label, &packed);
     env_stream_write(s->env, n->stream, buf_str(&packed));
 }
 
@@ -227,7 +228,9 @@ struct session *swim_pushpull(struct swim *s, const struct addr *to, bool join,
                               swim_done_fn *on_done, void *owner)
 {
     struct session *n = session_dial(s, SESSION_PUSHPULL, to, on_done, owner);
+    const struct member *m = members_find_addr(&s->members, &n->peer);
     n->join = join;
+    n->local.skips_compression = m && m->skips_compression;
     return n;
 }
 

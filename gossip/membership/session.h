@@ -8,7 +8,7 @@
 // One conversation on a stream: one request from the side that dialled, at most one response, then
 // both sides close.
 //
-//   dialled   label, request (compressed) → … ← response (compressed)
+//   dialled   label, request → … ← response
 //   accepted  the request is read to its end before anything is answered
 //
 // Bytes are kept until a message is complete; what was looked at is not looked at again. Large
@@ -51,8 +51,8 @@ struct session {
 
 // Ends the conversation and tells whoever started it. err NULL: it went well.
 void session_end(struct session *n, const struct err *err);
-// Sends head and body as one message, compressed; a large one later, piece by piece. Takes the
-// body.
+// Sends head and body as one message, usually compressed; a large one later, piece by piece. Takes
+// the body.
 void session_write(struct session *n, str head, struct buf *body);
 // Sends a push/pull with our state, which is complete.
 void session_write_state(struct session *n);

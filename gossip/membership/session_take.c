@@ -126,7 +126,7 @@ static enum scan_result serve_message(struct session *n, struct incoming_message
 
 static bool is_link(const struct session *n)
 {
-    return n->stream && !n->is_unsealed && n->in.n > 0 && n->in.p[0] == MSG_LINK;
+    return n->stream && !n->is_unsealed && n->in.n > 0 && n->in.p[0] == LINK_MARKER;
 }
 
 static void hand_over_link(struct session *n)

@@ -58,9 +58,10 @@ enum state_wish {
 // Our states, put together for another member. Embedded in whoever waits for them, who takes it off
 // with list_remove(&s->waiter.node) to wait no more.
 struct local_state {
-    struct waiter waiter; // told when `bytes` are complete
-    struct buf bytes;     // a FullState (envelope.h), to be taken
-    bool is_partial;      // a question, or the answer to one: no exchange of states
+    struct waiter waiter;   // told when `bytes` are complete
+    struct buf bytes;       // a FullState (envelope.h), to be taken
+    bool is_partial;        // a question, or the answer to one: no exchange of states
+    bool skips_compression; // the receiver prefers that
     enum state_wish wants;
     struct buckets buckets;
     uint64_t number; // the application's own note
@@ -80,7 +81,8 @@ struct swim_ops {
     // `home` holds the bytes of the state and may be emptied. False: there is no room for it now.
     bool (*remote_state)(void *owner, str state, struct buf *home, struct member *from);
     void (*on_left)(void *owner); // everybody has been told that we leave
-    // An accepted stream began with MSG_LINK. The contract is that of transport_events.on_stream.
+    // An accepted stream began with LINK_MARKER. The contract is that of
+    // transport_events.on_stream.
     void (*on_link)(void *owner, struct stream *stream, const struct addr *from, str head);
 };
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // transport.h: how packets and streams travel between members. The protocol above knows no socket.
 //
-// A packet may be lost; a stream carries one request and at most one response. Both use the same
-// address, IP and port.
+// A packet may be lost; a stream carries one request and at most one response, or becomes a link.
+// Both use the same address, IP and port.
 #pragma once
 #include "base/env.h"
 

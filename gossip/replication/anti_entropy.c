@@ -111,6 +111,7 @@ static void send_request(struct cluster *c, struct full_state_extras request)
 {
     struct anti_entropy *a = &c->replication.anti_entropy;
     defer(buf_done) struct buf state = {0};
+    request.skips_compression = a->from->member->skips_compression;
     full_state_put_extras(&state, &request);
     c->stats.rest_questions++;
     a->state = ROUND_REQUESTING;

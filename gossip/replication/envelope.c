@@ -103,7 +103,7 @@ str records_take(str *records, size_t cost_max, size_t record_cost)
 
 // ---- extras --------------------------------------------------------------------------------
 
-enum { REST_AT = 1000, WANTS_SUMMARY, WANTS_BUCKETS, SUMMARY }; // field numbers
+enum { REST_AT = 1000, WANTS_SUMMARY, WANTS_BUCKETS, SUMMARY, SKIPS_COMPRESSION }; // field numbers
 
 void full_state_put_extras(struct buf *out, const struct full_state_extras *e)
 {
@@ -112,12 +112,14 @@ void full_state_put_extras(struct buf *out, const struct full_state_extras *e)
         pb_put_value(out, PB_TAG(WANTS_SUMMARY, PB_VARINT), S("\1"));
     put_field(out, WANTS_BUCKETS, e->wants_buckets);
     put_field(out, SUMMARY, e->summary);
+    if (e->skips_compression)
+        pb_put_value(out, PB_TAG(SKIPS_COMPRESSION, PB_VARINT), S("\1"));
 }
 
 void full_state_extras(str state, struct full_state_extras *ret)
 {
     struct cursor c = cursor_from(state);
-    *ret = (struct full_state_extras){S(""), S(""), S(""), false};
+    *ret = (struct full_state_extras){.rest_at = S(""), .summary = S(""), .wants_buckets = S("")};
     while (cursor_left(&c) > 0) {
         uint64_t tag = pb_read_tag(&c);
         if (tag == PB_TAG(REST_AT, PB_BYTES))
@@ -128,6 +130,8 @@ void full_state_extras(str state, struct full_state_extras *ret)
             ret->wants_buckets = pb_read_bytes(&c);
         else if (tag == PB_TAG(SUMMARY, PB_BYTES))
             ret->summary = pb_read_bytes(&c);
+        else if (tag == PB_TAG(SKIPS_COMPRESSION, PB_VARINT))
+            ret->skips_compression = cursor_uvarint(&c) != 0;
         else
             pb_skip_value(&c, tag);
     }

@@ -37,6 +37,7 @@ struct full_state_extras {
     str summary;       // an encoded struct summary
     str wants_buckets; // an encoded struct buckets
     bool wants_summary;
+    bool skips_compression; // the response need not be compressed
 };
 
 void full_state_put_extras(struct buf *out, const struct full_state_extras *e);

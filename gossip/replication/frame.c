@@ -21,7 +21,7 @@ static void message_write(struct buf *out, const struct frame *f)
 void frame_put(struct buf *out, const struct frame *f, struct frame_secret secret, struct env *env)
 {
     if (!secret.keyring) {
-        buf_put_c(out, MSG_LINK);
+        buf_put_c(out, LINK_MARKER);
         buf_put_be(out, MESSAGE_HEAD_BYTES + f->key.n + f->body.n, 4);
         message_write(out, f);
         return;
@@ -53,7 +53,7 @@ static bool message_read(str message, struct frame *ret, struct err *err)
 static bool head_is_valid(uint8_t marker, size_t bytes, size_t bytes_max, bool is_encrypted,
                           struct err *err)
 {
-    if (marker != MSG_LINK && marker != MSG_ENCRYPT)
+    if (marker != LINK_MARKER && marker != MSG_ENCRYPT)
         return err_set(err, ERR_SYNTAX, "not a frame");
     if ((marker == MSG_ENCRYPT) != is_encrypted)
         return err_set(err, ERR_INVALID, "only one side of the link is encrypted");

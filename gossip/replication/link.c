@@ -144,7 +144,7 @@ static void on_connected(void *owner)
     defer(buf_done) struct buf out = {0};
     l->state = LINK_GREETING;
     label_put(&out, l->swim->options.label);
-    buf_put_c(&out, MSG_LINK);
+    buf_put_c(&out, LINK_MARKER);
     write_hello(l, &out);
 }
 

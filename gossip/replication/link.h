@@ -63,7 +63,7 @@ void links_done(struct links *all); // closes the anonymous ones
 
 struct link *link_dial(struct links *all, struct swim *s, struct peer *peer,
                        const struct member *member);
-// `head` is what has been read of the stream behind MSG_LINK.
+// `head` is what has been read of the stream behind LINK_MARKER.
 void link_accept(struct links *all, struct swim *s, struct stream *stream, const struct addr *from,
                  str head);
 // The other side's hello is accepted. A link that was anonymous responds with ours.

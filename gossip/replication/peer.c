@@ -101,6 +101,7 @@ void peer_update(struct peer *p, struct peer_meta meta)
     const struct replication *r = &p->cluster->replication;
     bool has_restarted = meta.instance != p->meta.instance;
     p->meta = meta;
+    p->member->skips_compression = meta.features & FEATURE_LINKS;
     if (has_restarted) {
         link_close(detach_link(p));
         reset_backoff(p);

@@ -143,7 +143,8 @@ static void walk_end(struct cluster *c, const struct channel *ch)
 static void state_end(struct cluster *c)
 {
     struct state_writer *w = &c->replication.state_writer;
-    struct full_state_extras extras = {0};
+    struct full_state_extras extras = {.skips_compression =
+                                           c->replication.self.features & FEATURE_LINKS};
     defer(buf_done) struct buf summary = {0};
     if (w->is_cut)
         extras.rest_at = c->options.peer_name;
@@ -234,6 +235,7 @@ bool state_writer_respond(struct cluster *c, str remote, struct local_state *req
         request->wants = WANTS_BUCKETS;
         memcpy(request->buckets.bits, extras.wants_buckets.p, sizeof(request->buckets.bits));
     }
+    request->skips_compression |= extras.skips_compression;
     request->is_partial = request->wants != WANTS_NEWEST;
     return state_writer_add(c, request);
 }

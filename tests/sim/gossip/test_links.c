@@ -4,6 +4,7 @@
 #include "base/text/cursor.h"
 #include "base/text/pb.h"
 #include "gossip/cluster_internal.h"
+#include "gossip/membership/session.h"
 #include "tests/sim/gossip/lab.h"
 
 #define PEERS_MAX   4
@@ -159,6 +160,13 @@ static struct lab *prepare(uint64_t seed, size_t count)
     lab->on_channels = add_channels;
     lab_list_peers(lab);
     return lab;
+}
+
+static void encrypt_traffic(struct node *n, struct cluster_options *o)
+{
+    sim_disk_put(n->machine, "/keys", S("MDEyMzQ1Njc4OWFiY2RlZg=="));
+    o->encryption_key_file = S("/keys");
+    o->label = S("prod");
 }
 
 static struct lab *start(struct lab *lab)
@@ -398,6 +406,30 @@ static void resync_exchanges_states_in_both_directions(void **state)
     finish(lab);
 }
 
+static void links_work_with_a_label_and_encryption(void **state)
+{
+    (void)state;
+    struct lab *lab = prepare(20, 3);
+    lab->on_options = encrypt_traffic;
+    start(lab);
+    broadcast(alerts(0), 0, 5000, 300);
+    assert_true(reaches(alerts(1), 5000, DUR_MS(100)));
+    restart(&lab->nodes[2]);
+    assert_true(reaches(alerts(2), 5000, DUR_MS(100)));
+    for (size_t i = 0; i < 3; i++)
+        assert_int_equal(cluster_stats(lab->nodes[i].cluster)->secrets_refused, 0);
+
+    struct cluster *c = lab->nodes[0].cluster; // a frame in clear text is not accepted
+    defer(buf_done) struct buf frame = {0};
+    frame_put(&frame, &(struct frame){.type = FRAME_QUERY, .key = S("alr")},
+              (struct frame_secret){0}, NULL);
+    env_stream_write(c->env, members_find(&c->swim->members, S("1"))->peer->link->stream,
+                     buf_str(&frame));
+    sim_run(lab->world, DUR_SECONDS(1));
+    assert_int_equal(cluster_stats(lab->nodes[1].cluster)->secrets_refused, 1);
+    finish(lab);
+}
+
 static void one_side_that_can_dial_is_enough(void **state)
 {
     (void)state;
@@ -412,6 +444,37 @@ static void one_side_that_can_dial_is_enough(void **state)
         broadcast(alerts(0), 2, 3, 0);
         broadcast(alerts(1), 3, 4, 0);
         assert_true(reaches(alerts(0), 4, DUR_MS(5)) && reaches(alerts(1), 4, DUR_MS(5)));
+        finish(lab);
+    }
+}
+
+static size_t compressed_streams;
+
+static void note_compression(UNUSED struct sim_world *w, void *ctx)
+{
+    const struct node *n = ctx;
+    list_each (node, &n->cluster->swim->sessions) {
+        const struct session *s = list_item(node, struct session, link);
+        compressed_streams += s->packing && !s->local.skips_compression;
+    }
+}
+
+static void push_pull_is_compressed_only_for_peers_without_links(void **state)
+{
+    (void)state;
+    for (int has_links = 0; has_links < 2; has_links++) {
+        struct lab *lab = prepare(19, 2);
+        struct node *rich = &lab->nodes[0];
+        node_start(rich, "0");
+        sim_run(lab->world, DUR_SECONDS(1));
+        rich->ballast_bytes = 1000000;
+        compressed_streams = 0;
+        sim_on_event(lab->world, note_compression, rich);
+        lab->on_channels = has_links ? add_channels : NULL;
+        node_start(&lab->nodes[1], "1");
+        wait_record(lab, 1, 2, BALLAST, DUR_SECONDS(1));
+        sim_run(lab->world, DUR_MINUTES(3));
+        assert_int_equal(compressed_streams == 0, has_links);
         finish(lab);
     }
 }
@@ -693,8 +756,8 @@ static void peers_converge_after_random_faults(void **state)
 static void bad_frames_end_the_link_and_are_counted(void **state)
 {
     (void)state;
-    static const char OVERSIZED[] = {MSG_LINK, 0x7f, 0, 0, 0},
-                      TRUNCATED[] = {MSG_LINK, 0, 0, 0, 1, 2};
+    static const char OVERSIZED[] = {LINK_MARKER, 0x7f, 0, 0, 0},
+                      TRUNCATED[] = {LINK_MARKER, 0, 0, 0, 1, 2};
     defer(buf_done) struct buf stray_ack = {0};
     frame_put(&stray_ack, &(struct frame){.type = FRAME_ACK, .key = S("alr")},
               (struct frame_secret){0}, NULL);
@@ -728,7 +791,9 @@ int test_links(void)
         cmocka_unit_test(a_restart_under_the_same_name_is_noticed),
         cmocka_unit_test(a_healed_partition_exchanges_states),
         cmocka_unit_test(resync_exchanges_states_in_both_directions),
+        cmocka_unit_test(links_work_with_a_label_and_encryption),
         cmocka_unit_test(one_side_that_can_dial_is_enough),
+        cmocka_unit_test(push_pull_is_compressed_only_for_peers_without_links),
         cmocka_unit_test(a_backlog_of_silences_goes_before_alerts),
         cmocka_unit_test(only_capable_peers_take_part),
         cmocka_unit_test(idle_links_cost_nothing),
