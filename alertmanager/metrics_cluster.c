@@ -3,15 +3,17 @@
 #include "alertmanager/metrics.h"
 #include "base/core/alloc.h"
 
-#define CLUSTER "alertmanager_cluster"
+#define CLUSTER     "alertmanager_cluster"
+#define REPLICATION "tocsin_cluster_replication"
 
-// A family without labels whose value is a field of struct cluster_stats.
+// A family whose value is a field of a struct of statistics.
 struct plain_family {
     enum metric_kind kind;
     const char *name, *help;
     size_t offset; // of a uint64_t
 };
 
+// Without labels, from struct cluster_stats.
 #define PLAIN(kind_, name_, field_, help_)                                                         \
     {                                                                                              \
         METRIC_##kind_, name_, help_, offsetof(struct cluster_stats, field_)                       \
@@ -55,6 +57,26 @@ static const struct plain_family PLAIN_FAMILIES[] = {
     PLAIN(COUNTER, "tocsin_cluster_secrets_refused_total", secrets_refused,
           "Packets and streams that no encryption key opens."),
     PLAIN(GAUGE, "tocsin_cluster_streams_open", streams_open, "Streams to and from peers."),
+    PLAIN(COUNTER, REPLICATION "_frames_refused_total", frames_refused,
+          "Messages on connections between Tocsin peers that were malformed or too large."),
+};
+
+// A counter by channel whose value is a field of struct cluster_channel_stats.
+#define BY_CHANNEL(name_, field_, help_)                                                           \
+    {                                                                                              \
+        METRIC_COUNTER, REPLICATION name_, help_, offsetof(struct cluster_channel_stats, field_)   \
+    }
+
+static const struct plain_family CHANNEL_FAMILIES[] = {
+    BY_CHANNEL("_overflows_total", overflows,
+               "Times a peer lagged so far that it needed a full state instead of updates."),
+    BY_CHANNEL("_full_states_total", full_states,
+               "Full states sent to Tocsin peers, apart from push/pull."),
+    BY_CHANNEL("_merges_failed_total", merges_failed,
+               "Received messages with records that were rejected."),
+    BY_CHANNEL("_queries_total", queries, "Queries to the peers."),
+    BY_CHANNEL("_queries_incomplete_total", queries_incomplete,
+               "Queries to which a peer did not respond in time."),
 };
 
 #define TLS "alertmanager_tls_transport"
@@ -82,6 +104,8 @@ struct cluster_metrics {
     struct metric *received[2], *received_bytes[2], *sent[2], *sent_bytes[2];
     struct metric_family *info, *alive, *pings;
     struct metric_family *oversize_failed, *oversize_sent, *oversize_dropped, *oversize_duration;
+    struct metric_family *by_channel[ARRAY_LEN(CHANNEL_FAMILIES)];
+    struct metric_family *lag_bytes, *lag_seconds, *sending_state;
 };
 
 static void register_messages(struct metrics *r, const char *name, const char *help,
@@ -92,6 +116,24 @@ static void register_messages(struct metrics *r, const char *name, const char *h
     struct metric_family *f = metrics_family(r, METRIC_COUNTER, name, help, "msg_type", NULL, 0);
     for (size_t i = 0; i < ARRAY_LEN(types); i++)
         ret[i] = metric_get(f, &types[i]);
+}
+
+static void register_replication(struct metrics *r, struct cluster_metrics *c)
+{
+    for (size_t i = 0; i < ARRAY_LEN(CHANNEL_FAMILIES); i++) {
+        const struct plain_family *p = &CHANNEL_FAMILIES[i];
+        c->by_channel[i] = metrics_family(r, p->kind, p->name, p->help, "key", NULL, 0);
+    }
+    c->lag_bytes =
+        metrics_family(r, METRIC_GAUGE, REPLICATION "_lag_bytes",
+                       "Bytes of updates that a peer has not acknowledged.", "key,peer", NULL, 0);
+    c->lag_seconds = metrics_family(r, METRIC_GAUGE, REPLICATION "_lag_seconds",
+                                    "Age of the oldest update that a peer has not acknowledged.",
+                                    "key,peer", NULL, 0);
+    c->sending_state =
+        metrics_family(r, METRIC_GAUGE, REPLICATION "_full_state_in_progress",
+                       "1 while a full state is due or being sent to a peer, apart from push/pull.",
+                       "key,peer", NULL, 0);
 }
 
 void am_metrics_register_cluster(struct am_metrics *m)
@@ -129,6 +171,7 @@ void am_metrics_register_cluster(struct am_metrics *m)
         metrics_family(r, METRIC_HISTOGRAM, "alertmanager_oversize_gossip_message_duration_seconds",
                        "Duration of delivering messages too large for a packet, in seconds.", "key",
                        cluster_oversize_bounds_s, CLUSTER_OVERSIZE_BUCKETS);
+    register_replication(r, c);
 }
 
 void am_metrics_register_cluster_tls(struct am_metrics *m)
@@ -160,10 +203,31 @@ static void set_histogram(struct histogram *h, const uint64_t *counts, size_t co
     }
 }
 
+static double field_value(const void *stats, const struct plain_family *family)
+{
+    uint64_t value;
+    memcpy(&value, (const char *)stats + family->offset, sizeof(value));
+    return (double)value;
+}
+
+static void collect_lags(const struct cluster_metrics *c, const struct cluster_peer_stats *p)
+{
+    for (size_t i = 0; i < p->lag_count; i++) {
+        const struct cluster_lag *lag = &p->lags[i];
+        const str labels[] = {lag->key, p->name};
+        metric_set(metric_get(c->lag_bytes, labels), (double)lag->bytes);
+        metric_set(metric_get(c->lag_seconds, labels), dur_to_seconds(lag->age));
+        metric_set(metric_get(c->sending_state, labels), lag->is_sending_state);
+    }
+}
+
 static void collect_peers(const struct cluster_metrics *c, const struct cluster_stats *stats)
 {
     metric_remove_all(c->alive);
     metric_remove_all(c->pings);
+    metric_remove_all(c->lag_bytes);
+    metric_remove_all(c->lag_seconds);
+    metric_remove_all(c->sending_state);
     for (size_t i = 0; i < stats->peer_count; i++) {
         const struct cluster_peer_stats *p = &stats->peers[i];
         if (p->alive_messages)
@@ -171,6 +235,7 @@ static void collect_peers(const struct cluster_metrics *c, const struct cluster_
         if (p->ping_count)
             set_histogram(histogram_get(c->pings, &p->name), p->ping_buckets,
                           ARRAY_LEN(p->ping_buckets), p->ping_sum_s);
+        collect_lags(c, p);
     }
 }
 
@@ -183,17 +248,17 @@ static void collect_channels(const struct cluster_metrics *c, const struct clust
         metric_get(c->oversize_dropped, &ch->key)->value = (double)ch->oversize_dropped;
         set_histogram(histogram_get(c->oversize_duration, &ch->key), ch->oversize_buckets,
                       ARRAY_LEN(ch->oversize_buckets), ch->oversize_sum_s);
+        for (size_t k = 0; k < ARRAY_LEN(CHANNEL_FAMILIES); k++)
+            metric_set(metric_get(c->by_channel[k], &ch->key),
+                       field_value(ch, &CHANNEL_FAMILIES[k]));
     }
 }
 
 static void collect_plain(struct metric *const *metrics, const struct plain_family *families,
                           size_t count, const struct cluster_stats *stats)
 {
-    for (size_t i = 0; i < count; i++) {
-        uint64_t value;
-        memcpy(&value, (const char *)stats + families[i].offset, sizeof(value));
-        metric_set(metrics[i], (double)value);
-    }
+    for (size_t i = 0; i < count; i++)
+        metric_set(metrics[i], field_value(stats, &families[i]));
 }
 
 void am_metrics_collect_cluster(struct am *am)

@@ -66,13 +66,15 @@ def running():
     with World() as world:
         sink = world.sink()
         am = world.alertmanager("am", CONFIG.format(url=sink.url("x")), flags=["--cluster.settle-timeout=0s"]).start()
+        world.alertmanager("peer", CONFIG.format(url=sink.url("x")), [am]).start()
         database = world.victoria_metrics().start()
         vmalert = world.vmalert("vmalert", RULES, database.address, [am.address], flags=[
             "-remoteWrite.tmpDataPath=queues", "-cluster.selector=app=vmalert",
             "-metrics.exposeMetadata", f"-remoteWrite.url=http://{database.address}"])
         Api(world).admit(vmalert).start()
         am.post_alerts([alert("Cut"), alert("Fails")])
-        for name in ("tocsin_trouble_since_timestamp_seconds", "tocsin_notification_template_failures_total"):
+        for name in ("tocsin_trouble_since_timestamp_seconds", "tocsin_notification_template_failures_total",
+                     "tocsin_cluster_replication_lag_bytes", "alertmanager_cluster_pings_seconds"):
             wait_for(name, lambda name=name: name in families(am.address), alive=[am])
         wait_for("an evaluation", lambda: vmalert.metric("vmalert_alerts_firing") > 0, alive=[vmalert])
         found = {"alertmanager": families(am.address), "vmalert": families(vmalert.address)}
