@@ -52,6 +52,7 @@ import { setServerTime } from "./time.js";
 
 /** @template T @typedef {{ name: string, address?: string, isSelf?: true, isSuspect?: true, says?: T }} Member */
 
+/** @typedef {{ peer: string, key: string, bytes: number, ageMs: number, isSendingState?: true }} Lag */
 /** @typedef {{ count: number, digest: number }} Tally */
 /** @typedef {{
  *     version: string, startedAt: number, loadedAt: number, configuration: string, troubles: string[],
@@ -127,7 +128,7 @@ export const preview = (g, template) => ask("POST", "pages/preview", groupParams
 /** @type {(receiver: string, alert: { labels: Labels, annotations?: Labels, endsAt?: string }) => Promise<Trial[]>} */
 export const testReceiver = (receiver, alert) => ask("POST", "receivers/test", [["receiver", receiver]], [alert]);
 
-/** @type {() => Promise<{ members: Member<Sight>[], absent: string[] }>} */
+/** @type {() => Promise<{ members: Member<Sight>[], absent: string[], lags: Lag[] }>} */
 export const members = () => ask("GET", "pages/members");
 /** @type {() => Promise<Status>} */
 export const status = () => ask("GET", "status");

@@ -6,15 +6,19 @@ import { labelsLink } from "./links.js";
 import { Remote } from "./live.js";
 import { error, facts, panel, shape, verdict } from "./pieces.js";
 import * as time from "./time.js";
-import { counted, figure } from "./words.js";
+import { counted, figure, span } from "./words.js";
 
-/** @import { Member, Sight, Tally } from "./api.js" */
+/** @import { Lag, Member, Sight, Tally } from "./api.js" */
 /** @import { Child } from "./dom.js" */
 
 /** One thing that members should agree on; undefined where one does not know.
  * @typedef {{ title: Child, of: (sight: Sight) => Tally | string | undefined }} Aspect */
 
 const NAMES_SHOWN = 50;
+const LAG_SHOWN_MS = 1000; // younger updates are simply on their way
+
+/** What the channels replicate, by key. @type {Record<string, string>} */
+const CHANNELS = { sil: "silences", nfl: "notification log", alr: "alerts" };
 
 /** @type {(Aspect & { title: string, advice: string })[]} */
 const ASPECTS = [
@@ -95,6 +99,25 @@ function viewTable(members) {
             plain("Started", (s) => time.relative(s.startedAt)))));
 }
 
+/** @param {Lag[]} lags of one peer */
+function viewLags(lags) {
+    const name = (/** @type {Lag} */ lag) => CHANNELS[lag.key] ?? lag.key;
+    const late = lags.filter((lag) => lag.ageMs >= LAG_SHOWN_MS), copying = lags.filter((lag) => lag.isSendingState);
+    const current = lags.filter((lag) => !late.includes(lag) && !copying.includes(lag));
+    return [
+        late.map((lag) => h("p.warning", null,
+            `${span(lag.ageMs)} behind on ${name(lag)}: ${figure(Math.ceil(lag.bytes / 1000))} kB not acknowledged`)),
+        copying.map((lag) => h("p", null, `Receiving a full copy of ${name(lag)}`)),
+        current.length > 0 && h("p", null, `Up to date: ${current.map(name).join(", ")}`)];
+}
+
+/** @param {Lag[]} lags */
+function viewReplication(lags) {
+    const peers = [...new Set(lags.map((lag) => lag.peer))];
+    return peers.length > 0 && panel("Replication from this peer",
+        facts(peers.map((peer) => [peer, viewLags(lags.filter((lag) => lag.peer === peer))])));
+}
+
 /** @param {Member<Sight>[]} members */
 function viewTroubles(members) {
     const troubled = members.filter((m) => m.says?.troubles.length);
@@ -114,7 +137,8 @@ export class MembersPage {
     view() {
         const { value, problem } = this.cluster;
         return h("div.stack", null, h("h1", null, "Members"), error(problem),
-            value ? [viewVerdict(value.members, value.absent), viewTable(value.members), viewTroubles(value.members)]
+            value ? [viewVerdict(value.members, value.absent), viewTable(value.members), viewReplication(value.lags),
+                viewTroubles(value.members)]
                 : h("p.soft", null, "Asking the members…"));
     }
 }

@@ -147,6 +147,29 @@ void pages_ask_members(struct web_request *r, const struct json_writer *begun, s
         api_reply_text(r, 503, S("too many pages are asking the members, try again later"));
 }
 
+static void put_lag(struct json_writer *w, str peer, const struct cluster_lag *lag)
+{
+    json_object_begin(w);
+    json_put_member(w, "peer", peer);
+    json_put_member(w, "key", lag->key);
+    pages_put_count(w, "bytes", lag->bytes);
+    pages_put_count(w, "ageMs", (uint64_t)(lag->age / DUR_MS(1)));
+    pages_put_flag(w, "isSendingState", lag->is_sending_state);
+    json_object_end(w);
+}
+
+static void put_lags(struct json_writer *w, struct cluster *cluster)
+{
+    const struct cluster_stats *stats = cluster ? cluster_stats(cluster) : NULL;
+    pages_put_list_begin(w, "lags");
+    for (size_t i = 0; stats && i < stats->peer_count; i++) {
+        const struct cluster_peer_stats *peer = &stats->peers[i];
+        for (size_t k = 0; k < peer->lag_count; k++)
+            put_lag(w, peer->name, &peer->lags[k]);
+    }
+    json_array_end(w);
+}
+
 void pages_get_members(struct web_request *r, str id)
 {
     (void)id;
@@ -158,5 +181,6 @@ void pages_get_members(struct web_request *r, str id)
     for (size_t i = 0; i < count; i++)
         json_put_str(&w, absent[i].peer);
     json_array_end(&w);
+    put_lags(&w, r->am->cluster);
     pages_ask_members(r, &w, str_from(&(char){PAGES_QUESTION_SIGHT}, 1));
 }
