@@ -296,6 +296,26 @@ bool sim_disk_truncate(struct sim_node *n, const char *path)
     return true;
 }
 
+static bool is_below(const struct sim_file *f, str dir)
+{
+    return str_starts(str_c(f->path), dir) && f->path[dir.n] == '/';
+}
+
+void sim_disk_copy(struct sim_node *from, struct sim_node *to, const char *dir)
+{
+    sim_disk_renames_synced(&to->disk);
+    list_each_safe (l, &to->disk.files) {
+        struct sim_file *f = list_item(l, struct sim_file, link);
+        if (is_below(f, str_c(dir)))
+            sim_file_unlink(f);
+    }
+    list_each (l, &from->disk.files) {
+        const struct sim_file *f = list_item(l, struct sim_file, link);
+        if (is_below(f, str_c(dir)))
+            sim_disk_put(to, f->path, buf_str(&f->data));
+    }
+}
+
 uint64_t sim_disk_bytes(const struct sim_node *n)
 {
     return n->disk.bytes;

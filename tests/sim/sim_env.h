@@ -188,4 +188,6 @@ bool sim_disk_remove(struct sim_node *n, const char *path);
 // Damages the file: flips one random bit, or cuts it at a random byte. False: absent or empty.
 bool sim_disk_flip_bit(struct sim_node *n, const char *path);
 bool sim_disk_truncate(struct sim_node *n, const char *path);
+// Replaces the files below dir on `to` by those on `from`: a backup, or its restoration.
+void sim_disk_copy(struct sim_node *from, struct sim_node *to, const char *dir);
 uint64_t sim_disk_bytes(const struct sim_node *n);
