@@ -165,7 +165,7 @@ static void check_repeat(struct checker *c, const struct inbox *in, size_t index
     mono_ns logged = n->answered_at;
     if (p->kind->interrupts_peers || excuse_is_log_in_doubt(in, n)) // the entry may be newer
         logged = due_delivery(in, n->peer, (struct period){n->at, n->at});
-    struct period state = {logged + in->route->repeat_interval + 2 * p->kind->clock_error_max,
+    struct period state = {logged + in->route->repeat_interval + 2 * p->clock_error,
                            in->truth->alerts[alert].episodes[episode].surely.until};
     mono_ns due = first_due(in, UINT32_MAX, state, state.from + in->route->group_interval);
     mono_ns next = index + 1 < in->accepted_count ? in->accepted[index + 1]->at : FOREVER;
@@ -174,12 +174,45 @@ static void check_repeat(struct checker *c, const struct inbox *in, size_t index
         expect(c, in, (struct expectation){"repeat", alert, episode, due, next});
 }
 
+// ---- what follows accepted[index], which lists the alert as resolved ---------------------------
+
+static mono_ns firing_again_arrived(const struct inbox *in, size_t index, size_t alert)
+{
+    for (size_t i = index + 1; i < in->accepted_count; i++) {
+        if (in->accepted[i]->alerts[alert].status == AS_FIRING)
+            return in->accepted[i]->at;
+    }
+    return FOREVER;
+}
+
+// An episode that expired at a peer that was cut off, or that is contested, is notified again.
+static void check_firing_again(struct checker *c, const struct inbox *in, size_t index,
+                               size_t alert)
+{
+    const struct notification *n = in->accepted[index];
+    size_t episode = n->alerts[alert].episode;
+    const struct truth_episode *e = &in->truth->alerts[alert].episodes[episode];
+    struct period state = n->at < e->surely.until ? e->surely : e->contested;
+    state.from = MAX(state.from, n->answered_at);
+    const struct period *cut_off = periods_find(&in->truth->uninformed[n->peer], n->at);
+    if (cut_off)
+        state.from = MAX(state.from, cut_off->until);
+    mono_ns due = first_due(in, UINT32_MAX, state, due_regular_flush(in, state.from));
+    if (due < state.until &&
+        periods_cover(&in->alerts[alert].notifiable.surely, (struct period){n->at, due}))
+        expect(c, in,
+               (struct expectation){"firing", alert, episode, due,
+                                    firing_again_arrived(in, index, alert)});
+}
+
 void checker_check_arrival(struct checker *c, const struct inbox *in)
 {
     for (size_t alert = 0; alert < in->truth->plan->alert_count; alert++) {
         for (size_t e = 0; e < in->truth->alerts[alert].episode_count; e++)
             check_firing(c, in, alert, e);
         for (size_t i = 0; i < in->accepted_count; i++) {
+            if (in->accepted[i]->alerts[alert].status == AS_RESOLVED)
+                check_firing_again(c, in, i, alert);
             if (in->accepted[i]->alerts[alert].status != AS_FIRING)
                 continue;
             check_repeat(c, in, i, alert);

@@ -11,7 +11,7 @@ struct request {
     const struct inbox *inbox;
     const struct notification *n;
     struct period composed; // when the peer may have looked at its alerts
-    bool is_informed;       // the peer had the senders' last post then
+    bool is_informed;       // the peer knew the state of every alert then
 };
 
 static struct period composed_within(const struct inbox *in, const struct notification *n)
@@ -39,8 +39,7 @@ static bool surely_fires(const struct request *r, size_t alert)
 {
     const struct truth_alert *a = &r->inbox->truth->alerts[alert];
     for (size_t e = 0; e < a->episode_count && r->is_informed; e++) {
-        if (a->episodes[e].surely.from <= r->composed.from &&
-            r->n->at < a->episodes[e].surely.until)
+        if (truth_surely_fires(&a->episodes[e], r->composed))
             return true;
     }
     return false;
@@ -107,15 +106,23 @@ static void check_backlog(const struct request *r, size_t alert, struct period f
         report(r, "muted", alert, "is in a backlog, but never fired unmuted");
 }
 
+// Whether the destination got the episode as resolved, and no sender has seen it fire since.
+static bool is_closed(const struct request *r, size_t alert)
+{
+    size_t episode = r->n->alerts[alert].episode;
+    const struct notification *last = inbox_last_listing(r->inbox, r->n, alert);
+    if (!last || last->alerts[alert].status != AS_RESOLVED ||
+        last->alerts[alert].episode < episode || last->at >= r->composed.from)
+        return false;
+    return last->at >= r->inbox->truth->alerts[alert].episodes[episode].last_start;
+}
+
 static void check_firing(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
     size_t episode = r->n->alerts[alert].episode;
     struct period fired = in->truth->alerts[alert].episodes[episode].possibly;
-    const struct notification *last = inbox_last_listing(in, r->n, alert);
-    bool is_closed = last && last->alerts[alert].status == AS_RESOLVED &&
-                     last->alerts[alert].episode >= episode && last->at < r->composed.from;
-    if (is_closed || !period_overlaps(fired, r->composed))
+    if (is_closed(r, alert) || !period_overlaps(fired, r->composed))
         check_backlog(r, alert, fired);
     else if (is_surely_muted(r, alert))
         report(r, "muted", alert, "is listed as firing while it is muted");
@@ -124,10 +131,12 @@ static void check_firing(const struct request *r, size_t alert)
 static void check_resolved(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
-    const struct truth_episode *e = &in->truth->alerts[alert].episodes[r->n->alerts[alert].episode];
+    const struct truth_alert *a = &in->truth->alerts[alert];
+    bool is_early = r->n->at < a->episodes[r->n->alerts[alert].episode].surely.until &&
+                    !periods_overlap(&a->may_expire[r->n->peer], r->composed);
     if (!in->webhook->send_resolved)
         report(r, "needless-resolved", alert, "is listed despite send_resolved: false");
-    else if (r->n->at < e->surely.until || surely_fires(r, alert))
+    else if (is_early || surely_fires(r, alert))
         report(r, "false-resolved", alert, "is listed as resolved while it fires");
     else if (!in->webhook->send_resolved_when_muted && is_surely_muted(r, alert))
         report(r, "muted", alert, "is listed as resolved while it is muted");

@@ -25,11 +25,16 @@ mono_ns due_regular_flush(const struct inbox *in, mono_ns changed)
     return changed + flush_wait(in) + p->response_time_max;
 }
 
-static mono_ns flush_after(const struct inbox *in, const struct fault *interruption)
+static mono_ns flush_after(const struct inbox *in, mono_ns at)
+{
+    return at + flush_wait(in) + in->truth->plan->response_time_max + SLACK;
+}
+
+static mono_ns flush_after_interruption(const struct inbox *in, size_t peer, const struct fault *f)
 {
     dur_ns settling = in->truth->plan->peer_count > 1 ? SETTLE_TIME : 0;
-    return MAX(interruption->informed_at, interruption->period.until + settling) + flush_wait(in) +
-           in->truth->plan->response_time_max + SLACK;
+    mono_ns informed = periods_find(&in->truth->uninformed[peer], f->period.from)->until;
+    return flush_after(in, MAX(informed, f->period.until + settling));
 }
 
 static mono_ns after_reloads(const struct inbox *in, mono_ns due)
@@ -42,10 +47,16 @@ static mono_ns after_reloads(const struct inbox *in, mono_ns due)
 
 mono_ns due_flush(const struct inbox *in, size_t peer, mono_ns regular)
 {
+    const struct periods *uninformed = &in->truth->uninformed[peer];
     mono_ns due = after_reloads(in, regular + SLACK);
-    history_each_fault (f, in->truth->history) {
-        if (fault_is_interruption(f) && mask_has(f->peers, peer) && f->period.from < due)
-            due = after_reloads(in, MAX(due, flush_after(in, f)));
+    for (size_t i = 0; i < uninformed->count && uninformed->items[i].from < due; i++) {
+        due = MAX(due, flush_after(in, uninformed->items[i].until));
+        history_each_fault (f, in->truth->history) {
+            if (fault_is_interruption(f) && mask_has(f->peers, peer) &&
+                period_has(uninformed->items[i], f->period.from))
+                due = MAX(due, flush_after_interruption(in, peer, f));
+        }
+        due = after_reloads(in, due);
     }
     return due;
 }
@@ -56,7 +67,7 @@ static mono_ns resumes_at(const struct inbox *in, size_t peer, const struct faul
     if (!mask_has(f->peers, peer) || !mask_has(f->destinations, in->destination))
         return 0;
     if (fault_is_interruption(f))
-        return flush_after(in, f);
+        return flush_after_interruption(in, peer, f);
     dur_ns backoff = MIN(2 * (f->period.until - f->period.from) + SLACK, BACKOFF_MAX);
     if (f->kind == FAULT_REJECTING)
         return f->period.until + backoff;
@@ -88,7 +99,9 @@ static dur_ns wait_caused_by(const struct inbox *in, const struct fault *f)
         return position + 3 * SLACK;
     case FAULT_DISK_HANGS:
         return DISK_TIMEOUT;
-    case FAULT_CLOCK_WRONG:
+    case FAULT_CLOCK_JUMPS:
+    case FAULT_CLOCK_AHEAD:
+    case FAULT_CLOCK_BEHIND:
     case FAULT_NO_CLAIMS:
         break;
     }
@@ -104,6 +117,11 @@ static dur_ns send_wait(const struct inbox *in, struct period flush)
         struct period felt = {f->period.from, f->period.until + BACKOFF_MAX + flush_wait(in)};
         if (period_overlaps(felt, (struct period){flush.from, flush.until + usual + extra}))
             extra = MAX(extra, wait_caused_by(in, f));
+    }
+    struct period pending = {flush.from, flush.until + usual};
+    for (size_t peer = 0; peer < p->peer_count; peer++) { // it may be in the first position
+        if (periods_overlap(&in->truth->uninformed[peer], pending))
+            extra = MAX(extra, plan_peer_wait(p));
     }
     return usual + extra;
 }

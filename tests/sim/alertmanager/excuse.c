@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/alertmanager/excuse.h"
 
-#define WRITE_TIME  DUR_MS(20)      // from a response until its log entry is on the disk
-#define GOSSIP_TIME DUR_MS(250)     // and until the other peers have it
-#define REJOIN_TIME DUR_SECONDS(30) // from the end of a partition until the logs are merged
+#define WRITE_TIME  DUR_MS(20)  // from a response until its log entry is on the disk
+#define GOSSIP_TIME DUR_MS(250) // and until the other peers have it
 
 // From the last look at the log until the new entry is safe.
 static struct period in_flight(const struct inbox *in, const struct notification *n)

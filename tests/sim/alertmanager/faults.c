@@ -8,14 +8,13 @@ static struct fault *begin(struct run *run, enum fault_kind kind, unsigned peers
 {
     assert(run->history.fault_count < HISTORY_FAULTS_MAX);
     struct fault *f = &run->history.faults[run->history.fault_count++];
-    *f = (struct fault){kind, peers, EVERY, {sim_now(run->world), FOREVER}, FOREVER};
+    *f = (struct fault){kind, peers, EVERY, {sim_now(run->world), FOREVER}, SAME_DISK};
     return f;
 }
 
 static void end(struct run *run, struct fault *f)
 {
     f->period.until = sim_now(run->world);
-    f->informed_at = f->period.until + run->plan.resend_interval; // at the latest
 }
 
 static void pass_time(struct run *run, dur_ns min, dur_ns max)
@@ -233,6 +232,27 @@ static void pause_peers(struct run *run)
     }
 }
 
+// The sender fails over to another peer, or dies with its own.
+static void kill_holder(struct run *run)
+{
+    const struct plan *p = &run->plan;
+    mono_ns all_started = 0;
+    for (size_t i = 0; i < p->alert_count; i++)
+        all_started = MAX(all_started, p->alerts[i].episodes[0].firing.from);
+    run_until(run, all_started + DUR_MS(60)); // the post is on its way
+    pass_time(run, 0, draw_chance(&run->rand, 60) ? DUR_SECONDS(3) : 3 * p->pace);
+    struct run_peer *holder = &run->peers[run->sender.turn];
+    struct fault *f = begin(run, FAULT_KILLED, 1U << holder->index);
+    run_peer_kill(holder);
+    if (draw_chance(&run->rand, 50))
+        run_stop_sender(run);
+    if (draw_chance(&run->rand, 50))
+        return;
+    pass_time(run, p->pace, 2 * p->pace + p->lifetime);
+    run_peer_restart(holder);
+    end(run, f);
+}
+
 static void disable_claims(struct run *run)
 {
     struct run_peer *p = draw_peer(run);
@@ -266,13 +286,55 @@ static void hang_disks(struct run *run)
     restart(run, FAULT_KILLED, peers, DUR_SECONDS(20));
 }
 
+static void restart_with_disk(struct run *run, struct run_peer *p, enum fault_disk disk)
+{
+    bool is_killed = draw_chance(&run->rand, 50);
+    struct fault *f = begin(run, is_killed ? FAULT_KILLED : FAULT_STOPPED, 1U << p->index);
+    f->disk = disk;
+    (is_killed ? run_peer_kill : run_peer_stop)(p);
+    run_peer_replace_disk(p);
+    pass_time(run, DUR_MS(100), DUR_SECONDS(20));
+    run_peer_restart(p);
+    end(run, f);
+}
+
+static void replace_disks(struct run *run)
+{
+    size_t count = run->plan.peer_count, first = draw_peer(run)->index;
+    await_any_moment(run);
+    for (size_t left = draw_count(&run->rand, 1, count); left > 0; left--) {
+        restart_with_disk(run, &run->peers[(first + left) % count], EMPTY_DISK);
+        pass_time(run, DUR_SECONDS(20), DUR_SECONDS(40));
+    }
+}
+
+static void restore_backup(struct run *run)
+{
+    struct run_peer *p = draw_peer(run);
+    await_any_moment(run);
+    run_peer_back_up(p);
+    pass_time(run, DUR_SECONDS(10), 6 * run->plan.pace);
+    restart_with_disk(run, p, OLD_DISK);
+}
+
+static void set_clock_wrong(struct run *run)
+{
+    struct run_peer *p = draw_peer(run);
+    bool is_ahead = draw_chance(&run->rand, 60);
+    if (draw_chance(&run->rand, 50))
+        await_any_moment(run);
+    begin(run, is_ahead ? FAULT_CLOCK_AHEAD : FAULT_CLOCK_BEHIND, 1U << p->index);
+    sim_clock_jump(p->machine, is_ahead ? run->plan.clock_error : -run->plan.clock_error);
+    p->has_wrong_clock = true;
+}
+
 static void jump_clocks(struct run *run)
 {
     dur_ns errors[PLAN_PEERS_MAX] = {0}, error_max = run->plan.kind->clock_error_max;
     for (run_until(run, run->plan.busy.from); has_time_left(run);) {
         struct run_peer *p = draw_peer(run);
         dur_ns error = draw_duration(&run->rand, -error_max, error_max);
-        begin(run, FAULT_CLOCK_WRONG, 1U << p->index);
+        begin(run, FAULT_CLOCK_JUMPS, 1U << p->index);
         sim_clock_jump(p->machine, error - errors[p->index]);
         errors[p->index] = error;
         pass_time(run, DUR_SECONDS(10), 3 * run->plan.pace);
@@ -280,6 +342,8 @@ static void jump_clocks(struct run *run)
 }
 
 // ---- the kinds ---------------------------------------------------------------------------------
+
+#define EVEN_KINDS 17 // the first ones; the others need replication
 
 static const struct world_kind KINDS[] = {
     {"healthy", NULL, 9, .cluster_percent = 30},
@@ -303,15 +367,20 @@ static const struct world_kind KINDS[] = {
     {"partition", partition, 2, .cluster_percent = 100, .disturbs_silences = true},
     {"one-way", cut_one_way, 1, .cluster_percent = 100, .disturbs_silences = true},
     {"no-claims", disable_claims, 1, .cluster_percent = 100},
+    [EVEN_KINDS] = {"holder-dies", kill_holder, 4, .cluster_percent = 100,
+                    .features = 1U << WITH_ONE_PEER, .interrupts_peers = true},
+    {"empty-disk", replace_disks, 4, .cluster_percent = 100, .interrupts_peers = true},
+    {"old-backup", restore_backup, 4, .cluster_percent = 100, .interrupts_peers = true},
+    {"wrong-clock", set_clock_wrong, 4, .cluster_percent = 100, .has_wrong_clock = true},
 };
 
 const struct world_kind *world_kind_of(uint64_t seed)
 {
     unsigned total = 0;
-    for (size_t i = 0; i < ARRAY_LEN(KINDS); i++)
+    for (size_t i = 0; i < (plan_seed_is_odd(seed) ? ARRAY_LEN(KINDS) : EVEN_KINDS); i++)
         total += KINDS[i].weight;
     const struct world_kind *kind = KINDS;
-    for (uint64_t rest = seed % total; rest >= kind->weight; kind++)
+    for (uint64_t rest = seed / 2 % total; rest >= kind->weight; kind++)
         rest -= kind->weight;
     return kind;
 }

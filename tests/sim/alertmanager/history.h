@@ -16,15 +16,31 @@ enum fault_kind {
     FAULT_NO_RESPONSE,   // the peer's requests are read, but not processed or answered
     FAULT_NO_CONNECTION, // the peer's connection attempts time out
     FAULT_DISK_HANGS,
-    FAULT_CLOCK_WRONG,
+    FAULT_CLOCK_JUMPS,
+    FAULT_CLOCK_AHEAD, // by more than an alert's lifetime
+    FAULT_CLOCK_BEHIND,
     FAULT_NO_CLAIMS, // like an upstream peer, it does not announce its requests
 };
 
 struct fault {
     enum fault_kind kind;
-    unsigned peers, destinations; // that it affects
-    struct period period;
-    mono_ns informed_at; // after an interruption: when senders had posted to the peer again
+    unsigned peers, destinations;                             // that it affects
+    struct period period;                                     // until FOREVER: it never ends
+    enum fault_disk { SAME_DISK, EMPTY_DISK, OLD_DISK } disk; // with which a peer restarts
+};
+
+struct report { // about an alert in a post
+    enum { NOT_REPORTED, SEEN_FIRING, REMEMBERED_FIRING, SEEN_RESOLVED } status;
+    size_t episode;
+    bool has_former_start; // its startsAt is that of an earlier episode
+    mono_ns ends_at;       // of a firing one
+};
+
+struct post { // one request of a sender, whether the peers get it or not
+    struct post *next;
+    mono_ns at;
+    unsigned peers;
+    struct report alerts[PLAN_ALERTS_MAX];
 };
 
 struct mention { // of an alert in a notification
@@ -45,10 +61,16 @@ struct notification { // one request to a destination
 struct history {
     struct fault faults[HISTORY_FAULTS_MAX]; // in order of their start
     size_t fault_count;
+    struct post *first_post, *last_post;
     struct notification *first, *last; // in order of arrival
     size_t notification_count;
     mono_ns end;
 };
+
+static inline bool report_is_firing(const struct report *r)
+{
+    return r->status == SEEN_FIRING || r->status == REMEMBERED_FIRING;
+}
 
 static inline bool fault_is_restart(const struct fault *f)
 {
@@ -59,6 +81,14 @@ static inline bool fault_is_interruption(const struct fault *f)
 {
     return fault_is_restart(f) || f->kind == FAULT_PAUSED;
 }
+
+static inline bool fault_is_wrong_clock(const struct fault *f)
+{
+    return f->kind == FAULT_CLOCK_AHEAD || f->kind == FAULT_CLOCK_BEHIND;
+}
+
+#define history_each_post(post, history)                                                           \
+    for (const struct post *post = (history)->first_post; post; post = post->next)
 
 #define history_each_fault(f, history)                                                             \
     for (const struct fault *f = (history)->faults;                                                \

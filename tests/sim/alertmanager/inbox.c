@@ -23,7 +23,8 @@ static void add_alert(struct inbox *in, size_t alert, unsigned group_by)
         if (mask_has(setup_routes_of(s, &p->alerts[alert].labels), in->route_index) &&
             s->routes[in->route_index].group_by == group_by) {
             versions |= (unsigned)setup_delivers(s, in->route_index, in->destination) << v;
-            in->first_alert_at = MIN(in->first_alert_at, truth->episodes[0].possibly.from);
+            if (truth->episode_count > 0)
+                in->first_alert_at = MIN(in->first_alert_at, truth->episodes[0].possibly.from);
         }
     }
     a->routed = truth_versions_loaded(in->truth, versions);

@@ -4,6 +4,7 @@
 //
 //   --seed N       also prints the configuration and the timeline of the first violation's group
 //   --all-groups   with --seed: the timeline of every group
+//   --posts        with --seed: the timeline also has the senders' posts
 //   --world KIND   skips the seeds of other kinds (faults.c)
 //
 // Exit status: 0 no violation, 1 a seed crashed, 2 bad options, 3 violations and no crash.
@@ -21,7 +22,7 @@
 
 struct batch { // in memory that the processes of all jobs share
     const char *world;
-    bool prints_timeline, prints_all_groups;
+    bool prints_timeline, prints_all_groups, prints_posts;
     atomic_ullong seeds, violating_seeds, requests, excused_duplicates;
 };
 
@@ -49,7 +50,8 @@ static void check_seed(uint64_t seed, void *owner)
     if (batch->prints_timeline && seeds_log_level())
         sim_dump_log(run->world, stderr);
     if (batch->prints_timeline)
-        timeline_print(&checker, first && !batch->prints_all_groups ? first->inbox : NULL);
+        timeline_print(&checker, first && !batch->prints_all_groups ? first->inbox : NULL,
+                       batch->prints_posts);
     if (batch->prints_timeline || first)
         print_verdict(&run->plan, first);
     batch->seeds++;
@@ -68,6 +70,8 @@ static int take_options(struct batch *batch, int argc, char **argv)
         batch->prints_timeline |= str_eq(name, S("--seed"));
         if (str_eq(name, S("--all-groups")))
             batch->prints_all_groups = true;
+        else if (str_eq(name, S("--posts")))
+            batch->prints_posts = true;
         else if (str_eq(name, S("--world")) && i + 1 < argc)
             batch->world = argv[++i];
         else

@@ -72,6 +72,14 @@ struct periods periods_within(const struct periods *set, struct period p)
     return part;
 }
 
+struct periods periods_intersect(const struct periods *a, const struct periods *b)
+{
+    struct periods only_a = *a, both = *a;
+    periods_remove_all(&only_a, b);
+    periods_remove_all(&both, &only_a);
+    return both;
+}
+
 const struct period *periods_find(const struct periods *set, mono_ns at)
 {
     for (size_t i = 0; i < set->count; i++) {

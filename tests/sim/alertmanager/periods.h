@@ -25,6 +25,7 @@ void periods_add_all(struct periods *set, const struct periods *more);
 void periods_remove(struct periods *set, struct period p);
 void periods_remove_all(struct periods *set, const struct periods *less);
 struct periods periods_within(const struct periods *set, struct period p);
+struct periods periods_intersect(const struct periods *a, const struct periods *b);
 
 const struct period *periods_find(const struct periods *set, mono_ns at); // or NULL
 bool periods_cover(const struct periods *set, struct period p);

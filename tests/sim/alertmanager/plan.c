@@ -7,29 +7,42 @@ static const struct {
     const char *name;
     unsigned percent;
 } FEATURES[PLAN_FEATURES] = {
-    [WITH_ROUTES] = {"routes", 55},           [WITH_INTEGRATIONS] = {"integrations", 40},
-    [WITH_FIRING_ONLY] = {"firing-only", 35}, [WITH_SILENCES] = {"silences", 35},
-    [WITH_INHIBITION] = {"inhibition", 30},   [WITH_TIME_INTERVALS] = {"time-intervals", 30},
-    [WITH_RELOADS] = {"reloads", 20},         [WITH_EDITS] = {"edits", 25},
-    [WITH_LONG_KEYS] = {"long-keys", 20},     [WITH_FLAPPING] = {"flapping", 45},
-    [WITH_EXPIRY] = {"expiry", 35},           [WITH_DEFAULT_TIMERS] = {"default-timers", 10},
+    [WITH_ROUTES] = {"routes", 55},
+    [WITH_INTEGRATIONS] = {"integrations", 40},
+    [WITH_FIRING_ONLY] = {"firing-only", 35},
+    [WITH_SILENCES] = {"silences", 35},
+    [WITH_INHIBITION] = {"inhibition", 30},
+    [WITH_TIME_INTERVALS] = {"time-intervals", 30},
+    [WITH_RELOADS] = {"reloads", 20},
+    [WITH_EDITS] = {"edits", 25},
+    [WITH_LONG_KEYS] = {"long-keys", 20},
+    [WITH_FLAPPING] = {"flapping", 45},
+    [WITH_EXPIRY] = {"expiry", 35},
+    [WITH_DEFAULT_TIMERS] = {"default-timers", 10},
     [WITH_VMALERT] = {"vmalert", 10},
+    [WITH_ONE_PEER] = {"one-peer"},
+    [WITH_CHANGING_PEERS] = {"changing-peers"},
+    [WITH_BALANCER] = {"balancer"},
+    [WITH_SINGLE_RESOLUTION] = {"single-resolution"},
+    [WITH_QUERY_ERRORS] = {"query-errors"},
+    [WITH_PARTIAL_RESPONSES] = {"partial-responses"},
+    [WITH_LAG] = {"lag"},
 };
 
 static void draw_features(struct plan *p, struct rand *r)
 {
-    for (size_t i = 0; i < PLAN_FEATURES; i++)
+    for (size_t i = 0; i < PLAN_SENDER_FEATURES; i++)
         p->features |= (unsigned)draw_chance(r, FEATURES[i].percent) << i;
     if (!plan_has(p, WITH_ROUTES))
         p->features &= ~(1U << WITH_TIME_INTERVALS | 1U << WITH_LONG_KEYS);
-    if (p->kind->clock_error_max >
-        0) // only the scripted sender dates its resolutions back for that
-        p->features &= ~(1U << WITH_VMALERT);
-    // Peers do not replicate alerts, so they agree on an expiry only if all of them saw the same
-    // posts at the same time.
-    bool may_disagree =
-        p->kind->clock_error_max > 0 || (p->kind->interrupts_peers && p->peer_count > 1);
-    if (may_disagree || plan_has(p, WITH_VMALERT))
+    if (p->kind->has_wrong_clock) // each peer mutes by its own clock
+        p->features &= ~(1U << WITH_TIME_INTERVALS | 1U << WITH_SILENCES);
+    if (plan_seed_is_odd(p->seed))
+        plan_draw_sender_features(p, r);
+    // Only the scripted sender dates its resolutions back, and no clock decides on an expiry.
+    if (p->kind->clock_error_max > 0)
+        p->features &= ~(1U << WITH_VMALERT | 1U << WITH_EXPIRY);
+    if (plan_has(p, WITH_VMALERT))
         p->features &= ~(1U << WITH_EXPIRY);
 }
 
@@ -47,8 +60,15 @@ static void draw_timers(struct plan *p, struct rand *r)
     // Probes are most of the cost of a cluster, so long runs probe less often.
     p->probe_interval = CLAMP(p->pace / 40, DUR_SECONDS(1), DUR_SECONDS(5));
     p->lifetime = p->resend_interval * (draw_chance(r, 70) ? 4 : 12);
+    if (plan_has(p, WITH_VMALERT))
+        p->lifetime = 4 * p->resend_interval;
     p->resolved_resend_time =
         p->kind->interrupts_peers || draw_chance(r, 60) ? DUR_MINUTES(15) : 2 * p->resend_interval;
+    if (plan_has(p, WITH_SINGLE_RESOLUTION))
+        p->resolved_resend_time = DUR_MS(100); // covers the posts to all peers, and no resend
+    p->clock_error = p->kind->clock_error_max;
+    if (p->kind->has_wrong_clock)
+        p->clock_error = draw_duration(r, p->lifetime + DUR_SECONDS(1), 2 * p->lifetime);
     p->response_time_max = p->kind->response_time_max;
     if (p->response_time_max == 0 && draw_chance(r, 40))
         p->response_time_max = DUR_SECONDS(1);
@@ -61,8 +81,9 @@ static void draw_timers(struct plan *p, struct rand *r)
 static dur_ns draw_length(const struct plan *p, struct rand *r)
 {
     dur_ns min = DUR_SECONDS(1) + 2 * p->kind->clock_error_max;
-    if (plan_has(p, WITH_VMALERT)) // an evaluation has to see it
-        min += p->resend_interval;
+    if (plan_has(p, WITH_VMALERT)) // each replica sees a change before one sees the next
+        min += p->resend_interval + p->replicas[1].lag + p->replicas[0].response_time +
+               p->replicas[1].response_time;
     if (plan_has(p, WITH_FLAPPING) && draw_chance(r, 50))
         return min + draw_seconds(r, 0, p->pace);
     return min + draw_seconds(r, p->pace, p->pace * (draw_chance(r, 70) ? 3 : 8));
@@ -102,12 +123,14 @@ void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, str
 {
     static const size_t CLUSTER_SIZES[] = {2, 2, 2, 2, 3, 3, 3, 3, 4, PLAN_PEERS_MAX};
     *p = (struct plan){.seed = seed, .kind = kind, .features = kind->features, .peer_count = 1};
-    if (draw_chance(r, kind->cluster_percent))
+    bool is_odd = plan_seed_is_odd(seed);
+    if (draw_chance(r, kind->cluster_percent) || (is_odd && draw_chance(r, 70)))
         p->peer_count = CLUSTER_SIZES[rand_below(r, ARRAY_LEN(CLUSTER_SIZES))];
     p->has_peer_names = draw_chance(r, 50);
     p->has_peer_dns = draw_chance(r, 50);
     draw_features(p, r);
     draw_timers(p, r);
+    plan_draw_lag(p, r);
     plan_draw_versions(p, r);
     p->alert_count = draw_count(r, 1, PLAN_ALERTS_MAX);
     for (size_t i = 0; i < p->alert_count; i++)
@@ -115,6 +138,7 @@ void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, str
     p->silence_count = plan_has(p, WITH_SILENCES) ? draw_count(r, 1, PLAN_SILENCES_MAX) : 0;
     for (size_t i = 0; i < p->silence_count; i++)
         draw_silence(p, r, &p->silences[i]);
+    plan_draw_blindness(p, r);
 }
 
 void plan_put_summary(struct buf *out, const struct plan *p)

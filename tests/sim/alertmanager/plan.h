@@ -3,6 +3,9 @@
 //
 // A world has one kind of fault (faults.c) and a random subset of the features. Each feature is
 // absent from most worlds, so a defect usually shows in a small world too.
+//
+// With an even seed the senders agree, and post everything to every peer. Odd seeds add the sender
+// features, and the kinds of fault that only replication makes up for.
 #pragma once
 #include "tests/sim/alertmanager/draw.h"
 #include "tests/sim/alertmanager/setup.h"
@@ -12,6 +15,7 @@
 #define PLAN_EPISODES_MAX 4
 #define PLAN_SILENCES_MAX 3
 #define PLAN_VERSIONS_MAX 4
+#define PLAN_REPLICAS     2 // of vmalert
 
 enum plan_feature {
     WITH_ROUTES,
@@ -27,6 +31,15 @@ enum plan_feature {
     WITH_EXPIRY,
     WITH_DEFAULT_TIMERS,
     WITH_VMALERT,
+
+    PLAN_SENDER_FEATURES,
+    WITH_ONE_PEER = PLAN_SENDER_FEATURES, // the scripted sender uses one peer while that runs
+    WITH_CHANGING_PEERS,                  // a random subset of them
+    WITH_BALANCER,                        // each in turn
+    WITH_SINGLE_RESOLUTION,               // it does not resend a resolution
+    WITH_QUERY_ERRORS,                    // of one vmalert or both
+    WITH_PARTIAL_RESPONSES,
+    WITH_LAG, // of one vmalert's data
     PLAN_FEATURES
 };
 
@@ -41,7 +54,8 @@ struct world_kind {
     bool interrupts_peers;           // a peer may miss what senders post
     bool disturbs_silences;          // a new silence may not reach every peer at once
     dur_ns response_time_max;        // of the destinations
-    dur_ns clock_error_max;
+    dur_ns clock_error_max;          // of every peer
+    bool has_wrong_clock;            // of one peer, by more than an alert's lifetime
 };
 
 struct plan_episode {
@@ -65,6 +79,13 @@ struct plan_silence {
     } handling;
 };
 
+struct plan_replica {       // what the datasource does to one vmalert
+    struct period blind;    // it responds with errors or partial responses
+    unsigned hidden_alerts; // that partial responses lack
+    dur_ns lag;             // of its data
+    dur_ns response_time;
+};
+
 struct plan_version { // of the configuration
     struct setup setup;
     const char *edit;      // how it differs from the one before; NULL: not at all
@@ -84,6 +105,8 @@ struct plan {
     dur_ns resolved_resend_time; // how long senders resend a resolved alert
     dur_ns pace;        // the root route's group_interval; other durations are drawn in proportion
     struct period busy; // in which episodes, silences, reloads and faults start
+    dur_ns clock_error; // the largest of any peer
+    struct plan_replica replicas[PLAN_REPLICAS];
 
     struct plan_version versions[PLAN_VERSIONS_MAX];
     struct plan_alert alerts[PLAN_ALERTS_MAX];
@@ -92,11 +115,27 @@ struct plan {
 };
 
 void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, struct rand *r);
-void plan_draw_versions(struct plan *p, struct rand *r); // plan_versions.c; part of plan_draw
+
+// Parts of plan_draw, in plan_versions.c and plan_senders.c.
+void plan_draw_versions(struct plan *p, struct rand *r);
+void plan_draw_sender_features(struct plan *p, struct rand *r);
+void plan_draw_lag(struct plan *p, struct rand *r);       // after the timers
+void plan_draw_blindness(struct plan *p, struct rand *r); // after the alerts
+
+static inline bool plan_seed_is_odd(uint64_t seed)
+{
+    return seed % 2 == 1;
+}
 
 static inline bool plan_has(const struct plan *p, enum plan_feature feature)
 {
     return mask_has(p->features, feature);
+}
+
+static inline bool plan_posts_to_every_peer(const struct plan *p)
+{
+    return !plan_has(p, WITH_ONE_PEER) && !plan_has(p, WITH_CHANGING_PEERS) &&
+           !plan_has(p, WITH_BALANCER);
 }
 
 void plan_put_summary(struct buf *out, const struct plan *p);

@@ -9,9 +9,10 @@
 struct run *run_new(uint64_t seed)
 {
     struct run *run = mem_new(struct run);
-    rand_seed(&run->rand, seed);
+    uint64_t dice = seed >> 1 | seed << 63; // even and odd seeds each count from 0
+    rand_seed(&run->rand, dice);
     plan_draw(&run->plan, seed, world_kind_of(seed), &run->rand);
-    run->world = sim_world_new(&(struct sim_options){.seed = seed, .log_level = seeds_log_level()});
+    run->world = sim_world_new(&(struct sim_options){.seed = dice, .log_level = seeds_log_level()});
     run->client = sim_node_new(run->world, "client", "10.0.1.1");
     run_add_receiver(run);
     run_add_peers(run);
@@ -30,6 +31,8 @@ void run_play(struct run *run)
         p->kind->inject(run);
     for (size_t i = 0; i < p->alert_count; i++)
         run_until(run, p->alerts[i].episodes[p->alerts[i].episode_count - 1].firing.until);
+    if (plan_has(p, WITH_VMALERT))
+        run_finish_vmalerts(run);
     sim_run(run->world, 2 * plan_flush_wait_max(p) + COOL_DOWN);
     run->history.end = sim_now(run->world);
 }
@@ -55,6 +58,15 @@ str run_timestamp(struct run *run, mono_ns at)
     struct buf text = {.mem = &run->mem};
     buf_put_time(&text, sim_true_time(run->world) - sim_now(run->world) + at, 0, 9);
     return buf_str(&text);
+}
+
+void run_record_post(struct run *run, const struct post *post)
+{
+    struct history *h = &run->history;
+    struct post *copy = arena_new(&run->mem, struct post);
+    *copy = *post;
+    *(h->last_post ? &h->last_post->next : &h->first_post) = copy;
+    h->last_post = copy;
 }
 
 void run_call_api(struct run_peer *p, str method, str path, str body, http_done_fn *on_done,

@@ -8,8 +8,6 @@
 #include "tests/sim/alertmanager/history.h"
 #include "tests/sim/sim_env.h"
 
-#define RUN_VMALERTS 2
-
 struct run_peer {
     struct run *run;
     size_t index;
@@ -19,6 +17,31 @@ struct run_peer {
     size_t version; // of the configuration on its disk
     bool is_stopping, is_paused;
     bool is_reload_pending; // until the pause ends
+    bool has_wrong_clock;
+};
+
+struct run_sender {   // the scripted one
+    mono_ns round_at; // a round is the posts of one change or resend
+    unsigned peers;   // of that round
+    size_t turn;      // the peer that it uses, or that the balancer used last
+    bool has_stopped;
+};
+
+struct run_vmalert {
+    struct run *run;
+    const struct plan_replica *planned;
+    struct sim_node *machine;
+    struct vmalert *app;
+    struct run_vmalert_alert { // what it must conclude from the responses so far
+        struct report report;
+        size_t first_episode; // of the firing period as it sees it
+        mono_ns resolved_at;
+    } alerts[PLAN_ALERTS_MAX];
+};
+
+struct run_observed { // the episodes of an alert that some vmalert has seen
+    struct plan_alert alert;
+    size_t planned[PLAN_EPISODES_MAX]; // the number of each in the plan
 };
 
 struct run {
@@ -28,12 +51,10 @@ struct run {
     struct arena mem;
     struct sim_world *world;
     struct run_peer peers[PLAN_PEERS_MAX];
-    struct sim_node *receiver, *client;
-    struct {
-        struct sim_node *machine;
-        struct vmalert *app;
-    } vmalerts[RUN_VMALERTS];
-    struct plan_alert series[PLAN_ALERTS_MAX]; // what the datasource of the vmalerts holds
+    struct sim_node *receiver, *client, *backup;
+    struct run_sender sender;
+    struct run_vmalert vmalerts[PLAN_REPLICAS];
+    struct run_observed observed[PLAN_ALERTS_MAX];
 };
 
 // run.c
@@ -42,6 +63,7 @@ void run_play(struct run *run);
 void run_free(struct run *run);
 void run_until(struct run *run, mono_ns at);
 str run_timestamp(struct run *run, mono_ns at); // RFC 3339
+void run_record_post(struct run *run, const struct post *post);
 void run_call_api(struct run_peer *p, str method, str path, str body, http_done_fn *on_done,
                   void *owner);
 
@@ -52,12 +74,16 @@ void run_peer_stop(struct run_peer *p); // runs the world until the peer has shu
 void run_peer_restart(struct run_peer *p);
 void run_peer_pause(struct run_peer *p, dur_ns length); // runs the world for that long
 void run_peer_disable_claims(struct run_peer *p);
+void run_peer_back_up(struct run_peer *p);
+void run_peer_replace_disk(struct run_peer *p); // by the backup, which is empty until one is made
 
 // run_receiver.c, run_sender.c, run_silences.c, run_vmalert.c
 void run_add_receiver(struct run *run);
 void run_add_sender(struct run *run);
+void run_stop_sender(struct run *run); // for good: in the plan, its alerts expire
 void run_add_silences(struct run *run);
 void run_add_vmalerts(struct run *run);
+void run_finish_vmalerts(struct run *run); // runs until they agree; the plan gets what they saw
 void run_kill_vmalerts(struct run *run);
 
 // faults.c

@@ -4,6 +4,7 @@
 #include "tests/sim/alertmanager/run.h"
 
 #define CONFIG_PATH   "/etc/alertmanager/alertmanager.yml"
+#define DATA_PATH     "/data"
 #define PEERS_DNS     "alertmanagers.example"
 #define SHUTDOWN_TIME DUR_SECONDS(10) // containers are killed after that
 
@@ -26,7 +27,7 @@ static void start(struct run_peer *p)
     const struct plan *plan = &p->run->plan;
     struct am_options opt = am_options_default(&p->run->mem);
     opt.config_file = S(CONFIG_PATH);
-    opt.storage_path = S("/data");
+    opt.storage_path = S(DATA_PATH);
     opt.hostname = p->name;
     opt.web_listen.items[0] = address_of(p, 9093);
     opt.cluster_listen = plan->peer_count > 1 ? address_of(p, 9094) : S("");
@@ -130,6 +131,23 @@ void run_peer_pause(struct run_peer *p, dur_ns length)
     p->is_paused = false;
     if (p->is_reload_pending)
         reload(p);
+}
+
+static struct sim_node *backup_machine(struct run *run)
+{
+    if (!run->backup)
+        run->backup = sim_node_new(run->world, "backup", "10.0.5.1");
+    return run->backup;
+}
+
+void run_peer_back_up(struct run_peer *p)
+{
+    sim_disk_copy(p->machine, backup_machine(p->run), DATA_PATH);
+}
+
+void run_peer_replace_disk(struct run_peer *p)
+{
+    sim_disk_copy(backup_machine(p->run), p->machine, DATA_PATH);
 }
 
 // No flag does this, so it is the one place where the test writes to a program's memory.

@@ -1,30 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
-// A scripted sender. It posts all its alerts to every peer when one changes, and every
-// resend_interval.
+// A scripted sender. It posts all its alerts when one changes, and every resend_interval: to every
+// peer, or to those that the plan's features select.
 #include "tests/sim/alertmanager/run.h"
 
 #define PEER_SPREAD  DUR_MS(50)  // between the posts to different peers
 #define RESEND_PHASE DUR_MS(500) // changes are at whole seconds, so no resend overtakes one
 
-static void put_alert(struct buf *out, struct run *run, const struct plan_alert *a)
+static struct report report_now(const struct run *run, const struct plan_alert *a)
 {
     const struct plan *p = &run->plan;
     mono_ns now = sim_now(run->world);
     size_t started = plan_episodes_started(a, now);
     if (started == 0)
-        return;
+        return (struct report){0};
     const struct plan_episode *e = &a->episodes[started - 1];
     if (now >= e->firing.until + (e->expires ? 0 : p->resolved_resend_time))
-        return;
-    mono_ns ends_at = now + p->lifetime;
-    if (e->expires)
-        ends_at = MIN(ends_at, e->firing.until);
-    else if (now >= e->firing.until) // in the past by every peer's clock
-        ends_at = e->firing.until - p->kind->clock_error_max;
-    str from = run_timestamp(run, e->firing.from), until = run_timestamp(run, ends_at);
+        return (struct report){0};
+    if (now >= e->firing.until) // in the past by every peer's clock
+        return (struct report){SEEN_RESOLVED, started - 1,
+                               .ends_at = e->firing.until - p->kind->clock_error_max};
+    return (struct report){SEEN_FIRING, started - 1,
+                           .ends_at =
+                               MIN(now + p->lifetime, e->expires ? e->firing.until : FOREVER)};
+}
+
+static void put_alert(struct buf *out, struct run *run, const struct plan_alert *a,
+                      const struct report *report)
+{
+    str from = run_timestamp(run, a->episodes[report->episode].firing.from);
+    str until = run_timestamp(run, report->ends_at);
     buf_printf(out, "%c{\"labels\":", out->n ? ',' : '[');
     setup_put_labels_json(out, &a->labels);
-    buf_printf(out, ",\"annotations\":{\"episode\":\"e%zu\"}", started - 1);
+    buf_printf(out, ",\"annotations\":{\"episode\":\"e%zu\"}", report->episode);
     buf_printf(out, ",\"startsAt\":\"%.*s\",\"endsAt\":\"%.*s\"}", STR(from), STR(until));
 }
 
@@ -36,26 +43,59 @@ static void on_response(void *owner, const struct http_response *response, const
         panic("%.*s rejects alerts: %.*s", STR(p->name), STR(response->body));
 }
 
-static void note_informed(struct run_peer *p)
+static bool is_usable(const struct run_peer *p)
 {
-    struct history *h = &p->run->history;
-    mono_ns now = sim_now(p->run->world);
-    for (struct fault *f = h->faults; f < h->faults + h->fault_count; f++) {
-        if (mask_has(f->peers, p->index) && f->period.until <= now)
-            f->informed_at = MIN(f->informed_at, now);
+    return p->am && !p->is_stopping && !p->is_paused && !p->has_wrong_clock;
+}
+
+// The sender fails over at once, and does not rely on a peer with a wrong clock alone.
+static unsigned choose_peers(struct run *run)
+{
+    const struct plan *p = &run->plan;
+    struct run_sender *s = &run->sender;
+    if (plan_posts_to_every_peer(p))
+        return UINT32_MAX;
+    unsigned peers = 0;
+    if (plan_has(p, WITH_BALANCER))
+        s->turn = (s->turn + 1) % p->peer_count;
+    if (plan_has(p, WITH_CHANGING_PEERS)) {
+        peers = draw_chance(&run->rand, 70) ? s->peers : (unsigned)rand_u64(&run->rand);
+        s->turn = peers ? (size_t)__builtin_ctz(peers) % p->peer_count : s->turn;
     }
+    for (size_t i = 0; i < p->peer_count && !is_usable(&run->peers[s->turn]); i++) {
+        peers |= (unsigned)run->peers[s->turn].has_wrong_clock << s->turn;
+        s->turn = (s->turn + 1) % p->peer_count;
+    }
+    return peers | 1U << s->turn;
+}
+
+static bool is_in_round(struct run_peer *p)
+{
+    struct run_sender *s = &p->run->sender;
+    if (sim_now(p->run->world) > s->round_at + PEER_SPREAD) {
+        s->round_at = sim_now(p->run->world);
+        s->peers = choose_peers(p->run);
+    }
+    return mask_has(s->peers, p->index);
 }
 
 static void post(void *owner)
 {
     struct run_peer *p = owner;
+    struct run *run = p->run;
+    if (run->sender.has_stopped || !is_in_round(p))
+        return;
+    struct post post = {.at = sim_now(run->world), .peers = 1U << p->index};
     defer(buf_done) struct buf body = {0};
-    for (size_t i = 0; i < p->run->plan.alert_count; i++)
-        put_alert(&body, p->run, &p->run->plan.alerts[i]);
-    note_informed(p);
+    for (size_t i = 0; i < run->plan.alert_count; i++) {
+        post.alerts[i] = report_now(run, &run->plan.alerts[i]);
+        if (post.alerts[i].status != NOT_REPORTED)
+            put_alert(&body, run, &run->plan.alerts[i], &post.alerts[i]);
+    }
     if (body.n == 0)
         return;
     buf_put_c(&body, ']');
+    run_record_post(run, &post);
     run_call_api(p, S("POST"), S("alerts"), buf_str(&body), on_response, p);
 }
 
@@ -69,6 +109,8 @@ static void resend(void *owner)
 void run_add_sender(struct run *run)
 {
     const struct plan *plan = &run->plan;
+    if (!plan_posts_to_every_peer(plan))
+        run->sender.turn = rand_below(&run->rand, plan->peer_count);
     for (struct run_peer *p = run->peers; p < run->peers + plan->peer_count; p++) {
         dur_ns offset = draw_duration(&run->rand, 0, PEER_SPREAD);
         sim_at(run->world, RESEND_PHASE + offset, resend, p);
@@ -77,6 +119,23 @@ void run_add_sender(struct run *run)
                 sim_at(run->world, a->episodes[e].firing.from + offset, post, p);
                 sim_at(run->world, a->episodes[e].firing.until + offset, post, p);
             }
+        }
+    }
+}
+
+void run_stop_sender(struct run *run)
+{
+    run->sender.has_stopped = true;
+    history_each_post(post, &run->history)
+    {
+        for (size_t i = 0; i < run->plan.alert_count; i++) {
+            const struct report *last = &post->alerts[i];
+            struct plan_alert *a = &run->plan.alerts[i];
+            if (last->status == NOT_REPORTED)
+                continue;
+            a->episode_count = last->episode + 1;
+            a->episodes[last->episode].expires = last->status == SEEN_FIRING;
+            a->episodes[last->episode].firing.until = last->ends_at;
         }
     }
 }

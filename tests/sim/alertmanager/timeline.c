@@ -103,7 +103,9 @@ static void add_fault(struct timeline *t, const struct fault *f)
         [FAULT_NO_RESPONSE] = "requests hang",
         [FAULT_NO_CONNECTION] = "connection attempts hang",
         [FAULT_DISK_HANGS] = "disk hangs",
-        [FAULT_CLOCK_WRONG] = "clock jumps",
+        [FAULT_CLOCK_JUMPS] = "clock jumps",
+        [FAULT_CLOCK_AHEAD] = "clock ahead",
+        [FAULT_CLOCK_BEHIND] = "clock behind",
         [FAULT_NO_CLAIMS] = "no claims",
     };
     defer(buf_done) struct buf what = {0};
@@ -112,9 +114,51 @@ static void add_fault(struct timeline *t, const struct fault *f)
         if (mask_has(f->peers, peer))
             buf_printf(&what, " am-%zu", peer);
     }
+    if (fault_is_wrong_clock(f))
+        buf_printf(&what, ", by %.0f s", dur_to_seconds(t->plan->clock_error));
+    if (f->disk != SAME_DISK)
+        buf_printf(&what, ", %s", f->disk == EMPTY_DISK ? "empty disk" : "old backup");
     add_period(t, f->period, &what);
-    if (fault_is_interruption(f))
-        buf_put(line_at(t, f->informed_at), S("senders have posted again"));
+}
+
+static void add_uninformed(struct timeline *t, size_t peer, const struct periods *uninformed)
+{
+    defer(buf_done) struct buf what = {0};
+    buf_printf(&what, "am-%zu may be uninformed", peer);
+    for (size_t i = 0; i < uninformed->count; i++)
+        add_period(t, uninformed->items[i], &what);
+}
+
+static void add_post(struct timeline *t, const struct post *post)
+{
+    static const char *const STATUSES[] = {
+        [SEEN_FIRING] = "firing", [REMEMBERED_FIRING] = "remembered", [SEEN_RESOLVED] = "resolved"};
+    defer(buf_done) struct buf alerts = {0};
+    for (size_t a = 0; a < t->plan->alert_count; a++) {
+        const struct report *r = &post->alerts[a];
+        if (r->status != NOT_REPORTED && shows_alert(t, a))
+            buf_printf(&alerts, " a%zu#%zu=%s", a, r->episode, STATUSES[r->status]);
+    }
+    if (alerts.n == 0)
+        return;
+    struct buf *out = line_at(t, post->at);
+    if (post->peers == UINT32_MAX)
+        buf_put(out, S("  post to all:"));
+    else
+        buf_printf(out, "  post to am-%d:", __builtin_ctz(post->peers));
+    buf_put(out, buf_str(&alerts));
+}
+
+static void add_replica(struct timeline *t, size_t index)
+{
+    const struct plan_replica *r = &t->plan->replicas[index];
+    if (r->lag > 0)
+        buf_printf(line_at(t, 0), "the data of vm-%zu lags by %.0f s", index,
+                   dur_to_seconds(r->lag));
+    defer(buf_done) struct buf what = {0};
+    buf_printf(&what, "vm-%zu is blind", index);
+    if (r->blind.until > 0)
+        add_period(t, r->blind, &what);
 }
 
 static void add_request(struct timeline *t, const struct inbox *in, const struct notification *n)
@@ -148,6 +192,8 @@ static void add_plan(struct timeline *t)
     const struct plan *p = t->plan;
     for (size_t i = 0; i < p->alert_count; i++)
         add_alert(t, i);
+    for (size_t i = 0; i < PLAN_REPLICAS; i++)
+        add_replica(t, i);
     for (size_t i = 0; i < p->silence_count; i++)
         add_silence(t, &p->silences[i]);
     for (size_t i = 0; i < p->versions[0].setup.route_count; i++)
@@ -163,6 +209,8 @@ static void add_outcome(struct timeline *t, const struct checker *c)
 {
     history_each_fault (f, c->truth.history)
         add_fault(t, f);
+    for (size_t peer = 0; peer < t->plan->peer_count; peer++)
+        add_uninformed(t, peer, &c->truth.uninformed[peer]);
     for (const struct inbox *in = c->inboxes; in; in = in->next) {
         for (size_t i = 0; i < in->request_count && shows_inbox(t, in); i++)
             add_request(t, in, in->requests[i]);
@@ -206,12 +254,14 @@ static int compare_lines(const void *a, const void *b)
     return (x->order > y->order) - (x->order < y->order);
 }
 
-void timeline_print(const struct checker *c, const struct inbox *focus)
+void timeline_print(const struct checker *c, const struct inbox *focus, bool shows_posts)
 {
     struct timeline t = {.plan = c->truth.plan, .focus = focus};
     mono_ns end = c->truth.history->end;
     print_settings(t.plan, focus);
     add_plan(&t);
+    for (const struct post *p = c->truth.history->first_post; p && shows_posts; p = p->next)
+        add_post(&t, p);
     add_outcome(&t, c);
     buf_put(line_at(&t, end), S("the run ends"));
     qsort(t.lines, t.count, sizeof(*t.lines), compare_lines);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/alertmanager/truth.h"
 
-#define GOSSIP_TIME DUR_SECONDS(1)
+#define GOSSIP_TIME   DUR_SECONDS(1)
+#define SHUTDOWN_TIME DUR_SECONDS(15)
+#define ASK_TIMEOUT   DUR_MS(3500) // a peer waits for the others before an alert expires
 
 void bounds_add(struct bounds *b, struct period p, dur_ns margin)
 {
@@ -9,27 +11,13 @@ void bounds_add(struct bounds *b, struct period p, dur_ns margin)
     periods_add(&b->possibly, period_widen(p, margin));
 }
 
-static void find_uninformed(struct truth *t, size_t peer)
+bool truth_surely_fires(const struct truth_episode *e, struct period p)
 {
-    history_each_fault (f, t->history) {
-        if (fault_is_interruption(f) && mask_has(f->peers, peer))
-            periods_add(
-                &t->uninformed[peer],
-                period_widen((struct period){f->period.from, f->informed_at}, TRANSIT_TIME));
-    }
+    return (e->surely.from <= p.from && p.until < e->surely.until) ||
+           (e->contested.from <= p.from && p.until < e->contested.until);
 }
 
-// When every peer has a change that was first posted at this moment.
-static mono_ns known_everywhere(const struct truth *t, mono_ns posted)
-{
-    mono_ns known = posted + TRANSIT_TIME;
-    for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
-        const struct period *gap = periods_find(&t->uninformed[peer], posted);
-        if (gap)
-            known = MAX(known, gap->until);
-    }
-    return known;
-}
+// ---- the end of an episode ---------------------------------------------------------------------
 
 static mono_ns first_notified_resolved(const struct truth *t, size_t alert, size_t episode)
 {
@@ -40,63 +28,185 @@ static mono_ns first_notified_resolved(const struct truth *t, size_t alert, size
     return FOREVER;
 }
 
-// A peer also gets no resolution if it was down until a later episode had expired.
-static bool misses_resolution(const struct plan_alert *a, size_t episode,
-                              const struct fault *restart)
+static mono_ns last_ends_at(const struct truth *t, size_t alert, size_t episode)
 {
-    const struct plan_episode *e = &a->episodes[episode];
-    if (e->expires || e->firing.until + TRANSIT_TIME < restart->period.from)
-        return e->expires;
-    const struct plan_episode *last =
-        &a->episodes[plan_episodes_started(a, restart->period.until) - 1];
-    return last->expires && last->firing.until <= restart->informed_at;
+    mono_ns last = t->plan->alerts[alert].episodes[episode].firing.until;
+    history_each_post(post, t->history)
+    {
+        const struct report *r = &post->alerts[alert];
+        if (report_is_firing(r) && r->episode <= episode)
+            last = MAX(last, r->ends_at);
+    }
+    return last;
 }
 
 // A peer that restarts before a flush has seen an alert expire keeps it for one more lifetime, so
 // that senders can confirm it. Returns the last such restart, or -FOREVER.
-static mono_ns last_restored(const struct truth *t, size_t alert, size_t episode)
+static mono_ns last_restored(const struct truth *t, size_t alert, size_t episode, mono_ns ends_at)
 {
-    const struct plan_episode *e = &t->plan->alerts[alert].episodes[episode];
-    mono_ns restored = -FOREVER;
+    mono_ns restored = -FOREVER, notified = first_notified_resolved(t, alert, episode);
     history_each_fault (f, t->history) {
-        if (!fault_is_restart(f) || f->period.until < e->firing.from ||
-            !misses_resolution(&t->plan->alerts[alert], episode, f))
+        if (!fault_is_restart(f) || f->disk == EMPTY_DISK)
             continue;
-        mono_ns expiry = MAX(e->firing.until, restored + t->plan->lifetime);
+        mono_ns expiry = MAX(ends_at, restored + t->plan->lifetime);
         mono_ns flushed =
             expiry + plan_flush_wait_max(t->plan) + t->plan->response_time_max + t->margin;
-        if (f->period.from < MIN(flushed, first_notified_resolved(t, alert, episode)))
+        mono_ns unwatched = spread_has_witness(&t->spread, f) ? f->period.until : f->period.from;
+        if (f->period.until < FOREVER && unwatched < MIN(flushed, notified))
             restored = f->period.until + TRANSIT_TIME;
     }
     return restored;
+}
+
+// How long after its endsAt an alert may still fire, while the peers ask each other about it.
+static dur_ns expiry_delay(const struct truth *t, mono_ns ends_at)
+{
+    dur_ns delay = t->plan->kind->has_wrong_clock ? t->plan->clock_error : 0;
+    if (t->plan->peer_count == 1)
+        return TRANSIT_TIME;
+    return delay + TRANSIT_TIME + (spread_is_prompt(&t->spread, ends_at) ? 0 : ASK_TIMEOUT);
+}
+
+// When the peer has the episode's resolution, or something later.
+static mono_ns end_known_at(const struct truth *t, size_t alert, size_t episode, size_t peer)
+{
+    return spread_known_at(&t->spread, (struct fact){alert, episode, .is_resolution = true}, peer,
+                           0);
+}
+
+// Until when some peer may take the episode for firing. A peer that was down at the resolution does
+// not, if it can learn better from another one when it starts.
+static mono_ns believed_until(const struct truth *t, size_t alert, size_t episode, mono_ns expiry)
+{
+    mono_ns until = t->plan->alerts[alert].episodes[episode].firing.until + TRANSIT_TIME;
+    for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
+        mono_ns known = MIN(end_known_at(t, alert, episode, peer), expiry);
+        history_each_fault (f, t->history) {
+            if (fault_is_restart(f) && mask_has(f->peers, peer) &&
+                known <= f->period.until + CATCH_UP_TIME + t->spread.delay &&
+                spread_has_witness(&t->spread, f))
+                known = MIN(known, f->kind == FAULT_KILLED
+                                       ? f->period.from
+                                       : MIN(f->period.from + SHUTDOWN_TIME, f->period.until));
+        }
+        until = MAX(until, known);
+    }
+    return until;
+}
+
+struct contest {
+    mono_ns begun_by, until; // 0: the episode cannot be contested
+};
+
+// An observed "firing" that a peer may get after a resolution that it contradicts makes the episode
+// fire again, and delays its next resolution by up to twice the spacing of such reports.
+static struct contest possibly_contested(const struct truth *t, size_t alert, size_t episode)
+{
+    const struct plan *p = t->plan;
+    const struct plan_episode *e = &p->alerts[alert].episodes[episode];
+    bool is_contested = false;
+    struct contest c = {0};
+    history_each_post(post, t->history)
+    {
+        const struct report *r = &post->alerts[alert];
+        if (r->status != SEEN_FIRING || r->episode != episode)
+            continue;
+        mono_ns read_at = spread_last_read_at(&t->spread, post);
+        if (read_at > e->firing.until - TRANSIT_TIME &&
+            c.begun_by < e->firing.until + t->spread.delay + TRANSIT_TIME)
+            c.begun_by = read_at + t->spread.delay;
+        is_contested |=
+            c.begun_by > 0 || (r->has_former_start && post->at < e->firing.from + TRANSIT_TIME);
+        dur_ns spacing = p->resend_interval + read_at - post->at;
+        c.until = MAX(c.until, MIN(read_at + 2 * spacing, r->ends_at));
+    }
+    c.until += expiry_delay(t, c.until) + t->spread.delay;
+    return is_contested && !e->expires ? c : (struct contest){0};
+}
+
+// From the first observed "firing" after the resolution until the next one would be due.
+static struct period surely_contested(const struct truth *t, size_t alert, size_t episode)
+{
+    struct period contested = {FOREVER, 0};
+    mono_ns resolved = t->plan->alerts[alert].episodes[episode].firing.until;
+    history_each_post(post, t->history)
+    {
+        const struct report *r = &post->alerts[alert];
+        if (r->status == SEEN_FIRING && r->episode == episode && post->at > resolved + TRANSIT_TIME)
+            contested = (struct period){MIN(contested.from, post->at + t->spread.delay),
+                                        post->at + t->plan->resend_interval - TRANSIT_TIME};
+    }
+    return contested;
+}
+
+// ---- episodes ----------------------------------------------------------------------------------
+
+static void add_inhibition(struct truth *t, size_t source, const struct truth_episode *e,
+                           mono_ns possibly_until)
+{
+    const struct plan *p = t->plan;
+    for (size_t target = 0; target < p->alert_count; target++) {
+        struct bounds *inhibited = &t->alerts[target].inhibited;
+        if (!setup_inhibits(&p->versions[0].setup, &p->alerts[source].labels,
+                            &p->alerts[target].labels))
+            continue;
+        periods_add(&inhibited->surely, e->surely);
+        periods_add(&inhibited->surely, e->contested);
+        periods_add(&inhibited->possibly, (struct period){e->possibly.from, possibly_until});
+    }
+}
+
+static void add_uninformed(struct truth *t, size_t peer, mono_ns changed, mono_ns known)
+{
+    if (known > changed + t->spread.delay + TRANSIT_TIME)
+        periods_add(&t->uninformed[peer], (struct period){changed, known});
 }
 
 static void add_episode(struct truth *t, size_t alert, size_t episode)
 {
     const struct plan *p = t->plan;
     struct period firing = p->alerts[alert].episodes[episode].firing;
-    mono_ns known = known_everywhere(t, firing.until), restored = last_restored(t, alert, episode);
-    struct truth_episode *e = &t->alerts[alert].episodes[t->alerts[alert].episode_count++];
-    e->surely = (struct period){firing.from + TRANSIT_TIME, firing.until};
-    e->possibly = (struct period){firing.from, MAX(known, restored + p->lifetime)};
-
+    mono_ns ends_at = last_ends_at(t, alert, episode);
+    mono_ns restored = last_restored(t, alert, episode, ends_at);
+    mono_ns expiry = MAX(ends_at, restored + p->lifetime);
+    expiry += expiry_delay(t, expiry);
     // A restored alert past its endsAt inhibits for a third of its lifetime.
-    struct period inhibiting = {firing.from, MAX(known, restored + p->lifetime / 3)};
-    for (size_t target = 0; target < p->alert_count; target++) {
-        if (!setup_inhibits(&p->versions[0].setup, &p->alerts[alert].labels,
-                            &p->alerts[target].labels))
-            continue;
-        periods_add(&t->alerts[target].inhibited.surely, e->surely);
-        periods_add(&t->alerts[target].inhibited.possibly, inhibiting);
+    mono_ns inhibition_expiry = MAX(ends_at, restored + p->lifetime / 3);
+    inhibition_expiry += expiry_delay(t, inhibition_expiry);
+    struct contest contest = possibly_contested(t, alert, episode);
+
+    struct truth_alert *a = &t->alerts[alert];
+    struct truth_episode *e = &a->episodes[a->episode_count++];
+    e->surely = (struct period){firing.from + t->spread.delay, firing.until};
+    e->possibly =
+        (struct period){firing.from, MAX(believed_until(t, alert, episode, expiry), contest.until)};
+    e->contested = surely_contested(t, alert, episode);
+    e->last_start = MAX(firing.until, contest.begun_by + TRANSIT_TIME);
+    add_inhibition(t, alert, e,
+                   MAX(believed_until(t, alert, episode, inhibition_expiry), contest.until));
+
+    for (size_t peer = 0; peer < p->peer_count; peer++) {
+        mono_ns started =
+            spread_known_at(&t->spread, (struct fact){alert, episode, false}, peer, 0);
+        add_uninformed(t, peer, firing.from, MIN(started, firing.until));
+        if (!p->alerts[alert].episodes[episode].expires)
+            add_uninformed(t, peer, firing.until,
+                           MIN(end_known_at(t, alert, episode, peer), expiry));
+        struct periods unheld = spread_may_expire(&t->spread, alert, episode, peer);
+        periods_add_all(&a->may_expire[peer], &unheld);
+        periods_add_all(&t->uninformed[peer], &unheld);
     }
 }
+
+// ---- configurations ----------------------------------------------------------------------------
 
 // A peer that is paused or shutting down loads a version when it runs again.
 static struct period find_rollout(const struct truth *t, size_t version)
 {
     struct period rollout = t->plan->versions[version].rollout;
     history_each_fault (f, t->history) {
-        if (fault_is_interruption(f) && period_overlaps(f->period, rollout))
+        if (fault_is_interruption(f) && f->period.until < FOREVER &&
+            period_overlaps(f->period, rollout))
             rollout.until = MAX(rollout.until, f->period.until);
     }
     return period_widen(rollout, TRANSIT_TIME);
@@ -106,11 +216,11 @@ void truth_init(struct truth *t, const struct plan *plan, const struct history *
 {
     *t = (struct truth){
         .plan = plan, .history = history, .margin = GOSSIP_TIME + plan->kind->clock_error_max};
-    for (size_t peer = 0; peer < plan->peer_count; peer++)
-        find_uninformed(t, peer);
     for (size_t v = 1; v < plan->version_count; v++)
         t->rollouts[v] = find_rollout(t, v);
     t->rollouts[plan->version_count] = (struct period){FOREVER, FOREVER};
+    spread_init(&t->spread, plan, history, t->rollouts);
+    memcpy(t->uninformed, t->spread.recovering, sizeof(t->uninformed));
     for (size_t a = 0; a < plan->alert_count; a++) {
         for (size_t e = 0; e < plan->alerts[a].episode_count; e++)
             add_episode(t, a, e);

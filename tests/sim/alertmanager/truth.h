@@ -4,9 +4,7 @@
 // Posts and gossip take time, clocks are wrong and peers are down, so each fact has two bounds. The
 // checker demands only what follows from `surely`, and allows all that follows from `possibly`.
 #pragma once
-#include "tests/sim/alertmanager/history.h"
-
-#define TRANSIT_TIME DUR_MS(250) // of a post or a request, with its writes to the disk
+#include "tests/sim/alertmanager/spread.h"
 
 struct bounds {
     struct periods surely, possibly;
@@ -14,25 +12,32 @@ struct bounds {
 
 struct truth_episode {
     struct period surely, possibly;
+    struct period contested; // it surely fires again, because a sender contradicts its resolution
+    mono_ns last_start;      // until then it may fire again after a resolved notification
 };
 
 struct truth_alert {
     struct truth_episode episodes[PLAN_EPISODES_MAX];
     size_t episode_count;
     struct bounds silenced, inhibited;
+    struct periods may_expire[PLAN_PEERS_MAX]; // it fires, but the peer cannot learn its endsAt
 };
 
 struct truth {
     const struct plan *plan;
     const struct history *history;
+    struct spread spread;
     dur_ns margin; // between the bounds of silences and time intervals, and their planned times
     struct truth_alert alerts[PLAN_ALERTS_MAX];
     struct period rollouts[PLAN_VERSIONS_MAX + 1]; // peers may differ in their version
-    struct periods uninformed[PLAN_PEERS_MAX];     // the peer may have missed the last post
+    struct periods uninformed[PLAN_PEERS_MAX];     // the peer may be wrong about some alert
 };
 
 void truth_init(struct truth *t, const struct plan *plan, const struct history *history);
 void bounds_add(struct bounds *b, struct period p, dur_ns margin);
+
+// Whether the episode surely fires throughout p.
+bool truth_surely_fires(const struct truth_episode *e, struct period p);
 
 // When the peers ran one of these versions of the configuration.
 struct bounds truth_versions_loaded(const struct truth *t, unsigned versions);
