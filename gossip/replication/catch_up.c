@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "gossip/replication/catch_up.h"
+
+#include "gossip/cluster_internal.h"
+
+#define CATCH_UP_SPACING  DUR_SECONDS(1)  // between the starts of two rounds, at least
+#define CATCH_UP_SHARE    10              // a round takes at most this part of the time
+#define RECENT_DEATH_TIME DUR_SECONDS(10) // after a death at a lower position, all peers are asked
+
+static bool is_asking(const struct catch_up *u)
+{
+    for (size_t i = 0; i < ARRAY_LEN(u->requests); i++) {
+        if (u->requests[i].session)
+            return true;
+    }
+    return false;
+}
+
+static bool is_ahead(const struct cluster *c, const struct member *m)
+{
+    return str_cmp(m->name, c->swim->self->name) < 0;
+}
+
+static bool died_just_now(const struct cluster *c, const struct member *m)
+{
+    return m->state == MEMBER_DEAD && env_mono(c->env) - m->state_change < RECENT_DEATH_TIME;
+}
+
+static bool has_death_ahead(const struct cluster *c)
+{
+    for (size_t i = 0; i < c->swim->members.count; i++) {
+        const struct member *m = c->swim->members.items[i];
+        if (is_ahead(c, m) && died_just_now(c, m))
+            return true;
+    }
+    return false;
+}
+
+// Have the others not been heard since a pause? Only a round among all of them answers that.
+static bool has_slept(const struct cluster *c)
+{
+    return swim_woke_at(c->swim) > c->replication.catch_up.heard_all_at;
+}
+
+// The first members by name that may know what we do not.
+static size_t members_to_ask(const struct cluster *c, const struct member **ret)
+{
+    size_t count = 0;
+    const struct member *last = NULL;
+    bool are_all_asked = has_death_ahead(c) || has_slept(c);
+    while (count < CATCH_UP_MEMBERS_MAX) {
+        const struct member *next = NULL;
+        for (size_t i = 0; i < c->swim->members.count; i++) {
+            const struct member *m = c->swim->members.items[i];
+            if (m == c->swim->self || !(is_ahead(c, m) || are_all_asked) ||
+                !(member_is_live(m) || died_just_now(c, m)))
+                continue;
+            if ((!last || str_cmp(m->name, last->name) > 0) &&
+                (!next || str_cmp(m->name, next->name) < 0))
+                next = m;
+        }
+        if (!next)
+            break;
+        ret[count++] = last = next;
+    }
+    return count;
+}
+
+static void round_schedule(struct cluster *c)
+{
+    struct catch_up *u = &c->replication.catch_up;
+    if (!list_is_empty(&u->waiting))
+        env_timer_set(c->env, &u->timer, MAX(env_mono(c->env), u->not_before));
+}
+
+static void round_end(struct cluster *c)
+{
+    struct catch_up *u = &c->replication.catch_up;
+    if (is_asking(u))
+        u->incomplete++;
+    else if (u->state == CATCH_UP_ASKING_ALL)
+        u->heard_all_at = u->started;
+    for (size_t i = 0; i < ARRAY_LEN(u->requests); i++) {
+        session_cancel(u->requests[i].session);
+        u->requests[i].session = NULL;
+    }
+    // Large states take longer, and are asked for less often; but a notification may be waiting.
+    dur_ns took = env_mono(c->env) - u->started;
+    dur_ns spacing = MIN(mul_saturated(took, CATCH_UP_SHARE), c->options.peer_timeout / 4);
+    u->not_before = add_saturated(u->started, MAX(CATCH_UP_SPACING, spacing));
+    list_remove(&u->merged.node);
+    u->state = CATCH_UP_IDLE;
+    waiters_wake(&u->running);
+    round_schedule(c);
+}
+
+static void on_merged(void *owner)
+{
+    struct cluster *c = owner;
+    env_timer_after(c->env, &c->replication.catch_up.timer, 0);
+}
+
+static void on_response(void *owner, const struct err *err)
+{
+    struct catch_up_request *request = owner;
+    struct cluster *c = request->cluster;
+    struct catch_up *u = &c->replication.catch_up;
+    request->session = NULL;
+    if (err->code != ERR_NONE)
+        log_debug(&c->log, "Cannot catch up with a peer", LOG_ERR(err));
+    if (!is_asking(u) && merge_queue_await_states(c, &u->merged))
+        on_merged(c);
+}
+
+static void round_start(struct cluster *c)
+{
+    struct catch_up *u = &c->replication.catch_up;
+    if (list_is_empty(&u->waiting)) // they have gone
+        return;
+    const struct member *asked[CATCH_UP_MEMBERS_MAX];
+    size_t count = members_to_ask(c, asked);
+    for (struct list *node; (node = list_take_first(&u->waiting)) != NULL;)
+        list_append(&u->running, node);
+    u->state = has_slept(c) ? CATCH_UP_ASKING_ALL : CATCH_UP_ASKING_AHEAD;
+    u->started = env_mono(c->env);
+    u->rounds++;
+    for (size_t i = 0; i < count; i++) {
+        u->requests[i] = (struct catch_up_request){.cluster = c};
+        u->requests[i].session =
+            swim_pushpull(c->swim, &asked[i]->addr, false, on_response, &u->requests[i]);
+    }
+    env_timer_after(c->env, &u->timer, count ? CLUSTER_CATCH_UP_MAX : 0);
+}
+
+static void on_timer(void *owner)
+{
+    struct cluster *c = owner;
+    if (c->replication.catch_up.state == CATCH_UP_IDLE)
+        round_start(c);
+    else
+        round_end(c);
+}
+
+bool cluster_is_caught_up(struct cluster *c, struct waiter *w)
+{
+    const struct member *asked[CATCH_UP_MEMBERS_MAX];
+    if (c->leave_state != LEAVE_NONE || members_to_ask(c, asked) == 0)
+        return true;
+    bool is_first = list_is_empty(&c->replication.catch_up.waiting);
+    list_append(&c->replication.catch_up.waiting, &w->node);
+    if (is_first && c->replication.catch_up.state == CATCH_UP_IDLE)
+        round_schedule(c);
+    return false;
+}
+
+mono_ns cluster_woke_at(struct cluster *c)
+{
+    return swim_woke_at(c->swim);
+}
+
+dur_ns cluster_hesitation(const struct cluster *c)
+{
+    bool is_alone = members_live_count(&c->swim->members) < 2;
+    return is_alone ? 0 : DUR_SECONDS((int64_t)c->swim->awareness);
+}
+
+void catch_up_init(struct cluster *c)
+{
+    struct catch_up *u = &c->replication.catch_up;
+    list_init(&u->waiting);
+    list_init(&u->running);
+    u->merged = (struct waiter){.on_done = on_merged, .owner = c};
+    timer_init(&u->timer, on_timer, c);
+}
+
+void catch_up_done(struct cluster *c)
+{
+    struct catch_up *u = &c->replication.catch_up;
+    env_timer_cancel(c->env, &u->timer);
+    list_remove(&u->merged.node);
+    for (size_t i = 0; i < ARRAY_LEN(u->requests); i++)
+        session_cancel(u->requests[i].session);
+    while (list_take_first(&u->running) || list_take_first(&u->waiting))
+        ;
+}
