@@ -29,6 +29,19 @@ static bool contains(const struct notification *whole, const struct notification
 
 // ---- news --------------------------------------------------------------------------------------
 
+// G2: a flush may have seen the episode resolved before it was contested, or expired at a peer.
+static bool may_have_fired_again(const struct truth *t, size_t alert, size_t episode,
+                                 struct period within)
+{
+    const struct truth_episode *e = &t->alerts[alert].episodes[episode];
+    for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
+        if (periods_overlap(&t->alerts[alert].may_expire[peer], within))
+            return true;
+    }
+    return e->last_start > e->surely.until &&
+           period_overlaps((struct period){e->surely.until, e->last_start}, within);
+}
+
 // An alert is news again after a notification without it.
 static bool is_firing_news(const struct inbox *in, const struct notification *previous,
                            const struct notification *n, size_t alert)
@@ -38,7 +51,8 @@ static bool is_firing_news(const struct inbox *in, const struct notification *pr
         return true;
     const struct inbox_alert *a = &in->alerts[alert];
     struct period between = {previous->at, n->at};
-    return !periods_cover(&a->routed.surely, between);
+    return !periods_cover(&a->routed.surely, between) ||
+           may_have_fired_again(in->truth, alert, n->alerts[alert].episode, between);
 }
 
 // A peer cannot know what became of a request that failed, or that it was about to send when it was
@@ -142,6 +156,8 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
     bool is_repeat = previous && lists_firing(n) && n->at - previous->at >= repeat_min;
     bool has_same_key = previous && str_eq(n->idempotency_key, previous->idempotency_key);
     const char *excuse = excuse_find(in, n);
+    if (!excuse && excuse_is_log_misdated(in, n))
+        excuse = "a wrong clock";
     if (has_news(in, previous, n) || is_repeat) {
         if (has_same_key && !(excuse && is_dispensable(in, previous, n)))
             checker_report(c, in, n->at, "key-reused", "the previous notification had this key");

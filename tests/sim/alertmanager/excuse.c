@@ -11,16 +11,21 @@ static struct period in_flight(const struct inbox *in, const struct notification
     return (struct period){n->at - WRITE_TIME, n->answered_at + logging};
 }
 
-static bool was_interrupted(const struct inbox *in, const struct notification *n)
+static const struct fault *find_interruption(const struct inbox *in, const struct notification *n)
 {
     history_each_fault (f, in->truth->history) {
         bool is_abrupt =
             f->kind == FAULT_KILLED || (f->kind == FAULT_PAUSED && in->truth->plan->peer_count > 1);
         if (is_abrupt && mask_has(f->peers, n->peer) &&
             period_has(in_flight(in, n), f->period.from))
-            return true;
+            return f;
     }
-    return false;
+    return NULL;
+}
+
+static bool was_interrupted(const struct inbox *in, const struct notification *n)
+{
+    return find_interruption(in, n) != NULL;
 }
 
 static const struct fault *find_fault(const struct inbox *in, enum fault_kind kind,
@@ -104,6 +109,17 @@ static bool resends_unknown(const struct inbox *in, const struct notification *n
     return false;
 }
 
+// A peer that reads a response only after a pause cannot know whether the requests of others
+// overtook its own, and sends the state again at its next flush.
+static bool follows_late_response(const struct inbox *in, const struct notification *earlier,
+                                  const struct notification *n)
+{
+    const struct fault *f = find_interruption(in, earlier);
+    return f && f->kind == FAULT_PAUSED && earlier->peer == n->peer &&
+           n->at < f->period.until + CATCH_UP_TIME + in->route->group_interval +
+                       plan_peer_wait(in->truth->plan);
+}
+
 // A peer knows its own last notification, so nothing before that one is an excuse. Outside a
 // partition, later log entries supersede all but the last two, which may be one backlog.
 const char *excuse_find(const struct inbox *in, const struct notification *n)
@@ -116,11 +132,31 @@ const char *excuse_find(const struct inbox *in, const struct notification *n)
             continue;
         if (are_partitioned(in, earlier, n))
             return "partition";
+        if (follows_late_response(in, earlier, n))
+            return "the peer was paused inside its last request";
         const char *excuse = age++ < 2 ? excuse_by(in, earlier, n) : NULL;
         if (excuse || earlier->peer == n->peer)
             return excuse;
     }
     return NULL;
+}
+
+bool excuse_is_log_misdated(const struct inbox *in, const struct notification *n)
+{
+    history_each_fault (f, in->truth->history) {
+        if (!fault_is_wrong_clock(f) || n->at < f->period.from)
+            continue;
+        if (mask_has(f->peers, n->peer))
+            return true;
+        for (size_t i = in->accepted_count; i-- > 0;) {
+            const struct notification *earlier = in->accepted[i];
+            if (earlier->at < n->at && earlier->peer == n->peer)
+                break;
+            if (earlier->at < n->at && mask_has(f->peers, earlier->peer))
+                return true;
+        }
+    }
+    return false;
 }
 
 bool excuse_is_log_in_doubt(const struct inbox *in, const struct notification *n)
