@@ -153,11 +153,10 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
     const struct notification *n = in->accepted[i], *previous = i ? in->accepted[i - 1] : NULL;
     dur_ns repeat_min = in->route->repeat_interval - 2 * in->truth->plan->kind->clock_error_max -
                         FLUSH_TO_REQUEST - TRANSIT_TIME;
-    bool is_repeat = previous && lists_firing(n) && n->at - previous->at >= repeat_min;
+    bool is_repeat = previous && lists_firing(n) &&
+                     (n->at - previous->at >= repeat_min || excuse_is_log_misdated(in, n));
     bool has_same_key = previous && str_eq(n->idempotency_key, previous->idempotency_key);
     const char *excuse = excuse_find(in, n);
-    if (!excuse && excuse_is_log_misdated(in, n))
-        excuse = "a wrong clock";
     if (has_news(in, previous, n) || is_repeat) {
         if (has_same_key && !(excuse && is_dispensable(in, previous, n)))
             checker_report(c, in, n->at, "key-reused", "the previous notification had this key");

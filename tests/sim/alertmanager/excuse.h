@@ -10,7 +10,7 @@
 const char *excuse_find(const struct inbox *in, const struct notification *n);
 
 // Whether n, or a notification that its peer knows only from the log, is dated by a wrong clock.
-// That excuses a plain duplicate, and nothing false.
+// That excuses an early repeat, and nothing false.
 bool excuse_is_log_misdated(const struct inbox *in, const struct notification *n);
 
 // Whether a fault may have kept the log entry of n from some peer.

@@ -41,7 +41,7 @@ struct run_vmalert {
 
 struct run_observed { // the episodes of an alert that some vmalert has seen
     struct plan_alert alert;
-    size_t planned[PLAN_EPISODES_MAX]; // the number of each in the plan
+    size_t planned; // the plan's number of the episode that was seen last
 };
 
 struct run {

@@ -21,20 +21,17 @@ static void observe_end(struct run_observed *o, size_t episode, mono_ns at)
     firing->until = MIN(firing->until, at);
 }
 
-// Returns the episode's number among the observed ones.
+// Returns the episode's number among the observed ones. A gap that no replica saw separates none.
 static size_t observe_firing(struct run_observed *o, size_t planned, mono_ns at)
 {
     size_t count = o->alert.episode_count;
-    if (count > 0 && o->planned[count - 1] == planned) {
-        struct period *firing = &o->alert.episodes[count - 1].firing;
-        firing->from = MIN(firing->from, at);
-        return count - 1;
-    }
-    if (count > 0) // if no replica saw the gap
-        observe_end(o, count - 1, at);
-    o->planned[count] = planned;
-    o->alert.episodes[count].firing = (struct period){at, FOREVER};
-    return o->alert.episode_count++;
+    if (count == 0 ||
+        (o->planned != planned && o->alert.episodes[count - 1].firing.until < FOREVER))
+        o->alert.episodes[o->alert.episode_count++].firing = (struct period){at, FOREVER};
+    struct period *firing = &o->alert.episodes[o->alert.episode_count - 1].firing;
+    firing->from = MIN(firing->from, at);
+    o->planned = planned;
+    return o->alert.episode_count - 1;
 }
 
 // What the replica posts about an alert after a response that arrives at `at`.
