@@ -124,6 +124,23 @@ static struct contest possibly_contested(const struct truth *t, size_t alert, si
     return is_contested && !e->expires ? c : (struct contest){0};
 }
 
+// A replica that missed a gap keeps the former startsAt. If it is the only one to see the episode,
+// the other's resolution of the former episode fits this one too, once that evaluates again.
+static mono_ns surely_until(const struct truth *t, size_t alert, size_t episode)
+{
+    mono_ns until = t->plan->alerts[alert].episodes[episode].firing.until;
+    bool has_former_start = false;
+    history_each_post(post, t->history)
+    {
+        const struct report *r = &post->alerts[alert];
+        if (report_is_firing(r) && r->episode == episode)
+            has_former_start = r->has_former_start;
+        if (r->status == SEEN_RESOLVED && has_former_start)
+            return MIN(until, post->at);
+    }
+    return until;
+}
+
 // From the first observed "firing" after the resolution until the next one would be due.
 static struct period surely_contested(const struct truth *t, size_t alert, size_t episode)
 {
@@ -177,7 +194,7 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
 
     struct truth_alert *a = &t->alerts[alert];
     struct truth_episode *e = &a->episodes[a->episode_count++];
-    e->surely = (struct period){firing.from + t->spread.delay, firing.until};
+    e->surely = (struct period){firing.from + t->spread.delay, surely_until(t, alert, episode)};
     e->possibly =
         (struct period){firing.from, MAX(believed_until(t, alert, episode, expiry), contest.until)};
     e->contested = surely_contested(t, alert, episode);
