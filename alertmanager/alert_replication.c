@@ -94,11 +94,12 @@ struct incoming {
     size_t changed;
 };
 
-// During a rollout, an alert that came from a peer goes on following the peers.
+// During a rollout, an alert that the peers already share stays shared.
 static bool is_routed_alike(const struct alert_replication *r, const struct alert_replica *replica)
 {
     const struct alert *known = alerts_find(r->opt.alerts, replica->alert->labels);
-    return replica->routes == r->routes || (known && known->is_replica);
+    return replica->routes == r->routes ||
+           (known && (known->is_replica || known->starts_at.t == replica->alert->starts_at.t));
 }
 
 static void merge_replica(struct alert_replication *r, struct incoming *in,

@@ -196,10 +196,11 @@ static enum post_effect resolve_episode(struct alert_update *u)
 static enum post_effect confirm_resolved(struct alert_update *u)
 {
     struct alert_history *h = &u->history;
-    bool is_second_sender = h->phase == PHASE_RESOLVED && h->promised_until != TIME_UNSET &&
-                            is_of_resolved_episode(h, u->next) &&
-                            u->next->ends_at.t > h->resolved_at;
-    bool is_changed = is_second_sender || alert_update_is_firing(u, u->known);
+    bool is_second = h->phase == PHASE_RESOLVED && h->promised_until != TIME_UNSET &&
+                     is_of_resolved_episode(h, u->next) && u->next->ends_at.t > h->resolved_at;
+    if (is_second && (u->next->is_remembered || u->next->ends_at.t >= h->promised_until))
+        return POST_IGNORED;
+    bool is_changed = is_second || alert_update_is_firing(u, u->known);
     record_resolution(h, u->next->ends_at.t, u->next->updated_at);
     merge_with_known(u);
     h->version = MAX(h->version, u->next->starts_at.t);

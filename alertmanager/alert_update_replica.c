@@ -11,17 +11,18 @@ struct state {
 
 // ---- the order of states -----------------------------------------------------------------------
 
-// One report seen through two clocks is the same report, so relaying it never extends it.
+// The sender's endsAt orders its reports. Of one report that peers see through different clocks the
+// longer lifetime counts, but not what it gains by being relayed. An endsAt from resolve_timeout is
+// by some peer's clock, and orders nothing.
 static int compare_ends(struct state a, struct state b)
 {
     if (a.history->phase == PHASE_RESOLVED || b.history->phase == PHASE_RESOLVED)
         return COMPARE(a.history->phase != PHASE_RESOLVED, b.history->phase != PHASE_RESOLVED);
+    int order = COMPARE(alert_posted_end(a.alert, a.history), alert_posted_end(b.alert, b.history));
     dur_ns later_by = sub_saturated(alert_promised_end(a.alert), alert_promised_end(b.alert));
-    bool is_one_report =
-        alert_posted_end(a.alert, a.history) == alert_posted_end(b.alert, b.history);
-    return is_one_report && later_by > -CLOCK_TOLERANCE && later_by < CLOCK_TOLERANCE
-               ? 0
-               : COMPARE(later_by, 0);
+    if (order != 0)
+        return a.alert->is_timeout || b.alert->is_timeout ? COMPARE(later_by, 0) : order;
+    return COMPARE(later_by / CLOCK_TOLERANCE, 0);
 }
 
 static int compare_texts(const struct alert *a, const struct alert *b)
@@ -69,10 +70,11 @@ static void extend_by_own(struct alert_update *u, const struct alert_history *ow
         next->starts_at = own->starts_at;
         h->version = add_saturated(h->version, 1);
     }
-    if (own->ends_at.t > next->ends_at.t &&
-        !(own->is_timeout && own->updated_at < next->updated_at)) {
+    bool is_later = compare_ends((struct state){own, own_history}, (struct state){next, h}) > 0;
+    if (is_later && !(own->is_timeout && own->updated_at < next->updated_at)) {
         next->ends_at = own->ends_at;
         next->updated_at = MAX(next->updated_at, own->updated_at);
+        next->is_timeout = own->is_timeout;
         next->is_remembered = false;
         h->clock_shift = own_history->clock_shift;
     }

@@ -165,12 +165,19 @@ struct alert_history alerts_history(const struct alerts *s, const struct alert *
                           : alert_history_implied(a);
 }
 
+static void follow_clock_back(struct alert *a, time_ns now)
+{
+    if (alert_is_resolved(a, now))
+        a->ends_at.t = MIN(a->ends_at.t, now);
+    a->updated_at = now;
+}
+
 // The update takes `next`, and a reference to the known version; end_update gives both back.
 static void begin_update(struct alerts *s, struct alert_update *u, struct alert *known,
                          struct alert *next, time_ns now)
 {
     if (known && known->updated_at > now && known->updated_at > env_now(s->opt.env))
-        known->updated_at = now; // the wall clock was set back
+        follow_clock_back(known, now);
     const struct alert_history *stored =
         !known || known->has_history ? alert_histories_find(&s->histories, next->labels) : NULL;
     u->known = known ? alert_ref(known) : NULL;

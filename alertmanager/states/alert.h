@@ -54,9 +54,10 @@ static inline time_ns alert_promised_end(const struct alert *a)
     return a->is_restored ? alert_restored(a)->promised_end : a->ends_at.t;
 }
 
+// An alert that was over when it arrived stays so if the wall clock is set back.
 static inline bool alert_is_resolved(const struct alert *a, time_ns now)
 {
-    return a->ends_at.t != TIME_UNSET && a->ends_at.t <= now;
+    return a->ends_at.t != TIME_UNSET && a->ends_at.t <= MAX(now, a->updated_at);
 }
 
 // Was the alert over when it arrived?

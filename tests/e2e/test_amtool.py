@@ -16,7 +16,7 @@ import tempfile
 import threading
 import urllib.parse
 
-from harness import CRASH, Failure, Process, World, wait_for
+from harness import CRASH, Failure, Process, World, under_load, wait_for
 
 REFERENCE = os.environ.get("UPSTREAM_AMTOOL") or "/usr/bin/amtool"
 CONFIG = "route: {receiver: a}\nreceivers: [{name: a, webhook_configs: [{url: 'http://h/'}]}]\n"
@@ -44,8 +44,8 @@ class Amtool:
         environment = {"HOME": self.folder, "TZ": "UTC", **more.pop("env", {})}
         if "input" not in more:
             more.setdefault("stdin", subprocess.DEVNULL)
-        run = subprocess.run([more.pop("program", self.program), *args], env=environment, cwd=self.folder, capture_output=True, timeout=60,
-                             encoding="utf-8", **more)
+        run = subprocess.run([more.pop("program", self.program), *args], env=environment, cwd=self.folder, capture_output=True,
+                             timeout=under_load(60), encoding="utf-8", **more)
         if CRASH.search(run.stderr):
             raise Failure("amtool %s crashed: %s" % (args, run.stderr))
         return run
@@ -311,7 +311,7 @@ def secured(a):
         a.expect([url, "--http.config.file=" + trusted, "alert"], 0, "Alertname  Starts At  Summary  State  \n")
         a.expect([url, "--http.config.file=" + anonymous, "alert"], 1, "",
                  '[GET /alerts] getAlerts (status 401): {}\nthe server says: "Unauthorized"')
-        run = a.run("--alertmanager.url=https://me:secret@" + am.address, "alert")
+        run = a.run("--alertmanager.url=https://me:secret@" + am.address, "--timeout=10m", "alert")  # reads the system's CAs
         if run.returncode != 1 or "certificate" not in run.stderr or "secret" in run.stderr:
             raise Failure("an unknown authority: %r" % run)
         world.stop_all()

@@ -44,7 +44,7 @@ class Cluster:
     def post(self, peers, **options):
         if self.sink.messages:
             wait_for("a time between flushes",
-                     lambda: 2 < (time.time() - self.sink.messages[0].at) % GROUP_INTERVAL < 6)
+                     lambda: 2 < (time.time() - self.sink.messages[0].at) % GROUP_INTERVAL < 3)
         for peer in peers:
             peer.post_alerts([alert(f"Mixed{i}", **options) for i in range(ALERTS)])
 

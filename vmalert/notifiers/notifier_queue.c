@@ -111,13 +111,6 @@ static size_t body_bytes(const struct notice *notice)
     return notice->json.n + 1 + (notice->is_remembered ? REMEMBERED_TAIL.n : 0);
 }
 
-// A start that was never delivered is a late observation: with the mark it would be ignored where
-// an earlier episode has resolved.
-static bool is_marked(const struct notice *notice, const struct notifier *to)
-{
-    return notice->is_remembered && !(notice->is_firing && notice_is_owed(notice, to));
-}
-
 // From the front, as many as fit into one request.
 static void take_waiting(struct notifier_queue *q, struct notifier_request *r)
 {
@@ -152,7 +145,7 @@ static void put_body(struct buf *b, const struct notifier_request *r)
         if (json.n && b->n > 1)
             buf_put_c(b, ',');
         buf_put(b, json);
-        if (json.n && is_marked(r->told[i], r->to)) {
+        if (json.n && r->told[i]->is_remembered) {
             b->n--;
             buf_put(b, REMEMBERED_TAIL);
         }

@@ -126,6 +126,44 @@ static void a_clock_that_is_behind_revives_nothing(void **state)
     }
 }
 
+static void an_older_report_from_a_clock_that_is_behind_hides_no_resolution(void **state)
+{
+    struct peers *w = *state;
+    w->at[2].fake.now -= DUR_HOURS(1);
+    report(w, 2, 0, 240);
+    converge(w);
+    run_until(w, 300);
+    report(w, 0, 0, 540);
+    converge(w);
+    run_until(w, 330);
+    report(w, 0, 0, 330);
+    check_all(w, false);
+}
+
+static void a_clock_that_is_ahead_does_not_move_a_resolution(void **state)
+{
+    struct peers *w = *state;
+    w->at[2].fake.now += DUR_HOURS(1);
+    report(w, 0, 0, 240);
+    run_until(w, 60);
+    report(w, 0, 0, 60);
+    converge(w);
+    assert_int_equal(remember(w, 2, 0, 230), POST_IGNORED);
+    assert_int_equal(report(w, 2, 0, 300), POST_IGNORED);
+}
+
+static void a_resolution_survives_a_clock_that_is_set_back(void **state)
+{
+    struct peers *w = *state;
+    report(w, 0, 0, 240);
+    run_until(w, 60);
+    report(w, 0, 0, 60);
+    converge(w);
+    w->at[0].fake.now -= DUR_HOURS(1);
+    assert_false(fires(w, 0));
+    check_all(w, false);
+}
+
 static void neither_waiting_nor_relaying_extends_a_lifetime(void **state)
 {
     struct peers *w = *state;
@@ -265,6 +303,9 @@ int test_alert_replica(void)
         peers_test(new_annotations_win_without_a_later_end),
         peers_test(a_clock_that_is_ahead_resolves_nothing),
         peers_test(a_clock_that_is_behind_revives_nothing),
+        peers_test(an_older_report_from_a_clock_that_is_behind_hides_no_resolution),
+        peers_test(a_clock_that_is_ahead_does_not_move_a_resolution),
+        peers_test(a_resolution_survives_a_clock_that_is_set_back),
         peers_test(neither_waiting_nor_relaying_extends_a_lifetime),
         cmocka_unit_test(order_and_repetition_do_not_matter_and_peers_converge),
         peers_test(a_cut_or_later_record_is_rejected),
