@@ -107,9 +107,8 @@ static void check_backlog(const struct request *r, size_t alert, struct period f
 }
 
 // Whether the destination got the episode as resolved, and no sender has seen it fire since.
-static bool is_closed(const struct request *r, size_t alert)
+static bool is_closed(const struct request *r, size_t alert, size_t episode)
 {
-    size_t episode = r->n->alerts[alert].episode;
     const struct notification *last = inbox_last_listing(r->inbox, r->n, alert);
     if (!last || last->alerts[alert].status != AS_RESOLVED ||
         last->alerts[alert].episode < episode || last->at >= r->composed.from)
@@ -121,8 +120,11 @@ static void check_firing(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
     size_t episode = r->n->alerts[alert].episode;
-    struct period fired = in->truth->alerts[alert].episodes[episode].possibly;
-    if (is_closed(r, alert) || !period_overlaps(fired, r->composed))
+    const struct truth_episode *episodes = in->truth->alerts[alert].episodes;
+    while (episodes[episode].may_continue && episodes[episode].possibly.until <= r->composed.from)
+        episode++; // a remembered copy has the former episode's number
+    struct period fired = episodes[episode].possibly;
+    if (is_closed(r, alert, episode) || !period_overlaps(fired, r->composed))
         check_backlog(r, alert, fired);
     else if (is_surely_muted(r, alert))
         report(r, "muted", alert, "is listed as firing while it is muted");

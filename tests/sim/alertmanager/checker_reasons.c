@@ -29,19 +29,6 @@ static bool contains(const struct notification *whole, const struct notification
 
 // ---- news --------------------------------------------------------------------------------------
 
-// G2: a flush may have seen the episode resolved before it was contested, or expired at a peer.
-static bool may_have_fired_again(const struct truth *t, size_t alert, size_t episode,
-                                 struct period within)
-{
-    const struct truth_episode *e = &t->alerts[alert].episodes[episode];
-    for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
-        if (periods_overlap(&t->alerts[alert].may_expire[peer], within))
-            return true;
-    }
-    return e->last_start > e->surely.until &&
-           period_overlaps((struct period){e->surely.until, e->last_start}, within);
-}
-
 // An alert is news again after a notification without it.
 static bool is_firing_news(const struct inbox *in, const struct notification *previous,
                            const struct notification *n, size_t alert)
@@ -52,7 +39,7 @@ static bool is_firing_news(const struct inbox *in, const struct notification *pr
     const struct inbox_alert *a = &in->alerts[alert];
     struct period between = {previous->at, n->at};
     return !periods_cover(&a->routed.surely, between) ||
-           may_have_fired_again(in->truth, alert, n->alerts[alert].episode, between);
+           truth_may_fire_again(in->truth, alert, n->alerts[alert].episode, between);
 }
 
 // A peer cannot know what became of a request that failed, or that it was about to send when it was
@@ -118,6 +105,8 @@ static bool have_same_history(const struct inbox *in, size_t i)
         if (p->versions[v].edit && period_overlaps(in->truth->rollouts[v], since))
             return false;
     }
+    if (excuse_is_log_misdated(in, n) || excuse_follows_late_response(in, n))
+        return false;
     if (!base)
         return true;
     return !excuse_is_log_in_doubt(in, base);
@@ -153,10 +142,9 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
     const struct notification *n = in->accepted[i], *previous = i ? in->accepted[i - 1] : NULL;
     dur_ns repeat_min = in->route->repeat_interval - 2 * in->truth->plan->kind->clock_error_max -
                         FLUSH_TO_REQUEST - TRANSIT_TIME;
-    bool is_repeat = previous && lists_firing(n) &&
-                     (n->at - previous->at >= repeat_min || excuse_is_log_misdated(in, n));
+    bool is_repeat = previous && lists_firing(n) && n->at - previous->at >= repeat_min;
     bool has_same_key = previous && str_eq(n->idempotency_key, previous->idempotency_key);
-    const char *excuse = excuse_find(in, n);
+    const char *excuse = excuse_is_log_misdated(in, n) ? "a wrong clock" : excuse_find(in, n);
     if (has_news(in, previous, n) || is_repeat) {
         if (has_same_key && !(excuse && is_dispensable(in, previous, n)))
             checker_report(c, in, n->at, "key-reused", "the previous notification had this key");
@@ -176,7 +164,9 @@ static void check_group_key(struct checker *c, const struct inbox *in, const str
         const struct notification *last = inbox_last_listing(in, n, a);
         bool is_open = last && last->alerts[a].status == AS_FIRING &&
                        n->alerts[a].status != NOT_LISTED &&
-                       n->alerts[a].episode == last->alerts[a].episode;
+                       n->alerts[a].episode == last->alerts[a].episode &&
+                       !truth_may_fire_again(in->truth, a, n->alerts[a].episode,
+                                             (struct period){last->at, n->at});
         // An alert that edits route away and back is notified anew, in the group that has it now.
         if (is_open && n->alerts[a].status == AS_FIRING &&
             periods_cover(&in->alerts[a].routed.possibly, (struct period){n->at, n->at + 1}))
@@ -197,8 +187,8 @@ static void check_group_wait(struct checker *c, const struct inbox *in,
 {
     struct period waited = {in->first_alert_at, first->at};
     history_each_fault (f, in->truth->history) {
-        if (fault_is_restart(f) && mask_has(f->peers, first->peer) &&
-            period_has(waited, f->period.from))
+        if ((fault_is_restart(f) || f->kind == FAULT_CLOCK_AHEAD) &&
+            mask_has(f->peers, first->peer) && period_has(waited, f->period.from))
             return;
     }
     if (waited.until - waited.from <

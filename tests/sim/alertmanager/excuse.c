@@ -109,13 +109,14 @@ static bool resends_unknown(const struct inbox *in, const struct notification *n
     return false;
 }
 
-// A peer that reads a response only after a pause cannot know whether the requests of others
-// overtook its own, and sends the state again at its next flush.
-static bool follows_late_response(const struct inbox *in, const struct notification *earlier,
-                                  const struct notification *n)
+bool excuse_follows_late_response(const struct inbox *in, const struct notification *n)
 {
-    const struct fault *f = find_interruption(in, earlier);
-    return f && f->kind == FAULT_PAUSED && earlier->peer == n->peer &&
+    const struct fault *f = NULL;
+    for (size_t i = 0; i < in->accepted_count && in->accepted[i]->at < n->at; i++) {
+        if (in->accepted[i]->peer == n->peer)
+            f = find_interruption(in, in->accepted[i]);
+    }
+    return f && f->kind == FAULT_PAUSED &&
            n->at < f->period.until + CATCH_UP_TIME + in->route->group_interval +
                        plan_peer_wait(in->truth->plan);
 }
@@ -126,14 +127,14 @@ const char *excuse_find(const struct inbox *in, const struct notification *n)
 {
     if (resends_unknown(in, n))
         return "the alert's last request was interrupted, or beyond a partition";
+    if (excuse_follows_late_response(in, n))
+        return "the peer was paused inside its last request";
     for (size_t i = in->accepted_count, age = 0; i-- > 0;) {
         const struct notification *earlier = in->accepted[i];
         if (earlier->at >= n->at)
             continue;
         if (are_partitioned(in, earlier, n))
             return "partition";
-        if (follows_late_response(in, earlier, n))
-            return "the peer was paused inside its last request";
         const char *excuse = age++ < 2 ? excuse_by(in, earlier, n) : NULL;
         if (excuse || earlier->peer == n->peer)
             return excuse;

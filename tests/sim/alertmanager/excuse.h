@@ -10,8 +10,12 @@
 const char *excuse_find(const struct inbox *in, const struct notification *n);
 
 // Whether n, or a notification that its peer knows only from the log, is dated by a wrong clock.
-// That excuses an early repeat, and nothing false.
+// That excuses a plain duplicate, and nothing false.
 bool excuse_is_log_misdated(const struct inbox *in, const struct notification *n);
+
+// Whether n's peer has just read the response to its last request, after a pause. It cannot know
+// whether the requests of others overtook that one, and sends the state again.
+bool excuse_follows_late_response(const struct inbox *in, const struct notification *n);
 
 // Whether a fault may have kept the log entry of n from some peer.
 bool excuse_is_log_in_doubt(const struct inbox *in, const struct notification *n);

@@ -150,7 +150,9 @@ bool inbox_got_firing(const struct inbox *in, const struct notification *n, size
 {
     for (size_t i = 0; i < in->accepted_count && in->accepted[i]->at < n->at; i++) {
         const struct mention *m = &in->accepted[i]->alerts[alert];
-        if (m->status == AS_FIRING && m->episode == episode)
+        struct period since = {in->accepted[i]->at, n->at};
+        if (m->status == AS_FIRING && m->episode == episode &&
+            !truth_may_fire_again(in->truth, alert, episode, since))
             return true;
     }
     return false;

@@ -35,7 +35,8 @@ bool inbox_owns(const struct inbox *in, const struct notification *n);
 // The last accepted notification before n that lists the alert, or NULL.
 const struct notification *inbox_last_listing(const struct inbox *in, const struct notification *n,
                                               size_t alert);
-// Whether a notification with that episode as firing was accepted before n.
+// Whether a notification with that episode as firing was accepted before n, and since it last
+// began to fire.
 bool inbox_got_firing(const struct inbox *in, const struct notification *n, size_t alert,
                       size_t episode);
 // The same as inbox_last_listing, among the notifications with n's groupKey.

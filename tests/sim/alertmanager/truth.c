@@ -17,6 +17,17 @@ bool truth_surely_fires(const struct truth_episode *e, struct period p)
            (e->contested.from <= p.from && p.until < e->contested.until);
 }
 
+bool truth_may_fire_again(const struct truth *t, size_t alert, size_t episode, struct period p)
+{
+    const struct truth_episode *e = &t->alerts[alert].episodes[episode];
+    for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
+        if (periods_overlap(&t->alerts[alert].may_expire[peer], p))
+            return true;
+    }
+    return e->last_start > e->surely.until &&
+           period_overlaps((struct period){e->surely.until, e->last_start}, p);
+}
+
 // ---- the end of an episode ---------------------------------------------------------------------
 
 static mono_ns first_notified_resolved(const struct truth *t, size_t alert, size_t episode)
@@ -199,6 +210,9 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
         (struct period){firing.from, MAX(believed_until(t, alert, episode, expiry), contest.until)};
     e->contested = surely_contested(t, alert, episode);
     e->last_start = MAX(firing.until, contest.begun_by + TRANSIT_TIME);
+    e->may_continue = episode + 1 < p->alerts[alert].episode_count &&
+                      believed_until(t, alert, episode, expiry) >
+                          p->alerts[alert].episodes[episode + 1].firing.from;
     add_inhibition(t, alert, e,
                    MAX(believed_until(t, alert, episode, inhibition_expiry), contest.until));
 

@@ -14,6 +14,7 @@ struct truth_episode {
     struct period surely, possibly;
     struct period contested; // it surely fires again, because a sender contradicts its resolution
     mono_ns last_start;      // until then it may fire again after a resolved notification
+    bool may_continue; // a peer may miss its resolution, and take the next episode for this one
 };
 
 struct truth_alert {
@@ -38,6 +39,10 @@ void bounds_add(struct bounds *b, struct period p, dur_ns margin);
 
 // Whether the episode surely fires throughout p.
 bool truth_surely_fires(const struct truth_episode *e, struct period p);
+
+// Whether the episode may fire anew within p, after it was resolved and contested, or had expired
+// at a peer. By G2 that is news.
+bool truth_may_fire_again(const struct truth *t, size_t alert, size_t episode, struct period p);
 
 // When the peers ran one of these versions of the configuration.
 struct bounds truth_versions_loaded(const struct truth *t, unsigned versions);
