@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Alerts are replicated between peers, so that posting to one of them is enough."""
+
+import base64
+import http.client
+import json
+import os
+import secrets
+import shutil
+import ssl
+import subprocess
+import unittest
+
+from harness import Process, Reply, World, alert, holds, rfc3339, under_load, wait_for
+
+FLAGS = ["--cluster.peer-timeout=2s", "--cluster.settle-timeout=1s"]
+USERS = "basic_auth_users: {me: '$2b$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW'}\n"  # secret
+TLS = "tls_server_config: {cert_file: web.crt, key_file: web.key}\n"
+WARNING = r"(?i)level=warn.*--cluster\.replicate-alerts"
+
+
+class Replication(unittest.TestCase):
+    def setUp(self):
+        self.world = self.enterContext(World())
+        self.sink = self.world.sink()
+        self.trust = None  # an SSLContext while the peers serve HTTPS
+
+    def config(self, group_wait="0s", **route):
+        return json.dumps({
+            "route": {"receiver": "team", "group_by": ["alertname"], "group_wait": group_wait, "group_interval": "1s",
+                      "routes": [{"matchers": ["team=storage"], "receiver": "team", **route}]},
+            "receivers": [{"name": name, "webhook_configs": [{"url": self.sink.url(name)}]}
+                          for name in ("team", "other")]})
+
+    def call(self, am, path, body=None):
+        """With the credentials of USERS, which a peer without users ignores."""
+        headers = {"Content-Type": "application/json", "Authorization": "Basic " + base64.b64encode(b"me:secret").decode()}
+        connection = (http.client.HTTPSConnection(am.address, timeout=under_load(20), context=self.trust) if self.trust
+                      else http.client.HTTPConnection(am.address, timeout=under_load(20)))
+        try:
+            connection.request("GET" if body is None else "POST", path, body and json.dumps(body), headers)
+            response = connection.getresponse()
+            reply = Reply(response.status, response.read(), response.headers)
+        finally:
+            connection.close()
+        self.assertEqual(reply.status, 200, reply.text)
+        return reply.json() if reply.body else None
+
+    def start(self, name, peers, config=None, flags=()):
+        return Process.start(self.world.alertmanager(name, config or self.config(), peers, flags=[*FLAGS, *flags]))
+
+    def settle(self, peers):
+        def is_settled(am):
+            cluster = self.call(am, "/api/v2/status")["cluster"]
+            return cluster["status"] == "ready" and len(cluster["peers"]) == len(peers)
+        wait_for("the cluster to settle", lambda: all(map(is_settled, peers)), alive=peers)
+        return peers
+
+    def cluster(self, names, config=None, flags=()):
+        peers = []
+        for name in names:
+            peers.append(self.start(name, peers, config, flags))
+        return self.settle(peers)
+
+    def names(self, am):
+        return sorted(a["labels"]["alertname"] for a in self.call(am, "/api/v2/alerts"))
+
+    def post(self, am, name, ends_in=3600):
+        self.call(am, "/api/v2/alerts", [alert(name, ends_in, starts_in=0 if ends_in > 0 else -60)])
+
+    def expect_listed(self, peers, names):
+        wait_for(f"all peers to list {names}", lambda: all(self.names(am) == names for am in peers), alive=peers)
+
+    def expect_notified(self, statuses, peers):
+        """These notifications, and no more when the last peer's wait is over."""
+        self.sink.wait(len(statuses), alive=peers)
+        holds(f"the notifications are {statuses}", lambda: [m.status for m in self.sink.find()] == statuses,
+              2 * len(peers) - 1, seen=self.sink.find)
+
+    def expect_only_silences_shared(self, peers):
+        """Each peer is posted an alert with its name, and then a silence, which shows that the others hear it."""
+        for am in peers:
+            self.post(am, am.name)
+            self.call(am, "/api/v2/silences", {
+                "matchers": [{"name": "peer", "value": am.name, "isRegex": False}], "startsAt": rfc3339(),
+                "endsAt": rfc3339(3600), "createdBy": "test", "comment": "shared"})
+        wait_for("the silences", lambda: all(len(self.call(am, "/api/v2/silences")) == len(peers) for am in peers),
+                 alive=peers)
+        holds("each peer lists only its own alert", lambda: all(self.names(am) == [am.name] for am in peers), 0.5)
+
+    def test_any_peer_accepts_the_start_and_any_other_the_resolution(self):
+        peers = self.cluster("abc")
+        self.post(peers[2], "Down")
+        self.expect_listed(peers, ["Down"])
+        self.expect_notified(["firing"], peers)
+        self.post(peers[1], "Down", ends_in=0)
+        self.expect_listed(peers, [])
+        self.expect_notified(["firing", "resolved"], peers)
+        self.world.stop_all()
+
+    def test_an_alert_is_notified_when_its_peer_is_killed_in_group_wait(self):
+        first, *others = self.cluster("abc", self.config(group_wait=f"{round(under_load(3))}s"))
+        self.post(first, "Down")
+        self.expect_listed(others, ["Down"])
+        first.kill()
+        self.assertEqual(self.sink.find(), [])
+        self.expect_notified(["firing"], others)
+
+    def test_a_peer_with_an_empty_disk_gets_the_alerts(self):
+        peers = self.cluster("ab")
+        self.post(peers[1], "Down")
+        self.sink.wait(1, alive=peers)
+        peers[0].stop()
+        shutil.rmtree(peers[0].data)
+        peers[0].introduce(peers[1:])
+        peers[0].start()
+        self.expect_listed(peers, ["Down"])
+        self.expect_notified(["firing"], self.settle(peers))
+
+    def test_the_flag_turns_it_off(self):
+        on = self.start("on", [])
+        self.expect_only_silences_shared(self.settle([on, self.start("off", [on], flags=["--no-cluster.replicate-alerts"])]))
+
+    def test_peers_share_alerts_only_while_their_routes_are_equal(self):
+        peers = [self.start("base", [])]
+        for name, value in {"group_by": ["team"], "matchers": ["team=network"], "receiver": "other"}.items():
+            peers.append(self.start(name, peers, self.config(**{name: value})))
+        self.expect_only_silences_shared(self.settle(peers))
+        for am in peers[1:]:
+            self.world.write(os.path.basename(am.config_path), self.config())
+            self.call(am, "/-/reload", "")
+        self.expect_listed(peers, [am.name for am in peers])
+
+    def check_protected_api(self, web_config):
+        web = "--web.config.file=" + self.world.write("web.yml", web_config)
+        key = "--cluster.encryption-key-file=" + self.world.write("key", base64.b64encode(secrets.token_bytes(32)).decode())
+        clear = self.cluster(["clear-a", "clear-b"], flags=[web])
+        self.expect_only_silences_shared(clear)
+        self.assertRegex(clear[0].log(), WARNING)
+        for name, flag in ("asked", "--cluster.replicate-alerts"), ("encrypted", key):
+            peers = self.cluster([name + "-a", name + "-b"], flags=[web, flag])
+            self.post(peers[0], "Down")
+            self.expect_listed(peers, ["Down"])
+            self.assertNotRegex(peers[0].log(), WARNING)
+
+    def test_clear_gossip_does_not_bypass_basic_authentication(self):
+        self.check_protected_api(USERS)
+
+    @unittest.skipUnless(shutil.which("openssl"), "no openssl to make a certificate with")
+    def test_clear_gossip_does_not_bypass_tls(self):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "web.key", "-out", "web.crt",
+                        "-subj", "/CN=am", "-addext", "subjectAltName=IP:127.0.0.1", "-days", "2"],
+                       cwd=self.world.folder, check=True, capture_output=True)
+        self.trust = ssl.create_default_context(cafile=os.path.join(self.world.folder, "web.crt"))
+        self.check_protected_api(TLS)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
