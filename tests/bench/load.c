@@ -4,10 +4,12 @@
 //
 //   load post 127.0.0.1:9093 --alerts 10000 --per-request 64 --rounds 5 --connections 4
 //   load get  127.0.0.1:9093 --path /api/v2/alerts --rounds 5
+//   load silence 127.0.0.1:9093 --silences 10000 --connections 64
 //
 // `post` sends every one of the distinct alerts once per round, with an end four minutes ahead as
 // Prometheus and vmalert do, and prints "posted <alerts> <seconds>". --groups N gives each
-// a label "group" with one of N values; --age says how long they have been firing. `get` reads a
+// a label "group" with one of N values; --age says how long they have been firing, or
+// --start since when. `silence` posts distinct silences of 2 KB that match no alert. `get` reads a
 // page and prints one line "got <bytes> <seconds>" per round. Anything but status 200 ends it
 // with 1.
 #include <arpa/inet.h>
@@ -20,16 +22,17 @@
 #include "tests/bench/net.h"
 
 #define CONNECTIONS_MAX 64
+#define SILENCE_BYTES   2048
 
 struct options {
     struct sockaddr_in server;
     const char *host, *path;
-    long alerts, per_request, rounds, connections, groups, age;
+    long alerts, per_request, rounds, connections, groups, age, start, silences;
 };
 
 static const char *const USAGE =
-    "usage: load post|get <ip:port> [--path P] [--alerts N] [--per-request N] [--rounds N] "
-    "[--connections N] [--groups N] [--age SECONDS]\n";
+    "usage: load post|silence|get <ip:port> [--path P] [--alerts N] [--per-request N] [--rounds N] "
+    "[--connections N] [--groups N] [--age SECONDS] [--start UNIX_TIME] [--silences N]\n";
 
 // ---- one connection ----------------------------------------------------------------------------
 
@@ -132,6 +135,41 @@ static void put_alert(struct bytes *b, const struct options *o, long id, time_t 
     bytes_printf(b, "\",\"generatorURL\":\"http://vmalert.example.org/alert?id=%ld\"}", id);
 }
 
+static void put_post(struct bytes *b, const struct options *o, const char *path,
+                     const struct bytes *body)
+{
+    bytes_printf(b,
+                 "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\n"
+                 "Content-Length: %zu\r\n\r\n",
+                 path, o->host, body->n);
+    bytes_reserve(b, body->n);
+    memcpy(b->p + b->n, body->p, body->n);
+    b->n += body->n;
+}
+
+// The comment is random, so that compression does not shrink it to nothing.
+static void put_silence_request(struct bytes *b, const struct options *o, long id)
+{
+    struct bytes body = {0};
+    uint64_t random = (uint64_t)id;
+    bytes_printf(&body,
+                 "{\"matchers\":[{\"name\":\"instance\",\"value\":\"retired-%ld\",\"isRegex\":"
+                 "false}],\"createdBy\":\"bench\",\"startsAt\":\"",
+                 id);
+    put_time(&body, time(NULL));
+    bytes_printf(&body, "\",\"endsAt\":\"");
+    put_time(&body, time(NULL) + 3600);
+    bytes_printf(&body, "\",\"comment\":\"");
+    bytes_reserve(&body, SILENCE_BYTES);
+    while (body.n < SILENCE_BYTES) {
+        random = random * 6364136223846793005U + 1442695040888963407U;
+        body.p[body.n++] = (char)('a' + (random >> 33) % 26);
+    }
+    bytes_printf(&body, "\"}");
+    put_post(b, o, "/api/v2/silences", &body);
+    free(body.p);
+}
+
 // The request with alerts first … first + count - 1.
 static void put_request(struct bytes *b, const struct options *o, long first, long count,
                         time_t start)
@@ -143,13 +181,7 @@ static void put_request(struct bytes *b, const struct options *o, long first, lo
         put_alert(&body, o, first + i, start, end);
     }
     bytes_printf(&body, "]");
-    bytes_printf(b,
-                 "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\n"
-                 "Content-Length: %zu\r\n\r\n",
-                 o->path, o->host, body.n);
-    bytes_reserve(b, body.n);
-    memcpy(b->p + b->n, body.p, body.n);
-    b->n += body.n;
+    put_post(b, o, o->path, &body);
     free(body.p);
 }
 
@@ -171,29 +203,29 @@ static void send_next(struct posting *w, struct pollfd *slot)
     send_all(slot->fd, r->p, r->n);
 }
 
-static void post(const struct options *o)
+static struct posting posting_of(const struct options *o, long request_count)
 {
-    struct posting w = {
-        .o = o, .request_count = (size_t)((o->alerts + o->per_request - 1) / o->per_request)};
-    w.requests = calloc(w.request_count, sizeof(*w.requests));
+    struct posting w = {.o = o,
+                        .requests = calloc((size_t)request_count, sizeof(*w.requests)),
+                        .request_count = (size_t)request_count,
+                        .total = request_count * o->rounds};
     if (!w.requests)
         die("memory");
-    time_t start = time(NULL) - o->age;
-    for (size_t i = 0; i < w.request_count; i++) {
-        long first = (long)i * o->per_request;
-        long left = o->alerts - first;
-        put_request(&w.requests[i], o, first, left < o->per_request ? left : o->per_request, start);
-    }
-    w.total = (long)w.request_count * o->rounds;
+    return w;
+}
 
+// Sends the requests and frees them. items: the alerts or silences of one round.
+static void post(struct posting *w, long items)
+{
+    const struct options *o = w->o;
     struct pollfd slots[CONNECTIONS_MAX];
     struct bytes in = {0};
     double began = seconds_now();
     for (long i = 0; i < o->connections; i++) {
         slots[i] = (struct pollfd){.fd = dial(o), .events = POLLIN};
-        send_next(&w, &slots[i]);
+        send_next(w, &slots[i]);
     }
-    for (long done = 0; done < w.total;) {
+    for (long done = 0; done < w->total;) {
         if (poll(slots, (nfds_t)o->connections, 30000) <= 0)
             die("no answer");
         for (long i = 0; i < o->connections; i++) {
@@ -201,10 +233,34 @@ static void post(const struct options *o)
                 continue;
             receive_answer(slots[i].fd, &in);
             done++;
-            send_next(&w, &slots[i]);
+            send_next(w, &slots[i]);
         }
     }
-    printf("posted %ld %.6f\n", o->alerts * o->rounds, seconds_now() - began);
+    printf("posted %ld %.6f\n", items * o->rounds, seconds_now() - began);
+    for (size_t i = 0; i < w->request_count; i++)
+        free(w->requests[i].p);
+    free(w->requests);
+    free(in.p);
+}
+
+static void post_alerts(const struct options *o)
+{
+    struct posting w = posting_of(o, (o->alerts + o->per_request - 1) / o->per_request);
+    time_t start = o->start ? o->start : time(NULL) - o->age;
+    for (size_t i = 0; i < w.request_count; i++) {
+        long first = (long)i * o->per_request;
+        long left = o->alerts - first;
+        put_request(&w.requests[i], o, first, left < o->per_request ? left : o->per_request, start);
+    }
+    post(&w, o->alerts);
+}
+
+static void post_silences(const struct options *o)
+{
+    struct posting w = posting_of(o, o->silences);
+    for (long i = 0; i < o->silences; i++)
+        put_silence_request(&w.requests[i], o, i);
+    post(&w, o->silences);
 }
 
 // ---- getting -----------------------------------------------------------------------------------
@@ -247,7 +303,8 @@ static bool read_option(struct options *o, const char *name, const char *value)
         long *to;
     } numbers[] = {{"--alerts", &o->alerts}, {"--per-request", &o->per_request},
                    {"--rounds", &o->rounds}, {"--connections", &o->connections},
-                   {"--groups", &o->groups}, {"--age", &o->age}};
+                   {"--groups", &o->groups}, {"--age", &o->age},
+                   {"--start", &o->start},   {"--silences", &o->silences}};
     if (strcmp(name, "--path") == 0) {
         o->path = value;
         return true;
@@ -265,6 +322,7 @@ int main(int argc, char **argv)
 {
     struct options o = {.path = "/api/v2/alerts",
                         .alerts = 10000,
+                        .silences = 10000,
                         .per_request = 64,
                         .rounds = 1,
                         .age = 60,
@@ -283,7 +341,9 @@ int main(int argc, char **argv)
     if (o.connections > CONNECTIONS_MAX)
         o.connections = CONNECTIONS_MAX;
     if (strcmp(argv[1], "post") == 0)
-        post(&o);
+        post_alerts(&o);
+    else if (strcmp(argv[1], "silence") == 0)
+        post_silences(&o);
     else if (strcmp(argv[1], "get") == 0)
         get(&o);
     else

@@ -3,7 +3,7 @@
 
 import statistics
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 import harness
 import sites
@@ -178,11 +178,11 @@ def flush(t: Trial) -> None:
     t.add_turns(am.address)
 
 
-def cluster_of_three(t: Trial, config: str) -> list[Alertmanager]:
-    sender, *_ = members = [alertmanager(t, config, name, True) for name in "abc"]
+def cluster_of_three(t: Trial, config: str, names: str = "abc", flags: Sequence[str] = ()) -> list[Alertmanager]:
+    sender, *_ = members = [alertmanager(t, config, name, True) for name in names]
     for am in members:
         am.introduce([sender] * (am is not sender))
-        am.argv += ["--cluster.peer-timeout=1s", "--cluster.settle-timeout=1s"]
+        am.argv += ["--cluster.peer-timeout=1s", "--cluster.settle-timeout=1s", *flags]
         am.start()
     wait_for("the cluster", lambda: all(am.is_settled(3) for am in members), alive=members)
     return members
