@@ -138,13 +138,28 @@ static void session_packed(void *owner, struct buf *result, const struct err *er
     session_write_piece(n);
 }
 
+// The body goes out as it is: no worker, and no copy of megabytes.
+static void write_plain(struct session *n, str head, struct buf *takes)
+{
+    env_stream_write(n->swim->env, n->stream, head);
+    buf_done(&n->out);
+    n->out = *takes;
+    *takes = (struct buf){0};
+    env_timer_after(n->swim->env, &n->write_timer, 0);
+}
+
 void session_write(struct session *n, str head, struct buf *body)
 {
     struct swim *s = n->swim;
     enum bulk_kind kind = n->local.skips_compression ? BULK_SEAL : BULK_PACK;
     if (!n->stream)
         return;
-    if (head.n + body->n >= BULK_BYTES_MIN) {
+    bool is_large = head.n + body->n >= BULK_BYTES_MIN;
+    if (is_large && kind == BULK_SEAL && !s->keyring) {
+        write_plain(n, head, body);
+        return;
+    }
+    if (is_large) {
         n->packing = bulk_start(s->env,
                                 &(struct bulk_input){
                                     .kind = kind,

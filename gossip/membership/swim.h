@@ -49,7 +49,7 @@ struct swim_options {
     unsigned gossip_nodes;    // receivers per tick
 };
 
-enum state_wish {
+enum state_request {
     WANTS_NEWEST,  // as much as fits, the newest records first
     WANTS_BUCKETS, // the records of some buckets
     WANTS_SUMMARY, // of all of them
@@ -62,7 +62,7 @@ struct local_state {
     struct buf bytes;       // a FullState (envelope.h), to be taken
     bool is_partial;        // a question, or the answer to one: no exchange of states
     bool skips_compression; // the receiver prefers that
-    enum state_wish wants;
+    enum state_request wants;
     struct buckets buckets;
     uint64_t number; // the application's own note
 };
