@@ -17,6 +17,13 @@
 struct swim;
 struct peer;
 
+// Do packets pass between us and a member? By our last probe of it.
+enum packet_path {
+    PACKETS_UNCERTAIN, // no probe yet, or its ack came late or through another member
+    PACKETS_PASS,
+    PACKETS_FAIL, // no ack came in a packet
+};
+
 struct member {
     str name;         // owned, as are meta's bytes
     struct addr addr; // as it was told; set by members_set_addr
@@ -36,7 +43,7 @@ struct member {
     bool is_synced;        // states have been exchanged since it became alive
     bool wants_sync;
     mono_ns sync_not_before;
-    bool acks_packets;      // it answered our last probe directly, in a packet
+    enum packet_path packet_path;
     bool skips_compression; // of push/pulls; set by the layer above
     struct peer *peer;      // of the layer above, while it is live; NULL for ourselves
     struct cluster_peer_stats stats;

@@ -191,7 +191,8 @@ static void probe_indirectly(struct swim *s)
     struct addr self = s->self->addr;
     struct member *target = p->target;
     p->is_indirect = true;
-    target->acks_packets = false;
+    if (target->packet_path == PACKETS_PASS)
+        target->packet_path = PACKETS_UNCERTAIN;
     for (size_t i = 0; i < count; i++) {
         defer(buf_done) struct buf message = {0};
         bool nack = helpers[i]->vsn[VSN_PMAX] >= PMAX_NACK;
@@ -211,6 +212,7 @@ static void probe_failed(struct swim *s)
 {
     struct probe *p = &s->probe;
     struct member *target = p->target;
+    target->packet_path = PACKETS_FAIL;
     if (p->is_reached_over_tcp) {
         log_warn(&s->log,
                  "Was able to connect to a member over TCP but UDP probes failed, network may be "
@@ -345,7 +347,7 @@ void probe_on_ack(struct swim *s, uint32_t seq_no)
 {
     struct probe *p = &s->probe;
     if (p->target && p->seq_no == seq_no) {
-        p->target->acks_packets = !p->is_indirect;
+        p->target->packet_path = p->is_indirect ? PACKETS_UNCERTAIN : PACKETS_PASS;
         if (!p->is_indirect)
             stats_add_ping(&p->target->stats, env_mono(s->env) - p->sent_at);
         s->awareness = awareness_add(s->awareness, -1);

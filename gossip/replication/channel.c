@@ -170,6 +170,13 @@ void channel_resync(struct channel *ch)
         peer_cursor_resync(cursor_at(node));
 }
 
+// Nobody resends a datagram, so doubt about packets is enough.
+static bool needs_copy_on_link(const struct peer *p)
+{
+    return p->member->packet_path != PACKETS_PASS && peer_is_linked(p) &&
+           link_pending_bytes(p->link) <= DATAGRAM_PENDING_BYTES_MAX;
+}
+
 void channel_send_datagram(struct channel *ch, str peer, str message)
 {
     defer(buf_done) struct buf packet = {0};
@@ -181,7 +188,7 @@ void channel_send_datagram(struct channel *ch, str peer, str message)
         if (peer.n > 0 && !str_eq(p->member->name, peer))
             continue;
         swim_send_packet(ch->cluster->swim, &p->member->addr, buf_str(&packet), true);
-        if (peer_prefers_link(p) && link_pending_bytes(p->link) <= DATAGRAM_PENDING_BYTES_MAX)
+        if (needs_copy_on_link(p))
             link_send(p->link,
                       (struct frame){.type = FRAME_DATAGRAM, .key = ch->key, .body = message});
     }

@@ -60,10 +60,10 @@ static inline bool peer_is_linked(const struct peer *p)
     return p->link && p->link->state == LINK_OPEN;
 }
 
-// Should the link carry what packets carry, because packets may not arrive?
+// Should small updates take the link at once, instead of waiting for their packets to fail?
 static inline bool peer_prefers_link(const struct peer *p)
 {
-    return !p->member->acks_packets && peer_is_linked(p);
+    return p->member->packet_path == PACKETS_FAIL && peer_is_linked(p);
 }
 
 // Is it worth waiting for?

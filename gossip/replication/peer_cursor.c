@@ -109,7 +109,6 @@ void peer_cursor_restart(struct peer_cursor *pc)
 
 // ---- building a batch ----------------------------------------------------------------------
 
-// Is the change left to its packet? Not if packets may be lost and a link costs nothing.
 static bool is_in_packet(const struct peer_cursor *pc, const struct change *change)
 {
     return change->route == CHANGE_IN_PACKETS && !peer_prefers_link(pc->peer);

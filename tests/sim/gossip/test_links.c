@@ -672,6 +672,19 @@ static void send_claim(uint64_t number)
     channel_send_datagram(processes[0].claims.channel, S(""), buf_str(&message));
 }
 
+static void a_small_update_to_a_new_peer_needs_no_batch(void **state)
+{
+    (void)state;
+    struct lab *lab = prepare(21, 2);
+    node_start(&lab->nodes[0], "0");
+    node_start(&lab->nodes[1], "1");
+    sim_run(lab->world, DUR_MS(100)); // linked, and not probed yet
+    wait_record(lab, 0, 2, add_record(&lab->nodes[0], 100), DUR_MS(3));
+    sim_run(lab->world, DUR_SECONDS(5));
+    assert_int_equal(cluster_stats(lab->nodes[0].cluster)->channels[0].oversize_sent, 0);
+    finish(lab);
+}
+
 static void claims_and_small_updates_pass_where_only_tcp_does(void **state)
 {
     (void)state;
@@ -801,6 +814,7 @@ int test_links(void)
         cmocka_unit_test(a_query_does_not_wait_for_peers_that_fail),
         cmocka_unit_test(a_record_that_waited_does_not_look_newer),
         cmocka_unit_test(a_clock_that_stood_still_is_followed),
+        cmocka_unit_test(a_small_update_to_a_new_peer_needs_no_batch),
         cmocka_unit_test(claims_and_small_updates_pass_where_only_tcp_does),
         cmocka_unit_test(peers_converge_after_random_faults),
         cmocka_unit_test(bad_frames_end_the_link_and_are_counted),
