@@ -76,7 +76,8 @@ static mono_ns firing_arrived(const struct inbox *in, size_t alert, size_t episo
         if (m->status == AS_FIRING &&
             (m->episode >= oldest || n->at > a->episodes[oldest].possibly.from))
             arrived = MIN(arrived, n->at);
-        if (m->status == AS_RESOLVED && m->episode < episode)
+        if (m->status == AS_RESOLVED && m->episode < episode &&
+            n->at < a->episodes[episode].resolved_as_former_at)
             arrived = FOREVER;
     }
     return arrived;

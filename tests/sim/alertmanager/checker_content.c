@@ -113,17 +113,20 @@ static bool is_closed(const struct request *r, size_t alert, size_t episode)
     if (!last || last->alerts[alert].status != AS_RESOLVED ||
         last->alerts[alert].episode < episode || last->at >= r->composed.from)
         return false;
-    return last->at >= r->inbox->truth->alerts[alert].episodes[episode].last_start;
+    mono_ns resolved = composed_within(r->inbox, last).from + TRANSIT_TIME;
+    return resolved >= r->inbox->truth->alerts[alert].episodes[episode].last_start;
 }
 
 static void check_firing(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
     size_t episode = r->n->alerts[alert].episode;
-    const struct truth_episode *episodes = in->truth->alerts[alert].episodes;
-    while (episodes[episode].may_continue && episodes[episode].possibly.until <= r->composed.from)
-        episode++; // a remembered copy has the former episode's number
-    struct period fired = episodes[episode].possibly;
+    const struct truth_alert *a = &in->truth->alerts[alert];
+    bool is_remembered = r->composed.from < a->episodes[episode].remembered_until;
+    while (is_remembered && episode + 1 < a->episode_count &&
+           a->episodes[episode + 1].possibly.from < r->n->at)
+        episode++;
+    struct period fired = a->episodes[episode].possibly;
     if (is_closed(r, alert, episode) || !period_overlaps(fired, r->composed))
         check_backlog(r, alert, fired);
     else if (is_surely_muted(r, alert))

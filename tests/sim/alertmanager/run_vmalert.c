@@ -51,7 +51,9 @@ static struct report evaluate(struct run_vmalert *v, size_t alert, mono_ns at, b
     } else if (was_firing && is_blind) {
         a->report.status = REMEMBERED_FIRING;
     } else if (was_firing) {
-        a->report = (struct report){SEEN_RESOLVED, .episode = o->alert.episode_count - 1};
+        size_t latest = o->alert.episode_count - 1;
+        a->report =
+            (struct report){SEEN_RESOLVED, latest, .has_former_start = a->first_episode != latest};
         a->resolved_at = at;
         observe_end(o, a->report.episode, at);
     } else if (is_blind || at > a->resolved_at + RESOLVED_RESEND_TIME) {

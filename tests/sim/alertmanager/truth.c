@@ -75,6 +75,12 @@ static dur_ns expiry_delay(const struct truth *t, mono_ns ends_at)
     dur_ns delay = t->plan->kind->has_wrong_clock ? t->plan->clock_error : 0;
     if (t->plan->peer_count == 1)
         return TRANSIT_TIME;
+    history_each_fault (f, t->history) { // a peer first catches up after a pause
+        mono_ns caught_up = f->period.until + CATCH_UP_TIME;
+        if (f->kind == FAULT_PAUSED &&
+            period_has((struct period){f->period.from, caught_up}, ends_at))
+            delay += caught_up - ends_at;
+    }
     return delay + TRANSIT_TIME + (spread_is_prompt(&t->spread, ends_at) ? 0 : ASK_TIMEOUT);
 }
 
@@ -117,10 +123,15 @@ static struct contest possibly_contested(const struct truth *t, size_t alert, si
     const struct plan_episode *e = &p->alerts[alert].episodes[episode];
     bool is_contested = false;
     struct contest c = {0};
+    mono_ns reported = FOREVER; // as firing, before this post
     history_each_post(post, t->history)
     {
         const struct report *r = &post->alerts[alert];
-        if (r->status != SEEN_FIRING || r->episode != episode)
+        if (r->status != SEEN_FIRING)
+            continue;
+        dur_ns gap = MAX(post->at - reported, p->resend_interval);
+        reported = post->at;
+        if (r->episode != episode)
             continue;
         mono_ns read_at = spread_last_read_at(&t->spread, post);
         if (read_at > e->firing.until - TRANSIT_TIME &&
@@ -128,7 +139,7 @@ static struct contest possibly_contested(const struct truth *t, size_t alert, si
             c.begun_by = read_at + t->spread.delay;
         is_contested |=
             c.begun_by > 0 || (r->has_former_start && post->at < e->firing.from + TRANSIT_TIME);
-        dur_ns spacing = p->resend_interval + read_at - post->at;
+        dur_ns spacing = gap + read_at - post->at;
         c.until = MAX(c.until, MIN(read_at + 2 * spacing, r->ends_at));
     }
     c.until += expiry_delay(t, c.until) + t->spread.delay;
@@ -184,6 +195,22 @@ static void add_inhibition(struct truth *t, size_t source, const struct truth_ep
     }
 }
 
+// A replica that was blind posts an alert with the number of the episode that it saw last.
+static void find_former_numbers(const struct truth *t, size_t alert, size_t episode,
+                                struct truth_episode *e)
+{
+    e->resolved_as_former_at = FOREVER;
+    history_each_post(post, t->history)
+    {
+        const struct report *r = &post->alerts[alert];
+        if (r->status == REMEMBERED_FIRING && r->episode == episode)
+            e->remembered_until = r->ends_at;
+        if (r->status == SEEN_RESOLVED && post->at >= e->surely.until &&
+            (r->has_former_start || r->episode < episode))
+            e->resolved_as_former_at = MIN(e->resolved_as_former_at, post->at);
+    }
+}
+
 static void add_uninformed(struct truth *t, size_t peer, mono_ns changed, mono_ns known)
 {
     if (known > changed + t->spread.delay + TRANSIT_TIME)
@@ -210,9 +237,7 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
         (struct period){firing.from, MAX(believed_until(t, alert, episode, expiry), contest.until)};
     e->contested = surely_contested(t, alert, episode);
     e->last_start = MAX(firing.until, contest.begun_by + TRANSIT_TIME);
-    e->may_continue = episode + 1 < p->alerts[alert].episode_count &&
-                      believed_until(t, alert, episode, expiry) >
-                          p->alerts[alert].episodes[episode + 1].firing.from;
+    find_former_numbers(t, alert, episode, e);
     add_inhibition(t, alert, e,
                    MAX(believed_until(t, alert, episode, inhibition_expiry), contest.until));
 

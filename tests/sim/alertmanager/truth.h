@@ -12,9 +12,10 @@ struct bounds {
 
 struct truth_episode {
     struct period surely, possibly;
-    struct period contested; // it surely fires again, because a sender contradicts its resolution
-    mono_ns last_start;      // until then it may fire again after a resolved notification
-    bool may_continue; // a peer may miss its resolution, and take the next episode for this one
+    struct period contested;  // it surely fires again, because a sender contradicts its resolution
+    mono_ns last_start;       // until then it may fire again after a resolved notification
+    mono_ns remembered_until; // by a replica, whose copy extends later episodes with this number
+    mono_ns resolved_as_former_at; // by a replica, with an earlier episode's number; or FOREVER
 };
 
 struct truth_alert {
