@@ -37,10 +37,13 @@ static bool is_outdated_firing(const struct ledger_episode *e, const struct noti
     return is_same_episode && e->at > a->updated_at;
 }
 
-// A peer has notified a later episode since this copy of the alert resolved.
+// A later episode has been notified since this copy of the alert resolved. A posted resolution
+// ends every episode that began before its endsAt, whichever startsAt it has.
 static bool is_outdated_resolution(const struct ledger_episode *e, const struct notify_alert *a)
 {
-    return e->starts_at > a->starts_at.t && e->at > a->changed_at;
+    bool is_posted = a->evidence == EVIDENCE_OBSERVED && a->ends_at.t < a->updated_at;
+    return e->starts_at > a->starts_at.t && e->at > a->changed_at &&
+           !(is_posted && a->ends_at.t > e->starts_at);
 }
 
 static void owe_firing(struct ledger_episode *e, const struct notify_alert *a, time_ns now)
@@ -217,6 +220,18 @@ static void firing_delivered(struct ledger_episode *e, const struct notify_alert
     }
 }
 
+static void resolved_delivered(struct ledger_episode *e, const struct notify_alert *a,
+                               time_ns planned_at)
+{
+    if (e->state != EPISODE_SENT || e->at <= planned_at) {
+        enter(e, EPISODE_CLOSED, a, planned_at);
+        return;
+    }
+    // A peer has sent "firing" meanwhile, and our request may have arrived after it.
+    e->state = EPISODE_OPEN;
+    e->origin = ORIGIN_RELISTED;
+}
+
 void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, time_ns planned_at)
 {
     switch (a->role) {
@@ -232,8 +247,8 @@ void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, t
     case ROLE_RESOLVED:
         if (episode_owes_firing(e))
             e->may_be_open = false;
-        else if (e->state != EPISODE_SENT || e->at <= planned_at)
-            enter(e, EPISODE_CLOSED, a, planned_at);
+        else
+            resolved_delivered(e, a, planned_at);
         return;
     case ROLE_MUTED:
         if (e->state == EPISODE_SENT && e->at <= planned_at) {

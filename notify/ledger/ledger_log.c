@@ -77,6 +77,16 @@ struct merge {
     bool *is_mentioned; // for each episode that the record had
 };
 
+// Across a partition, this peer may have sent "firing" after the writer's "resolved". The writer's
+// later notification shows that the order is not merely that of a clock that is behind.
+static bool is_closed_too_early(const struct merge *m, const struct ledger_episode *logged,
+                                const struct ledger_episode *e)
+{
+    return logged->state == EPISODE_CLOSED &&
+           (e->state == EPISODE_SENT || e->state == EPISODE_RESOLVING) &&
+           logged->starts_at <= e->starts_at && logged->at < e->at && e->at < m->sent_at;
+}
+
 static void merge_episode(struct merge *m, struct ledger_episode logged)
 {
     const struct ledger_record *r = m->edit.record;
@@ -85,7 +95,7 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
         m->is_mentioned[e - r->episodes] = true;
     logged.at = MIN(logged.at, m->now);
     logged.seen_s = MIN(logged.seen_s, ledger_seconds(m->now));
-    if (episode_logged_state(&logged) == logged.state)
+    if (episode_logged_state(&logged) == logged.state && !is_closed_too_early(m, &logged, e))
         episode_merge(e, logged);
 }
 

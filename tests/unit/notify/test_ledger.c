@@ -205,6 +205,9 @@ static const struct {
     {UNWANTED, "+a =a swap =a -a =a +a =a swap ok swap merge =a"},
     {UNWANTED, "+a +b =ab ok swap merge swap -a = +a swap merge =ab"},
     {WANTED, "+a =a ok swap merge /a +b =b ok swap merge *a /b ="},
+    // The destination may have got two peers' notifications in either order.
+    {WANTED, "+a =a ok -a =A swap +a =a ok swap merge ok =a"},
+    {WANTED, "+a =a ok -a =A ok swap *a =a ok swap /a +b =b ok swap merge -a =Ab"},
 };
 
 static void scripts_hold(UNUSED void **state)
@@ -242,6 +245,19 @@ static void an_outdated_copy_does_not_overrule_a_peer(UNUSED void **state)
     play(&r, "swap merge = swap +a =a ok");
     r.alerts[0] = resolved;
     play(&r, "swap merge = -a =A");
+    rig_done(&r);
+}
+
+static void a_resolution_with_an_earlier_start_closes_the_episode(UNUSED void **state)
+{
+    struct rig r;
+    rig_init(&r);
+    play(&r, "+a =a ok -a");
+    struct notify_alert *a = &r.alerts[0]; // as a peer's sender resolved it during our request
+    a->starts_at.t -= DUR_MINUTES(1);
+    a->changed_at = a->updated_at = r.fake.now - DUR_MS(2500);
+    a->ends_at.t = a->updated_at - DUR_MS(1);
+    play(&r, "=A");
     rig_done(&r);
 }
 
@@ -314,6 +330,7 @@ int test_ledger(void)
         cmocka_unit_test(scripts_hold),
         cmocka_unit_test(an_old_backlog_is_given_up_and_counted),
         cmocka_unit_test(an_outdated_copy_does_not_overrule_a_peer),
+        cmocka_unit_test(a_resolution_with_an_earlier_start_closes_the_episode),
         cmocka_unit_test(peers_share_a_key_and_news_get_another),
         cmocka_unit_test(an_unknown_tag_counts_by_position_in_a_receiver_of_equal_size),
         cmocka_unit_test(an_entry_without_episodes_covers_the_current_one),
