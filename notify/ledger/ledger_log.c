@@ -7,6 +7,8 @@
 #define MUTED_MEMO  S("tocsin_muted")
 #define HASH_DIGITS 16
 
+#define PLAN_TO_REQUEST_MAX DUR_SECONDS(1) // of one notification, unless it waits for a connection
+
 struct incoming {
     const struct notify_log_entry *entry;
     uint32_t idx;
@@ -84,7 +86,8 @@ static bool is_closed_too_early(const struct merge *m, const struct ledger_episo
 {
     return logged->state == EPISODE_CLOSED &&
            (e->state == EPISODE_SENT || e->state == EPISODE_RESOLVING) &&
-           logged->starts_at <= e->starts_at && logged->at < e->at && e->at < m->sent_at;
+           logged->starts_at <= e->starts_at && logged->at < e->at && e->at < m->sent_at &&
+           sub_saturated(m->sent_at, logged->at) > PLAN_TO_REQUEST_MAX;
 }
 
 static void merge_episode(struct merge *m, struct ledger_episode logged)
