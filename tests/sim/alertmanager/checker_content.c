@@ -120,12 +120,8 @@ static bool is_closed(const struct request *r, size_t alert, size_t episode)
 static void check_firing(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
-    size_t episode = r->n->alerts[alert].episode;
     const struct truth_alert *a = &in->truth->alerts[alert];
-    bool is_remembered = r->composed.from < a->episodes[episode].remembered_until;
-    while (is_remembered && episode + 1 < a->episode_count &&
-           a->episodes[episode + 1].possibly.from < r->n->at)
-        episode++;
+    size_t episode = truth_episode_meant(a, r->n->alerts[alert].episode, r->composed);
     struct period fired = a->episodes[episode].possibly;
     if (is_closed(r, alert, episode) || !period_overlaps(fired, r->composed))
         check_backlog(r, alert, fired);

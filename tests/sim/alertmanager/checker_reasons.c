@@ -29,12 +29,19 @@ static bool contains(const struct notification *whole, const struct notification
 
 // ---- news --------------------------------------------------------------------------------------
 
+static size_t episode_meant(const struct inbox *in, const struct notification *n, size_t alert)
+{
+    return truth_episode_meant(&in->truth->alerts[alert], n->alerts[alert].episode,
+                               (struct period){n->at, n->at});
+}
+
 // An alert is news again after a notification without it.
 static bool is_firing_news(const struct inbox *in, const struct notification *previous,
                            const struct notification *n, size_t alert)
 {
     if (!previous || previous->alerts[alert].status != AS_FIRING ||
-        previous->alerts[alert].episode != n->alerts[alert].episode)
+        previous->alerts[alert].episode != n->alerts[alert].episode ||
+        episode_meant(in, previous, alert) != episode_meant(in, n, alert))
         return true;
     const struct inbox_alert *a = &in->alerts[alert];
     struct period between = {previous->at, n->at};

@@ -17,6 +17,15 @@ bool truth_surely_fires(const struct truth_episode *e, struct period p)
            (e->contested.from <= p.from && p.until < e->contested.until);
 }
 
+size_t truth_episode_meant(const struct truth_alert *a, size_t number, struct period p)
+{
+    size_t episode = number;
+    while (p.from < a->episodes[number].remembered_until && episode + 1 < a->episode_count &&
+           a->episodes[episode + 1].possibly.from < p.until)
+        episode++;
+    return episode;
+}
+
 bool truth_may_fire_again(const struct truth *t, size_t alert, size_t episode, struct period p)
 {
     const struct truth_episode *e = &t->alerts[alert].episodes[episode];

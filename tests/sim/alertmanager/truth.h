@@ -41,6 +41,9 @@ void bounds_add(struct bounds *b, struct period p, dur_ns margin);
 // Whether the episode surely fires throughout p.
 bool truth_surely_fires(const struct truth_episode *e, struct period p);
 
+// The episode that a firing alert with this number stands for, if it was read within p.
+size_t truth_episode_meant(const struct truth_alert *a, size_t number, struct period p);
+
 // Whether the episode may fire anew within p, after it was resolved and contested, or had expired
 // at a peer. By G2 that is news.
 bool truth_may_fire_again(const struct truth *t, size_t alert, size_t episode, struct period p);
