@@ -106,7 +106,7 @@ struct ledger_record *ledger_open(struct ledger *l, str group_key, const struct 
         }
         r = r ? r : ledger_add(l, &key, in->destination);
         r->key.idx = in->idx;
-        r->is_log_stale = ledger_is_open(r);
+        r->is_log_stale = r->count > 0; // another record may overwrite its former entry
     }
     r->kind_count = in->kind_count;
     return r;

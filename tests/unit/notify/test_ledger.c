@@ -291,6 +291,18 @@ static void an_unknown_tag_counts_by_position_in_a_receiver_of_equal_size(UNUSED
     rig_done(&r);
 }
 
+static void a_closed_record_is_logged_at_its_new_position(UNUSED void **state)
+{
+    struct rig r;
+    rig_init(&r);
+    play(&r, "+a =a ok -a =A ok");
+    r.integration.idx++;
+    ledger_open(&r.peers[0].ledger, r.group.group_key, &r.integration);
+    play(&r, "=");
+    assert_true(ledger_entry_is_amendment(&r.peers[0].entry));
+    rig_done(&r);
+}
+
 static void an_entry_without_episodes_covers_the_current_one(UNUSED void **state)
 {
     struct rig r;
@@ -333,6 +345,7 @@ int test_ledger(void)
         cmocka_unit_test(a_resolution_with_an_earlier_start_closes_the_episode),
         cmocka_unit_test(peers_share_a_key_and_news_get_another),
         cmocka_unit_test(an_unknown_tag_counts_by_position_in_a_receiver_of_equal_size),
+        cmocka_unit_test(a_closed_record_is_logged_at_its_new_position),
         cmocka_unit_test(an_entry_without_episodes_covers_the_current_one),
         cmocka_unit_test(a_shortened_message_keeps_its_news_and_its_status),
     };
