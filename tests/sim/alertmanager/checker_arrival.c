@@ -130,6 +130,17 @@ static mono_ns resolved_arrived(const struct inbox *in, size_t index, size_t ale
     return FOREVER;
 }
 
+// A peer that is cut off may let the episode expire before its end.
+static mono_ns earliest_end(const struct truth_alert *a, size_t episode)
+{
+    mono_ns until = a->episodes[episode].surely.until, earliest = until;
+    for (size_t peer = 0; peer < PLAN_PEERS_MAX; peer++) {
+        const struct period *cut_off = periods_find(&a->may_expire[peer], until - 1);
+        earliest = MIN(earliest, cut_off ? cut_off->from : until);
+    }
+    return earliest;
+}
+
 // The resolution is due in the first gap that lasts until the deadline.
 static void check_resolved(struct checker *c, const struct inbox *in, size_t index, size_t alert)
 {
@@ -145,7 +156,7 @@ static void check_resolved(struct checker *c, const struct inbox *in, size_t ind
                         : MAX(flush, n->answered_at) + plan_peer_wait(in->truth->plan);
         mono_ns due =
             first_due(in, is_backlog ? 1U << n->peer : peers_that_know(in, n), gap, flush);
-        struct period pending = {a->episodes[e].surely.until, MIN(due, gap.until)};
+        struct period pending = {earliest_end(a, e), MIN(due, gap.until)};
         if (!in->webhook->send_resolved_when_muted &&
             periods_overlap(&in->alerts[alert].muted.possibly, pending))
             return;
