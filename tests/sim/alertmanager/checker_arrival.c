@@ -60,7 +60,8 @@ static bool is_flushed_everywhere(const struct inbox *in, struct period state)
 }
 
 // A later episode stands for this one in a backlog. An earlier one does if no flush had to see the
-// gap between them and the destination did not get it as resolved.
+// gap between them and the destination did not get it as resolved. The other side of a partition
+// cannot know of that "resolved": check_firing_again has the deadline then.
 static mono_ns firing_arrived(const struct inbox *in, size_t alert, size_t episode)
 {
     const struct truth_alert *a = &in->truth->alerts[alert];
@@ -77,7 +78,8 @@ static mono_ns firing_arrived(const struct inbox *in, size_t alert, size_t episo
             (m->episode >= oldest || n->at > a->episodes[oldest].possibly.from))
             arrived = MIN(arrived, n->at);
         if (m->status == AS_RESOLVED && m->episode < episode &&
-            n->at < a->episodes[episode].resolved_as_former_at)
+            n->at < a->episodes[episode].resolved_as_former_at &&
+            !(oldest < episode && excuse_partitioned_until(in, n) > 0))
             arrived = FOREVER;
     }
     return arrived;
@@ -197,24 +199,34 @@ static mono_ns firing_again_arrived(const struct inbox *in, size_t index, size_t
     return FOREVER;
 }
 
-// An episode that expired at a peer that was cut off, or that is contested, is notified again.
+static void expect_firing_again(struct checker *c, const struct inbox *in, size_t index,
+                                size_t alert, size_t episode, struct period state)
+{
+    mono_ns due = first_due(in, UINT32_MAX, state, due_regular_flush(in, state.from));
+    struct period pending = {in->accepted[index]->at, due};
+    if (due < state.until && periods_cover(&in->alerts[alert].notifiable.surely, pending))
+        expect(c, in,
+               (struct expectation){"firing", alert, episode, due,
+                                    firing_again_arrived(in, index, alert)});
+}
+
+// An alert that fires when the peers have learned of its "resolved" is notified again: it had
+// expired at a peer that was cut off, is contested, or has started anew beyond a partition.
 static void check_firing_again(struct checker *c, const struct inbox *in, size_t index,
                                size_t alert)
 {
     const struct notification *n = in->accepted[index];
-    size_t episode = n->alerts[alert].episode;
-    const struct truth_episode *e = &in->truth->alerts[alert].episodes[episode];
-    struct period state = n->at < e->surely.until ? e->surely : e->contested;
-    state.from = MAX(state.from, n->answered_at);
+    const struct truth_alert *a = &in->truth->alerts[alert];
     const struct period *cut_off = periods_find(&in->truth->uninformed[n->peer], n->at);
-    if (cut_off)
-        state.from = MAX(state.from, cut_off->until);
-    mono_ns due = first_due(in, UINT32_MAX, state, due_regular_flush(in, state.from));
-    if (due < state.until &&
-        periods_cover(&in->alerts[alert].notifiable.surely, (struct period){n->at, due}))
-        expect(c, in,
-               (struct expectation){"firing", alert, episode, due,
-                                    firing_again_arrived(in, index, alert)});
+    mono_ns rejoined = excuse_partitioned_until(in, n);
+    mono_ns from = MAX(MAX(n->answered_at, rejoined), cut_off ? cut_off->until : 0);
+    size_t episode = n->alerts[alert].episode;
+    while (episode + 1 < a->episode_count && a->episodes[episode + 1].surely.from < rejoined)
+        episode++;
+    const struct truth_episode *e = &a->episodes[episode];
+    struct period state = n->at < e->surely.until ? e->surely : e->contested;
+    state.from = MAX(state.from, from);
+    expect_firing_again(c, in, index, alert, episode, state);
 }
 
 void checker_check_arrival(struct checker *c, const struct inbox *in)

@@ -92,10 +92,11 @@ static bool is_surely_muted(const struct request *r, size_t alert)
 }
 
 // An episode that has resolved is listed as firing only while the destination is owed it.
-static void check_backlog(const struct request *r, size_t alert, struct period fired)
+static void check_backlog(const struct request *r, size_t alert, size_t episode)
 {
     const struct inbox *in = r->inbox;
-    if (inbox_got_firing(in, r->n, alert, r->n->alerts[alert].episode) && !excuse_find(in, r->n))
+    struct period fired = in->truth->alerts[alert].episodes[episode].possibly;
+    if (inbox_got_firing(in, r->n, alert, episode) && !excuse_find(in, r->n))
         report(r, "false-firing", alert, "has resolved, and was notified as firing before");
     else if (is_surely_silenced(r, alert))
         report(r, "muted", alert, "is in a backlog despite a silence");
@@ -122,10 +123,12 @@ static void check_firing(const struct request *r, size_t alert)
     const struct inbox *in = r->inbox;
     const struct truth_alert *a = &in->truth->alerts[alert];
     size_t episode = truth_episode_meant(a, r->n->alerts[alert].episode, r->composed);
-    struct period fired = a->episodes[episode].possibly;
-    if (is_closed(r, alert, episode) || !period_overlaps(fired, r->composed))
-        check_backlog(r, alert, fired);
-    else if (is_surely_muted(r, alert))
+    const struct truth_episode *e = &a->episodes[episode];
+    bool is_over = is_closed(r, alert, episode) || !period_overlaps(e->possibly, r->composed);
+    bool is_muted = is_surely_muted(r, alert), may_be_over = r->n->at >= e->surely.until;
+    if (is_over || (is_muted && may_be_over))
+        check_backlog(r, alert, episode);
+    else if (is_muted)
         report(r, "muted", alert, "is listed as firing while it is muted");
 }
 

@@ -82,6 +82,18 @@ static bool is_unannounced(const struct inbox *in, const struct notification *ea
            (mask_has(f->peers, earlier->peer) || mask_has(f->peers, n->peer));
 }
 
+// Peers wait only so long for a request that hangs. Its retry may then be open beside theirs.
+static bool has_stopped_waiting(const struct inbox *in, const struct notification *earlier,
+                                const struct notification *n)
+{
+    if (earlier->peer == n->peer || !period_has(in_flight(in, earlier), n->at))
+        return false;
+    const struct notification *before = NULL;
+    for (size_t i = 0; in->requests[i] != earlier; i++)
+        before = in->requests[i];
+    return before && before->peer == earlier->peer && before->response == GOT_NOTHING;
+}
+
 static const char *excuse_by(const struct inbox *in, const struct notification *earlier,
                              const struct notification *n)
 {
@@ -91,6 +103,8 @@ static const char *excuse_by(const struct inbox *in, const struct notification *
         return "the peers had different configurations";
     if (was_concurrent(in, earlier, n->at))
         return "two peers had requests open at once";
+    if (has_stopped_waiting(in, earlier, n))
+        return "a response took longer than the peers wait";
     if (is_unannounced(in, earlier, n))
         return "a peer does not announce its requests";
     return NULL;
@@ -158,6 +172,12 @@ bool excuse_is_log_misdated(const struct inbox *in, const struct notification *n
         }
     }
     return false;
+}
+
+mono_ns excuse_partitioned_until(const struct inbox *in, const struct notification *n)
+{
+    const struct fault *f = find_fault(in, FAULT_PARTITION, n);
+    return f ? f->period.until + REJOIN_TIME : 0;
 }
 
 bool excuse_is_log_in_doubt(const struct inbox *in, const struct notification *n)

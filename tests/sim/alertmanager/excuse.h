@@ -17,5 +17,8 @@ bool excuse_is_log_misdated(const struct inbox *in, const struct notification *n
 // whether the requests of others overtook that one, and sends the state again.
 bool excuse_follows_late_response(const struct inbox *in, const struct notification *n);
 
+// Until when a partition may keep the log entry of n from some peer, or 0.
+mono_ns excuse_partitioned_until(const struct inbox *in, const struct notification *n);
+
 // Whether a fault may have kept the log entry of n from some peer.
 bool excuse_is_log_in_doubt(const struct inbox *in, const struct notification *n);

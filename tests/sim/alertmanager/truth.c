@@ -20,9 +20,12 @@ bool truth_surely_fires(const struct truth_episode *e, struct period p)
 size_t truth_episode_meant(const struct truth_alert *a, size_t number, struct period p)
 {
     size_t episode = number;
-    while (p.from < a->episodes[number].remembered_until && episode + 1 < a->episode_count &&
-           a->episodes[episode + 1].possibly.from < p.until)
-        episode++;
+    bool is_remembered = p.from < a->episodes[number].remembered_until;
+    for (size_t later = number + 1; later < a->episode_count; later++) {
+        const struct truth_episode *e = &a->episodes[later];
+        if ((is_remembered ? e->possibly.from : e->resolved_as_former_at) < p.until)
+            episode = later;
+    }
     return episode;
 }
 
