@@ -71,6 +71,25 @@ static void drop_all_if(const struct pipeline *p, gate_fn *is_closed, struct not
         count_dropped(alerts, muted, reason, suppressed);
 }
 
+// A silence cancels what is owed about a resolved alert, which other muting only postpones. False:
+// the slice is over.
+static bool find_silenced_resolved(const struct notify_muters *m, struct notify_group *group,
+                                   struct notify_alerts *alerts, struct mute_progress *at,
+                                   struct slice *slice)
+{
+    for (; m->is_silenced && at->next < alerts->muted_count; at->next++) {
+        struct notify_alert *a = &alerts->muted[at->next];
+        if (!a->is_resolved)
+            continue;
+        if (!slice_goes_on(slice))
+            return false;
+        if (m->is_silenced(m->owner, group, a->labels))
+            a->mute = MUTE_SILENCED;
+    }
+    at->next = 0;
+    return true;
+}
+
 bool mute_alerts(const struct pipeline *p, struct notify_group *group, time_ns now,
                  struct notify_alerts *alerts, struct mute_progress *at, uint64_t *suppressed)
 {
@@ -86,5 +105,8 @@ bool mute_alerts(const struct pipeline *p, struct notify_group *group, time_ns n
         drop_all_if(p, m->is_time_muted, group, now, alerts, at, SUPPRESSED_MUTE_INTERVAL,
                     suppressed);
     }
+    if (!at->are_resolved_done && !find_silenced_resolved(m, group, alerts, at, &slice))
+        return false;
+    at->are_resolved_done = true;
     return drop_muted(p, m->is_silenced, group, alerts, at, &slice, SUPPRESSED_SILENCE, suppressed);
 }

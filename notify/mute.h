@@ -9,7 +9,7 @@
 // How far muting has come; zeroed before the first slice.
 struct mute_progress {
     size_t next, kept; // of the alerts, in the pass under way
-    bool is_inhibition_done;
+    bool is_inhibition_done, are_resolved_done;
     const struct span *parent; // of the spans of the stages
     struct span *span;         // of the pass under way; a caller that gives up ends it
 };

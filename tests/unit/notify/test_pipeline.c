@@ -77,6 +77,7 @@ struct rig {
     mono_ns woke_at;
     bool asks_others;  // before its turn
     uint64_t silenced; // hash; 0: none
+    bool is_time_muted;
 
     bool has_member; // another one that knows claims: "am-1"
     struct claims claims, members_claims;
@@ -178,6 +179,11 @@ static void log_forget(struct notify_log_write *w)
     assert_true(w->is_open);
     w->is_open = false;
     w->is_forgotten = true;
+}
+
+static bool is_time_muted(void *owner, UNUSED struct notify_group *g, UNUSED time_ns now)
+{
+    return ((const struct rig *)owner)->is_time_muted;
 }
 
 static bool is_silenced(void *owner, struct notify_group *g, const struct labels *labels)
@@ -349,7 +355,7 @@ static struct rig *rig_new(void)
                                                      DUR_HOURS(120)});
     r->pipeline = pipeline_new(&(struct pipeline_options){
         .env = &r->fake.env,
-        .muters = {.owner = r, .is_silenced = is_silenced},
+        .muters = {.owner = r, .is_silenced = is_silenced, .is_time_muted = is_time_muted},
         .cluster = {.owner = r,
                     .is_settled = is_settled,
                     .wait_settled = wait_settled,
@@ -1362,6 +1368,24 @@ static void an_end_is_not_owed_to_who_was_never_told(void **state)
     rig_free(r);
 }
 
+static void a_silence_cancels_a_backlog_during_a_time_interval(UNUSED void **state)
+{
+    struct rig *r = rig_new();
+    r->position = 1;
+    set_alert(r, 1, false);
+    flush_to(r, 1);
+    set_alert(r, 1, true);
+    r->silenced = 1;
+    r->is_time_muted = true;
+    fake_env_advance(&r->fake, PEER_TIMEOUT);
+    r->silenced = 0;
+    r->is_time_muted = false;
+    flush_to(r, 1);
+    fake_env_advance(&r->fake, PEER_TIMEOUT);
+    assert_int_equal(r->attempt_count, 0);
+    rig_free(r);
+}
+
 static void a_silence_that_comes_during_the_wait_counts(void **state)
 {
     (void)state;
@@ -1775,6 +1799,7 @@ int test_pipeline(void)
         cmocka_unit_test(muted_alerts_are_not_told_and_counted_once),
         cmocka_unit_test(the_end_of_what_was_told_is_heard_although_muted),
         cmocka_unit_test(an_end_is_not_owed_to_who_was_never_told),
+        cmocka_unit_test(a_silence_cancels_a_backlog_during_a_time_interval),
         cmocka_unit_test(a_silence_that_comes_during_the_wait_counts),
         cmocka_unit_test(failures_are_repeated_until_the_deadline),
         cmocka_unit_test(a_peer_that_succeeds_ends_the_retries),
