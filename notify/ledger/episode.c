@@ -122,6 +122,8 @@ static void observe_resolved(struct ledger_episode *e, const struct notify_alert
         return;
     case EPISODE_NONE:
     case EPISODE_UNSENT:
+        if (a->evidence == EVIDENCE_UNCONFIRMED)
+            return;
         e->state = EPISODE_UNSENT;
         e->starts_at = a->starts_at.t;
         break;

@@ -45,6 +45,7 @@ struct ledger_record {
     bool has_intent;     // requests are under way: after a crash, what is owed may have arrived
 
     // Not stored.
+    bool is_last_own;        // this process sent `last`
     bool is_log_stale;       // the log entry shows an alert that has finished, or has moved
     uint32_t refs;           // a record in use is not collected
     struct list unsaved;     // in ledger.unsaved

@@ -90,6 +90,15 @@ static bool is_closed_too_early(const struct merge *m, const struct ledger_episo
            sub_saturated(m->sent_at, logged->at) > PLAN_TO_REQUEST_MAX;
 }
 
+// The sides of a partition flush at the same moments, so their requests arrive in either order.
+static bool has_crossed_ours(const struct merge *m, const struct ledger_episode *logged,
+                             const struct ledger_episode *e)
+{
+    return logged->state == EPISODE_CLOSED && e->state == EPISODE_SENT &&
+           m->edit.record->is_last_own && logged->starts_at <= e->starts_at &&
+           sub_saturated(logged->at, e->at) / PLAN_TO_REQUEST_MAX == 0;
+}
+
 static void merge_episode(struct merge *m, struct ledger_episode logged)
 {
     const struct ledger_record *r = m->edit.record;
@@ -98,7 +107,9 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
         m->is_mentioned[e - r->episodes] = true;
     logged.at = MIN(logged.at, m->now);
     logged.seen_s = MIN(logged.seen_s, ledger_seconds(m->now));
-    if (episode_logged_state(&logged) == logged.state && !is_closed_too_early(m, &logged, e))
+    if (has_crossed_ours(m, &logged, e))
+        e->at = MAX(e->at, logged.at + 1); // so the writer's later entries do not close it either
+    else if (episode_logged_state(&logged) == logged.state && !is_closed_too_early(m, &logged, e))
         episode_merge(e, logged);
 }
 
@@ -176,6 +187,7 @@ static void merge_entry(struct ledger_record *r, struct incoming *in)
     r->last = (struct ledger_notification){version, m.sent_at,
                                            sub_saturated(last.flush_phase, clock_ahead)};
     r->is_firing = in->entry->firing_count > 0;
+    r->is_last_own = false;
 }
 
 struct ledger_record *ledger_merge(struct ledger *l, const struct notify_log_key *key,

@@ -221,6 +221,7 @@ void plan_delivered(const struct plan_input *in, const struct plan *plan,
     r->last.sent_at = MAX(r->last.sent_at, plan->sent_at);
     r->is_firing = plan_firing_count(plan) > 0;
     r->last.flush_phase = in->group->flush_phase;
+    r->is_last_own = true;
 }
 
 void plan_unanswered(const struct plan_input *in, const struct plan *plan,

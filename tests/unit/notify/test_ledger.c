@@ -197,6 +197,7 @@ static const struct {
     {WANTED, "+a ?a = +b =b"},
     {WANTED, "+a =a ok ?a hour hour hour hour = +b =ab"},
     {WANTED, "+a =a ?a =a"},
+    {WANTED, "+a -a ?a = +b =b"},
     {WANTED, "+a =a -a =a +a ?a =a ok *a ="},
     // Peers.
     {WANTED, "+a =a swap =a ok swap merge ="},
@@ -258,6 +259,17 @@ static void a_resolution_with_an_earlier_start_closes_the_episode(UNUSED void **
     a->changed_at = a->updated_at = r.fake.now - DUR_MS(2500);
     a->ends_at.t = a->updated_at - DUR_MS(1);
     play(&r, "=A");
+    rig_done(&r);
+}
+
+static void requests_of_one_moment_leave_the_episode_open(UNUSED void **state)
+{
+    struct rig r;
+    rig_init(&r);
+    play(&r, "+a =a ok swap merge hour hour hour hour hour =a");
+    r.alerts[0].is_resolved = true; // at the first peer, within the same second
+    check_str(flush(&r, &r.peers[0]), S("A"));
+    play(&r, "swap ok swap ok swap merge =A");
     rig_done(&r);
 }
 
@@ -343,6 +355,7 @@ int test_ledger(void)
         cmocka_unit_test(an_old_backlog_is_given_up_and_counted),
         cmocka_unit_test(an_outdated_copy_does_not_overrule_a_peer),
         cmocka_unit_test(a_resolution_with_an_earlier_start_closes_the_episode),
+        cmocka_unit_test(requests_of_one_moment_leave_the_episode_open),
         cmocka_unit_test(peers_share_a_key_and_news_get_another),
         cmocka_unit_test(an_unknown_tag_counts_by_position_in_a_receiver_of_equal_size),
         cmocka_unit_test(a_closed_record_is_logged_at_its_new_position),
