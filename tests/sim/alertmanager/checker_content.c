@@ -4,7 +4,6 @@
 #include "tests/sim/alertmanager/excuse.h"
 
 #define CONNECT_TIMEOUT DUR_SECONDS(30)
-#define DISK_TIMEOUT    DUR_SECONDS(5)
 
 struct request {
     struct checker *checker;

@@ -4,7 +4,6 @@
 #define SLACK           DUR_SECONDS(1)
 #define SETTLE_TIME     DUR_SECONDS(15) // a peer that starts waits for the cluster
 #define TAKEOVER_TIME   DUR_SECONDS(10) // peers wait in vain for one that does not answer
-#define DISK_TIMEOUT    DUR_SECONDS(5)
 #define REQUEST_TIMEOUT DUR_SECONDS(60) // also how long peers wait for another one's request
 #define BACKOFF_MAX     DUR_SECONDS(90)
 

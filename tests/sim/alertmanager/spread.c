@@ -22,6 +22,17 @@ static bool surely_gets(const struct spread *s, const struct post *post, size_t 
     return true;
 }
 
+// vmalert makes one request at a time, and the one before may wait for a disk that hangs.
+static mono_ns accepted_at(const struct spread *s, const struct post *post, size_t peer)
+{
+    history_each_fault (f, s->history) {
+        if (f->kind == FAULT_DISK_HANGS && plan_has(s->plan, WITH_VMALERT) &&
+            mask_has(f->peers, peer) && period_has(f->period, post->at))
+            return post->at + DISK_TIMEOUT + 2 * TRANSIT_TIME;
+    }
+    return post->at + TRANSIT_TIME;
+}
+
 static bool implies(const struct report *r, struct fact fact)
 {
     if (r->status != SEEN_FIRING && r->status != SEEN_RESOLVED)
@@ -75,8 +86,8 @@ mono_ns spread_known_at(const struct spread *s, struct fact fact, size_t peer, m
     {
         if (post->at < since || post->at > known || !implies(&post->alerts[fact.alert], fact))
             continue;
-        mono_ns accepted = post->at + TRANSIT_TIME;
         for (size_t i = 0; i < s->plan->peer_count; i++) {
+            mono_ns accepted = accepted_at(s, post, i);
             if (surely_gets(s, post, i))
                 known = MIN(known, i == peer ? accepted : relayed_at(s, fact, i, peer, accepted));
         }

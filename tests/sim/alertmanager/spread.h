@@ -9,6 +9,7 @@
 #define TRANSIT_TIME  DUR_MS(250)     // of a post or a request, with its writes to the disk
 #define CATCH_UP_TIME DUR_SECONDS(5)  // from a restart, pause or rollout until alerts are exchanged
 #define REJOIN_TIME   DUR_SECONDS(30) // the same from the end of a partition
+#define DISK_TIMEOUT  DUR_SECONDS(5)  // a peer waits for a disk that hangs
 
 struct fact { // the start or the resolution of an episode; a later fact about the alert implies it
     size_t alert, episode;
