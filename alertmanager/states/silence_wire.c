@@ -6,6 +6,7 @@
 #include "base/core/utf8.h"
 #include "base/text/pb.h"
 
+#define TEXT_PREFIX_BYTES  ((size_t)32)
 #define STORED_BLOCK_BYTES 512 // most silences are this small
 
 // ---- validity of texts --------------------------------------------------------------------------
@@ -159,10 +160,13 @@ static void sets_read(struct silence_stored *s, const Silencepb__Silence *in)
     }
 }
 
-// The text where it stands in our record: protobuf-c's copies go with the scratch arena.
+// The text where it stands in our record: protobuf-c's copies go with the scratch arena. The search
+// for a long text is slow to set up, and the first place with its beginning is usually right.
 static str text_in_record(const struct silence_stored *s, str text)
 {
-    size_t at = str_find_str(s->record, text);
+    size_t at = str_find_str(s->record, str_slice(text, 0, MIN(text.n, TEXT_PREFIX_BYTES)));
+    if (!str_starts(str_skip(s->record, at), text))
+        at = str_find_str(s->record, text);
     assert(at != STR_NONE);
     return str_slice(s->record, at, at + text.n);
 }

@@ -2,6 +2,7 @@
 """alertmanager's rows. Work is counted at the server or at the stub, not where it is offered."""
 
 import statistics
+import subprocess
 import time
 from collections.abc import Callable, Sequence
 
@@ -178,6 +179,12 @@ def flush(t: Trial) -> None:
     t.add_turns(am.address)
 
 
+def replicates_alerts(t: Trial) -> bool:
+    """Neither upstream nor a baseline from an earlier release does."""
+    done = subprocess.run([alertmanager(t, sites.config(), "help").argv[0], "--help"], capture_output=True, text=True)
+    return "cluster.replicate-alerts" in done.stdout + done.stderr
+
+
 def cluster_of_three(t: Trial, config: str, names: str = "abc", flags: Sequence[str] = ()) -> list[Alertmanager]:
     sender, *_ = members = [alertmanager(t, config, name, True) for name in names]
     for am in members:
@@ -196,7 +203,8 @@ def entries_merged(members: list[Alertmanager]) -> float:
 def storm(t: Trial) -> None:
     """One of three members tells 10,000 groups: from its first message until the others have all entries."""
     hook = Stub(t.world)
-    sender, *others = members = cluster_of_three(t, sites.config(hook, "group", wait=3))
+    flags = ["--no-cluster.replicate-alerts"] * replicates_alerts(t)  # the others get only the log entries
+    sender, *others = members = cluster_of_three(t, sites.config(hook, "group", wait=3), flags=flags)
     sites.post(sender, 10_000, groups=10_000, age=1)
     wait_for("the first message", hook.other_requests, every=0, alive=members)
     began, merged = time.monotonic(), 0.0

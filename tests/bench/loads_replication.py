@@ -3,25 +3,18 @@
 
 import random
 import statistics
-import subprocess
 import time
 
 import harness
 import sites
 from harness import Alertmanager, wait_for
-from loads_alertmanager import alertmanager, cluster_of_three, expect, listed, wait_rest
+from loads_alertmanager import alertmanager, cluster_of_three, expect, listed, replicates_alerts, wait_rest
 from measuring import Trial, cpu_seconds, load, run_tool
 
 ALERTS = 100_000
 SILENCES = 10_000
 LATENCY_SAMPLES = 300
 RESEND_ROUNDS = 8
-
-
-def replicates_alerts(t: Trial) -> bool:
-    """A baseline may be a release that does not."""
-    done = subprocess.run([t.world.program("alertmanager"), "--help"], capture_output=True, text=True)
-    return "cluster.replicate-alerts" in done.stdout + done.stderr
 
 
 def wait_count(peers: list[Alertmanager], metric: str, count: int) -> None:
@@ -111,9 +104,9 @@ def large_silences(t: Trial) -> None:
     for am in peers:
         sites.post(am, ALERTS)
     wait_all_rest(peers)
-    began = time.monotonic()
-    run_tool(t.world, "load", "silence", first.address, "--silences", SILENCES, "--connections", 64)
+    output = run_tool(t.world, "load", "silence", first.address, "--silences", SILENCES, "--connections", 64)
     posted = time.monotonic()
+    began = posted - float(output.split()[2])  # the tool builds its requests first
     wait_count(others, "alertmanager_silences", SILENCES)
     arrived = time.monotonic()
     t.add("10,000 silences of 2 KB from the first POST until the other peers have all", "s", arrived - began, most=2)
