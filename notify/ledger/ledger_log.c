@@ -7,6 +7,8 @@
 #define MUTED_MEMO  S("tocsin_muted")
 #define HASH_DIGITS 16
 
+#define PLAN_TO_REQUEST_MAX DUR_SECONDS(1) // of one notification, unless it waits for a connection
+
 struct incoming {
     const struct notify_log_entry *entry;
     uint32_t idx;
@@ -77,6 +79,17 @@ struct merge {
     bool *is_mentioned; // for each episode that the record had
 };
 
+// Across a partition, this peer may have sent "firing" after the writer's "resolved". The writer's
+// later notification shows that the order is not merely that of a clock that is behind.
+static bool is_closed_too_early(const struct merge *m, const struct ledger_episode *logged,
+                                const struct ledger_episode *e)
+{
+    return logged->state == EPISODE_CLOSED &&
+           (e->state == EPISODE_SENT || e->state == EPISODE_RESOLVING) &&
+           logged->starts_at <= e->starts_at && logged->at < e->at && e->at < m->sent_at &&
+           sub_saturated(m->sent_at, logged->at) > PLAN_TO_REQUEST_MAX;
+}
+
 static void merge_episode(struct merge *m, struct ledger_episode logged)
 {
     const struct ledger_record *r = m->edit.record;
@@ -85,7 +98,7 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
         m->is_mentioned[e - r->episodes] = true;
     logged.at = MIN(logged.at, m->now);
     logged.seen_s = MIN(logged.seen_s, ledger_seconds(m->now));
-    if (episode_logged_state(&logged) == logged.state)
+    if (episode_logged_state(&logged) == logged.state && !is_closed_too_early(m, &logged, e))
         episode_merge(e, logged);
 }
 

@@ -12,8 +12,10 @@ struct bounds {
 
 struct truth_episode {
     struct period surely, possibly;
-    struct period contested; // it surely fires again, because a sender contradicts its resolution
-    mono_ns last_start;      // until then it may fire again after a resolved notification
+    struct period contested;  // it surely fires again, because a sender contradicts its resolution
+    mono_ns last_start;       // until then it may fire again after a resolved notification
+    mono_ns remembered_until; // by a replica, whose copy extends later episodes with this number
+    mono_ns resolved_as_former_at; // by a replica, with an earlier episode's number; or FOREVER
 };
 
 struct truth_alert {
@@ -38,6 +40,13 @@ void bounds_add(struct bounds *b, struct period p, dur_ns margin);
 
 // Whether the episode surely fires throughout p.
 bool truth_surely_fires(const struct truth_episode *e, struct period p);
+
+// The episode that a firing alert with this number stands for, if it was read within p.
+size_t truth_episode_meant(const struct truth_alert *a, size_t number, struct period p);
+
+// Whether the episode may fire anew within p, after it was resolved and contested, or had expired
+// at a peer. By G2 that is news.
+bool truth_may_fire_again(const struct truth *t, size_t alert, size_t episode, struct period p);
 
 // When the peers ran one of these versions of the configuration.
 struct bounds truth_versions_loaded(const struct truth *t, unsigned versions);

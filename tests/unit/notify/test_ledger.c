@@ -205,6 +205,9 @@ static const struct {
     {UNWANTED, "+a =a swap =a -a =a +a =a swap ok swap merge =a"},
     {UNWANTED, "+a +b =ab ok swap merge swap -a = +a swap merge =ab"},
     {WANTED, "+a =a ok swap merge /a +b =b ok swap merge *a /b ="},
+    // The destination may have got two peers' notifications in either order.
+    {WANTED, "+a =a ok -a =A swap +a =a ok swap merge ok =a"},
+    {WANTED, "+a =a ok -a =A ok swap *a =a ok swap /a +b =b ok swap merge -a =Ab"},
 };
 
 static void scripts_hold(UNUSED void **state)
@@ -245,6 +248,19 @@ static void an_outdated_copy_does_not_overrule_a_peer(UNUSED void **state)
     rig_done(&r);
 }
 
+static void a_resolution_with_an_earlier_start_closes_the_episode(UNUSED void **state)
+{
+    struct rig r;
+    rig_init(&r);
+    play(&r, "+a =a ok -a");
+    struct notify_alert *a = &r.alerts[0]; // as a peer's sender resolved it during our request
+    a->starts_at.t -= DUR_MINUTES(1);
+    a->changed_at = a->updated_at = r.fake.now - DUR_MS(2500);
+    a->ends_at.t = a->updated_at - DUR_MS(1);
+    play(&r, "=A");
+    rig_done(&r);
+}
+
 static void peers_share_a_key_and_news_get_another(UNUSED void **state)
 {
     static const char *const STEPS[] = {"+a =a swap =a", "+a =a swap =a", "+b =ab swap =ab",
@@ -272,6 +288,18 @@ static void an_unknown_tag_counts_by_position_in_a_receiver_of_equal_size(UNUSED
     play(&r, "+a =a ok swap merge = swap +b =ab ok");
     other->kind_count++;
     assert_null(ledger_merge(other->ledger, &other->key, &r.peers[0].entry));
+    rig_done(&r);
+}
+
+static void a_closed_record_is_logged_at_its_new_position(UNUSED void **state)
+{
+    struct rig r;
+    rig_init(&r);
+    play(&r, "+a =a ok -a =A ok");
+    r.integration.idx++;
+    ledger_open(&r.peers[0].ledger, r.group.group_key, &r.integration);
+    play(&r, "=");
+    assert_true(ledger_entry_is_amendment(&r.peers[0].entry));
     rig_done(&r);
 }
 
@@ -314,8 +342,10 @@ int test_ledger(void)
         cmocka_unit_test(scripts_hold),
         cmocka_unit_test(an_old_backlog_is_given_up_and_counted),
         cmocka_unit_test(an_outdated_copy_does_not_overrule_a_peer),
+        cmocka_unit_test(a_resolution_with_an_earlier_start_closes_the_episode),
         cmocka_unit_test(peers_share_a_key_and_news_get_another),
         cmocka_unit_test(an_unknown_tag_counts_by_position_in_a_receiver_of_equal_size),
+        cmocka_unit_test(a_closed_record_is_logged_at_its_new_position),
         cmocka_unit_test(an_entry_without_episodes_covers_the_current_one),
         cmocka_unit_test(a_shortened_message_keeps_its_news_and_its_status),
     };
