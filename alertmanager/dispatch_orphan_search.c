@@ -2,6 +2,7 @@
 // Finds the orphans of the ledger, their alerts and their heirs.
 #include "alertmanager/dispatch_orphans.h"
 #include "base/core/alloc.h"
+#include "notify/delivery.h"
 #include "notify/ledger/ledger_log.h"
 
 #define SEARCH_SLICE   1024           // records per iteration of the event loop
@@ -194,13 +195,13 @@ static void on_alert(void *owner, struct alert *a)
 // Closed episodes follow a renamed receiver too, or a peer's late log entry would reopen them.
 static void follow_rename(struct dispatcher *d, struct ledger_record *r)
 {
-    if (r->refs > 0 || ledger_is_open(r) || ledger_is_unsent(r))
+    if ((r->refs > 0 && list_is_empty(&r->deliveries)) || ledger_is_open(r) || ledger_is_unsent(r))
         return;
     const struct integration *in = find_integration(d->opt.config, r);
     struct notify_log_key key = r->key;
     key.receiver = in ? in->receiver : key.receiver;
     if (in && !ledger_find(r->ledger, &key, r->destination))
-        ledger_move(ledger_open(r->ledger, key.group_key, in), r);
+        delivery_move_record(ledger_open(r->ledger, key.group_key, in), r);
 }
 
 // Closed episodes help to find the heir, so that it does not depend on when a peer looks for it.
