@@ -25,6 +25,7 @@ struct alerts {
     alerts_post_fn *on_post;
     void *post_owner;
     time_ns expired_until;
+    time_ns epoch; // the wall clock against the monotonic one, at the last alerts_follow_clock
     mono_ns backlog_began_at, backlog_until;
 
     struct log log; // component=provider
@@ -45,6 +46,7 @@ struct alerts *alerts_new(const struct alerts_options *opt)
     s->log = log_with(&opt->env->log, LOG_C("component", "provider"));
     list_init(&s->subscribers);
     s->expired_until = TIME_MAX;
+    s->epoch = sub_saturated(env_now(opt->env), env_mono(opt->env));
     s->backlog_began_at = s->backlog_until = env_mono(opt->env);
     s->histories.seed = opt->labels->symbols.seed;
     alert_limit_init(&s->limit, opt->per_alertname_limit, env_random(opt->env));
@@ -257,6 +259,7 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
 bool alerts_put(struct alerts *s, const struct alert_draft *drafts, size_t count, time_ns now,
                 size_t *ret_done, struct err *err)
 {
+    alerts_follow_clock(s);
     for (*ret_done = 0; *ret_done < count; ++*ret_done) {
         if (!store_post(s, &drafts[*ret_done], now, err))
             return false;
@@ -334,6 +337,7 @@ static void extend_backlog(struct alerts *s)
 bool alerts_merge(struct alerts *s, struct alert *replica, const struct alert_history *history,
                   bool may_take, enum replica_effect *ret)
 {
+    alerts_follow_clock(s);
     defer(end_update) struct alert_update u;
     begin_update(s, &u, alerts_find(s, replica->labels), replica, env_now(s->opt.env));
     *ret = alert_update_by_replica(&u, history, may_take);
@@ -343,6 +347,34 @@ bool alerts_merge(struct alerts *s, struct alert *replica, const struct alert_hi
         alert_changed_at(u.next, u.now) < u.now - BACKLOG_AGE_MIN)
         extend_backlog(s);
     return has_room(s, u.known) && store_update(s, &u);
+}
+
+static void move_time(time_ns *t, dur_ns by)
+{
+    if (*t != TIME_UNSET)
+        *t = add_saturated(*t, by);
+}
+
+void alerts_follow_clock(struct alerts *s)
+{
+    time_ns epoch = sub_saturated(env_now(s->opt.env), env_mono(s->opt.env));
+    dur_ns jump = sub_saturated(epoch, s->epoch);
+    s->epoch = epoch;
+    if (s->expired_until == TIME_MAX || jump / CLOCK_TOLERANCE == 0)
+        return;
+    move_time(&s->expired_until, jump);
+    struct alert *a;
+    for (size_t i = 0; (a = alerts_next(s, &i)) != NULL;) {
+        if (a->is_restored || a->ends_at.t <= a->updated_at)
+            continue;
+        struct alert_update u = {.known = a, .history = alerts_history(s, a)};
+        a->ends_at.t = add_saturated(a->ends_at.t, jump);
+        move_time(&a->updated_at, jump);
+        move_time(&u.history.firing_seen_at, jump);
+        move_time(&u.history.resolution_seen_at, jump);
+        u.history.clock_shift = add_saturated(u.history.clock_shift, jump);
+        save_history(s, a, &u);
+    }
 }
 
 void alerts_believe_expiries(struct alerts *s, time_ns until)

@@ -94,6 +94,8 @@ bool alerts_merge(struct alerts *s, struct alert *replica /* takes */,
                   const struct alert_history *history, bool may_take, enum replica_effect *ret);
 struct alert_history alerts_history(const struct alerts *s, const struct alert *a); // a stored one
 
+// In a cluster, keeps the remaining lifetimes if the wall clock has jumped. Call it before reading.
+void alerts_follow_clock(struct alerts *s);
 // The peers have been asked about all alerts that end by then. TIME_MAX: there are no peers.
 void alerts_believe_expiries(struct alerts *s, time_ns until);
 // Has the alert resolved, or expired with no later endsAt at any peer?

@@ -50,6 +50,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .updated_at = a->updated_at,
         .changed_at = alert_changed_at(a, is_resolved ? now : TIME_MIN),
         .is_resolved = is_resolved,
+        .has_expired = is_resolved && !alert_is_resolution(a),
         .evidence = wait ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
 }
@@ -67,6 +68,7 @@ static uint64_t *hashes_of(struct alert *const *alerts, size_t count)
 void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret)
 {
     struct group *g = group_from_notify(n);
+    alerts_follow_clock(g->dispatcher->opt.alerts);
     defer(buf_done) struct buf list = {0};
     size_t count = g->entry_count + group_put_rerouted(g, &list);
     const struct rerouted *rerouted = (const struct rerouted *)list.p;

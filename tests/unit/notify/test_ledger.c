@@ -111,8 +111,13 @@ static void change_alert(struct rig *r, char how, char name)
         a->starts_at.t = r->fake.now;
     if (strchr("+*-", how)) {
         a->is_resolved = how == '-';
+        a->has_expired = false;
         a->updated_at = a->changed_at = r->fake.now;
         a->evidence = EVIDENCE_OBSERVED;
+    }
+    if (how == 'x') {
+        a->is_resolved = a->has_expired = true;
+        a->updated_at = a->changed_at = a->ends_at.t = a->ends_at.t ? a->ends_at.t : r->fake.now;
     }
     if (strchr("#~.", how))
         a->mute = how == '#' ? MUTE_SILENCED : how == '~' ? MUTE_BY_CONFIG : MUTE_NONE;
@@ -122,7 +127,7 @@ static void change_alert(struct rig *r, char how, char name)
 
 // A script is words, a second apart:
 //   +a fires   *a fires with its old startsAt   -a resolves   ?a is a restored copy   /a is unknown
-//   #a is silenced   ~a is inhibited   .a is unmuted
+//   #a is silenced   ~a is inhibited   .a is unmuted   xa expires, or is the copy that did
 //   =aB a flush must plan this   ok it is accepted   timeout   intent   crash   hour   gc
 //   swap: the other peer acts from now on   merge: the other peer's last entry arrives
 static void play(struct rig *r, const char *script)
@@ -205,6 +210,8 @@ static const struct {
     {UNWANTED, "+a =a swap =a -a =a +a =a swap ok swap merge =a"},
     {UNWANTED, "+a +b =ab ok swap merge swap -a = +a swap merge =ab"},
     {WANTED, "+a =a ok swap merge /a +b =b ok swap merge *a /b ="},
+    {WANTED, "+a =a ok xa =A ok swap merge *a =a ok swap merge xa ="},
+    {WANTED, "+a =a ok xa =A ok swap merge *a =a ok swap merge -a =A"},
     // The destination may have got two peers' notifications in either order.
     {WANTED, "+a =a ok -a =A swap +a =a ok swap merge ok =a"},
     {WANTED, "+a =a ok -a =A ok swap *a =a ok swap /a +b =b ok swap merge -a =Ab"},
