@@ -7,12 +7,13 @@
 #define FORMAT 1
 
 enum {
-    FLAG_RESTORED = 1,
+    FLAG_ONLY_COMPARED = 1,
     FLAG_REMEMBERED = 2,
     FLAG_EXPIRED = 4,
     FLAG_RESOLUTION = 8, // the times of a resolution and of a contest follow
     FLAG_SPACING_MEASURED = 16,
-    FLAGS_KNOWN = 31,
+    FLAG_ROLLOUT = 32,
+    FLAGS_KNOWN = 63,
 };
 
 // ---- encoding ----------------------------------------------------------------------------------
@@ -22,10 +23,12 @@ static void put_time(struct buf *out, int64_t t)
     buf_put(out, str_from(&t, sizeof(t)));
 }
 
-static uint8_t flags_of(const struct alert *a, const struct alert_history *h)
+static uint8_t flags_of(const struct alert_replica *r)
 {
-    return (a->is_restored ? FLAG_RESTORED : 0) | (a->is_remembered ? FLAG_REMEMBERED : 0) |
-           (a->has_expired ? FLAG_EXPIRED : 0) |
+    const struct alert *a = r->alert;
+    const struct alert_history *h = &r->history;
+    return (r->is_only_compared ? FLAG_ONLY_COMPARED : 0) | (r->is_rollout ? FLAG_ROLLOUT : 0) |
+           (a->is_remembered ? FLAG_REMEMBERED : 0) | (a->has_expired ? FLAG_EXPIRED : 0) |
            (h->resolution_seen_at != TIME_UNSET ? FLAG_RESOLUTION : 0) |
            (h->is_spacing_measured ? FLAG_SPACING_MEASURED : 0);
 }
@@ -33,7 +36,7 @@ static uint8_t flags_of(const struct alert *a, const struct alert_history *h)
 void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct buf *out)
 {
     const struct alert_history *h = &r->history;
-    const uint8_t head[] = {FORMAT, flags_of(r->alert, h), (uint8_t)h->phase};
+    const uint8_t head[] = {FORMAT, flags_of(r), (uint8_t)h->phase};
     struct alert posted = *r->alert;
     posted.is_restored = false;
     posted.ends_at.t = alert_posted_end(r->alert, h);
@@ -128,6 +131,6 @@ bool alert_replica_decode(const struct alert_replica_reader *reader, str record,
     a->has_expired = (flags & FLAG_EXPIRED) != 0;
     a->age_ms = (uint32_t)MIN(age_ms, (uint64_t)ALERT_AGE_MS_MAX);
     move_to_our_clock(a, &h, skew, reader->now);
-    *ret = (struct alert_replica){a, h, routes, flags & FLAG_RESTORED};
+    *ret = (struct alert_replica){a, h, routes, flags & FLAG_ONLY_COMPARED, flags & FLAG_ROLLOUT};
     return true;
 }

@@ -9,13 +9,14 @@
 #pragma once
 #include "alertmanager/alerts.h"
 
-#define ALERT_REPLICA_BYTES_MAX ((size_t)128 << 10) // a larger alert stays on the peer that has it
+#define ALERT_REPLICA_BYTES_MAX ((size_t)2 << 20) // a larger alert stays on the peer that has it
 
 struct alert_replica {
     struct alert *alert;
     struct alert_history history;
-    uint64_t routes; // alert_replication's hash of the writer's routes
-    bool is_restored;
+    uint64_t routes;       // alert_replication's hash of the writer's routes
+    bool is_only_compared; // and never taken: it is restored, or lacks its annotations
+    bool is_rollout;       // the writer has started or got its routes a short while ago
 };
 
 // The wall clock's time at the monotonic clock's 0.
@@ -24,7 +25,6 @@ static inline time_ns alert_replica_epoch(struct env *env)
     return sub_saturated(env_now(env), env_mono(env));
 }
 
-// Appends the record. `is_restored` is taken from the alert.
 void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct buf *out);
 
 struct alert_replica_reader {

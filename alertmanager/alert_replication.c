@@ -5,30 +5,82 @@
 #include "alertmanager/config/config.h"
 #include "base/core/alloc.h"
 #include "base/text/pb.h"
+#include "notify/ledger/ledger_wire.h"
 
 // Annotations that show a value change with every resend. Beyond this rate they reach the peers
 // with the next query, unless that is far away.
 #define TEXTS_PER_SECOND_MAX 100
 #define TEXTS_LIFETIME_MAX   DUR_MINUTES(10)
 
+#define ROLLOUT_TIME_MAX DUR_MINUTES(10)
+#define LOG_INTERVAL     DUR_HOURS(1) // of each warning
+
+static bool may_log(const struct alert_replication *r, mono_ns *logged_at)
+{
+    mono_ns now = env_mono(r->opt.env);
+    if (*logged_at != 0 && now - *logged_at < LOG_INTERVAL)
+        return false;
+    *logged_at = now;
+    return true;
+}
+
+static bool is_rollout(const struct alert_replication *r)
+{
+    return env_mono(r->opt.env) < r->rollout_until;
+}
+
 // ---- to the peers ------------------------------------------------------------------------------
 
-static str encode(struct alert_replication *r, const struct alert *a)
+enum record_form { WHOLE, WITHOUT_ANNOTATIONS };
+
+// Into r->record. Empty: the record exceeds ALERT_REPLICA_BYTES_MAX.
+static str encode_as(struct alert_replication *r, const struct alert *a, enum record_form form)
 {
-    const struct alert_replica replica = {(struct alert *)a, alerts_history(r->opt.alerts, a),
-                                          r->routes, a->is_restored};
+    static struct labels none;
+    struct alert_restored copy =
+        a->is_restored ? *alert_restored(a) : (struct alert_restored){.alert = *a};
+    if (form == WITHOUT_ANNOTATIONS)
+        copy.alert.annotations = &none;
+    const struct alert_replica replica = {
+        .alert = &copy.alert,
+        .history = alerts_history(r->opt.alerts, a),
+        .routes = r->routes,
+        .is_only_compared = a->is_restored || form != WHOLE,
+        .is_rollout = is_rollout(r),
+    };
     buf_clear(&r->record);
     alert_replica_encode(&replica, alert_replica_epoch(r->opt.env), &r->record);
-    r->stats.too_large += r->record.is_full;
     return r->record.is_full ? S("") : buf_str(&r->record);
 }
 
-bool replication_put_record(struct alert_replication *r, const struct alert *a, struct buf *out)
+// Empty: the alert is too large, also if only its queries would be.
+static str encode(struct alert_replication *r, const struct alert *a)
 {
-    str record = encode(r, a);
+    str record = encode_as(r, a, WHOLE);
+    if (record.n > QUERY_RECORD_BYTES_MAX) {
+        bool fits_query = encode_as(r, a, WITHOUT_ANNOTATIONS).n <= QUERY_RECORD_BYTES_MAX;
+        record = fits_query ? encode_as(r, a, WHOLE) : S("");
+    }
+    r->stats.too_large += record.n == 0;
+    if (record.n == 0 && may_log(r, &r->too_large_logged_at))
+        log_warn(&r->opt.env->log, "An alert is too large to be replicated",
+                 LOG_STR("alertname", labels_value(a->labels, S("alertname"), NULL)));
+    return record;
+}
+
+static bool put_record(str record, struct buf *out)
+{
     if (record.n > 0)
         pb_put_record(out, record);
     return record.n > 0;
+}
+
+bool replication_put_query_record(struct alert_replication *r, const struct alert *a,
+                                  struct buf *out)
+{
+    str record = encode(r, a);
+    return put_record(
+        record.n > QUERY_RECORD_BYTES_MAX ? encode_as(r, a, WITHOUT_ANNOTATIONS) : record, out);
 }
 
 // except: NULL, or the peer that has it already.
@@ -36,8 +88,7 @@ static void send_alert(struct alert_replication *r, const struct alert *a,
                        const struct channel_source *except)
 {
     buf_clear(&r->framed);
-    if (channel_peer_count(r->channel) <= (except != NULL) ||
-        !replication_put_record(r, a, &r->framed))
+    if (channel_peer_count(r->channel) <= (except != NULL) || !put_record(encode(r, a), &r->framed))
         return;
     r->stats.sent++;
     if (except)
@@ -60,7 +111,9 @@ static bool may_send_texts(struct alert_replication *r, const struct alert *a)
 static bool is_resend_needed(struct alert_replication *r, const struct alert *known,
                              const struct alert *a)
 {
-    if (!known || alert_is_resolution(a))
+    if (!known) // a resolution; peers may have the alert from their disks, and do not pass that on
+        return true;
+    if (alert_is_resolution(a))
         return false;
     dur_ns left = sub_saturated(known->ends_at.t, a->updated_at);
     return left < EXPIRY_QUERIED_WITHIN || alert_outlasts(a, known) ||
@@ -94,12 +147,15 @@ struct incoming {
     size_t changed;
 };
 
-// During a rollout, an alert that the peers already share stays shared.
+// During a rollout, an alert that the peers already share stays shared. Peers whose routes differ
+// for longer serve different senders, and one must not keep the other's alerts from expiring.
 static bool is_routed_alike(const struct alert_replication *r, const struct alert_replica *replica)
 {
+    if (replica->routes == r->routes)
+        return true;
     const struct alert *known = alerts_find(r->opt.alerts, replica->alert->labels);
-    return replica->routes == r->routes ||
-           (known && (known->is_replica || known->starts_at.t == replica->alert->starts_at.t));
+    return (replica->is_rollout || is_rollout(r)) && known &&
+           (known->is_replica || known->starts_at.t == replica->alert->starts_at.t);
 }
 
 static void merge_replica(struct alert_replication *r, struct incoming *in,
@@ -107,9 +163,13 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
 {
     defer(labels_unref_p) struct labels *labels = labels_ref(replica->alert->labels);
     bool is_alike = is_routed_alike(r, replica);
+    if (!is_alike && may_log(r, &r->other_routes_logged_at))
+        log_info(&r->opt.env->log,
+                 "Alerts are not replicated from a peer with other routes or destinations",
+                 LOG_STR("peer", in->from->peer));
     enum replica_effect effect;
     if (!alerts_merge(r->opt.alerts, replica->alert, &replica->history,
-                      is_alike && !replica->is_restored, &effect)) {
+                      is_alike && !replica->is_only_compared, &effect)) {
         r->stats.over_limit++;
         return;
     }
@@ -121,7 +181,7 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
         expiry_check_again(r, a);
         send_alert(r, a, effect == REPLICA_TAKEN ? in->from : NULL);
     } else if (effect != REPLICA_KNOWN && in->response) {
-        replication_put_record(r, a, in->response);
+        put_record(encode(r, a), in->response);
     } else if (effect == REPLICA_OUTDATED) {
         send_alert(r, a, NULL);
     }
@@ -218,7 +278,8 @@ static void hash_text(struct xxh64 *hash, str text)
     xxh64_update(hash, text);
 }
 
-// Everything that decides which receiver gets an alert, and in which group.
+// Everything that decides which destination gets an alert, and in which group. A destination may
+// contain a secret, so only the few bits of its tag count.
 static void hash_route(void *hash, const struct route *route)
 {
     const uint64_t shape[] = {route->child_count, route->is_continue, route->is_grouped_by_all,
@@ -228,6 +289,10 @@ static void hash_route(void *hash, const struct route *route)
     hash_text(hash, route->receiver->name);
     for (size_t i = 0; i < route->group_by.count; i++)
         hash_text(hash, route->group_by.items[i]);
+    for (size_t i = 0; i < route->receiver->integration_count; i++) {
+        uint16_t tag = ledger_tag(route->receiver->integrations[i]->destination);
+        xxh64_update(hash, str_from(&tag, sizeof(tag)));
+    }
 }
 
 void alert_replication_set_routes(struct alert_replication *r, const struct route *root)
@@ -237,7 +302,10 @@ void alert_replication_set_routes(struct alert_replication *r, const struct rout
     route_walk(root, hash_route, &hash);
     uint64_t before = r->routes;
     r->routes = xxh64_digest(&hash);
-    if (before != 0 && before != r->routes)
+    if (before == r->routes)
+        return;
+    r->rollout_until = env_mono(r->opt.env) + ROLLOUT_TIME_MAX;
+    if (before != 0)
         channel_resync(r->channel);
 }
 

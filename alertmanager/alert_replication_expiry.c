@@ -2,6 +2,7 @@
 // Queries before an expiry. Each round asks the peers about the alerts that are due, in batches,
 // and then lets the store believe the expiries up to EXPIRY_LEAD after the round's start. Rounds
 // run ahead of the clock, so an expiry is late only while a peer does not respond or after a pause.
+#include "alertmanager/alert_replica.h"
 #include "alertmanager/alert_replication_internal.h"
 #include "base/core/alloc.h"
 
@@ -45,7 +46,7 @@ static uint32_t check_alert(struct alert_replication *r, const struct alert *a)
     uint32_t half_s = seconds_of(a->updated_at / 2 + a->ends_at.t / 2 + DUR_SECONDS(1));
     if (now_s < MIN(half_s, last_s))
         return MIN(half_s, last_s);
-    r->stats.queried += replication_put_record(r, a, &x->query);
+    r->stats.queried += replication_put_query_record(r, a, &x->query);
     return now_s < last_s ? last_s : CHECK_NEVER;
 }
 
@@ -67,6 +68,10 @@ static void begin_round(struct alert_replication *r)
         memset(x->check_at_s + x->count, 0, (count - x->count) * sizeof(*x->check_at_s));
         x->count = count;
     }
+    alerts_follow_clock(r->opt.alerts);
+    dur_ns jump = sub_saturated(alert_replica_epoch(r->opt.env), x->began_at - x->began_mono);
+    if (jump / CLOCK_TOLERANCE != 0 && x->count > 0)
+        memset(x->check_at_s, 0, x->count * sizeof(*x->check_at_s));
     x->cursor = 0;
     x->began_at = env_now(r->opt.env);
     x->began_mono = env_mono(r->opt.env);

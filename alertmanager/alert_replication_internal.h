@@ -34,6 +34,8 @@ struct alert_replication {
     struct channel *channel;
     struct cluster_watch watch;
     uint64_t routes; // their hash; 0: no configuration is active yet
+    mono_ns rollout_until;
+    mono_ns other_routes_logged_at, too_large_logged_at; // 0: never
     struct expiry expiry;
     mono_ns texts_second; // in which texts_sent changes of annotations were sent
     uint32_t texts_sent;
@@ -42,8 +44,11 @@ struct alert_replication {
     struct alert_replication_stats stats;
 };
 
-// Appends the stored alert's record with its length. False: it is too large.
-bool replication_put_record(struct alert_replication *r, const struct alert *a, struct buf *out);
+#define QUERY_RECORD_BYTES_MAX ((size_t)128 << 10) // a larger one is sent without its annotations
+
+// Appends the stored alert's record for a query, with its length. False: it is too large.
+bool replication_put_query_record(struct alert_replication *r, const struct alert *a,
+                                  struct buf *out);
 
 void expiry_start(struct alert_replication *r); // running already: nothing
 void expiry_stop(struct alert_replication *r);

@@ -3,6 +3,7 @@
 #include "alertmanager/alert_update.h"
 
 #define SAME_POST_WITHIN DUR_MS(500) // one post reaches several peers, and each tells the others
+#define OVERTAKEN_BY_MAX DUR_SECONDS(5)
 
 static void advance(struct alert_history *h, time_ns at_least)
 {
@@ -49,7 +50,17 @@ void alert_update_recall_resolution(struct alert_update *u)
 static bool is_late_post(const struct alert_update *u)
 {
     const struct alert_history *h = &u->history;
-    return u->now < h->late_posts_until && u->next->ends_at.t <= h->promised_until;
+    return u->now < h->late_posts_until &&
+           u->next->ends_at.t <= add_saturated(h->promised_until, SAME_POST_WITHIN);
+}
+
+// A sender that disagrees has gone on evaluating: it renews its endsAt before that has passed. Any
+// other firing report is a new outage from a sender that reuses startsAt.
+static bool is_from_disagreeing_sender(const struct alert_update *u)
+{
+    const struct alert_history *h = &u->history;
+    return h->spacing <= CONTEST_SPACING_MAX && u->next->ends_at.t != h->promised_until &&
+           u->now <= h->promised_until;
 }
 
 // The resolution stays in the store, and so on the disk, while the sender keeps resending.
@@ -90,7 +101,7 @@ static enum post_effect reopen_episode(struct alert_update *u)
     h->spacing = sub_saturated(u->next->updated_at, h->firing_seen_at);
     h->is_spacing_measured = false;
     h->firing_seen_at = u->next->updated_at;
-    h->phase = h->spacing <= CONTEST_SPACING_MAX ? PHASE_CONTESTED : PHASE_FIRING;
+    h->phase = is_from_disagreeing_sender(u) ? PHASE_CONTESTED : PHASE_FIRING;
     h->clock_shift = 0;
     h->remembered_until = TIME_UNSET;
     return POST_CHANGED;
@@ -163,7 +174,8 @@ static enum post_effect on_firing(struct alert_update *u)
         return POST_IGNORED;
     if (is_old_episode && next->is_remembered && (!is_known_old || h->phase == PHASE_ENDING))
         return POST_IGNORED;
-    if (is_old_episode && !is_known_old) // this sender has not seen the gap
+    bool has_missed_gap = is_old_episode && !is_known_old;
+    if (has_missed_gap || (next->is_remembered && next->starts_at.t < known->starts_at.t))
         next->starts_at.t = MIN(known->starts_at.t, next->ends_at.t);
     return extend_episode(u);
 }
@@ -200,6 +212,8 @@ static enum post_effect confirm_resolved(struct alert_update *u)
                      is_of_resolved_episode(h, u->next) && u->next->ends_at.t > h->resolved_at;
     if (is_second && (u->next->is_remembered || u->next->ends_at.t >= h->promised_until))
         return POST_IGNORED;
+    if (is_second && sub_saturated(u->next->ends_at.t, h->resolved_at) >= SAME_POST_WITHIN)
+        h->firing_seen_at = TIME_UNSET; // two evaluations without dissent: no contest follows
     bool is_changed = is_second || alert_update_is_firing(u, u->known);
     record_resolution(h, u->next->ends_at.t, u->next->updated_at);
     merge_with_known(u);
@@ -262,9 +276,12 @@ static enum post_effect on_resolution(struct alert_update *u)
         return POST_IGNORED;
     if (!alert_update_is_firing(u, known))
         return confirm_resolved(u);
-    if (end >= alert_posted_end(known, h)) // a resolution brings endsAt forward
+    // A resolution brings endsAt forward. To a clock that is ahead, a firing report looks like one
+    // if a peer's copy of a slightly later report has overtaken it.
+    if (end >= alert_posted_end(known, h) - (h->clock_shift > 0 ? OVERTAKEN_BY_MAX : 0))
         return known->is_restored ? confirm_resolved(u) : POST_IGNORED;
-    if (next->is_remembered && is_repeat)
+    // A restart forgets the resolutions, so a restored alert's last firing report decides.
+    if (next->is_remembered && (is_repeat || (known->is_restored && end < known->updated_at)))
         return POST_IGNORED;
     if (is_earlier_episode && known->is_replica)
         return start_contest(u);

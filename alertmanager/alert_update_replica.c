@@ -48,7 +48,8 @@ static int compare(struct state a, struct state b)
 // A restored alert has lost its version, and gives way to any replica that is not older.
 static bool replaces_restored(const struct alert_update *u, const struct alert_history *history)
 {
-    time_ns starts_at = u->known->starts_at.t;
+    time_ns starts_at = // a post without startsAt has its endsAt for it
+        MIN(u->known->starts_at.t, u->known->updated_at);
     if (alert_update_is_firing(u, u->next))
         return true;
     if (history->phase == PHASE_RESOLVED)
@@ -102,7 +103,9 @@ static void apply_own_report(struct alert_update *u, const struct alert_history 
     if (!own || own->is_replica || own->is_remembered)
         return;
     if (alert_is_resolution(own)) {
-        if (is_firing && (own->updated_at > u->next->updated_at || u->next->is_remembered))
+        bool is_known = own->is_restored && own->ends_at.t <= h->resolved_at;
+        if (is_firing && !is_known &&
+            (own->updated_at > u->next->updated_at || u->next->is_remembered))
             repost_own(u, own_history);
         return;
     }

@@ -45,7 +45,7 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
           "Configuration file. Relative paths in it start at its folder."),
         F("storage.path", FLAG_STR, storage_path,
           is_debian ? "/var/lib/prometheus/alertmanager/" : "data/",
-          "Folder for the notification log, silences and their journals."),
+          "Folder for alerts, silences, the notification log and the ledger."),
         F("storage.fold", FLAG_BOOL, storage_fold, "false",
           "Fold the journals in --storage.path into the files that upstream reads, and exit."),
         F("data.retention", FLAG_DUR, data_retention, "120h",

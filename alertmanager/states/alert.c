@@ -201,8 +201,7 @@ static struct zoned_time merged_end(const struct alert *older, const struct aler
 {
     struct zoned_time older_end = {alert_promised_end(older), older->ends_at.offset_s};
     bool is_older_later = older_end.t > newer->ends_at.t;
-    bool takes_later =
-        alert_is_resolved(newer, now) ? alert_is_resolved(older, now) : !older->is_timeout;
+    bool takes_later = newer->ends_at.t <= now ? older->ends_at.t <= now : !older->is_timeout;
     return is_older_later && takes_later ? older_end : newer->ends_at;
 }
 

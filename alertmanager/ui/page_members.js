@@ -22,7 +22,8 @@ const CHANNELS = { sil: "silences", nfl: "notification log", alr: "alerts" };
 
 /** @type {(Aspect & { title: string, advice: string })[]} */
 const ASPECTS = [
-    { title: "Alerts", of: (s) => s.alerts, advice: "Members do not pass alerts on: each sender must post to all of them." },
+    { title: "Alerts", of: (s) => s.alerts,
+        advice: "Members replicate alerts only if they have the same routes and replication is on. Otherwise senders must post to each." },
     { title: "Silences", of: (s) => s.silences,
         advice: "Silences spread within seconds. If this lasts, gossip does not get through." },
     { title: "Members", of: (s) => s.members, advice: "Members that do not see each other may tell the same twice." },

@@ -25,11 +25,11 @@ class Replication(unittest.TestCase):
         self.sink = self.world.sink()
         self.trust = None  # an SSLContext while the peers serve HTTPS
 
-    def config(self, group_wait="0s", **route):
+    def config(self, group_wait="0s", site="", **route):
         return json.dumps({
             "route": {"receiver": "team", "group_by": ["alertname"], "group_wait": group_wait, "group_interval": "1s",
                       "routes": [{"matchers": ["team=storage"], "receiver": "team", **route}]},
-            "receivers": [{"name": name, "webhook_configs": [{"url": self.sink.url(name)}]}
+            "receivers": [{"name": name, "webhook_configs": [{"url": self.sink.url(site + name)}]}
                           for name in ("team", "other")]})
 
     def call(self, am, path, body=None):
@@ -117,15 +117,38 @@ class Replication(unittest.TestCase):
         self.expect_listed(peers, ["Down"])
         self.expect_notified(["firing"], self.settle(peers))
 
+    def test_a_peer_that_never_had_an_alert_resolves_the_restored_copies(self):
+        peers = self.cluster("a")
+        self.post(peers[0], "Down")
+        peers[0].stop()
+        peers[0].start()
+        peers.append(self.start("b", peers))
+        self.settle(peers)
+        self.assertEqual([self.names(am) for am in peers], [["Down"], []])
+        self.post(peers[1], "Down", ends_in=0)
+        self.expect_listed(peers, [])
+
+    def test_an_alert_that_is_larger_than_a_query_outlives_its_first_ends_at(self):
+        peers = self.cluster("ab")
+        lifetime = under_load(8)
+        for ends_in in lifetime, 1.9 * lifetime:  # the resend is too early and too short to be sent on
+            self.call(peers[0], "/api/v2/alerts", [{**alert("Large", ends_in), "annotations": {"log": "x" * 300_000}}])
+        wait_for("the later endsAt at both peers", lambda: len({
+            tuple(a["endsAt"] for a in self.call(am, "/api/v2/alerts")) for am in peers}) == 1, alive=peers)
+        self.assertEqual(len(self.call(peers[1], "/api/v2/alerts")[0]["annotations"]["log"]), 300_000)
+        self.assertNotIn("resolved", [m.status for m in self.sink.find()])
+
     def test_the_flag_turns_it_off(self):
         on = self.start("on", [])
         self.expect_only_silences_shared(self.settle([on, self.start("off", [on], flags=["--no-cluster.replicate-alerts"])]))
 
     def test_peers_share_alerts_only_while_their_routes_are_equal(self):
         peers = [self.start("base", [])]
-        for name, value in {"group_by": ["team"], "matchers": ["team=network"], "receiver": "other"}.items():
+        for name, value in {"group_by": ["team"], "matchers": ["team=network"], "receiver": "other",
+                            "site": "b-"}.items():
             peers.append(self.start(name, peers, self.config(**{name: value})))
         self.expect_only_silences_shared(self.settle(peers))
+        self.assertIn("other routes or destinations", peers[0].log())
         for am in peers[1:]:
             self.world.write(os.path.basename(am.config_path), self.config())
             self.call(am, "/-/reload", "")

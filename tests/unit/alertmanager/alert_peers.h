@@ -125,7 +125,9 @@ static inline bool fires(const struct peers *w, size_t at)
 static inline void put_replica(struct peer *p, struct buf *out)
 {
     const struct alert *a = alert_of(p);
-    const struct alert_replica r = {(struct alert *)a, alerts_history(p->alerts, a), 0, false};
+    const struct alert_replica r = {.alert = (struct alert *)a,
+                                    .history = alerts_history(p->alerts, a),
+                                    .is_only_compared = a->is_restored};
     alert_replica_encode(&r, alert_replica_epoch(&p->fake.env), out);
 }
 
@@ -137,7 +139,7 @@ static inline enum replica_effect merge_replica(struct peer *p, str record)
     struct alert_replica r;
     enum replica_effect effect;
     assert_true(alert_replica_decode(&reader, record, &r, NULL));
-    assert_true(alerts_merge(p->alerts, r.alert, &r.history, !r.is_restored, &effect));
+    assert_true(alerts_merge(p->alerts, r.alert, &r.history, !r.is_only_compared, &effect));
     return effect;
 }
 

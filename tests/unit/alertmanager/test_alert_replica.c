@@ -164,6 +164,23 @@ static void a_resolution_survives_a_clock_that_is_set_back(void **state)
     check_all(w, false);
 }
 
+static void a_jump_of_the_clock_keeps_the_remaining_lifetime(void **state)
+{
+    struct peers *w = *state;
+    report(w, 0, 0, 240);
+    converge(w);
+    w->at[0].fake.now += DUR_HOURS(1);
+    w->at[1].fake.now -= DUR_HOURS(1);
+    for (size_t i = 0; i < PEERS; i++) {
+        alerts_believe_expiries(w->at[i].alerts, time_at(w, 300));
+        alerts_follow_clock(w->at[i].alerts);
+    }
+    run_until(w, 230);
+    check_all(w, true);
+    run_until(w, 250);
+    check_all(w, false);
+}
+
 static void neither_waiting_nor_relaying_extends_a_lifetime(void **state)
 {
     struct peers *w = *state;
@@ -306,6 +323,7 @@ int test_alert_replica(void)
         peers_test(an_older_report_from_a_clock_that_is_behind_hides_no_resolution),
         peers_test(a_clock_that_is_ahead_does_not_move_a_resolution),
         peers_test(a_resolution_survives_a_clock_that_is_set_back),
+        peers_test(a_jump_of_the_clock_keeps_the_remaining_lifetime),
         peers_test(neither_waiting_nor_relaying_extends_a_lifetime),
         cmocka_unit_test(order_and_repetition_do_not_matter_and_peers_converge),
         peers_test(a_cut_or_later_record_is_rejected),

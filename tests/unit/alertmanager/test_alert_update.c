@@ -153,6 +153,38 @@ static void a_later_episode_is_not_contested(void **state)
     assert_false(fires(w, 0));
 }
 
+// Such as a script that posts the result of each check with the same startsAt.
+static void outages_that_reuse_a_start_are_not_contested(void **state)
+{
+    struct peers *w = *state;
+    static const struct {
+        const char *checks; // one every 10 s
+        int64_t lifetime;   // 0: endsAt is always the same
+    } CASES[] = {{"FRFRFR", 0}, {"FRRFFRRFR", 3600}, {"FRFRFR", 15}};
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        int64_t start = w->now;
+        for (const char *check = CASES[i].checks; *check; check++) {
+            run_until(w, w->now + 10);
+            int64_t end = CASES[i].lifetime ? w->now + CASES[i].lifetime : 86400;
+            report(w, 0, start, *check == 'F' ? end : w->now);
+            assert_int_equal(fires(w, 0), *check == 'F');
+        }
+        run_until(w, w->now + 6 * 86400); // the alert is dropped
+        run_until(w, w->now + 6 * 86400); // and its tombstone
+    }
+    assert_int_equal(alerts_stats(w->at[0].alerts).contested, 0);
+}
+
+static void a_remembered_post_keeps_the_known_start(void **state)
+{
+    struct peers *w = *state;
+    run_until(w, 200);
+    report(w, 0, 190, 440);
+    remember(w, 0, 0, 500);
+    assert_int_equal(alert_of(&w->at[0])->starts_at.t, time_at(w, 190));
+    assert_int_equal(alert_of(&w->at[0])->ends_at.t, time_at(w, 500));
+}
+
 static void an_expiry_waits_for_the_peers(void **state)
 {
     struct peers *w = *state;
@@ -180,6 +212,8 @@ int test_alert_update(void)
         peers_test(the_gap_between_two_senders_is_not_their_spacing),
         peers_test(a_contest_ends_without_resolutions),
         peers_test(a_later_episode_is_not_contested),
+        peers_test(outages_that_reuse_a_start_are_not_contested),
+        peers_test(a_remembered_post_keeps_the_known_start),
         peers_test(an_expiry_waits_for_the_peers),
     };
     return run_group("alert_update", tests);
