@@ -393,10 +393,21 @@ bool alerts_inhibits(const struct alerts *s, const struct alert *a, time_ns now)
                           : !alerts_is_over(s, a, now);
 }
 
+// To a clock that is ahead, a first firing report looks like a resolution until a peer's copy
+// comes.
+static bool may_be_misread(const struct alerts *s, const struct alert *a, time_ns now)
+{
+    if (s->expired_until == TIME_MAX || a->is_replica || a->is_restored ||
+        !alert_is_resolution(a) || sub_saturated(now, a->updated_at) >= EXPIRY_RECHECK)
+        return false;
+    struct alert_history h = alerts_history(s, a);
+    return h.version == a->starts_at.t && h.promised_until < a->ends_at.t;
+}
+
 dur_ns alerts_awaits_peers(const struct alerts *s, const struct alert *a, time_ns now)
 {
     if (alert_is_resolved(a, now))
-        return alerts_is_over(s, a, now) ? 0 : EXPIRY_RECHECK;
+        return alerts_is_over(s, a, now) && !may_be_misread(s, a, now) ? 0 : EXPIRY_RECHECK;
     if (!a->is_replica)
         return 0;
     mono_ns until = MIN(s->backlog_until, s->backlog_began_at + BACKLOG_WAIT_MAX);

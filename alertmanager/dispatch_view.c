@@ -35,7 +35,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
 {
     struct alerts *alerts = g->dispatcher->opt.alerts;
     dur_ns wait = alerts_awaits_peers(alerts, a, now);
-    bool is_resolved = !wait && alert_is_resolved(a, now);
+    bool is_resolved = alerts_is_over(alerts, a, now);
     if (wait)
         schedule_await_peers(g, wait);
     if (is_resolved)
