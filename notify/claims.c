@@ -10,7 +10,7 @@ struct peer_claim {
     str owner; // its name; heap
     enum claim_state state;
     uint32_t failures;
-    mono_ns until;
+    mono_ns since, until; // since: this owner has it
     struct list waiters;
 };
 
@@ -102,10 +102,11 @@ static void others_take(struct claims *all, struct peer_claim *o, str owner,
     if (!str_eq(o->owner, owner)) {
         mem_free((char *)o->owner.p);
         o->owner = str_from(mem_dup(owner), owner.n);
+        o->since = env_mono(all->env);
     }
     o->state = h->state;
     o->failures = h->failures;
-    o->until = env_mono(all->env) + (o->state == CLAIM_HELD ? CLAIM_LEASE : 2 * CLAIM_WINDOW);
+    o->until = env_mono(all->env) + CLAIM_LEASE; // also if wanted: "held" is one packet only
     wake_at(all, o->until);
 }
 
@@ -225,21 +226,23 @@ static bool stands_in_our_way(const struct claim *c, const struct peer_claim *o)
            goes_before(o->failures, o->owner, c->failures, c->all->name);
 }
 
-// A delivery makes at least one attempt before its deadline.
-static mono_ns patience(const struct claim *c, struct claim_wait wait)
+// A delivery makes at least one attempt before its deadline. After that it waits for each peer
+// anew: the turns of several peers may add up to more than CLAIM_PATIENCE.
+static mono_ns patience(const struct claim *c, const struct peer_claim *o, struct claim_wait wait)
 {
-    mono_ns end = add_saturated(wait.ready_at, CLAIM_PATIENCE);
-    return c->failures > 0 ? end : MIN(end, wait.deadline - CLAIM_LAST_CALL);
+    if (c->failures > 0)
+        return add_saturated(MAX(wait.ready_at, o->since), CLAIM_PATIENCE);
+    return MIN(add_saturated(wait.ready_at, CLAIM_PATIENCE), wait.deadline - CLAIM_LAST_CALL);
 }
 
 // The claim to wait behind, or NULL.
 static struct peer_claim *in_our_way(const struct claim *c, struct claim_wait wait)
 {
     const struct claims *all = c->all;
-    if (!all || all->others.count == 0 || env_mono(all->env) >= patience(c, wait))
+    if (!all || all->others.count == 0)
         return NULL;
     struct peer_claim *o = map_find(&all->others, c->key, others_has_key, &c->key);
-    return o && stands_in_our_way(c, o) ? o : NULL;
+    return o && stands_in_our_way(c, o) && env_mono(all->env) < patience(c, o, wait) ? o : NULL;
 }
 
 mono_ns claim_must_wait(struct claim *c, struct claim_wait wait)
@@ -253,7 +256,7 @@ mono_ns claim_must_wait(struct claim *c, struct claim_wait wait)
     claim_end(c);
     c->all->stats.waits++;
     list_append(&o->waiters, &c->waiter.node);
-    return patience(c, wait);
+    return patience(c, o, wait);
 }
 
 bool claim_is_beaten(const struct claim *c, struct claim_wait wait)

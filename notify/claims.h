@@ -21,9 +21,10 @@
 // member in turn: another one may reach it, or have better credentials.
 //
 // A claim is a reason to wait, never one to stay silent: only the log ends a delivery. Whoever has
-// news tries at the latest CLAIM_PATIENCE after its turn or its last attempt, and at least once in
-// each flush, CLAIM_LAST_CALL before its deadline. That is within upstream's own worst case, where
-// a message may be as late as the deadline: max(group_interval, 10 s) + position × peer timeout.
+// news tries at the latest CLAIM_PATIENCE after its turn, later on after so long behind one peer,
+// and at least once in each flush, CLAIM_LAST_CALL before its deadline. That is within upstream's
+// own worst case, where a message may be as late as the deadline: max(group_interval, 10 s) +
+// position × peer timeout.
 //
 // Between members that know claims; without any there are neither messages nor waits. All may be
 // lost, late or doubled: then it is as if there were no claims, or we wait for a lease.
