@@ -15,7 +15,7 @@ struct alert_replica {
     struct alert *alert;
     struct alert_history history;
     uint64_t routes;       // alert_replication's hash of the writer's routes
-    bool is_only_compared; // and never taken: it is restored, or lacks its annotations
+    bool is_only_compared; // but a resolution may end a restored copy
     bool is_rollout;       // the writer has started or got its routes a short while ago
 };
 

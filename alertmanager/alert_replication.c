@@ -31,7 +31,7 @@ static bool is_rollout(const struct alert_replication *r)
 
 // ---- to the peers ------------------------------------------------------------------------------
 
-enum record_form { WHOLE, WITHOUT_ANNOTATIONS };
+enum record_form { WHOLE, FOR_COMPARISON, WITHOUT_ANNOTATIONS };
 
 // Into r->record. Empty: the record exceeds ALERT_REPLICA_BYTES_MAX.
 static str encode_as(struct alert_replication *r, const struct alert *a, enum record_form form)
@@ -111,19 +111,29 @@ static bool may_send_texts(struct alert_replication *r, const struct alert *a)
 static bool is_resend_needed(struct alert_replication *r, const struct alert *known,
                              const struct alert *a)
 {
-    if (!known) // a resolution; peers may have the alert from their disks, and do not pass that on
-        return true;
-    if (alert_is_resolution(a))
+    if (!known || alert_is_resolution(a))
         return false;
     dur_ns left = sub_saturated(known->ends_at.t, a->updated_at);
     return left < EXPIRY_QUERIED_WITHIN || alert_outlasts(a, known) ||
            (a->annotations != known->annotations && may_send_texts(r, a));
 }
 
+// Peers do not pass on what they have restored, so they may have an alert that we lack. They do not
+// take the record otherwise: to a clock that is ahead, a firing report looks like a resolution.
+static void send_unmatched_resolution(struct alert_replication *r, const struct alert *a)
+{
+    buf_clear(&r->framed);
+    if (channel_peer_count(r->channel) > 0 &&
+        put_record(encode_as(r, a, FOR_COMPARISON), &r->framed))
+        channel_broadcast(r->channel, buf_str(&r->framed));
+}
+
 static void on_post(void *owner, const struct alert *known, const struct alert *a,
                     enum post_effect effect)
 {
     struct alert_replication *r = owner;
+    if (effect == POST_RESENT && !known)
+        send_unmatched_resolution(r, a);
     if (effect == POST_RESENT && !is_resend_needed(r, known, a))
         return;
     expiry_check_again(r, a);
@@ -158,6 +168,15 @@ static bool is_routed_alike(const struct alert_replication *r, const struct aler
            (known->is_replica || known->starts_at.t == replica->alert->starts_at.t);
 }
 
+static bool may_take(const struct alert_replication *r, const struct alert_replica *replica)
+{
+    if (!replica->is_only_compared)
+        return true;
+    const struct alert *known = alerts_find(r->opt.alerts, replica->alert->labels);
+    return known && known->is_restored && !alert_is_resolution(known) &&
+           alert_is_resolution(replica->alert) && replica->alert->updated_at > known->updated_at;
+}
+
 static void merge_replica(struct alert_replication *r, struct incoming *in,
                           const struct alert_replica *replica)
 {
@@ -169,7 +188,7 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
                  LOG_STR("peer", in->from->peer));
     enum replica_effect effect;
     if (!alerts_merge(r->opt.alerts, replica->alert, &replica->history,
-                      is_alike && !replica->is_only_compared, &effect)) {
+                      is_alike && may_take(r, replica), &effect)) {
         r->stats.over_limit++;
         return;
     }

@@ -2,8 +2,8 @@
 // What a sender's post makes of the known state.
 #include "alertmanager/alert_update.h"
 
-#define SAME_POST_WITHIN DUR_MS(500) // one post reaches several peers, and each tells the others
-#define OVERTAKEN_BY_MAX DUR_SECONDS(5)
+#define SAME_POST_WITHIN DUR_MS(500)    // one post reaches several peers, and each tells the others
+#define OVERTAKEN_BY_MAX DUR_SECONDS(5) // between the posts of one evaluation, by two replicas
 
 static void advance(struct alert_history *h, time_ns at_least)
 {
@@ -59,8 +59,8 @@ static bool is_late_post(const struct alert_update *u)
 static bool is_from_disagreeing_sender(const struct alert_update *u)
 {
     const struct alert_history *h = &u->history;
-    return h->spacing <= CONTEST_SPACING_MAX && u->next->ends_at.t != h->promised_until &&
-           u->now <= h->promised_until;
+    bool has_fixed_end = u->next->ends_at.t == h->promised_until && h->spacing > OVERTAKEN_BY_MAX;
+    return h->spacing <= CONTEST_SPACING_MAX && !has_fixed_end && u->now <= h->promised_until;
 }
 
 // The resolution stays in the store, and so on the disk, while the sender keeps resending.

@@ -157,13 +157,26 @@ static bool belongs_here(const struct request *r, size_t alert)
     return periods_overlap(&in->alerts[alert].routed.possibly, since);
 }
 
+static bool is_open_under_other_key(const struct request *r, size_t alert)
+{
+    for (size_t i = 0; i < r->inbox->accepted_count && r->inbox->accepted[i] != r->n; i++) {
+        const struct notification *other = r->inbox->accepted[i];
+        struct notification now = {.at = r->n->at, .group_key = other->group_key};
+        const struct notification *last = inbox_last_listing_under_key(r->inbox, &now, alert);
+        if (!str_eq(other->group_key, r->n->group_key) && last &&
+            last->alerts[alert].status == AS_FIRING)
+            return true;
+    }
+    return false;
+}
+
 // An alert that fires after an edit may open an incident under the new key, beside the former one.
 static bool is_part_of_incident(const struct request *r, size_t alert)
 {
     const struct notification *last = inbox_last_listing(r->inbox, r->n, alert);
     return !inbox_is_former_incident(r->inbox, r->n) ||
            (last && last->alerts[alert].status == AS_FIRING &&
-            str_eq(last->group_key, r->n->group_key));
+            str_eq(last->group_key, r->n->group_key) && !is_open_under_other_key(r, alert));
 }
 
 // G5: an alert may be in its group_wait while an edit's rerouted alerts are being resolved.

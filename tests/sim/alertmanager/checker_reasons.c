@@ -81,11 +81,34 @@ static bool is_first_listing(const struct inbox *in, const struct notification *
     return !last || last->alerts[alert].episode < n->alerts[alert].episode;
 }
 
+// A peer that has restarted may have no record of a removed destination, and then takes its log
+// entry for that of the integration at the same position.
+static bool may_take_removed_entry(const struct inbox *in, const struct notification *n,
+                                   size_t alert)
+{
+    const struct plan *p = in->truth->plan;
+    const struct setup *last = &p->versions[p->version_count - 1].setup;
+    for (const struct notification *sent = in->truth->history->first; sent != n;
+         sent = sent->next) {
+        const struct setup_webhook *to = &last->webhooks[sent->destination];
+        if (sent->alerts[alert].status != AS_FIRING || !to->is_removed ||
+            to->receiver != in->webhook->receiver || !str_eq(sent->group_key, n->group_key))
+            continue;
+        history_each_fault (f, in->truth->history) {
+            if (fault_is_restart(f) && mask_has(f->peers, n->peer) &&
+                period_overlaps(f->period, (struct period){sent->at, n->at}))
+                return true;
+        }
+    }
+    return false;
+}
+
 // G3: once for each key under which the destination may have the alert as firing.
 static bool is_resolved_news(const struct inbox *in, const struct notification *n, size_t alert)
 {
     const struct notification *last = inbox_last_listing_under_key(in, n, alert);
-    return may_have_got_firing(in, alert, (struct period){last ? last->at : 0, n->at});
+    return may_have_got_firing(in, alert, (struct period){last ? last->at : 0, n->at}) ||
+           (!last && may_take_removed_entry(in, n, alert));
 }
 
 static bool has_news(const struct inbox *in, const struct notification *previous,
