@@ -80,7 +80,7 @@ FAULTS = [
     Fault("no-alerts-for-a-new-peer", "alertmanager/alert_replication.c",
           "return a != NULL;", "return false;"),
     Fault("expiry-not-asked-about", "alertmanager/alert_replication_expiry.c",
-          "r->stats.queried += replication_put_record(r, a, &x->query);", ""),
+          "r->stats.queried += replication_put_query_record(r, a, &x->query);", ""),
     Fault("clock-times-replicated", "alertmanager/alert_replica.c",
           "h->clock_shift = add_saturated(h->clock_shift, skew);", ""),
     Fault("restored-beats-replica", "alertmanager/alert_update_replica.c",
