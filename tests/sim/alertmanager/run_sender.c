@@ -126,8 +126,7 @@ void run_add_sender(struct run *run)
 void run_stop_sender(struct run *run)
 {
     run->sender.has_stopped = true;
-    history_each_post(post, &run->history)
-    {
+    history_each_post (post, &run->history) {
         for (size_t i = 0; i < run->plan.alert_count; i++) {
             const struct report *last = &post->alerts[i];
             struct plan_alert *a = &run->plan.alerts[i];

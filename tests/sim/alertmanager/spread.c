@@ -82,8 +82,7 @@ static mono_ns relayed_at(const struct spread *s, struct fact fact, size_t from,
 mono_ns spread_known_at(const struct spread *s, struct fact fact, size_t peer, mono_ns since)
 {
     mono_ns known = FOREVER;
-    history_each_post(post, s->history)
-    {
+    history_each_post (post, s->history) {
         if (post->at < since || post->at > known || !implies(&post->alerts[fact.alert], fact))
             continue;
         for (size_t i = 0; i < s->plan->peer_count; i++) {
@@ -107,8 +106,7 @@ struct periods spread_may_expire(const struct spread *s, size_t alert, size_t ep
     periods_add(&unheld,
                 (struct period){firing.from + s->plan->lifetime - TRANSIT_TIME, firing.until});
     periods_remove_all(&unheld, &s->recovering[peer]);
-    history_each_post(post, s->history)
-    {
+    history_each_post (post, s->history) {
         const struct report *r = &post->alerts[alert];
         for (size_t holder = 0; holder < s->plan->peer_count && unheld.count > 0; holder++) {
             if (!report_is_firing(r) || !surely_gets(s, post, holder))

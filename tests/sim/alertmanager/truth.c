@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/alertmanager/truth.h"
 
+#include "tests/sim/alertmanager/disagreement.h"
+
 #define GOSSIP_TIME   DUR_SECONDS(1)
 #define SHUTDOWN_TIME DUR_SECONDS(15)
 #define ASK_TIMEOUT   DUR_MS(3500) // a peer waits for the others before an alert expires
@@ -54,8 +56,7 @@ static mono_ns first_notified_resolved(const struct truth *t, size_t alert, size
 static mono_ns last_ends_at(const struct truth *t, size_t alert, size_t episode)
 {
     mono_ns last = t->plan->alerts[alert].episodes[episode].firing.until;
-    history_each_post(post, t->history)
-    {
+    history_each_post (post, t->history) {
         const struct report *r = &post->alerts[alert];
         if (report_is_firing(r) && r->episode <= episode)
             last = MAX(last, r->ends_at);
@@ -123,73 +124,6 @@ static mono_ns believed_until(const struct truth *t, size_t alert, size_t episod
     return until;
 }
 
-struct contest {
-    mono_ns begun_by, until; // 0: the episode cannot be contested
-};
-
-// An observed "firing" that a peer may get after a resolution that it contradicts makes the episode
-// fire again, and delays its next resolution by up to twice the spacing of such reports.
-static struct contest possibly_contested(const struct truth *t, size_t alert, size_t episode)
-{
-    const struct plan *p = t->plan;
-    const struct plan_episode *e = &p->alerts[alert].episodes[episode];
-    bool is_contested = false;
-    struct contest c = {0};
-    mono_ns reported = FOREVER; // as firing, before this post
-    history_each_post(post, t->history)
-    {
-        const struct report *r = &post->alerts[alert];
-        if (r->status != SEEN_FIRING)
-            continue;
-        dur_ns gap = MAX(post->at - reported, p->resend_interval);
-        reported = post->at;
-        if (r->episode != episode)
-            continue;
-        mono_ns read_at = spread_last_read_at(&t->spread, post);
-        if (read_at > e->firing.until - TRANSIT_TIME &&
-            c.begun_by < e->firing.until + t->spread.delay + TRANSIT_TIME)
-            c.begun_by = read_at + t->spread.delay;
-        is_contested |=
-            c.begun_by > 0 || (r->has_former_start && post->at < e->firing.from + TRANSIT_TIME);
-        dur_ns spacing = gap + read_at - post->at;
-        c.until = MAX(c.until, MIN(read_at + 2 * spacing, r->ends_at));
-    }
-    c.until += expiry_delay(t, c.until) + t->spread.delay;
-    return is_contested && !e->expires ? c : (struct contest){0};
-}
-
-// A replica that missed a gap keeps the former startsAt. If it is the only one to see the episode,
-// the other's resolution of the former episode fits this one too, once that evaluates again.
-static mono_ns surely_until(const struct truth *t, size_t alert, size_t episode)
-{
-    mono_ns until = t->plan->alerts[alert].episodes[episode].firing.until;
-    bool has_former_start = false;
-    history_each_post(post, t->history)
-    {
-        const struct report *r = &post->alerts[alert];
-        if (report_is_firing(r) && r->episode == episode)
-            has_former_start = r->has_former_start;
-        if (r->status == SEEN_RESOLVED && has_former_start)
-            return MIN(until, post->at);
-    }
-    return until;
-}
-
-// From the first observed "firing" after the resolution until the next one would be due.
-static struct period surely_contested(const struct truth *t, size_t alert, size_t episode)
-{
-    struct period contested = {FOREVER, 0};
-    mono_ns resolved = t->plan->alerts[alert].episodes[episode].firing.until;
-    history_each_post(post, t->history)
-    {
-        const struct report *r = &post->alerts[alert];
-        if (r->status == SEEN_FIRING && r->episode == episode && post->at > resolved + TRANSIT_TIME)
-            contested = (struct period){MIN(contested.from, post->at + t->spread.delay),
-                                        post->at + t->plan->resend_interval - TRANSIT_TIME};
-    }
-    return contested;
-}
-
 // ---- episodes ----------------------------------------------------------------------------------
 
 static void add_inhibition(struct truth *t, size_t source, const struct truth_episode *e,
@@ -204,22 +138,6 @@ static void add_inhibition(struct truth *t, size_t source, const struct truth_ep
         periods_add(&inhibited->surely, e->surely);
         periods_add(&inhibited->surely, e->contested);
         periods_add(&inhibited->possibly, (struct period){e->possibly.from, possibly_until});
-    }
-}
-
-// A replica that was blind posts an alert with the number of the episode that it saw last.
-static void find_former_numbers(const struct truth *t, size_t alert, size_t episode,
-                                struct truth_episode *e)
-{
-    e->resolved_as_former_at = FOREVER;
-    history_each_post(post, t->history)
-    {
-        const struct report *r = &post->alerts[alert];
-        if (r->status == REMEMBERED_FIRING && r->episode == episode)
-            e->remembered_until = r->ends_at;
-        if (r->status == SEEN_RESOLVED && post->at >= e->surely.until &&
-            (r->has_former_start || r->episode < episode))
-            e->resolved_as_former_at = MIN(e->resolved_as_former_at, post->at);
     }
 }
 
@@ -240,18 +158,19 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
     // A restored alert past its endsAt inhibits for a third of its lifetime.
     mono_ns inhibition_expiry = MAX(ends_at, restored + p->lifetime / 3);
     inhibition_expiry += expiry_delay(t, inhibition_expiry);
-    struct contest contest = possibly_contested(t, alert, episode);
+    struct disagreement d = disagreement_find(&t->spread, alert, episode);
+    mono_ns held = d.held_until > 0 ? d.held_until + expiry_delay(t, d.held_until) : 0;
 
     struct truth_alert *a = &t->alerts[alert];
     struct truth_episode *e = &a->episodes[a->episode_count++];
-    e->surely = (struct period){firing.from + t->spread.delay, surely_until(t, alert, episode)};
+    e->surely = (struct period){firing.from + t->spread.delay, d.surely_until};
     e->possibly =
-        (struct period){firing.from, MAX(believed_until(t, alert, episode, expiry), contest.until)};
-    e->contested = surely_contested(t, alert, episode);
-    e->last_start = MAX(firing.until, contest.begun_by + TRANSIT_TIME);
-    find_former_numbers(t, alert, episode, e);
-    add_inhibition(t, alert, e,
-                   MAX(believed_until(t, alert, episode, inhibition_expiry), contest.until));
+        (struct period){firing.from, MAX(believed_until(t, alert, episode, expiry), held)};
+    e->contested = d.contested;
+    e->last_start = MAX(firing.until, d.contested_by + TRANSIT_TIME);
+    e->remembered_until = d.remembered_until;
+    e->resolved_as_former_at = d.resolved_as_former_at;
+    add_inhibition(t, alert, e, MAX(believed_until(t, alert, episode, inhibition_expiry), held));
 
     for (size_t peer = 0; peer < p->peer_count; peer++) {
         mono_ns started =
