@@ -18,6 +18,7 @@ static int compare_ends(struct state a, struct state b)
 {
     if (a.history->phase == PHASE_RESOLVED || b.history->phase == PHASE_RESOLVED)
         return COMPARE(a.history->phase != PHASE_RESOLVED, b.history->phase != PHASE_RESOLVED);
+    assert(a.alert && b.alert); // a tombstone is resolved
     int order = COMPARE(alert_posted_end(a.alert, a.history), alert_posted_end(b.alert, b.history));
     dur_ns later_by = sub_saturated(alert_promised_end(a.alert), alert_promised_end(b.alert));
     if (order != 0)
