@@ -200,7 +200,8 @@ static void follow_rename(struct dispatcher *d, struct ledger_record *r)
     const struct integration *in = find_integration(d->opt.config, r);
     struct notify_log_key key = r->key;
     key.receiver = in ? in->receiver : key.receiver;
-    if (in && !ledger_find(r->ledger, &key, r->destination))
+    const struct ledger_record *renamed = ledger_find(r->ledger, &key, r->destination);
+    if (in && renamed != r && !(renamed && renamed->sender && r->sender))
         delivery_move_record(ledger_open(r->ledger, key.group_key, in), r);
 }
 
