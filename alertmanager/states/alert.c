@@ -7,7 +7,10 @@
 
 void alert_unref(struct alert *a)
 {
-    if (!a || --a->refs > 0)
+    if (!a)
+        return;
+    a->refs -= 1U;
+    if (a->refs > 0)
         return;
     struct label_store *store = a->labels->names->store;
     symbol_unref(&store->symbols, a->generator_url);
