@@ -10,7 +10,8 @@
 
 #define PEERS    3
 #define NO_TIME  INT64_MIN
-#define GC_AFTER 1800
+#define GC_AFTER INT64_C(1800)
+#define DAY      INT64_C(86400)
 
 struct peer {
     struct fake_env fake;

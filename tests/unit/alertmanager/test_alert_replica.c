@@ -63,12 +63,12 @@ static void a_resolution_may_arrive_before_the_alert(void **state)
 static void a_tombstone_answers_an_old_copy(void **state)
 {
     struct peers *w = *state;
-    report(w, 0, 0, 4 * 86400);
+    report(w, 0, 0, 4 * DAY);
     converge(w);
     run_until(w, 60);
     report(w, 0, 0, 60);
     run_until(w, 3600);
-    run_until(w, 3 * 86400);
+    run_until(w, 3 * DAY);
     assert_null(alert_of(&w->at[0]));
     assert_int_equal(replicate(w, 1, 0), REPLICA_OUTDATED);
     check_all(w, false);

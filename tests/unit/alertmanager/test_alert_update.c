@@ -40,13 +40,13 @@ static void a_tombstone_outlives_the_alert(void **state)
 {
     struct peers *w = *state;
     fire_and_resolve(w);
-    run_until(w, 86400);
+    run_until(w, DAY);
     assert_null(alert_of(&w->at[0]));
     assert_int_equal(alerts_stats(w->at[0].alerts).tombstones, 1);
     remember(w, 0, 0, w->now + 240);
     assert_false(fires(w, 0));
-    run_until(w, 2 * 86400);
-    run_until(w, 4 * 86400);
+    run_until(w, 2 * DAY);
+    run_until(w, 4 * DAY);
     assert_int_equal(alerts_stats(w->at[0].alerts).tombstones, 0);
 }
 
@@ -165,12 +165,12 @@ static void outages_that_reuse_a_start_are_not_contested(void **state)
         int64_t start = w->now;
         for (const char *check = CASES[i].checks; *check; check++) {
             run_until(w, w->now + 10);
-            int64_t end = CASES[i].lifetime ? w->now + CASES[i].lifetime : 86400;
+            int64_t end = CASES[i].lifetime ? w->now + CASES[i].lifetime : DAY;
             report(w, 0, start, *check == 'F' ? end : w->now);
             assert_int_equal(fires(w, 0), *check == 'F');
         }
-        run_until(w, w->now + 6 * 86400); // the alert is dropped
-        run_until(w, w->now + 6 * 86400); // and its tombstone
+        run_until(w, w->now + 6 * DAY); // the alert is dropped
+        run_until(w, w->now + 6 * DAY); // and its tombstone
     }
     assert_int_equal(alerts_stats(w->at[0].alerts).contested, 0);
 }
