@@ -238,6 +238,7 @@ static void proc_free(struct sim_proc *p)
 {
     free_objects(&p->corpses);
     free_objects(&p->objects);
+    sim_event_cancel(&p->wake); // a mock service runs until its world ends
     heap_done(&p->timers);
     mem_free(p);
 }
