@@ -76,14 +76,14 @@ def silence(am, comment, by="ann", starts_in=0, **labels):
 
 
 class Night:
-    """Storage's receiver fails, and one sender does not know of the last member."""
+    """Storage's receiver fails, and one sender does not know of the last member, which gets no replicas."""
 
     def __init__(self, world, size):
         self.sink = world.sink()
         self.sink.answers["/hook/storage"] = 503
         self.members = []
         flags = ["--web.enable-receiver-tests", "--cluster.settle-timeout=1s", "--cluster.probe-interval=20s",
-                 "--cluster.probe-timeout=10s"]
+                 "--cluster.probe-timeout=10s", "--no-cluster.replicate-alerts"]
         for i in range(size):
             self.members.append(world.alertmanager(f"am-{i + 1}", CONFIG.replace("HOOK", self.sink.url("")), peers=self.members,
                                                    cluster=size > 1, prefix="/am", flags=flags).start())
