@@ -132,9 +132,12 @@ static enum replica_effect take_replica(struct alert_update *u, const struct ale
                                       ? add_saturated(u->now, LATE_POST_MAX)
                                       : own.late_posts_until;
     apply_own_report(u, &own);
-    bool is_amended =
-        compare((struct state){u->next, &u->history}, (struct state){replica, history}) > 0;
-    return is_amended ? REPLICA_AMENDED : REPLICA_TAKEN;
+    int order = compare((struct state){u->next, &u->history}, (struct state){replica, history});
+    // By a wrong clock, a later report may have expired while our sender's has not.
+    bool outlasts = order < 0 && alert_update_is_firing(u, u->next);
+    if (outlasts)
+        u->history.version = add_saturated(MAX(u->history.version, history->version), 1);
+    return order > 0 || outlasts ? REPLICA_AMENDED : REPLICA_TAKEN;
 }
 
 enum replica_effect alert_update_by_replica(struct alert_update *u,
