@@ -187,6 +187,12 @@ void ledger_edit_end(struct ledger_edit *edit)
     buf_done(&edit->added);
 }
 
+// A peer whose clock is behind logs another peer's notification with too early a time.
+static bool is_later(const struct ledger_notification *a, const struct ledger_notification *b)
+{
+    return a->version != b->version ? a->version > b->version : a->sent_at > b->sent_at;
+}
+
 void ledger_move(struct ledger_record *to, struct ledger_record *from)
 {
     assert(to != from && to->destination == from->destination && !from->sender);
@@ -200,7 +206,7 @@ void ledger_move(struct ledger_record *to, struct ledger_record *from)
         moved->state = EPISODE_UNSENT;
     }
     ledger_edit_end(&edit);
-    if (from->last.version > to->last.version) {
+    if (is_later(&from->last, &to->last)) {
         str memos = to->memos;
         to->memos = from->memos;
         from->memos = memos;

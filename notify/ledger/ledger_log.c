@@ -76,6 +76,7 @@ static struct ledger_record *find_owner(struct ledger *l, const struct notify_lo
 struct merge {
     struct ledger_edit edit;
     time_ns now, sent_at;
+    bool knows_ours;    // the writer had the record's last notification
     bool *is_mentioned; // for each episode that the record had
 };
 
@@ -95,7 +96,7 @@ static bool has_crossed_ours(const struct merge *m, const struct ledger_episode 
                              const struct ledger_episode *e)
 {
     return logged->state == EPISODE_CLOSED && e->state == EPISODE_SENT &&
-           m->edit.record->is_last_own && logged->starts_at <= e->starts_at &&
+           m->edit.record->is_last_own && !m->knows_ours && logged->starts_at <= e->starts_at &&
            sub_saturated(logged->at, e->at) / PLAN_TO_REQUEST_MAX == 0;
 }
 
@@ -170,6 +171,7 @@ static void merge_entry(struct ledger_record *r, struct incoming *in)
     struct ledger_notification last = in->summary.last;
     struct merge m = {.edit.record = r, .now = env_now(r->ledger->opt.env)};
     m.sent_at = MIN(last.sent_at, in->entry->timestamp);
+    m.knows_ours = in->summary.follows == r->last.version;
     m.is_mentioned = arena_array(&mem, bool, r->count + 1);
     if (cursor_left(&in->episodes) == 0)
         merge_lists(&m, in->entry);
@@ -177,13 +179,15 @@ static void merge_entry(struct ledger_record *r, struct incoming *in)
     while (ledger_episode_read(&in->episodes, &logged))
         merge_episode(&m, logged);
     merge_memos(&m, in->entry, &mem);
-    doubt_unmentioned(&m);
-    ledger_edit_end(&m.edit);
-
     time_ns version = last.version ? last.version : in->entry->version;
-    dur_ns clock_ahead = sub_saturated(last.sent_at, m.sent_at);
-    if (version <= r->last.version)
+    bool is_new_notification = version > r->last.version; // else an amendment to one that we have
+    if (is_new_notification)
+        doubt_unmentioned(&m);
+    ledger_edit_end(&m.edit);
+    if (!is_new_notification)
         return;
+
+    dur_ns clock_ahead = sub_saturated(last.sent_at, m.sent_at);
     r->last = (struct ledger_notification){version, m.sent_at,
                                            sub_saturated(last.flush_phase, clock_ahead)};
     r->is_firing = in->entry->firing_count > 0;
@@ -246,9 +250,11 @@ static struct notify_log_entry make_entry(const struct ledger_record *r, bool is
     uint64_t *resolved = arena_alloc_raw(mem, (r->count + 1) * sizeof(*resolved));
     struct notify_log_entry entry = {.firing = firing, .resolved = resolved};
     entry.memo_count = ledger_memos(r, mem, &entry.memos);
-    struct ledger_summary summary = {ledger_tag(r->destination), r->kind_count, r->last};
-    if (!is_amendment)
+    struct ledger_summary summary = {ledger_tag(r->destination), r->kind_count, r->last, 0};
+    if (!is_amendment) {
+        summary.follows = r->last.version;
         summary.last.version = 0;
+    }
     struct buf bytes = {.mem = mem};
     ledger_summary_put(&bytes, &summary);
 

@@ -4,7 +4,8 @@
 #include "base/core/alloc.h"
 #include "base/text/pb_wire.h"
 
-#define VERSION           1
+#define RECORD_VERSION    1
+#define SUMMARY_VERSION   2 // 1 lacks `follows`
 #define EPISODE_BYTES_MIN 12
 
 enum { HAS_INTENT = 1, IS_FIRING = 2 };
@@ -92,19 +93,22 @@ bool ledger_episode_read(struct cursor *c, struct ledger_episode *previous)
 
 void ledger_summary_put(struct buf *out, const struct ledger_summary *s)
 {
-    buf_put_c(out, VERSION);
+    buf_put_c(out, SUMMARY_VERSION);
     buf_put_be(out, s->tag, sizeof(s->tag));
     buf_put_uvarint(out, s->kind_count);
     put_notification(out, &s->last);
+    buf_put_uvarint(out, (uint64_t)s->follows);
 }
 
 bool ledger_summary_read(struct cursor *c, struct ledger_summary *ret)
 {
-    if (cursor_u8(c) != VERSION)
+    uint8_t version = cursor_u8(c);
+    if (version == 0 || version > SUMMARY_VERSION)
         cursor_fail(c);
     ret->tag = cursor_u16be(c);
     ret->kind_count = (uint32_t)cursor_uvarint(c);
     ret->last = read_notification(c);
+    ret->follows = version > 1 ? (time_ns)cursor_uvarint(c) : 0;
     return !c->failed;
 }
 
@@ -145,7 +149,7 @@ size_t ledger_memos(const struct ledger_record *r, struct arena *mem,
 
 void ledger_record_put(struct buf *out, const struct ledger_record *r)
 {
-    buf_put_c(out, VERSION);
+    buf_put_c(out, RECORD_VERSION);
     buf_put_uvarint(out, r->number);
     put_text(out, r->key.group_key);
     put_text(out, r->key.receiver);
@@ -207,7 +211,7 @@ bool ledger_record_load(struct ledger *l, str bytes, struct err *err)
 {
     struct cursor c = cursor_from(bytes);
     struct ledger_record stored = {0};
-    if (cursor_u8(&c) != VERSION)
+    if (cursor_u8(&c) != RECORD_VERSION)
         return err_set(err, ERR_UNSUPPORTED, "ledger record of an unknown version");
     read_head(&c, &stored);
     read_episodes(&c, &stored);

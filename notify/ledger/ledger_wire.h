@@ -16,6 +16,7 @@ struct ledger_summary {
     uint32_t kind_count; // integrations of that kind in the writer's receiver
     // `version` is 0 where the entry itself logs this notification, and set in an amendment.
     struct ledger_notification last;
+    time_ns follows; // the version of the notification that the writer knew before; 0: unknown
 };
 
 // Enough bits to tell a receiver's destinations apart, and too few to confirm a guessed secret.

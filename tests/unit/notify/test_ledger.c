@@ -280,6 +280,29 @@ static void requests_of_one_moment_leave_the_episode_open(UNUSED void **state)
     rig_done(&r);
 }
 
+// Clocks that differ by a second or two make such requests look simultaneous.
+static void a_resolution_that_followed_our_request_closes_the_episode(UNUSED void **state)
+{
+    struct rig r;
+    rig_init(&r);
+    play(&r, "+a =a ok swap merge");
+    r.fake.now -= DUR_MS(5500);
+    play(&r, "swap -a =A ok hour swap merge =");
+    rig_done(&r);
+}
+
+static void a_moved_record_keeps_the_later_time_of_one_notification(UNUSED void **state)
+{
+    struct rig r;
+    rig_init(&r);
+    play(&r, "+a =a ok swap merge");
+    struct ledger_record *from = r.peers[0].input.record, *to = r.peers[1].input.record;
+    to->last.sent_at -= DUR_HOURS(5); // as a peer whose clock is behind has logged it
+    ledger_move(to, from);
+    play(&r, "swap =");
+    rig_done(&r);
+}
+
 static void peers_share_a_key_and_news_get_another(UNUSED void **state)
 {
     static const char *const STEPS[] = {"+a =a swap =a", "+a =a swap =a", "+b =ab swap =ab",
@@ -363,6 +386,8 @@ int test_ledger(void)
         cmocka_unit_test(an_outdated_copy_does_not_overrule_a_peer),
         cmocka_unit_test(a_resolution_with_an_earlier_start_closes_the_episode),
         cmocka_unit_test(requests_of_one_moment_leave_the_episode_open),
+        cmocka_unit_test(a_resolution_that_followed_our_request_closes_the_episode),
+        cmocka_unit_test(a_moved_record_keeps_the_later_time_of_one_notification),
         cmocka_unit_test(peers_share_a_key_and_news_get_another),
         cmocka_unit_test(an_unknown_tag_counts_by_position_in_a_receiver_of_equal_size),
         cmocka_unit_test(a_closed_record_is_logged_at_its_new_position),
