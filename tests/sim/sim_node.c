@@ -13,9 +13,10 @@
 
 mono_ns sim_node_mono(const struct sim_node *n)
 {
-    __extension__ typedef __int128 i128;
+    enum { MILLION = 1000000 };
     dur_ns passed = n->world->now - n->clock_since;
-    return n->clock_base + passed + (dur_ns)((i128)passed * n->drift_ppm / 1000000);
+    return n->clock_base + passed + passed / MILLION * n->drift_ppm +
+           passed % MILLION * n->drift_ppm / MILLION;
 }
 
 time_ns sim_node_wall(const struct sim_node *n)
