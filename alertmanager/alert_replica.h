@@ -19,12 +19,6 @@ struct alert_replica {
     bool is_rollout;       // the writer has started or got its routes a short while ago
 };
 
-// The wall clock's time at the monotonic clock's 0.
-static inline time_ns alert_replica_epoch(struct env *env)
-{
-    return sub_saturated(env_now(env), env_mono(env));
-}
-
 void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct buf *out);
 
 struct alert_replica_reader {

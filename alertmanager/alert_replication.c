@@ -31,7 +31,12 @@ static bool is_rollout(const struct alert_replication *r)
 
 // ---- to the peers ------------------------------------------------------------------------------
 
-enum record_form { WHOLE, FOR_COMPARISON, WITHOUT_ANNOTATIONS };
+enum record_form {
+    WHOLE,
+    FOR_COMPARISON,
+    WITHOUT_ANNOTATIONS,
+    FOR_QUERY, // whole, or without annotations if it would exceed QUERY_RECORD_BYTES_MAX
+};
 
 // Into r->record. Empty: the record exceeds ALERT_REPLICA_BYTES_MAX.
 static str encode_as(struct alert_replication *r, const struct alert *a, enum record_form form)
@@ -49,17 +54,20 @@ static str encode_as(struct alert_replication *r, const struct alert *a, enum re
         .is_rollout = is_rollout(r),
     };
     buf_clear(&r->record);
-    alert_replica_encode(&replica, alert_replica_epoch(r->opt.env), &r->record);
+    alert_replica_encode(&replica, env_epoch(r->opt.env), &r->record);
     return r->record.is_full ? S("") : buf_str(&r->record);
 }
 
 // Empty: the alert is too large, also if only its queries would be.
-static str encode(struct alert_replication *r, const struct alert *a)
+static str encode(struct alert_replication *r, const struct alert *a, enum record_form form)
 {
-    str record = encode_as(r, a, WHOLE);
+    str record = encode_as(r, a, form == FOR_QUERY ? WHOLE : form);
     if (record.n > QUERY_RECORD_BYTES_MAX) {
-        bool fits_query = encode_as(r, a, WITHOUT_ANNOTATIONS).n <= QUERY_RECORD_BYTES_MAX;
-        record = fits_query ? encode_as(r, a, WHOLE) : S("");
+        record = encode_as(r, a, WITHOUT_ANNOTATIONS);
+        if (record.n > QUERY_RECORD_BYTES_MAX)
+            record = S("");
+        else if (form != FOR_QUERY)
+            record = encode_as(r, a, form);
     }
     r->stats.too_large += record.n == 0;
     if (record.n == 0 && may_log(r, &r->too_large_logged_at))
@@ -78,17 +86,16 @@ static bool put_record(str record, struct buf *out)
 bool replication_put_query_record(struct alert_replication *r, const struct alert *a,
                                   struct buf *out)
 {
-    str record = encode(r, a);
-    return put_record(
-        record.n > QUERY_RECORD_BYTES_MAX ? encode_as(r, a, WITHOUT_ANNOTATIONS) : record, out);
+    return put_record(encode(r, a, FOR_QUERY), out);
 }
 
 // except: NULL, or the peer that has it already.
-static void send_alert(struct alert_replication *r, const struct alert *a,
+static void send_alert(struct alert_replication *r, const struct alert *a, enum record_form form,
                        const struct channel_source *except)
 {
     buf_clear(&r->framed);
-    if (channel_peer_count(r->channel) <= (except != NULL) || !put_record(encode(r, a), &r->framed))
+    if (channel_peer_count(r->channel) <= (except != NULL) ||
+        !put_record(encode(r, a, form), &r->framed))
         return;
     r->stats.sent++;
     if (except)
@@ -118,26 +125,18 @@ static bool is_resend_needed(struct alert_replication *r, const struct alert *kn
            (a->annotations != known->annotations && may_send_texts(r, a));
 }
 
-// Peers do not pass on what they have restored, so they may have an alert that we lack. They do not
-// take the record otherwise: to a clock that is ahead, a firing report looks like a resolution.
-static void send_unmatched_resolution(struct alert_replication *r, const struct alert *a)
-{
-    buf_clear(&r->framed);
-    if (channel_peer_count(r->channel) > 0 &&
-        put_record(encode_as(r, a, FOR_COMPARISON), &r->framed))
-        channel_broadcast(r->channel, buf_str(&r->framed));
-}
-
 static void on_post(void *owner, const struct alert *known, const struct alert *a,
                     enum post_effect effect)
 {
     struct alert_replication *r = owner;
+    // The resolution of an unknown alert may end a peer's restored copy. Peers do not take it
+    // otherwise: to a clock that is ahead, a firing report looks like a resolution.
     if (effect == POST_RESENT && !known)
-        send_unmatched_resolution(r, a);
+        send_alert(r, a, FOR_COMPARISON, NULL);
     if (effect == POST_RESENT && !is_resend_needed(r, known, a))
         return;
     expiry_check_again(r, a);
-    send_alert(r, a, NULL);
+    send_alert(r, a, WHOLE, NULL);
 }
 
 static bool next_record(void *owner, struct map_walk *walk, struct channel_record *ret)
@@ -145,7 +144,7 @@ static bool next_record(void *owner, struct map_walk *walk, struct channel_recor
     struct alert_replication *r = owner;
     const struct alert *a = alerts_next(r->opt.alerts, &walk->at);
     if (a)
-        *ret = (struct channel_record){encode(r, a), a->updated_at};
+        *ret = (struct channel_record){encode(r, a, WHOLE), a->updated_at};
     return a != NULL;
 }
 
@@ -159,20 +158,19 @@ struct incoming {
 
 // During a rollout, an alert that the peers already share stays shared. Peers whose routes differ
 // for longer serve different senders, and one must not keep the other's alerts from expiring.
-static bool is_routed_alike(const struct alert_replication *r, const struct alert_replica *replica)
+static bool is_routed_alike(const struct alert_replication *r, const struct alert_replica *replica,
+                            const struct alert *known)
 {
     if (replica->routes == r->routes)
         return true;
-    const struct alert *known = alerts_find(r->opt.alerts, replica->alert->labels);
     return (replica->is_rollout || is_rollout(r)) && known &&
            (known->is_replica || known->starts_at.t == replica->alert->starts_at.t);
 }
 
-static bool may_take(const struct alert_replication *r, const struct alert_replica *replica)
+static bool may_take(const struct alert_replica *replica, const struct alert *known)
 {
     if (!replica->is_only_compared)
         return true;
-    const struct alert *known = alerts_find(r->opt.alerts, replica->alert->labels);
     return known && known->is_restored && !alert_is_resolution(known) &&
            alert_is_resolution(replica->alert) && replica->alert->updated_at > known->updated_at;
 }
@@ -181,14 +179,15 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
                           const struct alert_replica *replica)
 {
     defer(labels_unref_p) struct labels *labels = labels_ref(replica->alert->labels);
-    bool is_alike = is_routed_alike(r, replica);
+    const struct alert *known = alerts_find(r->opt.alerts, labels);
+    bool is_alike = is_routed_alike(r, replica, known);
     if (!is_alike && may_log(r, &r->other_routes_logged_at))
         log_info(&r->opt.env->log,
                  "Alerts are not replicated from a peer with other routes or destinations",
                  LOG_STR("peer", in->from->peer));
     enum replica_effect effect;
     if (!alerts_merge(r->opt.alerts, replica->alert, &replica->history,
-                      is_alike && may_take(r, replica), &effect)) {
+                      is_alike && may_take(replica, known), &effect)) {
         r->stats.over_limit++;
         return;
     }
@@ -198,11 +197,11 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
     if (is_taken) {
         in->changed++;
         expiry_check_again(r, a);
-        send_alert(r, a, effect == REPLICA_TAKEN ? in->from : NULL);
+        send_alert(r, a, WHOLE, effect == REPLICA_TAKEN ? in->from : NULL);
     } else if (effect != REPLICA_KNOWN && in->response) {
-        put_record(encode(r, a), in->response);
+        put_record(encode(r, a, WHOLE), in->response);
     } else if (effect == REPLICA_OUTDATED) {
-        send_alert(r, a, NULL);
+        send_alert(r, a, WHOLE, NULL);
     }
 }
 
@@ -215,9 +214,10 @@ static bool merge_records(struct alert_replication *r, struct incoming *in, str 
         .alerts = r->opt.alerts,
         .scratch = &r->scratch,
         .now = env_now(r->opt.env),
-        .epoch = add_saturated(alert_replica_epoch(r->opt.env), in->from->clock_offset),
+        .epoch = add_saturated(env_epoch(r->opt.env), in->from->clock_offset),
     };
     uint64_t malformed = r->stats.malformed;
+    alerts_follow_clock(r->opt.alerts);
     expiry_start(r); // the peer may have gained the capability without a change of the members
     enum pb_record framing;
     str record;

@@ -2,7 +2,6 @@
 // Queries before an expiry. Each round asks the peers about the alerts that are due, in batches,
 // and then lets the store believe the expiries up to EXPIRY_LEAD after the round's start. Rounds
 // run ahead of the clock, so an expiry is late only while a peer does not respond or after a pause.
-#include "alertmanager/alert_replica.h"
 #include "alertmanager/alert_replication_internal.h"
 #include "base/core/alloc.h"
 
@@ -69,9 +68,10 @@ static void begin_round(struct alert_replication *r)
         x->count = count;
     }
     alerts_follow_clock(r->opt.alerts);
-    dur_ns jump = sub_saturated(alert_replica_epoch(r->opt.env), x->began_at - x->began_mono);
-    if (jump / CLOCK_TOLERANCE != 0 && x->count > 0)
+    uint64_t clock_jumps = alerts_stats(r->opt.alerts).clock_jumps;
+    if (clock_jumps != x->clock_jumps && x->count > 0)
         memset(x->check_at_s, 0, x->count * sizeof(*x->check_at_s));
+    x->clock_jumps = clock_jumps;
     x->cursor = 0;
     x->began_at = env_now(r->opt.env);
     x->began_mono = env_mono(r->opt.env);

@@ -24,6 +24,7 @@ struct expiry {
     size_t cursor;    // of this round, in check_at_s
     time_ns began_at; // this round
     mono_ns began_mono;
+    uint64_t clock_jumps; // the store's count at that time
     struct buf query;
     struct timer timer;
     struct waiter waiter;

@@ -25,7 +25,7 @@ struct alerts {
     alerts_post_fn *on_post;
     void *post_owner;
     time_ns expired_until;
-    time_ns epoch; // the wall clock against the monotonic one, at the last alerts_follow_clock
+    time_ns epoch; // env_epoch at the last alerts_follow_clock
     mono_ns backlog_began_at, backlog_until;
 
     struct log log; // component=provider
@@ -46,7 +46,7 @@ struct alerts *alerts_new(const struct alerts_options *opt)
     s->log = log_with(&opt->env->log, LOG_C("component", "provider"));
     list_init(&s->subscribers);
     s->expired_until = TIME_MAX;
-    s->epoch = sub_saturated(env_now(opt->env), env_mono(opt->env));
+    s->epoch = env_epoch(opt->env);
     s->backlog_began_at = s->backlog_until = env_mono(opt->env);
     s->histories.seed = opt->labels->symbols.seed;
     alert_limit_init(&s->limit, opt->per_alertname_limit, env_random(opt->env));
@@ -233,7 +233,7 @@ static bool store_update(struct alerts *s, const struct alert_update *u)
     if (s->opt.log && !a->is_restored && is_worth_keeping(known, a, u->now))
         alert_log_put(s->opt.log, a);
     tell_stored(s, a, !known);
-    alert_unref(known);
+    alert_unref(known); // last: subscribers compare the two versions
     return true;
 }
 
@@ -337,7 +337,6 @@ static void extend_backlog(struct alerts *s)
 bool alerts_merge(struct alerts *s, struct alert *replica, const struct alert_history *history,
                   bool may_take, enum replica_effect *ret)
 {
-    alerts_follow_clock(s);
     defer(end_update) struct alert_update u;
     begin_update(s, &u, alerts_find(s, replica->labels), replica, env_now(s->opt.env));
     *ret = alert_update_by_replica(&u, history, may_take);
@@ -357,11 +356,12 @@ static void move_time(time_ns *t, dur_ns by)
 
 void alerts_follow_clock(struct alerts *s)
 {
-    time_ns epoch = sub_saturated(env_now(s->opt.env), env_mono(s->opt.env));
+    time_ns epoch = env_epoch(s->opt.env);
     dur_ns jump = sub_saturated(epoch, s->epoch);
     s->epoch = epoch;
     if (s->expired_until == TIME_MAX || jump / CLOCK_TOLERANCE == 0)
         return;
+    s->stats.clock_jumps++;
     move_time(&s->expired_until, jump);
     struct alert *a;
     for (size_t i = 0; (a = alerts_next(s, &i)) != NULL;) {

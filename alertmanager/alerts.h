@@ -38,6 +38,7 @@ struct alerts_stats {
     uint64_t merged, created; // versions that met a known one, that did not
     uint64_t ignored;         // posts that a later or better report has overruled
     uint64_t contested;       // episodes that fired again after their resolution
+    uint64_t clock_jumps;     // that alerts_follow_clock has followed
     size_t tombstones;
     uint64_t tombstones_evicted;
     time_ns dropped_end; // the latest end of those that were collected; 0: none was
@@ -94,7 +95,8 @@ bool alerts_merge(struct alerts *s, struct alert *replica /* takes */,
                   const struct alert_history *history, bool may_take, enum replica_effect *ret);
 struct alert_history alerts_history(const struct alerts *s, const struct alert *a); // a stored one
 
-// In a cluster, keeps the remaining lifetimes if the wall clock has jumped. Call it before reading.
+// In a cluster, keeps the remaining lifetimes if the wall clock has jumped. Call it before reading
+// and before a batch of alerts_merge.
 void alerts_follow_clock(struct alerts *s);
 // The peers have been asked about all alerts that end by then. TIME_MAX: there are no peers.
 void alerts_believe_expiries(struct alerts *s, time_ns until);

@@ -324,6 +324,12 @@ static inline mono_ns env_mono(struct env *e) // never goes back; all timers liv
     return e->ops->mono(e);
 }
 
+// The wall clock's time at the monotonic clock's 0. It changes when the wall clock jumps.
+static inline time_ns env_epoch(struct env *e)
+{
+    return sub_saturated(env_now(e), env_mono(e));
+}
+
 static inline uint64_t env_random(struct env *e) // 64 uniform bits
 {
     return e->ops->random(e);

@@ -23,7 +23,7 @@ static void check(bool claim)
 static bool merge(struct peer *p, str record, enum replica_effect *ret)
 {
     const struct alert_replica_reader reader = {&p->labels, p->alerts, &p->scratch, p->fake.now,
-                                                alert_replica_epoch(&p->fake.env)};
+                                                env_epoch(&p->fake.env)};
     struct alert_replica r;
     struct err err = ERR_INIT;
     bool is_valid = alert_replica_decode(&reader, record, &r, &err);
@@ -55,7 +55,7 @@ static void check_stored(struct peer *p)
         buf_clear(&out);
         alert_replica_encode(
             &(struct alert_replica){.alert = a, .history = alerts_history(p->alerts, a)},
-            alert_replica_epoch(&p->fake.env), &out);
+            env_epoch(&p->fake.env), &out);
         check(merge(p, buf_str(&out), &effect));
     }
 }

@@ -129,17 +129,18 @@ static inline void put_replica(struct peer *p, struct buf *out)
     const struct alert_replica r = {.alert = (struct alert *)a,
                                     .history = alerts_history(p->alerts, a),
                                     .is_only_compared = a->is_restored};
-    alert_replica_encode(&r, alert_replica_epoch(&p->fake.env), out);
+    alert_replica_encode(&r, env_epoch(&p->fake.env), out);
 }
 
 static inline enum replica_effect merge_replica(struct peer *p, str record)
 {
     defer(arena_done) struct arena scratch = {0};
     const struct alert_replica_reader reader = {&p->labels, p->alerts, &scratch, p->fake.now,
-                                                alert_replica_epoch(&p->fake.env)};
+                                                env_epoch(&p->fake.env)};
     struct alert_replica r;
     enum replica_effect effect;
     assert_true(alert_replica_decode(&reader, record, &r, NULL));
+    alerts_follow_clock(p->alerts);
     assert_true(alerts_merge(p->alerts, r.alert, &r.history, !r.is_only_compared, &effect));
     return effect;
 }
