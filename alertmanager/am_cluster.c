@@ -46,8 +46,7 @@ static void on_own_replaced(void *owner, const struct nflog_entry *own,
                             const struct nflog_entry *by)
 {
     struct am *am = owner;
-    size_t members;
-    cluster_members(am->cluster, &members);
+    size_t members = cluster_member_count(am->cluster);
     dur_ns turns = mul_saturated((int64_t)MAX(members, (size_t)2), am->opt.cluster_peer_timeout);
     if (by->timestamp - own->timestamp <= turns && nflog_entry_repeats(by, own) &&
         !is_amendment(by) && !is_amendment(own))
@@ -262,16 +261,14 @@ static dur_ns health_delay(void *owner)
 
 static bool has_peers(void *owner)
 {
-    size_t count;
-    cluster_members(((struct am *)owner)->cluster, &count);
-    return count > 1;
+    return cluster_member_count(((struct am *)owner)->cluster) > 1;
 }
 
 static dur_ns stale_send_window(void *owner)
 {
     struct am *am = owner;
-    size_t count, like_us = channel_peer_count(am->claim_channel) + 1;
-    cluster_members(am->cluster, &count);
+    size_t count = cluster_member_count(am->cluster);
+    size_t like_us = channel_peer_count(am->claim_channel) + 1;
     return like_us < count ? mul_saturated((int64_t)count - 1, cluster_peer_timeout(am->cluster))
                            : 0;
 }

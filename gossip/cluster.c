@@ -268,7 +268,7 @@ static void settle_poll(void *owner)
         become_ready(c);
         return;
     }
-    size_t count = members_live_count(&c->swim->members);
+    size_t count = cluster_member_count(c);
     if (c->settle_ok >= SETTLE_OK_POLLS && c->discovery.joins_pending == 0 &&
         merge_queue_await_states(c, NULL) && !anti_entropy_is_awaited(c)) {
         log_info(&c->log, "gossip settled; proceeding", LOG_DUR("elapsed", elapsed));
@@ -393,6 +393,11 @@ static struct member **sorted_members(struct cluster *c, size_t *ret_count)
         qsort(live, count, sizeof(struct member *), by_name);
     *ret_count = count;
     return live;
+}
+
+size_t cluster_member_count(const struct cluster *c)
+{
+    return members_live_count(&c->swim->members);
 }
 
 const struct cluster_member *cluster_members(struct cluster *c, size_t *ret_count)

@@ -132,6 +132,7 @@ struct cluster_member {
 
 // The members, ourselves included, sorted by name. Valid until the next turn of the event loop.
 const struct cluster_member *cluster_members(struct cluster *c, size_t *ret_count);
+size_t cluster_member_count(const struct cluster *c);
 
 // A peer that should be there and is not: an address that does not answer, or a name without one.
 struct cluster_absent {

@@ -33,10 +33,7 @@ static void watcher_free(void *owner)
 
 static size_t count_members(struct am *am)
 {
-    size_t count = 0;
-    if (am->cluster)
-        cluster_members(am->cluster, &count);
-    return count;
+    return am->cluster ? cluster_member_count(am->cluster) : 0;
 }
 
 // Of 52 bits: a number that scripts read without loss.

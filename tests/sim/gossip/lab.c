@@ -213,9 +213,7 @@ void lab_free(struct lab *lab)
 
 size_t member_count(struct node *n)
 {
-    size_t count;
-    cluster_members(n->cluster, &count);
-    return count;
+    return cluster_member_count(n->cluster);
 }
 
 size_t suspect_count(struct node *n)
