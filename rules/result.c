@@ -5,6 +5,7 @@
 
 #include "base/text/json.h"
 #include "base/text/json_reader.h"
+#include "rules/warning.h"
 
 double stale_nan(void)
 {
@@ -273,12 +274,17 @@ static void read_stats(struct answer *a, struct envelope *e)
     }
 }
 
-static void read_notes(struct answer *a, str **notes, size_t *count)
+static void read_notes(struct answer *a, bool are_warnings)
 {
+    struct query_result *r = a->result;
+    str **notes = are_warnings ? &r->warnings : &r->infos;
+    size_t *count = are_warnings ? &r->warning_count : &r->info_count;
     if (!*notes)
         *notes = arena_array(a->mem, str, RESULT_NOTES_MAX);
     for (bool is_in = enter(&a->json, '['); is_in && json_read_item(&a->json);) {
         str note = str_slice(read_text(&a->json), 0, RESULT_NOTE_BYTES_MAX);
+        if (are_warnings && !r->is_partial)
+            r->is_partial = warning_reports_missing_data(note);
         if (note.n && *count < RESULT_NOTES_MAX)
             (*notes)[(*count)++] = arena_str(a->mem, note);
     }
@@ -297,15 +303,15 @@ static void read_envelope(struct answer *a, struct envelope *e)
         else if (str_eq(key, S("stats")))
             read_stats(a, e);
         else if (str_eq(key, S("isPartial")))
-            a->result->is_partial = str_eq(json_read_raw(r), S("true"));
+            a->result->is_partial |= str_eq(json_read_raw(r), S("true"));
         else if (str_eq(key, S("errorType")))
             e->error_type = read_text(r);
         else if (str_eq(key, S("error")))
             e->error = read_text(r);
         else if (str_eq(key, S("warnings")))
-            read_notes(a, &a->result->warnings, &a->result->warning_count);
+            read_notes(a, true);
         else if (str_eq(key, S("infos")))
-            read_notes(a, &a->result->infos, &a->result->info_count);
+            read_notes(a, false);
         else
             json_read_raw(r);
     }

@@ -27,7 +27,7 @@ void series_keep_texts(struct series *s, const struct series *neighbour, struct 
 struct query_result {
     struct series *series; // in the order of the answer
     size_t count;
-    bool is_partial;
+    bool is_partial; // by "isPartial", or by a warning (warning.h)
     bool has_series_fetched;
     int64_t series_fetched;
     // What the datasource says about a query that it has answered all the same.

@@ -100,12 +100,47 @@ static void members_come_in_any_order(void **state)
     check_str(r.series->labels[1].value, S("ä"));
 }
 
+// The warning follows more harmless ones than are kept, and precedes "isPartial".
+static bool is_partial_with(const char *warning)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct buf body = {.mem = &mem};
+    struct query_result r;
+    buf_put(&body, S("{\"status\":\"success\",\"warnings\":["));
+    for (int i = 0; i < RESULT_NOTES_MAX; i++)
+        buf_put(&body, S("\"PromQL info: harmless\","));
+    buf_printf(&body,
+               "\"%s\"],\"infos\":[\"no error\"],\"isPartial\":false,"
+               "\"data\":{\"resultType\":\"vector\",\"result\":[]}}",
+               warning);
+    assert_true(result_parse_prometheus(buf_str(&body), false, &mem, &r, NULL));
+    return r.is_partial;
+}
+
+static void a_warning_about_a_failure_makes_a_response_partial(void **state)
+{
+    (void)state;
+    assert_true(is_partial_with("receive series from Addr: b:10901: rpc error: code = Unknown"));
+    assert_true(is_partial_with("fetch series for {site=b} Addr: b:10901: boom"));
+    assert_true(is_partial_with("failed to receive any data in 5s from Addr: b:10901"));
+    assert_true(is_partial_with("No StoreAPIs matched for this query"));
+    assert_true(is_partial_with("remote_read: dial tcp 10.0.0.1:80: connection refused"));
+    assert_true(is_partial_with("results truncated due to limit"));
+    assert_true(is_partial_with("Store b is UNAVAILABLE"));
+    assert_false(is_partial_with("PromQL info: metric might not be a counter: http_errors"));
+    assert_false(is_partial_with("PromQL warning: bucket label le is missing for failures"));
+    assert_false(is_partial_with("remote query warning (b:10901): PromQL info: about errors"));
+    assert_false(is_partial_with("metric might not be a counter: \\\"http_errors\\\""));
+    assert_false(is_partial_with("this function is deprecated"));
+}
+
 int test_result(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(members_come_in_any_order),
         cmocka_unit_test(instant_series_need_labels),
         cmocka_unit_test(a_result_is_a_list),
+        cmocka_unit_test(a_warning_about_a_failure_makes_a_response_partial),
         cmocka_unit_test(a_value_is_a_number_in_range),
         cmocka_unit_test(graphite_answers_with_a_list),
     };
