@@ -2,6 +2,8 @@
 // Static lists of targets, and what all kinds of discovery share.
 #include "base/service/sd.h"
 
+#include "base/core/alloc.h"
+
 #define SD_KIND_ROW(id, section) [SD_##id] = &id##_SD,
 const struct sd_kind *const SD_KIND_TABLE[SD_KIND_COUNT] = {SD_KINDS(SD_KIND_ROW)};
 #undef SD_KIND_ROW
@@ -10,15 +12,23 @@ struct sd *sd_start(enum sd_kind_id kind, struct sd_hub *hub, const struct yaml_
                     const struct sd_options *opt, sd_round_fn *on_round, void *owner)
 {
     const struct sd_kind *k = SD_KIND_TABLE[kind];
-    const struct sd base = {
-        .kind = k, .hub = hub, .env = hub->from.env, .on_round = on_round, .owner = owner};
+    const struct sd base = {.kind = k,
+                            .hub = hub,
+                            .env = hub->from.env,
+                            .confs = confs,
+                            .on_round = on_round,
+                            .owner = owner};
     return k->start && confs->count ? k->start(&base, confs, opt) : NULL;
 }
 
 void sd_stop(struct sd *sd)
 {
-    if (sd)
-        sd->kind->stop(sd);
+    if (!sd)
+        return;
+    for (size_t i = 0; sd->inherited && i < sd->confs->count; i++)
+        sd_targets_done(&sd->inherited[i]);
+    mem_free(sd->inherited);
+    sd->kind->stop(sd);
 }
 
 bool sd_is_ready(const struct sd *sd)

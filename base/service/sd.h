@@ -2,12 +2,11 @@
 // sd.h: discovery: from what a file says about a service to the addresses behind it, now and later.
 //
 //   a section of the file ──► items (conf, its table of fields) ──► struct sd, which asks for ever
-//                                                                     │ on_round: something may
-//                                                                     have
-//   label sets with __address__ and __meta_… ◄──── sd_targets ────────┘ changed
+//                                                                     │ on_round: something
+//   label sets with __address__ and __meta_… ◄──── sd_targets ────────┘ may have changed
 //
 // A kind of discovery is one file here and one row of SD_KINDS. What was found stays while a server
-// does not answer. spec: vmalert notifier §5, §7, §8.
+// does not answer, also across a reload (sd_inherit). spec: vmalert notifier §5, §7, §8.
 #pragma once
 #include "base/core/list.h"
 #include "base/env.h"
@@ -109,6 +108,8 @@ struct sd { // each kind's own begins with it
     const struct sd_kind *kind;
     struct sd_hub *hub;
     struct env *env;
+    const struct yaml_list *confs;
+    struct sd_targets *inherited; // one for each item; NULL: none
     sd_round_fn *on_round; // called after the first round, and whenever something may have changed
     void *owner;
 };
@@ -128,6 +129,9 @@ struct sd_kind {
     void (*stop)(struct sd *sd);
     bool (*is_ready)(const struct sd *sd); // each item has been answered, or has failed, once
     void (*targets)(const struct sd *sd, size_t conf_index, struct sd_targets *out);
+    // Has the source that would list this target (a name, file, URL, service or namespace of the
+    // item) not yet been read successfully? target NULL: any source of the item.
+    bool (*is_pending)(const struct sd *sd, size_t conf_index, const struct label_list *target);
 };
 
 #define SD_KIND(id, section)                                                                       \
@@ -149,6 +153,15 @@ struct sd *sd_start(enum sd_kind_id kind, struct sd_hub *hub, const struct yaml_
                     const struct sd_options *opt, sd_round_fn *on_round, void *owner);
 void sd_stop(struct sd *sd);           // NULL is fine
 bool sd_is_ready(const struct sd *sd); // NULL: true
+
+// ---- reloads (sd_inherit.c) --------------------------------------------------------------------
+
+// `sd` replaces `old`, of the same kind: its items with pending sources copy the targets of their
+// predecessors. Either may be NULL.
+void sd_inherit(struct sd *sd, struct sd *old);
+// Appends to the item's own targets the inherited ones whose source is still pending; all of them,
+// if it has none of its own and any source is. The others are forgotten.
+void sd_add_inherited(struct sd *sd, size_t conf_index, struct sd_targets *found);
 
 // ---- static_configs (sd.c) ---------------------------------------------------------------------
 

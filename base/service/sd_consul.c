@@ -19,6 +19,7 @@ struct consul_poll {
     mono_ns started;
     int64_t index;
     bool has_answered; // or failed, once
+    bool is_read;      // successfully, once
     bool is_retry;
 };
 
@@ -230,7 +231,7 @@ static bool read_answer(struct consul_poll *p, const struct http_response *r, bo
     if (is_names(p) ? !read_names(p->item, r->body, err) : !read_nodes(service_of(p), r->body, err))
         return false;
     p->index = index;
-    *ret_changed = true;
+    p->is_read = *ret_changed = true;
     return true;
 }
 
@@ -359,6 +360,18 @@ static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *o
         sd_targets_add_all(out, &item->services[i]->targets);
 }
 
+static bool is_pending(const struct sd *sd, size_t conf_index, const struct label_list *target)
+{
+    const struct consul_item *item = &consul_of(sd)->items[conf_index];
+    for (size_t i = 0; i < item->service_count; i++) {
+        const struct consul_service *s = item->services[i];
+        if (!s->poll.is_read &&
+            (!target || str_eq(label_list_get(target, S("__meta_consul_service")), str_c(s->name))))
+            return true;
+    }
+    return !item->names.is_read;
+}
+
 const struct sd_kind CONSUL_SD = {
     .name = "consulSD",
     .item = "consul_sd_config",
@@ -368,4 +381,5 @@ const struct sd_kind CONSUL_SD = {
     .stop = stop,
     .is_ready = is_ready,
     .targets = targets,
+    .is_pending = is_pending,
 };

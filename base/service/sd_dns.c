@@ -67,7 +67,7 @@ struct dns_name { // one name of one item
     size_t conf_index;
     str name;
     struct dns_query *query;
-    struct dns_record *records; // the last good answer; heap, with its texts behind it
+    struct dns_record *records; // the last good answer, with its texts; heap. NULL: none yet
     size_t record_count;
 };
 
@@ -234,6 +234,18 @@ static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *o
     }
 }
 
+static bool is_pending(const struct sd *sd, size_t conf_index, const struct label_list *target)
+{
+    const struct sd_dns *d = dns_of(sd);
+    for (size_t i = 0; i < d->count; i++) {
+        const struct dns_name *n = &d->names[i];
+        if (n->conf_index == conf_index && !n->records &&
+            (!target || str_eq(label_list_get(target, S("__meta_dns_name")), n->name)))
+            return true;
+    }
+    return false;
+}
+
 const struct sd_kind DNS_SD = {
     .name = "DNSSD",
     .item = "dns_sd_config",
@@ -243,4 +255,5 @@ const struct sd_kind DNS_SD = {
     .stop = stop,
     .is_ready = is_ready,
     .targets = targets,
+    .is_pending = is_pending,
 };

@@ -40,12 +40,12 @@ struct target_file {
     size_t conf_index;
     char *path;     // heap
     uint64_t round; // in which it was last seen
+    bool is_read;   // successfully, once
     struct sd_targets targets;
 };
 
 struct sd_file {
     struct sd base;
-    const struct yaml_list *confs;
     struct list files;
     uint64_t round;
     dur_ns interval;
@@ -104,6 +104,8 @@ static void read_pattern(struct sd_file *sd, size_t conf_index, str pattern)
         if (!env_file_read(sd->base.env, paths[i], SD_RESPONSE_BYTES_MAX, &text, &err) ||
             !sd_groups_parse(buf_str(&text), origin, &f->targets, &err))
             complain(sd, paths[i], &err);
+        else
+            f->is_read = true;
     }
 }
 
@@ -111,8 +113,8 @@ static void on_timer(void *owner)
 {
     struct sd_file *sd = owner;
     sd->round++;
-    for (size_t i = 0; i < sd->confs->count; i++) {
-        const struct file_sd_conf *c = YAML_LIST_AT(sd->confs, struct file_sd_conf, i);
+    for (size_t i = 0; i < sd->base.confs->count; i++) {
+        const struct file_sd_conf *c = YAML_LIST_AT(sd->base.confs, struct file_sd_conf, i);
         for (size_t j = 0; j < c->files.count; j++)
             read_pattern(sd, i, c->files.items[j]);
     }
@@ -124,9 +126,9 @@ static void on_timer(void *owner)
 static struct sd *start(const struct sd *base, const struct yaml_list *confs,
                         const struct sd_options *opt)
 {
+    (void)confs;
     struct sd_file *sd = mem_new(struct sd_file);
-    *sd = (struct sd_file){
-        .base = *base, .confs = confs, .interval = MAX(opt->interval, SD_INTERVAL_MIN)};
+    *sd = (struct sd_file){.base = *base, .interval = MAX(opt->interval, SD_INTERVAL_MIN)};
     list_init(&sd->files);
     timer_init(&sd->timer, on_timer, sd);
     env_timer_after(base->env, &sd->timer, 0);
@@ -160,6 +162,17 @@ static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *o
     }
 }
 
+static bool is_pending(const struct sd *sd, size_t conf_index, const struct label_list *target)
+{
+    list_each (node, &file_of(sd)->files) {
+        const struct target_file *f = list_item(node, struct target_file, link);
+        if (f->conf_index == conf_index && !f->is_read &&
+            (!target || str_eq(label_list_get(target, S("__meta_filepath")), str_c(f->path))))
+            return true;
+    }
+    return false;
+}
+
 const struct sd_kind FILE_SD = {
     .name = "fileSD",
     .item = "file_sd_config",
@@ -169,4 +182,5 @@ const struct sd_kind FILE_SD = {
     .stop = stop,
     .is_ready = is_ready,
     .targets = targets,
+    .is_pending = is_pending,
 };

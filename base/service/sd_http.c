@@ -41,6 +41,7 @@ struct http_item {
     struct timer timer;
     struct sd_targets targets; // of the last good answer
     bool has_answered;         // or failed, once
+    bool is_read;              // successfully, once
 };
 
 struct sd_http {
@@ -63,6 +64,8 @@ static void on_response(void *owner, const struct http_response *r, const struct
         log_printf(&sd->base.env->log, LOG_ERROR, LOG_WHERE,
                    "http_sd_config: cannot read targets from \"%.*s\": %.*s", STR(origin.value),
                    STR(err_str(&err)));
+    } else {
+        item->is_read = true;
     }
     sd->unanswered_count -= !item->has_answered;
     item->has_answered = true;
@@ -136,6 +139,12 @@ static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *o
     sd_targets_add_all(out, &http_of(sd)->items[conf_index].targets);
 }
 
+static bool is_pending(const struct sd *sd, size_t conf_index, const struct label_list *target)
+{
+    (void)target;
+    return !http_of(sd)->items[conf_index].is_read;
+}
+
 const struct sd_kind HTTP_SD = {
     .name = "httpSD",
     .item = "http_sd_config",
@@ -145,4 +154,5 @@ const struct sd_kind HTTP_SD = {
     .stop = stop,
     .is_ready = is_ready,
     .targets = targets,
+    .is_pending = is_pending,
 };

@@ -320,6 +320,27 @@ static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *o
     }
 }
 
+// Has the target labels of an object that this query lists?
+static bool contributes_to(const struct k8s_query *q, const struct label_list *target)
+{
+    defer(buf_done) struct buf name = {0};
+    buf_printf(&name, "__meta_kubernetes_%s_name", K8S_RESOURCES[q->role].role);
+    return label_list_get(target, buf_str(&name)).n &&
+           (q->namespace.n == 0 ||
+            str_eq(q->namespace, label_list_get(target, S("__meta_kubernetes_namespace"))));
+}
+
+static bool is_pending(const struct sd *sd, size_t conf_index, const struct label_list *target)
+{
+    const struct kubernetes_item *item = &kubernetes_of(sd)->items[conf_index];
+    for (size_t i = 0; i < item->conf->query_count; i++) {
+        if (!k8s_watch_has_listed(item->readers[i].watch) &&
+            (!target || contributes_to(&item->conf->queries[i], target)))
+            return true;
+    }
+    return false;
+}
+
 const struct sd_kind KUBERNETES_SD = {
     .name = "kubernetesSD",
     .item = "kubernetes_sd_config",
@@ -329,4 +350,5 @@ const struct sd_kind KUBERNETES_SD = {
     .stop = stop,
     .is_ready = is_ready,
     .targets = targets,
+    .is_pending = is_pending,
 };

@@ -35,7 +35,8 @@ struct builder {
     size_t kind_from;  // where the present kind begins
     size_t kept_count; // by relabeling, of the present item
     enum sd_kind_id kind;
-    bool is_full; // and that has been said
+    bool is_inherited; // the present target
+    bool is_full;      // and that has been said
 };
 
 static void add_item(struct builder *b, struct notifier *takes)
@@ -62,7 +63,7 @@ static void log_duplicate(const struct builder *b, const struct notifier_target 
 {
     defer(buf_done) struct buf before = {.max = ERR_TEXT_BYTES}, after = {.max = ERR_TEXT_BYTES};
     const struct notifier_watch *w = b->g->watch;
-    if (w->opt.keeps_quiet_of_twins)
+    if (w->opt.keeps_quiet_of_twins || b->is_inherited)
         return;
     buf_put_label_list(&before, meta);
     buf_put_label_list(&after, &target->labels);
@@ -141,12 +142,13 @@ static void log_failure(const struct builder *b, const struct err *err)
                STR(err_str(err)));
 }
 
-static void add_found(struct builder *b, const struct sd_targets *found,
+static void add_found(struct builder *b, const struct sd_targets *found, size_t own_count,
                       const struct relabel *relabel)
 {
     for (size_t i = 0; i < found->count; i++) {
         struct err err = ERR_INIT;
         const struct label_list *meta = &found->items[i];
+        b->is_inherited = i >= own_count;
         if (!add_target(b, label_list_get(meta, S("__address__")), meta, &b->g->config->client,
                         relabel, &err))
             log_failure(b, &err);
@@ -155,15 +157,17 @@ static void add_found(struct builder *b, const struct sd_targets *found,
 
 static void add_kind(struct builder *b, enum sd_kind_id kind)
 {
-    const struct sd *sd = b->g->sd[kind];
+    struct sd *sd = b->g->sd[kind];
     const struct yaml_list *confs = &b->g->config->sd[kind];
     begin_kind(b, kind);
     for (size_t i = 0; sd && i < confs->count; i++) {
         struct sd_targets found = {0};
         sd->kind->targets(sd, i, &found);
+        size_t own_count = found.count;
+        sd_add_inherited(sd, i, &found);
         const struct sd_conf *conf = sd_conf_at(kind, confs, i);
         b->kept_count = 0;
-        add_found(b, &found, conf->alert_relabel);
+        add_found(b, &found, own_count, conf->alert_relabel);
         sd_yield_note(&b->g->yields[kind][i], sd->hub, conf->sought, found.count, b->kept_count);
         sd_targets_done(&found);
     }
@@ -244,6 +248,8 @@ static void take_over(struct generation *g)
     env_timer_cancel(w->env, &g->timer);
     w->current = g;
     w->next = NULL;
+    for (int kind = 0; old && kind < SD_KIND_COUNT; kind++)
+        sd_inherit(g->sd[kind], old->sd[kind]);
     notifiers_set_relabel(w->notifiers, g->config->alert_relabel);
     refresh(g);
     generation_free(old);

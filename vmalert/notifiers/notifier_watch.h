@@ -4,6 +4,7 @@
 //
 // A changed file takes over once its discovery has answered for the first time (or has had
 // NOTIFIER_WATCH_WAIT): until then, and for ever if the file is wrong, the one before goes on.
+// A source that has failed by then keeps the targets that it had (sd_inherit).
 // spec: vmalert notifier §5.
 #pragma once
 #include "vmalert/notifiers/notifier_config.h"

@@ -28,7 +28,7 @@ struct k8s_watch {
     struct list readers; // never empty; the first one lends its query
     struct k8s_store store;
     uint64_t told_changes;
-    bool is_ready;
+    bool is_ready, has_listed;
 
     struct http_call *call;
     bool is_listing; // that call
@@ -145,8 +145,10 @@ static void on_response(void *owner, const struct http_response *r, const struct
     int status = r ? r->status : 0;
     w->call = NULL;
     if (status == 200 && w->is_listing && k8s_store_take_page(&w->store, r->body, &err)) {
-        if (w->store.version.n)
+        if (w->store.version.n) {
+            w->has_listed = true;
             tell_readers(w);
+        }
         ask(w);
         return;
     }
@@ -278,6 +280,11 @@ void k8s_watch_leave(struct k8s_reader *r)
 bool k8s_watch_is_ready(const struct k8s_watch *w)
 {
     return w->is_ready;
+}
+
+bool k8s_watch_has_listed(const struct k8s_watch *w)
+{
+    return w->has_listed;
 }
 
 const struct k8s_store *k8s_watch_store(const struct k8s_watch *w)

@@ -49,5 +49,6 @@ struct k8s_reader {
 void k8s_watch_join(struct k8s_reader *r, struct sd_hub *hub);
 void k8s_watch_leave(struct k8s_reader *r);
 
-bool k8s_watch_is_ready(const struct k8s_watch *w); // the list has come, or something has failed
+bool k8s_watch_is_ready(const struct k8s_watch *w);   // the list has come, or something has failed
+bool k8s_watch_has_listed(const struct k8s_watch *w); // a whole list has come, once
 const struct k8s_store *k8s_watch_store(const struct k8s_watch *w);

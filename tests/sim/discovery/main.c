@@ -296,6 +296,28 @@ static void an_ill_consul_costs_no_notifier(void **state)
     scene_done(&s);
 }
 
+static void a_reload_keeps_the_nodes_of_a_failing_consul(void **state)
+{
+    (void)state;
+    struct scene s;
+    scene_with_consul(&s);
+    start(&s);
+    sim_run(s.world, DUR_SECONDS(1));
+    s.consul.status = 500;
+    put_file(&s, CONSUL_FILE "timeout: 15s");
+    assert_true(notifier_watch_reload(s.watch, &s.err));
+    sim_run(s.world, DUR_MINUTES(1));
+    check_set(&s, URL("10.0.0.2:9093"));
+    s.consul.status = 0;
+    s.consul.nodes = "not JSON"; // the catalog is back, the service is not
+    sim_run(s.world, DUR_MINUTES(1));
+    check_set(&s, URL("10.0.0.2:9093"));
+    s.consul.nodes = "[" NODE("10.0.0.4") "]";
+    sim_run(s.world, DUR_MINUTES(1));
+    check_set(&s, URL("10.0.0.4:9093"));
+    scene_done(&s);
+}
+
 static void consul_may_come_later(void **state)
 {
     (void)state;
@@ -339,8 +361,9 @@ int main(void)
         cmocka_unit_test(the_old_set_stays_until_the_new_one_is_known),
         cmocka_unit_test(consul_changes_the_set),
         cmocka_unit_test(an_ill_consul_costs_no_notifier),
+        cmocka_unit_test(a_reload_keeps_the_nodes_of_a_failing_consul),
         cmocka_unit_test(consul_may_come_later),
         cmocka_unit_test(an_index_that_went_back_starts_anew),
     };
-    return run_group("discovery", tests) + test_kubernetes() + test_lists();
+    return run_group("discovery", tests) + test_kubernetes() + test_lists() + test_reload();
 }

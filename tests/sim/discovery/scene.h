@@ -42,3 +42,4 @@ void check_set_at(const struct scene *s, const char *want, const char *file, int
 
 int test_kubernetes(void);
 int test_lists(void);
+int test_reload(void);
