@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What vmalert counts, under upstream's names (spec: vmalert HTTP §10).
 #include "base/core/alloc.h"
-#include "vmalert/notifiers/notifier_hold.h"
 #include "vmalert/vmalert.h"
 
 struct vmalert_metrics {
@@ -216,11 +215,12 @@ static void collect(void *owner)
         metric_remove_all(families[i]);
     for (size_t i = 0; v->notifiers && i < notifiers_count(v->notifiers); i++) {
         const struct notifier *n = notifiers_at(v->notifiers, i);
+        struct notifier_queue_stats queue = notifier_queue_stats(n->queue);
         metric_add(metric_get(m->alerts_sent, &n->shown), (double)n->stats.sent);
         metric_add(metric_get(m->alerts_send_errors, &n->shown), (double)n->stats.errors);
-        metric_add(metric_get(m->alerts_waiting, &n->shown), (double)n->queue.waiting.count);
+        metric_add(metric_get(m->alerts_waiting, &n->shown), (double)queue.waiting);
         metric_add(metric_get(m->alerts_put_off, &n->shown), (double)n->stats.put_off);
-        metric_add(metric_get(m->alerts_held, &n->shown), (double)notifier_holds_count(n));
+        metric_add(metric_get(m->alerts_held, &n->shown), (double)queue.held);
         metric_add(metric_get(m->reads, &n->shown), (double)n->stats.reads);
         metric_add(metric_get(m->read_errors, &n->shown), (double)n->stats.read_errors);
     }

@@ -7,7 +7,6 @@
 #include "base/text/url.h"
 #include "vmalert/notifiers/notifier_body.h"
 #include "vmalert/notifiers/notifier_config.h"
-#include "vmalert/notifiers/notifier_hold.h"
 
 struct notifiers {
     struct env *env;
@@ -16,7 +15,7 @@ struct notifiers {
     struct notifier **items;
     size_t count;
     uint32_t next_bit;
-    struct notifier_requests requests;
+    struct notifier_queues queues;
     const struct relabel *relabel;
     void (*on_come)(void *owner, struct notifier *);
     void (*on_gone)(void *owner, struct notifier *);
@@ -118,9 +117,9 @@ struct notifiers *notifiers_new(struct env *env, alert_link_fn *link, void *link
     n->env = env;
     n->link = link;
     n->link_owner = link_owner;
-    n->requests.env = env;
-    n->requests.waiting_max = NOTIFIER_WAITING_MAX;
-    list_init(&n->requests.list);
+    n->queues.env = env;
+    n->queues.waiting_max = NOTIFIER_WAITING_MAX;
+    list_init(&n->queues.requests);
     return n;
 }
 
@@ -129,9 +128,9 @@ void notifiers_free(struct notifiers *n)
     if (!n)
         return;
     env_timer_cancel(n->env, &n->drain_timer);
-    notifier_requests_cancel(&n->requests);
+    notifier_queues_cancel(&n->queues);
     for (size_t i = 0; i < n->count; i++) {
-        notifier_queue_leave(n->items[i]);
+        notifier_queue_close(take(&n->items[i]->queue));
         notifier_unref(n->items[i]);
     }
     mem_free(n->items);
@@ -140,7 +139,7 @@ void notifiers_free(struct notifiers *n)
 
 static void admit(struct notifiers *n, struct notifier *to)
 {
-    to->queue.requests = &n->requests;
+    to->queue = notifier_queue_new(&n->queues, to);
     to->bit = (uint64_t)1 << (n->next_bit++ % 64);
 }
 
@@ -215,6 +214,32 @@ static bool contains(struct notifier *const *items, size_t count, const struct n
     return false;
 }
 
+static struct notifier *only_one_at(struct notifier *const *items, size_t count, str url)
+{
+    struct notifier *found = NULL;
+    for (size_t i = 0; i < count; i++) {
+        if (!str_eq(items[i]->url, url))
+            continue;
+        if (found)
+            return NULL; // they may differ in their tenant
+        found = items[i];
+    }
+    return found;
+}
+
+// A reload makes all notifiers anew. What waits for a URL, and its order, must outlast that.
+static bool take_over_queue(struct notifiers *n, struct notifier *to, struct notifier *const *old,
+                            size_t old_count)
+{
+    struct notifier *from = only_one_at(old, old_count, to->url);
+    if (!from || only_one_at(n->items, n->count, to->url) != to)
+        return false;
+    to->queue = take(&from->queue);
+    to->bit = from->bit;
+    notifier_queue_set_notifier(to->queue, to);
+    return true;
+}
+
 void notifiers_replace(struct notifiers *n, struct notifier *const *items, size_t count)
 {
     struct notifier **old = n->items;
@@ -226,21 +251,22 @@ void notifiers_replace(struct notifiers *n, struct notifier *const *items, size_
     if (count)
         qsort(n->items, count, sizeof(*n->items), compare_shown);
     for (size_t i = 0; i < old_count; i++) {
-        if (contains(n->items, count, old[i]))
-            continue;
-        notifier_queue_leave(old[i]);
-        if (n->on_gone)
+        if (n->on_gone && !contains(n->items, count, old[i]))
             n->on_gone(n->change_owner, old[i]);
     }
     for (size_t i = 0; i < count; i++) {
         if (contains(old, old_count, n->items[i]))
             continue;
-        admit(n, n->items[i]);
+        if (!take_over_queue(n, n->items[i], old, old_count))
+            admit(n, n->items[i]);
         if (n->on_come)
             n->on_come(n->change_owner, n->items[i]);
     }
-    for (size_t i = 0; i < old_count; i++)
+    for (size_t i = 0; i < old_count; i++) {
+        if (!contains(n->items, count, old[i]))
+            notifier_queue_close(take(&old[i]->queue));
         notifier_unref(old[i]);
+    }
     mem_free(old);
 }
 
@@ -260,53 +286,49 @@ void notifiers_send(struct notifiers *n, const struct group *g, const struct ale
             to->stats.sent += batch.count; // the black hole
         } else if (to->opt.relabel) {
             struct notices *own = notices_new(&batch, to->opt.relabel, &writer);
-            notifier_queue_put(to, own);
+            notifier_queue_put(to->queue, own);
             notices_unref(own);
         } else {
             if (!shared)
                 shared = notices_new(&batch, NULL, &writer);
-            notifier_queue_put(to, shared);
+            notifier_queue_put(to->queue, shared);
         }
     }
     notices_unref(shared);
     alert_batch_done(&batch);
 }
 
-static void drain_end(struct notifiers *n)
+static void drain_end(void *owner)
 {
+    struct notifiers *n = owner;
     env_timer_cancel(n->env, &n->drain_timer);
-    n->requests.on_idle = NULL;
+    n->queues.on_drained = NULL;
     n->on_drained(n->drain_owner);
-}
-
-static void on_idle(void *owner)
-{
-    drain_end(owner);
 }
 
 static void on_drain_timer(void *owner)
 {
     struct notifiers *n = owner;
     for (size_t i = 0; i < n->count; i++) {
-        if (n->items[i]->queue.request)
+        if (!notifier_queue_stats(n->items[i]->queue).is_idle)
             log_printf(&n->env->log, LOG_ERROR, LOG_WHERE,
                        "addr \"%.*s\" does not answer: the last alerts may not have reached it",
                        STR(n->items[i]->shown));
     }
-    notifier_requests_cancel(&n->requests);
+    notifier_queues_cancel(&n->queues);
     drain_end(n);
 }
 
 void notifiers_drain(struct notifiers *n, void (*on_drained)(void *owner), void *owner)
 {
-    for (size_t i = 0; i < n->count; i++)
-        notifier_holds_free(n->items[i]);
     n->on_drained = on_drained;
     n->drain_owner = owner;
-    n->requests.on_idle = on_idle;
-    n->requests.owner = n;
+    n->queues.on_drained = drain_end;
+    n->queues.owner = n;
+    for (size_t i = 0; i < n->count; i++)
+        notifier_queue_drain(n->items[i]->queue);
     timer_init(&n->drain_timer, on_drain_timer, n);
     // Never from inside this call.
     env_timer_after(n->env, &n->drain_timer,
-                    list_is_empty(&n->requests.list) ? 0 : NOTIFIERS_DRAIN_MAX);
+                    list_is_empty(&n->queues.requests) ? 0 : NOTIFIERS_DRAIN_MAX);
 }

@@ -4,8 +4,9 @@
 // An evaluation hands its alerts over and goes on. Each notifier has a queue of its own
 // (notifier_queue.h), so that none waits for another. What a notifier did not get, and what one
 // that is new does not know, is handed over again by the next evaluation of the rule.
-// The set may change at any time; of a notifier that leaves it the request under way is ended, and
-// what waits is dropped. spec: vmalert notifier §3.
+// The set may change at any time. Of a notifier that leaves it, the requests in flight are finished
+// and what waits is dropped, unless one with the same URL comes and takes the queue over.
+// spec: vmalert notifier §3.
 #pragma once
 #include "base/service/sd.h"
 #include "rules/group.h"
@@ -13,7 +14,6 @@
 
 struct notifiers;
 struct notifier_config;
-struct notifier_hold;
 
 struct notifier_options {
     str url;
@@ -43,13 +43,10 @@ struct notifier {
     str shown; // without password, unless wanted
     struct notifier_options opt;
     struct notifier_stats stats;
-    struct notifier_queue queue;
-    bool accepts_remembered;     // its last response to alerts said so
-    struct notifier_hold *holds; // remembered alerts while it does not; a list
+    struct notifier_queue *queue; // NULL: it is in no set
     mono_ns read_error_logged_at;
-    uint64_t bit;                         // of it in sets of notifiers, see alert_due
-    char *last_error;                     // heap; NULL: none
-    mono_ns failing_since, complained_at; // while there is a last error
+    uint64_t bit;     // of it in sets of notifiers, see alert_due
+    char *last_error; // of the request that ended last; heap. NULL: none
     struct arena mem;
     struct arena labels_mem; // of opt.labels
 };

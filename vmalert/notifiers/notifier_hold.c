@@ -2,7 +2,7 @@
 #include "vmalert/notifiers/notifier_hold.h"
 
 #include "base/core/alloc.h"
-#include "vmalert/notifiers/notifier_body.h"
+#include "vmalert/notifiers/destination.h"
 #include "vmalert/notifiers/notifier_listing.h"
 
 #define DECISIONS_PER_TURN 1024
@@ -30,13 +30,11 @@ enum read_result {
 
 // A cycle: read, decide on each held alert, wait for the gap. It ends when nothing is held.
 struct notifier_hold {
-    struct notifier_hold *next; // of the notifier
-    struct notifier *notifier;
+    struct destination *destination;
+    struct notifier *notifier; // its queue's
     struct env *env;
-    struct rule_files *files;       // one reference
-    const struct group_conf *group; // in `files`: one of those with the hold's headers
-    struct map held;                // by the alert's labels
-    dur_ns lifetime;                // the shortest of the alerts that it has held
+    struct map held; // by the alert's labels
+    dur_ns lifetime; // the shortest of the alerts that it has held
 
     struct timer timer;
     struct http_call *call;
@@ -50,42 +48,19 @@ static void start_read(void *owner);
 
 // ---- holds -------------------------------------------------------------------------------------
 
-static bool have_same_headers(const struct group_conf *a, const struct group_conf *b)
-{
-    if (a->notifier_header_count != b->notifier_header_count)
-        return false;
-    for (size_t i = 0; i < a->notifier_header_count; i++) {
-        const struct http_header *x = &a->notifier_headers[i], *y = &b->notifier_headers[i];
-        if (!str_eq(x->name, y->name) || !str_eq(x->value, y->value))
-            return false;
-    }
-    return true;
-}
-
-struct notifier_hold *notifier_hold_find(const struct notifier *n, const struct notices *notices)
-{
-    struct notifier_hold *h = n->holds;
-    while (h && !have_same_headers(h->group, notices->group))
-        h = h->next;
-    return h;
-}
-
 static dur_ns lifetime_of(const struct notices *notices)
 {
     return MAX(notices->lifetime, HOLD_LIFETIME_MIN);
 }
 
-struct notifier_hold *notifier_hold_new(struct notifier *n, const struct notices *notices)
+static struct notifier_hold *hold_new(struct destination *d, const struct notices *notices)
 {
     struct notifier_hold *h = mem_new(struct notifier_hold);
-    h->next = n->holds;
-    h->notifier = n;
-    h->env = n->queue.requests->env;
-    h->files = rule_files_ref(notices->files);
-    h->group = notices->group;
+    h->destination = d;
+    h->notifier = d->queue->notifier;
+    h->env = d->queue->all->env;
     h->lifetime = lifetime_of(notices);
     h->listing.seed = env_random(h->env);
-    n->holds = h;
     timer_init(&h->timer, start_read, h);
     env_timer_after(h->env, &h->timer, 0);
     return h;
@@ -98,12 +73,11 @@ static void held_free(struct notifier_hold *h, struct held *held)
     mem_free(held);
 }
 
-static void hold_free(struct notifier_hold *h)
+void notifier_hold_free(struct notifier_hold *h)
 {
-    struct notifier_hold **at = &h->notifier->holds;
-    while (*at != h)
-        at = &(*at)->next;
-    *at = h->next;
+    if (!h)
+        return;
+    h->destination->hold = NULL;
     env_timer_cancel(h->env, &h->timer);
     env_http_cancel(h->env, h->call);
     map_walk_end(&h->deciding);
@@ -111,24 +85,12 @@ static void hold_free(struct notifier_hold *h)
         held_free(h, held);
     map_done(&h->held);
     listing_done(&h->listing);
-    rule_files_unref(h->files);
     mem_free(h);
 }
 
-size_t notifier_holds_count(const struct notifier *n)
+size_t notifier_hold_count(const struct notifier_hold *h)
 {
-    size_t count = 0;
-    for (const struct notifier_hold *h = n->holds; h; h = h->next)
-        count += h->held.count;
-    return count;
-}
-
-void notifier_holds_free(struct notifier *n)
-{
-    for (struct notifier_hold *h = n->holds, *next; h; h = next) {
-        next = h->next;
-        hold_free(h);
-    }
+    return h ? h->held.count : 0;
 }
 
 // ---- held alerts -------------------------------------------------------------------------------
@@ -144,14 +106,17 @@ static struct held *find_held(const struct notifier_hold *h, const struct notice
     return map_find(&h->held, labels_hash(labels), has_labels, labels);
 }
 
-bool notifier_hold_put(struct notifier_hold *h, struct notice *notice)
+bool notifier_hold_put(struct destination *d, struct notice *notice)
 {
+    if (!d->hold)
+        d->hold = hold_new(d, notice->all);
+    struct notifier_hold *h = d->hold;
     const struct rule_alert *a = notice->alert;
     struct listed_alert posted; // with the labels that relabeling has left
     if (!listed_alert_parse(notice->json, h->listing.seed, &posted))
         return true; // it has left none
     struct held *held = find_held(h, notice);
-    if (!held && h->held.count >= h->notifier->queue.requests->waiting_max)
+    if (!held && h->held.count >= d->queue->all->waiting_max)
         return false;
     notices_ref(notice->all);
     if (held) {
@@ -219,7 +184,7 @@ static void decide_firing(struct notifier_hold *h, struct held *held,
         h->result == READ_LISTED ? may_extend(held, listed, now) : may_extend_unread(h, held, now);
     if (is_due || notice_is_owed(held->notice, h->notifier)) {
         held->state = HELD_OURS;
-        notifier_queue_release(h->notifier, held->notice);
+        destination_put(h->destination, held->notice);
     }
 }
 
@@ -229,7 +194,7 @@ static void decide_resolved(struct notifier_hold *h, struct held *held)
     if (held->state != HELD_OURS)
         notice_settle(held->notice, h->notifier);
     if (notice_is_owed(held->notice, h->notifier))
-        notifier_queue_release(h->notifier, held->notice);
+        destination_put(h->destination, held->notice);
     held_free(h, held);
 }
 
@@ -258,7 +223,7 @@ static void decide_slice(void *owner)
         if (held)
             decide(h, held, now);
     }
-    notifier_queue_send(h->notifier);
+    notifier_queue_send(h->destination);
     if (is_over)
         listing_done(&h->listing);
     timer_init(&h->timer, is_over ? start_read : decide_slice, h);
@@ -294,7 +259,7 @@ static void note_read_error(const struct notifier_hold *h, const struct err *err
 {
     struct notifier *n = h->notifier;
     mono_ns now = env_mono(h->env);
-    if (n->stats.read_errors++ > 0 && now - n->read_error_logged_at < NOTIFIER_COMPLAINT_INTERVAL)
+    if (n->stats.read_errors++ > 0 && now - n->read_error_logged_at < DESTINATION_LOG_INTERVAL)
         return;
     n->read_error_logged_at = now;
     log_printf(&h->env->log, LOG_WARN, LOG_WHERE,
@@ -328,12 +293,12 @@ static void start_read(void *owner)
     struct notifier_hold *h = owner;
     struct notifier *n = h->notifier;
     if (h->held.count == 0) {
-        hold_free(h);
+        notifier_hold_free(h);
         return;
     }
     size_t count;
-    struct http_header *headers = notifier_headers(
-        n, h->group, (struct http_header){S("Accept"), S("application/json")}, &count);
+    struct http_header *headers = destination_headers(
+        h->destination, (struct http_header){S("Accept"), S("application/json")}, &count);
     dur_ns timeout = HOLD_READ_TIMEOUT(h->lifetime);
     const struct http_request request = {
         .method = S("GET"),
@@ -342,7 +307,7 @@ static void start_read(void *owner)
         .header_count = count,
         .timeout = n->opt.timeout > 0 ? MIN(timeout, n->opt.timeout) : timeout,
         .conf = n->opt.conf,
-        .requester = &n->holds,
+        .requester = n,
         .new_connection = h->result == READ_FAILED,
         .on_piece = on_piece,
     };

@@ -19,9 +19,9 @@
 // earlier read has shown to be resolved or refreshed by another sender. Unless the notifier
 // rejects reads altogether, a firing copy is also held once the last delivered one has expired.
 //
-// A notifier has one hold for each set of `notifier_headers`, which may select a tenant. Reads have
-// connections of their own, and there are none while nothing is held. An alert leaves the hold when
-// it is observed again, or when its copy expires.
+// Each destination (destination.h) has its own hold, and only while something is held. Reads have
+// connections of their own. An alert leaves the hold when it is observed again, or when its copy
+// expires.
 #pragma once
 #include "base/core/time.h"
 
@@ -33,20 +33,15 @@
 // A shorter one counts as this: the bound on the frequency of reads.
 #define HOLD_LIFETIME_MIN DUR_SECONDS(1)
 
+struct destination;
 struct notice;
-struct notices;
-struct notifier;
 struct notifier_hold;
 
-// The hold for the group of these notices, or NULL.
-struct notifier_hold *notifier_hold_find(const struct notifier *n, const struct notices *notices);
-struct notifier_hold *notifier_hold_new(struct notifier *n, const struct notices *notices);
-
-// Holds a remembered notice, in the place of an older one. False: the hold is full.
-bool notifier_hold_put(struct notifier_hold *h, struct notice *notice);
+// Holds a remembered notice in d->hold, in the place of an older one. False: the hold is full.
+bool notifier_hold_put(struct destination *d, struct notice *notice);
 // A newer notice of the alert goes to the notifier directly.
 void notifier_hold_remove(struct notifier_hold *h, const struct notice *newer);
 void notifier_hold_on_delivered(struct notifier_hold *h, const struct notice *notice);
 
-size_t notifier_holds_count(const struct notifier *n); // alerts
-void notifier_holds_free(struct notifier *n);
+size_t notifier_hold_count(const struct notifier_hold *h); // alerts; NULL: 0
+void notifier_hold_free(struct notifier_hold *h);          // NULL is fine

@@ -1,64 +1,85 @@
 // SPDX-License-Identifier: Apache-2.0
-// notifier_queue.h: what one notifier is still to be told, and the request that tells it.
+// notifier_queue.h: the alerts that wait for one notifier, and when their requests start.
 //
-//   evaluation ─► notices ─► waiting: the newest of each alert ─► one request ─► notifier
+//   evaluation ─► notices ─► destination: newest of each alert ─► requests ─► notifier
 //                                        │ no room                    │ failed
 //   next evaluation ◄─ alert.missed_by ◄─┴────────────────────────────┘
 //
-// A notifier that is slow or silent thus learns, when it is back, what is so now: nothing old
-// follows something newer, and nothing is lost. There are no retries besides: an alert that is
-// still worth telling comes back with its next evaluation.
+// The queue has a destination (destination.h) for each set of `notifier_headers`. Failed requests
+// are not retried: an alert that is still worth sending comes back with its next evaluation.
 //
-// A remembered alert (rules/alerting.h) has the member "remembered":true. It waits here if the
-// notifier's last successful response had the header "Tocsin-Accepts: remembered", and goes through
-// notifier_hold.h otherwise.
+// A remembered alert (rules/alerting.h) has the member "remembered":true. It is queued if the
+// destination's last successful response had the header "Tocsin-Accepts: remembered", and goes
+// through notifier_hold.h otherwise.
 //
-// A request carries what waits, of several rules if need be. Should it be refused, one of them may
-// be to blame: each rule's alerts then go in requests of their own until nothing waits any more.
+// Destinations get requests in round-robin order. Half of a notifier's requests are reserved for
+// those that are not failing and have none in flight, so that tenants that hang delay no other.
 #pragma once
 #include "base/core/list.h"
 #include "base/core/map.h"
 #include "base/env.h"
 
-// Alerts; a silent notifier then costs about as much memory as the rules that hold so many.
+// Alerts of one destination; one that hangs then costs about as much memory as their rules.
 #define NOTIFIER_WAITING_MAX ((uint32_t)1000000)
-// Of a request with more than one alert: what proxies let pass.
-#define NOTIFIER_BODY_BYTES_MAX ((size_t)256 << 10)
-// From the start of one request to that of the next, unless NOTIFIER_PLENTY alerts wait: both sides
-// pay more for a request than for ten alerts, and a group's rules are evaluated in a row.
-#define NOTIFIER_REQUEST_GAP DUR_MS(5)
-#define NOTIFIER_PLENTY      64
-// Between lines of the log about a notifier that goes on failing.
-#define NOTIFIER_COMPLAINT_INTERVAL DUR_MINUTES(5)
 
-struct notifier;
-struct notice;
+// Requests in flight.
+#define NOTIFIER_REQUESTS_MAX    512
+#define DESTINATION_REQUESTS_MAX 8
+#define DESTINATION_PARTS_MAX    64 // with the parts of rejected ones
+
+// Alerts wait this long after the last request has started, unless there are NOTIFIER_PLENTY: both
+// sides pay more for a request than for ten alerts, and a group's rules are evaluated in a row.
+#define NOTIFIER_REQUEST_GAP      DUR_MS(5)
+#define NOTIFIER_REQUEST_GAP_BUSY DUR_MS(100) // while a request is in flight
+#define NOTIFIER_PLENTY           64
+
+// An unused destination is freed after one to two of these.
+#define DESTINATION_IDLE_TIME DUR_HOURS(1)
+
+struct destination;
 struct notices;
-struct notifier_request;
+struct notifier;
 
-// The requests under way to all notifiers of a set, and to those that have left it.
-struct notifier_requests {
+// What the queues of a set share, closed ones included.
+struct notifier_queues {
     struct env *env;
-    uint32_t waiting_max; // alerts, for each notifier
-    struct list list;
-    void (*on_idle)(void *owner); // each time the last one has ended; NULL: nobody asks
+    uint32_t waiting_max;            // alerts, for each destination
+    struct list requests;            // in flight
+    void (*on_drained)(void *owner); // no request is left; NULL: they are not being drained
     void *owner;
 };
 
+enum queue_priority { PRIORITY_RESERVED, PRIORITY_SHARED, PRIORITY_COUNT };
+
 struct notifier_queue {
-    struct notifier_requests *requests; // NULL: the notifier is in no set
-    struct notifier_request *request;   // under way or in its gap; NULL: nothing waits
-    struct map waiting;                 // struct notice, by the alert's labels
-    bool is_apart;                      // requests carry one rule's alerts each
-    bool is_full;                       // and that has been said
+    struct notifier_queues *all;
+    struct notifier *notifier;         // one reference
+    struct map destinations;           // by their headers
+    struct list ready[PRIORITY_COUNT]; // destinations that may start a request
+    uint32_t request_count;            // in flight
+    struct timer sweep;                // of unused destinations
+    bool is_closed;
 };
 
-// Takes those that are for this notifier, each in the place of an older one of the same alert, and
-// sends them as soon as no request is under way.
-void notifier_queue_put(struct notifier *n, struct notices *notices);
-// The same for a held notice, in two steps, so that many share a request.
-void notifier_queue_release(struct notifier *n, struct notice *notice);
-void notifier_queue_send(struct notifier *n);
-// The notifier leaves its set. A request under way comes to its end.
-void notifier_queue_leave(struct notifier *n);
-void notifier_requests_cancel(struct notifier_requests *r);
+struct notifier_queue *notifier_queue_new(struct notifier_queues *all, struct notifier *n);
+// Drops what waits. The queue frees itself after its last request. NULL is fine.
+void notifier_queue_close(struct notifier_queue *q);
+// A reload has replaced the notifier by one with the same URL. Held alerts are dropped.
+void notifier_queue_set_notifier(struct notifier_queue *q, struct notifier *n);
+
+// Queues the notices that are for this notifier.
+void notifier_queue_put(struct notifier_queue *q, struct notices *notices);
+// Starts the requests that are due, after alerts were put into the destination.
+void notifier_queue_send(struct destination *d);
+// Drops held alerts and sends the others. all->on_drained must be set.
+void notifier_queue_drain(struct notifier_queue *q);
+
+struct notifier_queue_stats {
+    size_t waiting, held; // alerts
+    bool is_idle;         // nothing waits, and nothing is in flight
+};
+
+struct notifier_queue_stats notifier_queue_stats(const struct notifier_queue *q);
+
+// For shutdown: only closing may follow.
+void notifier_queues_cancel(struct notifier_queues *all);

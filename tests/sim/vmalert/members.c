@@ -99,8 +99,8 @@ static void crash(struct fleet *f, size_t i)
 static bool is_idle(void *ctx)
 {
     const struct vmalert *v = ctx;
-    bool is = !notifiers_at(v->notifiers, 0)->queue.request &&
-              !notifiers_at(v->notifiers, 1)->queue.request;
+    bool is = notifier_queue_stats(notifiers_at(v->notifiers, 0)->queue).is_idle &&
+              notifier_queue_stats(notifiers_at(v->notifiers, 1)->queue).is_idle;
     for (size_t i = 0; i < ALERTS; i++)
         is &= !v->groups[i]->iteration;
     return is;

@@ -3,5 +3,6 @@
 
 int main(void)
 {
-    return test_notifiers() + test_resend() + test_remembered() + test_remote_write() + test_kept();
+    return test_notifiers() + test_destinations() + test_resend() + test_remembered() +
+           test_remote_write() + test_kept();
 }

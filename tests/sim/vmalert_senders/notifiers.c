@@ -10,7 +10,6 @@
 struct manager { // an Alertmanager
     struct scene *scene;
     struct buf told; // "a=1 b=2|a=3|": requests with alerts and their ends, in s
-    str refuses;     // an alert for which it answers 400
     dur_ns delay;    // of its answers
     bool is_silent;
 };
@@ -20,7 +19,7 @@ struct scene {
     struct env *env;
     struct label_store labels;
     struct rule_files files;
-    struct group_conf confs[2];   // the second with a header of its own
+    struct group_conf conf;
     struct rule_alert *alerts[4]; // a b c d
     struct notifiers *notifiers;
     struct manager managers[2];
@@ -50,8 +49,6 @@ static void take_alerts(void *owner, const struct http_exchange *request,
         str name = json_str(json_get(json_get(alert, S("labels")), S("alertname")));
         assert_true(time_parse_rfc3339(json_str(json_get(alert, S("endsAt"))), &end));
         buf_printf(&m->told, "%.*s=%lld ", STR(name), (long long)(end.t / DUR_SECONDS(1)));
-        if (str_eq(name, m->refuses))
-            answer->status = 400;
     }
     buf_put_c(&m->told, '|');
     answer->fate = m->is_silent ? SIM_HTTP_NEVER : SIM_HTTP_REPLIES;
@@ -71,11 +68,8 @@ static struct rule_alert *new_alert(struct scene *s, const char *name)
 static void scene_init(struct scene *s)
 {
     static const char *const NAMES[] = {"a", "b", "c", "d"};
-    static struct http_header header = {S("X-Team"), S("one")};
     *s = (struct scene){.world = sim_world_new(&(struct sim_options){.seed = 1}), .files.refs = 1};
     s->env = sim_node_env(sim_node_new(s->world, "vmalert", "10.0.0.1"));
-    s->confs[1].notifier_headers = &header;
-    s->confs[1].notifier_header_count = 1;
     label_store_init(&s->labels, 1);
     s->notifiers = notifiers_new(s->env, put_link, NULL);
     for (size_t i = 0; i < ARRAY_LEN(s->alerts); i++)
@@ -106,16 +100,14 @@ static void scene_done(struct scene *s)
     sim_world_free(s->world);
 }
 
-// Of one evaluation: "a=1 b=2". A name in upper case is of a group with headers.
+// Of one evaluation: "a=1 b=2".
 static void tell(struct scene *s, const char *text)
 {
     struct alert_due due[ARRAY_LEN(s->alerts)];
-    struct group group = {.files = &s->files, .conf = &s->confs[0]};
+    struct group group = {.files = &s->files, .conf = &s->conf};
     size_t count = 0;
     for (; *text; text += text[3] ? 4 : 3) {
-        if (text[0] < 'a')
-            group.conf = &s->confs[1];
-        struct rule_alert *a = s->alerts[(text[0] | 0x20) - 'a'];
+        struct rule_alert *a = s->alerts[text[0] - 'a'];
         a->end = DUR_SECONDS(text[2] - '0');
         due[count++] = (struct alert_due){a, ALERT_TO_ALL};
     }
@@ -147,13 +139,13 @@ static void a_silent_notifier_delays_nobody_and_learns_what_is_new(void **state)
     tell(&s, "c=3");
     tell(&s, "a=4");
     sim_run(s.world, DUR_SECONDS(1));
-    check_told(&s, 0, "a=1 |");
+    check_told(&s, 0, "a=1 |b=2 |c=3 |"); // a waits for its own request
     check_told(&s, 1, "a=1 |a=2 b=2 |c=3 |a=4 |");
     s.managers[0].is_silent = false;
     sim_run(s.world, DUR_SECONDS(10));
-    check_told(&s, 0, "a=1 |a=4 b=2 c=3 |"); // of a only the newest, and never an old one after it
-    for (size_t i = 0; i < ARRAY_LEN(s.alerts); i++)
-        assert_int_equal(s.alerts[i]->missed_by, 0);
+    check_told(&s, 0, "a=1 |b=2 |c=3 |a=4 |"); // of a only the newest
+    assert_int_equal(s.alerts[0]->missed_by, 0);
+    assert_int_equal(s.alerts[1]->missed_by, bit(&s, 0));
     scene_done(&s);
 }
 
@@ -190,53 +182,16 @@ static void too_many_are_put_off_until_their_next_evaluation(void **state)
     scene_init(&s);
     s.managers[0].is_silent = true;
     struct notifier *n = notifiers_at(s.notifiers, 0);
-    n->queue.requests->waiting_max = 2;
+    n->queue->all->waiting_max = 2;
     tell(&s, "a=1");
     tell(&s, "b=1 c=1 d=1");
     tell(&s, "c=2");
-    assert_int_equal(n->queue.waiting.count, 2);
+    assert_int_equal(notifier_queue_stats(n->queue).waiting, 2);
     assert_int_equal(n->stats.put_off, 1);
     assert_int_equal(s.alerts[3]->missed_by & bit(&s, 0), bit(&s, 0));
     s.managers[0].is_silent = false;
     sim_run(s.world, DUR_SECONDS(11));
     check_told(&s, 0, "a=1 |b=1 c=2 |");
-    scene_done(&s);
-}
-
-// ---- requests ----------------------------------------------------------------------------------
-
-static void a_refused_alert_takes_no_other_rules_with_it(void **state)
-{
-    (void)state;
-    struct scene s;
-    scene_init(&s);
-    s.managers[0].refuses = S("b");
-    tell(&s, "a=1");
-    tell(&s, "b=1");
-    tell(&s, "c=1 d=1");
-    sim_run(s.world, DUR_SECONDS(1));
-    check_told(&s, 0, "a=1 |b=1 c=1 d=1 |b=1 |c=1 d=1 |");
-    assert_int_equal(s.alerts[1]->missed_by, bit(&s, 0));
-    assert_int_equal(s.alerts[2]->missed_by, 0);
-    tell(&s, "a=2");
-    tell(&s, "c=2");
-    tell(&s, "d=2");
-    sim_run(s.world, DUR_SECONDS(1));
-    check_told(&s, 0, "a=1 |b=1 c=1 d=1 |b=1 |c=1 d=1 |a=2 |c=2 d=2 |");
-    scene_done(&s);
-}
-
-static void groups_with_headers_have_requests_of_their_own(void **state)
-{
-    (void)state;
-    struct scene s;
-    scene_init(&s);
-    tell(&s, "a=1");
-    tell(&s, "b=1");
-    tell(&s, "C=1");
-    tell(&s, "D=1");
-    sim_run(s.world, DUR_SECONDS(1));
-    check_told(&s, 0, "a=1 |b=1 |c=1 d=1 |");
     scene_done(&s);
 }
 
@@ -314,8 +269,6 @@ int test_notifiers(void)
         cmocka_unit_test(a_silent_notifier_delays_nobody_and_learns_what_is_new),
         cmocka_unit_test(what_a_notifier_missed_is_noted_for_it_alone),
         cmocka_unit_test(too_many_are_put_off_until_their_next_evaluation),
-        cmocka_unit_test(a_refused_alert_takes_no_other_rules_with_it),
-        cmocka_unit_test(groups_with_headers_have_requests_of_their_own),
         cmocka_unit_test(a_notifier_that_leaves_is_told_no_more),
         cmocka_unit_test(what_waits_at_the_end_is_sent),
     };

@@ -2,6 +2,7 @@
 #pragma once
 
 int test_notifiers(void);    // the queue of each
+int test_destinations(void); // many tenants, rules and rejections
 int test_resend(void);       // a whole vmalert: what comes back with the next evaluation
 int test_remembered(void);   // two of them, while queries fail
 int test_remote_write(void); // no sample is lost to a short outage

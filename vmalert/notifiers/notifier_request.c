@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/notifiers/notifier_request.h"
+
+#include "base/core/alloc.h"
+#include "vmalert/notifiers/notifier_hold.h"
+
+#define REMEMBERED_TAIL S(",\"remembered\":true}") // in the place of the closing brace
+
+// What a request shares with its parts.
+struct request_batch {
+    uint32_t refs;
+    uint32_t splits_left; // within rules
+    struct notice **notices;
+};
+
+static void on_response(void *owner, const struct http_response *response, const struct err *why);
+
+// ---- life --------------------------------------------------------------------------------------
+
+static struct notifier_request *request_of(struct destination *d, struct request_batch *batch,
+                                           struct notice **notices, size_t count)
+{
+    struct notifier_request *r = mem_new(struct notifier_request);
+    *r = (struct notifier_request){
+        .destination = d, .batch = batch, .notices = notices, .count = count};
+    batch->refs++;
+    return r;
+}
+
+static size_t body_bytes(const struct notice *notice)
+{
+    return notice->json.n + 1 + (notice->is_remembered ? REMEMBERED_TAIL.n : 0);
+}
+
+struct notifier_request *notifier_request_new(struct destination *d, bool is_of_one_trace)
+{
+    struct request_batch *batch = mem_new(struct request_batch);
+    struct notice *notice;
+    size_t count = 0, cap = 0, bytes = 2;
+    for (size_t at = 0; (notice = map_next(&d->waiting, &at)) != NULL;) {
+        bytes += body_bytes(notice);
+        if (count &&
+            (bytes > NOTIFIER_BODY_BYTES_MAX ||
+             (is_of_one_trace && notice->all->trace.id != batch->notices[0]->all->trace.id)))
+            break;
+        if (count == cap) {
+            cap = MAX(2 * cap, 16);
+            batch->notices = mem_resize(batch->notices, cap, sizeof(struct notice *));
+        }
+        batch->notices[count++] = notice;
+        destination_take(d, notice);
+    }
+    assert(count > 0);
+    batch->splits_left = NOTIFIER_SPLITS_MAX;
+    d->queue->notifier->stats.sent += count;
+    return request_of(d, batch, batch->notices, count);
+}
+
+void notifier_request_free(struct notifier_request *r)
+{
+    env_http_cancel(r->destination->queue->all->env, r->call);
+    span_end(r->span);
+    for (size_t i = 0; i < r->count; i++)
+        destination_release(r->destination, r->notices[i]);
+    if (--r->batch->refs == 0) {
+        mem_free(r->batch->notices);
+        mem_free(r->batch);
+    }
+    notifier_unref(r->notifier);
+    mem_free(r);
+}
+
+// ---- sending -----------------------------------------------------------------------------------
+
+static void put_body(struct buf *b, const struct notifier_request *r)
+{
+    size_t bytes = 2;
+    for (size_t i = 0; i < r->count; i++)
+        bytes += body_bytes(r->notices[i]);
+    buf_reserve(b, bytes);
+    buf_put_c(b, '[');
+    for (size_t i = 0; i < r->count; i++) {
+        str json = r->notices[i]->json;
+        if (json.n && b->n > 1)
+            buf_put_c(b, ',');
+        buf_put(b, json);
+        if (json.n && r->notices[i]->is_remembered) {
+            b->n--;
+            buf_put(b, REMEMBERED_TAIL);
+        }
+    }
+    buf_put_c(b, ']');
+}
+
+void notifier_request_start(struct notifier_request *r, void (*on_done)(struct notifier_request *))
+{
+    const struct destination *d = r->destination;
+    struct env *env = d->queue->all->env;
+    defer(buf_done) struct buf body = {0};
+    size_t count;
+    struct http_header *headers = destination_headers(
+        d, (struct http_header){S("Content-Type"), S("application/json")}, &count);
+    r->notifier = notifier_ref(d->queue->notifier);
+    r->on_done = on_done;
+    r->span = span_http_begin(r->notices[0]->all->trace, S("POST"), headers, &count);
+    put_body(&body, r);
+    const struct http_request request = {
+        .method = S("POST"),
+        .url = r->notifier->url,
+        .headers = headers,
+        .header_count = count,
+        .body = buf_str(&body),
+        .timeout = r->notifier->opt.timeout,
+        .conf = r->notifier->opt.conf,
+        .requester = d,
+        .new_connection = d->health == DESTINATION_FAILING,
+    };
+    r->started = env_mono(env);
+    r->call = env_http(env, &request, on_response, r);
+    mem_free(headers);
+}
+
+// ---- splitting ---------------------------------------------------------------------------------
+
+static bool is_rule_boundary(const struct notifier_request *r, size_t at)
+{
+    return at > 0 && at < r->count && r->notices[at]->all != r->notices[at - 1]->all;
+}
+
+// The size of the first part of a rejected request; 0: it is not split.
+static size_t split_point(struct notifier_request *r, int status)
+{
+    size_t middle = r->count / 2;
+    for (size_t distance = 0; distance <= middle; distance++) {
+        if (is_rule_boundary(r, middle - distance))
+            return middle - distance;
+        if (is_rule_boundary(r, middle + distance))
+            return middle + distance;
+    }
+    if (status == 413 || middle == 0)
+        return middle;
+    if (r->batch->splits_left == 0)
+        return 0;
+    r->batch->splits_left--;
+    return middle;
+}
+
+static bool split(struct notifier_request *r, int status)
+{
+    struct destination *d = r->destination;
+    size_t at = d->queue->is_closed ? 0 : split_point(r, status);
+    if (at == 0)
+        return false;
+    list_append(&d->parts, &request_of(d, r->batch, r->notices, at)->link);
+    list_append(&d->parts, &request_of(d, r->batch, r->notices + at, r->count - at)->link);
+    r->count = 0;
+    return true;
+}
+
+// ---- responses ---------------------------------------------------------------------------------
+
+static bool accepts_remembered(const struct http_response *response)
+{
+    str rest = http_header_find(response->headers, response->header_count, S("Tocsin-Accepts"));
+    for (str word; rest.n;) {
+        str_cut(rest, ',', &word, &rest);
+        if (str_eq(str_trim(word), S("remembered")))
+            return true;
+    }
+    return false;
+}
+
+// Only a success says what the destination accepts: an error may come from a proxy.
+static void on_accepted(struct notifier_request *r, const struct http_response *response)
+{
+    struct destination *d = r->destination;
+    bool did_accept = d->accepts_remembered;
+    d->accepts_remembered = accepts_remembered(response);
+    if (did_accept && !d->accepts_remembered)
+        destination_drop_remembered(d);
+    time_ns now = env_now(d->queue->all->env);
+    for (size_t i = 0; i < r->count; i++) {
+        const struct notice *notice = r->notices[i];
+        if (!notice->is_firing || notice->end > now) // an expired copy starts nothing
+            notice_settle(notice, d->queue->notifier);
+        if (d->hold)
+            notifier_hold_on_delivered(d->hold, notice);
+    }
+    destination_note_success(d, r->notices[0]->all->group);
+}
+
+static void on_failed(struct notifier_request *r, enum destination_health health,
+                      const struct err *err)
+{
+    struct destination *d = r->destination;
+    d->queue->notifier->stats.errors += r->count;
+    destination_note_failure(d, r->notices[0]->all->group, health, err);
+    for (size_t i = 0; i < r->count; i++)
+        destination_note_missed(d, r->notices[i]);
+}
+
+static void on_status(struct notifier_request *r, const struct http_response *response)
+{
+    struct err err = ERR_INIT;
+    int status = response->status;
+    bool is_rejection = status == 400 || status == 413 || status == 422;
+    if (status / 100 == 2) {
+        on_accepted(r, response);
+    } else if (!is_rejection || !split(r, status)) {
+        err_set(&err, ERR_INVALID, "invalid SC %d from \"%.*s\"; response body: %.*s", status,
+                STR(r->notifier->shown), STR(response->body));
+        on_failed(r, is_rejection ? DESTINATION_REJECTING : DESTINATION_FAILING, &err);
+    }
+}
+
+static void on_response(void *owner, const struct http_response *response, const struct err *why)
+{
+    struct notifier_request *r = owner;
+    const struct notifier_queue *q = r->destination->queue;
+    r->call = NULL;
+    span_http_end(take(&r->span), response, why);
+    if (q->notifier->stats.duration)
+        vmrange_observe(q->notifier->stats.duration,
+                        dur_to_seconds(env_mono(q->all->env) - r->started));
+    if (response) {
+        on_status(r, response);
+    } else {
+        struct err err = *why;
+        err_wrap(&err, "Post \"%.*s\"", STR(r->notifier->shown));
+        on_failed(r, DESTINATION_FAILING, &err);
+    }
+    r->on_done(r);
+}
