@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/retrier.h"
 
-#include "base/text/gotime.h"
+#include "base/text/retry_after.h"
 
 enum notify_failure notify_failure_of_status(int status)
 {
@@ -38,24 +38,6 @@ void retrier_judge(const struct retrier *r, int status, str body, struct arena *
             details.n ? ": " : "", STR(details));
 }
 
-// RFC 9110 §5.6.7: the first of these is sent today, the others are to be understood.
-static bool parse_http_date(str text, time_ns *ret)
-{
-    static const char *const layouts[] = {"Mon, 02 Jan 2006 15:04:05 GMT",
-                                          "Monday, 02-Jan-06 15:04:05 GMT",
-                                          "Mon Jan _2 15:04:05 2006"};
-    struct arena mem = {0};
-    struct gotime t;
-    struct err err = ERR_INIT;
-    bool is_date = false;
-    for (size_t i = 0; i < ARRAY_LEN(layouts) && !is_date; i++)
-        is_date = gotime_parse(str_c(layouts[i]), text, &mem, &t, &err);
-    if (is_date)
-        *ret = gotime_unix_ns(&t);
-    arena_done(&mem);
-    return is_date;
-}
-
 dur_ns notify_retry_after_seconds(double seconds)
 {
     if (!(seconds > 0)) // nor NaN
@@ -65,13 +47,6 @@ dur_ns notify_retry_after_seconds(double seconds)
 
 dur_ns notify_retry_after(const struct http_response *response, time_ns now)
 {
-    uint64_t seconds;
-    time_ns date;
     str text = http_header_find(response->headers, response->header_count, S("Retry-After"));
-    if (text.n == 0)
-        return 0;
-    if (str_to_u64(text, &seconds))
-        return notify_retry_after_seconds((double)seconds);
-    return parse_http_date(text, &date) ? notify_retry_after_seconds(dur_to_seconds(date - now))
-                                        : 0;
+    return retry_after_parse(text, now, RETRY_AFTER_MAX);
 }

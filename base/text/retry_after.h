@@ -1,0 +1,8 @@
+// SPDX-License-Identifier: Apache-2.0
+// retry_after.h: the value of HTTP's Retry-After header: seconds or a date (RFC 9110 §10.2.3).
+#pragma once
+#include "base/core/str.h"
+#include "base/core/time.h"
+
+// How long to wait from `now`, at most `max`. 0: it is empty, malformed or in the past.
+dur_ns retry_after_parse(str value, time_ns now, dur_ns max);
