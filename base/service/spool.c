@@ -189,11 +189,6 @@ bool spool_take(struct spool *s, uint64_t rows_max, struct spool_block *ret)
     return false;
 }
 
-void spool_rewind(struct spool *s, uint64_t row)
-{
-    s->taken = CLAMP(row, s->confirmed, s->taken);
-}
-
 void spool_confirm(struct spool *s, uint64_t row)
 {
     assert(row <= s->taken);

@@ -60,7 +60,6 @@ void spool_put(struct spool *s, str bytes, uint32_t rows); // rows > 0
 // The next block, borrowed until the next call. False: there is none, it has more rows than that,
 // or it is being loaded.
 bool spool_take(struct spool *s, uint64_t rows_max, struct spool_block *ret);
-void spool_rewind(struct spool *s, uint64_t row);  // the block that begins there is the next again
 void spool_confirm(struct spool *s, uint64_t row); // all before it were taken and are done with
 
 struct spool_stats spool_stats(const struct spool *s);

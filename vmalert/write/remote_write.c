@@ -31,6 +31,7 @@ static struct batch *take_from_memory(struct remote_write *w, bool even_small)
         return NULL;
     list_remove(&b->link);
     w->queued -= b->rows;
+    w->is_flush_due &= w->queued > 0;
     return b;
 }
 
@@ -79,10 +80,10 @@ static size_t rows_in_memory(const struct remote_write *w)
     return w->queued + (w->keeping ? w->keeping->rows : 0);
 }
 
-static void on_packed(void *owner)
+static void on_compressed(void *owner)
 {
     struct remote_write *w = owner;
-    spool_put(w->spool, buf_str(&w->keeping->bytes), (uint32_t)w->keeping->rows);
+    spool_put(w->spool, batch_body(w->keeping), (uint32_t)w->keeping->rows);
     batch_free(take(&w->keeping));
     remote_write_go_on(w);
 }
@@ -93,10 +94,10 @@ static void keep_next(struct remote_write *w)
         return;
     w->keeping = take_from_memory(w, !timer_is_set(&w->keep_timer));
     if (w->keeping)
-        batch_pack(w->keeping, w->env, BATCH_ZSTD, on_packed, w);
+        batch_encode(w->keeping, w->env, ENCODING_ZSTD, SIZE_MAX, on_compressed, w);
 }
 
-// At a flush, what is being packed is waited for: it goes in the same request.
+// At a flush, what is being compressed is waited for: it goes in the same request.
 static bool is_due(const struct remote_write *w)
 {
     struct spool_stats s = spool_stats(w->spool);
@@ -107,17 +108,15 @@ static bool is_due(const struct remote_write *w)
 static struct batch *take_from_spool(struct remote_write *w)
 {
     struct spool_block block;
-    bool must_wait = w->busy > 0 && (w->accepted != BATCH_ZSTD || w->stats.is_failing);
-    if (must_wait || !is_due(w) || !spool_take(w->spool, UINT64_MAX, &block))
+    if (!is_due(w) || !spool_take(w->spool, UINT64_MAX, &block))
         return NULL;
     struct batch *b = mem_new(struct batch);
     b->first_row = block.first_row;
     do {
         buf_put(&b->bytes, block.bytes);
+        b->form = b->rows == 0 ? BATCH_ZSTD : BATCH_ZSTD_FRAMES;
         b->rows += block.rows;
-        b->form = ++b->blocks == 1 ? BATCH_ZSTD : BATCH_ZSTD_FRAMES;
-    } while (b->first_row >= w->apart_row && b->rows < w->opt.batch_max &&
-             b->bytes.n < KEPT_BATCH_BYTES_MAX &&
+    } while (b->rows < w->opt.batch_max && b->bytes.n < KEPT_BATCH_BYTES_MAX &&
              spool_take(w->spool, w->opt.batch_max - b->rows, &block));
     return b;
 }
@@ -134,12 +133,53 @@ static void confirm(struct remote_write *w)
 
 // ---- to the senders ----------------------------------------------------------------------------
 
-static void start_senders(struct remote_write *w, bool even_small)
+bool remote_write_has_backlog(const struct remote_write *w)
 {
-    for (size_t i = 0; i < w->opt.concurrency; i++) {
+    struct spool_stats disk = w->spool ? spool_stats(w->spool) : (struct spool_stats){0};
+    return w->queued + (disk.put - disk.taken) >= w->opt.batch_max;
+}
+
+// VictoriaMetrics accepts samples in any order, so a queue need not overflow behind one request.
+static bool may_overtake(const struct remote_write *w)
+{
+    return w->protocol == PROTOCOL_VICTORIAMETRICS && !(w->spool && w->stats.is_failing) &&
+           (remote_write_has_backlog(w) || w->is_closed);
+}
+
+static void on_regrouped(void *owner)
+{
+    struct remote_write *w = owner;
+    struct sender *s = w->senders;
+    for (struct batch *b; (b = lanes_take(w->lanes)) != NULL; s++)
+        sender_start(s, b);
+    lanes_free(take(&w->lanes));
+}
+
+// Not with a folder: after a crash the lanes that had arrived could not be told from the others.
+static bool wants_lanes(const struct remote_write *w)
+{
+    return !w->spool && w->protocol != PROTOCOL_VICTORIAMETRICS && w->busy == 0 &&
+           w->opt.concurrency > 1 && w->queued > w->opt.batch_max;
+}
+
+static void start_lanes(struct remote_write *w)
+{
+    w->lanes = lanes_new();
+    for (size_t i = 0; i < w->opt.concurrency && w->queued > 0; i++)
+        lanes_add(w->lanes, take_from_memory(w, true));
+    lanes_regroup(w->lanes, w->env, on_regrouped, w);
+}
+
+static void start_senders(struct remote_write *w)
+{
+    if (!w->lanes && wants_lanes(w))
+        start_lanes(w);
+    for (size_t i = 0; !w->lanes && i < w->opt.concurrency; i++) {
+        if (w->busy > 0 && !may_overtake(w))
+            return;
         if (w->senders[i].batch)
             continue;
-        struct batch *b = w->spool ? take_from_spool(w) : take_from_memory(w, even_small);
+        struct batch *b = w->spool ? take_from_spool(w) : take_from_memory(w, w->is_flush_due);
         if (!b)
             return;
         sender_start(&w->senders[i], b);
@@ -152,24 +192,24 @@ void remote_write_go_on(struct remote_write *w)
         return;
     if (w->spool)
         keep_next(w);
-    start_senders(w, w->is_closed);
+    start_senders(w);
     if (w->spool)
         confirm(w);
 }
 
-static void on_news(void *owner)
+static void on_change(void *owner)
 {
     remote_write_go_on(owner);
 }
 
 void remote_write_flush(struct remote_write *w)
 {
-    if (!w->spool) {
-        start_senders(w, true);
-        return;
+    if (w->spool) {
+        w->due_row = spool_stats(w->spool).put + rows_in_memory(w);
+        env_timer_cancel(w->env, &w->keep_timer);
+    } else {
+        w->is_flush_due = w->queued > 0;
     }
-    w->due_row = spool_stats(w->spool).put + rows_in_memory(w);
-    env_timer_cancel(w->env, &w->keep_timer);
     remote_write_go_on(w);
 }
 
@@ -189,7 +229,7 @@ struct remote_write *remote_write_new(struct env *env, const struct remote_write
     struct remote_write *w = mem_new(struct remote_write);
     if (opt->folder.n) {
         w->spool = spool_open(
-            env, &(struct spool_options){opt->folder, opt->disk_bytes_max, on_news, w}, err);
+            env, &(struct spool_options){opt->folder, opt->disk_bytes_max, on_change, w}, err);
         if (!w->spool) {
             mem_free(w);
             return NULL;
@@ -203,7 +243,7 @@ struct remote_write *remote_write_new(struct env *env, const struct remote_write
     w->senders = mem_array(struct sender, w->opt.concurrency);
     for (size_t i = 0; i < w->opt.concurrency; i++)
         w->senders[i] = (struct sender){.writer = w};
-    timer_init(&w->keep_timer, on_news, w);
+    timer_init(&w->keep_timer, on_change, w);
     timer_init(&w->flush_timer, on_flush, w);
     env_timer_after(env, &w->flush_timer, w->opt.flush_interval);
     return w;
@@ -214,8 +254,11 @@ struct remote_write_stats remote_write_stats(const struct remote_write *w)
     struct remote_write_stats stats = w->stats;
     struct spool_stats disk = w->spool ? spool_stats(w->spool) : (struct spool_stats){0};
     stats.pending = stats.queued = rows_in_memory(w) + (disk.put - disk.taken);
-    for (size_t i = 0; i < w->opt.concurrency; i++)
-        stats.pending += w->senders[i].batch ? w->senders[i].batch->rows : 0;
+    stats.pending += w->lanes ? w->lanes->rows : 0;
+    for (size_t i = 0; i < w->opt.concurrency; i++) {
+        const struct batch *b = w->senders[i].batch;
+        stats.pending += b ? b->rows - b->done : 0;
+    }
     stats.at_risk = w->spool ? rows_in_memory(w) + disk.unwritten_rows : stats.pending;
     stats.dropped_samples += disk.dropped_rows;
     stats.disk_bytes = disk.bytes;
@@ -232,6 +275,7 @@ static void give_up(struct remote_write *w)
         if (w->senders[i].batch)
             sender_cancel(&w->senders[i]);
     }
+    lanes_free(take(&w->lanes));
     batch_free(take(&w->keeping));
     while (w->queued > 0)
         batch_free(take_from_memory(w, true));
@@ -293,6 +337,8 @@ void remote_write_drain(struct remote_write *w, void (*on_drained)(void *owner),
     w->drain_owner = owner;
     log_printf(&w->env->log, LOG_INFO, LOG_WHERE,
                "shutting down remote write client: flushing remained series");
+    for (size_t i = 0; i < w->opt.concurrency; i++)
+        sender_on_close(&w->senders[i]);
     remote_write_flush(w);
     timer_init(&w->drain_timer, on_drain_look, w);
     env_timer_after(w->env, &w->drain_timer, 0);

@@ -4,17 +4,21 @@
 //   push ─► batches in memory ─────────────────────────┬─► senders ─► server
 //                 └─ with a folder: compressed ─► spool ┘
 //
-// Batches leave every flush_interval, or as soon as one is full, up to `concurrency` at a time.
-// VictoriaMetrics' zstd form is used until the server proves to understand only Prometheus' snappy
-// form. spec: vmalert remote write.
+// Batches leave every flush_interval, or as soon as one is full. VictoriaMetrics' zstd encoding is
+// used until the server proves to understand only Prometheus' snappy. spec: vmalert remote write.
 //
-// Without a folder a failed batch is tried again with growing pauses until retry_max_time has
-// passed, and at least once, over a new connection: one silent connection may have eaten all of
-// that time.
+// Each series arrives in order, because a batch waits for the one before it. Up to `concurrency`
+// requests are in flight only when full batches wait: in any order to VictoriaMetrics, which does
+// not mind, and regrouped by series (lanes.h) from memory to other servers.
+//
+// Without a folder a failed request is retried with backoff until retry_max_time has passed, and at
+// least once, over a new connection: one silent connection may have used up all of that time.
 //
 // With a folder every series goes by way of the disk, so that it does not matter what the server
-// was doing when we were killed. A batch is tried until the server takes it or objects to its
-// contents. Only VictoriaMetrics gets several at a time: others refuse samples out of order.
+// was doing when we were killed. A request is retried until the server accepts it, or rejects it
+// and accepts something else.
+//
+// Either way Retry-After is honoured, and a rejected request is split (rejections.h).
 #pragma once
 #include "base/core/metrics.h"
 #include "base/env.h"
@@ -22,9 +26,10 @@
 
 struct remote_write;
 
-#define REMOTE_WRITE_DRAIN_MAX      DUR_SECONDS(30) // for what is in memory at shutdown
-#define REMOTE_WRITE_DRAIN_KEPT_MAX DUR_SECONDS(2)  // for what is on the disk as well
-#define REMOTE_WRITE_KEEP_DELAY     DUR_MS(500) // from a push until the disk is handed it, at most
+#define REMOTE_WRITE_DRAIN_MAX       DUR_SECONDS(30) // for what is in memory at shutdown
+#define REMOTE_WRITE_DRAIN_KEPT_MAX  DUR_SECONDS(2)  // for what is on the disk as well
+#define REMOTE_WRITE_KEEP_DELAY      DUR_MS(500) // from a push until the disk is handed it, at most
+#define REMOTE_WRITE_RETRY_AFTER_MAX DUR_MINUTES(10)
 
 struct remote_write_options {
     str url; // complete

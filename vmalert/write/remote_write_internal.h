@@ -3,16 +3,36 @@
 // (remote_write_send.c).
 #pragma once
 #include "base/service/spool.h"
-#include "vmalert/write/batch.h"
+#include "vmalert/write/lanes.h"
+#include "vmalert/write/rejections.h"
 #include "vmalert/write/remote_write.h"
+
+enum write_protocol { PROTOCOL_UNKNOWN, PROTOCOL_VICTORIAMETRICS, PROTOCOL_PROMETHEUS };
+
+enum sender_request {
+    REQUEST_SAMPLES,      // the batch's current part
+    REQUEST_EMPTY_PROBE,  // does the target accept anything?
+    REQUEST_MARKER_PROBE, // the same with a stale marker, for one that rejects empty requests
+};
 
 struct sender {
     struct remote_write *writer;
     struct batch *batch; // NULL: it has nothing to do
-    bool is_second_try;
-    uint32_t attempts;
-    dur_ns pause;
     mono_ns started;
+    size_t dropped_rows;
+
+    // For the current part.
+    struct sender_part {
+        enum sender_request request;
+        mono_ns started;
+        uint32_t attempts;
+        dur_ns backoff;
+        bool is_resent;        // at once, after the connection was cut
+        bool has_failed_probe; // so the rejection before it says nothing about the samples
+        int rejected_with;     // the last status
+    } part;
+    struct err failure; // of the last request with samples
+
     struct http_call *call;
     struct timer timer;
 };
@@ -27,13 +47,19 @@ struct remote_write {
 
     struct sender *senders; // opt.concurrency
     size_t busy;
-    enum batch_form accepted; // by the server, last; BATCH_PLAIN: nothing yet
+    enum write_protocol protocol; // that the target has accepted; Prometheus' is final
+    mono_ns not_before;           // its Retry-After
+    struct rejections rejections;
 
-    struct spool *spool;     // NULL: there is no folder
-    struct batch *keeping;   // being packed for it: one at a time, for the order's sake
+    // Without a folder.
+    struct lanes *lanes; // being made for the senders; or NULL
+    bool is_flush_due;   // a batch that is not full waits only for a sender
+
+    // With a folder.
+    struct spool *spool;
+    struct batch *keeping;   // being compressed for it: one at a time, for the order's sake
     struct timer keep_timer; // while it is set, a batch that is not full may grow
     uint64_t due_row;        // rows before it do not wait for a full batch
-    uint64_t apart_row;      // blocks before it go one by one: together they were refused
 
     bool is_closed, has_given_up;
     mono_ns closed_at;
@@ -50,4 +76,7 @@ static inline void observe(struct vmrange *h, double x)
 
 void sender_start(struct sender *s, struct batch *takes);
 void sender_cancel(struct sender *s);
-void remote_write_go_on(struct remote_write *w); // something has come, or ended
+void sender_on_close(struct sender *s);
+
+void remote_write_go_on(struct remote_write *w);             // something has come, or ended
+bool remote_write_has_backlog(const struct remote_write *w); // a full batch waits

@@ -1,17 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
-// One batch on its way to the server: attempts, pauses, and what an answer means.
+// One batch on its way to the target, part by part:
+//
+//   accepted    the next part
+//   failed      retry after a backoff
+//   rejected    split it; if that is not possible, drop it. With a folder a probe has to be
+//               accepted first, or else the rejection counts as a failure.
 #include "base/core/alloc.h"
 #include "base/service/client_auth.h"
+#include "base/text/compress.h"
+#include "base/text/retry_after.h"
 #include "vmalert/write/remote_write_internal.h"
+#include "vmalert/write/write_request.h"
 
 // Between attempts that have no end.
-#define KEPT_PAUSE_MIN DUR_MS(10)
-#define KEPT_PAUSE_MAX DUR_MINUTES(1)
+#define KEPT_BACKOFF_MIN DUR_MS(10)
+#define KEPT_BACKOFF_MAX DUR_MINUTES(1)
 
-static void sender_send(struct sender *s);
-static void on_packed(void *owner);
+#define PROBE_METRIC S("tocsin_remotewrite_probe")
 
-// ---- ends --------------------------------------------------------------------------------------
+static void send_request(struct sender *s);
+static void on_retry_timer(void *owner);
+static void begin_part(struct sender *s);
+
+// ---- a batch -----------------------------------------------------------------------------------
+
+void sender_start(struct sender *s, struct batch *takes)
+{
+    struct remote_write *w = s->writer;
+    *s = (struct sender){.writer = w, .batch = takes, .started = env_mono(w->env)};
+    timer_init(&s->timer, on_retry_timer, s);
+    w->busy++;
+    rejections_on_batch(&w->rejections, remote_write_has_backlog(w));
+    begin_part(s);
+}
 
 void sender_cancel(struct sender *s)
 {
@@ -22,145 +43,278 @@ void sender_cancel(struct sender *s)
     w->busy--;
 }
 
-static void sender_end(struct sender *s)
+static void end_batch(struct sender *s)
 {
     struct remote_write *w = s->writer;
     dur_ns took = env_mono(w->env) - s->started;
     w->stats.send_ns += took;
     observe(w->opt.flush_duration, dur_to_seconds(took));
+    if (s->dropped_rows) {
+        w->stats.errors++;
+        log_printf(&w->env->log, LOG_ERROR, LOG_WHERE,
+                   "attempts to send remote-write request failed - dropping %zu time series",
+                   s->dropped_rows);
+    }
     sender_cancel(s);
     remote_write_go_on(w);
 }
 
-static void sender_drop(struct sender *s)
+static void count_dropped(struct sender *s, size_t rows)
 {
-    struct remote_write *w = s->writer;
-    w->stats.errors++;
-    w->stats.dropped_samples += s->batch->rows;
-    log_printf(&w->env->log, LOG_ERROR, LOG_WHERE,
-               "attempts to send remote-write request failed - dropping %zu time series",
-               s->batch->rows);
-    sender_end(s);
+    s->dropped_rows += rows;
+    s->writer->stats.dropped_samples += rows;
+}
+
+static void drop_batch(struct sender *s)
+{
+    count_dropped(s, s->batch->rows - s->batch->done);
+    end_batch(s);
+}
+
+// ---- its parts ---------------------------------------------------------------------------------
+
+static void on_encoded(void *owner)
+{
+    struct sender *s = owner;
+    s->part.request = REQUEST_SAMPLES;
+    s->part.is_resent = false;
+    if (s->batch->form == BATCH_DAMAGED)
+        drop_batch(s);
+    else
+        send_request(s);
+}
+
+static void encode_as(struct sender *s, enum batch_encoding encoding)
+{
+    batch_encode(s->batch, s->writer->env, encoding, s->writer->opt.batch_max, on_encoded, s);
+}
+
+static void encode(struct sender *s)
+{
+    encode_as(s, s->writer->protocol == PROTOCOL_PROMETHEUS ? ENCODING_SNAPPY : ENCODING_ZSTD);
+}
+
+static void begin_part(struct sender *s)
+{
+    const struct remote_write *w = s->writer;
+    s->part =
+        (struct sender_part){.started = env_mono(w->env), .backoff = w->opt.retry_min_interval};
+    encode(s);
+}
+
+static void end_part(struct sender *s)
+{
+    batch_finish_part(s->batch);
+    if (batch_part_rows(s->batch))
+        begin_part(s);
+    else
+        end_batch(s);
+}
+
+static void note_protocol(struct remote_write *w, enum batch_encoding accepted)
+{
+    if (w->protocol == PROTOCOL_PROMETHEUS)
+        return;
+    w->protocol = accepted == ENCODING_ZSTD ? PROTOCOL_VICTORIAMETRICS : PROTOCOL_PROMETHEUS;
+    if (w->protocol == PROTOCOL_PROMETHEUS)
+        log_printf(&w->env->log, LOG_INFO, LOG_WHERE,
+                   "Downgrading protocol from VictoriaMetrics to Prometheus remote write for all "
+                   "future requests.");
 }
 
 static void on_accepted(struct sender *s)
 {
     struct remote_write *w = s->writer;
-    const struct batch *b = s->batch;
-    if (w->accepted != BATCH_SNAPPY) {
-        w->accepted = b->form;
-        if (b->form == BATCH_SNAPPY)
-            log_printf(
-                &w->env->log, LOG_INFO, LOG_WHERE,
-                "Downgrading protocol from VictoriaMetrics to Prometheus remote write for all "
-                "future requests.");
-    }
+    size_t rows = batch_part_rows(s->batch), bytes = batch_body(s->batch).n;
+    note_protocol(w, s->batch->encoding);
+    rejections_on_accept(&w->rejections);
     w->stats.is_failing = false;
-    w->stats.sent_series += b->rows;
-    w->stats.sent_bytes += b->bytes.n;
-    observe(w->opt.sent_rows, (double)b->rows);
-    observe(w->opt.sent_bytes, (double)b->bytes.n);
-    sender_end(s);
+    w->stats.sent_series += rows;
+    w->stats.sent_bytes += bytes;
+    observe(w->opt.sent_rows, (double)rows);
+    observe(w->opt.sent_bytes, (double)bytes);
+    end_part(s);
 }
 
-// What waited on the disk may span hours, and the server may object to a part only: what is too
-// old, or what it got right before we were killed.
-static void on_refused(struct sender *s)
+// ---- failures ----------------------------------------------------------------------------------
+
+static void log_failure(const struct sender *s, bool is_retriable)
+{
+    log_printf(&s->writer->env->log, LOG_WARN, LOG_WHERE,
+               "attempt %u to send request failed: %.*s (retriable: %s)", s->part.attempts,
+               STR(err_str(&s->failure)), is_retriable ? "true" : "false");
+}
+
+static void retry(struct sender *s)
 {
     struct remote_write *w = s->writer;
-    const struct batch *b = s->batch;
-    if (b->blocks <= 1 || b->first_row < spool_stats(w->spool).confirmed) {
-        sender_drop(s);
-        return;
-    }
-    w->apart_row = MAX(w->apart_row, b->first_row + b->rows);
-    w->due_row = MAX(w->due_row, w->apart_row);
-    spool_rewind(w->spool, b->first_row);
-    sender_end(s);
-}
-
-// ---- attempts ----------------------------------------------------------------------------------
-
-static void on_pause_over(void *owner)
-{
-    sender_send(owner);
-}
-
-static void sender_retry(struct sender *s)
-{
-    struct remote_write *w = s->writer;
-    dur_ns left = w->opt.retry_max_time - (env_mono(w->env) - s->started), pause;
+    dur_ns left = w->opt.retry_max_time - (env_mono(w->env) - s->part.started);
+    dur_ns delay = s->part.backoff;
+    w->stats.is_failing = true;
+    log_failure(s, true);
     if (w->spool) {
         w->stats.errors++;
-        pause = CLAMP(MAX(s->pause, w->opt.retry_min_interval), KEPT_PAUSE_MIN, KEPT_PAUSE_MAX);
-    } else if (left < 0 && s->attempts > 1) {
-        sender_drop(s);
+        delay = CLAMP(MAX(delay, w->opt.retry_min_interval), KEPT_BACKOFF_MIN, KEPT_BACKOFF_MAX);
+    } else if (left < 0 && s->part.attempts > 1) {
+        drop_batch(s);
         return;
-    } else {
-        pause = s->pause > left ? MAX(left, w->opt.retry_min_interval) : s->pause;
+    } else if (delay > left) {
+        delay = MAX(left, w->opt.retry_min_interval);
     }
-    s->pause = MIN(mul_saturated(s->pause, 2), w->opt.retry_max_time);
-    dur_ns jitter = MIN(pause / 10, DUR_SECONDS(10));
-    pause += (dur_ns)env_random_below(w->env, (uint64_t)jitter + 1);
-    env_timer_after(w->env, &s->timer, pause);
+    s->part.backoff = MIN(mul_saturated(s->part.backoff, 2), w->opt.retry_max_time);
+    dur_ns jitter = MIN(delay / 10, DUR_SECONDS(10));
+    delay += (dur_ns)env_random_below(w->env, (uint64_t)jitter + 1);
+    env_timer_after(w->env, &s->timer, delay);
 }
 
-// What is on the disk can wait until a password or a route has been mended.
-static bool is_final(const struct remote_write *w, int status)
+// A target that has rejected both encodings and the probes may, once fixed, accept either.
+static void on_retry_timer(void *owner)
 {
-    if (w->spool)
-        return status == 400 || status == 409 || status == 413 || status == 415 || status == 422;
-    return status / 100 == 4 && status != 429;
+    struct sender *s = owner;
+    if (s->part.request == REQUEST_SAMPLES)
+        send_request(s);
+    else
+        encode(s);
+}
+
+// ---- rejections --------------------------------------------------------------------------------
+
+// The first drop of a batch is logged with its metric and the target's response.
+static void drop_part(struct sender *s)
+{
+    struct remote_write *w = s->writer;
+    const struct batch *b = s->batch;
+    struct cursor first = cursor_from(b->index[b->done].field);
+    struct encoded_series series;
+    if (s->dropped_rows == 0 && write_request_next(&first, &series)) {
+        err_wrap(&s->failure, "samples of \"%.*s\" are rejected", STR(series.name));
+        log_failure(s, false);
+    }
+    w->stats.is_failing = false;
+    rejections_on_drop(&w->rejections, b);
+    count_dropped(s, batch_part_rows(b));
+    end_part(s);
+}
+
+static void probe(struct sender *s, enum sender_request request)
+{
+    s->part.request = request;
+    send_request(s);
+}
+
+static void on_probe_response(struct sender *s, bool is_accepted)
+{
+    if (is_accepted && !s->part.has_failed_probe) {
+        drop_part(s);
+    } else if (is_accepted) {
+        begin_part(s);
+    } else if (s->part.request == REQUEST_EMPTY_PROBE &&
+               env_mono(s->writer->env) >= s->writer->not_before) {
+        probe(s, REQUEST_MARKER_PROBE);
+    } else {
+        s->part.has_failed_probe = true;
+        err_wrap(&s->failure, "the target accepts nothing, so the samples stay queued");
+        retry(s);
+    }
+}
+
+static void on_indexed(void *owner)
+{
+    struct sender *s = owner;
+    struct remote_write *w = s->writer;
+    if (s->batch->form == BATCH_DAMAGED)
+        drop_batch(s);
+    else if (s->part.rejected_with == 413
+                 ? batch_split_in_halves(s->batch)
+                 : rejections_split(&w->rejections, s->batch, remote_write_has_backlog(w)))
+        begin_part(s);
+    else if (w->spool)
+        probe(s, REQUEST_EMPTY_PROBE);
+    else
+        drop_part(s);
+}
+
+static void on_rejected(struct sender *s, int status)
+{
+    s->part.rejected_with = status;
+    if (s->batch->index)
+        on_indexed(s);
+    else
+        batch_make_index(s->batch, s->writer->env, on_indexed, s);
+}
+
+// ---- responses ---------------------------------------------------------------------------------
+
+static void fall_back_to_snappy(struct sender *s)
+{
+    const struct remote_write *w = s->writer;
+    if (!s->batch->index) // once for a batch
+        log_printf(
+            &w->env->log, LOG_INFO, LOG_WHERE,
+            "received unsupported media type or bad request from remote storage at \"%.*s\". "
+            "Re-packing the block to Prometheus remote write and retrying.",
+            STR(w->opt.shown_url));
+    encode_as(s, ENCODING_SNAPPY);
+}
+
+static void on_error_status(struct sender *s, const struct http_response *response)
+{
+    struct remote_write *w = s->writer;
+    int status = response->status;
+    err_set(&s->failure, ERR_INVALID,
+            "unexpected response code %d for %.*s. Response body \"%.*s\"", status,
+            STR(w->opt.shown_url), STR(response->body));
+    if (s->batch->encoding == ENCODING_ZSTD && (status == 400 || status == 415)) {
+        fall_back_to_snappy(s);
+    } else if (status == 400 || status == 409 || status == 413 || status == 422) {
+        on_rejected(s, status);
+    } else if (w->spool || status / 100 != 4 || status == 429) {
+        retry(s); // what is on the disk can wait until a password or a route is fixed
+    } else {
+        w->stats.is_failing = false;
+        log_failure(s, false);
+        drop_batch(s);
+    }
+}
+
+static void note_retry_after(struct remote_write *w, const struct http_response *response)
+{
+    str value = http_header_find(response->headers, response->header_count, S("Retry-After"));
+    dur_ns delay = retry_after_parse(value, env_now(w->env), REMOTE_WRITE_RETRY_AFTER_MAX);
+    w->not_before = MAX(w->not_before, env_mono(w->env) + delay);
 }
 
 static void on_response(void *owner, const struct http_response *response, const struct err *why)
 {
     struct sender *s = owner;
     struct remote_write *w = s->writer;
+    bool is_accepted = response && response->status / 100 == 2;
     s->call = NULL;
-    if (response && response->status / 100 == 2) {
+    if (response && (response->status == 429 || response->status >= 500))
+        note_retry_after(w, response);
+    if (s->part.request != REQUEST_SAMPLES) {
+        on_probe_response(s, is_accepted);
+    } else if (is_accepted) {
         on_accepted(s);
-        return;
+    } else if (response) {
+        on_error_status(s, response);
+    } else if (!s->part.is_resent && http_was_cut_off(why)) {
+        s->part.is_resent = true;
+        send_request(s);
+    } else {
+        err_set(&s->failure, ERR_NETWORK, "error while sending request to %.*s: %.*s; Data len %zu",
+                STR(w->opt.shown_url), STR(err_str(why)), batch_body(s->batch).n);
+        retry(s);
     }
-    if (!response && !s->is_second_try && http_was_cut_off(why)) {
-        s->is_second_try = true;
-        sender_send(s);
-        return;
-    }
-    bool is_refused_form = response && s->batch->form == BATCH_ZSTD &&
-                           (response->status == 400 || response->status == 415);
-    if (is_refused_form) {
-        log_printf(
-            &w->env->log, LOG_INFO, LOG_WHERE,
-            "received unsupported media type or bad request from remote storage at \"%.*s\". "
-            "Re-packing the block to Prometheus remote write and retrying.",
-            STR(w->opt.shown_url));
-        batch_pack(s->batch, w->env, BATCH_SNAPPY, on_packed, s);
-        return;
-    }
-    struct err err = ERR_INIT;
-    if (response)
-        err_set(&err, ERR_INVALID, "unexpected response code %d for %.*s. Response body \"%.*s\"",
-                response->status, STR(w->opt.shown_url), STR(response->body));
-    else
-        err_set(&err, ERR_NETWORK, "error while sending request to %.*s: %.*s; Data len %zu",
-                STR(w->opt.shown_url), STR(err_str(why)), s->batch->bytes.n);
-    bool may_retry = !response || !is_final(w, response->status);
-    w->stats.is_failing = may_retry;
-    log_printf(&w->env->log, LOG_WARN, LOG_WHERE,
-               "attempt %u to send request failed: %.*s (retriable: %s)", s->attempts,
-               STR(err_str(&err)), may_retry ? "true" : "false");
-    if (may_retry)
-        sender_retry(s);
-    else
-        on_refused(s);
 }
 
-static void sender_send(struct sender *s)
+// ---- requests ----------------------------------------------------------------------------------
+
+static void post(struct sender *s, enum batch_encoding encoding, str body, bool is_retry)
 {
     struct remote_write *w = s->writer;
     struct http_header *headers = mem_array(struct http_header, w->opt.header_count + 4);
-    bool is_snappy = s->batch->form == BATCH_SNAPPY;
+    bool is_snappy = encoding == ENCODING_SNAPPY;
     size_t count = 0;
     headers[count++] =
         (struct http_header){S("Content-Encoding"), is_snappy ? S("snappy") : S("zstd")};
@@ -176,37 +330,50 @@ static void sender_send(struct sender *s)
         .url = w->opt.url,
         .headers = headers,
         .header_count = count,
-        .body = buf_str(&s->batch->bytes),
+        .body = body,
         .timeout = w->opt.send_timeout,
         .conf = w->opt.conf,
         .requester = w,
         .is_metered = true,
-        .new_connection = s->attempts > 0,
+        .new_connection = is_retry,
     };
-    s->attempts++;
     s->call = env_http(w->env, &request, on_response, s);
     mem_free(headers);
 }
 
-static void on_packed(void *owner)
+static void post_probe(struct sender *s)
 {
-    struct sender *s = owner;
-    s->is_second_try = false;
-    if (s->batch->form == BATCH_DAMAGED)
-        on_refused(s);
-    else
-        sender_send(s);
+    defer(buf_done) struct buf plain = {0}, body = {0};
+    struct label name = {S("__name__"), PROBE_METRIC};
+    const struct sample marker = {stale_nan(), env_now(s->writer->env) / DUR_MS(1)};
+    if (s->part.request == REQUEST_MARKER_PROBE)
+        buf_put_write_request_series(&plain, &(struct series){&name, 1, &marker, 1});
+    buf_put_snappy(&body, buf_str(&plain));
+    post(s, ENCODING_SNAPPY, buf_str(&body), false);
 }
 
-void sender_start(struct sender *s, struct batch *takes)
+// Samples in memory do not wait for a time at which the shutdown would have dropped them.
+static bool awaits_retry_after(const struct remote_write *w)
+{
+    bool is_too_late =
+        w->is_closed && !w->spool && w->not_before >= w->closed_at + REMOTE_WRITE_DRAIN_MAX;
+    return env_mono(w->env) < w->not_before && !is_too_late;
+}
+
+static void send_request(struct sender *s)
 {
     struct remote_write *w = s->writer;
-    *s = (struct sender){.writer = w,
-                         .batch = takes,
-                         .pause = w->opt.retry_min_interval,
-                         .started = env_mono(w->env)};
-    timer_init(&s->timer, on_pause_over, s);
-    w->busy++;
-    batch_pack(takes, w->env, w->accepted == BATCH_SNAPPY ? BATCH_SNAPPY : BATCH_ZSTD, on_packed,
-               s);
+    if (awaits_retry_after(w))
+        env_timer_set(w->env, &s->timer, w->not_before);
+    else if (s->part.request == REQUEST_SAMPLES)
+        post(s, s->batch->encoding, batch_body(s->batch), s->part.attempts++ > 0);
+    else
+        post_probe(s);
+}
+
+void sender_on_close(struct sender *s)
+{
+    const struct remote_write *w = s->writer;
+    if (timer_is_set(&s->timer) && env_mono(w->env) < w->not_before)
+        env_timer_after(w->env, &s->timer, 0);
 }

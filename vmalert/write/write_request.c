@@ -2,6 +2,7 @@
 // Sizes are worked out first, so that each byte is written once, to where it stays.
 #include "vmalert/write/write_request.h"
 
+#include "base/core/hash.h"
 #include "base/text/pb_wire.h"
 
 static size_t field_bytes(size_t value_bytes)
@@ -69,4 +70,51 @@ void buf_put_write_request_series(struct buf *b, const struct series *s)
         to = put_sample(to, &s->samples[i]);
     b->n += field_bytes(bytes);
     assert(to == b->p + b->n);
+}
+
+// ---- reading -----------------------------------------------------------------------------------
+
+// The last field with that tag, as pb_read_value has it; empty if it is left out.
+static str find_field(str message, uint64_t wanted)
+{
+    str found = S("");
+    for (struct cursor c = cursor_from(message); !c.failed && cursor_left(&c) > 0;) {
+        uint64_t tag = pb_read_tag(&c);
+        str value = pb_read_value(&c, tag);
+        if (tag == wanted)
+            found = value;
+    }
+    return found;
+}
+
+static void read_label(str label, struct encoded_series *s)
+{
+    str name = find_field(label, PB_TAG(1, PB_BYTES));
+    bool is_name = str_eq(name, S("__name__"));
+    if (!is_name && !str_eq(name, S("alertname")) && !str_eq(name, S("alertgroup")))
+        return;
+    s->rule = hash_mix(s->rule, xxh64(label));
+    if (is_name)
+        s->name = find_field(label, PB_TAG(2, PB_BYTES));
+}
+
+bool write_request_next(struct cursor *c, struct encoded_series *ret)
+{
+    if (c->failed || cursor_left(c) == 0)
+        return false;
+    const uint8_t *field = c->p;
+    if (pb_read_tag(c) != PB_TAG(1, PB_BYTES))
+        cursor_fail(c);
+    str message = pb_read_bytes(c);
+    struct cursor series = cursor_from(message);
+    *ret = (struct encoded_series){.field = str_from(field, (size_t)(c->p - field)), .name = S("")};
+    while (cursor_left(&series) > 0 && pb_read_tag(&series) == PB_TAG(1, PB_BYTES)) {
+        read_label(pb_read_bytes(&series), ret);
+        ret->labels = str_slice(message, 0, message.n - cursor_left(&series));
+    }
+    struct cursor time = cursor_from(find_field(pb_read_bytes(&series), PB_TAG(2, PB_VARINT)));
+    ret->ts_ms = (int64_t)cursor_uvarint(&time); // 0 if it is left out
+    if (series.failed)
+        cursor_fail(c);
+    return !c->failed;
 }

@@ -7,3 +7,4 @@ int test_resend(void);       // a whole vmalert: what comes back with the next e
 int test_remembered(void);   // two of them, while queries fail
 int test_remote_write(void); // no sample is lost to a short outage
 int test_kept(void);         // nor, with a folder, to a long one
+int test_strict(void);       // order, rejections and Retry-After

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/write/lanes.h"
+
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+#include "base/core/map.h"
+#include "vmalert/write/write_request.h"
+
+struct lanes *lanes_new(void)
+{
+    struct lanes *l = mem_new(struct lanes);
+    list_init(&l->batches);
+    return l;
+}
+
+void lanes_free(struct lanes *l)
+{
+    if (!l)
+        return;
+    l->on_done = NULL;
+    if (l->has_job)
+        return;
+    for (struct batch *b; (b = lanes_take(l)) != NULL;)
+        batch_free(b);
+    mem_free(l);
+}
+
+void lanes_add(struct lanes *l, struct batch *takes)
+{
+    assert(takes->form == BATCH_PLAIN);
+    list_append(&l->batches, &takes->link);
+    l->rows += takes->rows;
+}
+
+struct batch *lanes_take(struct lanes *l)
+{
+    struct list *link = list_take_first(&l->batches);
+    return link ? list_item(link, struct batch, link) : NULL;
+}
+
+// Series whose hashes collide share a lane, which does no harm.
+static bool matches_any(const void *item, const void *key)
+{
+    (void)item, (void)key;
+    return true;
+}
+
+// Series go to the lanes in turn, which fills them more evenly than their hashes would.
+static void regroup(void *job)
+{
+    struct lanes *l = job;
+    defer(map_done) struct map lane_of_series = {0};
+    size_t count = 0;
+    list_each (link, &l->batches)
+        count++;
+    struct batch **lanes = mem_array(struct batch *, count);
+    for (size_t i = 0; i < count; i++)
+        lanes[i] = mem_new(struct batch);
+    for (struct batch *b; (b = lanes_take(l)) != NULL; batch_free(b)) {
+        struct cursor c = cursor_from(buf_str(&b->bytes));
+        for (struct encoded_series s; write_request_next(&c, &s);) {
+            uint64_t hash = xxh64(s.labels);
+            struct batch *lane = map_find(&lane_of_series, hash, matches_any, NULL);
+            if (!lane) {
+                lane = lanes[lane_of_series.count % count];
+                map_insert(&lane_of_series, hash, lane);
+            }
+            buf_put(&lane->bytes, s.field);
+            lane->rows++;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (lanes[i]->rows)
+            list_append(&l->batches, &lanes[i]->link);
+        else
+            batch_free(lanes[i]);
+    }
+    mem_free(lanes);
+}
+
+static void on_regrouped(void *job)
+{
+    struct lanes *l = job;
+    l->has_job = false;
+    if (l->on_done)
+        l->on_done(l->owner);
+    else
+        lanes_free(l);
+}
+
+void lanes_regroup(struct lanes *l, struct env *env, void (*on_done)(void *owner), void *owner)
+{
+    l->has_job = true;
+    l->on_done = on_done;
+    l->owner = owner;
+    env_work(env, WORK_PROMPT, regroup, on_regrouped, l);
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/write/rejections.h"
+
+#define SECOND_MS 1000
+
+bool rejections_split(const struct rejections *r, struct batch *b, bool has_backlog)
+{
+    if (r->seconds_left > 0) {
+        struct batch_extent e = batch_part_extent(b);
+        return sub_saturated(e.ts_ms_max, e.ts_ms_min) >= SECOND_MS && batch_split_by_time(b);
+    }
+    return batch_split_by_rule(b) || batch_split_by_time(b) ||
+           (!has_backlog && r->parts < REJECTED_PARTS_MAX && batch_split_in_halves(b));
+}
+
+// A few rules that are always rejected must not add up to the limits over many flushes.
+void rejections_on_batch(struct rejections *r, bool has_backlog)
+{
+    if (!has_backlog)
+        r->parts = r->rules = 0;
+}
+
+void rejections_on_accept(struct rejections *r)
+{
+    *r = (struct rejections){0};
+}
+
+void rejections_on_drop(struct rejections *r, const struct batch *b)
+{
+    uint64_t rule = b->index[b->done].rule;
+    r->parts = MIN(r->parts + 1, REJECTED_PARTS_MAX);
+    if (r->seconds_left > 0) {
+        r->seconds_left--;
+        return;
+    }
+    r->rules += r->rules == 0 || rule != r->last_rule;
+    r->last_rule = rule;
+    if (r->rules == REJECTED_RULES_MAX) {
+        r->rules = 0;
+        r->seconds_left = REJECTED_SECONDS_MAX;
+    }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+// rejections.h: how far a request is split after the target has rejected its samples.
+//
+// Prometheus rejects a whole request for one sample and does not say which. The request is split by
+// rule, then by time, then by series, and only what is rejected on its own is dropped. That costs
+// about two requests for each drop, so there are limits for targets that reject nearly everything,
+// such as a backlog that is too old, or the samples that another replica has written already:
+//
+// - By series only while no backlog waits, and until REJECTED_PARTS_MAX parts in a row are dropped.
+// - After REJECTED_RULES_MAX rules in a row, only by time and down to a second, until something is
+//   accepted or REJECTED_SECONDS_MAX parts are dropped.
+#pragma once
+#include "vmalert/write/batch.h"
+
+#define REJECTED_PARTS_MAX   4
+#define REJECTED_RULES_MAX   32
+#define REJECTED_SECONDS_MAX 96
+
+// Since the target last accepted samples.
+struct rejections {
+    uint32_t parts;
+    uint32_t rules;        // up to REJECTED_RULES_MAX
+    uint64_t last_rule;    // if there are any
+    uint32_t seconds_left; // above 0: parts are split by time only
+};
+
+// Splits the current part of an indexed batch. False: it is to be dropped.
+bool rejections_split(const struct rejections *r, struct batch *b, bool has_backlog);
+
+void rejections_on_batch(struct rejections *r, bool has_backlog); // one begins
+void rejections_on_accept(struct rejections *r);
+void rejections_on_drop(struct rejections *r, const struct batch *b); // of its current part
