@@ -5,6 +5,8 @@
 #include "base/core/hash.h"
 #include "base/service/client_auth.h"
 
+#define EMPTY_SET_SLOTS_MAX 1024 // an empty set keeps that much room for the next evaluation
+
 // ---- headers -----------------------------------------------------------------------------------
 
 // Those of a group that have an effect: each name once.
@@ -94,6 +96,9 @@ struct destination *destination_new(struct notifier_queue *q, const struct group
 void destination_free(struct destination *d)
 {
     assert(destination_is_idle(d) && !d->hold && !timer_is_set(&d->gap));
+    map_done(&d->waiting);
+    map_done(&d->in_flight);
+    map_done(&d->blocked);
     mem_free(d->headers);
     mem_free(d);
 }
@@ -129,11 +134,10 @@ static struct notice *find_same_alert(const struct map *set, const struct notice
     return map_find(set, hash_of(notice), has_labels, notice->alert->labels);
 }
 
-// An empty set keeps no memory.
 static void remove_from(struct map *set, struct notice *notice)
 {
     map_remove_item(set, hash_of(notice), notice);
-    if (set->count == 0)
+    if (set->count == 0 && set->slot_cap > EMPTY_SET_SLOTS_MAX)
         map_done(set);
 }
 

@@ -27,11 +27,13 @@
 #define DESTINATION_REQUESTS_MAX 8
 #define DESTINATION_PARTS_MAX    64 // with the parts of rejected ones
 
-// Alerts wait this long after the last request has started, unless there are NOTIFIER_PLENTY: both
-// sides pay more for a request than for ten alerts, and a group's rules are evaluated in a row.
-#define NOTIFIER_REQUEST_GAP      DUR_MS(5)
-#define NOTIFIER_REQUEST_GAP_BUSY DUR_MS(100) // while a request is in flight
-#define NOTIFIER_PLENTY           64
+// Alerts wait this long after the last request has started, unless there are plenty: both sides pay
+// more for a request than for ten alerts, and a group's rules are evaluated in a row.
+#define NOTIFIER_REQUEST_GAP DUR_MS(5)
+#define NOTIFIER_PLENTY      64
+// The same while a request is in flight.
+#define NOTIFIER_REQUEST_GAP_BUSY DUR_MS(100)
+#define NOTIFIER_PLENTY_BUSY      1024
 
 // An unused destination is freed after one to two of these.
 #define DESTINATION_IDLE_TIME DUR_HOURS(1)
