@@ -8,9 +8,11 @@ import time
 import harness
 from harness import wait_for
 from measuring import Stub, Trial, cpu_seconds, load, memory_mb, peak_mb
+from slow_notifier import SlowNotifier
 
 FEW_RULES, MANY_RULES, MANY_SERIES = 1_000, 10_000, 100_000
 WINDOW_SECONDS = 3
+TENANTS = 100
 
 RULE = """\
   - alert: HighRate@N
@@ -119,6 +121,22 @@ def many_groups(t: Trial) -> None:
     wait_queries(v, stub, stub.queries() + MANY_RULES)
     v.get("/metrics")
     t.add_turns(v.address)
+
+
+@load("vmalert/tenants", has_peer=False)
+def many_tenants(t: Trial) -> None:
+    """Six rounds: an alert that is not resent expires after four."""
+    groups = "".join(f"- name: group{n}\n  interval: 10s\n  notifier_headers: ['X-Scope-OrgID: t{n % TENANTS}']\n"
+                     f"  rules:\n{RULE.replace('@N', str(n)).replace('@THRESHOLD', '10')}" for n in range(MANY_RULES))
+    stub = Stub(t.world, 1)
+    with SlowNotifier(0.05).running() as notifier:
+        v = t.world.vmalert("vmalert", "groups:\n" + groups, stub.address, [notifier.address],
+                            flags=["-loggerLevel=ERROR"]).start()
+        wait_queries(v, stub, 6 * MANY_RULES)
+        t.add("alerts of 10,000 groups with 100 tenant headers that expire or never arrive", "count",
+              notifier.expired() + MANY_RULES - len(notifier.ends), most=0)
+        t.add_turns(v.address)
+        v.kill()
 
 
 @load("vmalert/idle")
