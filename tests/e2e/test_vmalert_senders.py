@@ -2,6 +2,7 @@
 """Connections that vmalert kept open fall silent, as those to an address that has moved do."""
 
 import http.server
+import itertools
 import threading
 import unittest
 
@@ -19,6 +20,7 @@ class Storage:
     def __init__(self):
         self.known, self.silent, self.closing = set(), set(), threading.Event()
         together = threading.Barrier(CONNECTIONS)
+        requests = itertools.count()
         storage = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -30,7 +32,8 @@ class Storage:
                     storage.closing.wait()
                     self.close_connection = True
                     return
-                if len(storage.known) < CONNECTIONS:
+                # Requests overtake each other only after the first have shown the target's protocol.
+                if next(requests) >= CONNECTIONS and len(storage.known) < CONNECTIONS:
                     storage.known.add(self.client_address)
                     together.wait(30)  # so that each has a connection of its own
                 self.send_response(204)

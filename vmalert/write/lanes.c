@@ -53,6 +53,7 @@ static void regroup(void *job)
     size_t count = 0;
     list_each (link, &l->batches)
         count++;
+    assert(count > 0);
     struct batch **lanes = mem_array(struct batch *, count);
     for (size_t i = 0; i < count; i++)
         lanes[i] = mem_new(struct batch);

@@ -11,7 +11,7 @@
 #include "vmalert/write/write_request.h"
 
 #define SERIES_MAX 400
-#define BATCH_MAX  200
+#define BATCH_MAX  ((size_t)200)
 
 enum queue { IN_MEMORY, ON_DISK, QUEUE_COUNT };
 
