@@ -95,11 +95,32 @@ static void read_alert(struct cursor *c, struct alerting_rule *into)
     a->annotations = read_pairs(c, &a->annotation_count);
 }
 
-static void take_ages(struct alerting_rule *r, const struct map *alerts)
+// Was the alert already there when the rule was first evaluated? It may then be older than it
+// seems.
+static bool has_unknown_start(const struct alerting_rule *r, const struct rule_alert *a)
+{
+    return r->complete_at == TIME_UNSET || a->active_at <= r->complete_at;
+}
+
+// Alerts that only `other` has seen, and that keep_firing_for still keeps.
+static void take_kept(struct alerting_rule *r, const struct alerting_rule *other)
+{
+    dur_ns keep = r->rule.conf->keep_firing_for_ns;
+    map_each (struct rule_alert, a, &other->alerts) {
+        time_ns since =
+            a->keep_firing_since == TIME_UNSET ? other->rule.good_at : a->keep_firing_since;
+        if (keep > 0 && a->state == ALERT_FIRING && !alerting_find(r, a->id) &&
+            sub_saturated(r->rule.good_at, since) < keep)
+            map_insert(&r->alerts, a->id, rule_alert_ref(a));
+    }
+}
+
+static void take_ages(struct alerting_rule *r, const struct map *alerts, bool are_recent)
 {
     map_each (const struct rule_alert, theirs, alerts) {
         struct rule_alert *ours = alerting_find(r, theirs->id);
-        if (!ours || ours->state == ALERT_INACTIVE || theirs->state == ALERT_INACTIVE)
+        if (!ours || ours->state == ALERT_INACTIVE || theirs->state == ALERT_INACTIVE ||
+            !(are_recent || has_unknown_start(r, ours)))
             continue;
         ours->active_at = MIN(ours->active_at, theirs->active_at);
         if (theirs->state == ALERT_FIRING &&
@@ -135,8 +156,11 @@ bool alerting_state_take(struct alerting_rule *r, str state)
         read_alert(&c, &other);
     if (!c.failed && sub_saturated(other.rule.good_at, r->rule.good_at) / 3 > interval / 2)
         replace(r, &other);
-    if (!c.failed && sub_saturated(r->rule.good_at, other.rule.good_at) / 2 < interval)
-        take_ages(r, &other.alerts);
+    if (!c.failed) {
+        dur_ns lead = sub_saturated(r->rule.good_at, other.rule.good_at);
+        take_ages(r, &other.alerts, lead / 2 < interval);
+        take_kept(r, &other);
+    }
     map_each (struct rule_alert, a, &other.alerts)
         rule_alert_unref(a);
     map_done(&other.alerts);
