@@ -68,7 +68,8 @@ struct vmalert {
     struct rule_files *files;
     struct rule_files *first_files; // their groups start when notifiers are known; NULL: they have
 
-    struct shares *shares;  // which of the groups are ours; NULL: all
+    struct shares *shares;                 // which of the groups are ours; NULL: all
+    struct notifier_probe *notifier_probe; // for the shares; NULL: none
     struct list gatherings; // requests that wait for other members (web/web_cluster.h)
 
     struct http_server **servers;
@@ -123,6 +124,7 @@ void vmalert_check_regularly(struct vmalert *v); // every -configCheckInterval
 // ---- vmalert_cluster.c -------------------------------------------------------------------------
 
 bool vmalert_cluster_init(struct vmalert *v, struct err *err); // after the servers, before groups
+void vmalert_cluster_free(struct vmalert *v);                  // before the groups
 
 // ---- vmalert_link.c ----------------------------------------------------------------------------
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The flags -cluster.*: this vmalert as one of several that share the groups out
-// (cluster/shares.h).
+// The flags -cluster.*: this vmalert as one of several that shard the groups (cluster/shares.h).
 #include "vmalert/cluster/shares.h"
+#include "vmalert/notifiers/notifier_probe.h"
 #include "vmalert/vmalert.h"
 
 #define TIMEOUT_MIN DUR_MS(500)
@@ -22,9 +22,9 @@ static void collect(void *owner)
     if (!v->shares) // at the very end
         return;
     const struct roster *roster = shares_roster(v->shares);
-    const struct shares_stats *stats = shares_stats(v->shares);
+    const struct shares_stats stats = shares_stats(v->shares);
     uint64_t present = roster_present(roster), away = 0, conflicts = 0;
-    for (int i = 0; i < v->opt->cluster_members_count && !roster_is_blind(roster); i++)
+    for (int i = 0; i < v->opt->cluster_members_count && !roster_is_disabled(roster); i++)
         away += !(present >> i & 1);
     for (size_t i = 0; i < roster->count; i++)
         conflicts += roster->peers[i]->conflict != NULL;
@@ -33,16 +33,59 @@ static void collect(void *owner)
     set(v, METRIC_GAUGE, "tocsin_shard_members_away",
         "Numbers below -cluster.membersCount with which nobody answers", away);
     set(v, METRIC_GAUGE, "tocsin_shard_members_conflicting",
-        "Members with this one's number, or another count, factor or external labels", conflicts);
+        "Members with this one's number, or another count, factor, external labels or rule files",
+        conflicts);
     set(v, METRIC_GAUGE, "tocsin_shard_groups_owned",
-        "Groups that belong here and are evaluated here", stats->owned);
+        "Groups that belong here and are evaluated here", stats.groups.owned);
     set(v, METRIC_GAUGE, "tocsin_shard_groups_moving",
         "Groups that wait to be taken over, by this member or from it",
-        stats->offered + stats->awaited);
+        stats.groups.offered + stats.groups.awaited);
     set(v, METRIC_COUNTER, "tocsin_shard_states_fetched_total",
-        "Groups whose alerts were fetched from another member", stats->fetched);
+        "Groups whose alerts were fetched from another member", stats.fetched.states);
     set(v, METRIC_COUNTER, "tocsin_shard_fetch_errors_total",
-        "Requests for the alerts of groups that failed", stats->fetch_errors);
+        "Requests for the alerts of groups that failed", stats.fetched.errors);
+    set(v, METRIC_GAUGE, "tocsin_shard_groups_failed_over",
+        "Groups that this member has given up because its datasource or notifiers fail",
+        stats.groups.failed_over);
+    set(v, METRIC_GAUGE, "tocsin_shard_notifiers_unreachable",
+        "1 if no notifier accepts this member's probes", stats.has_lost_notifiers);
+    set(v, METRIC_COUNTER, "tocsin_shard_datasource_probes_total",
+        "Queries that tested whether this member could evaluate a group", stats.probes);
+}
+
+// ---- probes of the notifiers -------------------------------------------------------------------
+
+// The first group with an alerting rule from that index on, in a circle.
+static const struct group_conf *pick_alerting_group(void *owner, size_t index)
+{
+    const struct vmalert *v = owner;
+    for (size_t i = 0; i < v->group_count; i++) {
+        const struct group_conf *conf = v->groups[(index + i) % v->group_count]->conf;
+        for (size_t j = 0; j < conf->rule_count; j++) {
+            if (!conf->rules[j].is_recording)
+                return conf;
+        }
+    }
+    return NULL;
+}
+
+static void on_notifier_probe(void *owner, bool is_any_up)
+{
+    struct vmalert *v = owner;
+    shares_note_notifiers(v->shares, is_any_up);
+}
+
+static void probe_notifiers(struct vmalert *v)
+{
+    v->notifier_probe = notifier_probe_new(&(struct notifier_probe_options){
+        .env = v->env,
+        .notifiers = v->notifiers,
+        .interval = v->opt->cluster_peer_timeout / 2,
+        .timeout = v->opt->cluster_peer_timeout,
+        .pick_group = pick_alerting_group,
+        .on_result = on_notifier_probe,
+        .owner = v,
+    });
 }
 
 // ---- flags -------------------------------------------------------------------------------------
@@ -121,6 +164,7 @@ bool vmalert_cluster_init(struct vmalert *v, struct err *err)
     bool has_peers = o->cluster_peer.count || o->cluster_selector.n;
     struct shares_options options = {
         .hub = &v->discovery,
+        .datasource = &v->hooks.datasource,
         .labels_sum = sum_labels(&v->shared.templates),
         .on_rest = vmalert_metrics_group_gone,
         .owner = v,
@@ -135,9 +179,17 @@ bool vmalert_cluster_init(struct vmalert *v, struct err *err)
     v->hooks.is_member = true;
     list_init(&v->gatherings);
     metrics_on_collect(v->metrics, collect, v);
+    if (has_peers && v->notifiers)
+        probe_notifiers(v);
     if (!has_peers)
         log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
                    "without -cluster.peer or -cluster.selector the members do not see each other: "
-                   "nobody stands in for one that is away, and groups move without their alerts");
+                   "there is no failover, and groups move without their alerts");
     return !has_peers || add_peers(v, err);
+}
+
+void vmalert_cluster_free(struct vmalert *v)
+{
+    notifier_probe_free(take(&v->notifier_probe));
+    shares_free(take(&v->shares));
 }

@@ -99,7 +99,7 @@ void vmalert_start_groups(void *owner)
 
 void vmalert_free_groups(struct vmalert *v)
 {
-    shares_free(take(&v->shares));
+    vmalert_cluster_free(v);
     env_timer_cancel(v->env, &v->new_timer);
     map_done(&v->known);
     rule_files_unref(take(&v->new_files));

@@ -206,7 +206,7 @@ class Shards(unittest.TestCase):
         self.prepare(30, 2, slots=3, replicas=2)
         self.start(range(3), 3)
         self.wait_shared_out()
-        self.assertIn("nobody stands in", self.slots[0].log())
+        self.assertIn("there is no failover", self.slots[0].log())
         self.stop_together()
 
     def test_wrong_flags(self):

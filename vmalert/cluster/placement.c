@@ -17,8 +17,8 @@ uint64_t placement_seed(const struct group_conf *conf, uint64_t key)
     return conf->shard_key.n ? fnv1a64(FNV1A64_INIT, conf->shard_key) : key;
 }
 
-// That output of SplitMix64 (Steele, Lea, Flood 2014). No two members draw the same.
-static uint64_t lot(uint64_t seed, int number)
+// That output of SplitMix64 (Steele, Lea, Flood 2014). No two members have the same.
+static uint64_t score(uint64_t seed, int number)
 {
     uint64_t x = seed + (uint64_t)(number + 1) * 0x9e3779b97f4a7c15;
     x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9;
@@ -28,10 +28,10 @@ static uint64_t lot(uint64_t seed, int number)
 
 uint64_t placement_phase(uint64_t key)
 {
-    return lot(key, -1); // which is no member's
+    return score(key, -1); // which is no member's
 }
 
-uint64_t placement_owners(uint64_t seed, uint64_t candidates, unsigned replicas)
+uint64_t placement_highest(uint64_t seed, uint64_t candidates, unsigned replicas)
 {
     uint64_t owners = 0;
     for (unsigned i = 0; i < replicas && owners != candidates; i++) {
@@ -39,13 +39,44 @@ uint64_t placement_owners(uint64_t seed, uint64_t candidates, unsigned replicas)
         int winner = 0;
         for (uint64_t left = candidates & ~owners; left; left &= left - 1) {
             int number = __builtin_ctzll(left);
-            uint64_t its = lot(seed, number);
+            uint64_t its = score(seed, number);
             if (its >= highest) {
                 highest = its;
                 winner = number;
             }
         }
         owners |= (uint64_t)1 << winner;
+    }
+    return owners;
+}
+
+uint64_t candidates_all(const struct candidates *c)
+{
+    uint64_t all = 0;
+    for (size_t i = 0; i < HEALTH_COUNT; i++)
+        all |= c->by_health[i];
+    return all;
+}
+
+static uint64_t fill_up(uint64_t owners, uint64_t seed, uint64_t from, unsigned replicas)
+{
+    unsigned missing = replicas - (unsigned)__builtin_popcountll(owners);
+    return owners | placement_highest(seed, from & ~owners, missing);
+}
+
+uint64_t placement_owners(uint64_t seed, const struct candidates *c, unsigned replicas)
+{
+    uint64_t all = candidates_all(c), degraded = all & ~c->by_health[HEALTH_GOOD];
+    uint64_t home = placement_highest(seed, all, replicas);
+    if (!(home & degraded))
+        return home;
+    uint64_t substitutes = (degraded & c->holding ? c->tested : all) & ~c->fixed;
+    uint64_t eligible = home | c->holding | substitutes;
+    uint64_t preferred = c->holding | (home & ~c->tested); // a new member gets its part
+    uint64_t owners = placement_highest(seed, eligible & c->by_health[HEALTH_GOOD], replicas);
+    for (size_t health = HEALTH_GOOD; health-- > 0;) {
+        owners = fill_up(owners, seed, preferred & c->by_health[health], replicas);
+        owners = fill_up(owners, seed, eligible & c->by_health[health], replicas);
     }
     return owners;
 }

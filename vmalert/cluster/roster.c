@@ -5,7 +5,7 @@
 #include "base/text/shown_url.h"
 #include "base/text/url.h"
 
-#define SECOND_TRY_AFTER     DUR_MS(100)
+#define RETRY_AFTER          DUR_MS(100)
 #define BODY_SHOWN_BYTES_MAX 200
 
 struct roster_search {
@@ -13,13 +13,13 @@ struct roster_search {
     struct roster *roster;
     struct sd_finder *finder;
     struct sd_url url;
-    bool has_answered;
+    bool has_result;
 };
 
-// ---- asking ------------------------------------------------------------------------------------
+// ---- polling ------------------------------------------------------------------------------------
 
-struct http_call *roster_ask(const struct peer *p, struct http_request request,
-                             http_done_fn *on_done, void *owner)
+struct http_call *roster_request(const struct peer *p, struct http_request request,
+                                 http_done_fn *on_done, void *owner)
 {
     defer(buf_done) struct buf url = {0};
     buf_put(&url, p->url);
@@ -41,24 +41,38 @@ bool roster_check_response(const struct http_response *response, struct err *err
                    STR(str_trim(str_slice(response->body, 0, BODY_SHOWN_BYTES_MAX))));
 }
 
-static const char *find_conflict(const struct report *own, const struct report *its)
+static const char *find_conflict(const struct peer *p)
 {
+    const struct report *own = p->roster->opt.own, *its = &p->report;
     if (its->number == own->number && !its->is_leaving && !own->is_leaving)
         return "the same -cluster.memberNum as this one: both evaluate the same groups";
     if (its->labels_sum != own->labels_sum)
         return "another -external.label: alerts and series change when their group moves";
     if (its->replicas != own->replicas)
         return "another -cluster.replicationFactor: groups have the one or the other";
+    if (p->has_other_files)
+        return "different rule files: a group that differs is evaluated in each version";
     if (its->count != own->count)
         return "another -cluster.membersCount: groups are shared among all that answer";
     return NULL;
 }
 
+static void compare_files(struct peer *p)
+{
+    const struct roster *r = p->roster;
+    const struct report *own = r->opt.own;
+    bool are_comparable = p->report.format != REPORT_FORMAT_1 && report_is_sealed(own);
+    if (p->state != PEER_PRESENT || !are_comparable || p->report.files_sum == own->files_sum)
+        p->same_files_at = env_mono(r->env);
+    p->has_other_files = env_mono(r->env) - p->same_files_at > r->opt.timeout;
+}
+
 static void note_presence(struct peer *p)
 {
     const struct log *log = &p->roster->env->log;
-    const char *conflict = find_conflict(p->roster->opt.own, &p->report);
-    if (!p->is_present)
+    compare_files(p);
+    const char *conflict = find_conflict(p);
+    if (p->state != PEER_PRESENT)
         log_printf(log, LOG_INFO, LOG_WHERE, "member %u at %.*s is there", p->report.number,
                    STR(p->shown));
     if (conflict && conflict != p->conflict)
@@ -66,7 +80,7 @@ static void note_presence(struct peer *p)
                    p->report.count, STR(p->shown), conflict);
     mem_free(take(&p->error));
     p->conflict = conflict;
-    p->is_present = true;
+    p->state = PEER_PRESENT;
     p->failures = 0;
 }
 
@@ -78,7 +92,15 @@ static void note_absence(struct peer *p, const struct err *why)
     mem_free(p->error);
     p->error = mem_dup(err_str(why));
     p->conflict = NULL;
-    p->is_present = false;
+    p->state = PEER_AWAY;
+}
+
+static bool has_changed(const struct peer *p, const struct peer *before)
+{
+    return p->state != before->state || p->is_current != before->is_current ||
+           p->report.life != before->report.life ||
+           p->report.is_leaving != before->report.is_leaving ||
+           p->report.groups_sum != before->report.groups_sum;
 }
 
 static void on_report(void *owner, const struct http_response *response, const struct err *why)
@@ -89,43 +111,73 @@ static void on_report(void *owner, const struct http_response *response, const s
     struct err err = *why;
     bool ok =
         roster_check_response(response, &err) && report_read(&p->report, response->body, &err);
-    bool is_self = ok && p->report.life == r->opt.own->life;
-    // A timeout that comes late tells of our own pause, not of theirs.
-    bool was_silent = err.code == ERR_TIMEOUT &&
-                      env_mono(r->env) - p->asked_at < r->opt.timeout + SECOND_TRY_AFTER;
+    // A timeout that comes late shows our own pause, not theirs.
+    bool was_silent =
+        err.code == ERR_TIMEOUT && env_mono(r->env) - p->polled_at < r->opt.timeout + RETRY_AFTER;
     p->call = NULL;
     if (!ok && !was_silent && p->failures++ == 0) {
-        env_timer_after(r->env, &p->timer, SECOND_TRY_AFTER);
+        env_timer_after(r->env, &p->timer, RETRY_AFTER);
         return;
     }
-    if (is_self)
-        p->is_present = false;
-    else if (ok)
+    if (!ok)
+        note_absence(p, &err);
+    else if (p->report.life != r->opt.own->life)
         note_presence(p);
     else
-        note_absence(p, &err);
-    p->has_answered = true;
-    if (!is_self)
-        env_timer_after(r->env, &p->timer, r->opt.timeout / ROSTER_POLLS);
-    if (!before.has_answered || p->is_present != before.is_present ||
-        p->report.groups_sum != before.report.groups_sum)
+        p->state = PEER_SELF;
+    p->is_current = p->polled_at >= r->refreshed_at || was_silent || p->state == PEER_SELF;
+    if (p->state != PEER_SELF)
+        env_timer_after(r->env, &p->timer, p->is_current ? r->opt.timeout / ROSTER_POLLS : 0);
+    if (has_changed(p, &before))
         r->opt.on_change(r->opt.owner);
 }
 
-static void ask_for_report(void *owner)
+static void poll_peer(void *owner)
 {
     struct peer *p = owner;
+    const struct roster *r = p->roster;
     defer(buf_done) struct buf path = {0};
-    buf_put(&path, S(ROSTER_REPORT_PATH "?known="));
+    buf_printf(&path, ROSTER_REPORT_PATH "?format=%d&known=", REPORT_FORMAT_2);
     buf_put_u64(&path, p->report.groups_sum);
-    const struct http_request request = {.url = buf_str(&path),
-                                         .timeout = p->roster->opt.timeout,
-                                         .response_bytes_max = REPORT_BYTES_MAX};
-    p->asked_at = env_mono(p->roster->env);
-    p->call = roster_ask(p, request, on_report, p);
+    if (!r->opt.own->is_leaving) {
+        buf_put(&path, S("&life="));
+        buf_put_u64(&path, r->opt.own->life);
+    }
+    const struct http_request request = {
+        .url = buf_str(&path), .timeout = r->opt.timeout, .response_bytes_max = REPORT_BYTES_MAX};
+    p->polled_at = env_mono(r->env);
+    p->call = roster_request(p, request, on_report, p);
 }
 
-// ---- who is asked ------------------------------------------------------------------------------
+void roster_refresh(struct roster *r)
+{
+    r->refreshed_at = env_mono(r->env);
+    for (size_t i = 0; i < r->count; i++) {
+        struct peer *p = r->peers[i];
+        p->is_current = p->state == PEER_SELF;
+        if (!p->is_current && !p->call)
+            env_timer_after(r->env, &p->timer, 0);
+    }
+}
+
+static bool knows_life(const struct roster *r, uint64_t life)
+{
+    for (size_t i = 0; i < r->count; i++) {
+        if (r->peers[i]->report.life == life)
+            return true;
+    }
+    return life == r->opt.own->life;
+}
+
+void roster_note_caller(struct roster *r, uint64_t life)
+{
+    if (knows_life(r, life))
+        return;
+    r->caller_life = life;
+    r->caller_seen_at = env_mono(r->env);
+}
+
+// ---- addresses ----------------------------------------------------------------------------------
 
 static bool peer_add(struct roster *r, const struct roster_search *search, str url, struct err *err)
 {
@@ -142,7 +194,7 @@ static bool peer_add(struct roster *r, const struct roster_search *search, str u
     p->search = search;
     p->url = arena_str(&p->mem, url);
     p->shown = buf_str(&shown);
-    timer_init(&p->timer, ask_for_report, p);
+    timer_init(&p->timer, poll_peer, p);
     env_timer_after(r->env, &p->timer, 0);
     return true;
 }
@@ -182,7 +234,7 @@ static void on_found(void *owner, const str *addresses, size_t count)
             log_printf(&r->env->log, LOG_ERROR, LOG_WHERE, "%.*s: the others are left out",
                        STR(err_str(&err)));
     }
-    search->has_answered = true;
+    search->has_result = true;
     r->opt.on_change(r->opt.owner);
 }
 
@@ -190,7 +242,7 @@ static void on_found(void *owner, const str *addresses, size_t count)
 void roster_tidy(struct roster *r)
 {
     for (size_t i = r->count; i-- > 0;) {
-        if (r->peers[i]->is_lost && !r->peers[i]->is_present)
+        if (r->peers[i]->is_lost && r->peers[i]->state != PEER_PRESENT)
             peer_remove(r, i);
     }
 }
@@ -241,28 +293,42 @@ void roster_done(struct roster *r)
     }
 }
 
-// ---- questions ---------------------------------------------------------------------------------
+// ---- queries ------------------------------------------------------------------------------------
 
-bool roster_is_blind(const struct roster *r)
+bool roster_is_disabled(const struct roster *r)
 {
     return r->count == 0 && list_is_empty(&r->searches);
 }
 
-bool roster_has_asked_all(const struct roster *r)
+bool roster_is_current(const struct roster *r)
 {
-    bool has = true;
+    bool is = true;
     list_each (node, &r->searches)
-        has &= list_item(node, struct roster_search, link)->has_answered;
+        is &= list_item(node, struct roster_search, link)->has_result;
     for (size_t i = 0; i < r->count; i++)
-        has &= r->peers[i]->has_answered;
-    return has;
+        is &= r->peers[i]->is_current;
+    return is;
+}
+
+bool roster_are_present_current(const struct roster *r)
+{
+    bool are = true;
+    for (size_t i = 0; i < r->count; i++)
+        are &= r->peers[i]->is_current || r->peers[i]->state != PEER_PRESENT;
+    return are;
+}
+
+bool roster_has_unknown_caller(const struct roster *r)
+{
+    return r->caller_life && env_mono(r->env) - r->caller_seen_at < r->opt.timeout &&
+           !knows_life(r, r->caller_life);
 }
 
 uint64_t roster_present(const struct roster *r)
 {
     uint64_t present = report_bit(r->opt.own);
     for (size_t i = 0; i < r->count; i++) {
-        if (r->peers[i]->is_present)
+        if (r->peers[i]->state == PEER_PRESENT)
             present |= report_bit(&r->peers[i]->report);
     }
     return present;

@@ -7,25 +7,26 @@
 //      │       each owner has fetched our alerts, and evaluated it      ▼  │
 //      └────────────────────────────────────────────────────────────── offered
 //
-// A group belongs to those who draw the highest lots (placement.h) among the members that answer,
-// are not leaving, and have it in their files. Nobody leads and nothing is agreed on: whoever sees
-// nobody with a better lot evaluates it. So views that differ (a partition, other flags, a reload
-// under way) cost evaluations twice, and never leave a group without one.
+// The owners of a group (placement.h) are chosen among the members that respond, are not leaving,
+// and have the same version of it. There is no leader and no consensus: a member that sees no
+// better one evaluates the group. So views that differ (a partition, other flags, other rule files)
+// cause duplicate evaluations, and never leave a group without one.
+//
+// A member that would own a group if it were healthier, or had shown its health, probes (health.h).
 //
 // Replicas that meet again, or for the first time, fetch each other's alerts once: one of them may
-// have begun without, or have missed a while.
+// have started without, or have missed evaluations.
 #pragma once
-#include "rules/group.h"
-#include "vmalert/cluster/roster.h"
+#include "vmalert/cluster/handover.h"
 
-#define SHARES_STATES_PATH "/api/v1/cluster/states"
-#define SHARES_LEAVE_MAX   DUR_SECONDS(10)
+#define SHARES_LEAVE_MAX DUR_SECONDS(10)
 
 struct shares;
 
 struct shares_options {
     struct sd_hub *hub;
-    const struct httpconf *conf; // of requests to members
+    const struct httpconf *conf;         // of requests to members
+    const struct datasource *datasource; // for probes
     uint8_t number, count, replicas;
     uint64_t labels_sum;
     dur_ns timeout; // of members; so long after the start, those not seen yet keep their shares
@@ -33,27 +34,40 @@ struct shares_options {
     void *owner;
 };
 
+struct shares_groups { // counts
+    size_t owned, offered;
+    size_t awaited;     // ours, and not here yet
+    size_t failed_over; // at home here, and owned by healthier members
+};
+
 struct shares_stats {
-    size_t owned, offered, awaited; // groups; awaited: ours, and not here yet
-    uint64_t fetched, fetch_errors; // states of groups; requests for them
+    struct shares_groups groups;
+    struct handover_stats fetched;
+    uint64_t probes;
+    bool has_lost_notifiers;
 };
 
 struct shares *shares_new(const struct shares_options *opt);
 void shares_free(struct shares *s); // NULL is fine
 
-// To be told of the others at once. If it stays blind, all `count` are taken to be there.
+// To be given the others at once. If it gets none, all `count` are presumed to be there.
 struct roster *shares_roster(struct shares *s);
-const struct shares_stats *shares_stats(const struct shares *s);
+struct shares_stats shares_stats(const struct shares *s);
 
 // All groups of the files; borrowed until the next call. New ones that are awake are started.
 void shares_set_groups(struct shares *s, struct group *const *groups, size_t count);
 
+// The result of a probe of the notifiers. One is expected at least every 1.5 timeouts.
+void shares_note_notifiers(struct shares *s, bool is_any_up);
+
 // Offers all groups. Calls back once: those who stay have them, or SHARES_LEAVE_MAX is over.
 void shares_leave(struct shares *s, void (*on_left)(void *owner));
 
-// The best one to ask about a group; NULL: no other member holds it. Valid within this turn.
+// The best member to query about a group; NULL: no other one holds it. Valid within this event loop
+// iteration.
 const struct peer *shares_find_holder(const struct shares *s, const struct group *g);
 
-// Answers to other members. False: there are no groups yet.
-bool shares_put_report(const struct shares *s, uint64_t known_sum, struct buf *out);
+// Responses to other members. False: there are no groups yet.
+bool shares_put_report(const struct shares *s, enum report_format format, uint64_t known_sum,
+                       struct buf *out);
 void shares_put_states(const struct shares *s, str keys, struct buf *out);

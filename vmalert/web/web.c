@@ -279,7 +279,7 @@ static const struct route API[] = {
     {"/api/v1/group", web_api_group, WEB_BASIC},
     {"/api/v1/notifiers", web_api_notifiers, WEB_BASIC},
     {ROSTER_REPORT_PATH, web_cluster_report, WEB_BASIC},
-    {SHARES_STATES_PATH, web_cluster_states, WEB_BASIC},
+    {HANDOVER_PATH, web_cluster_states, WEB_BASIC},
 };
 
 static const struct route FAVICON = {"*/favicon.ico", web_serve_favicon, WEB_FREE};

@@ -23,10 +23,14 @@ void web_cluster_report(struct vmalert *v, struct http_exchange *x)
 {
     defer(buf_done) struct buf out = {0};
     struct url_params params;
-    uint64_t known = 0;
+    uint64_t format = REPORT_FORMAT_1, known = 0, life = 0;
     web_read_params(x, &params);
     str_to_u64(url_param_first(&params, S("known"), NULL), &known);
-    bool is_member = v->shares && shares_put_report(v->shares, known, &out);
+    str_to_u64(url_param_first(&params, S("format"), NULL), &format);
+    if (v->shares && str_to_u64(url_param_first(&params, S("life"), NULL), &life))
+        roster_note_caller(shares_roster(v->shares), life);
+    enum report_format newest = format < REPORT_FORMAT_2 ? REPORT_FORMAT_1 : REPORT_FORMAT_2;
+    bool is_member = v->shares && shares_put_report(v->shares, newest, known, &out);
     reply_bytes(v, x, is_member, buf_str(&out));
 }
 
@@ -113,7 +117,7 @@ static void ask(struct gathering *g, const struct peer *p, http_done_fn *on_done
     struct question *q = &g->questions[g->count++];
     q->gathering = g;
     q->member = arena_printf(g->x->mem, "member %u at %.*s", p->report.number, STR(p->shown));
-    q->call = roster_ask(p, request, on_done, q);
+    q->call = roster_request(p, request, on_done, q);
     g->open_count++;
 }
 
@@ -182,7 +186,7 @@ void web_cluster_gather(struct vmalert *v, struct http_exchange *x,
             web_merge_warn(&g->merge, roster_explain_absence(roster, number, x->mem));
     }
     for (size_t i = 0; i < roster->count; i++) {
-        if (roster->peers[i]->is_present)
+        if (roster->peers[i]->state == PEER_PRESENT)
             ask(g, roster->peers[i], on_list);
     }
     answer_if_complete(g);

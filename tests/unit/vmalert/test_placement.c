@@ -19,8 +19,9 @@ static void a_member_more_takes_its_part_and_nothing_else_moves(void **state)
             uint64_t newcomer = (uint64_t)1 << (count - 1);
             unsigned moved = 0, fair = GROUPS * replicas / count;
             for (int i = 0; i < GROUPS; i++) {
-                uint64_t seed = seed_of(i), before = placement_owners(seed, newcomer - 1, replicas);
-                uint64_t after = placement_owners(seed, 2 * newcomer - 1, replicas);
+                uint64_t seed = seed_of(i),
+                         before = placement_highest(seed, newcomer - 1, replicas);
+                uint64_t after = placement_highest(seed, 2 * newcomer - 1, replicas);
                 assert_int_equal(__builtin_popcountll(after), replicas);
                 assert_int_equal(after & ~before & ~newcomer, 0);
                 moved += after != before;
@@ -28,8 +29,8 @@ static void a_member_more_takes_its_part_and_nothing_else_moves(void **state)
             assert_in_range(moved, fair - fair / 10, fair + fair / 10);
         }
     }
-    assert_int_equal(placement_owners(1, 0, 2), 0);
-    assert_int_equal(placement_owners(1, UINT64_MAX, 64), UINT64_MAX);
+    assert_int_equal(placement_highest(1, 0, 2), 0);
+    assert_int_equal(placement_highest(1, UINT64_MAX, 64), UINT64_MAX);
 }
 
 static void the_file_tells_only_namesakes_apart(void **state)
@@ -42,12 +43,12 @@ static void the_file_tells_only_namesakes_apart(void **state)
 }
 
 // Worked out from docs/wire/members.md: a cluster has members of two releases while it is updated.
-static void lots_are_the_same_in_every_release(void **state)
+static void scores_are_the_same_in_every_release(void **state)
 {
     (void)state;
     static const uint64_t OWNERS[] = {0x5, 0x6, 0x3, 0x84, 0x22, 0x5};
     for (int i = 0; i < (int)ARRAY_LEN(OWNERS); i++)
-        assert_int_equal(placement_owners(seed_of(i), 0xff, 2), OWNERS[i]);
+        assert_int_equal(placement_highest(seed_of(i), 0xff, 2), OWNERS[i]);
 }
 
 int test_placement(void)
@@ -55,7 +56,7 @@ int test_placement(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_member_more_takes_its_part_and_nothing_else_moves),
         cmocka_unit_test(the_file_tells_only_namesakes_apart),
-        cmocka_unit_test(lots_are_the_same_in_every_release),
+        cmocka_unit_test(scores_are_the_same_in_every_release),
     };
     return run_group("placement", tests);
 }

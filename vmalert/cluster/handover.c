@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/cluster/handover.h"
+
+#include "base/core/alloc.h"
+#include "base/text/cursor.h"
+#include "rules/group_state.h"
+
+#define RESPONSE_BYTES_SOFT ((size_t)1 << 20) // a response gets no further group beyond this
+#define RESPONSE_BYTES_MAX  ((size_t)1 << 30)
+
+// The next or the running request to the member with one number.
+struct fetch {
+    struct handover *handover;
+    const struct peer *peer; // until it is sent
+    struct {
+        uint64_t theirs, ours;
+    } keys[HANDOVER_GROUPS_MAX];
+    size_t count;
+    struct http_call *call;
+    mono_ns not_before;
+};
+
+struct handover {
+    struct handover_options opt;
+    struct handover_stats stats;
+    struct fetch fetches[CLUSTER_NUMBERS_MAX];
+};
+
+struct handover *handover_new(const struct handover_options *opt)
+{
+    struct handover *h = mem_new(struct handover);
+    h->opt = *opt;
+    for (size_t i = 0; i < CLUSTER_NUMBERS_MAX; i++)
+        h->fetches[i].handover = h;
+    return h;
+}
+
+void handover_free(struct handover *h)
+{
+    for (size_t i = 0; h && i < CLUSTER_NUMBERS_MAX; i++)
+        env_http_cancel(h->opt.env, h->fetches[i].call);
+    mem_free(h);
+}
+
+const struct handover_stats *handover_stats(const struct handover *h)
+{
+    return &h->stats;
+}
+
+void handover_want(struct handover *h, const struct peer *from, uint64_t their_key, uint64_t key)
+{
+    struct fetch *f = &h->fetches[from->report.number];
+    if (f->call || env_mono(h->opt.env) < f->not_before || f->count == HANDOVER_GROUPS_MAX ||
+        (f->peer && f->peer != from))
+        return;
+    f->peer = from;
+    f->keys[f->count].theirs = their_key;
+    f->keys[f->count++].ours = key;
+}
+
+static unsigned number_of(const struct fetch *f)
+{
+    return (unsigned)(f - f->handover->fetches);
+}
+
+// The response has the order of the request.
+static bool read_states(const struct fetch *f, str body, struct err *err)
+{
+    struct handover *h = f->handover;
+    struct cursor c = cursor_from(body);
+    for (size_t i = 0; cursor_left(&c); i++) {
+        uint64_t key = cursor_u64le(&c);
+        str state = cursor_bytes(&c, cursor_uvarint(&c));
+        while (i < f->count && f->keys[i].theirs != key)
+            i++;
+        if (c.failed || i == f->count ||
+            !h->opt.on_state(h->opt.owner, number_of(f), f->keys[i].ours, state))
+            return err_set(err, ERR_SYNTAX, "its response is malformed");
+        h->stats.states++;
+    }
+    return true;
+}
+
+static void on_response(void *owner, const struct http_response *response, const struct err *why)
+{
+    struct fetch *f = owner;
+    struct handover *h = f->handover;
+    uint64_t before = h->stats.states;
+    struct err err = *why;
+    if (!roster_check_response(response, &err) || !read_states(f, response->body, &err)) {
+        h->stats.errors++;
+        log_printf(&h->opt.env->log, LOG_WARN, LOG_WHERE,
+                   "cannot take groups over from member %u: %.*s", number_of(f),
+                   STR(err_str(&err)));
+    }
+    f->call = NULL;
+    f->count = 0;
+    if (h->stats.states == before)
+        f->not_before = env_mono(h->opt.env) + h->opt.retry_after;
+    h->opt.on_done(h->opt.owner);
+}
+
+static void fetch_send(struct fetch *f)
+{
+    defer(buf_done) struct buf body = {0};
+    for (size_t i = 0; i < f->count; i++)
+        buf_put_u64le(&body, f->keys[i].theirs);
+    const struct http_request request = {
+        .method = S("POST"),
+        .url = S(HANDOVER_PATH),
+        .body = buf_str(&body),
+        .timeout = f->handover->opt.timeout,
+        .response_bytes_max = RESPONSE_BYTES_MAX,
+    };
+    f->call = roster_request(take(&f->peer), request, on_response, f);
+}
+
+void handover_send(struct handover *h)
+{
+    for (size_t i = 0; i < CLUSTER_NUMBERS_MAX; i++) {
+        if (h->fetches[i].peer)
+            fetch_send(&h->fetches[i]);
+    }
+}
+
+void handover_respond(str request, const struct group *(*find)(const void *owner, uint64_t key),
+                      const void *owner, struct buf *out)
+{
+    defer(buf_done) struct buf state = {0};
+    struct cursor c = cursor_from(request);
+    for (int i = 0; i < HANDOVER_GROUPS_MAX && cursor_left(&c) && out->n < RESPONSE_BYTES_SOFT;
+         i++) {
+        uint64_t key = cursor_u64le(&c);
+        const struct group *g = find(owner, key);
+        if (!g || g->is_resting)
+            continue;
+        buf_clear(&state);
+        group_state_put(g, &state);
+        buf_put_u64le(out, key);
+        buf_put_uvarint(out, state.n);
+        buf_put(out, buf_str(&state));
+    }
+}

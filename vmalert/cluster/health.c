@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/cluster/health.h"
+
+// ---- the datasource ----------------------------------------------------------------------------
+
+// Of the rule's last query, if it ended at `since` or later.
+static enum source_state last_result(const struct rule *r, time_ns since)
+{
+    const struct rule_update *last = rule_history_at(&r->history, 0);
+    if (!last || add_saturated(last->time, last->duration) < since)
+        return SOURCE_UNTESTED;
+    if (!last->has_answer)
+        return SOURCE_FAILING;
+    return r->partial_since == TIME_UNSET ? SOURCE_COMPLETE : SOURCE_PARTIAL;
+}
+
+void source_health_observe(struct source_health *h, const struct group *g)
+{
+    dur_ns window = add_saturated(g->conf->interval, g->conf->interval / 2);
+    bool is_overdue = g->has_pending_tick;
+    time_ns since = is_overdue ? sub_saturated(env_now(g->shared->env), window) : TIME_UNSET;
+    enum source_state best = g->rule_count ? SOURCE_UNTESTED : SOURCE_COMPLETE;
+    bool has_all_results = true;
+    for (size_t i = 0; i < g->rule_count && best != SOURCE_COMPLETE; i++) {
+        enum source_state its = last_result(any_rule_base(&g->rules[i]), since);
+        best = MAX(best, its);
+        has_all_results &= its != SOURCE_UNTESTED;
+    }
+    bool was_stalled = h->is_stalled;
+    h->is_stalled = is_overdue && best <= SOURCE_FAILING;
+    if (h->is_stalled && !was_stalled)
+        h->state = h->last_result = SOURCE_FAILING;
+    else if (!h->is_stalled && (has_all_results || best > MAX(h->state, SOURCE_FAILING)))
+        h->state = h->last_result = best;
+}
+
+void source_health_note_probe(struct source_health *h, enum source_state result, bool needs_repeat)
+{
+    h->state = needs_repeat && result != SOURCE_FAILING ? MIN(result, h->last_result) : result;
+    h->last_result = result;
+}
+
+// ---- the notifiers -----------------------------------------------------------------------------
+
+void notifier_health_note(struct notifier_health *h, bool is_up, mono_ns now, dur_ns settling_time)
+{
+    enum notifier_state result = is_up ? NOTIFIERS_UP : NOTIFIERS_DOWN;
+    bool never_worked = h->settled == NOTIFIERS_UNTESTED && !is_up;
+    if (result != h->settled)
+        *h = (struct notifier_health){result, never_worked ? now : now + settling_time};
+}
+
+enum notifier_state notifier_health_at(const struct notifier_health *h, mono_ns now)
+{
+    return now < h->settled_at ? NOTIFIERS_CHANGING : h->settled;
+}
+
+// ---- both --------------------------------------------------------------------------------------
+
+// While the notifiers are changing, a holder keeps its group and a probing member does not get it.
+enum health health_of(enum source_state source, enum notifier_state notifiers, bool is_held)
+{
+    bool is_probing = !is_held && source != SOURCE_UNTESTED;
+    if (source == SOURCE_FAILING)
+        return HEALTH_NO_DATASOURCE;
+    if (notifiers == NOTIFIERS_DOWN || (is_probing && notifiers != NOTIFIERS_UP))
+        return HEALTH_NO_NOTIFIER;
+    return source == SOURCE_PARTIAL ? HEALTH_PARTIAL : HEALTH_GOOD;
+}

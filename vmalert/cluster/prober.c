@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/cluster/prober.h"
+
+#define INTERVALS_AFTER_TIMEOUT 4 // the datasource may still be working on the query
+
+static void start_next(void *owner);
+
+static void slot_release(struct prober_slot *slot, dur_ns pause)
+{
+    take(&slot->probe)->slot = NULL;
+    slot->query = NULL;
+    env_timer_cancel(slot->prober->opt.env, &slot->timer);
+    timer_init(&slot->timer, start_next, slot);
+    env_timer_after(slot->prober->opt.env, &slot->timer, pause);
+}
+
+// The next probe follows the holder's next evaluation and the report of it.
+static void slot_finish(struct prober_slot *slot, enum source_state result, int64_t intervals)
+{
+    struct prober *p = slot->prober;
+    struct probe *probe = slot->probe;
+    dur_ns wait = mul_saturated(probe->group->conf->interval, intervals);
+    source_health_note_probe(probe->health, result, probe->needs_repeat);
+    probe->rule += result != SOURCE_COMPLETE;
+    probe->not_before = add_saturated(env_mono(p->opt.env) + p->opt.report_delay, wait);
+    slot_release(slot, result == SOURCE_COMPLETE ? 0 : p->opt.pause);
+}
+
+static void on_response(void *owner, const struct query_outcome *outcome, const struct err *err)
+{
+    (void)err;
+    if (!outcome->result)
+        slot_finish(owner, SOURCE_FAILING, 1);
+    else
+        slot_finish(owner, outcome->result->is_partial ? SOURCE_PARTIAL : SOURCE_COMPLETE, 1);
+}
+
+static void on_timeout(void *owner)
+{
+    struct prober_slot *slot = owner;
+    slot->prober->opt.datasource->cancel(slot->query);
+    slot_finish(slot, SOURCE_FAILING, INTERVALS_AFTER_TIMEOUT);
+}
+
+static void start_next(void *owner)
+{
+    struct prober_slot *slot = owner;
+    struct prober *p = slot->prober;
+    struct list *link = list_take_first(&p->queue);
+    if (!link)
+        return;
+    struct probe *probe = slot->probe = list_item(link, struct probe, link);
+    const struct group *g = probe->group;
+    const struct group_conf *conf = g->conf;
+    if (conf->rule_count == 0) {
+        slot_finish(slot, SOURCE_COMPLETE, 1);
+        return;
+    }
+    const struct query_request request =
+        rule_request(&(struct rule){.shared = g->shared, .group = conf},
+                     conf->rules[probe->rule % conf->rule_count].expr,
+                     group_query_ts(conf, g->shared->eval_delay, env_now(p->opt.env)));
+    p->started++;
+    probe->slot = slot;
+    slot->query = p->opt.datasource->start(p->opt.datasource->owner, &request, on_response, slot);
+    timer_init(&slot->timer, on_timeout, slot);
+    env_timer_after(p->opt.env, &slot->timer, MIN(conf->interval, PROBER_TIMEOUT_MAX));
+}
+
+void prober_request(struct prober *p, struct probe *probe)
+{
+    if (probe->slot || list_is_linked(&probe->link) || env_mono(p->opt.env) < probe->not_before)
+        return;
+    list_append(&p->queue, &probe->link);
+    for (struct prober_slot *slot = p->slots; slot < p->slots + PROBER_SLOTS; slot++) {
+        if (!timer_is_set(&slot->timer))
+            start_next(slot);
+    }
+}
+
+void prober_cancel(struct prober *p, struct probe *probe)
+{
+    list_remove(&probe->link);
+    if (!probe->slot)
+        return;
+    p->opt.datasource->cancel(probe->slot->query);
+    slot_release(probe->slot, 0);
+}
+
+void prober_init(struct prober *p, const struct prober_options *opt)
+{
+    *p = (struct prober){.opt = *opt};
+    list_init(&p->queue);
+    for (size_t i = 0; i < PROBER_SLOTS; i++)
+        p->slots[i].prober = p;
+}
+
+void prober_done(struct prober *p)
+{
+    assert(list_is_empty(&p->queue));
+    for (size_t i = 0; i < PROBER_SLOTS; i++)
+        env_timer_cancel(p->opt.env, &p->slots[i].timer);
+}

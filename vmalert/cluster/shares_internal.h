@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+// shares_internal.h: what shares.c (the set of groups) and shares_review.c (the decisions) share.
+#pragma once
+#include "vmalert/cluster/prober.h"
+#include "vmalert/cluster/shares.h"
+
+#define SHARES_REVIEW_PAUSE DUR_MS(10)
+
+struct share {
+    struct group *group;
+    struct report_group own; // as of the last review
+    uint64_t seed;
+    bool has_namesake, has_alerts;
+    // Members whose alerts we have fetched since we see them hold it; since we see them offer it.
+    uint64_t merged_from, taken_from;
+    bool is_failover; // it is being fetched from a member that is less healthy
+    struct source_health source;
+    struct probe probe;
+};
+
+struct shares {
+    struct env *env;
+    struct shares_options opt;
+    struct roster roster;
+    struct report own;
+    struct share *items; // sorted by key; NULL: there are no groups yet
+    size_t count;
+    struct handover *handover;
+    struct prober prober;
+    struct notifier_health notifiers;
+    struct shares_groups groups;
+    struct timer timer; // of the next review
+
+    bool has_begun;                      // every address has been polled once
+    uint64_t presumed;                   // members that were never seen, and count all the same
+    uint64_t lives[CLUSTER_NUMBERS_MAX]; // of the members, at the last review
+    mono_ns reviewed_at, presumed_until, leave_by;
+    void (*on_left)(void *owner);
+};
+
+void shares_review(void *shares); // the function of shares.timer

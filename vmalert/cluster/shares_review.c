@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: Apache-2.0
+// A review goes through all groups, compares the members' reports, takes the next step for each
+// group, and writes this member's report. It runs after each change and once in a poll interval.
+#include "vmalert/cluster/placement.h"
+#include "vmalert/cluster/shares_internal.h"
+
+#define MOVES_MAX 64 // groups that start or stop in one review
+
+struct review {
+    size_t places[ROSTER_PEERS_MAX]; // in the peers' reports, for report_find_group
+    uint64_t self;                   // as a candidate; 0: this member is leaving
+    uint64_t continuous;             // members that we have watched since the last review
+    enum notifier_state notifiers;
+    size_t moves;    // wanted; the first MOVES_MAX are made
+    size_t untaken;  // offered groups whose alerts a member that stays still lacks
+    size_t orphaned; // offered groups that no such member has in its files
+};
+
+// ---- what the others report about a group ------------------------------------------------------
+
+struct holder {
+    const struct peer *peer; // NULL: none
+    struct report_group group;
+};
+
+struct view {
+    struct candidates candidates;
+    // Members with any version of the group.
+    uint64_t staying, holding, offering, taken;
+    uint64_t proven;        // they have evaluated it, and know their health
+    struct holder best;     // to get the alerts from
+    struct holder unmerged; // one whose alerts we lack
+};
+
+static void add_candidate(struct candidates *c, uint64_t bit, const struct report_group *g)
+{
+    if (candidates_all(c) & bit)
+        return; // two members have one number
+    c->by_health[g->health] |= bit;
+    c->holding |= g->flags & REPORT_HELD ? bit : 0;
+    c->tested |= g->flags & REPORT_TESTED ? bit : 0;
+}
+
+// A member that has evaluated the group has the newer alerts; so has the healthier one.
+static unsigned rank_of(const struct report_group *g)
+{
+    return (g->flags & REPORT_EVALUATED ? HEALTH_COUNT : 0) + g->health;
+}
+
+static void add_holder(struct view *v, const struct share *share, const struct holder *h)
+{
+    uint64_t bit = report_bit(&h->peer->report);
+    bool is_offered = h->group.flags & REPORT_OFFERED;
+    v->holding |= bit;
+    v->offering |= is_offered ? bit : 0;
+    if (!(bit & (is_offered ? share->taken_from : share->merged_from)))
+        v->unmerged = *h;
+    if (!v->best.peer || rank_of(&h->group) > rank_of(&v->best.group))
+        v->best = *h;
+}
+
+static void add_peer(struct view *v, const struct share *share, const struct peer *p, size_t *place)
+{
+    const unsigned proof = REPORT_EVALUATED | REPORT_TESTED;
+    uint64_t bit = report_bit(&p->report);
+    struct report_group g = report_find_group(&p->report, share->own.key, place);
+    bool is_same = g.flags && (!p->has_other_files || g.checksum == share->own.checksum);
+    if (!g.flags)
+        g = report_find_rekeyed(&p->report, &share->own, share->has_namesake);
+    if (is_same && !p->report.is_leaving)
+        add_candidate(&v->candidates, bit, &g);
+    if (g.flags & REPORT_HELD)
+        add_holder(v, share, &(struct holder){p, g});
+    v->candidates.fixed |= p->report.format == REPORT_FORMAT_1 ? bit : 0;
+    v->staying |= g.flags && !p->report.is_leaving ? bit : 0;
+    v->taken |= g.flags & REPORT_TAKEN ? bit : 0;
+    v->proven |= (g.flags & proof) == proof ? bit : 0;
+}
+
+static struct view view_of(const struct shares *s, const struct share *share, size_t *places)
+{
+    struct view v = {.candidates = {.by_health[HEALTH_GOOD] = s->presumed, .fixed = s->presumed}};
+    for (size_t i = 0; i < s->roster.count; i++) {
+        if (s->roster.peers[i]->state == PEER_PRESENT)
+            add_peer(&v, share, s->roster.peers[i], &places[i]);
+    }
+    return v;
+}
+
+const struct peer *shares_find_holder(const struct shares *s, const struct group *g)
+{
+    size_t places[ROSTER_PEERS_MAX] = {0};
+    for (size_t i = 0; i < s->count; i++) {
+        if (s->items[i].group == g)
+            return view_of(s, &s->items[i], places).best.peer;
+    }
+    return NULL;
+}
+
+// ---- this member's health ----------------------------------------------------------------------
+
+static enum notifier_state notifiers_for(const struct share *share, const struct review *r)
+{
+    return share->has_alerts ? r->notifiers : NOTIFIERS_UP;
+}
+
+// Sets share->own, without the flags of a hand-over.
+static void assess(struct share *share, const struct review *r)
+{
+    const struct group *g = share->group;
+    enum notifier_state notifiers = notifiers_for(share, r);
+    bool was_failing = share->source.state == SOURCE_FAILING;
+    if (!g->is_resting)
+        source_health_observe(&share->source, g);
+    enum source_state source = share->source.state;
+    if (was_failing && source != SOURCE_FAILING)
+        share->merged_from = 0; // a replica has seen what this member missed
+    bool is_evaluated = g->stats.iterations > (g->iteration ? 1U : 0U);
+    bool is_tested = source != SOURCE_UNTESTED && notifiers != NOTIFIERS_UNTESTED;
+    share->own.health = health_of(source, notifiers, !g->is_resting);
+    share->own.flags = REPORT_KNOWN | (g->is_resting ? 0 : REPORT_HELD) |
+                       (is_evaluated ? REPORT_EVALUATED : 0) |
+                       (is_evaluated && source > SOURCE_FAILING ? REPORT_ANSWERED : 0) |
+                       (is_tested ? REPORT_TESTED : 0);
+}
+
+// The owners, if this member reported `own`. It ignores a member that has its number.
+static uint64_t owners_with(const struct shares *s, const struct share *share, const struct view *v,
+                            const struct review *r, const struct report_group *own)
+{
+    struct candidates c = v->candidates;
+    for (size_t i = 0; i < HEALTH_COUNT; i++)
+        c.by_health[i] &= ~r->self;
+    c.holding &= ~r->self;
+    c.tested &= ~r->self;
+    c.fixed &= ~r->self;
+    add_candidate(&c, r->self, own);
+    return placement_owners(share->seed, &c, s->opt.replicas);
+}
+
+static bool would_own(const struct shares *s, const struct share *share, const struct view *v,
+                      const struct review *r, enum health health)
+{
+    const struct report_group own = {.flags = REPORT_TESTED, .health = health};
+    return owners_with(s, share, v, r, &own) & r->self;
+}
+
+// Is there a use in probing? A resting group that this member could not get at all forgets what its
+// probes found: that would be out of date when it is needed.
+static bool needs_probe(struct shares *s, struct share *share, const struct view *v,
+                        const struct review *r, bool is_owner)
+{
+    if (!share->group->is_resting)
+        return share->source.is_stalled && v->staying;
+    if (is_owner)
+        return false;
+    if (would_own(s, share, v, r, HEALTH_GOOD))
+        return would_own(s, share, v, r,
+                         health_of(SOURCE_COMPLETE, notifiers_for(share, r), false));
+    share->source = (struct source_health){0};
+    share->probe.not_before = 0;
+    return false;
+}
+
+static void review_probe(struct shares *s, struct share *share, const struct view *v,
+                         const struct review *r, bool is_owner)
+{
+    // The repeat gives a holder time to retry its datasource. One that lacks notifiers needs none.
+    const struct candidates *c = &v->candidates;
+    share->probe.needs_repeat =
+        share->group->is_resting && !(c->holding & c->by_health[HEALTH_NO_NOTIFIER]);
+    if (needs_probe(s, share, v, r, is_owner))
+        prober_request(&s->prober, &share->probe);
+    else
+        prober_cancel(&s->prober, &share->probe);
+}
+
+// ---- one group ---------------------------------------------------------------------------------
+
+static void review_ours(struct shares *s, struct share *share, const struct view *v,
+                        struct review *r)
+{
+    struct group *g = share->group;
+    const struct holder *from = g->is_resting ? &v->best : &v->unmerged;
+    if (from->peer) {
+        share->is_failover =
+            (share->own.flags & REPORT_TESTED) && from->group.health < share->own.health;
+        handover_want(s->handover, from->peer, from->group.key, share->own.key);
+    } else if (g->is_resting && s->has_begun && r->moves++ < MOVES_MAX) {
+        group_wake(g);
+        group_start(g);
+        assess(share, r);
+    }
+    s->groups.awaited += g->is_resting;
+    s->groups.owned += !g->is_resting;
+    share->own.flags |= v->offering && !from->peer ? REPORT_TAKEN : 0;
+}
+
+static void review_held_for_others(struct shares *s, struct share *share, const struct view *v,
+                                   uint64_t owners, struct review *r)
+{
+    bool are_ready = !(owners & ~(v->taken & v->proven)) || roster_is_disabled(&s->roster);
+    if (owners && are_ready && r->moves++ < MOVES_MAX) {
+        s->opt.on_rest(s->opt.owner, share->group);
+        group_rest(share->group);
+        share->source.is_stalled = false;
+        assess(share, r);
+        return;
+    }
+    // Without owners, this member is leaving as the last one with its version of the group.
+    r->untaken += owners ? (owners & ~v->taken) != 0 : v->staying && !(v->staying & v->taken);
+    r->orphaned += !v->staying;
+    s->groups.offered++;
+    share->own.flags |= REPORT_OFFERED;
+}
+
+static void review_share(struct shares *s, struct share *share, struct review *r)
+{
+    const struct view v = view_of(s, share, r->places);
+    assess(share, r);
+    share->merged_from &= v.holding & r->continuous;
+    share->taken_from &= v.offering & r->continuous;
+    uint64_t owners = owners_with(s, share, &v, r, &share->own);
+    bool is_owner = owners & r->self;
+    if (is_owner)
+        review_ours(s, share, &v, r);
+    else if (!share->group->is_resting)
+        review_held_for_others(s, share, &v, owners, r);
+    review_probe(s, share, &v, r, is_owner);
+    if (!is_owner && share->own.health != HEALTH_GOOD) {
+        uint64_t all = candidates_all(&v.candidates) | r->self;
+        s->groups.failed_over +=
+            (placement_highest(share->seed, all, s->opt.replicas) & r->self) != 0;
+    }
+    report_add_group(&s->own, &share->own);
+}
+
+// ---- all groups --------------------------------------------------------------------------------
+
+static void review_members(struct shares *s, struct review *r)
+{
+    mono_ns now = env_mono(s->env);
+    bool was_paused = now - s->reviewed_at > s->opt.timeout;
+    s->reviewed_at = now;
+    roster_tidy(&s->roster);
+    s->has_begun |= roster_is_current(&s->roster);
+    s->presumed &= ~roster_present(&s->roster);
+    if (s->own.is_leaving || (now >= s->presumed_until && !roster_is_disabled(&s->roster)))
+        s->presumed = 0;
+
+    uint64_t lives[CLUSTER_NUMBERS_MAX] = {0};
+    for (size_t i = 0; i < s->roster.count; i++) {
+        const struct peer *p = s->roster.peers[i];
+        lives[p->report.number] += p->state == PEER_PRESENT ? p->report.life : 0;
+    }
+    for (size_t i = 0; i < CLUSTER_NUMBERS_MAX && !was_paused; i++)
+        r->continuous |= (uint64_t)(lives[i] == s->lives[i]) << i;
+    memcpy(s->lives, lives, sizeof(lives));
+}
+
+static void log_failover(const struct shares *s, size_t before, enum notifier_state notifiers)
+{
+    if (!before && s->groups.failed_over)
+        log_printf(&s->env->log, LOG_WARN, LOG_WHERE, "groups fail over to other members: %s",
+                   notifiers == NOTIFIERS_DOWN
+                       ? "this one reaches no notifier"
+                       : "the datasource fails or responds partially for this one");
+    else if (before && !s->groups.failed_over && !s->own.is_leaving)
+        log_printf(&s->env->log, LOG_INFO, LOG_WHERE, "no group is failed over any more");
+}
+
+// A member that has just started may not be in the roster yet, and one that is may have died.
+static bool may_leave(const struct shares *s, const struct review *r)
+{
+    const struct roster *roster = &s->roster;
+    if (r->orphaned && (!roster_is_current(roster) || roster_has_unknown_caller(roster)))
+        return false;
+    return r->untaken == 0 && (s->groups.offered == 0 || roster_are_present_current(roster));
+}
+
+static void finish_leaving(struct shares *s, size_t untaken)
+{
+    if (untaken)
+        log_printf(&s->env->log, LOG_WARN, LOG_WHERE,
+                   "leaving although the alerts of %zu groups have not been taken over", untaken);
+    take (&s->on_left)(s->opt.owner);
+}
+
+void shares_review(void *shares)
+{
+    struct shares *s = shares;
+    struct review r = {.self = s->own.is_leaving ? 0 : report_bit(&s->own),
+                       .notifiers = notifier_health_at(&s->notifiers, env_mono(s->env))};
+    size_t failed_over = s->groups.failed_over;
+    review_members(s, &r);
+    s->groups = (struct shares_groups){0};
+    report_clear(&s->own);
+    for (size_t i = 0; i < s->count; i++)
+        review_share(s, &s->items[i], &r);
+    report_seal(&s->own);
+    handover_send(s->handover);
+    log_failover(s, failed_over, r.notifiers);
+    env_timer_after(s->env, &s->timer,
+                    r.moves > MOVES_MAX ? SHARES_REVIEW_PAUSE : s->opt.timeout / ROSTER_POLLS);
+    if (s->on_left && (may_leave(s, &r) || env_mono(s->env) >= s->leave_by))
+        finish_leaving(s, r.untaken);
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/notifiers/notifier_probe.h"
+
+#include "base/core/alloc.h"
+
+struct attempt {
+    struct list link;
+    struct notifier_probe *probe;
+    struct notifier *to; // one reference
+    struct http_call *call;
+};
+
+struct notifier_probe {
+    struct notifier_probe_options opt;
+    struct list attempts;     // of the probe under way
+    struct notifier *last_up; // one reference; NULL: the last probe failed
+    size_t failures;
+    struct timer timer;
+};
+
+static void attempt_free(struct attempt *a)
+{
+    env_http_cancel(a->probe->opt.env, a->call);
+    list_remove(&a->link);
+    notifier_unref(a->to);
+    mem_free(a);
+}
+
+static void cancel_attempts(struct notifier_probe *p)
+{
+    list_each_safe (link, &p->attempts)
+        attempt_free(list_item(link, struct attempt, link));
+}
+
+// up: the notifier that accepted the probe; NULL: none did.
+static void finish(struct notifier_probe *p, struct notifier *up)
+{
+    struct notifier *before = p->last_up;
+    p->last_up = up ? notifier_ref(up) : NULL;
+    p->failures += !up;
+    cancel_attempts(p);
+    env_timer_after(p->opt.env, &p->timer, before && !up ? 0 : p->opt.interval);
+    notifier_unref(before);
+    p->opt.on_result(p->opt.owner, up != NULL);
+}
+
+// A notifier that rejects the empty list as such would accept alerts.
+static bool is_up(const struct http_response *response)
+{
+    return response &&
+           (response->status / 100 == 2 || response->status == 400 || response->status == 422);
+}
+
+static void on_response(void *owner, const struct http_response *response, const struct err *why)
+{
+    struct attempt *a = owner;
+    struct notifier_probe *p = a->probe;
+    (void)why;
+    a->call = NULL;
+    if (is_up(response)) {
+        finish(p, a->to);
+        return;
+    }
+    attempt_free(a);
+    if (list_is_empty(&p->attempts))
+        finish(p, NULL);
+}
+
+static void attempt_start(struct notifier_probe *p, struct notifier *to,
+                          const struct group_conf *group)
+{
+    struct attempt *a = mem_new(struct attempt);
+    size_t header_count;
+    struct http_header *headers = notifier_headers(
+        to, group, (struct http_header){S("Content-Type"), S("application/json")}, &header_count);
+    const struct http_request request = {
+        .method = S("POST"),
+        .url = to->url,
+        .headers = headers,
+        .header_count = header_count,
+        .body = S("[]"),
+        .timeout = p->opt.timeout,
+        .conf = to->opt.conf,
+        .requester = p,
+        .new_connection = !p->last_up,
+    };
+    *a = (struct attempt){.probe = p, .to = notifier_ref(to)};
+    list_append(&p->attempts, &a->link);
+    a->call = env_http(p->opt.env, &request, on_response, a);
+    mem_free(headers);
+}
+
+static void start(void *owner)
+{
+    struct notifier_probe *p = owner;
+    struct notifiers *all = p->opt.notifiers;
+    const struct group_conf *group = p->opt.pick_group(p->opt.owner, p->failures);
+    if (!group) {
+        env_timer_after(p->opt.env, &p->timer, p->opt.interval);
+        return;
+    }
+    for (size_t i = 0; i < notifiers_count(all); i++) {
+        struct notifier *to = notifiers_at(all, i);
+        if (to->url.n == 0) { // -notifier.blackhole
+            finish(p, to);
+            return;
+        }
+        if (!p->last_up || to == p->last_up)
+            attempt_start(p, to, group);
+    }
+    if (list_is_empty(&p->attempts))
+        finish(p, NULL);
+}
+
+struct notifier_probe *notifier_probe_new(const struct notifier_probe_options *opt)
+{
+    struct notifier_probe *p = mem_new(struct notifier_probe);
+    p->opt = *opt;
+    list_init(&p->attempts);
+    timer_init(&p->timer, start, p);
+    env_timer_after(opt->env, &p->timer, 0);
+    return p;
+}
+
+void notifier_probe_free(struct notifier_probe *p)
+{
+    if (!p)
+        return;
+    cancel_attempts(p);
+    env_timer_cancel(p->opt.env, &p->timer);
+    notifier_unref(p->last_up);
+    mem_free(p);
+}
