@@ -7,9 +7,9 @@
 
 #define MAGIC S("TCM") // and the format's digit
 
-// A group:  u64 key  u8 flags │ u8 health  u32 file  u64 name  u64 checksum
+// A group:  u64 key  u8 flags │ u8 health  u32 file  u64 name  u64 checksum  u64 taken_from
 //           ◄─── format 1 ───►
-static const size_t GROUP_BYTES[] = {[REPORT_FORMAT_1] = 9, [REPORT_FORMAT_2] = 30};
+static const size_t GROUP_BYTES[] = {[REPORT_FORMAT_1] = 9, [REPORT_FORMAT_2] = 38};
 
 struct report_name {
     uint64_t name;
@@ -39,6 +39,7 @@ void report_add_group(struct report *r, const struct report_group *g)
     buf_put_u32le(&r->groups, g->file);
     buf_put_u64le(&r->groups, g->name);
     buf_put_u64le(&r->groups, g->checksum);
+    buf_put_u64le(&r->groups, g->taken_from);
     r->files_sum += g->key ^ g->checksum;
 }
 
@@ -61,6 +62,7 @@ static struct report_group group_at(const struct report *r, size_t index)
         bool is_evaluated = g.flags & REPORT_EVALUATED;
         g.health =
             is_evaluated && !(g.flags & REPORT_ANSWERED) ? HEALTH_NO_DATASOURCE : HEALTH_GOOD;
+        g.taken_from = UINT64_MAX;
         g.flags |= is_evaluated ? REPORT_TESTED : 0;
         return g;
     }
@@ -68,6 +70,7 @@ static struct report_group group_at(const struct report *r, size_t index)
     g.file = cursor_u32le(&c);
     g.name = cursor_u64le(&c);
     g.checksum = cursor_u64le(&c);
+    g.taken_from = cursor_u64le(&c);
     return g;
 }
 

@@ -7,7 +7,7 @@
 #include "vmalert/cluster/health.h"
 
 #define CLUSTER_NUMBERS_MAX 64                 // a set of members is a uint64_t
-#define REPORT_BYTES_MAX    ((size_t)64 << 20) // 2.2 million groups
+#define REPORT_BYTES_MAX    ((size_t)64 << 20) // 1.7 million groups
 
 enum report_format {
     REPORT_FORMAT_1 = 1, // of members that ignore health: only keys and flags
@@ -28,9 +28,10 @@ struct report_group {
     uint64_t key;   // placement_key
     unsigned flags; // 0: there is no such group
     enum health health;
-    uint32_t file;     // hash of the path
-    uint64_t name;     // hash
-    uint64_t checksum; // of its definition
+    uint32_t file;       // hash of the path
+    uint64_t name;       // hash
+    uint64_t checksum;   // of its definition
+    uint64_t taken_from; // the members whose offers REPORT_TAKEN is about
 };
 
 struct report {

@@ -26,7 +26,8 @@ struct holder {
 struct view {
     struct candidates candidates;
     // Members with any version of the group.
-    uint64_t staying, holding, offering, taken;
+    uint64_t staying, holding, offering;
+    uint64_t taken;         // they have the alerts that this member offers
     uint64_t proven;        // they have evaluated it, and know their health
     struct holder best;     // to get the alerts from
     struct holder unmerged; // one whose alerts we lack
@@ -62,7 +63,7 @@ static void add_holder(struct view *v, const struct share *share, const struct h
 static void add_peer(struct view *v, const struct share *share, const struct peer *p, size_t *place)
 {
     const unsigned proof = REPORT_EVALUATED | REPORT_TESTED;
-    uint64_t bit = report_bit(&p->report);
+    uint64_t bit = report_bit(&p->report), own_bit = report_bit(p->roster->opt.own);
     struct report_group g = report_find_group(&p->report, share->own.key, place);
     bool is_same = g.flags && (!p->has_other_files || g.checksum == share->own.checksum);
     if (!g.flags)
@@ -73,7 +74,7 @@ static void add_peer(struct view *v, const struct share *share, const struct pee
         add_holder(v, share, &(struct holder){p, g});
     v->candidates.fixed |= p->report.format == REPORT_FORMAT_1 ? bit : 0;
     v->staying |= g.flags && !p->report.is_leaving ? bit : 0;
-    v->taken |= g.flags & REPORT_TAKEN ? bit : 0;
+    v->taken |= (g.flags & REPORT_TAKEN) && (g.taken_from & own_bit) ? bit : 0;
     v->proven |= (g.flags & proof) == proof ? bit : 0;
 }
 
@@ -232,6 +233,7 @@ static void review_share(struct shares *s, struct share *share, struct review *r
         s->groups.failed_over +=
             (placement_highest(share->seed, all, s->opt.replicas) & r->self) != 0;
     }
+    share->own.taken_from = share->taken_from;
     report_add_group(&s->own, &share->own);
 }
 

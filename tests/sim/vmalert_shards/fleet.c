@@ -201,7 +201,7 @@ void member_start(struct member *m)
     assert_true(flags_parse(&flags, (int)ARRAY_LEN(argv), argv, mem, NULL, &err));
     opt->hostname = S("vm");
     opt->mem = mem;
-    sim_note(f->world, "member %zu starts", number);
+    sim_note(f->world, "member %zu of %zu starts, replicas: %zu", number, f->count, f->replicas);
     m->app = vmalert_new(sim_node_env(m->node), opt, &err);
     check_err(&err, "");
 }
@@ -287,20 +287,25 @@ void fleet_init(struct fleet *f, uint64_t seed)
 {
     *f = (struct fleet){0};
     f->world = sim_world_new(&(struct sim_options){.seed = seed, .log_level = seeds_log_level()});
-    f->count = 2 + sim_random_below(f->world, MEMBERS_MAX - 1);
-    f->replicas = f->count > 2 && sim_chance(f->world, 40) ? 2 : 1;
-    sim_note(f->world, "%zu members, %zu replicas", f->count, f->replicas);
     sim_http_service(f->world, "source", SOURCE_IP, 8428, on_query, f);
     sim_http_service(f->world, "am", NOTIFIER_IP, 9093, on_alerts, f);
-    struct buf peers = {.mem = &f->mem};
-    for (size_t i = 0; i < f->count; i++) {
-        str ip = arena_printf(&f->mem, "10.0.0.%zu", i + 1);
+    for (size_t i = 0; i < MEMBERS_MAX; i++) {
         f->members[i].fleet = f;
-        f->members[i].node = sim_node_new(f->world, arena_printf(&f->mem, "%zu", i).p, ip.p);
-        buf_printf(&peers, "%s%.*s:8880", i ? "," : "", STR(ip));
+        f->members[i].node = sim_node_new(f->world, arena_printf(&f->mem, "%zu", i).p,
+                                          arena_printf(&f->mem, "10.0.0.%zu", i + 1).p);
     }
-    f->peers = arena_c(&f->mem, buf_str(&peers));
+    fleet_resize(f, 2 + sim_random_below(f->world, MEMBERS_MAX - 1));
+    f->replicas = f->count > 2 && sim_chance(f->world, 40) ? 2 : 1;
     sim_on_event(f->world, check_event, f);
+}
+
+void fleet_resize(struct fleet *f, size_t count)
+{
+    struct buf peers = {.mem = &f->mem};
+    for (size_t i = 0; i < count; i++)
+        buf_printf(&peers, "%s10.0.0.%zu:8880", i ? "," : "", i + 1);
+    f->peers = arena_c(&f->mem, buf_str(&peers));
+    f->count = count;
 }
 
 void fleet_done(struct fleet *f)

@@ -61,6 +61,7 @@ struct fleet {
 
 // The seed chooses the numbers of members and replicas. There is always a member to spare.
 void fleet_init(struct fleet *f, uint64_t seed);
+void fleet_resize(struct fleet *f, size_t count); // before the start
 void fleet_done(struct fleet *f);
 
 void fleet_run(struct fleet *f, dur_ns min, dur_ns max);

@@ -35,6 +35,26 @@ void frozen_member_keeps_its_alerts(struct fleet *f)
     check_ages(f, fired_by);
 }
 
+// When the member with the oldest alerts returns, the owner has just taken over from another one.
+void owner_fetches_from_every_holder(struct fleet *f)
+{
+    time_ns fired_by;
+    f->replicas = 1;
+    fleet_resize(f, 3);
+    start_firing(f, &(struct rules){.group_fields = "shard_key: all,"}, &fired_by);
+    struct member *owner = fleet_pick_holder(f);
+    member_stop(owner);
+    struct member *frozen = fleet_pick_holder(f);
+    sim_run(f->world, 2 * INTERVAL);
+    f->is_watching = false;
+    sim_node_freeze(frozen->node);
+    sim_run(f->world, 2 * INTERVAL);
+    member_start(owner);
+    fleet_run(f, 0, INTERVAL);
+    sim_node_thaw(frozen->node);
+    check_ages(f, fired_by);
+}
+
 // Each member stops a moment after the one before has started.
 static void roll(struct fleet *f, const struct rules *rules, dur_ns pause_max)
 {
@@ -50,7 +70,8 @@ static void roll(struct fleet *f, const struct rules *rules, dur_ns pause_max)
 void quick_rolling_restart_keeps_alerts(struct fleet *f)
 {
     time_ns fired_by;
-    f->count = sim_chance(f->world, 70) ? 2 : f->count;
+    if (sim_chance(f->world, 80))
+        fleet_resize(f, 2);
     f->replicas = 1;
     start_firing(f, &PLAIN, &fired_by);
     for (int i = 0; i < 3; i++)
@@ -73,7 +94,7 @@ static void set_srv(struct fleet *f, const struct member *missing)
 void rolling_restart_outruns_discovery(struct fleet *f)
 {
     time_ns fired_by;
-    f->count = 2;
+    fleet_resize(f, 2);
     f->replicas = 1;
     f->peers = "srv+members.example";
     set_srv(f, NULL);

@@ -12,6 +12,7 @@ static void (*const SCENARIOS[])(struct fleet *) = {
     flapping_datasource_resolves_nothing,
     last_healthy_member_evaluates_everything,
     frozen_member_keeps_its_alerts,
+    owner_fetches_from_every_holder,
     quick_rolling_restart_keeps_alerts,
     rolling_restart_outruns_discovery,
     rolling_restart_with_new_files_keeps_alerts,
@@ -30,5 +31,5 @@ static void run_seed(uint64_t seed, void *ctx)
 
 int main(int argc, char **argv)
 {
-    return seeds_main(argc, argv, &(struct seeds){.run = run_seed, .count = 280});
+    return seeds_main(argc, argv, &(struct seeds){.run = run_seed, .count = 300});
 }
