@@ -154,7 +154,8 @@ bool alerting_state_take(struct alerting_rule *r, str state)
     other.complete_at = read_time(&c);
     while (cursor_left(&c))
         read_alert(&c, &other);
-    if (!c.failed && sub_saturated(other.rule.good_at, r->rule.good_at) / 3 > interval / 2)
+    dur_ns lag = sub_saturated(other.rule.good_at, r->rule.good_at);
+    if (!c.failed && (r->complete_at == TIME_UNSET ? lag > 0 : lag / 3 > interval / 2))
         replace(r, &other);
     if (!c.failed) {
         dur_ns lead = sub_saturated(r->rule.good_at, other.rule.good_at);

@@ -6,10 +6,11 @@
 
 void alerting_state_put(const struct alerting_rule *r, struct buf *out);
 
-// Between evaluations. A state that is two evaluations or more ahead of ours replaces ours. From
-// one of about the same time, the alerts that both have take the greater age. From an older one,
-// only those do whose start the newer has not seen. Alerts within keep_firing_for are kept from
-// either. False: it is malformed, and nothing has changed.
+// Between evaluations. A state that is two evaluations or more ahead of ours replaces ours; so does
+// any newer one before our first complete evaluation. From one of about the same time, the alerts
+// that both have take the greater age. From an older one, only those do whose start the newer has
+// not seen. Alerts within keep_firing_for are kept from either. False: it is malformed, and nothing
+// has changed.
 bool alerting_state_take(struct alerting_rule *r, str state);
 
 // For a rule that was never evaluated: what alerting_restore_query has brought is pending, as old
