@@ -8,9 +8,9 @@
 #define KEY_COUNT 3
 
 struct merged_item {
-    str keys[KEY_COUNT]; // by which it is sorted and known
-    str evaluated_at;    // of a group
-    size_t rule_count;   // the same
+    str keys[KEY_COUNT];              // by which it is sorted and known
+    str evaluated_at;                 // of a group
+    size_t rule_count, failing_count; // the same
     str text;
 };
 
@@ -19,6 +19,19 @@ void web_merge_done(struct web_merge *m)
     arena_done(&m->mem);
     buf_done(&m->warnings);
     mem_free(m->items);
+}
+
+static bool read_rule_fails(struct json_reader *r)
+{
+    bool fails = false;
+    str key;
+    for (json_read_object(r); json_read_member(r, &key);) {
+        if (str_eq(key, S("health")))
+            fails = str_eq(json_read_str(r), S("err"));
+        else
+            json_read_raw(r);
+    }
+    return fails;
 }
 
 static void read_item(struct web_merge *m, struct json_reader *r)
@@ -37,7 +50,7 @@ static void read_item(struct web_merge *m, struct json_reader *r)
             item.evaluated_at = json_read_str(r);
         } else if (str_eq(key, S("rules"))) {
             for (json_read_array(r); json_read_item(r); item.rule_count++)
-                json_read_raw(r);
+                item.failing_count += read_rule_fails(r);
         } else {
             json_read_raw(r);
         }
@@ -95,11 +108,15 @@ static int compare_keys(const struct merged_item *a, const struct merged_item *b
     return order;
 }
 
-// Of replicas, the one that was evaluated last comes first.
+// Of replicas, the one with the most working rules comes first, and then the one evaluated last.
 static int compare_items(const void *a, const void *b)
 {
     const struct merged_item *x = a, *y = b;
     int order = compare_keys(x, y);
+    size_t x_working = x->rule_count - x->failing_count;
+    size_t y_working = y->rule_count - y->failing_count;
+    if (order == 0)
+        order = (x_working < y_working) - (x_working > y_working);
     return order ? order : str_cmp(y->evaluated_at, x->evaluated_at);
 }
 
