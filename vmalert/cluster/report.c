@@ -134,11 +134,24 @@ static void put_groups_in_format_1(const struct report *r, struct buf *out)
     }
 }
 
+// Members that ignore health take over only from one that is leaving.
+static bool is_out_of_service(const struct report *r)
+{
+    bool is_tested = false;
+    for (size_t i = 0; i < group_count(r); i++) {
+        struct report_group g = group_at(r, i);
+        if ((g.flags & REPORT_TESTED) && g.health >= HEALTH_PARTIAL)
+            return false;
+        is_tested |= (g.flags & REPORT_TESTED) != 0;
+    }
+    return is_tested;
+}
+
 void report_put(const struct report *r, enum report_format format, uint64_t known_sum,
                 struct buf *out)
 {
-    const uint8_t small[] = {(uint8_t)('0' + format), r->number, r->count, r->replicas,
-                             r->is_leaving};
+    bool is_leaving = r->is_leaving || (format == REPORT_FORMAT_1 && is_out_of_service(r));
+    const uint8_t small[] = {(uint8_t)('0' + format), r->number, r->count, r->replicas, is_leaving};
     defer(buf_done) struct buf converted = {0};
     str groups = buf_str(&r->groups);
     uint64_t sum = r->groups_sum;

@@ -51,11 +51,31 @@ static void scores_are_the_same_in_every_release(void **state)
         assert_int_equal(placement_highest(seed_of(i), 0xff, 2), OWNERS[i]);
 }
 
+// Every state of three members: its health, and whether it holds, is tested, is fixed.
+static void health_never_leaves_a_group_without_owners(void **state)
+{
+    (void)state;
+    for (unsigned bits = 0; bits < 1U << 15; bits++) {
+        struct candidates c = {
+            .holding = bits & 7, .tested = bits >> 3 & 7, .fixed = bits >> 6 & 7};
+        for (unsigned i = 0; i < 3; i++)
+            c.by_health[bits >> (9 + 2 * i) & 3] |= 1U << i;
+        for (unsigned replicas = 1; replicas <= 3; replicas++) {
+            uint64_t home = placement_highest(bits, 7, replicas);
+            uint64_t owners = placement_owners(bits, &c, replicas);
+            assert_int_equal(__builtin_popcountll(owners), replicas);
+            assert_int_equal(home & c.by_health[HEALTH_GOOD] & ~owners, 0);
+            assert_int_equal(owners & c.fixed & ~c.holding & ~home, 0);
+        }
+    }
+}
+
 int test_placement(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_member_more_takes_its_part_and_nothing_else_moves),
         cmocka_unit_test(the_file_tells_only_namesakes_apart),
+        cmocka_unit_test(health_never_leaves_a_group_without_owners),
         cmocka_unit_test(scores_are_the_same_in_every_release),
     };
     return run_group("placement", tests);
