@@ -27,6 +27,9 @@ static const struct {
     [WITH_QUERY_ERRORS] = {"query-errors"},
     [WITH_PARTIAL_RESPONSES] = {"partial-responses"},
     [WITH_LAG] = {"lag"},
+    [WITH_RULE_EDITS] = {"rule-edits"},
+    [WITH_VMALERT_RESTARTS] = {"vmalert-restarts"},
+    [WITH_SHARDS] = {"shards"},
 };
 
 static void draw_features(struct plan *p, struct rand *r)
@@ -139,6 +142,7 @@ void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, str
     for (size_t i = 0; i < p->silence_count; i++)
         draw_silence(p, r, &p->silences[i]);
     plan_draw_blindness(p, r);
+    plan_draw_vmalert_changes(p);
 }
 
 void plan_put_summary(struct buf *out, const struct plan *p)

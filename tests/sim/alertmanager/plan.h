@@ -16,6 +16,7 @@
 #define PLAN_SILENCES_MAX 3
 #define PLAN_VERSIONS_MAX 4
 #define PLAN_REPLICAS     2 // of vmalert
+#define PLAN_CHANGES_MAX  3 // of one vmalert
 
 enum plan_feature {
     WITH_ROUTES,
@@ -40,6 +41,9 @@ enum plan_feature {
     WITH_QUERY_ERRORS,                    // of one vmalert or both
     WITH_PARTIAL_RESPONSES,
     WITH_LAG, // of one vmalert's data
+    WITH_RULE_EDITS,
+    WITH_VMALERT_RESTARTS,
+    WITH_SHARDS, // the vmalerts are members of a cluster, and one of them evaluates
     PLAN_FEATURES
 };
 
@@ -79,11 +83,19 @@ struct plan_silence {
     } handling;
 };
 
-struct plan_replica {       // what the datasource does to one vmalert
-    struct period blind;    // it responds with errors or partial responses
+struct plan_change {
+    enum plan_change_kind { EDIT_EXPRESSIONS, MOVE_RULE_FILE, STOP_VMALERT, KILL_VMALERT } kind;
+    mono_ns at; // or once the evaluation and the change under way have ended
+    dur_ns downtime;
+};
+
+struct plan_replica {       // what happens to one vmalert
+    struct period blind;    // its datasource responds with errors or partial responses
     unsigned hidden_alerts; // that partial responses lack
     dur_ns lag;             // of its data
     dur_ns response_time;
+    struct plan_change changes[PLAN_CHANGES_MAX];
+    size_t change_count;
 };
 
 struct plan_version { // of the configuration
@@ -121,6 +133,7 @@ void plan_draw_versions(struct plan *p, struct rand *r);
 void plan_draw_sender_features(struct plan *p, struct rand *r);
 void plan_draw_lag(struct plan *p, struct rand *r);       // after the timers
 void plan_draw_blindness(struct plan *p, struct rand *r); // after the alerts
+void plan_draw_vmalert_changes(struct plan *p);           // last, from a generator of its own
 
 static inline bool plan_seed_is_odd(uint64_t seed)
 {

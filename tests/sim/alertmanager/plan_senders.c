@@ -3,6 +3,8 @@
 #include "tests/sim/alertmanager/plan.h"
 
 #define PARTIAL_TIME_MAX DUR_MINUTES(8) // vmalert keeps what partial responses lack for 10 minutes
+// Selects the generator of the changes. With this one, the rare seeds up to 44079 have none.
+#define CHANGES_STREAM ((uint64_t)78844 << 32)
 
 static void draw_vmalert_features(struct plan *p, struct rand *r)
 {
@@ -64,4 +66,46 @@ void plan_draw_blindness(struct plan *p, struct rand *r)
     draw_blindness(p, r, &p->replicas[0]);
     if (draw_chance(r, 40)) // one datasource fails for both
         p->replicas[0].blind = p->replicas[1].blind;
+}
+
+// With one replica, the alerts of a member that is killed may be lost.
+static enum plan_change_kind draw_change_kind(const struct plan *p, struct rand *r)
+{
+    size_t first = plan_has(p, WITH_RULE_EDITS) ? EDIT_EXPRESSIONS : STOP_VMALERT;
+    size_t last = plan_has(p, WITH_SHARDS) ? STOP_VMALERT : KILL_VMALERT;
+    return draw_count(r, first, plan_has(p, WITH_VMALERT_RESTARTS) ? last : MOVE_RULE_FILE);
+}
+
+// Most changes come just after an episode has ended: only the alerts' state then leads to
+// "resolved".
+static void draw_change(struct plan *p, struct rand *r)
+{
+    const struct plan_alert *a = &p->alerts[rand_below(r, p->alert_count)];
+    struct period firing = a->episodes[rand_below(r, a->episode_count)].firing;
+    struct plan_change change = {.kind = draw_change_kind(p, r), .at = firing.until};
+    if (draw_chance(r, 30))
+        change.at = draw_duration(r, firing.from, firing.until);
+    for (size_t i = 0; i < PLAN_REPLICAS; i++) {
+        struct plan_replica *replica = &p->replicas[i];
+        change.downtime = draw_duration(r, DUR_MS(100), p->resend_interval / 4);
+        replica->changes[replica->change_count++] = change;
+        if (draw_chance(r, 40))
+            change.at += draw_duration(r, 0, 2 * p->resend_interval);
+    }
+}
+
+void plan_draw_vmalert_changes(struct plan *p)
+{
+    struct rand r;
+    rand_seed(&r, p->seed | CHANGES_STREAM);
+    if (!plan_seed_is_odd(p->seed) || !plan_has(p, WITH_VMALERT) || !draw_chance(&r, 50))
+        return;
+    bool has_shards = !plan_has(p, WITH_LAG) && draw_chance(&r, 40);
+    bool has_edits = draw_chance(&r, 50);
+    bool has_restarts = draw_chance(&r, 50) || !(has_edits || has_shards);
+    p->features |= (unsigned)has_shards << WITH_SHARDS | (unsigned)has_edits << WITH_RULE_EDITS |
+                   (unsigned)has_restarts << WITH_VMALERT_RESTARTS;
+    size_t count = has_edits || has_restarts ? draw_count(&r, 1, PLAN_CHANGES_MAX) : 0;
+    for (size_t i = 0; i < count; i++)
+        draw_change(p, &r);
 }

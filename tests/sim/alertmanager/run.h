@@ -31,7 +31,11 @@ struct run_vmalert {
     struct run *run;
     const struct plan_replica *planned;
     struct sim_node *machine;
-    struct vmalert *app;
+    struct vmalert *app;               // NULL: it is down
+    unsigned changes_made;             // a bit for each of the plan's
+    const struct plan_change *restart; // under way; NULL: none
+    size_t edit_count, move_count;
+    mono_ns changed_at;
     struct run_vmalert_alert { // what it must conclude from the responses so far
         struct report report;
         size_t first_episode; // of the firing period as it sees it
@@ -54,6 +58,7 @@ struct run {
     struct sim_node *receiver, *client, *backup;
     struct run_sender sender;
     struct run_vmalert vmalerts[PLAN_REPLICAS];
+    mono_ns evaluated_at; // last, by a vmalert that was not blind
     struct run_observed observed[PLAN_ALERTS_MAX];
 };
 
@@ -77,7 +82,7 @@ void run_peer_disable_claims(struct run_peer *p);
 void run_peer_back_up(struct run_peer *p);
 void run_peer_replace_disk(struct run_peer *p); // by the backup, which is empty until one is made
 
-// run_receiver.c, run_sender.c, run_silences.c, run_vmalert.c
+// run_receiver.c, run_sender.c, run_silences.c, run_vmalert.c, run_datasource.c
 void run_add_receiver(struct run *run);
 void run_add_sender(struct run *run);
 void run_stop_sender(struct run *run); // for good: in the plan, its alerts expire
@@ -85,6 +90,10 @@ void run_add_silences(struct run *run);
 void run_add_vmalerts(struct run *run);
 void run_finish_vmalerts(struct run *run); // runs until they agree; the plan gets what they saw
 void run_kill_vmalerts(struct run *run);
+bool run_vmalert_is_evaluating(const struct run_vmalert *v);
+void run_add_datasource(struct run_vmalert *v, str ip);
+void run_forget_resolved(struct run_vmalert *v); // as its restart does
+void run_check_failover(const struct run *run);  // panics if a blind member has kept the group
 
 // faults.c
 const struct world_kind *world_kind_of(uint64_t seed);

@@ -1,156 +1,175 @@
 // SPDX-License-Identifier: Apache-2.0
-// A pair of real vmalerts with default flags as the senders, each with its datasource.
-//
-// The history gets the posts that must follow from the datasource's responses, not those that the
-// vmalerts make. For the checker, an episode starts and ends with the first response that shows it.
+// Two real vmalerts as the senders, each with its datasource (run_datasource.c): a pair with
+// default flags, or two members that shard one group.
 #include "tests/sim/alertmanager/run.h"
 #include "vmalert/app.h"
 
-#define RESOLVED_RESEND_TIME DUR_MINUTES(12) // vmalert's 15 minutes, less its evaluation delay
+#define CHANGE_RETRY DUR_MS(500)
 
-static const struct plan_episode *episode_at(const struct plan_alert *a, mono_ns at)
+static size_t index_of(const struct run_vmalert *v)
 {
-    size_t started = plan_episodes_started(a, at);
-    return started > 0 && at < a->episodes[started - 1].firing.until ? &a->episodes[started - 1]
-                                                                     : NULL;
+    return (size_t)(v - v->run->vmalerts);
 }
 
-static void observe_end(struct run_observed *o, size_t episode, mono_ns at)
+static str datasource_ip(struct run_vmalert *v)
 {
-    struct period *firing = &o->alert.episodes[episode].firing;
-    firing->until = MIN(firing->until, at);
+    return arena_printf(&v->run->mem, "10.0.3.%zu", index_of(v) + 1);
 }
 
-// Returns the episode's number among the observed ones. A gap that no replica saw separates none.
-static size_t observe_firing(struct run_observed *o, size_t planned, mono_ns at)
+static const char *rule_file(const struct run_vmalert *v)
 {
-    size_t count = o->alert.episode_count;
-    if (count == 0 ||
-        (o->planned != planned && o->alert.episodes[count - 1].firing.until < FOREVER))
-        o->alert.episodes[o->alert.episode_count++].firing = (struct period){at, FOREVER};
-    struct period *firing = &o->alert.episodes[o->alert.episode_count - 1].firing;
-    firing->from = MIN(firing->from, at);
-    o->planned = planned;
-    return o->alert.episode_count - 1;
+    return v->move_count % 2 ? "/rules-moved.yml" : "/rules.yml";
 }
 
-// What the replica posts about an alert after a response that arrives at `at`.
-static struct report evaluate(struct run_vmalert *v, size_t alert, mono_ns at, bool is_blind)
-{
-    const struct plan *p = &v->run->plan;
-    struct run_observed *o = &v->run->observed[alert];
-    struct run_vmalert_alert *a = &v->alerts[alert];
-    const struct plan_episode *e =
-        episode_at(&p->alerts[alert], sim_now(v->run->world) - v->planned->lag);
-    bool was_firing = a->report.status == SEEN_FIRING || a->report.status == REMEMBERED_FIRING;
-    if (e && !(is_blind && mask_has(v->planned->hidden_alerts, alert))) {
-        size_t episode = observe_firing(o, (size_t)(e - p->alerts[alert].episodes), at);
-        a->first_episode = was_firing ? a->first_episode : episode;
-        a->report =
-            (struct report){SEEN_FIRING, episode, .has_former_start = a->first_episode != episode};
-    } else if (was_firing && is_blind) {
-        a->report.status = REMEMBERED_FIRING;
-    } else if (was_firing) {
-        size_t latest = o->alert.episode_count - 1;
-        a->report =
-            (struct report){SEEN_RESOLVED, latest, .has_former_start = a->first_episode != latest};
-        a->resolved_at = at;
-        observe_end(o, a->report.episode, at);
-    } else if (is_blind || at > a->resolved_at + RESOLVED_RESEND_TIME) {
-        return (struct report){0};
-    }
-    a->report.ends_at = at + p->lifetime;
-    return a->report;
-}
-
-// The value of a series is the number of its episode.
-static void put_series(struct buf *out, struct run *run, size_t alert, size_t episode)
-{
-    buf_printf(out, "%s{\"metric\":", out->n ? "," : "");
-    setup_put_labels_json(out, &run->plan.alerts[alert].labels);
-    buf_printf(out, ",\"value\":[%.0f,\"%zu\"]}", dur_to_seconds(sim_true_time(run->world)),
-               episode);
-}
-
-// The expression of a rule is its alert name.
-static void on_query(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
-{
-    struct run_vmalert *v = owner;
-    struct run *run = v->run;
-    bool is_blind = period_has(v->planned->blind, sim_now(run->world));
-    answer->delay = v->planned->response_time;
-    struct post post = {.at = sim_now(run->world) + answer->delay, .peers = UINT32_MAX};
-    defer(buf_done) struct buf result = {0};
-    for (size_t i = 0; i < run->plan.alert_count; i++) {
-        size_t name = run->plan.alerts[i].labels.values[ALERTNAME];
-        if (str_find_str(x->query, str_c(setup_label_value(ALERTNAME, name))) == STR_NONE)
-            continue;
-        post.alerts[i] = evaluate(v, i, post.at, is_blind);
-        if (post.alerts[i].status == SEEN_FIRING)
-            put_series(&result, run, i, post.alerts[i].episode);
-    }
-    run_record_post(run, &post);
-    if (is_blind && plan_has(&run->plan, WITH_QUERY_ERRORS)) {
-        answer->status = 503;
-        return;
-    }
-    buf_put_c(&result, ']');
-    answer->body = arena_printf(
-        &run->mem,
-        "{\"status\":\"success\",%s\"data\":{\"resultType\":\"vector\",\"result\":[%.*s}}",
-        is_blind ? "\"isPartial\":true," : "", STR(buf_str(&result)));
-}
-
-static void write_rules(const struct run *run, struct sim_node *machine)
+static void write_rules(const struct run_vmalert *v)
 {
     defer(buf_done) struct buf text = {0};
     buf_printf(&text, "groups:\n- name: all\n  interval: %.0fs\n  rules:\n",
-               dur_to_seconds(run->plan.resend_interval));
+               dur_to_seconds(v->run->plan.resend_interval));
     for (size_t i = 0; i < SETUP_VALUES; i++) {
         const char *name = setup_label_value(ALERTNAME, i);
-        buf_printf(&text, "  - {alert: %s, expr: %s, annotations: {episode: 'e{{ $value }}'}}\n",
-                   name, name);
+        buf_printf(&text, "  - {alert: %s, expr: %s", name, name);
+        for (size_t j = 0; j < v->edit_count; j++)
+            buf_put(&text, S(" + 0"));
+        buf_put(&text, S(", annotations: {episode: 'e{{ $value }}'}}\n"));
     }
-    sim_disk_put(machine, "/rules.yml", buf_str(&text));
+    sim_disk_put(v->machine, rule_file(v), buf_str(&text));
 }
 
-static struct vmalert *start(struct run *run, struct sim_node *machine, str datasource_ip)
+static void start(struct run_vmalert *v)
 {
+    struct run *run = v->run;
+    const struct plan *p = &run->plan;
     struct arena *mem = &run->mem;
-    char *argv[3 + PLAN_PEERS_MAX] = {
-        "vmalert", "-rule=/rules.yml",
-        arena_c(mem, arena_printf(mem, "-datasource.url=http://%.*s:8428", STR(datasource_ip)))};
+    str ip = datasource_ip(v);
+    char *argv[8 + PLAN_PEERS_MAX] = {
+        "vmalert", plan_has(p, WITH_RULE_EDITS) ? "-rule=/rules*.yml" : "-rule=/rules.yml",
+        arena_c(mem, arena_printf(mem, "-datasource.url=http://%.*s:8428", STR(ip)))};
     int argc = 3;
-    for (size_t i = 0; i < run->plan.peer_count; i++)
+    for (size_t i = 0; i < p->peer_count; i++)
         argv[argc++] = arena_c(
             mem, arena_printf(mem, "-notifier.url=http://%.*s:9093", STR(run->peers[i].ip)));
+    if (plan_has(p, WITH_VMALERT_RESTARTS))
+        argv[argc++] = "-storageDataPath=/data";
+    if (plan_has(p, WITH_SHARDS)) {
+        argv[argc++] = "-cluster.membersCount=2";
+        argv[argc++] = "-cluster.peerTimeout=20s"; // polls are most of the cost
+        argv[argc++] = arena_c(mem, arena_printf(mem, "-cluster.memberNum=%zu", index_of(v)));
+        argv[argc++] = index_of(v) ? "-cluster.peer=10.0.4.1:8880" : "-cluster.peer=10.0.4.2:8880";
+    }
     struct err err = ERR_INIT;
     struct vmalert_options *opt = arena_new(mem, struct vmalert_options);
     struct flags flags = vmalert_flags(opt, mem);
     if (!flags_parse(&flags, argc, argv, mem, NULL, &err))
         panic("vmalert rejects its flags: %.*s", STR(err_str(&err)));
-    opt->hostname = str_c(sim_node_name(machine));
+    opt->hostname = str_c(sim_node_name(v->machine));
     opt->mem = mem;
-    struct vmalert *app = vmalert_new(sim_node_env(machine), opt, &err);
-    if (!app)
+    v->app = vmalert_new(sim_node_env(v->machine), opt, &err);
+    if (!v->app)
         panic("vmalert does not start: %.*s", STR(err_str(&err)));
-    return app;
 }
+
+bool run_vmalert_is_evaluating(const struct run_vmalert *v)
+{
+    return v->app && v->app->group_count > 0 && v->app->groups[0]->iteration;
+}
+
+// ---- edits and restarts ------------------------------------------------------------------------
+
+static void start_again(void *owner)
+{
+    struct run_vmalert *v = owner;
+    sim_node_restart(v->machine);
+    start(v);
+    v->restart = NULL;
+    v->changed_at = sim_now(v->run->world);
+}
+
+static void finish_exit(void *owner)
+{
+    struct run_vmalert *v = owner;
+    vmalert_free(take(&v->app));
+    run_forget_resolved(v);
+    sim_at(v->run->world, v->restart->downtime, start_again, v);
+}
+
+static void on_stopped(void *owner)
+{
+    struct run_vmalert *v = owner;
+    sim_at(v->run->world, 0, finish_exit, v);
+}
+
+static void make_change(struct run_vmalert *v, const struct plan_change *change)
+{
+    v->changed_at = sim_now(v->run->world);
+    switch (change->kind) {
+    case EDIT_EXPRESSIONS:
+    case MOVE_RULE_FILE:
+        sim_disk_remove(v->machine, rule_file(v));
+        v->edit_count += change->kind == EDIT_EXPRESSIONS;
+        v->move_count += change->kind == MOVE_RULE_FILE;
+        write_rules(v);
+        vmalert_reload(v->app, true);
+        return;
+    case STOP_VMALERT:
+        v->restart = change;
+        vmalert_stop(v->app, on_stopped, v);
+        return;
+    case KILL_VMALERT:
+        v->restart = change;
+        sim_node_crash(v->machine);
+        finish_exit(v);
+        return;
+    }
+}
+
+// The model has no evaluations that are cancelled. One member runs at any time.
+static bool may_change(const struct run_vmalert *v)
+{
+    const struct run_vmalert *other = &v->run->vmalerts[1 - index_of(v)];
+    return !v->restart && !run_vmalert_is_evaluating(v) &&
+           !(other->restart && plan_has(&v->run->plan, WITH_SHARDS));
+}
+
+static void on_change_due(void *owner)
+{
+    struct run_vmalert *v = owner;
+    size_t i = 0;
+    while (mask_has(v->changes_made, i) || v->planned->changes[i].at > sim_now(v->run->world))
+        i++;
+    if (!may_change(v)) {
+        sim_at(v->run->world, CHANGE_RETRY, on_change_due, v);
+        return;
+    }
+    v->changes_made |= 1U << i;
+    make_change(v, &v->planned->changes[i]);
+}
+
+// ---- the pair ----------------------------------------------------------------------------------
 
 void run_add_vmalerts(struct run *run)
 {
     struct arena *mem = &run->mem;
     for (size_t i = 0; i < PLAN_REPLICAS; i++) {
         struct run_vmalert *v = &run->vmalerts[i];
-        str ip = arena_printf(mem, "10.0.3.%zu", i + 1);
         *v = (struct run_vmalert){.run = run, .planned = &run->plan.replicas[i]};
-        sim_http_service(run->world, arena_printf(mem, "datasource-%zu", i).p, ip.p, 8428, on_query,
-                         v);
+        run_add_datasource(v, datasource_ip(v));
         v->machine = sim_node_new(run->world, arena_printf(mem, "vm-%zu", i).p,
                                   arena_printf(mem, "10.0.4.%zu", i + 1).p);
-        write_rules(run, v->machine);
-        v->app = start(run, v->machine, ip);
+        write_rules(v);
+        start(v);
+        for (size_t j = 0; j < v->planned->change_count; j++)
+            sim_at(run->world, v->planned->changes[j].at - sim_now(run->world), on_change_due, v);
     }
+}
+
+static bool have_made_all_changes(void *owner)
+{
+    const struct run *run = owner;
+    bool have = true;
+    for (const struct run_vmalert *v = run->vmalerts; v < run->vmalerts + PLAN_REPLICAS; v++)
+        have &= !v->restart && v->changes_made == (1U << v->planned->change_count) - 1;
+    return have;
 }
 
 void run_finish_vmalerts(struct run *run)
@@ -158,7 +177,11 @@ void run_finish_vmalerts(struct run *run)
     struct plan *p = &run->plan;
     for (size_t i = 0; i < PLAN_REPLICAS; i++)
         run_until(run, p->replicas[i].blind.until);
+    if (!have_made_all_changes(run) &&
+        !sim_run_until(run->world, have_made_all_changes, run, DUR_HOURS(1)))
+        panic("a vmalert does not stop");
     sim_run(run->world, p->replicas[1].lag + 2 * p->resend_interval);
+    run_check_failover(run);
     for (size_t i = 0; i < p->alert_count; i++) {
         run->observed[i].alert.labels = p->alerts[i].labels;
         p->alerts[i] = run->observed[i].alert;

@@ -151,6 +151,10 @@ static void add_post(struct timeline *t, const struct post *post)
 
 static void add_replica(struct timeline *t, size_t index)
 {
+    static const char *const CHANGES[] = {[EDIT_EXPRESSIONS] = "gets edited expressions",
+                                          [MOVE_RULE_FILE] = "gets its rule file moved",
+                                          [STOP_VMALERT] = "is restarted",
+                                          [KILL_VMALERT] = "is killed and restarted"};
     const struct plan_replica *r = &t->plan->replicas[index];
     if (r->lag > 0)
         buf_printf(line_at(t, 0), "the data of vm-%zu lags by %.0f s", index,
@@ -159,6 +163,8 @@ static void add_replica(struct timeline *t, size_t index)
     buf_printf(&what, "vm-%zu is blind", index);
     if (r->blind.until > 0)
         add_period(t, r->blind, &what);
+    for (const struct plan_change *c = r->changes; c < r->changes + r->change_count; c++)
+        buf_printf(line_at(t, c->at), "vm-%zu %s", index, CHANGES[c->kind]);
 }
 
 static void add_request(struct timeline *t, const struct inbox *in, const struct notification *n)
