@@ -409,31 +409,10 @@ static bool check_group(struct reader *r, const struct group_conf *g, const stru
     if (raw->unknown.text.n)
         return err_set(err, ERR_INVALID, "unknown fields in group \"%.*s\": %.*s", STR(g->name),
                        STR(raw->unknown.text));
-    return true;
+    return !r->opt->check_group || r->opt->check_group(r->opt->owner, g, err);
 }
 
 // ---- from bound to usable ----------------------------------------------------------------------
-
-static struct yaml_str_map take_map(struct arena *mem, const struct yaml_str_map *m)
-{
-    struct yaml_str_map copy = {.count = m->count};
-    if (m->count)
-        copy.items = arena_array(mem, struct yaml_str_pair, m->count);
-    for (size_t i = 0; i < m->count; i++)
-        copy.items[i] = (struct yaml_str_pair){arena_str(mem, m->items[i].key),
-                                               arena_str(mem, m->items[i].value)};
-    return copy;
-}
-
-static struct url_params take_params(struct arena *mem, const struct url_params *p)
-{
-    struct url_params copy = {.items = arena_array(mem, struct url_param, p->count + 1),
-                              .count = p->count};
-    for (size_t i = 0; i < p->count; i++)
-        copy.items[i] =
-            (struct url_param){arena_str(mem, p->items[i].name), arena_str(mem, p->items[i].value)};
-    return copy;
-}
 
 static bool take_headers(struct arena *mem, const struct str_list *list, struct http_header **ret,
                          size_t *ret_count, struct err *err)
@@ -447,21 +426,19 @@ static bool take_headers(struct arena *mem, const struct str_list *list, struct 
                            "missing ':' in header \"%.*s\"; expecting \"key: value\" format",
                            STR(list->items[i]));
         if (list->items[i].n)
-            (*ret)[i] = (struct http_header){arena_str(mem, str_trim(name)),
-                                             arena_str(mem, str_trim(value))};
+            (*ret)[i] = (struct http_header){str_trim(name), str_trim(value)};
     }
     return true;
 }
 
-static void take_rule(struct arena *mem, const struct rule_raw *raw, bool group_debug,
-                      struct rule_conf *ret)
+static void take_rule(const struct rule_raw *raw, bool group_debug, struct rule_conf *ret)
 {
     *ret = (struct rule_conf){
         .is_recording = raw->record.n > 0,
-        .name = arena_str(mem, raw->record.n ? raw->record : raw->alert),
-        .expr = arena_str(mem, raw->expr),
-        .labels = take_map(mem, &raw->labels),
-        .annotations = take_map(mem, &raw->annotations),
+        .name = raw->record.n ? raw->record : raw->alert,
+        .expr = raw->expr,
+        .labels = raw->labels,
+        .annotations = raw->annotations,
         .for_ns = raw->for_ns,
         .keep_firing_for_ns = raw->keep_firing_for_ns,
         .debug = raw->has_debug ? raw->debug : group_debug,
@@ -474,12 +451,12 @@ static void take_rule(struct arena *mem, const struct rule_raw *raw, bool group_
 static bool take_group(struct reader *r, str file, const struct group_raw *raw,
                        struct group_conf *ret, struct err *err)
 {
-    struct arena *mem = &r->out->mem;
+    struct arena *mem = &r->tree;
     const struct rule_file_options *opt = r->opt;
     *ret = (struct group_conf){
         .file = file,
-        .name = arena_str(mem, raw->name),
-        .shard_key = arena_str(mem, raw->shard_key),
+        .name = raw->name,
+        .shard_key = raw->shard_key,
         .type = opt->default_type,
         .interval = raw->interval ? raw->interval : opt->default_interval,
         .has_eval_offset = raw->has_eval_offset,
@@ -491,8 +468,8 @@ static bool take_group(struct reader *r, str file, const struct group_raw *raw,
         .has_limit = raw->has_limit,
         .limit = raw->has_limit ? raw->limit : opt->default_limit,
         .concurrency = (uint32_t)CLAMP(raw->concurrency, 1, 10000),
-        .labels = take_map(mem, &raw->labels),
-        .params = take_params(mem, &raw->params),
+        .labels = raw->labels,
+        .params = raw->params,
         .debug = raw->debug,
     };
     if (raw->type.n && !rule_type_parse(raw->type, &ret->type))
@@ -506,12 +483,13 @@ static bool take_group(struct reader *r, str file, const struct group_raw *raw,
     struct rule_conf *rules = arena_array(mem, struct rule_conf, raw->rules.count + 1);
     const struct rule_raw *raw_rules = raw->rules.items;
     for (size_t i = 0; i < raw->rules.count; i++)
-        take_rule(mem, &raw_rules[i], raw->debug, &rules[i]);
+        take_rule(&raw_rules[i], raw->debug, &rules[i]);
     ret->rules = rules;
     ret->rule_count = raw->rules.count;
     ret->id = group_id(file, ret->name, ret->type, ret->interval,
                        ret->has_eval_offset ? &ret->eval_offset : NULL);
     ret->checksum = group_checksum(ret);
+    *ret = group_conf_copy(ret, &r->out->mem);
     return true;
 }
 
@@ -527,6 +505,8 @@ static bool bind_file(struct reader *r, const struct rule_file_text *file, struc
 {
     struct arena *mem = &r->tree;
     struct yaml_node **nodes;
+    if (file->error.n)
+        return err_set(err, ERR_IO, "%.*s", STR(file->error));
     if (file->text.n > RULE_FILE_BYTES_MAX)
         return err_set(err, ERR_LIMIT, "larger than %zu bytes", RULE_FILE_BYTES_MAX);
     if (!yaml_parse_all(file->text, &(struct yaml_options){.duplicates_are_fine = true}, mem,
@@ -584,7 +564,7 @@ static void read_file(struct reader *r, const struct rule_file_text *file)
         err_list_add(&r->problems, err_str(&err));
         return;
     }
-    str name = arena_str(&out->mem, file->name);
+    str name = file->name;
     size_t added = 0;
     for (size_t d = 0; d < docs.count; d++)
         added += docs.docs[d].groups.count;
@@ -614,6 +594,18 @@ static void read_file(struct reader *r, const struct rule_file_text *file)
     }
 }
 
+// Takes back what the file has added, if it had a problem.
+static void skip_if_invalid(struct reader *r, str name, size_t group_count_before)
+{
+    struct rule_files *out = r->out;
+    if (r->problems.count == 0)
+        return;
+    out->group_count = group_count_before;
+    out->invalid[out->invalid_count++] = (struct invalid_file){
+        arena_str(&out->mem, name), arena_str(&out->mem, buf_str(&r->problems.lines))};
+    err_list_end(&r->problems, ERR_INVALID, NULL);
+}
+
 static int compare_files(const void *a, const void *b)
 {
     return str_cmp((*(const struct rule_file_text *const *)a)->name,
@@ -630,8 +622,14 @@ struct rule_files *rule_files_parse(const struct rule_file_text *files, size_t c
     for (size_t i = 0; i < count; i++)
         order[i] = &files[i];
     qsort(order, count, sizeof(*order), compare_files);
-    for (size_t i = 0; i < count; i++)
+    if (opt->skips_invalid)
+        out->invalid = arena_array(&out->mem, struct invalid_file, count);
+    for (size_t i = 0; i < count; i++) {
+        size_t group_count = out->group_count;
         read_file(&r, order[i]);
+        if (opt->skips_invalid)
+            skip_if_invalid(&r, order[i]->name, group_count);
+    }
     mem_free(order);
     arena_done(&r.tree);
 
@@ -639,20 +637,6 @@ struct rule_files *rule_files_parse(const struct rule_file_text *files, size_t c
         return out;
     rule_files_unref(out);
     return NULL;
-}
-
-struct rule_files *rule_files_ref(struct rule_files *f)
-{
-    f->refs++;
-    return f;
-}
-
-void rule_files_unref(struct rule_files *f)
-{
-    if (!f || --f->refs)
-        return;
-    arena_done(&f->mem);
-    mem_free(f);
 }
 
 static const char *const TYPE_NAMES[] = {

@@ -2,7 +2,8 @@
 // rule_file.h: groups of rules as files describe them: parsed, validated, identified.
 //
 // A set of files becomes one immutable, counted rule_files in one arena. Every problem of every
-// file is collected and reported with file, group and rule; nothing is taken over then.
+// file is collected and reported with file, group and rule; nothing is taken over then, unless
+// invalid files are to be skipped.
 // Texts, IDs and defaults: upstream's (spec: vmalert rules). Files may also be read for the tests
 // of vmalert-tool and for -dryRun, so nothing here knows where the bytes come from.
 #pragma once
@@ -45,15 +46,22 @@ struct group_conf {
     uint64_t checksum; // of everything that matters
 };
 
+struct invalid_file {
+    str name, error;
+};
+
 struct rule_files {
     struct arena mem;
     uint32_t refs;
     struct group_conf *groups; // sorted by file, then in the order of the file
     size_t group_count;
+    struct invalid_file *invalid; // sorted by name; only with skips_invalid
+    size_t invalid_count;
 };
 
 struct rule_file_text {
     str name, text; // environment placeholders already replaced
+    str error;      // why it could not be read, or empty
 };
 
 struct rule_file_options {
@@ -64,15 +72,26 @@ struct rule_file_options {
     // nothing, rule_files_parse adds group, file and rule.
     bool (*check_expr)(void *owner, enum rule_type, str expr, struct err *err);
     bool (*check_template)(void *owner, str text, struct err *err);
+    bool (*check_group)(void *owner, const struct group_conf *g, struct err *err);
     void *owner;
+    bool skips_invalid; // a file with a problem is listed in `invalid` and gives no groups
 };
 
 // Borrows the texts only while it runs. Errors: "errors(2): \ninvalid group "G" in file "F": …".
 struct rule_files *rule_files_parse(const struct rule_file_text *files, size_t count,
                                     const struct rule_file_options *opt, struct err *err);
+// A copy of one group in a block of its exact size. A running group holds that, so it keeps no
+// other group's configuration in memory.
+struct rule_files *rule_files_of_group(const struct group_conf *g);
+// Adds copies of groups, which are sorted by file, before `f` is shared.
+void rule_files_add_groups(struct rule_files *f, const struct group_conf *const *groups,
+                           size_t count);
+const struct invalid_file *rule_files_find_invalid(const struct rule_files *f, str name); // or NULL
 struct rule_files *rule_files_ref(struct rule_files *f);
 void rule_files_unref(struct rule_files *f); // NULL is fine
 DEFER_PTR(struct rule_files, rule_files_unref)
+
+struct group_conf group_conf_copy(const struct group_conf *g, struct arena *mem);
 
 // FNV-1a 64 identities (spec: vmalert rules §5).
 uint64_t rule_id(bool is_recording, str name, str expr, const struct yaml_str_map *labels);

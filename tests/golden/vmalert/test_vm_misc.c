@@ -49,7 +49,8 @@ static struct rule_files *read_group(str text, struct arena *mem, struct err *er
             is_first = false;
         }
     }
-    const struct rule_file_text input = {S("rules.yml"), arena_str(mem, buf_str(&file))};
+    const struct rule_file_text input = {.name = S("rules.yml"),
+                                         .text = arena_str(mem, buf_str(&file))};
     const struct rule_file_options options = {.default_interval = DUR_MINUTES(1)};
     return rule_files_parse(&input, 1, &options, err);
 }

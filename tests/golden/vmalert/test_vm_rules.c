@@ -159,7 +159,7 @@ static str read_file(const char *path, struct arena *mem)
 static const char *run_file(const cJSON *c, struct arena *mem)
 {
     str name = case_get_text(c, "file", mem), want = case_get_text(c, "error", mem);
-    struct rule_file_text file = {name, read_file(case_path(mem, name.p), mem)};
+    struct rule_file_text file = {.name = name, .text = read_file(case_path(mem, name.p), mem)};
     struct rule_file_options opt = {
         .default_interval = DUR_MINUTES(1),
         .check_expr = case_get_bool(c, "validate_expressions") ? check_expr : NULL,

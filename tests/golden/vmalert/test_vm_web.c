@@ -31,7 +31,7 @@ static const char EMPTY[] = "groups:\n- name: test\n";
 
 static void add_group(struct world *w, str text)
 {
-    const struct rule_file_text file = {S("rules.yaml"), text};
+    const struct rule_file_text file = {.name = S("rules.yaml"), .text = text};
     const struct rule_file_options options = {.default_interval = DUR_MINUTES(1)};
     struct err err = ERR_INIT;
     struct rule_files *files = rule_files_parse(&file, 1, &options, &err);

@@ -16,8 +16,8 @@ static void many_files_and_many_groups_are_no_trouble(void **state)
     struct err err = ERR_INIT;
     struct rule_file_text *files = arena_array(&mem, struct rule_file_text, FILES);
     for (int i = 0; i < FILES; i++)
-        files[i] = (struct rule_file_text){arena_printf(&mem, "/rules/%d.yml", i),
-                                           arena_printf(&mem, "groups:\n" GROUP, i)};
+        files[i] = (struct rule_file_text){.name = arena_printf(&mem, "/rules/%d.yml", i),
+                                           .text = arena_printf(&mem, "groups:\n" GROUP, i)};
     struct rule_files *parsed = rule_files_parse(files, FILES, &OPTIONS, &err);
     check_err(&err, "");
     assert_int_equal(parsed->group_count, FILES);
@@ -44,7 +44,7 @@ static void a_group_may_have_very_many_rules(void **state)
     for (int i = 0; i < RULES; i++)
         buf_printf(&text, "  - {alert: A%d, expr: up, labels: {a: b}, annotations: {a: b, c: d}}\n",
                    i);
-    struct rule_file_text file = {S("many.yml"), buf_str(&text)};
+    struct rule_file_text file = {.name = S("many.yml"), .text = buf_str(&text)};
     struct rule_files *parsed = rule_files_parse(&file, 1, &OPTIONS, &err);
     check_err(&err, "");
     assert_int_equal(parsed->groups[0].rule_count, RULES);
@@ -63,7 +63,7 @@ static void check_refused(const char *rules, const char *want)
     struct err err = ERR_INIT;
     defer(buf_done) struct buf text = {0}, all = {0};
     buf_printf(&text, "groups:\n- name: g\n  rules:\n%s", rules);
-    struct rule_file_text file = {S("f"), buf_str(&text)};
+    struct rule_file_text file = {.name = S("f"), .text = buf_str(&text)};
     assert_null(rule_files_parse(&file, 1, &OPTIONS, &err));
     buf_printf(&all, "errors(1): \n%s", want);
     check_str(err_str(&err), buf_str(&all));
