@@ -64,23 +64,20 @@ void rule_alert_unref(struct rule_alert *a)
 {
     if (--a->refs > 0)
         return;
+    alert_give_up_copy(a);
     labels_unref(a->labels);
     mem_free(a->annotations);
     mem_free(a);
-}
-
-static void drop_all_alerts(struct alerting_rule *r)
-{
-    map_each (struct rule_alert, a, &r->alerts)
-        rule_alert_unref(a);
-    map_clear(&r->alerts);
 }
 
 void alerting_free(struct alerting_rule *r)
 {
     if (!r)
         return;
-    drop_all_alerts(r);
+    if (r->alerts.count)
+        rules_note_alerts_changed(r->rule.shared);
+    map_each (struct rule_alert, a, &r->alerts)
+        rule_alert_unref(a);
     map_done(&r->alerts);
     rule_texts_done(&r->labels);
     rule_texts_done(&r->annotations);
@@ -142,7 +139,7 @@ static bool note_input(struct map *seen, const struct alert_input *in, struct er
     return true;
 }
 
-static void delete_alert(struct alerting_rule *r, struct rule_alert *a)
+void alerting_delete(struct alerting_rule *r, struct rule_alert *a)
 {
     map_remove_item(&r->alerts, a->id, a);
     rule_alert_unref(a);
@@ -152,7 +149,7 @@ bool alerting_forget_if_old(struct alerting_rule *r, struct rule_alert *a, time_
 {
     bool is_old = a->state == ALERT_INACTIVE && sub_saturated(ts, a->resolved_at) > ALERT_RETENTION;
     if (is_old)
-        delete_alert(r, a);
+        alerting_delete(r, a);
     return is_old;
 }
 
@@ -212,6 +209,10 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
     struct rule_alert *a = in->active ? in->active : alerting_find(r, in->id);
     if (!a)
         a = alert_new(r, in);
+    if (a->state == ALERT_INACTIVE || a->keep_firing_since != TIME_UNSET)
+        rules_note_alerts_changed(r->rule.shared);
+    if (a->copies)
+        alert_confirm_copy(a);
     if (a->state == ALERT_INACTIVE) {
         a->state = ALERT_PENDING;
         a->active_at = ts;
@@ -234,31 +235,43 @@ static bool is_maybe_there(const struct alerting_rule *r, struct rule_alert *a, 
     return sub_saturated(ts, a->missing_since) < r->rule.shared->partial_answer_hold;
 }
 
-// Is the alert still there after an evaluation that did not return it? Resolves or deletes it if
-// not.
-static bool survives_absence(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
-                             struct series_list *out)
+static void resolve(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
+                    struct series_list *out)
+{
+    a->state = ALERT_INACTIVE;
+    a->resolved_at = ts;
+    a->owed_to = ALERT_TO_ALL;
+    alert_put_stale(a, "firing", ts, out);
+    rules_note_alerts_changed(r->rule.shared);
+}
+
+// The evaluation did not return the alert.
+static void move_absent(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
+                        struct series_list *out)
 {
     dur_ns keep = r->rule.conf->keep_firing_for_ns;
+    if (alert_give_up_copy(a)) {
+        alerting_delete(r, a);
+        rules_note_alerts_changed(r->rule.shared);
+        return;
+    }
     switch (a->state) {
     case ALERT_INACTIVE:
-        return true;
+        return;
     case ALERT_PENDING:
         alert_put_stale(a, "pending", ts, out);
-        delete_alert(r, a);
-        return false;
+        alerting_delete(r, a);
+        rules_note_alerts_changed(r->rule.shared);
+        return;
     case ALERT_FIRING:
-        if (keep > 0 && a->keep_firing_since == TIME_UNSET)
+        if (keep > 0 && a->keep_firing_since == TIME_UNSET) {
             a->keep_firing_since = ts;
-        if (keep > 0 && sub_saturated(ts, a->keep_firing_since) < keep)
-            return true;
-        a->state = ALERT_INACTIVE;
-        a->resolved_at = ts;
-        a->owed_to = ALERT_TO_ALL;
-        alert_put_stale(a, "firing", ts, out);
-        return false;
+            rules_note_alerts_changed(r->rule.shared);
+        }
+        if (keep <= 0 || sub_saturated(ts, a->keep_firing_since) >= keep)
+            resolve(r, a, ts, out);
+        return;
     }
-    return true;
 }
 
 static void fire(struct alerting_rule *r, struct rule_alert *a, time_ns ts, struct series_list *out)
@@ -268,21 +281,21 @@ static void fire(struct alerting_rule *r, struct rule_alert *a, time_ns ts, stru
     a->episode++;
     a->owed_to = ALERT_TO_ALL;
     r->rule.shared->counters->alerts_fired++;
+    rules_note_alerts_changed(r->rule.shared);
     if (r->rule.conf->for_ns > 0)
         alert_put_stale_state(a, "pending", ts, out);
 }
 
 static void move_alert(struct alerting_rule *r, struct rule_alert *a,
-                       const struct query_result *result, time_ns ts, struct alert_moves *m,
-                       struct series_list *out)
+                       const struct query_result *result, time_ns ts, struct series_list *out)
 {
-    bool is_there = a->is_seen || (result->is_partial && is_maybe_there(r, a, ts));
-    if (!is_there && !survives_absence(r, a, ts, out))
-        return;
-    m->counted++;
-    if (a->is_seen && a->state == ALERT_PENDING &&
-        sub_saturated(ts, a->active_at) >= r->rule.conf->for_ns)
+    if (!a->is_seen) {
+        if (!result->is_partial || !is_maybe_there(r, a, ts))
+            move_absent(r, a, ts, out);
+    } else if (a->state == ALERT_PENDING &&
+               sub_saturated(ts, a->active_at) >= r->rule.conf->for_ns) {
         fire(r, a, ts, out);
+    }
 }
 
 void alert_moves_done(struct alert_moves *m)
@@ -290,16 +303,13 @@ void alert_moves_done(struct alert_moves *m)
     map_done(&m->seen);
 }
 
-static bool is_within(int64_t limit, struct alerting_rule *r, const struct alert_moves *m,
-                      struct series_list *out, struct err *err)
+// Only the result counts. Alerts that are resolved or kept firing cannot change while the rule
+// fails, so counting them, as upstream does before it drops them all, would keep it failing.
+static bool check_limit(int64_t limit, const struct query_result *result, struct err *err)
 {
-    if (limit <= 0 || m->counted <= limit)
-        return true;
-    drop_all_alerts(r);
-    if (out)
-        out->count = 0;
-    return err_set(err, ERR_LIMIT, "exec exceeded limit of %lld with %lld alerts", (long long)limit,
-                   (long long)m->counted);
+    return limit <= 0 || result->count <= (uint64_t)limit ||
+           err_set(err, ERR_LIMIT, "exec exceeded limit of %lld with %zu alerts", (long long)limit,
+                   result->count);
 }
 
 static void next_step(struct alert_moves *m)
@@ -331,6 +341,8 @@ bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *re
                     return true;
                 break;
             }
+            if (!check_limit(limit, result, err))
+                return true;
             next_step(m);
             break;
         case ALERT_STEP_TAKE:
@@ -344,11 +356,10 @@ bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *re
         case ALERT_STEP_MOVE:
             a = map_next(&r->alerts, &m->next);
             if (a) {
-                move_alert(r, a, result, ts, m, out);
+                move_alert(r, a, result, ts, out);
                 break;
             }
-            if (is_within(limit, r, m, out, err) && !result->is_partial &&
-                r->complete_at == TIME_UNSET)
+            if (!result->is_partial && r->complete_at == TIME_UNSET)
                 r->complete_at = ts;
             return true;
         }

@@ -42,8 +42,12 @@ struct rule_alert {
     // All TIME_UNSET until they have happened.
     time_ns active_at, start, end, resolved_at, last_sent, keep_firing_since;
     time_ns missing_since; // from answers that were all partial
-    uint64_t missed_by;    // the notifiers that did not get what was last sent
-    uint64_t owed_to;      // the notifiers to which its start or resolution has not been delivered
+    // Its rule is gone, and it is resolved without an evaluation: only where a notifier lists it
+    // with an endsAt before this time, which no other sender has then refreshed. 0: not withdrawn.
+    time_ns withdrawn_below;
+    struct alert_copies *copies; // several rules have adopted it, and this one has not seen it yet
+    uint64_t missed_by;          // the notifiers that did not get what was last sent
+    uint64_t owed_to; // the notifiers to which its start or resolution has not been delivered
 };
 
 struct alerting_rule {
@@ -111,16 +115,14 @@ bool alerting_prepare(struct alerting_rule *r, const struct query_result *result
                       struct alert_inputs *inputs, struct err *err);
 
 // Moves the states and writes stale markers to `out` (NULL: not wanted). All or nothing: on an
-// error (duplicate label sets, limit) no alert has changed, except that an exceeded limit drops
-// all. inputs: of all series of the result. Whoever looks between two slices finds some alerts as
-// they were before.
+// error (duplicate label sets, more series than `limit`) no alert has changed. inputs: of all
+// series of the result. Whoever looks between two slices finds some alerts as they were before.
 enum alert_step { ALERT_STEP_FORGET, ALERT_STEP_CHECK, ALERT_STEP_TAKE, ALERT_STEP_MOVE };
 
 struct alert_moves {
     enum alert_step step;
     size_t next;     // input or place in the rule's alerts
     struct map seen; // inputs without an active alert, by ID
-    int64_t counted; // alerts that are there
 };
 
 void alert_moves_done(struct alert_moves *m); // also in the middle
@@ -191,10 +193,28 @@ dur_ns alert_resolve_duration(dur_ns interval, dur_ns resend_delay, dur_ns max_d
 // Series of one alert at ts: ALERTS and ALERTS_FOR_STATE.
 void alert_put_series(const struct rule_alert *a, time_ns ts, struct series_list *out);
 
+// ---- adoption (orphans.h) ----------------------------------------------------------------------
+
+// Would the rule adopt the alert? Not if a complete evaluation has shown that it does not have it.
+bool alerting_may_adopt(const struct alerting_rule *r, uint64_t alert_id);
+
+// Moves an alert from its rule to the rules that may produce it now. If there are several, each
+// gets a copy, and only the last one that finds it absent resolves it. A rule that has the alert
+// already takes the greater age.
+void alerting_adopt(struct alerting_rule *const *heirs, size_t count, struct alerting_rule *from,
+                    struct rule_alert *a);
+
+// Deletes the alerts of which other rules have a copy.
+void alerting_drop_copies(struct alerting_rule *r);
+
 // ---- restore and replay ------------------------------------------------------------------------
 
-// default_rollup(ALERTS_FOR_STATE{…}[3600s])
-void alerting_restore_query(const struct alerting_rule *r, dur_ns lookback, struct buf *out);
+enum restore_dialect { RESTORE_METRICSQL, RESTORE_PROMQL };
+
+// The last ALERTS_FOR_STATE of each alert within `lookback`, unless a stale marker follows it. In
+// MetricsQL: default_rollup(ALERTS_FOR_STATE{…}[3600s])
+void alerting_restore_query(const struct alerting_rule *r, enum restore_dialect dialect,
+                            dur_ns lookback, struct buf *out);
 // For a rule that was never evaluated: what was pending at that time is to be restored.
 void alerting_restore_from(struct alerting_rule *r, time_ns at);
 // Takes active_at of pending alerts from the answer. Returns how many were restored.

@@ -3,6 +3,18 @@
 #pragma once
 #include "rules/alerting.h"
 
+// Shared by the copies of one alert.
+struct alert_copies {
+    uint32_t refs;
+    uint32_t holders; // rules that have not found the alert absent
+};
+
+void alert_confirm_copy(struct rule_alert *a); // its rule has seen it
+// Its rule does not have it. True: another one may, so this copy must not be resolved.
+bool alert_give_up_copy(struct rule_alert *a);
+
+void alerting_delete(struct alerting_rule *r, struct rule_alert *a);
+
 // Deletes one that was resolved ALERT_RETENTION ago. True: it did.
 bool alerting_forget_if_old(struct alerting_rule *r, struct rule_alert *a, time_ns ts);
 

@@ -38,26 +38,59 @@ bool alerting_wants_restore(struct alerting_rule *r)
     return false;
 }
 
-static void put_selector(struct buf *out, bool *is_first, str name, str value)
+static void put_matcher(struct buf *out, bool *is_first, str name, str value)
 {
     buf_printf(out, "%s%.*s=", *is_first ? "" : ",", STR(name));
     buf_put_quoted(out, value);
     *is_first = false;
 }
 
-void alerting_restore_query(const struct alerting_rule *r, dur_ns lookback, struct buf *out)
+// It only narrows the result, so a name that PromQL cannot spell is left out.
+static void put_selector(const struct alerting_rule *r, struct buf *out)
 {
     bool is_first = true;
-    buf_put(out, S("default_rollup(ALERTS_FOR_STATE{"));
+    buf_put(out, S("ALERTS_FOR_STATE{"));
     if (!r->rule.shared->no_alertgroup_label)
-        put_selector(out, &is_first, S("alertgroup"), r->rule.group->name);
-    put_selector(out, &is_first, S("alertname"), r->rule.conf->name);
+        put_matcher(out, &is_first, S("alertgroup"), r->rule.group->name);
+    put_matcher(out, &is_first, S("alertname"), r->rule.conf->name);
     for (size_t i = 0; i < r->rule.labels.count; i++) {
         const struct yaml_str_pair *p = &r->rule.labels.items[i];
-        if (!rule_text_is_template(p->value))
-            put_selector(out, &is_first, p->key, p->value);
+        if (!rule_text_is_template(p->value) && label_name_is_valid(NAME_CLASSIC, p->key))
+            put_matcher(out, &is_first, p->key, p->value);
     }
-    buf_printf(out, "}[%llds])", (long long)(lookback / DUR_SECONDS(1)));
+    buf_put_c(out, '}');
+}
+
+// last_over_time does not see stale markers, and would give a resolved alert's age to the next one.
+// An instant selector does: it returns a series until its marker, which follows the last sample
+// within an interval, and a series without one for Prometheus's lookback delta of 5 minutes. The
+// subquery finds how old the last sample was when the series disappeared.
+static void put_promql(const struct alerting_rule *r, str selector, long long lookback_s,
+                       struct buf *out)
+{
+    dur_ns marked_within =
+        CLAMP(mul_saturated(r->rule.group->interval, 2), DUR_SECONDS(1), DUR_MINUTES(4));
+    buf_printf(out,
+               "last_over_time(%.*s[%llds]) and (%.*s or "
+               "last_over_time((time() - timestamp(%.*s))[%llds:30s]) > %lld)",
+               STR(selector), lookback_s, STR(selector), STR(selector), lookback_s,
+               (long long)(marked_within / DUR_SECONDS(1)));
+}
+
+void alerting_restore_query(const struct alerting_rule *r, enum restore_dialect dialect,
+                            dur_ns lookback, struct buf *out)
+{
+    defer(buf_done) struct buf selector = {0};
+    long long lookback_s = lookback / DUR_SECONDS(1);
+    put_selector(r, &selector);
+    switch (dialect) {
+    case RESTORE_METRICSQL:
+        buf_printf(out, "default_rollup(%.*s[%llds])", STR(buf_str(&selector)), lookback_s);
+        return;
+    case RESTORE_PROMQL:
+        put_promql(r, buf_str(&selector), lookback_s, out);
+        return;
+    }
 }
 
 size_t alerting_restore(struct alerting_rule *r, const struct query_result *result)
@@ -73,6 +106,8 @@ size_t alerting_restore(struct alerting_rule *r, const struct query_result *resu
         a->is_restored = true;
         restored++;
     }
+    if (restored)
+        rules_note_alerts_changed(r->rule.shared);
     end_restore(r);
     return restored;
 }

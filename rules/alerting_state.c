@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/text/cursor.h"
+#include "rules/rule_identity.h"
 
 // ---- writing -----------------------------------------------------------------------------------
 
@@ -14,7 +15,7 @@ static void put_pair(struct buf *out, str name, str value)
     buf_put(out, value);
 }
 
-static void put_alert(struct buf *out, const struct rule_alert *a)
+void alert_state_put(const struct rule_alert *a, struct buf *out)
 {
     const time_ns times[] = {a->active_at, a->start, a->resolved_at, a->keep_firing_since,
                              a->missing_since};
@@ -39,7 +40,7 @@ void alerting_state_put(const struct alerting_rule *r, struct buf *out)
     buf_put_u64le(out, (uint64_t)r->restore_at);
     buf_put_u64le(out, (uint64_t)r->complete_at);
     map_each (const struct rule_alert, a, &r->alerts)
-        put_alert(out, a);
+        alert_state_put(a, out);
 }
 
 // ---- reading -----------------------------------------------------------------------------------
@@ -93,6 +94,30 @@ static void read_alert(struct cursor *c, struct alerting_rule *into)
     a->keep_firing_since = read_time(&times);
     a->missing_since = read_time(&times);
     a->annotations = read_pairs(c, &a->annotation_count);
+}
+
+bool alerting_state_add(struct alerting_rule *r, str alerts)
+{
+    struct cursor c = cursor_from(alerts);
+    while (cursor_left(&c))
+        read_alert(&c, r);
+    return !c.failed;
+}
+
+bool alerting_state_fits(const struct alerting_rule *r, str state)
+{
+    struct cursor c = cursor_from(state);
+    struct alerting_rule other = {.rule.shared = r->rule.shared};
+    bool fits = false;
+    cursor_bytes(&c, 3 * sizeof(time_ns));
+    if (cursor_left(&c))
+        read_alert(&c, &other);
+    map_each (struct rule_alert, a, &other.alerts) {
+        fits = rule_identity_fits(r->rule.shared, r->rule.group, r->rule.conf, a->labels);
+        rule_alert_unref(a);
+    }
+    map_done(&other.alerts);
+    return fits;
 }
 
 static void take_ages(struct alerting_rule *r, const struct map *alerts)

@@ -5,6 +5,13 @@
 #include "rules/alerting.h"
 
 void alerting_state_put(const struct alerting_rule *r, struct buf *out);
+// Could the rule have produced the first alert of that state?
+bool alerting_state_fits(const struct alerting_rule *r, str state);
+
+// Single alerts. The state file holds them too (docs/wire/state.md): their encoding must not
+// change.
+void alert_state_put(const struct rule_alert *a, struct buf *out);
+bool alerting_state_add(struct alerting_rule *r, str alerts); // false: malformed; some are added
 
 // Between evaluations. A state that is two evaluations or more ahead of ours replaces ours. From
 // one of about the same time, the alerts that both have take the greater age. An older one says

@@ -38,6 +38,13 @@ struct query;
 // ("unexpected response code 422 for …").
 typedef void query_done_fn(void *owner, const struct query_outcome *outcome, const struct err *err);
 
+// Did the server reject the expression, so that a retry would change nothing?
+static inline bool query_was_rejected(const struct err *err)
+{
+    return str_starts(err_str(err), S("unexpected response code 422 ")) ||
+           str_starts(err_str(err), S("unexpected response code 400 "));
+}
+
 struct datasource {
     void *owner;
     struct query *(*start)(void *owner, const struct query_request *, query_done_fn *,

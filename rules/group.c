@@ -3,8 +3,10 @@
 
 #include "base/core/alloc.h"
 #include "base/text/unicode.h"
+#include "rules/group_send.h"
 #include "rules/group_state.h"
 #include "rules/iteration.h"
+#include "rules/orphans.h"
 #include "rules/restore.h"
 
 // ---- time --------------------------------------------------------------------------------------
@@ -86,12 +88,40 @@ static void rule_free(struct any_rule *r)
     *r = (struct any_rule){0};
 }
 
+static void orphan_alerts(const struct group *g, struct any_rule *r)
+{
+    if (r->alerting && g->hooks->orphans)
+        orphans_take(g->hooks->orphans, r->alerting);
+}
+
+// Would its alerts have other labels, or go to another tenant?
+static bool changes_alerts(const struct rule *r, const struct group_conf *group,
+                           const struct rule_conf *conf)
+{
+    struct rule_identity old = rule_identity_of(r->group, r->conf);
+    struct rule_identity new = rule_identity_of(group, conf);
+    return memcmp(&old, &new, sizeof(old)) != 0;
+}
+
 static void rule_update(struct any_rule *r, const struct group *g, const struct rule_conf *conf)
 {
-    if (r->alerting)
-        alerting_update(r->alerting, g->files, g->conf, conf);
-    else
+    if (r->recording) {
         recording_update(r->recording, g->files, g->conf, conf);
+        return;
+    }
+    if (changes_alerts(&r->alerting->rule, g->conf, conf))
+        orphan_alerts(g, r);
+    alerting_update(r->alerting, g->files, g->conf, conf);
+}
+
+// Rules that have not been evaluated yet ask remote read for the time before eval_ts.
+static void restore_rules_before(struct group *g, time_ns eval_ts)
+{
+    time_ns ts = group_query_ts(g->conf, g->shared->eval_delay, eval_ts);
+    for (size_t i = 0; i < g->rule_count; i++) {
+        if (g->rules[i].alerting)
+            alerting_restore_from(g->rules[i].alerting, sub_saturated(ts, DUR_SECONDS(1)));
+    }
 }
 
 // The rule with that ID among those not taken yet; it is taken out.
@@ -158,6 +188,7 @@ static void cancel_work(struct group *g)
 {
     iteration_cancel(take(&g->iteration));
     restore_cancel(take(&g->restore));
+    group_resend_cancel(g);
     g->has_pending_tick = false;
 }
 
@@ -209,31 +240,23 @@ void group_update(struct group *g, struct rule_files *files, const struct group_
         else
             g->rules[i] = rule_new(g, &conf->rules[i]);
     }
-    for (size_t i = 0; i < old_count; i++)
+    for (size_t i = 0; i < old_count; i++) {
+        orphan_alerts(g, &old[i]);
         rule_free(&old[i]);
+    }
     mem_free(old);
+    if (g->is_started)
+        restore_rules_before(g, add_saturated(g->eval_ts, conf->interval));
     rule_files_unref(old_files);
     log_group(g, g->is_started ? "re-started" : "reload successfully");
 }
 
-void group_take_over(struct group *g, struct group *from)
+void group_remove(struct group *g)
 {
-    size_t taken = 0;
-    cancel_work(from);
-    for (size_t i = 0; i < g->rule_count; i++) {
-        struct any_rule known;
-        if (!take_rule(from->rules, from->rule_count, g->conf->rules[i].id, &known))
-            continue;
-        rule_free(&g->rules[i]);
-        g->rules[i] = known;
-        rule_update(&g->rules[i], g, &g->conf->rules[i]);
-        taken++;
-    }
-    if (taken)
-        log_printf(&g->shared->env->log, LOG_INFO, LOG_WHERE,
-                   "group \"%.*s\" (file=\"%.*s\") takes over %zu rules with their alerts from "
-                   "file=\"%.*s\"",
-                   STR(g->conf->name), STR(g->file), taken, STR(from->file));
+    cancel_work(g);
+    for (size_t i = 0; i < g->rule_count; i++)
+        orphan_alerts(g, &g->rules[i]);
+    group_free(g);
 }
 
 // ---- schedule ----------------------------------------------------------------------------------
@@ -250,6 +273,7 @@ static void on_iteration_done(void *owner)
 {
     struct group *g = owner;
     g->iteration = NULL;
+    group_resend_cancel(g);
     group_state_merge_waiting(g);
     if (!g->restore)
         g->restore = restore_start(g, on_restore_done, g);
@@ -361,7 +385,7 @@ static void on_tick(void *owner)
         group_iterate(g);
         return;
     }
-    iteration_repeat_alerts(g->iteration);
+    group_resend(g);
     g->stats.missed += g->has_pending_tick;
     if (g->has_pending_tick && !g->is_late)
         begin_late(g);
@@ -387,13 +411,9 @@ static void on_restored_ahead(void *owner)
 static void on_start(void *owner)
 {
     struct group *g = owner;
-    time_ns ts = group_query_ts(g->conf, g->shared->eval_delay, g->eval_ts);
     g->is_started = true;
     g->next_tick = add_saturated(env_mono(g->shared->env), g->conf->interval - g->start_lag);
-    for (size_t i = 0; i < g->rule_count; i++) {
-        if (g->rules[i].alerting)
-            alerting_restore_from(g->rules[i].alerting, sub_saturated(ts, DUR_SECONDS(1)));
-    }
+    restore_rules_before(g, g->eval_ts);
     if (g->hooks->is_member)
         g->restore = restore_start(g, on_restored_ahead, g);
     if (!g->restore) {

@@ -9,6 +9,7 @@
 #include "rules/evaluation.h"
 
 struct group;
+struct orphans;
 
 #define GROUP_STATE_WAIT_MAX DUR_SECONDS(5) // and half an interval
 
@@ -21,6 +22,7 @@ struct group_hooks {
     // Other vmalerts may have had the group. The first evaluation then waits for remote read, and
     // the first after a pause of the process for their alerts; up to GROUP_STATE_WAIT_MAX.
     bool is_member;
+    struct orphans *orphans; // takes the alerts of rules that a reload changes; NULL: they are lost
     // Series into the remote write queue; NULL: there is none. Errors do not stop anything.
     bool (*push)(void *owner, const struct series *series, size_t count, struct err *err);
     // Hands alerts over to the notifiers; NULL: there are none. No evaluation waits for a notifier:
@@ -36,6 +38,13 @@ struct group_stats {
     uint64_t missed;          // points in time at which the one before was still under way
     uint64_t partial_answers; // to its rules
     time_ns last_evaluation;  // wall clock at the start of the last iteration; TIME_UNSET: none
+};
+
+struct group_resend { // group_send.h
+    struct timer timer;
+    size_t next_rule;
+    struct alerting_rule *rule; // under way, or NULL
+    struct alert_round round;
 };
 
 struct group {
@@ -66,6 +75,8 @@ struct group {
     struct iteration *iteration; // under way, or NULL
     struct restore *restore;     // the same
     size_t next_restore;         // the rule it has got to
+    enum restore_dialect restore_dialect;
+    struct group_resend resend;
 };
 
 void group_free(struct group *g); // ends what is under way, silently
@@ -83,12 +94,12 @@ void group_start(struct group *g);
 void group_resume(struct group *g, time_ns eval_ts);
 
 // Takes a changed group of the same ID in place, between evaluations: an evaluation under way is
-// cancelled. Rules with the same ID keep their alerts.
+// cancelled. Rules with the same ID, labels and notifier_headers keep their alerts; those of the
+// others become orphans.
 void group_update(struct group *g, struct rule_files *files, const struct group_conf *conf);
 
-// Takes the rules of a group that ends, with their alerts, where `g` has the same; before its
-// start.
-void group_take_over(struct group *g, struct group *from);
+// Frees a group that a reload has removed; its alerts become orphans.
+void group_remove(struct group *g);
 
 // From sending a firing alert of the group to its endsAt.
 dur_ns group_alert_lifetime(const struct group *g);

@@ -33,15 +33,40 @@ static struct alerting_rule *find_rule(const struct group *g, uint64_t id, size_
     return NULL;
 }
 
+static bool has_state_of(str rules, uint64_t id)
+{
+    struct cursor c = cursor_from(rules);
+    while (cursor_left(&c) && cursor_u64le(&c) != id)
+        cursor_bytes(&c, cursor_uvarint(&c));
+    return cursor_left(&c) > 0;
+}
+
+// While an edit is rolled out, members know one rule by two IDs. Edited rules keep their order, so
+// the search begins at *at here too.
+static struct alerting_rule *find_edited_rule(const struct group *g, str rules, str state,
+                                              size_t *at)
+{
+    for (size_t i = 0; i < g->rule_count; i++) {
+        struct alerting_rule *r = g->rules[(*at)++ % g->rule_count].alerting;
+        if (r && alerting_state_fits(r, state) && !has_state_of(rules, r->rule.conf->id))
+            return r;
+    }
+    return NULL;
+}
+
 static bool merge(struct group *g, str rules)
 {
     struct cursor c = cursor_from(rules);
     for (size_t at = 0; cursor_left(&c);) {
         struct alerting_rule *r = find_rule(g, cursor_u64le(&c), &at);
         str state = cursor_bytes(&c, cursor_uvarint(&c));
+        if (!r)
+            r = find_edited_rule(g, rules, state, &at);
         if (r && !alerting_state_take(r, state))
             return false;
     }
+    if (rules.n)
+        rules_note_alerts_changed(g->shared);
     return !c.failed;
 }
 

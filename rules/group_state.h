@@ -7,7 +7,8 @@
 void group_state_put(const struct group *g, struct buf *out);
 
 // A group that rests wakes with it. One that is awake merges it (alerting_state_take), after the
-// evaluation that is under way. Rules that only one side has are left alone. False: malformed.
+// evaluation that is under way. The alerts of a rule that only the other side has go to an edited
+// one that could produce them. False: malformed.
 bool group_state_take(struct group *g, str state);
 
 void group_state_merge_waiting(struct group *g); // for group.c: an evaluation has ended

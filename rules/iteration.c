@@ -2,12 +2,9 @@
 #include "rules/iteration.h"
 
 #include "base/core/alloc.h"
+#include "rules/group_send.h"
 
 #define PUSHES_PER_TURN 256 // of a few series each
-// About as fast as a notifier's requests carry them off: its queue then stays small, and in the
-// cache.
-#define SENDS_PER_TURN  3
-#define ALERTS_PER_SEND 64
 
 struct slot {
     struct iteration *iteration;
@@ -30,11 +27,7 @@ struct iteration {
     void (*on_done)(void *owner);
     void *owner;
 
-    struct timer timer;  // the first step, and the end of an empty group
-    struct timer repeat; // of alerts, one rule at a time
-    size_t next_repeat;
-    bool is_repeating; // the rule before that one:
-    struct alert_round repeated_alerts;
+    struct timer timer; // the first step, and the end of an empty group
     struct slot *slots; // group->conf->concurrency
     size_t slot_count;
     size_t next_rule, open_count;
@@ -51,7 +44,6 @@ static struct env *iteration_env(const struct iteration *it)
 static void iteration_free(struct iteration *it)
 {
     env_timer_cancel(iteration_env(it), &it->timer);
-    env_timer_cancel(iteration_env(it), &it->repeat);
     buf_done(&it->errors);
     mem_free(it->slots);
     mem_free(it);
@@ -147,31 +139,6 @@ static void all_rules_done(struct iteration *it)
     iteration_end(it);
 }
 
-static struct alert_round begin_round(const struct group *g, struct alerting_rule *r,
-                                      enum alert_round_kind kind)
-{
-    const struct rules_shared *shared = g->shared;
-    struct alert_round round =
-        alerting_round(r, env_now(shared->env), group_alert_lifetime(g), shared->resend_delay);
-    round.kind = kind;
-    return round;
-}
-
-// False: the slice is over, and there is more.
-static bool send_alerts(const struct group *g, struct alerting_rule *r, struct alert_round *round)
-{
-    struct slice slice = slice_begin(g->shared->env, SENDS_PER_TURN);
-    struct alert_due due[ALERTS_PER_SEND];
-    while (!round->is_over) {
-        if (!slice_goes_on(&slice))
-            return false;
-        size_t count = alerting_collect(r, round, ALERTS_PER_SEND, due);
-        if (count)
-            g->hooks->send(g->hooks->owner, g, r, due, count);
-    }
-    return true;
-}
-
 static bool push_series(struct slot *s)
 {
     struct iteration *it = s->iteration;
@@ -201,7 +168,7 @@ static void hand_over(void *owner)
     struct alerting_rule *r = it->group->rules[s->rule].alerting;
     if (push_series(s))
         evaluation_free(take(&s->evaluation)); // before the alerts need as much memory again
-    if (s->evaluation || (s->has_alerts && !send_alerts(it->group, r, &s->alerts))) {
+    if (s->evaluation || (s->has_alerts && !group_send(it->group, r, &s->alerts))) {
         env_timer_after(iteration_env(it), &s->timer, 0);
         return;
     }
@@ -236,7 +203,7 @@ static void on_evaluated(void *owner, struct evaluation *e)
         it->repeated += is_told && alerting_count(r, ALERT_FIRING) > 0;
     }
     if (s->has_alerts)
-        s->alerts = begin_round(it->group, r, round_kind_after(it->group, e));
+        s->alerts = group_send_begin(it->group, r, round_kind_after(it->group, e));
     hand_over(s);
 }
 
@@ -262,40 +229,6 @@ static void start_rules(struct iteration *it)
         all_rules_done(it);
 }
 
-// The next rule whose alerts are repeated, or NULL.
-static struct alerting_rule *next_to_repeat(struct iteration *it)
-{
-    struct group *g = it->group;
-    while (it->next_repeat < g->rule_count) {
-        struct alerting_rule *r = g->rules[it->next_repeat++].alerting;
-        if (r && r->alerts.count > 0 && alerting_may_repeat(r) && g->hooks->send)
-            return r;
-    }
-    return NULL;
-}
-
-static void on_repeat(void *owner)
-{
-    struct iteration *it = owner;
-    struct group *g = it->group;
-    if (!it->is_repeating) {
-        struct alerting_rule *next = next_to_repeat(it);
-        if (!next)
-            return;
-        it->repeated_alerts = begin_round(g, next, ALERT_ROUND_REPEAT);
-    }
-    it->is_repeating =
-        !send_alerts(g, g->rules[it->next_repeat - 1].alerting, &it->repeated_alerts);
-    env_timer_after(g->shared->env, &it->repeat, 0);
-}
-
-void iteration_repeat_alerts(struct iteration *it)
-{
-    it->next_repeat = 0;
-    it->is_repeating = false;
-    env_timer_after(iteration_env(it), &it->repeat, 0);
-}
-
 static void on_begin(void *owner)
 {
     start_rules(owner);
@@ -316,7 +249,6 @@ struct iteration *iteration_start(struct group *g, time_ns ts, void (*on_done)(v
     for (size_t i = 0; i < it->slot_count; i++)
         it->slots[i].iteration = it;
     timer_init(&it->timer, on_begin, it);
-    timer_init(&it->repeat, on_repeat, it);
     env_timer_after(g->shared->env, &it->timer, 0);
     return it;
 }

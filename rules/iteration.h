@@ -9,7 +9,4 @@ struct iteration;
 // Never calls back before it returns; frees itself before on_done.
 struct iteration *iteration_start(struct group *g, time_ns ts, void (*on_done)(void *owner),
                                   void *owner);
-// An interval has passed, and rules still wait for answers: what fires is told meanwhile, so that
-// the end that notifiers were promised does not pass.
-void iteration_repeat_alerts(struct iteration *it);
 void iteration_cancel(struct iteration *it); // NULL is fine; no callback, nothing is logged

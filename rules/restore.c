@@ -9,6 +9,7 @@ struct restore {
     struct alerting_rule *rule; // asked about now
     size_t left;                // rules to look at
     struct query *query;
+    bool has_changed_dialect;
     void (*on_done)(void *owner);
     void *owner;
 };
@@ -59,9 +60,16 @@ static void ask(struct restore *r);
 static void on_answer(void *owner, const struct query_outcome *outcome, const struct err *err)
 {
     struct restore *r = owner;
-    const struct group *g = r->group;
+    struct group *g = r->group;
     const struct log *log = &g->shared->env->log;
     r->query = NULL;
+    if (!outcome->result && query_was_rejected(err) && !r->has_changed_dialect) {
+        g->restore_dialect =
+            g->restore_dialect == RESTORE_PROMQL ? RESTORE_METRICSQL : RESTORE_PROMQL;
+        r->has_changed_dialect = true;
+        ask(r);
+        return;
+    }
     if (!outcome->result) {
         log_printf(log, LOG_ERROR, LOG_WHERE,
                    "error while restoring ruleState for group \"%.*s\" (file=\"%.*s\"): error "
@@ -87,7 +95,7 @@ static void ask(struct restore *r)
     const struct group *g = r->group;
     const struct datasource *ds = g->hooks->remote_read;
     struct buf expr = {0};
-    alerting_restore_query(r->rule, g->hooks->remote_read_lookback, &expr);
+    alerting_restore_query(r->rule, g->restore_dialect, g->hooks->remote_read_lookback, &expr);
     struct query_request request = {
         .type = RULE_PROMETHEUS,
         .expr = buf_str(&expr),

@@ -63,7 +63,16 @@ struct rules_shared {
     dur_ns max_start_delay;
     // Counters of the process; may not be NULL.
     struct rules_counters *counters;
+    // An alert has become active or inactive, or its times or its rule have changed. May be NULL.
+    void (*on_alerts_changed)(void *owner);
+    void *alerts_owner;
 };
+
+static inline void rules_note_alerts_changed(const struct rules_shared *shared)
+{
+    if (shared->on_alerts_changed)
+        shared->on_alerts_changed(shared->alerts_owner);
+}
 
 struct rules_counters {
     uint64_t executions, execution_errors, alerts_fired;

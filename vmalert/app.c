@@ -8,6 +8,7 @@
 #include "vmalert/cluster/shares.h"
 #include "vmalert/external_url.h"
 #include "vmalert/loader.h"
+#include "vmalert/state/state_file.h"
 #include "vmalert/web/web.h"
 
 const char VMALERT_VERSION[] = "vmalert-tocsin-" TOCSIN_VERSION "-compatible-with-v1.150.0";
@@ -69,6 +70,7 @@ static void init_shared(struct vmalert *v)
     v->shared.counters = &v->counters;
     v->hooks.owner = v;
     v->hooks.on_iteration = vmalert_metrics_iteration;
+    v->hooks.orphans = orphans_new(&v->shared, &v->hooks);
     vmalert_metrics_init(v);
     sd_hub_init(&v->discovery, &(struct sd_environment){v->env, o->env_find, o->env_owner},
                 v->metrics);
@@ -101,20 +103,10 @@ static bool start(struct vmalert *v, struct err *err)
     if (!vmalert_datasource_init(v, err) || !vmalert_notifiers_init(v, err) ||
         !vmalert_write_init(v, err))
         return err_wrap(err, "failed to create manager");
-    struct rule_files *files =
-        load_rules(v->env, v->opt, v->templates, false, v->opt->rule_urls, &v->sums.rules, err);
-    if (!files)
-        return err_wrap(err, "cannot parse configuration file");
-    if (!vmalert_check_groups(v, files, err)) {
-        rule_files_unref(files);
-        return err_wrap(err, "failed to start");
-    }
-    v->reloaded_at = env_now(v->env);
-    if (!vmalert_servers_start(v, err) || !vmalert_cluster_init(v, err) || !init_push(v, err)) {
-        rule_files_unref(files);
+    if (!vmalert_load_groups(v, err) || !vmalert_servers_start(v, err) ||
+        !vmalert_cluster_init(v, err) || !init_push(v, err))
         return false;
-    }
-    v->first_files = files;
+    vmalert_state_init(v);
     if (v->unanswered_count == 0)
         vmalert_start_groups(v);
     vmalert_check_regularly(v);
@@ -182,7 +174,7 @@ bool vmalert_check(struct env *env, const struct vmalert_options *opt, struct er
 static void on_drained(void *owner)
 {
     struct vmalert *v = owner;
-    if (--v->stop_steps_open > 0)
+    if (--v->drains_open > 0)
         return;
     if (v->shared.tracer) // last: the others end spans
         tracer_drain(v->shared.tracer, v->on_stopped, v->stop_owner);
@@ -194,13 +186,12 @@ static void on_servers_stopped(void *owner)
 {
     struct vmalert *v = owner;
     vmalert_free_groups(v);
-    v->stop_steps_open = 1;
     if (v->notifiers) {
-        v->stop_steps_open++;
+        v->drains_open++;
         notifiers_drain(v->notifiers, on_drained, v);
     }
-    v->stop_steps_open += vmalert_write_drain(v, on_drained, v);
-    on_drained(v); // the step of this function itself
+    v->drains_open += vmalert_write_drain(v, on_drained, v);
+    on_drained(v); // the step that vmalert_stop began
 }
 
 static void on_pushed_last(void *owner)
@@ -225,6 +216,11 @@ void vmalert_stop(struct vmalert *v, void (*on_stopped)(void *owner), void *owne
     rule_urls_free(take(&v->reload_urls));
     v->on_stopped = on_stopped;
     v->stop_owner = owner;
+    v->drains_open = 1;
+    if (v->state) { // before a shard member hands its groups over: it will get them back
+        v->drains_open++;
+        state_file_close(v->state, on_drained, v);
+    }
     if (v->shares)
         shares_leave(v->shares, on_left);
     else
@@ -236,6 +232,7 @@ void vmalert_free(struct vmalert *v)
     if (!v)
         return;
     vmalert_replay_free(v);
+    vmalert_state_free(v);
     env_timer_cancel(v->env, &v->check_timer);
     env_timer_cancel(v->env, &v->folder_timer);
     vmalert_servers_free(v);
@@ -254,6 +251,7 @@ void vmalert_free(struct vmalert *v)
     tracer_free(v->shared.tracer);
     vmalert_metrics_free(v);
     label_store_done(&v->labels);
+    skipped_files_done(&v->skipped_files);
     mem_free(v->reload_error);
     arena_done(&v->mem);
     mem_free(v);

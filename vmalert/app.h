@@ -11,8 +11,8 @@ void vmalert_free(struct vmalert *v);
 // -dryRun: only reads and checks.
 bool vmalert_check(struct env *env, const struct vmalert_options *opt, struct err *err);
 
-// Closes the servers, ends the groups, sends what waits for notifiers and remote write, then calls
-// back.
+// Stores the alerts, closes the servers, ends the groups, sends what waits for notifiers and remote
+// write, then calls back.
 void vmalert_stop(struct vmalert *v, void (*on_stopped)(void *owner), void *owner);
 
 // -replay.timeFrom: reads everything that replay needs; no servers, no notifiers. Errors as

@@ -2,7 +2,7 @@
 #include "vmalert/ignored_flags.h"
 
 #define NO_CACHE   "Accepted for compatibility: there is no such cache"
-#define NO_STORAGE "Accepted for compatibility: nothing is stored in files"
+#define NO_STORAGE "Accepted for compatibility: file access has no such setting"
 #define NO_LIMIT   "Accepted for compatibility: memory is bounded by limits of each part"
 #define NO_POOL    "Accepted for compatibility: idle connections are kept as long as they are good"
 #define NO_SLOTS   "Accepted for compatibility: requests of discovery do not wait for each other"

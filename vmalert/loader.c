@@ -12,7 +12,31 @@
 struct checker {
     const struct tpl_set *templates;
     bool validates_expressions;
+    const struct rule_outputs *outputs;
 };
+
+bool rule_outputs_check(const struct rule_outputs *outputs, const struct group_conf *g,
+                        struct err *err)
+{
+    for (size_t i = 0; i < g->rule_count; i++) {
+        if (g->rules[i].is_recording && !outputs->has_remote_write)
+            return err_set(err, ERR_INVALID,
+                           "config contains recording rules but `-remoteWrite.url` isn't set");
+        if (!g->rules[i].is_recording && !outputs->has_notifiers)
+            return err_set(err, ERR_INVALID,
+                           "config contains alerting rules but neither `-notifier.url` nor "
+                           "`-notifier.config` nor `-notifier.blackhole` aren't set");
+    }
+    return true;
+}
+
+// Without notifiers the flags are wrong, not a file: that still stops the start.
+static bool check_group(void *owner, const struct group_conf *g, struct err *err)
+{
+    const struct checker *c = owner;
+    const struct rule_outputs outputs = {c->outputs->has_remote_write, .has_notifiers = true};
+    return rule_outputs_check(&outputs, g, err);
+}
 
 // A LogsQL expression is looked at in any case: what it results in decides how it is asked.
 static bool check_expr(void *owner, enum rule_type type, str expr, struct err *err)
@@ -119,15 +143,28 @@ static void end_source(struct rule_reader *r)
     r->source_at++;
 }
 
-static void add_file(struct rule_reader *r, uint64_t hash, str name, str raw)
+static void add_file(struct rule_reader *r, uint64_t hash, str name, str raw, str error)
 {
     defer(buf_done) struct buf text = {.max = RULE_FILE_BYTES_MAX};
     struct rule_file_text *file = arena_new(&r->mem, struct rule_file_text);
     buf_put_expanded(&text, raw, r->opt);
-    *file = (struct rule_file_text){name, arena_str(&r->mem, buf_str(&text))};
+    *file = (struct rule_file_text){name, arena_str(&r->mem, buf_str(&text)),
+                                    arena_str(&r->mem, error)};
     map_insert(&r->by_name, hash, file);
     xxh64_update(&r->sum, name);
     xxh64_update(&r->sum, file->text);
+    xxh64_update(&r->sum, file->error);
+}
+
+// *ret is borrowed from `raw`, or from the URLs.
+static bool read_text(struct rule_reader *r, str path, struct buf *raw, str *ret, struct err *err)
+{
+    if (r->is_url)
+        return rule_urls_text(r->urls, path, ret, err);
+    if (!env_file_read(r->env, path, RULE_FILE_BYTES_MAX, raw, err))
+        return err_wrap(err, "error while reading file \"%.*s\"", STR(path));
+    *ret = buf_str(raw);
+    return true;
 }
 
 static bool read_file(struct rule_reader *r, str path, struct err *err)
@@ -139,17 +176,14 @@ static bool read_file(struct rule_reader *r, str path, struct err *err)
         return err_set(err, ERR_EXISTS,
                        "duplicate found for file name \"%.*s\": file names must be unique",
                        STR(path));
-    if (r->is_url) {
-        if (!rule_urls_text(r->urls, path, &text, err))
-            return err_wrap(err, "error while reading files from %.*s", STR(r->source));
-    } else {
-        if (!env_file_read(r->env, path, RULE_FILE_BYTES_MAX, &raw, err)) {
-            err_wrap(err, "error while reading file \"%.*s\"", STR(path));
-            return err_wrap(err, "error while reading files from %.*s", STR(r->source));
-        }
-        text = buf_str(&raw);
+    if (read_text(r, path, &raw, &text, err)) {
+        add_file(r, hash, path, text, S(""));
+        return true;
     }
-    add_file(r, hash, path, text);
+    if (!r->skips_invalid)
+        return err_wrap(err, "error while reading files from %.*s", STR(r->source));
+    add_file(r, hash, path, S(""), err_str(err));
+    err_clear(err);
     return true;
 }
 
@@ -198,6 +232,7 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
     struct checker checker = {
         .templates = templates,
         .validates_expressions = opt->rule_validate_expressions || opt->dry_run,
+        .outputs = &r->outputs,
     };
     struct rule_file_options options = {
         .default_type = r->default_type,
@@ -205,7 +240,9 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
         .default_limit = opt->rule_results_limit,
         .check_expr = check_expr,
         .check_template = opt->rule_validate_templates || opt->dry_run ? check_template : NULL,
+        .check_group = r->skips_invalid ? check_group : NULL,
         .owner = &checker,
+        .skips_invalid = r->skips_invalid,
     };
     struct rule_file_text *files =
         arena_array(&r->mem, struct rule_file_text, r->by_name.count + 1);
@@ -228,21 +265,40 @@ void rule_reader_warn(const struct rule_reader *r, const struct rule_files *pars
     buf_done(&names);
 }
 
+// Ends the reader.
+static struct rule_files *read_and_parse(struct rule_reader *r, const struct tpl_set *templates,
+                                         uint64_t *ret_sum, struct err *err)
+{
+    struct rule_files *parsed =
+        rule_reader_read(r, NULL, err) ? rule_reader_parse(r, templates, err) : NULL;
+    if (parsed)
+        rule_reader_warn(r, parsed);
+    if (ret_sum)
+        *ret_sum = xxh64_digest(&r->sum);
+    rule_reader_done(r);
+    return parsed;
+}
+
 struct rule_files *load_rules(struct env *env, const struct vmalert_options *opt,
                               const struct tpl_set *templates, bool is_quiet,
                               const struct rule_urls *urls, uint64_t *ret_sum, struct err *err)
 {
     struct rule_reader reader;
-    struct rule_files *parsed = NULL;
-    if (rule_reader_init(&reader, env, opt, is_quiet, urls, err) &&
-        rule_reader_read(&reader, NULL, err))
-        parsed = rule_reader_parse(&reader, templates, err);
-    if (parsed)
-        rule_reader_warn(&reader, parsed);
-    if (ret_sum)
-        *ret_sum = xxh64_digest(&reader.sum);
-    rule_reader_done(&reader);
-    return parsed;
+    if (!rule_reader_init(&reader, env, opt, is_quiet, urls, err))
+        return NULL;
+    return read_and_parse(&reader, templates, ret_sum, err);
+}
+
+struct rule_files *load_rules_to_run(struct env *env, const struct vmalert_options *opt,
+                                     const struct tpl_set *templates, struct rule_outputs outputs,
+                                     uint64_t *ret_sum, struct err *err)
+{
+    struct rule_reader reader;
+    if (!rule_reader_init(&reader, env, opt, false, opt->rule_urls, err))
+        return NULL;
+    reader.skips_invalid = opt->rule_skip_invalid_files;
+    reader.outputs = outputs;
+    return read_and_parse(&reader, templates, ret_sum, err);
 }
 
 // ---- templates ---------------------------------------------------------------------------------

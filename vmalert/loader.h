@@ -12,6 +12,14 @@ struct rule_urls;
 
 #define LOADER_FILES_MAX 100000
 
+// What the process can do with rules. Those that could do nothing are rejected rather than run.
+struct rule_outputs {
+    bool has_remote_write, has_notifiers;
+};
+
+bool rule_outputs_check(const struct rule_outputs *outputs, const struct group_conf *g,
+                        struct err *err);
+
 // All files of -rule, parsed and checked, at once: for a start. is_quiet: no info lines. urls: what
 // those among them gave that are URLs; NULL: there are none. ret_sum changes with any of their
 // texts; it may be NULL.
@@ -20,12 +28,19 @@ struct rule_files *load_rules(struct env *env, const struct vmalert_options *opt
                               const struct tpl_set *templates, bool is_quiet,
                               const struct rule_urls *urls, uint64_t *ret_sum, struct err *err);
 
+// The same for a vmalert that is to evaluate them, where -rule.skipInvalidFiles applies.
+struct rule_files *load_rules_to_run(struct env *env, const struct vmalert_options *opt,
+                                     const struct tpl_set *templates, struct rule_outputs outputs,
+                                     uint64_t *ret_sum, struct err *err);
+
 // The same in steps, for reread.h.
 struct rule_reader {
     struct env *env;
     const struct vmalert_options *opt;
     bool is_quiet;
     const struct rule_urls *urls;
+    bool skips_invalid;          // may be set after the init,
+    struct rule_outputs outputs; // with these
     enum rule_type default_type;
     struct arena mem;   // of the texts
     struct map by_name; // struct rule_file_text, in the order in which they were read

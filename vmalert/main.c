@@ -2,6 +2,7 @@
 // vmalert: reads flags, makes the real world, runs until a signal.
 #define BANNED_ALLOW_IMPURE
 #include <signal.h>
+#include <sys/stat.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -16,6 +17,7 @@
 #include "vmalert/app.h"
 #include "vmalert/help.h"
 #include "vmalert/logging.h"
+#include "vmalert/state/state_file.h"
 
 #define EXIT_FATAL 255
 #define EXIT_FLAGS 2
@@ -140,10 +142,31 @@ static bool hold_folder(struct env *env, str folder, struct err *err)
            err_wrap(err, "cannot use -remoteWrite.tmpDataPath");
 }
 
+static bool is_same_directory(str a, str b)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct stat x, y;
+    return stat(arena_c(&mem, a), &x) == 0 && stat(arena_c(&mem, b), &y) == 0 &&
+           x.st_dev == y.st_dev && x.st_ino == y.st_ino;
+}
+
+// Only another process stops the start. The state file reports a directory that cannot be used.
+static bool lock_storage(struct env *env, const struct vmalert_options *opt, struct err *err)
+{
+    str path = opt->storage_data_path;
+    struct err why = ERR_INIT;
+    if (path.n == 0 || opt->replay_from.n || !env_dir_make(env, path, NULL) ||
+        is_same_directory(path, opt->remote_write_tmp_data_path) ||
+        folder_lock(path, FOLDER_ALONE, &why) || why.code != ERR_LIMIT)
+        return true;
+    *err = why;
+    return err_wrap(err, "cannot use -storageDataPath");
+}
+
 // Freeing would wait for a disk that hangs; that it does has been logged.
 static void free_app(struct program *p)
 {
-    if (vmalert_write_stats(p->app).is_disk_busy)
+    if (vmalert_write_stats(p->app).is_disk_busy || state_file_is_writing(p->app->state))
         _exit(EXIT_PLAIN);
     vmalert_free(p->app);
 }
@@ -156,7 +179,8 @@ static bool start(struct program *p, struct vmalert_options *opt, struct err *er
         env_uv_run(p->env);
     opt->rule_urls = urls;
     bool ok = opt->dry_run && vmalert_check(p->env, opt, err);
-    if (!opt->dry_run && hold_folder(p->env, opt->remote_write_tmp_data_path, err)) {
+    if (!opt->dry_run && hold_folder(p->env, opt->remote_write_tmp_data_path, err) &&
+        lock_storage(p->env, opt, err)) {
         p->app = opt->replay_from.n ? vmalert_new_for_replay(p->env, opt, err)
                                     : vmalert_new(p->env, opt, err);
         ok = p->app != NULL;

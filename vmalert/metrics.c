@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What vmalert counts, under upstream's names (spec: vmalert HTTP §10).
 #include "base/core/alloc.h"
+#include "rules/orphans.h"
 #include "vmalert/notifiers/notifier_hold.h"
 #include "vmalert/vmalert.h"
 
@@ -9,7 +10,7 @@ struct vmalert_metrics {
     struct metric_family *alerts_sent, *alerts_send_errors, *alerts_send_duration;
     struct metric_family *alerts_waiting, *alerts_put_off, *alerts_held;
     struct metric_family *reads, *read_errors;
-    struct metric *executions, *execution_errors, *alerts_fired;
+    struct metric *executions, *execution_errors, *alerts_fired, *alerts_orphaned;
     struct metric *requests, *old_connections;
     struct metric_family *listener_accepts, *listener_errors, *listener_conns;
     struct metric *path_metrics, *path_favicon, *path_pprof;
@@ -145,6 +146,9 @@ void vmalert_metrics_init(struct vmalert *v)
                                           "Failed evaluations of rules");
     m->alerts_fired =
         metrics_counter(v->metrics, "vmalert_alerts_fired_total", "Alerts that became firing");
+    m->alerts_orphaned = metrics_gauge(v->metrics, "tocsin_alerts_orphaned",
+                                       "Pending and firing alerts that match no loaded rule");
+    skipped_files_expose(&v->skipped_files, v->metrics);
     m->reload_ok = metrics_gauge(v->metrics, "vmalert_config_last_reload_successful",
                                  "Whether the last reload was successful");
     m->reload_time =
@@ -230,7 +234,8 @@ static void collect(void *owner)
     m->executions->value = (double)v->counters.executions;
     m->execution_errors->value = (double)v->counters.execution_errors;
     m->alerts_fired->value = (double)v->counters.alerts_fired;
-    m->reload_ok->value = v->reload_error ? 0 : 1;
+    m->reload_ok->value = !v->reload_error && v->skipped_files.count == 0;
+    m->alerts_orphaned->value = v->hooks.orphans ? (double)orphans_count(v->hooks.orphans) : 0;
     time_ns reloaded_s = v->reloaded_at / DUR_SECONDS(1);
     m->reload_time->value = (double)reloaded_s;
     m->reloads->value = (double)v->reloads;

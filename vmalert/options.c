@@ -135,7 +135,8 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "'^^'",
           .is_secret = true),
         F("remoteRead.lookback", FLAG_DUR, remote_read_lookback, "1h0m0s",
-          "How far back to look for the states of alerts after a start"),
+          "Maximum age of the alert states that a start restores from -remoteRead.url or "
+          "-storageDataPath"),
         F("remoteRead.showURL", FLAG_BOOL, remote_read_show_url, "false",
           "Whether to show -remoteRead.url in logs and pages"),
         F("remoteRead.url", FLAG_STR, remote_read_url, "",
@@ -209,6 +210,9 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "Least time between two messages about one alert; 0: every evaluation"),
         F("rule.resultsLimit", FLAG_INT, rule_results_limit, "0",
           "Most results a rule may have, for groups that set no limit; 0: any number"),
+        F("rule.skipInvalidFiles", FLAG_BOOL, rule_skip_invalid_files, "false",
+          "Whether to start and reload with the valid files of -rule when others are invalid or "
+          "unreadable; these keep their last loaded version. -dryRun and replay ignore it"),
         F("rule.stripFilePath", FLAG_BOOL, rule_strip_file_path, "false",
           "Whether to show only the base name of rule files"),
         F("rule.templates", FLAG_STRS, rule_templates, NULL,
@@ -221,6 +225,9 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "Whether to refuse files with templates that cannot be parsed"),
         F("secret.flags", FLAG_STRS, secret_flags, NULL,
           "Names of flags whose values are shown nowhere, besides those of passwords and keys"),
+        F("storageDataPath", FLAG_STR, storage_data_path, "",
+          "Directory that keeps pending and firing alerts across restarts and crashes, for up to "
+          "-remoteRead.lookback of downtime; empty: they are not stored"),
         F("tracing.clientType", FLAG_STR, tracing_client_type, "grpc",
           "How traces get to -tracing.endpoint: grpc or http"),
         F("tracing.endpoint", FLAG_STR, tracing_endpoint, "",

@@ -195,13 +195,6 @@ static void piece_done(struct piece *p)
     start_pieces(run);
 }
 
-// Was the expression refused, so that asking again would change nothing?
-static bool is_refusal(const struct err *err)
-{
-    return str_starts(err_str(err), S("unexpected response code 422 ")) ||
-           str_starts(err_str(err), S("unexpected response code 400 "));
-}
-
 static void on_retry(void *owner)
 {
     ask(owner);
@@ -212,13 +205,13 @@ static void query_failed(struct piece *p, const struct err *why)
     struct replay *r = p->run->replay;
     struct env *env = r->shared->env;
     struct err err = *why;
-    if (is_refusal(why) && r->opt->continues_with_errors) {
+    if (query_was_rejected(why) && r->opt->continues_with_errors) {
         log_printf(&env->log, LOG_ERROR, LOG_WHERE, "rule \"%.*s\": %.*s", STR(rule_name(p->run)),
                    STR(err_str(why)));
         piece_done(p);
         return;
     }
-    if (is_refusal(why)) {
+    if (query_was_rejected(why)) {
         fail(p->run, &err);
         return;
     }

@@ -108,6 +108,8 @@ static void on_start(void *owner)
         reread_end(r);
         return;
     }
+    r->reader.skips_invalid = o->opt->rule_skip_invalid_files;
+    r->reader.outputs = o->outputs;
     timer_init(&r->timer, read_slice, r);
     read_slice(r);
 }

@@ -24,7 +24,8 @@ struct reread_options {
     const struct vmalert_options *opt; // outlives even a cancelled one
     bool is_quiet;                     // no info lines
     const struct rule_urls *urls;      // borrowed until the end; NULL: there are none
-    struct reread_sums known;          // of what is in force
+    struct rule_outputs outputs;
+    struct reread_sums known; // of what is in force
     // The end. err: ERR_NONE, or "failed to load new templates: …", "cannot parse configuration
     // file: …", and then there is no result.
     void (*on_done)(void *owner, const struct reread_result *result, const struct err *err);

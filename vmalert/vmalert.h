@@ -11,6 +11,7 @@
 #include "vmalert/push_metrics.h"
 #include "vmalert/reread.h"
 #include "vmalert/rule_urls.h"
+#include "vmalert/skipped_files.h"
 #include "vmalert/write/remote_write.h"
 
 // What a page of the web server asks of its reader: nothing; the name and password of -httpAuth.*;
@@ -65,7 +66,9 @@ struct vmalert {
 
     struct group **groups; // sorted by file, then in the order of the file
     size_t group_count;
-    struct rule_files *files;
+    struct skipped_files skipped_files;
+    struct state_file *state;       // NULL: no -storageDataPath
+    struct rule_files *files;       // of a replay; running groups have copies of their own
     struct rule_files *first_files; // their groups start when notifiers are known; NULL: they have
 
     struct shares *shares;  // which of the groups are ours; NULL: all
@@ -98,6 +101,7 @@ struct vmalert {
     struct timer folder_timer;    // looks again at a folder that has lost all its rules
     mono_ns folder_missing_since; // 0: none has
     bool is_stopping;
+    size_t drains_open; // what must end before on_stopped
     void (*on_stopped)(void *owner);
     void *stop_owner;
     void (*on_servers_stopped)(void *owner);
@@ -107,8 +111,8 @@ struct vmalert {
 
 // ---- vmalert_reload.c: the groups in force -----------------------------------------------------
 
-// Rules that could do nothing are refused rather than run.
-bool vmalert_check_groups(const struct vmalert *v, const struct rule_files *files, struct err *err);
+// Reads the rules for a start, into first_files.
+bool vmalert_load_groups(struct vmalert *v, struct err *err);
 // The groups of the first files, once it is known whom to tell; later: nothing.
 void vmalert_start_groups(void *owner);
 void vmalert_free_groups(struct vmalert *v);
@@ -141,6 +145,11 @@ void vmalert_notifiers_free(struct vmalert *v);
 bool vmalert_read_client(struct vmalert *v, str headers_text, const struct client_flags *flags,
                          const char *prefix, const struct http_header **ret_headers,
                          size_t *ret_count, const struct httpconf **ret_conf, struct err *err);
+
+// ---- vmalert_state.c ---------------------------------------------------------------------------
+
+void vmalert_state_init(struct vmalert *v); // before the groups start; without its flag: nothing
+void vmalert_state_free(struct vmalert *v);
 
 // ---- vmalert_tracing.c -------------------------------------------------------------------------
 

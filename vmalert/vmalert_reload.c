@@ -2,6 +2,7 @@
 // The groups in force: how they come from the files, and how a reload replaces them.
 #include "base/core/alloc.h"
 #include "base/core/map.h"
+#include "rules/orphans.h"
 #include "vmalert/cluster/shares.h"
 #include "vmalert/vmalert.h"
 
@@ -12,20 +13,31 @@
 
 // ---- groups ------------------------------------------------------------------------------------
 
-bool vmalert_check_groups(const struct vmalert *v, const struct rule_files *files, struct err *err)
+static struct rule_outputs outputs_of(const struct vmalert *v)
 {
+    return (struct rule_outputs){v->hooks.push != NULL, v->hooks.send != NULL};
+}
+
+static bool check_groups(const struct vmalert *v, const struct rule_files *files, struct err *err)
+{
+    const struct rule_outputs outputs = outputs_of(v);
     for (size_t i = 0; i < files->group_count; i++) {
-        for (size_t j = 0; j < files->groups[i].rule_count; j++) {
-            bool is_recording = files->groups[i].rules[j].is_recording;
-            if (is_recording && !v->hooks.push)
-                return err_set(err, ERR_INVALID,
-                               "config contains recording rules but `-remoteWrite.url` isn't set");
-            if (!is_recording && !v->hooks.send)
-                return err_set(err, ERR_INVALID,
-                               "config contains alerting rules but neither `-notifier.url` nor "
-                               "`-notifier.config` nor `-notifier.blackhole` aren't set");
-        }
+        if (!rule_outputs_check(&outputs, &files->groups[i], err))
+            return false;
     }
+    return true;
+}
+
+bool vmalert_load_groups(struct vmalert *v, struct err *err)
+{
+    v->first_files =
+        load_rules_to_run(v->env, v->opt, v->templates, outputs_of(v), &v->sums.rules, err);
+    if (!v->first_files)
+        return err_wrap(err, "cannot parse configuration file");
+    if (!check_groups(v, v->first_files, err))
+        return err_wrap(err, "failed to start");
+    skipped_files_set(&v->skipped_files, v->first_files, &v->env->log);
+    v->reloaded_at = env_now(v->env);
     return true;
 }
 
@@ -43,49 +55,50 @@ static bool has_id(const void *group, const void *id)
     return ((const struct group *)group)->conf->id == *(const uint64_t *)id;
 }
 
-// A group with another ID is another one, with a schedule of its own. But if one of that name goes
-// at the same time, it was moved to another file, or got another interval: its alerts go on.
-static struct group *add_group(struct vmalert *v, const struct map *gone, struct rule_files *files,
-                               const struct group_conf *conf)
+static struct group *add_group(struct vmalert *v, const struct group_conf *conf)
 {
+    defer(rule_files_unref_p) struct rule_files *own = rule_files_of_group(conf);
     struct group *g =
-        group_new_resting(&v->shared, &v->hooks, files, conf, v->opt->rule_strip_file_path);
-    if (!v->shares)
+        group_new_resting(&v->shared, &v->hooks, own, own->groups, v->opt->rule_strip_file_path);
+    if (!v->shares) {
         group_wake(g);
-    map_each (struct group, old, gone) {
-        if (old->is_resting || !str_eq(old->conf->name, conf->name))
-            continue;
-        group_wake(g);
-        group_take_over(g, old);
-    }
-    if (!v->shares)
         group_start(g);
+    }
     return g;
 }
 
-// Groups are matched by ID: known ones keep their schedule and the alerts of rules they keep.
-static void apply_files(struct vmalert *v, struct rule_files *files, bool templates_changed)
+static void update_group(struct group *g, const struct group_conf *conf)
+{
+    defer(rule_files_unref_p) struct rule_files *own = rule_files_of_group(conf);
+    group_update(g, own, own->groups);
+}
+
+// Groups are matched by ID: known ones keep their schedule. Alerts find their rules through the
+// orphans, wherever these are now.
+static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
+                        bool templates_changed)
 {
     struct group **groups = mem_array(struct group *, files->group_count + 1);
     defer(map_done) struct map gone = {0}; // by ID; in the end what is not in the files any more
     for (size_t i = 0; i < v->group_count; i++)
         map_insert(&gone, v->groups[i]->conf->id, v->groups[i]);
-    for (size_t i = 0; i < files->group_count; i++)
-        groups[i] = map_remove(&gone, files->groups[i].id, has_id, &files->groups[i].id);
     for (size_t i = 0; i < files->group_count; i++) {
         const struct group_conf *conf = &files->groups[i];
+        groups[i] = map_remove(&gone, conf->id, has_id, &conf->id);
         if (!groups[i])
-            groups[i] = add_group(v, &gone, files, conf);
+            groups[i] = add_group(v, conf);
         else if (templates_changed || groups[i]->conf->checksum != conf->checksum)
-            group_update(groups[i], files, conf);
+            update_group(groups[i], conf);
     }
-    map_each (struct group, g, &gone)
-        group_free(g);
+    map_each (struct group, g, &gone) {
+        vmalert_metrics_group_gone(v, g);
+        group_remove(g);
+    }
     mem_free(v->groups);
     v->groups = groups;
     v->group_count = files->group_count;
-    rule_files_unref(v->files);
-    v->files = files;
+    orphans_settle(v->hooks.orphans, v->groups, v->group_count, files);
+    rule_files_unref(files);
     if (v->shares)
         shares_set_groups(v->shares, v->groups, v->group_count);
 }
@@ -108,13 +121,14 @@ void vmalert_free_groups(struct vmalert *v)
     mem_free(v->groups);
     v->groups = NULL;
     v->group_count = 0;
+    orphans_free(take(&v->hooks.orphans));
 }
 
 // ---- reload ------------------------------------------------------------------------------------
 
 static bool is_unchanged(const struct vmalert *v, const struct rule_files *files)
 {
-    if (files->group_count != v->group_count)
+    if (files->group_count != v->group_count || files->invalid_count || v->skipped_files.count)
         return false;
     for (size_t i = 0; i < files->group_count; i++) {
         const struct group_conf *conf = v->groups[i]->conf;
@@ -198,7 +212,12 @@ static void use_templates(struct vmalert *v, struct tpl_set *templates)
 
 static void put_in_force(struct vmalert *v, struct rule_files *files, bool templates_changed)
 {
+    skipped_files_set(&v->skipped_files, files, &v->env->log);
     apply_files(v, files, templates_changed);
+    if (v->skipped_files.count) {
+        v->reload_errors++;
+        return;
+    }
     v->reloaded_at = env_now(v->env);
     log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "Rules reloaded successfully");
 }
@@ -216,7 +235,7 @@ static void update_groups(void *owner)
         const struct group_conf *conf = &files->groups[v->new_at++];
         struct group *g = map_find(&v->known, conf->id, has_id, &conf->id);
         if (g && g->conf->checksum != conf->checksum)
-            group_update(g, files, conf);
+            update_group(g, conf);
     }
     if (v->new_at < files->group_count) {
         env_timer_after(v->env, &v->new_timer, 0);
@@ -238,12 +257,27 @@ static void begin_update(struct vmalert *v, struct rule_files *files)
     env_timer_after(v->env, &v->new_timer, 0);
 }
 
+// The loaded groups of a file that has become invalid stand in for it.
+static void keep_last_good(const struct vmalert *v, struct rule_files *files)
+{
+    const struct group_conf **kept = mem_array(const struct group_conf *, v->group_count + 1);
+    size_t count = 0;
+    for (size_t i = 0; i < v->group_count; i++) {
+        if (rule_files_find_invalid(files, v->groups[i]->conf->file))
+            kept[count++] = v->groups[i]->conf;
+    }
+    if (count)
+        rule_files_add_groups(files, kept, count);
+    mem_free(kept);
+}
+
 // Compiled texts belong to their templates: when those have changed, all groups change at once.
 static bool use(struct vmalert *v, const struct reread_result *new, struct err *err)
 {
     bool templates_changed = new->sums.templates != v->sums.templates;
     struct tpl_set *unused = new->templates;
-    if (!vmalert_check_groups(v, new->files, err)) {
+    keep_last_good(v, new->files);
+    if (!check_groups(v, new->files, err)) {
         rule_files_unref(new->files);
         tpl_set_free(unused);
         return err_wrap(err, "error while reloading rules");
@@ -314,6 +348,7 @@ static void on_reload_urls(void *owner)
         .opt = v->opt,
         .is_quiet = !is_asked,
         .urls = v->reload_urls,
+        .outputs = outputs_of(v),
         .known = v->sums,
         .on_done = on_reread,
         .owner = v,

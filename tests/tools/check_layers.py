@@ -28,9 +28,10 @@ ALLOWED = {
     "alertmanager/config": [*PROGRAM, "notify"],
     "alertmanager": [*PROGRAM, "gossip", "notify", "alertmanager/states", "alertmanager/config"],
     "vmalert/notifiers": [*PROGRAM, "rules"],
+    "vmalert/state": [*PROGRAM, "rules"],
     "vmalert/write": [*PROGRAM, "rules"],
     "vmalert/cluster": [*PROGRAM, "rules"],
-    "vmalert": [*PROGRAM, "rules", "vmalert/cluster", "vmalert/notifiers", "vmalert/write"],
+    "vmalert": [*PROGRAM, "rules", "vmalert/cluster", "vmalert/notifiers", "vmalert/state", "vmalert/write"],
 }
 ALLOWED["alertmanager/events"] = [*PROGRAM, "notify", "alertmanager/states", "alertmanager/config"]
 ALLOWED["alertmanager"].append("alertmanager/events")

@@ -161,6 +161,8 @@ bool notifier_hold_put(struct notifier_hold *h, struct notice *notice)
         held->own_end_bound = notice->is_firing ? notice->end : TIME_MAX;
         map_insert(&h->held, labels_hash(a->labels), held);
     }
+    if (a->withdrawn_below)
+        held->own_end_bound = a->withdrawn_below;
     held->notice = notice;
     held->key = posted.key;
     held->observed_until = alert_observed_until(a, notice->all->evaluated_at);

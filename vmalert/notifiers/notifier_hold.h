@@ -14,6 +14,7 @@
 //   resolution, delivered            (not read)                      dropped
 //
 // A resolution is also dropped if partial answers caused it and another sender refreshes the alert.
+// So is that of a removed rule (rule_alert.withdrawn_below), which is held for every notifier.
 //
 // A read that fails must not resolve alerts, so the copies are sent, except firing ones that an
 // earlier read has shown to be resolved or refreshed by another sender. Unless the notifier

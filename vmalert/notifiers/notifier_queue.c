@@ -361,7 +361,8 @@ void notifier_queue_put(struct notifier *n, struct notices *notices)
         struct notice *notice = &notices->items[i];
         if (!(notice->to & n->bit))
             continue;
-        bool is_direct = !notice->is_remembered || n->accepts_remembered;
+        bool is_direct =
+            !notice->is_remembered || (n->accepts_remembered && !notice->alert->withdrawn_below);
         if (!is_direct && (notice->is_firing || notice_is_owed(notice, n))) {
             hold = hold ? hold : notifier_hold_new(n, notices);
             if (!notifier_hold_put(hold, notice))

@@ -47,6 +47,7 @@ export const page = facts.page; // "groups"
 export const version = facts.version;
 export const isProxied = facts.proxied === "true"; // others than the operator may be looking
 export const reloadError = facts.reloadError;
+export const skippedFiles = facts.skippedFiles; // their errors, one per line
 
 /** What answers have said that they lack: the groups of members that are away. @type {string[]} */
 export const warnings = [];

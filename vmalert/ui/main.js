@@ -29,6 +29,9 @@ mount(() => frame({
     footer: linkOut("https://docs.victoriametrics.com/victoriametrics/vmalert/", "Documentation"),
 }, [api.reloadError && verdict("critical", "The configuration failed to reload", "The one before it stays in force.",
     h("code.prose", null, api.reloadError)),
+    api.skippedFiles && verdict("critical", "Invalid rule files were skipped",
+        "Their last loaded versions, if any, stay active. All other files are loaded.",
+        ...api.skippedFiles.split("\n").map(line => h("code.prose", null, line))),
     api.warnings.length > 0 && verdict("warning", "This is not all", ...api.warnings),
     viewContent()]));
 try {

@@ -30,12 +30,15 @@ static void serve_shell(struct vmalert *v, struct http_exchange *x, str page, st
 {
     static const struct http_header HTML = {{"Content-Type", 12}, {"text/html; charset=utf-8", 24}};
     bool is_proxied = http_header_find(x->headers, x->header_count, S("X-Forwarded-For")).n > 0;
+    struct buf skipped = {.mem = x->mem};
+    buf_put_skipped_files(&skipped, &v->skipped_files);
     const struct placeholder values[] = {
         {S("BASE"), base},
         {S("PAGE"), page},
         {S("PROGRAM"), str_c(VMALERT_VERSION)},
         {S("PROXIED"), is_proxied ? S("true") : S("false")},
         {S("RELOAD_ERROR"), str_c(v->reload_error)},
+        {S("SKIPPED_FILES"), buf_str(&skipped)},
     };
     struct buf out = {.mem = x->mem};
     put_expanded(&out, asset_find(VMALERT_UI, S("index.html"))->raw, values, ARRAY_LEN(values));

@@ -250,7 +250,8 @@ static const char *run_restore(struct rig *r, const cJSON *c)
     r->group.name = case_get_text(c, "group", r->mem);
     r->shared.no_alertgroup_label = false;
     struct buf query = {0};
-    alerting_restore_query(r->alerting, DUR_SECONDS(case_get_i64(c, "lookback_s")), &query);
+    alerting_restore_query(r->alerting, RESTORE_METRICSQL,
+                           DUR_SECONDS(case_get_i64(c, "lookback_s")), &query);
     str text = arena_str(r->mem, buf_str(&query));
     buf_done(&query);
     if (!str_eq(text, case_get_text(c, "query", r->mem)))
@@ -372,6 +373,8 @@ static const char *run_random(const cJSON *c, struct arena *mem)
                                case_get_i64(rule, "limit"), &out, &err);
         if (ok != (want_error.n == 0) || str_find_str(err_str(&err), want_error) == STR_NONE)
             why = case_fail(mem, "step %zu: error \"%.*s\"", number, STR(err_str(&err)));
+        if (err.code == ERR_LIMIT) // upstream now drops all alerts; Tocsin keeps them
+            break;
         if (!why && ok && case_get(step, "series"))
             why = rig_check_series(&r, case_get(step, "series"), &out);
         if (!why && ok)

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/state/state_codec.h"
+
+#include "base/service/frames.h"
+#include "base/text/cursor.h"
+#include "rules/alerting_state.h"
+
+//   file    = header frame of kind "rules 1"  { frame: record }
+//   record  = u8 1  head  { alert }                     other first bytes are skipped
+//   head    = time written  time of the last good evaluation  u64 identity[6]
+//             u64 group ID  i64 interval  bytes group name  bytes rule name
+#define KIND              S("rules 1")
+#define RECORD_ALERTS     1
+#define RECORD_BYTES_SOFT ((size_t)64 << 10) // a record takes no further alert beyond this
+
+_Static_assert(IDENTITY_PARTS == 6, "the format has six");
+
+// ---- writing -----------------------------------------------------------------------------------
+
+struct entry {
+    struct rule_alert *alert; // one reference
+    size_t head_at, head_end; // in `heads`
+};
+
+static struct entry *next_entry(struct state_encoder *e)
+{
+    struct entry *entries = (void *)e->entries.p;
+    return e->next_entry < e->entries.n / sizeof(*entries) ? &entries[e->next_entry++] : NULL;
+}
+
+void state_encoder_init(struct state_encoder *e, time_ns now)
+{
+    *e = (struct state_encoder){.written_at = now};
+    frames_put_header(&e->file, KIND, 1);
+}
+
+void state_encoder_done(struct state_encoder *e)
+{
+    for (const struct entry *entry; (entry = next_entry(e)) != NULL;)
+        rule_alert_unref(entry->alert);
+    buf_done(&e->heads);
+    buf_done(&e->entries);
+    buf_done(&e->record);
+    buf_done(&e->file);
+    *e = (struct state_encoder){0};
+}
+
+static void put_text(struct buf *out, str text)
+{
+    buf_put_uvarint(out, text.n);
+    buf_put(out, text);
+}
+
+static void put_head(struct state_encoder *e, const struct rule *r,
+                     const struct rule_identity *given)
+{
+    struct buf *out = &e->heads;
+    struct rule_identity identity = given ? *given : rule_identity_of(r->group, r->conf);
+    buf_put_c(out, RECORD_ALERTS);
+    buf_put_u64le(out, (uint64_t)e->written_at);
+    buf_put_u64le(out, (uint64_t)r->good_at);
+    for (size_t i = 0; i < IDENTITY_PARTS; i++)
+        buf_put_u64le(out, identity.parts[i]);
+    buf_put_u64le(out, r->group->id);
+    buf_put_u64le(out, (uint64_t)r->group->interval);
+    put_text(out, r->group->name);
+    put_text(out, r->conf->name);
+}
+
+void state_encoder_add(struct state_encoder *e, const struct alerting_rule *r,
+                       const struct rule_identity *identity)
+{
+    if (r->alerts.count == 0)
+        return;
+    struct entry entry = {.head_at = e->heads.n};
+    put_head(e, &r->rule, identity);
+    entry.head_end = e->heads.n;
+    map_each (struct rule_alert, a, &r->alerts) {
+        if (a->state == ALERT_INACTIVE)
+            continue;
+        entry.alert = rule_alert_ref(a);
+        buf_put(&e->entries, str_from(&entry, sizeof(entry)));
+    }
+}
+
+static void end_record(struct state_encoder *e)
+{
+    if (e->record.n)
+        frames_put(&e->file, buf_str(&e->record));
+    buf_clear(&e->record);
+}
+
+static void encode_entry(struct state_encoder *e, const struct entry *entry)
+{
+    if (entry->head_at != e->record_head_at || e->record.n >= RECORD_BYTES_SOFT)
+        end_record(e);
+    size_t before = e->record.n;
+    if (before == 0)
+        buf_put(&e->record, str_slice(buf_str(&e->heads), entry->head_at, entry->head_end));
+    e->record_head_at = entry->head_at;
+    alert_state_put(entry->alert, &e->record);
+    if (e->record.n <= FRAMES_RECORD_BYTES_MAX &&
+        e->file.n + FRAMES_HEAD_BYTES + e->record.n <= STATE_FILE_BYTES_MAX) {
+        e->encoded++;
+    } else {
+        e->record.n = before;
+        e->dropped++;
+    }
+}
+
+bool state_encoder_run(struct state_encoder *e, struct slice *slice)
+{
+    while (!slice || slice_goes_on(slice)) {
+        const struct entry *entry = next_entry(e);
+        if (!entry) {
+            end_record(e);
+            return true;
+        }
+        if (entry->alert->state != ALERT_INACTIVE)
+            encode_entry(e, entry);
+        rule_alert_unref(entry->alert);
+    }
+    return false;
+}
+
+// ---- reading -----------------------------------------------------------------------------------
+
+struct decoder {
+    const struct rules_shared *shared;
+    dur_ns lookback;
+    struct orphans *orphans;
+    struct state_report *report;
+};
+
+struct head {
+    time_ns written_at, good_at;
+    struct rule_identity identity;
+    struct group_conf group;
+    struct rule_conf rule;
+};
+
+static bool read_head(struct cursor *c, struct head *ret)
+{
+    *ret = (struct head){.group.rules = &ret->rule, .group.rule_count = 1};
+    ret->written_at = (time_ns)cursor_u64le(c);
+    ret->good_at = (time_ns)cursor_u64le(c);
+    for (size_t i = 0; i < IDENTITY_PARTS; i++)
+        ret->identity.parts[i] = cursor_u64le(c);
+    ret->group.id = cursor_u64le(c);
+    ret->group.interval = (dur_ns)cursor_u64le(c);
+    ret->group.name = cursor_bytes(c, cursor_uvarint(c));
+    ret->rule.name = cursor_bytes(c, cursor_uvarint(c));
+    ret->rule.id = ret->identity.parts[IDENTITY_ID];
+    return !c->failed && ret->group.interval > 0;
+}
+
+// Also in the future: times from a clock that was far ahead would keep alerts pending.
+static bool is_outdated(const struct decoder *d, time_ns written_at)
+{
+    time_ns now = env_now(d->shared->env);
+    return sub_saturated(MAX(now, written_at), MIN(now, written_at)) > d->lookback;
+}
+
+static bool decode_record(void *owner, str record, struct err *err)
+{
+    struct decoder *d = owner;
+    struct cursor c = cursor_from(record);
+    struct head head;
+    if (cursor_u8(&c) != RECORD_ALERTS)
+        return true;
+    if (!read_head(&c, &head))
+        return err_set(err, ERR_SYNTAX, "malformed rule");
+    if (is_outdated(d, head.written_at)) {
+        d->report->outdated++;
+        return true;
+    }
+    defer(rule_files_unref_p) struct rule_files *files = rule_files_of_group(&head.group);
+    struct alerting_rule *r = alerting_new(d->shared, files, files->groups, files->groups->rules);
+    if (!alerting_state_add(r, cursor_rest(&c))) {
+        alerting_free(r);
+        return err_set(err, ERR_SYNTAX, "malformed alert");
+    }
+    r->rule.good_at = head.good_at;
+    map_each (struct rule_alert, a, &r->alerts)
+        a->is_restored = true;
+    d->report->restored += r->alerts.count;
+    orphans_add_stored(d->orphans, r, &head.identity);
+    return true;
+}
+
+void state_decode(str file, const struct rules_shared *shared, dur_ns lookback,
+                  struct orphans *into, struct state_report *ret)
+{
+    struct decoder d = {shared, lookback, into, ret};
+    struct frames_scan scan;
+    *ret = (struct state_report){0};
+    frames_scan(file, KIND, decode_record, &d, &scan);
+    ret->damage = scan.damage;
+    if (ret->damage.code == ERR_NONE && (scan.torn_bytes || file.n == 0)) // it is replaced whole
+        err_set(&ret->damage, ERR_SYNTAX, "unreadable from byte %llu",
+                (unsigned long long)scan.good_bytes);
+}

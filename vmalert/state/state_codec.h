@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+// state_codec.h: pending and firing alerts as the bytes of the state file. Format:
+// docs/wire/state.md.
+#pragma once
+#include "rules/orphans.h"
+
+#define STATE_FILE_BYTES_MAX ((size_t)256 << 20)
+
+// ---- writing -----------------------------------------------------------------------------------
+
+// Rules are added within one turn of the event loop, which only takes references. Their alerts are
+// encoded afterwards, in slices, whatever happens to the rules meanwhile.
+struct state_encoder {
+    time_ns written_at;
+    struct buf heads;   // of records, one after another
+    struct buf entries; // one for each alert
+    size_t next_entry;
+    struct buf record; // the open one
+    size_t record_head_at;
+    struct buf file;
+    size_t encoded, dropped; // alerts; dropped: beyond the size of a frame or of the file
+};
+
+void state_encoder_init(struct state_encoder *e, time_ns now);
+void state_encoder_done(struct state_encoder *e);
+// identity: NULL for that of the rule's configuration.
+void state_encoder_add(struct state_encoder *e, const struct alerting_rule *r,
+                       const struct rule_identity *identity);
+// True: `file` is complete. slice: NULL for all at once.
+bool state_encoder_run(struct state_encoder *e, struct slice *slice);
+
+// ---- reading -----------------------------------------------------------------------------------
+
+struct state_report {
+    size_t restored;   // alerts
+    size_t outdated;   // records that were written more than `lookback` from now
+    struct err damage; // the first; ERR_NONE: none
+};
+
+// Adds the alerts of every intact record to the orphans.
+void state_decode(str file, const struct rules_shared *shared, dur_ns lookback,
+                  struct orphans *into, struct state_report *ret);

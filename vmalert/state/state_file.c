@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/state/state_file.h"
+
+#include "base/core/alloc.h"
+
+#define ALERTS_PER_TURN 1024
+#define CHANGE_DELAY    DUR_MS(50) // one evaluation changes many alerts
+#define WRITE_SLOW      DUR_SECONDS(30)
+
+enum writer_state { WRITER_IDLE, WRITER_ENCODING, WRITER_WRITING };
+
+struct state_file {
+    struct env *env;
+    struct state_file_options opt;
+    struct arena mem;
+    str path;
+
+    enum writer_state state;
+    struct timer timer; // the next write, the next slice, or the end of patience with a write
+    struct state_encoder encoder;
+    mono_ns write_not_before;
+    // The oldest change that no write has picked up, and that is not on the disk. MONO_NEVER: none.
+    mono_ns changed_at, unsaved_since;
+    bool is_failing; // and the log says so
+
+    bool is_closing;     // the encoder has the last state, or had it
+    struct timer closed; // calls the owner back
+
+    struct metric *writes, *write_errors, *unsaved, *bytes, *stored, *dropped;
+};
+
+// ---- reading -----------------------------------------------------------------------------------
+
+static void load(struct state_file *f, struct orphans *into)
+{
+    const struct log *log = &f->env->log;
+    defer(buf_done) struct buf bytes = {0};
+    struct err err = ERR_INIT;
+    struct state_report report;
+    env_dir_make(f->env, f->opt.directory, NULL); // the first write reports a failure
+    env_file_tidy(f->env, f->path);
+    if (!env_file_read_bytes(f->env, f->path, STATE_FILE_BYTES_MAX, &bytes, &err)) {
+        if (err.code != ERR_NOT_FOUND)
+            log_printf(log, LOG_ERROR, LOG_WHERE,
+                       "cannot read the state file; starting without its alerts: %.*s",
+                       STR(err_str(&err)));
+        return;
+    }
+    state_decode(buf_str(&bytes), f->opt.shared, f->opt.lookback, into, &report);
+    if (report.damage.code != ERR_NONE)
+        log_printf(log, LOG_ERROR, LOG_WHERE,
+                   "state file \"%.*s\" is damaged; restoring its intact records: %.*s",
+                   STR(f->path), STR(err_str(&report.damage)));
+    log_printf(log, LOG_INFO, LOG_WHERE, "restored %zu alerts from \"%.*s\"%s", report.restored,
+               STR(f->path),
+               report.outdated ? ", which was not written within -remoteRead.lookback" : "");
+}
+
+// ---- writing -----------------------------------------------------------------------------------
+
+static void schedule(struct state_file *f, dur_ns delay)
+{
+    env_timer_set(f->env, &f->timer, MAX(env_mono(f->env) + delay, f->write_not_before));
+}
+
+void state_file_note_change(void *state_file)
+{
+    struct state_file *f = state_file;
+    if (f->changed_at != MONO_NEVER || f->is_closing)
+        return;
+    f->changed_at = env_mono(f->env);
+    f->unsaved_since = MIN(f->unsaved_since, f->changed_at);
+    if (f->state == WRITER_IDLE)
+        schedule(f, CHANGE_DELAY);
+}
+
+static void note_failure(struct state_file *f, str why)
+{
+    if (!f->is_failing)
+        log_printf(&f->env->log, LOG_ERROR, LOG_WHERE,
+                   "cannot write the state file \"%.*s\"; a restart may lose alerts: %.*s",
+                   STR(f->path), STR(why));
+    f->is_failing = true;
+}
+
+static void note_outcome(struct state_file *f, const struct err *err)
+{
+    metric_add(f->writes, 1);
+    if (err->code != ERR_NONE) {
+        metric_add(f->write_errors, 1);
+        note_failure(f, err_str(err));
+        if (err->code == ERR_NOT_FOUND) // the disk has just responded, so this does not hang
+            env_dir_make(f->env, f->opt.directory, NULL);
+        return;
+    }
+    if (f->is_failing)
+        log_printf(&f->env->log, LOG_INFO, LOG_WHERE, "state file \"%.*s\" is written again",
+                   STR(f->path));
+    f->is_failing = false;
+    f->unsaved_since = f->changed_at;
+}
+
+static void write_encoded(struct state_file *f);
+
+static void continue_closing(struct state_file *f)
+{
+    if (!timer_is_set(&f->closed))
+        return;            // the owner has given up
+    if (f->encoder.file.n) // an earlier write was under way
+        write_encoded(f);
+    else
+        env_timer_after(f->env, &f->closed, 0);
+}
+
+static void on_written(void *owner, const struct err *err)
+{
+    struct state_file *f = owner;
+    dur_ns gap = DUR_MS((dur_ns)(f->bytes->value * 1000 / STATE_BYTES_PER_SECOND));
+    note_outcome(f, err);
+    f->state = WRITER_IDLE;
+    f->write_not_before =
+        env_mono(f->env) + MAX(gap, f->is_failing ? STATE_RETRY : STATE_WRITE_GAP_MIN);
+    env_timer_cancel(f->env, &f->timer);
+    if (f->is_closing)
+        continue_closing(f);
+    else if (f->unsaved_since != MONO_NEVER)
+        schedule(f, 0);
+    else if (f->stored->value > 0)
+        schedule(f, MIN(STATE_REFRESH_MAX, f->opt.lookback / 4));
+}
+
+static void write_encoded(struct state_file *f)
+{
+    struct state_encoder *e = &f->encoder;
+    if (e->dropped && f->dropped->value == 0)
+        log_printf(&f->env->log, LOG_WARN, LOG_WHERE,
+                   "%zu alerts do not fit into the state file, and a restart will lose them",
+                   e->dropped);
+    metric_set(f->bytes, (double)e->file.n);
+    metric_set(f->stored, (double)e->encoded);
+    metric_set(f->dropped, (double)e->dropped);
+    f->state = WRITER_WRITING;
+    env_file_replace(f->env, f->path, &e->file, on_written, f);
+    state_encoder_done(e);
+    env_timer_after(f->env, &f->timer, WRITE_SLOW);
+}
+
+static void begin_encoding(struct state_file *f)
+{
+    state_encoder_done(&f->encoder);
+    state_encoder_init(&f->encoder, env_now(f->env));
+    f->opt.add_rules(f->opt.owner, &f->encoder);
+    f->changed_at = MONO_NEVER;
+    f->unsaved_since = MIN(f->unsaved_since, env_mono(f->env));
+}
+
+static void encode_slice(struct state_file *f)
+{
+    struct slice slice = slice_begin(f->env, ALERTS_PER_TURN);
+    if (state_encoder_run(&f->encoder, &slice))
+        write_encoded(f);
+    else
+        env_timer_after(f->env, &f->timer, 0);
+}
+
+static void on_timer(void *owner)
+{
+    struct state_file *f = owner;
+    switch (f->state) {
+    case WRITER_IDLE:
+        begin_encoding(f);
+        f->state = WRITER_ENCODING;
+        env_timer_after(f->env, &f->timer, 0);
+        return;
+    case WRITER_ENCODING:
+        encode_slice(f);
+        return;
+    case WRITER_WRITING:
+        note_failure(f, S("the disk does not respond"));
+        return;
+    }
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+static void collect(void *owner)
+{
+    const struct state_file *f = owner;
+    dur_ns age = f->unsaved_since == MONO_NEVER ? 0 : env_mono(f->env) - f->unsaved_since;
+    int64_t seconds = age / DUR_SECONDS(1);
+    metric_set(f->unsaved, (double)seconds);
+}
+
+static void init_metrics(struct state_file *f, struct metrics *m)
+{
+    f->writes = metrics_counter(m, "tocsin_state_writes_total", "Writes of the state file");
+    f->write_errors =
+        metrics_counter(m, "tocsin_state_write_errors_total", "Failed writes of the state file");
+    f->unsaved = metrics_gauge(m, "tocsin_state_unsaved_seconds",
+                               "Age of the oldest change that is not in the state file");
+    f->bytes = metrics_gauge(m, "tocsin_state_file_bytes", "Size of the last state file");
+    f->stored = metrics_gauge(m, "tocsin_state_alerts", "Alerts in the last state file");
+    f->dropped = metrics_gauge(m, "tocsin_state_alerts_dropped",
+                               "Alerts that did not fit into the last state file");
+    metrics_on_collect(m, collect, f);
+}
+
+struct state_file *state_file_open(const struct state_file_options *opt, struct orphans *into)
+{
+    struct state_file *f = mem_new(struct state_file);
+    f->env = opt->shared->env;
+    f->opt = *opt;
+    f->path = arena_printf(&f->mem, "%.*s/" STATE_FILE_NAME, STR(opt->directory));
+    f->changed_at = f->unsaved_since = MONO_NEVER;
+    timer_init(&f->timer, on_timer, f);
+    init_metrics(f, opt->metrics);
+    load(f, into);
+    state_file_note_change(f); // a directory that cannot be written shows at once
+    return f;
+}
+
+void state_file_close(struct state_file *f, void (*on_closed)(void *owner), void *owner)
+{
+    f->is_closing = true;
+    timer_init(&f->closed, on_closed, owner);
+    env_timer_after(f->env, &f->closed, STATE_CLOSE_MAX);
+    begin_encoding(f);
+    state_encoder_run(&f->encoder, NULL);
+    if (f->state != WRITER_WRITING)
+        write_encoded(f);
+}
+
+bool state_file_is_writing(const struct state_file *f)
+{
+    return f && f->state == WRITER_WRITING;
+}
+
+void state_file_free(struct state_file *f)
+{
+    if (!f)
+        return;
+    env_timer_cancel(f->env, &f->timer);
+    env_timer_cancel(f->env, &f->closed);
+    state_encoder_done(&f->encoder);
+    arena_done(&f->mem);
+    mem_free(f);
+}
