@@ -42,6 +42,38 @@ static void it_is_restored_when_the_datasource_is_back(void **state)
     scene_done(&s);
 }
 
+static void it_is_restored_from_prometheus(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s);
+    s.is_prometheus = true;
+    s.was_pending = DUR_MINUTES(11);
+    begin(&s);
+    sim_run(s.world, 2 * INTERVAL + DUR_SECONDS(1));
+    check_str(scene_alerts(&s), S("a+"));
+    assert_int_equal(s.remote_queries, 2);
+    assert_int_equal(scene_logged(&s, "error while restoring"), 0);
+    scene_done(&s);
+}
+
+static void a_rule_that_is_edited_before_its_first_response_is_restored(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s);
+    s.status = 503;
+    begin(&s);
+    sim_run(s.world, INTERVAL);
+    scene_put_rules(&s, "a",
+                    "{name: g, interval: 10s, rules: [{alert: Hot, expr: in_a, for: 9m}]}");
+    scene_reload(&s);
+    s.status = 200;
+    sim_run(s.world, 3 * INTERVAL);
+    check_str(scene_alerts(&s), S("a+"));
+    scene_done(&s);
+}
+
 static bool was_judged(void *ctx)
 {
     const struct group *g = ((struct scene *)ctx)->app->groups[0];
@@ -152,7 +184,8 @@ static void a_file_that_goes_takes_its_groups_along(void **state)
     (void)state;
     struct scene s;
     start_firing(&s);
-    sim_disk_put(s.node, "/rules/b.yml", S(GROUP("other", "10s")));
+    sim_disk_put(s.node, "/rules/b.yml",
+                 S("groups: [{name: other, rules: [{alert: Cold, expr: in_x}]}]"));
     sim_disk_remove(s.node, "/rules/a.yml");
     sim_run(s.world, DUR_SECONDS(2));
     assert_int_equal(s.app->group_count, 1);
@@ -197,6 +230,8 @@ int test_for_state(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_is_restored_when_the_datasource_is_back),
+        cmocka_unit_test(it_is_restored_from_prometheus),
+        cmocka_unit_test(a_rule_that_is_edited_before_its_first_response_is_restored),
         cmocka_unit_test(a_member_restores_before_it_first_judges),
         cmocka_unit_test(an_alert_that_began_later_is_not_restored),
         cmocka_unit_test(an_alert_missing_from_a_partial_answer_is_restored_later),

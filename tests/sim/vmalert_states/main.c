@@ -3,5 +3,6 @@
 
 int main(void)
 {
-    return test_for_state() + test_missed() + test_outage() + test_partial();
+    return test_edits() + test_for_state() + test_invalid_files() + test_missed() + test_outage() +
+           test_partial() + test_restarts();
 }

@@ -21,19 +21,11 @@ static bool has(str text, const char *part)
     return str_find_str(text, str_c(part)) != STR_NONE;
 }
 
-static void expect_told(struct scene *s, const char *rooms, dur_ns time)
-{
-    for (dur_ns passed = 0; passed < time; passed += DUR_SECONDS(1)) {
-        sim_run(s->world, DUR_SECONDS(1));
-        assert_string_equal(scene_told(s), rooms);
-    }
-}
-
 // What changed meanwhile is told as soon as the datasource has said it.
 static void expect_truth_again(struct scene *s, dur_ns delay)
 {
     s->hot = "c";
-    expect_told(s, "ab", 2 * INTERVAL);
+    scene_expect_firing(s, "ab", 2 * INTERVAL);
     assert_int_equal(s->ends, 0);
     s->status = 200;
     s->fate = SIM_HTTP_REPLIES;
@@ -50,7 +42,7 @@ static void errors_end_no_alert(void **state)
     struct scene s;
     start(&s, NULL);
     s.status = 503;
-    expect_told(&s, "ab", DUR_MINUTES(10));
+    scene_expect_firing(&s, "ab", DUR_MINUTES(10));
     assert_int_equal(scene_logged(&s, "notifiers are told of firing alerts as they were"), 1);
     assert_true(has(scene_get(&s, "/api/v1/rules"),
                     "; notifiers are told of its alerts as of 2026-01-05T00:00:"));
@@ -63,7 +55,7 @@ static void silence_ends_no_alert(void **state)
     struct scene s;
     start(&s, "-datasource.queryTimeout=2m");
     s.fate = SIM_HTTP_NEVER;
-    expect_told(&s, "ab", DUR_MINUTES(10));
+    scene_expect_firing(&s, "ab", DUR_MINUTES(10));
     assert_int_equal(scene_logged(&s, "notifiers are told of firing alerts as they were"), 1);
     assert_true(has(scene_get(&s, "/api/v1/rules"),
                     "; notifiers are told of its alerts as of 2026-01-05T00:00:"));
@@ -92,7 +84,7 @@ static void after_the_time_of_the_flag_they_end(void **state)
     struct scene s;
     start(&s, "-rule.keepFiringOnError=5m");
     s.status = 503;
-    expect_told(&s, "ab", DUR_MINUTES(5));
+    scene_expect_firing(&s, "ab", DUR_MINUTES(5));
     sim_run(s.world, 4 * INTERVAL);
     assert_string_equal(scene_told(&s), "");
     assert_false(has(scene_get(&s, "/api/v1/rules"), "notifiers are told"));

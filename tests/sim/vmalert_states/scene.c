@@ -8,19 +8,31 @@
 
 // ---- the world around --------------------------------------------------------------------------
 
+static bool selects(const struct url_params *params, const char *name, char room)
+{
+    str value = url_param_first(params, str_c(name), NULL);
+    return !str_starts(value, S("in_")) || memchr(value.p + 3, room, value.n - 3) != NULL;
+}
+
 static void answer_query(void *owner, const struct http_exchange *request,
                          struct sim_http_answer *answer)
 {
     struct scene *s = owner;
     struct buf body = {0};
-    (void)request;
+    struct url_params params;
+    const char *comma = "";
+    url_params_parse(request->query, &s->mem, &params);
     buf_printf(&body,
                "{\"status\":\"success\",\"isPartial\":%s,\"data\":{\"resultType\":\"vector\",",
                s->is_partial ? "true" : "false");
     buf_put(&body, S("\"result\":["));
-    for (const char *room = s->hot; *room; room++)
-        buf_printf(&body, "%s{\"metric\":{\"room\":\"%c\"},\"value\":[1767571200,\"77\"]}",
-                   room == s->hot ? "" : ",", *room);
+    for (const char *room = s->hot; *room; room++) {
+        if (!selects(&params, "query", *room) || !selects(&params, "rooms", *room))
+            continue;
+        buf_printf(&body, "%s{\"metric\":{\"room\":\"%c\"},\"value\":[1767571200,\"77\"]}", comma,
+                   *room);
+        comma = ",";
+    }
     buf_put(&body, S("]}}"));
     answer->fate = s->fate;
     answer->status = s->status;
@@ -37,8 +49,13 @@ static void answer_state(void *owner, const struct http_exchange *request,
     struct zoned_time at;
     s->remote_queries++;
     url_params_parse(request->query, &s->mem, &params);
-    assert_true(str_starts(url_param_first(&params, S("query"), NULL),
-                           S("default_rollup(ALERTS_FOR_STATE{alertgroup=\"g\"")));
+    str query = url_param_first(&params, S("query"), NULL);
+    if (s->is_prometheus && str_starts(query, S("default_rollup("))) {
+        answer->status = 400;
+        return;
+    }
+    assert_true(str_starts(query, s->is_prometheus ? S("last_over_time(ALERTS_FOR_STATE{alert")
+                                                   : S("default_rollup(ALERTS_FOR_STATE{alert")));
     assert_true(time_parse_rfc3339(url_param_first(&params, S("time"), NULL), &at));
     time_ns since = at.t <= s->started + INTERVAL ? s->started - s->was_pending : at.t;
     answer->fate = s->remote_fate;
@@ -49,6 +66,39 @@ static void answer_state(void *owner, const struct http_exchange *request,
         (long long)(at.t / DUR_SECONDS(1)), (long long)(since / DUR_SECONDS(1)));
 }
 
+static str list_alerts(struct scene *s)
+{
+    struct buf body = {.mem = &s->mem};
+    buf_put_c(&body, '[');
+    for (const char *room = scene_told(s); *room; room++) {
+        buf_printf(&body,
+                   "{\"labels\":{\"alertgroup\":\"g\",\"alertname\":\"Hot\",\"room\":\"%c\"},"
+                   "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"",
+                   *room);
+        buf_put_time(&body, s->ends_at[*room - 'a'], 0, 3);
+        buf_printf(&body, "\"}%s", room[1] ? "," : "");
+    }
+    buf_put_c(&body, ']');
+    return buf_str(&body);
+}
+
+static void take_alert(struct scene *s, const json *alert, str tenant)
+{
+    struct zoned_time end;
+    str room = json_str(json_get(json_get(alert, S("labels")), S("room")));
+    assert_true(time_parse_rfc3339(json_str(json_get(alert, S("endsAt"))), &end));
+    assert_true(room.n == 1 && room.p[0] >= 'a' && room.p[0] <= 'z');
+    int at = room.p[0] - 'a';
+    bool is_resolved = end.t <= sim_true_time(s->world);
+    if (is_resolved || s->notifier == NOTIFIER_POST_ONLY || end.t > s->ends_at[at])
+        s->ends_at[at] = end.t;
+    s->ends += is_resolved;
+    if (!is_resolved)
+        ++*(json_get(alert, S("remembered")) ? &s->remembered : &s->observed);
+    if (tenant.n)
+        s->tenants[at] = !s->tenants[at] || s->tenants[at] == tenant.p[0] ? tenant.p[0] : '*';
+}
+
 static void take_alerts(void *owner, const struct http_exchange *request,
                         struct sim_http_answer *answer)
 {
@@ -56,19 +106,17 @@ static void take_alerts(void *owner, const struct http_exchange *request,
     struct arena mem = {0};
     struct err err = ERR_INIT;
     if (!str_eq(request->method, S("POST"))) {
-        answer->status = 405;
+        answer->status = s->notifier == NOTIFIER_POST_ONLY ? 405 : 200;
+        answer->body = list_alerts(s);
         return;
     }
+    if (s->notifier == NOTIFIER_TOCSIN)
+        answer->header = (struct http_header){S("Tocsin-Accepts"), S("remembered")};
     const json *list = json_parse(request->body, false, &mem, &err);
     check_err(&err, "");
-    json_each (alert, list) {
-        struct zoned_time end;
-        str room = json_str(json_get(json_get(alert, S("labels")), S("room")));
-        assert_true(time_parse_rfc3339(json_str(json_get(alert, S("endsAt"))), &end));
-        assert_true(room.n == 1 && room.p[0] >= 'a' && room.p[0] <= 'z');
-        s->ends_at[room.p[0] - 'a'] = end.t;
-        s->ends += end.t <= sim_true_time(s->world);
-    }
+    json_each (alert, list)
+        take_alert(s, alert,
+                   http_header_find(request->headers, request->header_count, S("X-Tenant")));
     arena_done(&mem);
 }
 
@@ -116,6 +164,26 @@ static void on_stopped(void *owner)
     *(bool *)owner = true;
 }
 
+static bool is_set(void *flag)
+{
+    return *(bool *)flag;
+}
+
+void scene_stop(struct scene *s)
+{
+    bool is_stopped = false;
+    vmalert_stop(s->app, on_stopped, &is_stopped);
+    assert_true(sim_run_until(s->world, is_set, &is_stopped, DUR_SECONDS(20)));
+    scene_kill(s);
+}
+
+void scene_kill(struct scene *s)
+{
+    sim_node_crash(s->node);
+    vmalert_free(take(&s->app));
+    sim_node_restart(s->node);
+}
+
 void scene_done(struct scene *s)
 {
     bool is_stopped = false;
@@ -125,6 +193,29 @@ void scene_done(struct scene *s)
     vmalert_free(s->app);
     sim_world_free(s->world);
     arena_done(&s->mem);
+}
+
+void scene_put_rules(struct scene *s, const char *name, const char *groups)
+{
+    const char *path = arena_c(&s->mem, arena_printf(&s->mem, "/rules/%s.yml", name));
+    if (groups)
+        sim_disk_put(s->node, path, arena_printf(&s->mem, "groups: [%s]", groups));
+    else
+        sim_disk_remove(s->node, path);
+}
+
+void scene_reload(struct scene *s)
+{
+    vmalert_reload(s->app, true);
+    sim_run(s->world, DUR_MS(200));
+}
+
+void scene_expect_firing(struct scene *s, const char *rooms, dur_ns time)
+{
+    for (dur_ns passed = 0; passed < time; passed += DUR_SECONDS(1)) {
+        sim_run(s->world, DUR_SECONDS(1));
+        assert_string_equal(scene_told(s), rooms);
+    }
 }
 
 // ---- what it says ------------------------------------------------------------------------------
@@ -211,4 +302,10 @@ size_t scene_logged(struct scene *s, const char *text)
         count++;
     free(log);
     return count;
+}
+
+bool scene_has_metric(struct scene *s, const char *line)
+{
+    str page = scene_get(s, "/metrics"), wanted = arena_printf(&s->mem, "\n%s\n", line);
+    return str_starts(page, str_skip(wanted, 1)) || str_find_str(page, wanted) != STR_NONE;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // scene.h: a whole vmalert with one datasource and one Alertmanager. Each letter of `hot` is a room
-// that is too warm: a series of the answer to every query.
+// that is too warm: a series of the answer to every query. The expression `in_ab`, or the parameter
+// rooms=in_ab, selects among them.
 #pragma once
 #include "tests/sim/sim_env.h"
 #include "tests/support/check.h"
@@ -8,6 +9,14 @@
 #include "vmalert/vmalert.h"
 
 #define INTERVAL DUR_SECONDS(10)
+
+#define STATE_FILE "/data/vmalert.state"
+
+enum scene_notifier {
+    NOTIFIER_POST_ONLY,
+    NOTIFIER_UPSTREAM, // lists the alerts of the rule Hot in group g; never shortens a firing one
+    NOTIFIER_TOCSIN,   // the same, and accepts remembered alerts
+};
 
 struct scene {
     struct sim_world *world;
@@ -17,21 +26,32 @@ struct scene {
 
     const char *hot;
     bool is_partial;
-    enum sim_http_fate fate; // of queries
-    int status;              // of their answers; 0: 200
-    size_t ends;             // of alerts, as the Alertmanager was told
-    time_ns ends_at[26];     // by room, as it was last told; 0: never
+    enum sim_http_fate fate;     // of queries
+    int status;                  // of their answers; 0: 200
+    size_t ends;                 // of alerts, as the Alertmanager was told
+    time_ns ends_at[26];         // by room, as it was last told; 0: never
+    char tenants[26];            // by room: X-Tenant of its posts; '*': several
+    size_t observed, remembered; // firing alerts that it has received
+    enum scene_notifier notifier;
 
     // What an earlier life wrote about room "a": pending for so long at the start; 0: nothing.
     dur_ns was_pending;
     enum sim_http_fate remote_fate; // of queries for it
     size_t remote_queries;
+    bool is_prometheus; // it rejects default_rollup
     time_ns started;
 };
 
 void scene_init(struct scene *s);
 void scene_start(struct scene *s, const char *flags); // more of them, separated by spaces
+void scene_stop(struct scene *s);                     // SIGTERM
+void scene_kill(struct scene *s);                     // kill -9
 void scene_done(struct scene *s);
+
+void scene_put_rules(struct scene *s, const char *name, const char *groups); // NULL: removes
+void scene_reload(struct scene *s);
+// Lets the time pass: these rooms fire for the Alertmanager throughout.
+void scene_expect_firing(struct scene *s, const char *rooms, dur_ns time);
 
 // "a+ b?": the alerts of all rules by their rooms, firing or pending; in order of creation.
 str scene_alerts(struct scene *s);
@@ -39,7 +59,12 @@ const char *scene_told(struct scene *s); // "ab": the rooms whose alerts fire fo
 str scene_get(struct scene *s, const char *path); // from vmalert's web server
 size_t scene_logged(struct scene *s, const char *text);
 
+bool scene_has_metric(struct scene *s, const char *line);
+
+int test_edits(void);
 int test_for_state(void);
+int test_invalid_files(void);
 int test_missed(void);
 int test_outage(void);
 int test_partial(void);
+int test_restarts(void);

@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: Apache-2.0
+// Editing, moving and removing rules: an alert resolves when the data says so, or when no rule can
+// produce it any more.
+#include "tests/sim/vmalert_states/scene.h"
+
+#define HOT(expr)          "{alert: Hot, expr: " expr ", for: 2m}"
+#define GROUP(more, rules) "{name: g, interval: 10s, " more " rules: [" rules "]}"
+#define SLOW(rules)        "{name: g, interval: 5m, rules: [" rules "]}"
+#define TENANT(t, room)                                                                            \
+    GROUP("notifier_headers: ['X-Tenant: " t "'], params: {rooms: [in_" room "]},", HOT("temp"))
+
+// The files a.yml and b.yml; NULL: absent.
+struct files {
+    const char *a, *b;
+};
+
+static void put_files(struct scene *s, struct files files)
+{
+    scene_put_rules(s, "a", files.a);
+    scene_put_rules(s, "b", files.b);
+}
+
+static void change(struct scene *s, struct files files)
+{
+    put_files(s, files);
+    scene_reload(s);
+}
+
+static void start(struct scene *s, struct files files, const char *flags)
+{
+    scene_init(s);
+    s->hot = "ab";
+    s->remote_fate = SIM_HTTP_RESETS;
+    scene_put_rules(s, "z", "{name: z, interval: 1h}"); // the directory never becomes empty
+    put_files(s, files);
+    scene_start(s, flags);
+    sim_run(s->world, DUR_MINUTES(strstr(files.a, "5m") ? 11 : 3));
+    assert_string_equal(scene_told(s), "ab");
+}
+
+static void expect_no_resolution_until_the_data_says_so(struct scene *s)
+{
+    scene_expect_firing(s, "ab", DUR_MINUTES(6));
+    assert_int_equal(s->ends, 0);
+    assert_int_equal(scene_alerts(s).n, strlen("a+ b+"));
+    s->hot = "b";
+    sim_run(s->world, s->app->groups[0]->conf->interval + DUR_SECONDS(1));
+    assert_string_equal(scene_told(s), "b");
+    assert_true(s->ends > 0);
+}
+
+// ---- rules that stay ---------------------------------------------------------------------------
+
+static void alerts_keep_firing_through_a_reload(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *what;
+        struct files before, after;
+        const char *flags;
+    } CASES[] = {
+        {.what = "expression", {.a = GROUP("", HOT("temp"))}, {.a = GROUP("", HOT("in_ab"))}},
+        {.what = "expression, file and interval",
+         {.a = GROUP("", HOT("temp"))},
+         {.b = SLOW(HOT("in_ab"))}},
+        {.what = "namesakes edited and reordered",
+         {.a = GROUP("", HOT("in_a") "," HOT("in_b"))},
+         {.a = GROUP("", HOT("in_bx") "," HOT("in_ax"))}},
+        {.what = "split",
+         {.a = GROUP("", HOT("temp"))},
+         {.a = GROUP("", HOT("in_b")), GROUP("", HOT("in_a"))}},
+        {.what = "merged",
+         {.a = GROUP("", HOT("in_a") "," HOT("in_b"))},
+         {.a = GROUP("", HOT("temp"))}},
+        {.what = "label moved to the group",
+         {.a = GROUP("", "{alert: Hot, expr: temp, for: 2m, labels: {team: x}}")},
+         {.a = GROUP("labels: {team: x},", HOT("temp"))}},
+        {.what = "files of namesakes swapped",
+         {.a = GROUP("labels: {room: a},", HOT("in_a")), GROUP("labels: {room: b},", HOT("in_a"))},
+         {.a = GROUP("labels: {room: b},", HOT("in_a")), GROUP("labels: {room: a},", HOT("in_a"))}},
+        {.what = "token rotated",
+         {.a = GROUP("notifier_headers: ['Authorization: 1'],", HOT("temp"))},
+         {.a = GROUP("notifier_headers: ['Authorization: 2'],", HOT("in_ab"))}},
+        {.what = "group renamed",
+         {.a = GROUP("", HOT("temp"))},
+         {.a = "{name: h, interval: 10s, rules: [" HOT("in_ab") "]}"},
+         "-disableAlertgroupLabel"},
+        {.what = "sharded",
+         {.a = GROUP("", HOT("temp"))},
+         {.b = GROUP("", HOT("in_ab"))},
+         "-cluster.membersCount=2 -cluster.peer=10.0.0.2:8880"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        struct scene s;
+        print_message("%s\n", CASES[i].what);
+        start(&s, CASES[i].before, CASES[i].flags);
+        change(&s, CASES[i].after);
+        scene_expect_firing(&s, "ab", DUR_MINUTES(6));
+        assert_int_equal(s.ends, 0);
+        assert_int_equal(scene_alerts(&s).n, strlen("a+ b+"));
+        s.hot = "";
+        sim_run(s.world, s.app->groups[0]->conf->interval + DUR_SECONDS(1));
+        assert_string_equal(scene_told(&s), "");
+        scene_done(&s);
+    }
+}
+
+static void an_alert_that_no_edited_rule_returns_resolves_at_once(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, (struct files){.a = GROUP("", HOT("temp"))}, NULL);
+    s.status = 503;
+    change(&s, (struct files){.a = GROUP("", HOT("in_x") "," HOT("in_a"))});
+    change(&s, (struct files){.a = GROUP("", HOT("in_y") "," HOT("in_a") "," HOT("in_z"))});
+    scene_expect_firing(&s, "ab", DUR_MINUTES(2));
+    s.status = 200;
+    sim_run(s.world, INTERVAL + DUR_SECONDS(1));
+    assert_string_equal(scene_told(&s), "a");
+    assert_int_equal(s.ends, 1);
+    scene_done(&s);
+}
+
+static void a_pending_alert_keeps_its_age(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, (struct files){.a = GROUP("", HOT("temp"))}, NULL);
+    s.hot = "abc";
+    sim_run(s.world, DUR_SECONDS(90));
+    change(&s, (struct files){.a = GROUP("", HOT("in_abc"))});
+    check_str(scene_alerts(&s), S("a+ b+ c?"));
+    sim_run(s.world, DUR_SECONDS(45));
+    check_str(scene_alerts(&s), S("a+ b+ c+"));
+    scene_done(&s);
+}
+
+static void a_rule_may_move_in_two_reloads(void **state)
+{
+    (void)state;
+    static const struct files BETWEEN[] = {{0},
+                                           {.a = GROUP("", HOT("temp")), GROUP("", HOT("temp"))}};
+    for (size_t i = 0; i < ARRAY_LEN(BETWEEN); i++) {
+        struct scene s;
+        start(&s, (struct files){.a = GROUP("", HOT("temp"))}, NULL);
+        change(&s, BETWEEN[i]);
+        scene_expect_firing(&s, "ab", DUR_SECONDS(55));
+        change(&s, (struct files){.b = GROUP("", HOT("temp"))});
+        expect_no_resolution_until_the_data_says_so(&s);
+        scene_done(&s);
+    }
+}
+
+// The label alertgroup makes it another alert.
+static void a_rule_in_another_group_fires_without_waiting_again(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, (struct files){.a = GROUP("", HOT("temp"))}, NULL);
+    change(&s, (struct files){.a = "{name: h, interval: 10s, rules: [" HOT("temp") "]}"});
+    sim_run(s.world, INTERVAL);
+    check_str(scene_alerts(&s), S("a+ b+"));
+    scene_done(&s);
+}
+
+static void tenants_keep_their_own_alerts(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, (struct files){.a = TENANT("1", "a"), TENANT("2", "b")}, NULL);
+    change(&s, (struct files){.a = TENANT("2", "b"), TENANT("1", "a")});
+    scene_expect_firing(&s, "ab", DUR_MINUTES(1));
+    scene_put_rules(&s, "c", TENANT("3", "x"));
+    change(&s, (struct files){.a = TENANT("2", "b")});
+    sim_run(s.world, DUR_MINUTES(2));
+    assert_string_equal(scene_told(&s), "b");
+    assert_string_equal(s.tenants, "12");
+    scene_done(&s);
+}
+
+static void exceeding_the_limit_is_a_failed_evaluation(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, (struct files){.a = GROUP("limit: 2,", HOT("temp"))}, NULL);
+    s.hot = "abc";
+    scene_expect_firing(&s, "ab", DUR_MINUTES(3));
+    check_str(scene_alerts(&s), S("a+ b+"));
+    assert_true(scene_logged(&s, "exceeded limit of 2 with 3 alerts") > 0);
+    s.hot = "cd"; // resolved alerts do not count
+    sim_run(s.world, DUR_MINUTES(3));
+    assert_string_equal(scene_told(&s), "cd");
+    scene_done(&s);
+}
+
+// ---- rules that go -----------------------------------------------------------------------------
+
+static void alerts_of_a_removed_rule_resolve_after_a_minute(void **state)
+{
+    (void)state;
+    static const char *const GROUPS[] = {GROUP("", HOT("temp")), SLOW(HOT("temp"))};
+    for (size_t i = 0; i < ARRAY_LEN(GROUPS); i++) {
+        for (int notifier = NOTIFIER_POST_ONLY; notifier <= NOTIFIER_TOCSIN; notifier++) {
+            struct scene s;
+            start(&s, (struct files){.a = GROUPS[i]}, NULL);
+            s.notifier = notifier;
+            sim_run(s.world, DUR_MINUTES(5));
+            change(&s, (struct files){0});
+            assert_true(scene_has_metric(&s, "tocsin_alerts_orphaned 2"));
+            scene_expect_firing(&s, "ab", DUR_SECONDS(58));
+            sim_run(s.world, DUR_SECONDS(8));
+            assert_string_equal(scene_told(&s), "");
+            sim_run(s.world, DUR_MINUTES(2));
+            assert_true(scene_has_metric(&s, "tocsin_alerts_orphaned 0"));
+            scene_done(&s);
+        }
+    }
+}
+
+static void an_alert_that_another_replica_refreshes_is_not_resolved(void **state)
+{
+    (void)state;
+    for (int notifier = NOTIFIER_UPSTREAM; notifier <= NOTIFIER_TOCSIN; notifier++) {
+        struct scene s;
+        start(&s, (struct files){.a = SLOW(HOT("temp"))}, NULL);
+        s.notifier = notifier;
+        sim_run(s.world, DUR_MINUTES(5));
+        change(&s, (struct files){0});
+        s.ends_at[0] += DUR_SECONDS(1);
+        sim_run(s.world, DUR_SECONDS(66));
+        scene_expect_firing(&s, "a", DUR_MINUTES(5));
+        scene_done(&s);
+    }
+}
+
+// ---- memory and metrics ------------------------------------------------------------------------
+
+static void a_group_keeps_no_other_in_memory(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, (struct files){.a = GROUP("", HOT("in_a")), GROUP("", HOT("in_b"))}, NULL);
+    change(&s, (struct files){.a = GROUP("", HOT("in_ax")), GROUP("", HOT("in_b"))});
+    for (size_t i = 0; i < s.app->group_count; i++)
+        assert_int_equal(s.app->groups[i]->files->group_count, 1);
+    scene_done(&s);
+}
+
+static void metrics_go_with_their_group(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, (struct files){.a = GROUP("", HOT("temp"))}, NULL);
+    change(&s, (struct files){.b = GROUP("", HOT("temp"))});
+    sim_run(s.world, 2 * INTERVAL);
+    assert_int_equal(str_find_str(scene_get(&s, "/metrics"), S("/rules/a.yml")), STR_NONE);
+    scene_done(&s);
+}
+
+int test_edits(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(alerts_keep_firing_through_a_reload),
+        cmocka_unit_test(an_alert_that_no_edited_rule_returns_resolves_at_once),
+        cmocka_unit_test(a_pending_alert_keeps_its_age),
+        cmocka_unit_test(a_rule_may_move_in_two_reloads),
+        cmocka_unit_test(a_rule_in_another_group_fires_without_waiting_again),
+        cmocka_unit_test(tenants_keep_their_own_alerts),
+        cmocka_unit_test(exceeding_the_limit_is_a_failed_evaluation),
+        cmocka_unit_test(alerts_of_a_removed_rule_resolve_after_a_minute),
+        cmocka_unit_test(an_alert_that_another_replica_refreshes_is_not_resolved),
+        cmocka_unit_test(a_group_keeps_no_other_in_memory),
+        cmocka_unit_test(metrics_go_with_their_group),
+    };
+    return run_group("edits", tests);
+}
