@@ -161,8 +161,9 @@ void member_write_rules(struct member *m, const struct rules *rules)
             buf_printf(&text, "{alert: First, expr: %s}, ", rules->first_rule);
         if (rules->has_extra_rule && i == 0)
             buf_printf(&text, "{alert: A%d, expr: m%d}, ", EXTRA, EXTRA);
-        buf_printf(&text, "{%s alert: A%d, expr: m%d, for: %.0fs}]}\n",
-                   or_empty(rules->rule_fields), i, i, dur_to_seconds(FOR));
+        buf_printf(&text, "{%s alert: A%d, expr: m%d%s, for: %.0fs}]}\n",
+                   or_empty(rules->rule_fields), i, i, or_empty(rules->expr_suffix),
+                   dur_to_seconds(FOR));
     }
     if (rules->only_rule)
         buf_printf(&text, "- {name: more, rules: [{alert: Only, expr: %s}]}\n", rules->only_rule);
@@ -194,6 +195,7 @@ void member_start(struct member *m)
         arena_c(mem, arena_printf(mem, "-cluster.membersCount=%zu", f->count)),
         arena_c(mem, arena_printf(mem, "-cluster.replicationFactor=%zu", f->replicas)),
         arena_c(mem, arena_printf(mem, "-cluster.peer=%s", f->peers)),
+        f->has_storage ? "-storageDataPath=/data" : "-storageDataPath=",
     };
     struct err err = ERR_INIT;
     struct vmalert_options *opt = arena_new(mem, struct vmalert_options);
@@ -296,6 +298,7 @@ void fleet_init(struct fleet *f, uint64_t seed)
     }
     fleet_resize(f, 2 + sim_random_below(f->world, MEMBERS_MAX - 1));
     f->replicas = f->count > 2 && sim_chance(f->world, 40) ? 2 : 1;
+    f->has_storage = sim_chance(f->world, 50);
     sim_on_event(f->world, check_event, f);
 }
 

@@ -29,6 +29,7 @@ enum fault {
 struct rules {
     const char *group_fields;          // YAML, each followed by a comma; NULL: none
     const char *rule_fields;           // the same
+    const char *expr_suffix;           // NULL: none
     const char *first_rule;            // an expression that every group has first; NULL: none
     const char *only_rule;             // of one more group
     bool has_extra_rule, has_namesake; // in group 0; of group 0, in another file
@@ -53,13 +54,14 @@ struct fleet {
     size_t count, replicas;
     const char *peers; // the value of -cluster.peer
     struct alert alerts[GROUPS + 1];
-    bool is_hot; // the expressions return a series
+    bool has_storage; // -storageDataPath
+    bool is_hot;      // the expressions return a series
     bool is_watching;
     bool is_placement_fixed; // every event checks that it is `placement`
     uint64_t placement;
 };
 
-// The seed chooses the numbers of members and replicas. There is always a member to spare.
+// The seed chooses the storage, and the numbers of members and replicas: always one to spare.
 void fleet_init(struct fleet *f, uint64_t seed);
 void fleet_resize(struct fleet *f, size_t count); // before the start
 void fleet_done(struct fleet *f);

@@ -114,7 +114,7 @@ void rolling_restart_with_new_files_keeps_alerts(struct fleet *f)
 {
     static const struct rules EDITS[] = {
         {.group_fields = "shard_key: one,"},
-        {.rule_fields = "annotations: {a: b},"},
+        {.rule_fields = "annotations: {a: b},", .expr_suffix = " > 0"},
         {.group_fields = "shard_key: two,", .has_extra_rule = true},
         {.has_namesake = true},
     };
@@ -127,17 +127,18 @@ void rolling_restart_with_new_files_keeps_alerts(struct fleet *f)
     check_ages(f, fired_by);
 }
 
-void new_shard_key_keeps_alerts(struct fleet *f)
+void rollout_of_an_edit_keeps_alerts(struct fleet *f)
 {
     time_ns fired_by;
     start_firing(f, &PLAIN, &fired_by);
     for (int round = 0; round < 3; round++) {
         str fields = arena_printf(&f->mem, "shard_key: k%d,", round);
+        struct rules edited = {.group_fields = round == 1 ? NULL : fields.p,
+                               .expr_suffix = round ? " > 0" : NULL};
         size_t first = sim_random_below(f->world, f->count);
         dur_ns pause_max = sim_chance(f->world, 50) ? DUR_MS(300) : 3 * INTERVAL;
         for (size_t i = 0; i < f->count; i++) {
-            member_reload(&f->members[(first + i) % f->count],
-                          &(struct rules){.group_fields = fields.p});
+            member_reload(&f->members[(first + i) % f->count], &edited);
             fleet_run(f, 0, pause_max);
         }
         fleet_run(f, DUR_SECONDS(1), 2 * INTERVAL);

@@ -16,7 +16,7 @@ static void (*const SCENARIOS[])(struct fleet *) = {
     quick_rolling_restart_keeps_alerts,
     rolling_restart_outruns_discovery,
     rolling_restart_with_new_files_keeps_alerts,
-    new_shard_key_keeps_alerts,
+    rollout_of_an_edit_keeps_alerts,
     rule_of_one_member_is_evaluated,
 };
 

@@ -19,5 +19,5 @@ void owner_fetches_from_every_holder(struct fleet *f);
 void quick_rolling_restart_keeps_alerts(struct fleet *f);
 void rolling_restart_outruns_discovery(struct fleet *f);
 void rolling_restart_with_new_files_keeps_alerts(struct fleet *f);
-void new_shard_key_keeps_alerts(struct fleet *f);
+void rollout_of_an_edit_keeps_alerts(struct fleet *f);
 void rule_of_one_member_is_evaluated(struct fleet *f);
