@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/text/cursor.h"
+#include "rules/alerting_internal.h"
 #include "rules/rule_identity.h"
 
 // ---- writing -----------------------------------------------------------------------------------
@@ -127,16 +128,33 @@ static bool has_unknown_start(const struct alerting_rule *r, const struct rule_a
     return r->complete_at == TIME_UNSET || a->active_at <= r->complete_at;
 }
 
-// Alerts that only `other` has seen, and that keep_firing_for still keeps.
-static void take_kept(struct alerting_rule *r, const struct alerting_rule *other)
+// Is there a use in an alert that only `other` has? One that fires must at least be resolved.
+static bool is_worth_taking(const struct alerting_rule *r, const struct rule_alert *a, dur_ns lead)
 {
-    dur_ns keep = r->rule.conf->keep_firing_for_ns;
+    switch (a->state) {
+    case ALERT_INACTIVE:
+        return false;
+    case ALERT_PENDING:
+        return lead <= 0;
+    case ALERT_FIRING:
+        return lead < MAX(ALERT_RETENTION, r->rule.conf->keep_firing_for_ns);
+    }
+    return false;
+}
+
+// Episodes that `r` has not seen. Its next evaluation continues or resolves them.
+static void take_unseen(struct alerting_rule *r, const struct alerting_rule *other, dur_ns lead)
+{
     map_each (struct rule_alert, a, &other->alerts) {
-        time_ns since =
-            a->keep_firing_since == TIME_UNSET ? other->rule.good_at : a->keep_firing_since;
-        if (keep > 0 && a->state == ALERT_FIRING && !alerting_find(r, a->id) &&
-            sub_saturated(r->rule.good_at, since) < keep)
-            map_insert(&r->alerts, a->id, rule_alert_ref(a));
+        struct rule_alert *ours = alerting_find(r, a->id);
+        bool is_seen = ours && (ours->state != ALERT_INACTIVE || ours->resolved_at >= a->active_at);
+        if (is_seen || !is_worth_taking(r, a, lead))
+            continue;
+        if (ours)
+            alerting_delete(r, ours);
+        if (lead > 0 && r->rule.conf->keep_firing_for_ns > 0 && a->keep_firing_since == TIME_UNSET)
+            a->keep_firing_since = other->rule.good_at;
+        map_insert(&r->alerts, a->id, rule_alert_ref(a));
     }
 }
 
@@ -185,7 +203,7 @@ bool alerting_state_take(struct alerting_rule *r, str state)
     if (!c.failed) {
         dur_ns lead = sub_saturated(r->rule.good_at, other.rule.good_at);
         take_ages(r, &other.alerts, lead / 2 < interval);
-        take_kept(r, &other);
+        take_unseen(r, &other, lead);
     }
     map_each (struct rule_alert, a, &other.alerts)
         rule_alert_unref(a);

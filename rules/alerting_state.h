@@ -16,7 +16,7 @@ bool alerting_state_add(struct alerting_rule *r, str alerts); // false: malforme
 // Between evaluations. A state that is two evaluations or more ahead of ours replaces ours; so does
 // any newer one before our first complete evaluation. From one of about the same time, the alerts
 // that both have take the greater age. From an older one, only those do whose start the newer has
-// not seen. Alerts within keep_firing_for are kept from either. False: it is malformed, and nothing
+// not seen. Firing alerts that only one side has are kept. False: it is malformed, and nothing
 // has changed.
 bool alerting_state_take(struct alerting_rule *r, str state);
 
