@@ -17,8 +17,11 @@ static enum source_state last_result(const struct rule *r, time_ns since)
 void source_health_observe(struct source_health *h, const struct group *g)
 {
     dur_ns window = add_saturated(g->conf->interval, g->conf->interval / 2);
-    bool is_overdue = g->has_pending_tick;
-    time_ns since = is_overdue ? sub_saturated(env_now(g->shared->env), window) : TIME_UNSET;
+    time_ns now = env_now(g->shared->env);
+    // An evaluation that started late meets its next tick early.
+    bool is_overdue =
+        g->has_pending_tick && sub_saturated(now, g->stats.last_evaluation) >= g->conf->interval;
+    time_ns since = is_overdue ? sub_saturated(now, window) : TIME_UNSET;
     enum source_state best = g->rule_count ? SOURCE_UNTESTED : SOURCE_COMPLETE;
     bool has_all_results = true;
     for (size_t i = 0; i < g->rule_count && best != SOURCE_COMPLETE; i++) {

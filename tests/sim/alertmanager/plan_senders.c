@@ -3,7 +3,8 @@
 #include "tests/sim/alertmanager/plan.h"
 
 #define PARTIAL_TIME_MAX DUR_MINUTES(8) // vmalert keeps what partial responses lack for 10 minutes
-// Selects the generator of the changes. With this one, the rare seeds up to 44079 have none.
+// Selects the generator of the changes. It gives none to the rare seeds that are about other
+// things.
 #define CHANGES_STREAM ((uint64_t)78844 << 32)
 
 static void draw_vmalert_features(struct plan *p, struct rand *r)
