@@ -1,15 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/cluster/report.h"
 
+#include <endian.h>
+
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/text/cursor.h"
 
 #define MAGIC S("TCM") // and the format's digit
 
-// A group:  u64 key  u8 flags │ u8 health  u32 file  u64 name  u64 checksum  u64 taken_from
-//           ◄─── format 1 ───►
-static const size_t GROUP_BYTES[] = {[REPORT_FORMAT_1] = 9, [REPORT_FORMAT_2] = 38};
+// Little-endian. Each review reads every group of every report, so it is copied whole.
+struct __attribute__((packed)) wire_group {
+    uint64_t key;
+    uint8_t flags;
+    uint8_t health; // from here on only in format 2
+    uint32_t file;
+    uint64_t name, checksum, taken_from;
+};
+
+static const size_t GROUP_BYTES[] = {[REPORT_FORMAT_1] = offsetof(struct wire_group, health),
+                                     [REPORT_FORMAT_2] = sizeof(struct wire_group)};
 
 struct report_name {
     uint64_t name;
@@ -33,13 +43,10 @@ void report_clear(struct report *r)
 void report_add_group(struct report *r, const struct report_group *g)
 {
     assert(r->format == REPORT_FORMAT_2);
-    buf_put_u64le(&r->groups, g->key);
-    buf_put_c(&r->groups, (char)g->flags);
-    buf_put_c(&r->groups, (char)g->health);
-    buf_put_u32le(&r->groups, g->file);
-    buf_put_u64le(&r->groups, g->name);
-    buf_put_u64le(&r->groups, g->checksum);
-    buf_put_u64le(&r->groups, g->taken_from);
+    const struct wire_group wire = {htole64(g->key),       (uint8_t)g->flags, (uint8_t)g->health,
+                                    htole32(g->file),      htole64(g->name),  htole64(g->checksum),
+                                    htole64(g->taken_from)};
+    buf_put(&r->groups, str_from(&wire, sizeof(wire)));
     r->files_sum += g->key ^ g->checksum;
 }
 
@@ -53,30 +60,37 @@ static size_t group_count(const struct report *r)
     return r->groups.n ? r->groups.n / GROUP_BYTES[r->format] : 0;
 }
 
+static struct report_group group_in_format_1(const char *bytes)
+{
+    struct wire_group wire;
+    memcpy(&wire, bytes, GROUP_BYTES[REPORT_FORMAT_1]);
+    bool is_evaluated = wire.flags & REPORT_EVALUATED;
+    bool is_failing = is_evaluated && !(wire.flags & REPORT_ANSWERED);
+    return (struct report_group){.key = le64toh(wire.key),
+                                 .flags = wire.flags | (is_evaluated ? REPORT_TESTED : 0),
+                                 .health = is_failing ? HEALTH_NO_DATASOURCE : HEALTH_GOOD,
+                                 .taken_from = UINT64_MAX};
+}
+
 static struct report_group group_at(const struct report *r, size_t index)
 {
-    struct cursor c = cursor_from(str_skip(buf_str(&r->groups), index * GROUP_BYTES[r->format]));
-    struct report_group g = {.key = cursor_u64le(&c)};
-    g.flags = cursor_u8(&c);
-    if (r->format == REPORT_FORMAT_1) {
-        bool is_evaluated = g.flags & REPORT_EVALUATED;
-        g.health =
-            is_evaluated && !(g.flags & REPORT_ANSWERED) ? HEALTH_NO_DATASOURCE : HEALTH_GOOD;
-        g.taken_from = UINT64_MAX;
-        g.flags |= is_evaluated ? REPORT_TESTED : 0;
-        return g;
-    }
-    g.health = (enum health)(cursor_u8(&c) % HEALTH_COUNT);
-    g.file = cursor_u32le(&c);
-    g.name = cursor_u64le(&c);
-    g.checksum = cursor_u64le(&c);
-    g.taken_from = cursor_u64le(&c);
-    return g;
+    const char *bytes = r->groups.p + index * GROUP_BYTES[r->format];
+    if (r->format == REPORT_FORMAT_1)
+        return group_in_format_1(bytes);
+    struct wire_group wire;
+    memcpy(&wire, bytes, sizeof(wire));
+    return (struct report_group){.key = le64toh(wire.key),
+                                 .flags = wire.flags,
+                                 .health = (enum health)(wire.health % HEALTH_COUNT),
+                                 .file = le32toh(wire.file),
+                                 .name = le64toh(wire.name),
+                                 .checksum = le64toh(wire.checksum),
+                                 .taken_from = le64toh(wire.taken_from)};
 }
 
 struct report_group report_find_group(const struct report *r, uint64_t key, size_t *at)
 {
-    for (size_t count = group_count(r); *at < count;) {
+    while (*at * GROUP_BYTES[r->format] < r->groups.n) {
         struct report_group g = group_at(r, *at);
         if (g.key > key)
             break;

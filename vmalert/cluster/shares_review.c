@@ -155,7 +155,9 @@ static bool needs_probe(struct shares *s, struct share *share, const struct view
         return share->source.is_stalled && v->staying;
     if (is_owner)
         return false;
-    if (would_own(s, share, v, r, HEALTH_GOOD))
+    bool is_all_good = share->own.health == HEALTH_GOOD &&
+                       v->candidates.by_health[HEALTH_GOOD] == candidates_all(&v->candidates);
+    if (!is_all_good && would_own(s, share, v, r, HEALTH_GOOD))
         return would_own(s, share, v, r,
                          health_of(SOURCE_COMPLETE, notifiers_for(share, r), false));
     share->source = (struct source_health){0};
