@@ -18,6 +18,8 @@ void alerting_delete(struct alerting_rule *r, struct rule_alert *a);
 // Deletes one that was resolved ALERT_RETENTION ago. True: it did.
 bool alerting_forget_if_old(struct alerting_rule *r, struct rule_alert *a, time_ns ts);
 
+bool alerting_awaits_restore(const struct alerting_rule *r, const struct rule_alert *a);
+
 // Stale markers for ALERTS in that state; for ALERTS_FOR_STATE as well. `out` may be NULL.
 void alert_put_stale_state(const struct rule_alert *a, const char *state, time_ns ts,
                            struct series_list *out);

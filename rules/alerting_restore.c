@@ -3,7 +3,7 @@
 // replaying a rule over a range of time.
 #include "base/core/alloc.h"
 #include "base/text/unicode.h"
-#include "rules/alerting.h"
+#include "rules/alerting_internal.h"
 
 // ---- restore -----------------------------------------------------------------------------------
 
@@ -17,6 +17,11 @@ static bool is_restorable(const struct alerting_rule *r, const struct rule_alert
 {
     return a->state == ALERT_PENDING && !a->is_restored &&
            (r->complete_at == TIME_UNSET || a->active_at <= r->complete_at);
+}
+
+bool alerting_awaits_restore(const struct alerting_rule *r, const struct rule_alert *a)
+{
+    return r->restore_at != TIME_UNSET && is_restorable(r, a);
 }
 
 // Until the datasource has answered in full, more alerts from before may turn up.

@@ -29,21 +29,31 @@ static void put_state_series(const struct rule_alert *a, const char *name, const
         series_list_keep_texts(out, out->count - 1);
 }
 
+static void put_alerts_series(const struct rule_alert *a, time_ns ts, struct series_list *out)
+{
+    const char *state = a->state == ALERT_FIRING ? "firing" : "pending";
+    put_state_series(a, "ALERTS", state, 1, series_ts_ms(ts), out);
+}
+
 void alert_put_series(const struct rule_alert *a, time_ns ts, struct series_list *out)
 {
-    int64_t ts_ms = series_ts_ms(ts);
-    put_state_series(a, "ALERTS", a->state == ALERT_FIRING ? "firing" : "pending", 1, ts_ms, out);
     int64_t active_s = series_ts_ms(a->active_at) / 1000;
-    put_state_series(a, "ALERTS_FOR_STATE", NULL, (double)active_s, ts_ms, out);
+    put_alerts_series(a, ts, out);
+    put_state_series(a, "ALERTS_FOR_STATE", NULL, (double)active_s, series_ts_ms(ts), out);
 }
 
 bool alerting_put_series(const struct alerting_rule *r, size_t *place, time_ns ts,
                          struct series_list *out)
 {
     const struct rule_alert *a = map_next(&r->alerts, place);
-    if (a && a->state != ALERT_INACTIVE)
+    if (!a)
+        return false;
+    // Remote read is about to give its real age, which a second restart must still find there.
+    if (a->active_at == ts && alerting_awaits_restore(r, a))
+        put_alerts_series(a, ts, out);
+    else if (a->state != ALERT_INACTIVE)
         alert_put_series(a, ts, out);
-    return a != NULL;
+    return true;
 }
 
 void alert_put_stale_state(const struct rule_alert *a, const char *state, time_ns ts,

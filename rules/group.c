@@ -118,7 +118,7 @@ static void rule_update(struct any_rule *r, const struct group *g, const struct 
 static void restore_rules_before(struct group *g, time_ns eval_ts)
 {
     time_ns ts = group_query_ts(g->conf, g->shared->eval_delay, eval_ts);
-    for (size_t i = 0; i < g->rule_count; i++) {
+    for (size_t i = 0; i < g->rule_count && g->hooks->remote_read; i++) {
         if (g->rules[i].alerting)
             alerting_restore_from(g->rules[i].alerting, sub_saturated(ts, DUR_SECONDS(1)));
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A group whose rule finds more than one loop turn may deal with.
 #include "rules/group.h"
+#include "rules/group_state.h"
 
 #include "base/core/alloc.h"
 #include "tests/support/check.h"
@@ -163,11 +164,49 @@ static void a_group_may_end_between_any_two_slices(void **state)
     assert_true(steps > 10);
 }
 
+static void a_hand_over_finds_an_edited_rule(void **state)
+{
+    struct world w;
+    (void)state;
+    world_init(&w);
+    w.found = 3;
+    fake_env_settle(&w.fake);
+    const struct rule_conf rules[] = {{.name = S("Other"), .id = 1}, {.name = S("Down"), .id = 2}};
+    struct group_conf edited = w.conf;
+    edited.rules = rules;
+    edited.rule_count = ARRAY_LEN(rules);
+    struct group *next = group_new_resting(&w.shared, &w.hooks, &w.files, &edited, false);
+    defer(buf_done) struct buf alerts = {0};
+    group_state_put(w.group, &alerts);
+    assert_true(group_state_take(next, buf_str(&alerts)));
+    assert_int_equal(next->rules[0].alerting->alerts.count, 0);
+    assert_int_equal(alerting_count(next->rules[1].alerting, ALERT_FIRING), 3);
+    group_free(next);
+    world_done(&w);
+}
+
+static void a_provisional_age_is_not_written(void **state)
+{
+    struct world w;
+    (void)state;
+    world_init(&w);
+    w.found = 1;
+    w.rule.for_ns = DUR_MINUTES(10);
+    alerting_restore_from(w.group->rules[0].alerting, w.fake.now - DUR_SECONDS(1));
+    fake_env_settle(&w.fake);
+    assert_int_equal(w.pushed, 1); // ALERTS
+    fake_env_advance(&w.fake, DUR_MINUTES(1));
+    assert_int_equal(w.pushed, 3); // and ALERTS_FOR_STATE, though remote read has not responded
+    world_done(&w);
+}
+
 int test_group(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_alert_is_told_once_however_many_there_are),
         cmocka_unit_test(a_group_may_end_between_any_two_slices),
+        cmocka_unit_test(a_hand_over_finds_an_edited_rule),
+        cmocka_unit_test(a_provisional_age_is_not_written),
     };
     return run_group("group", tests);
 }
