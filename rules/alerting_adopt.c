@@ -97,6 +97,8 @@ static void put_alert(struct alerting_rule *r, struct rule_alert *a /* takes */)
     if (resolved)
         alerting_delete(r, resolved);
     a->is_seen = false;
+    if (r->rule.conf->keep_firing_for_ns <= 0)
+        a->keep_firing_since = TIME_UNSET;
     map_insert(&r->alerts, a->id, a);
 }
 

@@ -161,6 +161,22 @@ static bool is_outdated(const struct decoder *d, time_ns written_at)
     return sub_saturated(MAX(now, written_at), MIN(now, written_at)) > d->lookback;
 }
 
+// After a downtime in which its endsAt has passed, an alert that is gone must not fire again for a
+// whole keep_firing_for. That time counts from when the writer was last running, at the latest.
+static void mark_restored(struct alerting_rule *r, time_ns written_at)
+{
+    const struct rules_shared *shared = r->rule.shared;
+    time_ns stopped_by = add_saturated(written_at, STATE_REFRESH_MAX);
+    bool has_expired = sub_saturated(env_now(shared->env), stopped_by) >
+                       alert_resolve_duration(r->rule.group->interval, shared->resend_delay,
+                                              shared->max_resolve_duration);
+    map_each (struct rule_alert, a, &r->alerts) {
+        a->is_restored = true;
+        if (has_expired && a->state == ALERT_FIRING && a->keep_firing_since == TIME_UNSET)
+            a->keep_firing_since = stopped_by;
+    }
+}
+
 static bool decode_record(void *owner, str record, struct err *err)
 {
     struct decoder *d = owner;
@@ -181,8 +197,7 @@ static bool decode_record(void *owner, str record, struct err *err)
         return err_set(err, ERR_SYNTAX, "malformed alert");
     }
     r->rule.good_at = head.good_at;
-    map_each (struct rule_alert, a, &r->alerts)
-        a->is_restored = true;
+    mark_restored(r, head.written_at);
     d->report->restored += r->alerts.count;
     orphans_add_stored(d->orphans, r, &head.identity);
     return true;

@@ -5,6 +5,7 @@
 #include "rules/orphans.h"
 
 #define STATE_FILE_BYTES_MAX ((size_t)256 << 20)
+#define STATE_REFRESH_MAX    DUR_MINUTES(1) // between writes, and a quarter of the lookback
 
 // ---- writing -----------------------------------------------------------------------------------
 

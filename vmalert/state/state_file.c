@@ -25,6 +25,8 @@ struct state_file {
 
     bool is_closing;     // the encoder has the last state, or had it
     struct timer closed; // calls the owner back
+    void (*on_closed)(void *owner);
+    void *close_owner;
 
     struct metric *writes, *write_errors, *unsaved, *bytes, *stored, *dropped;
 };
@@ -219,10 +221,20 @@ struct state_file *state_file_open(const struct state_file_options *opt, struct 
     return f;
 }
 
+static void end_closing(void *owner)
+{
+    struct state_file *f = owner;
+    if (f->state == WRITER_WRITING)
+        note_failure(f, S("the disk does not respond"));
+    f->on_closed(f->close_owner);
+}
+
 void state_file_close(struct state_file *f, void (*on_closed)(void *owner), void *owner)
 {
     f->is_closing = true;
-    timer_init(&f->closed, on_closed, owner);
+    f->on_closed = on_closed;
+    f->close_owner = owner;
+    timer_init(&f->closed, end_closing, f);
     env_timer_after(f->env, &f->closed, STATE_CLOSE_MAX);
     begin_encoding(f);
     state_encoder_run(&f->encoder, NULL);

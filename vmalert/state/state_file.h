@@ -19,7 +19,6 @@
 #define STATE_FILE_NAME        "vmalert.state"
 #define STATE_WRITE_GAP_MIN    DUR_SECONDS(1)
 #define STATE_BYTES_PER_SECOND ((size_t)2 << 20) // a larger file has longer gaps
-#define STATE_REFRESH_MAX      DUR_MINUTES(1)    // and a quarter of the lookback
 #define STATE_RETRY            DUR_SECONDS(10)
 #define STATE_CLOSE_MAX        DUR_SECONDS(5)
 

@@ -123,6 +123,20 @@ static void a_resolved_alert_does_not_return(void **state)
     scene_done(&s);
 }
 
+static void keep_firing_for_does_not_start_again_after_a_long_downtime(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, FAST, DUR_MINUTES(3));
+    scene_kill(&s);
+    s.hot = "b";
+    sim_run(s.world, DUR_MINUTES(30));
+    scene_start(&s, STORAGE);
+    sim_run(s.world, INTERVAL);
+    scene_expect_firing(&s, "b", DUR_MINUTES(1));
+    scene_done(&s);
+}
+
 static void a_shard_member_restores_its_groups(void **state)
 {
     (void)state;
@@ -201,6 +215,7 @@ int test_restarts(void)
         cmocka_unit_test(a_rule_that_is_removed_during_a_restart_resolves),
         cmocka_unit_test(lookback_bounds_the_downtime),
         cmocka_unit_test(a_resolved_alert_does_not_return),
+        cmocka_unit_test(keep_firing_for_does_not_start_again_after_a_long_downtime),
         cmocka_unit_test(a_shard_member_restores_its_groups),
         cmocka_unit_test(damage_costs_only_the_damaged_records),
         cmocka_unit_test(a_failing_disk_stops_nothing),
