@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/options.h"
 
+#include "vmalert/rule_urls.h"
+
 #define ENV_NAME_BYTES_MAX 256
 
 static int compare_names(const void *a, const void *b)
@@ -314,10 +316,28 @@ static bool is_secret(const struct flag *flag, const struct vmalert_options *o)
     return is_secret;
 }
 
+// The items of -rule may be URLs with passwords.
+static void put_rule_flag(struct buf *b, const struct flag *flag, const struct flag_strs *rule)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct flag_strs shown = *rule;
+    struct flag copy = *flag;
+    shown.items = arena_array(&mem, str, rule->count);
+    for (size_t i = 0; i < rule->count; i++) {
+        struct buf item = {.mem = &mem};
+        buf_put_rule_url(&item, rule->items[i]);
+        shown.items[i] = buf_str(&item);
+    }
+    copy.to = &shown;
+    flag_value_text(&copy, b);
+}
+
 void buf_put_flag_value(struct buf *b, const struct flag *flag, const struct vmalert_options *opt)
 {
     if (is_secret(flag, opt))
         buf_put(b, S("secret"));
+    else if (flag->to == &opt->rule)
+        put_rule_flag(b, flag, &opt->rule);
     else
         flag_value_text(flag, b);
 }
