@@ -29,10 +29,11 @@ x-vmalert: &vmalert
   <<: *common
   image: tocsin/vmalert
   build: {context: .., dockerfile: docker/vmalert.Dockerfile}
-  volumes: ["./compose/rules.yml:/rules/rules.yml:ro", "./monitoring/alerts.yml:/rules/tocsin.yml:ro"]
   command:
   - -rule=/rules/*.yml
+  - -rule.skipInvalidFiles
   - -configCheckInterval=10s
+  - -storageDataPath=/vmalert-data
   - -evaluationInterval=10s
   - -datasource.url=http://victoriametrics:8428
   - -remoteRead.url=http://victoriametrics:8428
@@ -65,8 +66,14 @@ services:
     volumes: ["storage:/storage"]
     ports: ["127.0.0.1:8428:8428"]
 
-  vmalert-0: {<<: *vmalert, ports: ["127.0.0.1:8880:8880"]}
-  vmalert-1: {<<: *vmalert, ports: ["127.0.0.1:8881:8880"]}
+  vmalert-0:
+    <<: *vmalert
+    volumes: [&rules "./compose/rules.yml:/rules/rules.yml:ro", &own "./monitoring/alerts.yml:/rules/tocsin.yml:ro", "vmalert-0:/vmalert-data"]
+    ports: ["127.0.0.1:8880:8880"]
+  vmalert-1:
+    <<: *vmalert
+    volumes: [*rules, *own, "vmalert-1:/vmalert-data"]
+    ports: ["127.0.0.1:8881:8880"]
 
   alertmanager-0:
     <<: *alertmanager
@@ -89,4 +96,4 @@ services:
     command: [python3, -u, /webhook.py]
     init: true # Python alone would not hear that it is to end
 
-volumes: {queue-0: {}, queue-1: {}, storage: {}, alertmanager-0: {}, alertmanager-1: {}, alertmanager-2: {}}
+volumes: {queue-0: {}, queue-1: {}, storage: {}, vmalert-0: {}, vmalert-1: {}, alertmanager-0: {}, alertmanager-1: {}, alertmanager-2: {}}

@@ -11,10 +11,12 @@ COPY tests/tools/setup.sh tests/tools/
 RUN ["bash", "-ec", ". tests/tools/setup.sh; install_packages ${BUILD_PACKAGES[*]} ca-certificates tzdata"]
 COPY . .
 RUN ["bash", "-ec", ". tests/tools/setup.sh; build_preset release alertmanager amtool vmalert vmalert-tool"]
-RUN docker/layout.sh /out build/release/bin/vmalert=/vmalert-prod
+RUN docker/layout.sh /out build/release/bin/vmalert=/vmalert-prod && install -d -m 2775 /data/vmalert-data
 
 FROM scratch
 COPY --from=build /out/ /
+# For -storageDataPath: a new volume mounted here takes this owner.
+COPY --from=build --chown=65534:0 /data/ /
 EXPOSE 8880
 USER 65534:65534
 ENTRYPOINT ["/vmalert-prod"]

@@ -39,7 +39,10 @@ spec:
         - {name: DATASOURCE, value: "http://victoria-metrics:8428"}
         args:
         - -rule=/rules/*.yml
+        - -rule.skipInvalidFiles
         - -configCheckInterval=30s
+        # A restarted container gets its alerts from here, a new pod by remote read.
+        - -storageDataPath=/vmalert-data
         - -datasource.url=$(DATASOURCE)
         - -remoteRead.url=$(DATASOURCE)
         - -remoteWrite.url=$(DATASOURCE)
@@ -59,7 +62,9 @@ spec:
         securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         volumeMounts:
         - {name: rules, mountPath: /rules, readOnly: true}
+        - {name: data, mountPath: /vmalert-data}
       volumes:
+      - {name: data, emptyDir: {}}
       - name: rules
         projected:
           sources:

@@ -98,3 +98,9 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} goes on with its old rules"
       description: "The new ones are wrong: `vmalert -dryRun -rule=…` says where."
+  - alert: VmalertStateNotSaved
+    expr: tocsin_state_unsaved_seconds > 300
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} cannot write to -storageDataPath"
+      description: "A restart may resolve alerts and start their `for` again. The log has the error."

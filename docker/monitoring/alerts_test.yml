@@ -37,6 +37,7 @@ tests:
   - {series: 'vmalert_alerts_send_errors_total{job="va", instance="a", addr="x"}', values: "0+1x60"}
   - {series: 'vmalert_remotewrite_dropped_rows_total{job="va", instance="a"}', values: "0+1x60"}
   - {series: 'vmalert_config_last_reload_successful{job="va", instance="a"}', values: "0x60"}
+  - {series: 'tocsin_state_unsaved_seconds{job="va", instance="a"}', values: "0+60x60"}
   metricsql_expr_test:
   - expr: count by (alertname) (ALERTS{alertstate="firing"})
     eval_time: 45m
@@ -54,6 +55,7 @@ tests:
     - {labels: '{alertname="VmalertNotifierFails"}', value: 1}
     - {labels: '{alertname="VmalertSamplesDropped"}', value: 1}
     - {labels: '{alertname="VmalertConfigurationRefused"}', value: 1}
+    - {labels: '{alertname="VmalertStateNotSaved"}', value: 1}
   alert_rule_test:
   - eval_time: 45m
     groupname: alertmanager

@@ -47,15 +47,16 @@ class Deployment(unittest.TestCase):
             "--config.file": os.path.join(DOCKER, "compose", "alertmanager.yml"),
         }, "vmalert": {
             "-httpListenAddr": web,
+            "-storageDataPath": os.path.join(self.world.folder, web),
             "-rule": os.path.join(DOCKER, "monitoring", "alerts.yml"),
         }}[program]
         given = []
         for argument in arguments:
-            name, _, value = argument.partition("=")
+            name, equals, value = argument.partition("=")
             if name == "--cluster.peer":
                 value = f"127.0.0.1:{free_port()}"  # nobody is there, as at the first start
             if name not in flags:
-                given.append(f"{name}=" + re.sub(r"http://[^,]+", "http://127.0.0.1:1", value))
+                given.append(name + equals + re.sub(r"http://[^,]+", "http://127.0.0.1:1", value))
         argv = [self.world.program(program), *given, *(f"{k}={v}" for k, v in flags.items())]
         process = Process(self.world, web, argv, ours=True).start()
         path = {"alertmanager": "/-/ready", "vmalert": "/health"}[program]

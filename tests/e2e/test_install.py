@@ -77,11 +77,16 @@ class Install(unittest.TestCase):
         address = f"127.0.0.1:{free_port()}"
         flags = [f"-httpListenAddr={address}", "-datasource.url=http://127.0.0.1:1", "-datasource.url=http://127.0.0.1:2",
                  "-notifier.url=http://127.0.0.1:1", "-group.maxStartDelay=1h"]
-        line = [a for a in self.command_line("vmalert.service") if not a.startswith("-notifier.url")]
+        data = self.path("vmalert-state")
+        line = [a.replace("/var/lib/vmalert", data) for a in self.command_line("vmalert.service")
+                if not a.startswith("-notifier.url")]
+        self.assertIn("-rule.skipInvalidFiles", line)
+        flags += ["-remoteWrite.url=http://127.0.0.1:1", f"-remoteWrite.tmpDataPath={data}/"]
         vmalert = self.run_process("vmalert", line + flags, address, "/health")
         groups = request("GET", address, "/api/v1/rules").json()["data"]["groups"]
         self.assertEqual([g["name"] for g in groups], ["first"])
         vmalert.stop()
+        self.assertTrue(os.path.exists(data + "/vmalert.state"))
 
     def test_a_changed_configuration_survives_an_installation(self):
         with open(self.path("etc/default/vmalert"), "a", encoding="utf-8") as f:
