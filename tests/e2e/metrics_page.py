@@ -70,6 +70,7 @@ def running():
         database = world.victoria_metrics().start()
         vmalert = world.vmalert("vmalert", RULES, database.address, [am.address], flags=[
             "-remoteWrite.tmpDataPath=queues", "-cluster.selector=app=vmalert",
+            "-storageDataPath=state", "-rule.skipInvalidFiles", "-rule=" + world.write("invalid.yml", "["),
             "-metrics.exposeMetadata", f"-remoteWrite.url=http://{database.address}"])
         Api(world).admit(vmalert).start()
         am.post_alerts([alert("Cut"), alert("Fails")])

@@ -50,6 +50,14 @@ class Ui(PageTest):
         self.page.go(self.url)
         self.page.wait_text("Version vmalert-")
 
+    def test_skipped_files(self):
+        flags = ["-rule.skipInvalidFiles", "-rule=" + self.world.write("typo.yml", "groups: [{nmae: g}]")]
+        vmalert = self.world.vmalert("skipping", "groups: []", self.notifier, [], flags=flags).start()
+        self.page.go(f"http://{vmalert.address}/vmalert/groups")
+        self.page.wait_text("Invalid rule files were skipped")
+        self.page.wait_text('typo.yml": group name must be set')
+        vmalert.stop()
+
     def test_groups(self):
         page = self.page
         page.click("Groups", "nav")

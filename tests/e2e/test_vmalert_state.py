@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+"""-storageDataPath and -rule.skipInvalidFiles with real files, locks and exit codes.
+
+data/vmalert-1 has a state file of format 1, written by stored() below with RULES, after the datasource had returned
+host a for every rule and then nothing for Kept. Its rule file was named rules.yml.
+"""
+
+import os
+import pathlib
+import shutil
+import unittest
+
+from harness import World, free_port, wait_for
+from test_disk import HangingDisk
+
+DATA = pathlib.Path(__file__).parent / "data"
+RULES = """\
+groups:
+- name: g
+  interval: 1s
+  rules:
+  - {alert: Firing, expr: up, annotations: {summary: '{{ $labels.host }} is down'}}
+  - {alert: Pending, expr: up, for: 100y, labels: {severity: page}}
+  - {alert: Kept, expr: gone, keep_firing_for: 100y}
+- name: tenant
+  interval: 1s
+  labels: {site: east}
+  notifier_headers: ['Authorization: Bearer hunter2']
+  rules:
+  - {alert: Firing, expr: up}
+"""
+STORED = [("g", "Firing", "firing"), ("g", "Kept", "firing"), ("g", "Pending", "pending"), ("tenant", "Firing", "firing")]
+
+
+def stored(world, name, rule_file="rules.yml", datasource=None):
+    """A vmalert whose rule file has the same name in every directory."""
+    vmalert = world.vmalert(name, RULES, datasource or f"127.0.0.1:{free_port()}", [], flags=[
+        "-notifier.blackhole", "-storageDataPath=" + os.path.join(world.folder, "data"), "-remoteRead.lookback=876000h"])
+    world.write(rule_file, RULES)
+    vmalert.argv = [arg.replace(vmalert.rules_path, rule_file) for arg in vmalert.argv]
+    vmalert.data = os.path.join(world.folder, "data")
+    return vmalert
+
+
+def alerts(vmalert):
+    found = vmalert.get("/api/v1/alerts").json()["data"]["alerts"]
+    return {(a["labels"]["alertgroup"], a["name"], a["state"]): a for a in found}
+
+
+class State(unittest.TestCase):
+    def setUp(self):
+        self.world = self.enterContext(World())
+
+    def test_format_1(self):
+        for rule_file in ("rules.yml", "moved.yml"):
+            vmalert = stored(self.world, rule_file, rule_file)
+            shutil.copytree(DATA / "vmalert-1", vmalert.data, dirs_exist_ok=True)
+            found = alerts(vmalert.start())
+            self.assertEqual(sorted(found), STORED)
+            self.assertEqual(found[STORED[0]]["annotations"], {"summary": "a is down"})
+            self.assertEqual([a["name"] for a in found.values() if a["stabilizing"]], ["Kept"])
+            self.assertTrue(all(a["restored"] and a["activeAt"].startswith("2026-12-2") for a in found.values()))
+            vmalert.stop()
+            self.assertNotIn("damaged", vmalert.log())
+            self.assertNotIn(b"hunter2", pathlib.Path(vmalert.data, "vmalert.state").read_bytes())
+
+    def test_a_directory_has_one_process(self):
+        first = stored(self.world, "first").start()
+        code, log = self.world.run("second", stored(self.world, "second").argv)
+        self.assertEqual(code, 255)
+        self.assertIn("is in use by another process", log)
+        first.stop()
+
+    def test_an_unusable_directory_does_not_stop_the_start(self):
+        self.world.write("data", "a file")
+        vmalert = stored(self.world, "vmalert").start()
+        wait_for("a failed write", lambda: vmalert.metric("tocsin_state_write_errors_total"), alive=[vmalert])
+        vmalert.stop()
+
+    def test_a_hanging_disk_does_not_prevent_the_exit(self):
+        vmalert = stored(self.world, "vmalert")
+        disk = HangingDisk(self.world, vmalert)
+        vmalert.start()
+        disk.hang()
+        vmalert.terminate()
+        self.assertEqual(vmalert.wait_exit(), 1)
+        self.assertIn("the disk does not respond", vmalert.log())
+
+    def test_only_a_running_vmalert_with_the_flag_skips_files(self):
+        argv = stored(self.world, "vmalert").argv + ["-rule=" + self.world.write("invalid.yml", "groups: [")]
+        self.assertEqual(self.world.run("plain", argv)[0], 255)
+        self.assertEqual(self.world.run("dry", argv + ["-rule.skipInvalidFiles", "-dryRun"])[0], 255)
+
+    def test_an_unreachable_url_is_skipped_without_its_password(self):
+        vmalert = stored(self.world, "vmalert")
+        vmalert.argv += ["-rule.skipInvalidFiles", f"-rule=http://user:swordfish@127.0.0.1:{free_port()}/rules.yml"]
+        vmalert.start()
+        self.assertEqual(vmalert.metric("tocsin_rule_file_invalid"), 1)
+        for text in (vmalert.get("/metrics").text, vmalert.get("/vmalert/groups").text, vmalert.log()):
+            self.assertNotIn("swordfish", text)
+        vmalert.stop()
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
