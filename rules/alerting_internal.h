@@ -3,8 +3,22 @@
 #pragma once
 #include "rules/alerting.h"
 
+// Shared by the copies of one alert.
+struct alert_copies {
+    uint32_t refs;
+    uint32_t holders; // rules that have not found the alert absent
+};
+
+void alert_confirm_copy(struct rule_alert *a); // its rule has seen it
+// Its rule does not have it. True: another one may, so this copy must not be resolved.
+bool alert_give_up_copy(struct rule_alert *a);
+
+void alerting_delete(struct alerting_rule *r, struct rule_alert *a);
+
 // Deletes one that was resolved ALERT_RETENTION ago. True: it did.
 bool alerting_forget_if_old(struct alerting_rule *r, struct rule_alert *a, time_ns ts);
+
+bool alerting_awaits_restore(const struct alerting_rule *r, const struct rule_alert *a);
 
 // Stale markers for ALERTS in that state; for ALERTS_FOR_STATE as well. `out` may be NULL.
 void alert_put_stale_state(const struct rule_alert *a, const char *state, time_ns ts,

@@ -3,6 +3,8 @@
 
 #include "base/core/alloc.h"
 #include "base/text/cursor.h"
+#include "rules/alerting_internal.h"
+#include "rules/rule_identity.h"
 
 // ---- writing -----------------------------------------------------------------------------------
 
@@ -14,7 +16,7 @@ static void put_pair(struct buf *out, str name, str value)
     buf_put(out, value);
 }
 
-static void put_alert(struct buf *out, const struct rule_alert *a)
+void alert_state_put(const struct rule_alert *a, struct buf *out)
 {
     const time_ns times[] = {a->active_at, a->start, a->resolved_at, a->keep_firing_since,
                              a->missing_since};
@@ -39,7 +41,7 @@ void alerting_state_put(const struct alerting_rule *r, struct buf *out)
     buf_put_u64le(out, (uint64_t)r->restore_at);
     buf_put_u64le(out, (uint64_t)r->complete_at);
     map_each (const struct rule_alert, a, &r->alerts)
-        put_alert(out, a);
+        alert_state_put(a, out);
 }
 
 // ---- reading -----------------------------------------------------------------------------------
@@ -95,11 +97,73 @@ static void read_alert(struct cursor *c, struct alerting_rule *into)
     a->annotations = read_pairs(c, &a->annotation_count);
 }
 
-static void take_ages(struct alerting_rule *r, const struct map *alerts)
+bool alerting_state_add(struct alerting_rule *r, str alerts)
+{
+    struct cursor c = cursor_from(alerts);
+    while (cursor_left(&c))
+        read_alert(&c, r);
+    return !c.failed;
+}
+
+bool alerting_state_fits(const struct alerting_rule *r, str state)
+{
+    struct cursor c = cursor_from(state);
+    struct alerting_rule other = {.rule.shared = r->rule.shared};
+    bool fits = false;
+    cursor_bytes(&c, 3 * sizeof(time_ns));
+    if (cursor_left(&c))
+        read_alert(&c, &other);
+    map_each (struct rule_alert, a, &other.alerts) {
+        fits = rule_identity_fits(r->rule.shared, r->rule.group, r->rule.conf, a->labels);
+        rule_alert_unref(a);
+    }
+    map_done(&other.alerts);
+    return fits;
+}
+
+// Was the alert already there when the rule was first evaluated? It may then be older than it
+// seems.
+static bool has_unknown_start(const struct alerting_rule *r, const struct rule_alert *a)
+{
+    return r->complete_at == TIME_UNSET || a->active_at <= r->complete_at;
+}
+
+// Is there a use in an alert that only `other` has? One that fires must at least be resolved.
+static bool is_worth_taking(const struct alerting_rule *r, const struct rule_alert *a, dur_ns lead)
+{
+    switch (a->state) {
+    case ALERT_INACTIVE:
+        return false;
+    case ALERT_PENDING:
+        return lead <= 0;
+    case ALERT_FIRING:
+        return lead < MAX(ALERT_RETENTION, r->rule.conf->keep_firing_for_ns);
+    }
+    return false;
+}
+
+// Episodes that `r` has not seen. Its next evaluation continues or resolves them.
+static void take_unseen(struct alerting_rule *r, const struct alerting_rule *other, dur_ns lead)
+{
+    map_each (struct rule_alert, a, &other->alerts) {
+        struct rule_alert *ours = alerting_find(r, a->id);
+        bool is_seen = ours && (ours->state != ALERT_INACTIVE || ours->resolved_at >= a->active_at);
+        if (is_seen || !is_worth_taking(r, a, lead))
+            continue;
+        if (ours)
+            alerting_delete(r, ours);
+        if (lead > 0 && r->rule.conf->keep_firing_for_ns > 0 && a->keep_firing_since == TIME_UNSET)
+            a->keep_firing_since = other->rule.good_at;
+        map_insert(&r->alerts, a->id, rule_alert_ref(a));
+    }
+}
+
+static void take_ages(struct alerting_rule *r, const struct map *alerts, bool are_recent)
 {
     map_each (const struct rule_alert, theirs, alerts) {
         struct rule_alert *ours = alerting_find(r, theirs->id);
-        if (!ours || ours->state == ALERT_INACTIVE || theirs->state == ALERT_INACTIVE)
+        if (!ours || ours->state == ALERT_INACTIVE || theirs->state == ALERT_INACTIVE ||
+            !(are_recent || has_unknown_start(r, ours)))
             continue;
         ours->active_at = MIN(ours->active_at, theirs->active_at);
         if (theirs->state == ALERT_FIRING &&
@@ -133,10 +197,14 @@ bool alerting_state_take(struct alerting_rule *r, str state)
     other.complete_at = read_time(&c);
     while (cursor_left(&c))
         read_alert(&c, &other);
-    if (!c.failed && sub_saturated(other.rule.good_at, r->rule.good_at) / 3 > interval / 2)
+    dur_ns lag = sub_saturated(other.rule.good_at, r->rule.good_at);
+    if (!c.failed && (r->complete_at == TIME_UNSET ? lag > 0 : lag / 3 > interval / 2))
         replace(r, &other);
-    if (!c.failed && sub_saturated(r->rule.good_at, other.rule.good_at) / 2 < interval)
-        take_ages(r, &other.alerts);
+    if (!c.failed) {
+        dur_ns lead = sub_saturated(r->rule.good_at, other.rule.good_at);
+        take_ages(r, &other.alerts, lead / 2 < interval);
+        take_unseen(r, &other, lead);
+    }
     map_each (struct rule_alert, a, &other.alerts)
         rule_alert_unref(a);
     map_done(&other.alerts);

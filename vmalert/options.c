@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/options.h"
 
+#include "vmalert/rule_urls.h"
+
 #define ENV_NAME_BYTES_MAX 256
 
 static int compare_names(const void *a, const void *b)
@@ -135,7 +137,8 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "'^^'",
           .is_secret = true),
         F("remoteRead.lookback", FLAG_DUR, remote_read_lookback, "1h0m0s",
-          "How far back to look for the states of alerts after a start"),
+          "Maximum age of the alert states that a start restores from -remoteRead.url or "
+          "-storageDataPath"),
         F("remoteRead.showURL", FLAG_BOOL, remote_read_show_url, "false",
           "Whether to show -remoteRead.url in logs and pages"),
         F("remoteRead.url", FLAG_STR, remote_read_url, "",
@@ -209,6 +212,9 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "Least time between two messages about one alert; 0: every evaluation"),
         F("rule.resultsLimit", FLAG_INT, rule_results_limit, "0",
           "Most results a rule may have, for groups that set no limit; 0: any number"),
+        F("rule.skipInvalidFiles", FLAG_BOOL, rule_skip_invalid_files, "false",
+          "Whether to start and reload with the valid files of -rule when others are invalid or "
+          "unreadable; these keep their last loaded version. -dryRun and replay ignore it"),
         F("rule.stripFilePath", FLAG_BOOL, rule_strip_file_path, "false",
           "Whether to show only the base name of rule files"),
         F("rule.templates", FLAG_STRS, rule_templates, NULL,
@@ -221,6 +227,9 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "Whether to refuse files with templates that cannot be parsed"),
         F("secret.flags", FLAG_STRS, secret_flags, NULL,
           "Names of flags whose values are shown nowhere, besides those of passwords and keys"),
+        F("storageDataPath", FLAG_STR, storage_data_path, "",
+          "Directory that keeps pending and firing alerts across restarts and crashes, for up to "
+          "-remoteRead.lookback of downtime; empty: they are not stored"),
         F("tracing.clientType", FLAG_STR, tracing_client_type, "grpc",
           "How traces get to -tracing.endpoint: grpc or http"),
         F("tracing.endpoint", FLAG_STR, tracing_endpoint, "",
@@ -307,10 +316,28 @@ static bool is_secret(const struct flag *flag, const struct vmalert_options *o)
     return is_secret;
 }
 
+// The items of -rule may be URLs with passwords.
+static void put_rule_flag(struct buf *b, const struct flag *flag, const struct flag_strs *rule)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct flag_strs shown = *rule;
+    struct flag copy = *flag;
+    shown.items = arena_array(&mem, str, rule->count);
+    for (size_t i = 0; i < rule->count; i++) {
+        struct buf item = {.mem = &mem};
+        buf_put_rule_url(&item, rule->items[i]);
+        shown.items[i] = buf_str(&item);
+    }
+    copy.to = &shown;
+    flag_value_text(&copy, b);
+}
+
 void buf_put_flag_value(struct buf *b, const struct flag *flag, const struct vmalert_options *opt)
 {
     if (is_secret(flag, opt))
         buf_put(b, S("secret"));
+    else if (flag->to == &opt->rule)
+        put_rule_flag(b, flag, &opt->rule);
     else
         flag_value_text(flag, b);
 }

@@ -104,7 +104,8 @@ static struct destination *destination_for(struct notifier_queue *q, const struc
 
 static void put_notice(struct destination *d, struct notice *notice)
 {
-    bool is_direct = !notice->is_remembered || d->accepts_remembered;
+    bool is_direct =
+        !notice->is_remembered || (d->accepts_remembered && !notice->alert->withdrawn_below);
     if (!is_direct && (notice->is_firing || notice_is_owed(notice, d->queue->notifier))) {
         if (!notifier_hold_put(d, notice))
             destination_postpone(d, notice);
