@@ -96,7 +96,8 @@ static void take_alert(struct scene *s, const json *alert, str tenant)
     if (!is_resolved)
         ++*(json_get(alert, S("remembered")) ? &s->remembered : &s->observed);
     if (tenant.n)
-        s->tenants[at] = !s->tenants[at] || s->tenants[at] == tenant.p[0] ? tenant.p[0] : '*';
+        s->tenants[at] =
+            (char)(!s->tenants[at] || s->tenants[at] == tenant.p[0] ? tenant.p[0] : '*');
 }
 
 static void take_alerts(void *owner, const struct http_exchange *request,

@@ -43,9 +43,9 @@ struct scene {
 };
 
 void scene_init(struct scene *s);
-void scene_start(struct scene *s, const char *flags); // more of them, separated by spaces
-void scene_stop(struct scene *s);                     // SIGTERM
-void scene_kill(struct scene *s);                     // kill -9
+void scene_start(struct scene *s, const char *more); // flags, separated by spaces
+void scene_stop(struct scene *s);                    // SIGTERM
+void scene_kill(struct scene *s);                    // kill -9
 void scene_done(struct scene *s);
 
 void scene_put_rules(struct scene *s, const char *name, const char *groups); // NULL: removes
