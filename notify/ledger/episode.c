@@ -335,12 +335,21 @@ static void assume_current(struct ledger_episode *logged, const struct ledger_ep
         logged->starts_at = e->starts_at;
 }
 
+// A peer may have sent the episode and then left it out. It stays owed only while it fires.
+static void note_while_owed(struct ledger_episode *e, const struct ledger_episode *logged)
+{
+    e->may_be_open = logged->state != EPISODE_CLOSED;
+    if (logged->state == EPISODE_OPEN && logged->origin == ORIGIN_RELISTED &&
+        logged->starts_at == e->starts_at && e->origin != ORIGIN_SAME_START)
+        e->origin = ORIGIN_RELISTED;
+}
+
 void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
 {
     assume_current(&logged, e);
     if (!replaces(&logged, e)) {
         if (episode_owes_firing(e))
-            e->may_be_open = logged.state != EPISODE_CLOSED;
+            note_while_owed(e, &logged);
         return;
     }
     bool is_sent = logged.state == EPISODE_SENT;

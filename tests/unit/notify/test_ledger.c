@@ -213,6 +213,8 @@ static const struct {
     {WANTED, "+a =a ok swap merge /a +b =b ok swap merge *a /b ="},
     {WANTED, "+a =a ok xa =A ok swap merge *a =a ok swap merge xa ="},
     {WANTED, "+a =a ok xa =A ok swap merge *a =a ok swap merge -a =A"},
+    {WANTED, "+a =a swap =a ok ~a +b =b ok swap merge .a -a =Ab"},
+    {WANTED, "+a =a swap =a ok ~a +b =b ok swap merge .a =ab"},
     // The destination may have got two peers' notifications in either order.
     {WANTED, "+a =a ok -a =A swap +a =a ok swap merge ok =a"},
     {WANTED, "+a =a ok -a =A ok swap *a =a ok swap /a +b =b ok swap merge -a =Ab"},
