@@ -20,9 +20,21 @@ void rejections_on_batch(struct rejections *r, bool has_backlog)
         r->parts = r->rules = 0;
 }
 
-void rejections_on_accept(struct rejections *r)
+static bool is_of_last_rule(const struct rejections *r, const struct batch *b)
 {
-    *r = (struct rejections){0};
+    if (r->rules == 0 || !b->index)
+        return false;
+    struct batch_extent e = batch_part_extent(b);
+    return e.rule_min == r->last_rule && e.rule_max == r->last_rule;
+}
+
+// Where another replica has written the same series, each rule's newest samples are accepted.
+void rejections_on_accept(struct rejections *r, const struct batch *b)
+{
+    if (is_of_last_rule(r, b))
+        r->parts = 0;
+    else
+        *r = (struct rejections){.was_age_the_cause = r->seconds_left > 0};
 }
 
 void rejections_on_drop(struct rejections *r, const struct batch *b)
@@ -35,8 +47,9 @@ void rejections_on_drop(struct rejections *r, const struct batch *b)
     }
     r->rules += r->rules == 0 || rule != r->last_rule;
     r->last_rule = rule;
-    if (r->rules == REJECTED_RULES_MAX) {
+    if (r->rules == (r->was_age_the_cause ? REJECTED_RULES_AGAIN : REJECTED_RULES_MAX)) {
         r->rules = 0;
+        r->was_age_the_cause = false;
         r->seconds_left = REJECTED_SECONDS_MAX;
     }
 }

@@ -127,7 +127,7 @@ static void on_accepted(struct sender *s)
     struct remote_write *w = s->writer;
     size_t rows = batch_part_rows(s->batch), bytes = batch_body(s->batch).n;
     note_protocol(w, s->batch->encoding);
-    rejections_on_accept(&w->rejections);
+    rejections_on_accept(&w->rejections, s->batch);
     w->stats.is_failing = false;
     w->stats.sent_series += rows;
     w->stats.sent_bytes += bytes;

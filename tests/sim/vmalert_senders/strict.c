@@ -299,6 +299,20 @@ static void a_backlog_that_is_too_old_is_dropped_with_few_requests(void **state)
     scene_free(s);
 }
 
+static void samples_that_another_replica_has_written_cost_few_requests(void **state)
+{
+    (void)state;
+    struct scene *s = scene_new(IN_MEMORY, 40, 2);
+    for (int flush = 0; flush < 30; flush++) {
+        for (size_t i = 0; i < SERIES_MAX; i++)
+            s->newest[i] = s->evaluations + 2;
+        evaluate_for(s, 2);
+    }
+    assert_in_range(s->requests, 30, 800);
+    assert_in_range(remote_write_stats(s->writer).pending, 0, 160);
+    scene_free(s);
+}
+
 static void a_target_that_rejects_everything_leaves_the_disk_queue_whole(void **state)
 {
     (void)state;
@@ -360,6 +374,7 @@ int test_strict(void)
         cmocka_unit_test(only_invalid_series_are_dropped),
         cmocka_unit_test(an_invalid_rule_in_a_backlog_costs_no_other),
         cmocka_unit_test(a_backlog_that_is_too_old_is_dropped_with_few_requests),
+        cmocka_unit_test(samples_that_another_replica_has_written_cost_few_requests),
         cmocka_unit_test(a_target_that_rejects_everything_leaves_the_disk_queue_whole),
         cmocka_unit_test(a_target_that_rejects_empty_requests_does_not_block_the_queue),
         cmocka_unit_test(a_crash_repeats_samples_and_loses_none),
