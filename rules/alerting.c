@@ -221,6 +221,7 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
     a->keep_firing_since = TIME_UNSET;
     a->missing_since = TIME_UNSET;
     a->is_seen = true;
+    a->is_unconfirmed = false;
     if (in->annotations)
         set_annotations(a, &r->annotations, in->annotations);
 }

@@ -32,9 +32,10 @@ struct rule_alert {
     uint32_t refs; // the rule's, and one for each message about it that is on its way
     enum rule_alert_state state;
     bool is_restored;
-    bool is_seen;       // in the evaluation under way
-    bool is_remembered; // as it was last sent
-    uint32_t episode;   // how often it has begun to fire
+    bool is_unconfirmed; // it is from the state file, and no evaluation has returned it since
+    bool is_seen;        // in the evaluation under way
+    bool is_remembered;  // as it was last sent
+    uint32_t episode;    // how often it has begun to fire
     struct labels *labels;
     struct label *annotations; // one heap block with its texts, sorted by name
     size_t annotation_count;
@@ -203,6 +204,10 @@ bool alerting_may_adopt(const struct alerting_rule *r, uint64_t alert_id);
 // already takes the greater age.
 void alerting_adopt(struct alerting_rule *const *heirs, size_t count, struct alerting_rule *from,
                     struct rule_alert *a);
+
+// A state that is read has an alert once for each rule that held a copy. Called for one rule after
+// another, this makes them copies again. seen: empty at first. tenant: any number for each.
+void alerting_link_copies(struct alerting_rule *r, uint64_t tenant, struct map *seen);
 
 // Deletes the alerts of which other rules have a copy.
 void alerting_drop_copies(struct alerting_rule *r);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Alerts that go from one rule to others.
 #include "base/core/alloc.h"
+#include "base/core/hash.h"
 #include "rules/alerting_internal.h"
 
 // ---- copies ------------------------------------------------------------------------------------
@@ -45,16 +46,43 @@ static struct label *copy_annotations(const struct rule_alert *a)
     return copy;
 }
 
+static void link_copy(struct rule_alert *a, struct rule_alert *original)
+{
+    add_holder(original);
+    a->copies = original->copies;
+    a->copies->refs++;
+}
+
 static struct rule_alert *copy_alert(struct rule_alert *a)
 {
-    add_holder(a);
-    a->copies->refs++;
     struct rule_alert *copy = mem_new(struct rule_alert);
     *copy = *a;
+    link_copy(copy, a);
     copy->refs = 1;
     copy->annotations = copy_annotations(a);
     labels_ref(copy->labels);
     return copy;
+}
+
+static bool has_labels(const void *alert, const void *labels)
+{
+    return ((const struct rule_alert *)alert)->labels == labels;
+}
+
+void alerting_link_copies(struct alerting_rule *r, uint64_t tenant, struct map *seen)
+{
+    map_each (struct rule_alert, a, &r->alerts) {
+        if (a->state != ALERT_FIRING)
+            continue;
+        uint64_t hash = hash_mix(a->id, tenant);
+        struct rule_alert *original = map_find(seen, hash, has_labels, a->labels);
+        if (!original)
+            map_insert(seen, hash, a);
+        else if (!a->copies)
+            link_copy(a, original);
+        else if (!original->copies)
+            link_copy(original, a);
+    }
 }
 
 void alerting_drop_copies(struct alerting_rule *r)

@@ -23,6 +23,8 @@ time_ns alert_observed_until(const struct rule_alert *a, time_ns evaluated_at)
 
 static bool is_remembered_in(const struct alert_round *round, const struct rule_alert *a)
 {
+    if (a->is_unconfirmed && a->state == ALERT_FIRING) // only keep_firing_for keeps it
+        return true;
     switch (round->kind) {
     case ALERT_ROUND_COMPLETE:
         return false;

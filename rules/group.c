@@ -2,6 +2,7 @@
 #include "rules/group.h"
 
 #include "base/core/alloc.h"
+#include "base/text/shown_url.h"
 #include "base/text/unicode.h"
 #include "rules/group_send.h"
 #include "rules/group_state.h"
@@ -141,11 +142,13 @@ static bool take_rule(struct any_rule *rules, size_t count, uint64_t id, struct 
 
 static str shown_file(const struct group_conf *conf, bool strip_path, struct buf *text)
 {
+    defer(buf_done) struct buf shown = {0};
+    buf_put_shown_url(&shown, conf->file);
+    str file = buf_str(&shown), folder, base;
     if (!strip_path)
-        return str_from(mem_dup(conf->file), conf->file.n);
-    str folder, base;
-    if (!str_cut_last(conf->file, '/', &folder, &base))
-        base = conf->file;
+        return str_from(mem_dup(file), file.n);
+    if (!str_cut_last(file, '/', &folder, &base))
+        base = file;
     buf_clear(text);
     buf_put_u64(text, conf->id);
     buf_printf(text, "/%.*s", STR(base));

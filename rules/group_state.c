@@ -54,6 +54,15 @@ static struct alerting_rule *find_edited_rule(const struct group *g, str rules, 
     return NULL;
 }
 
+static void link_copies(struct group *g)
+{
+    defer(map_done) struct map seen = {0};
+    for (size_t i = 0; i < g->rule_count && g->rule_count > 1; i++) {
+        if (g->rules[i].alerting)
+            alerting_link_copies(g->rules[i].alerting, 0, &seen);
+    }
+}
+
 static bool merge(struct group *g, str rules)
 {
     struct cursor c = cursor_from(rules);
@@ -65,8 +74,10 @@ static bool merge(struct group *g, str rules)
         if (r && !alerting_state_take(r, state))
             return false;
     }
-    if (rules.n)
+    if (rules.n) {
+        link_copies(g);
         rules_note_alerts_changed(g->shared);
+    }
     return !c.failed;
 }
 

@@ -111,7 +111,9 @@ static void hold(struct orphan *p)
 {
     const struct rules_shared *shared = p->all->shared;
     dur_ns blind_for = sub_saturated(env_now(shared->env), p->rule->rule.good_at);
-    log_orphan(p, "are kept while their file is invalid");
+    log_orphan(p, p->group
+                      ? "are kept while an invalid file may have their rule"
+                      : "cannot be resent: their file is invalid, and has their notifier_headers");
     enter(p, ORPHAN_HELD, MAX(sub_saturated(shared->failure_hold, blind_for), ORPHAN_GRACE), 0);
 }
 
@@ -221,13 +223,13 @@ static void settle(struct orphan *p)
 {
     switch (p->state) {
     case ORPHAN_NEW:
-        if (p->is_file_invalid)
+        if (p->may_be_skipped)
             hold(p);
         else
             expire(p);
         return;
     case ORPHAN_HELD:
-        if (!p->is_file_invalid)
+        if (!p->may_be_skipped)
             expire(p);
         return;
     case ORPHAN_EXPIRING:
@@ -244,6 +246,8 @@ static void mark_invalid_files(struct orphans *o, const struct rule_files *files
     list_each (node, &o->list) {
         struct orphan *p = list_item(node, struct orphan, link);
         p->is_file_invalid = map_find(&invalid, p->identity.parts[IDENTITY_FILE], is_any, NULL);
+        p->may_be_skipped =
+            p->is_file_invalid || rule_files_invalid_may_have(files, p->rule->rule.conf);
     }
 }
 

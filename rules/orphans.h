@@ -6,7 +6,7 @@
 // goes to the loaded rules that could produce it (orphans_adopt.c), whose next evaluation decides.
 // What no rule can produce stays here:
 //
-//            its file is invalid                  a later reload: it is not
+//       an invalid file may have its rule         a later reload: none may
 //     NEW ───────────────────────► HELD ─────────────────────────────────────┐
 //      │                           resent like the alerts of a failing rule  ▼
 //      └────────────────────────────────────────────────────────────────► EXPIRING ──► WITHDRAWN

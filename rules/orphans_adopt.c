@@ -49,6 +49,7 @@ struct adoption {
     struct arena mem;
     struct map levels[ARRAY_LEN(LEVELS)]; // the first candidate of each key
     bool is_indexed[ARRAY_LEN(LEVELS)];
+    struct map stored; // firing alerts of the state file, by ID and tenant
 };
 
 struct heirs {
@@ -180,6 +181,13 @@ static struct rule_alert *add_relabeled(struct alerting_rule *into, const struct
     return relabeled;
 }
 
+// A rule that is already running has the same text by chance, perhaps with other `params`.
+static bool is_unevaluated(const struct candidate *c, const struct rule_alert *a)
+{
+    const struct alerting_rule *r = c->group->is_resting ? NULL : c->group->rules[c->rule].alerting;
+    return !r || (r->complete_at == TIME_UNSET && !alerting_find(r, a->id));
+}
+
 // In another group the label alertgroup makes it another alert, which need not wait for `for`
 // again. The old one stays an orphan.
 static void pass_age_on(struct adoption *d, struct orphan *p, const struct rule_alert *a)
@@ -189,7 +197,7 @@ static void pass_age_on(struct adoption *d, struct orphan *p, const struct rule_
     const struct candidate *c = first_candidate(d, OTHER_GROUP, p);
     for (int tried = 0; c && tried < HEIRS_MAX; c = c->next, tried++) {
         struct rule_alert *relabeled = add_relabeled(&carrier, a, c->group);
-        if (may_adopt(c, relabeled)) {
+        if (is_unevaluated(c, relabeled) && may_adopt(c, relabeled)) {
             hand_over(&(struct heirs){{c}, 1}, &carrier, relabeled);
             p->overlap = MAX(p->overlap, c->group->conf->interval);
         } else {
@@ -200,25 +208,49 @@ static void pass_age_on(struct adoption *d, struct orphan *p, const struct rule_
     map_done(&carrier.alerts);
 }
 
+static void pass_ages_on(struct adoption *d, struct orphan *p)
+{
+    map_each (struct rule_alert, a, &p->rule->alerts) {
+        if (a->state != ALERT_INACTIVE && !d->shared->no_alertgroup_label)
+            pass_age_on(d, p, a);
+    }
+}
+
 static void adopt(struct adoption *d, struct orphan *p)
 {
     map_each (struct rule_alert, a, &p->rule->alerts) {
         struct heirs heirs = find_heirs(d, p, a);
-        if (heirs.count > 0)
-            hand_over(&heirs, p->rule, a);
-        else if (a->state != ALERT_INACTIVE && !d->shared->no_alertgroup_label)
-            pass_age_on(d, p, a);
+        if (heirs.count == 0)
+            continue;
+        if (rule_identity_tenant(heirs.items[0]->group->conf) != p->identity.parts[IDENTITY_TENANT])
+            a->owed_to = a->missed_by = ALERT_TO_ALL; // whatever -rule.resendDelay says
+        hand_over(&heirs, p->rule, a);
+    }
+}
+
+static void link_stored_copies(struct adoption *d, struct orphan *p)
+{
+    if (p->is_stored && p->state == ORPHAN_NEW)
+        alerting_link_copies(p->rule, p->identity.parts[IDENTITY_TENANT], &d->stored);
+}
+
+static void each_orphan(struct orphans *o, struct adoption *d,
+                        void (*step)(struct adoption *, struct orphan *))
+{
+    list_each (node, &o->list) {
+        struct orphan *p = list_item(node, struct orphan, link);
+        if (p->state != ORPHAN_WITHDRAWN)
+            step(d, p);
     }
 }
 
 void orphans_adopt(struct orphans *o, struct group *const *groups, size_t group_count)
 {
     struct adoption d = {.shared = o->shared, .groups = groups, .group_count = group_count};
-    list_each (node, &o->list) {
-        struct orphan *p = list_item(node, struct orphan, link);
-        if (p->state != ORPHAN_WITHDRAWN)
-            adopt(&d, p);
-    }
+    each_orphan(o, &d, link_stored_copies);
+    map_done(&d.stored);
+    each_orphan(o, &d, adopt);
+    each_orphan(o, &d, pass_ages_on);
     for (size_t i = 0; i < ARRAY_LEN(d.levels); i++)
         map_done(&d.levels[i]);
     arena_done(&d.mem);

@@ -15,6 +15,7 @@ struct orphan {
     struct rule_identity identity;
     bool is_stored;       // from the state file
     bool is_file_invalid; // as of the last reload
+    bool may_be_skipped;  // that, or its rule may have moved into an invalid file
     dur_ns overlap;       // added to the grace, for a copy under another alertgroup to fire first
     struct group *group;  // resting, only to send in its name; NULL: the tenant is not known
 

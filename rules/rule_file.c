@@ -595,14 +595,14 @@ static void read_file(struct reader *r, const struct rule_file_text *file)
 }
 
 // Takes back what the file has added, if it had a problem.
-static void skip_if_invalid(struct reader *r, str name, size_t group_count_before)
+static void skip_if_invalid(struct reader *r, const struct rule_file_text *file,
+                            size_t group_count_before)
 {
     struct rule_files *out = r->out;
     if (r->problems.count == 0)
         return;
     out->group_count = group_count_before;
-    out->invalid[out->invalid_count++] = (struct invalid_file){
-        arena_str(&out->mem, name), arena_str(&out->mem, buf_str(&r->problems.lines))};
+    rule_files_add_invalid(out, file, buf_str(&r->problems.lines));
     err_list_end(&r->problems, ERR_INVALID, NULL);
 }
 
@@ -628,7 +628,7 @@ struct rule_files *rule_files_parse(const struct rule_file_text *files, size_t c
         size_t group_count = out->group_count;
         read_file(&r, order[i]);
         if (opt->skips_invalid)
-            skip_if_invalid(&r, order[i]->name, group_count);
+            skip_if_invalid(&r, order[i], group_count);
     }
     mem_free(order);
     arena_done(&r.tree);

@@ -7,6 +7,7 @@
 // Texts, IDs and defaults: upstream's (spec: vmalert rules). Files may also be read for the tests
 // of vmalert-tool and for -dryRun, so nothing here knows where the bytes come from.
 #pragma once
+#include "base/core/map.h"
 #include "base/text/url.h"
 #include "base/text/yaml/yaml_bind.h"
 #include "rules/datasource.h"
@@ -48,6 +49,7 @@ struct group_conf {
 
 struct invalid_file {
     str name, error;
+    bool is_unreadable; // and not wrong in itself
 };
 
 struct rule_files {
@@ -57,6 +59,7 @@ struct rule_files {
     size_t group_count;
     struct invalid_file *invalid; // sorted by name; only with skips_invalid
     size_t invalid_count;
+    struct map invalid_words; // of their texts, by hash
 };
 
 struct rule_file_text {
@@ -86,10 +89,16 @@ struct rule_files *rule_files_of_group(const struct group_conf *g);
 // Adds copies of groups, which are sorted by file, before `f` is shared.
 void rule_files_add_groups(struct rule_files *f, const struct group_conf *const *groups,
                            size_t count);
-const struct invalid_file *rule_files_find_invalid(const struct rule_files *f, str name); // or NULL
 struct rule_files *rule_files_ref(struct rule_files *f);
 void rule_files_unref(struct rule_files *f); // NULL is fine
 DEFER_PTR(struct rule_files, rule_files_unref)
+
+// For the parser, which has made room in `invalid`.
+void rule_files_add_invalid(struct rule_files *f, const struct rule_file_text *file, str error);
+const struct invalid_file *rule_files_find_invalid(const struct rule_files *f, str name); // or NULL
+// May the rule have moved into an invalid file? That cannot be parsed, so the words of its name
+// count.
+bool rule_files_invalid_may_have(const struct rule_files *f, const struct rule_conf *rule);
 
 struct group_conf group_conf_copy(const struct group_conf *g, struct arena *mem);
 

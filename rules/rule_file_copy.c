@@ -96,18 +96,6 @@ void rule_files_add_groups(struct rule_files *f, const struct group_conf *const 
     f->group_count = total;
 }
 
-static int compare_name(const void *name, const void *file)
-{
-    return str_cmp(*(const str *)name, ((const struct invalid_file *)file)->name);
-}
-
-const struct invalid_file *rule_files_find_invalid(const struct rule_files *f, str name)
-{
-    if (f->invalid_count == 0)
-        return NULL;
-    return bsearch(&name, f->invalid, f->invalid_count, sizeof(*f->invalid), compare_name);
-}
-
 struct rule_files *rule_files_ref(struct rule_files *f)
 {
     f->refs++;
@@ -118,6 +106,7 @@ void rule_files_unref(struct rule_files *f)
 {
     if (!f || --f->refs)
         return;
+    map_done(&f->invalid_words);
     arena_done(&f->mem);
     mem_free(f);
 }

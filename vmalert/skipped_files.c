@@ -27,7 +27,9 @@ void skipped_files_set(struct skipped_files *s, const struct rule_files *files,
         struct buf name = {.mem = &s->mem};
         buf_put_rule_url(&name, file->name);
         s->items[i] = (struct invalid_file){
-            buf_str(&name), replace_all(file->error, file->name, buf_str(&name), &s->mem)};
+            buf_str(&name), replace_all(file->error, file->name, buf_str(&name), &s->mem),
+            file->is_unreadable};
+        s->has_unreadable |= file->is_unreadable;
         log_printf(log, LOG_ERROR, LOG_WHERE,
                    "skipping invalid rule file \"%.*s\"; its last loaded version, if any, stays "
                    "active: %.*s",

@@ -10,6 +10,7 @@ struct skipped_files {
     struct arena mem;
     struct invalid_file *items; // without the passwords of URLs
     size_t count;
+    bool has_unreadable;
 };
 
 // Replaces the list by the invalid ones of `files`, and logs each.

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // The groups in force: how they come from the files, and how a reload replaces them.
 #include "base/core/alloc.h"
+#include "base/core/hash.h"
 #include "base/core/map.h"
 #include "rules/orphans.h"
 #include "vmalert/cluster/shares.h"
 #include "vmalert/vmalert.h"
 
 // A folder whose rules are all gone may be one that is being replaced: it gets that long.
-#define FOLDER_GRACE DUR_SECONDS(5)
+#define UNREADABLE_RETRY DUR_SECONDS(5)
+#define FOLDER_GRACE     DUR_SECONDS(5)
 
 #define GROUPS_PER_TURN 256
 
@@ -257,14 +259,41 @@ static void begin_update(struct vmalert *v, struct rule_files *files)
     env_timer_after(v->env, &v->new_timer, 0);
 }
 
-// The loaded groups of a file that has become invalid stand in for it.
+static bool has_name(const void *conf, const void *name)
+{
+    return str_eq(((const struct group_conf *)conf)->name, *(const str *)name);
+}
+
+// valid: the groups of the valid files, by name.
+static bool may_have_moved_to_invalid(const struct group_conf *g, const struct rule_files *files,
+                                      const struct map *valid)
+{
+    if (map_find(valid, xxh64(g->name), has_name, &g->name))
+        return false;
+    for (size_t i = 0; i < g->rule_count; i++) {
+        if (rule_files_invalid_may_have(files, &g->rules[i]))
+            return true;
+    }
+    return false;
+}
+
+// The loaded groups of a file that has become invalid stand in for it, and so do those that may
+// have moved there.
 static void keep_last_good(const struct vmalert *v, struct rule_files *files)
 {
+    if (files->invalid_count == 0)
+        return;
+    defer(map_done) struct map valid = {0};
+    for (struct group_conf *g = files->groups; g < files->groups + files->group_count; g++) {
+        if (!map_find(&valid, xxh64(g->name), has_name, &g->name))
+            map_insert(&valid, xxh64(g->name), g);
+    }
     const struct group_conf **kept = mem_array(const struct group_conf *, v->group_count + 1);
     size_t count = 0;
     for (size_t i = 0; i < v->group_count; i++) {
-        if (rule_files_find_invalid(files, v->groups[i]->conf->file))
-            kept[count++] = v->groups[i]->conf;
+        const struct group_conf *g = v->groups[i]->conf;
+        if (rule_files_find_invalid(files, g->file) || may_have_moved_to_invalid(g, files, &valid))
+            kept[count++] = g;
     }
     if (count)
         rule_files_add_groups(files, kept, count);
@@ -301,6 +330,19 @@ static bool use(struct vmalert *v, const struct reread_result *new, struct err *
     return true;
 }
 
+// A file that could not be read or fetched is retried without a signal: nobody is editing it.
+static void schedule_check(struct vmalert *v)
+{
+    mono_ns now = env_mono(v->env);
+    mono_ns at = timer_is_set(&v->check_timer) ? timer_deadline(&v->check_timer) : MONO_NEVER;
+    if (v->opt->config_check_interval > 0)
+        at = MIN(at, add_saturated(now, v->opt->config_check_interval));
+    if (v->skipped_files.has_unreadable)
+        at = MIN(at, now + UNREADABLE_RETRY);
+    if (at != MONO_NEVER && !v->is_stopping)
+        env_timer_set(v->env, &v->check_timer, at);
+}
+
 static void start_reload(struct vmalert *v);
 
 static void end_reload(struct vmalert *v, const struct err *err)
@@ -312,6 +354,7 @@ static void end_reload(struct vmalert *v, const struct err *err)
         v->reload_errors++;
         log_printf(&v->env->log, LOG_ERROR, LOG_WHERE, "%.*s", STR(err_str(err)));
     }
+    schedule_check(v);
     if (!v->reload_again)
         return;
     v->reload_again = false;
@@ -381,12 +424,11 @@ static void on_check_timer(void *owner)
 {
     struct vmalert *v = owner;
     vmalert_reload(v, false);
-    env_timer_after(v->env, &v->check_timer, v->opt->config_check_interval);
+    schedule_check(v);
 }
 
 void vmalert_check_regularly(struct vmalert *v)
 {
     timer_init(&v->check_timer, on_check_timer, v);
-    if (v->opt->config_check_interval > 0)
-        env_timer_after(v->env, &v->check_timer, v->opt->config_check_interval);
+    schedule_check(v);
 }

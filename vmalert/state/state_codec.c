@@ -171,7 +171,7 @@ static void mark_restored(struct alerting_rule *r, time_ns written_at)
                        alert_resolve_duration(r->rule.group->interval, shared->resend_delay,
                                               shared->max_resolve_duration);
     map_each (struct rule_alert, a, &r->alerts) {
-        a->is_restored = true;
+        a->is_restored = a->is_unconfirmed = true;
         if (has_expired && a->state == ALERT_FIRING && a->keep_firing_since == TIME_UNSET)
             a->keep_firing_since = stopped_by;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Editing, moving and removing rules: an alert resolves when the data says so, or when no rule can
 // produce it any more.
+#include "rules/group_state.h"
 #include "tests/sim/vmalert_states/scene.h"
 
 #define HOT(expr)          "{alert: Hot, expr: " expr ", for: 2m}"
@@ -163,6 +164,67 @@ static void a_rule_in_another_group_fires_without_waiting_again(void **state)
     scene_done(&s);
 }
 
+static void a_running_rule_takes_no_age_from_a_removed_group(void **state)
+{
+    (void)state;
+    static const char SITE_C[] =
+        "{name: h, interval: 10s, params: {rooms: [in_c]}, rules: [" HOT("temp") "]}";
+    struct scene s;
+    start(&s, (struct files){.a = GROUP("", HOT("temp")), .b = SITE_C}, NULL);
+    change(&s, (struct files){.a = GROUP("", HOT("temp"))});
+    s.hot = "abc";
+    sim_run(s.world, DUR_MINUTES(3));
+    change(&s, (struct files){.a = GROUP("", HOT("temp")), .b = SITE_C});
+    sim_run(s.world, 2 * INTERVAL);
+    change(&s, (struct files){.b = SITE_C});
+    sim_run(s.world, INTERVAL);
+    check_str(scene_alerts(&s), S("c?"));
+    scene_done(&s);
+}
+
+static void a_split_rule_survives_a_restart_before_its_evaluation(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, (struct files){.a = GROUP("", HOT("temp"))}, "-storageDataPath=/data");
+    s.status = 503;
+    change(&s, (struct files){.a = GROUP("", HOT("in_a") ", " HOT("in_b"))});
+    scene_stop(&s);
+    s.status = 0;
+    scene_start(&s, "-storageDataPath=/data");
+    expect_no_resolution_until_the_data_says_so(&s);
+    scene_done(&s);
+}
+
+static void a_split_rule_survives_a_hand_over_before_its_evaluation(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, (struct files){.a = GROUP("", HOT("temp"))}, NULL);
+    s.status = 503;
+    change(&s, (struct files){.a = GROUP("", HOT("in_a") ", " HOT("in_b"))});
+    struct buf handed_over = {.mem = &s.mem};
+    group_state_put(s.app->groups[0], &handed_over);
+    scene_stop(&s);
+    scene_start(&s, NULL);
+    assert_true(group_state_take(s.app->groups[0], buf_str(&handed_over)));
+    s.status = 0;
+    expect_no_resolution_until_the_data_says_so(&s);
+    scene_done(&s);
+}
+
+static void a_new_tenant_gets_the_alerts_despite_the_resend_delay(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, (struct files){.a = TENANT("1", "ab")}, "-rule.resendDelay=1h");
+    memset(s.tenants, 0, sizeof(s.tenants));
+    change(&s, (struct files){.a = TENANT("2", "ab")});
+    sim_run(s.world, INTERVAL);
+    assert_string_equal(s.tenants, "22");
+    scene_done(&s);
+}
+
 static void tenants_keep_their_own_alerts(void **state)
 {
     (void)state;
@@ -265,6 +327,10 @@ int test_edits(void)
         cmocka_unit_test(a_pending_alert_keeps_its_age),
         cmocka_unit_test(a_rule_may_move_in_two_reloads),
         cmocka_unit_test(a_rule_in_another_group_fires_without_waiting_again),
+        cmocka_unit_test(a_running_rule_takes_no_age_from_a_removed_group),
+        cmocka_unit_test(a_split_rule_survives_a_restart_before_its_evaluation),
+        cmocka_unit_test(a_split_rule_survives_a_hand_over_before_its_evaluation),
+        cmocka_unit_test(a_new_tenant_gets_the_alerts_despite_the_resend_delay),
         cmocka_unit_test(tenants_keep_their_own_alerts),
         cmocka_unit_test(exceeding_the_limit_is_a_failed_evaluation),
         cmocka_unit_test(alerts_of_a_removed_rule_resolve_after_a_minute),

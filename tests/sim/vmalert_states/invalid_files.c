@@ -88,6 +88,21 @@ static void an_unreadable_file_is_an_invalid_one(void **state)
     scene_done(&s);
 }
 
+static void an_unreadable_file_is_retried_without_a_check_interval(void **state)
+{
+    (void)state;
+    struct scene s;
+    init(&s);
+    sim_disk_set(s.node, &(struct sim_disk_options){.read_error_percent = 100});
+    scene_start(&s, "-rule.skipInvalidFiles");
+    sim_run(s.world, DUR_MINUTES(1));
+    assert_int_equal(scene_logged(&s, "skipping invalid rule file"), 1);
+    sim_disk_set(s.node, NULL);
+    sim_run(s.world, 2 * INTERVAL);
+    assert_string_equal(scene_told(&s), "a");
+    scene_done(&s);
+}
+
 static void stored_alerts_wait_for_their_file(void **state)
 {
     (void)state;
@@ -111,13 +126,50 @@ static void stored_alerts_wait_for_their_file(void **state)
     }
 }
 
+static void a_group_that_moves_into_an_invalid_file_stays_loaded(void **state)
+{
+    (void)state;
+    struct scene s;
+    init(&s);
+    scene_put_rules(&s, "c", "{name: other, rules: [{alert: Cold, expr: in_x}]}");
+    scene_start(&s, SKIP);
+    sim_run(s.world, 2 * INTERVAL);
+    scene_put_rules(&s, "a", NULL);
+    scene_put_rules(&s, "c", NULL);
+    scene_put_rules(&s, "b", GROUP("in_a") ", {name: [");
+    scene_expect_firing(&s, "a", DUR_MINUTES(3));
+    assert_int_equal(s.app->group_count, 1); // the file does not name the rule of c
+    s.hot = "";
+    sim_run(s.world, INTERVAL);
+    assert_string_equal(scene_told(&s), "");
+    scene_done(&s);
+}
+
+static void alerts_wait_for_a_rule_that_moves_into_an_invalid_file(void **state)
+{
+    (void)state;
+    struct scene s;
+    init(&s);
+    scene_start(&s, SKIP);
+    sim_run(s.world, 2 * INTERVAL);
+    scene_put_rules(&s, "a", "{name: g, interval: 10s}");
+    scene_put_rules(&s, "b", GROUP("in_a") ", {name: [");
+    scene_expect_firing(&s, "a", DUR_MINUTES(3));
+    scene_put_rules(&s, "b", GROUP("in_a"));
+    scene_expect_firing(&s, "a", DUR_MINUTES(3));
+    scene_done(&s);
+}
+
 int test_invalid_files(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_other_files_start),
         cmocka_unit_test(a_reload_keeps_the_last_good_version),
         cmocka_unit_test(an_unreadable_file_is_an_invalid_one),
+        cmocka_unit_test(an_unreadable_file_is_retried_without_a_check_interval),
         cmocka_unit_test(stored_alerts_wait_for_their_file),
+        cmocka_unit_test(a_group_that_moves_into_an_invalid_file_stays_loaded),
+        cmocka_unit_test(alerts_wait_for_a_rule_that_moves_into_an_invalid_file),
     };
     return run_group("invalid_files", tests);
 }

@@ -137,6 +137,19 @@ static void keep_firing_for_does_not_start_again_after_a_long_downtime(void **st
     scene_done(&s);
 }
 
+static void keep_firing_for_does_not_undo_another_replicas_resolution(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, FAST, DUR_MINUTES(3));
+    scene_stop(&s);
+    s.hot = "b";
+    s.ends_at[0] = 1;
+    scene_start(&s, STORAGE);
+    scene_expect_firing(&s, "b", DUR_MINUTES(3));
+    scene_done(&s);
+}
+
 static void a_shard_member_restores_its_groups(void **state)
 {
     (void)state;
@@ -216,6 +229,7 @@ int test_restarts(void)
         cmocka_unit_test(lookback_bounds_the_downtime),
         cmocka_unit_test(a_resolved_alert_does_not_return),
         cmocka_unit_test(keep_firing_for_does_not_start_again_after_a_long_downtime),
+        cmocka_unit_test(keep_firing_for_does_not_undo_another_replicas_resolution),
         cmocka_unit_test(a_shard_member_restores_its_groups),
         cmocka_unit_test(damage_costs_only_the_damaged_records),
         cmocka_unit_test(a_failing_disk_stops_nothing),
