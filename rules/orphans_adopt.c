@@ -220,7 +220,8 @@ static void adopt(struct adoption *d, struct orphan *p)
 {
     map_each (struct rule_alert, a, &p->rule->alerts) {
         struct heirs heirs = find_heirs(d, p, a);
-        if (heirs.count == 0)
+        // The wrong heir would resend a resolution while the right one fires again.
+        if (heirs.count == 0 || (heirs.count > 1 && a->state == ALERT_INACTIVE))
             continue;
         if (rule_identity_tenant(heirs.items[0]->group->conf) != p->identity.parts[IDENTITY_TENANT])
             a->owed_to = a->missed_by = ALERT_TO_ALL; // whatever -rule.resendDelay says

@@ -213,6 +213,21 @@ static void a_split_rule_survives_a_hand_over_before_its_evaluation(void **state
     scene_done(&s);
 }
 
+static void a_split_rule_resends_no_resolution_of_the_other_half(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, (struct files){.a = GROUP("", HOT("temp"))}, NULL);
+    s.hot = "a";
+    sim_run(s.world, 2 * INTERVAL);
+    change(&s, (struct files){.a = GROUP("", HOT("in_a") ", " HOT("in_b"))});
+    s.hot = "ab";
+    sim_run(s.world, DUR_MINUTES(3));
+    s.ends = 0;
+    expect_no_resolution_until_the_data_says_so(&s);
+    scene_done(&s);
+}
+
 static void a_new_tenant_gets_the_alerts_despite_the_resend_delay(void **state)
 {
     (void)state;
@@ -330,6 +345,7 @@ int test_edits(void)
         cmocka_unit_test(a_running_rule_takes_no_age_from_a_removed_group),
         cmocka_unit_test(a_split_rule_survives_a_restart_before_its_evaluation),
         cmocka_unit_test(a_split_rule_survives_a_hand_over_before_its_evaluation),
+        cmocka_unit_test(a_split_rule_resends_no_resolution_of_the_other_half),
         cmocka_unit_test(a_new_tenant_gets_the_alerts_despite_the_resend_delay),
         cmocka_unit_test(tenants_keep_their_own_alerts),
         cmocka_unit_test(exceeding_the_limit_is_a_failed_evaluation),
