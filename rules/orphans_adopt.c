@@ -106,8 +106,7 @@ static const struct candidate *first_candidate(struct adoption *d, size_t level,
 static bool may_adopt(const struct candidate *c, const struct rule_alert *a)
 {
     const struct group *g = c->group;
-    bool is_open = g->is_resting ? a->state != ALERT_INACTIVE
-                                 : alerting_may_adopt(g->rules[c->rule].alerting, a->id);
+    bool is_open = g->is_resting || alerting_may_adopt(g->rules[c->rule].alerting, a->id);
     return is_open && rule_identity_fits(g->shared, g->conf, &g->conf->rules[c->rule], a->labels);
 }
 
