@@ -9,10 +9,12 @@ static void find_contest(const struct spread *s, size_t alert, size_t episode,
     const struct plan *p = s->plan;
     const struct plan_episode *e = &p->alerts[alert].episodes[episode];
     bool is_contested = false;
-    mono_ns begun_by = 0, until = 0;
+    mono_ns begun_by = 0, until = 0, next_due = 0;
     mono_ns reported = FOREVER; // as firing, before this post
     history_each_post (post, s->history) {
         const struct report *r = &post->alerts[alert];
+        if (r->status == REMEMBERED_FIRING && r->episode == episode) // it moves only the endsAt
+            until = MAX(until, MIN(next_due, r->ends_at));
         if (r->status != SEEN_FIRING)
             continue;
         dur_ns gap = MAX(post->at - reported, p->resend_interval);
@@ -25,8 +27,8 @@ static void find_contest(const struct spread *s, size_t alert, size_t episode,
             begun_by = read_at + s->delay;
         is_contested |=
             begun_by > 0 || (r->has_former_start && post->at < e->firing.from + TRANSIT_TIME);
-        dur_ns spacing = gap + read_at - post->at;
-        until = MAX(until, MIN(read_at + 2 * spacing, r->ends_at));
+        next_due = read_at + 2 * (gap + read_at - post->at);
+        until = MAX(until, MIN(next_due, r->ends_at));
     }
     if (is_contested && !e->expires) {
         d->contested_by = begun_by;
