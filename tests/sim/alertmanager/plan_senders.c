@@ -106,6 +106,10 @@ void plan_draw_vmalert_changes(struct plan *p)
     bool has_restarts = draw_chance(&r, 50) || !(has_edits || has_shards);
     p->features |= (unsigned)has_shards << WITH_SHARDS | (unsigned)has_edits << WITH_RULE_EDITS |
                    (unsigned)has_restarts << WITH_VMALERT_RESTARTS;
+    // A member that gives the group up cancels its evaluation, which the model has recorded by
+    // then.
+    for (size_t i = 0; i < PLAN_REPLICAS && has_shards; i++)
+        p->replicas[i].response_time = MIN(p->replicas[i].response_time, DUR_MS(10));
     size_t count = has_edits || has_restarts ? draw_count(&r, 1, PLAN_CHANGES_MAX) : 0;
     for (size_t i = 0; i < count; i++)
         draw_change(p, &r);

@@ -5,7 +5,6 @@
 // vmalerts make. For the checker, an episode starts and ends with the first response that shows it.
 // Edits and restarts change nothing in the model, and two members are one sender.
 #include "tests/sim/alertmanager/run.h"
-#include "vmalert/vmalert.h"
 
 #define RESOLVED_RESEND_TIME DUR_MINUTES(12) // vmalert's 15 minutes, less its evaluation delay
 #define FAILOVER_INTERVALS   4
@@ -37,16 +36,6 @@ static size_t observe_firing(struct run_observed *o, size_t planned, mono_ns at)
     return o->alert.episode_count - 1;
 }
 
-// A member that gives the group up cancels its evaluation, which the model has recorded. So it gets
-// the data that the new owner gets: that of the evaluation's start.
-static mono_ns data_time(const struct run_vmalert *v)
-{
-    mono_ns now = sim_now(v->run->world);
-    if (!plan_has(&v->run->plan, WITH_SHARDS))
-        return now - v->planned->lag;
-    return now - (env_now(v->app->env) - v->app->groups[0]->stats.last_evaluation);
-}
-
 // What the replica posts about an alert after a response that arrives at `at`.
 static struct report evaluate(struct run_vmalert *v, size_t alert, mono_ns at, bool is_blind)
 {
@@ -54,7 +43,8 @@ static struct report evaluate(struct run_vmalert *v, size_t alert, mono_ns at, b
     struct run_observed *o = &v->run->observed[alert];
     struct run_vmalert *sender = plan_has(p, WITH_SHARDS) ? &v->run->vmalerts[0] : v;
     struct run_vmalert_alert *a = &sender->alerts[alert];
-    const struct plan_episode *e = episode_at(&p->alerts[alert], data_time(v));
+    const struct plan_episode *e =
+        episode_at(&p->alerts[alert], sim_now(v->run->world) - v->planned->lag);
     bool was_firing = a->report.status == SEEN_FIRING || a->report.status == REMEMBERED_FIRING;
     if (e && !(is_blind && mask_has(v->planned->hidden_alerts, alert))) {
         size_t episode = observe_firing(o, (size_t)(e - p->alerts[alert].episodes), at);
