@@ -213,3 +213,9 @@ int seeds_main(int argc, char **argv, const struct seeds *s)
         sim_dump_log(sim_world_last(), stderr);
     return 0;
 }
+
+size_t short_or_nightly(size_t in_check, size_t nightly)
+{
+    const char *mode = getenv("TOCSIN_NIGHTLY");
+    return mode && strcmp(mode, "1") == 0 ? nightly : in_check;
+}

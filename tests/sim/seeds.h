@@ -30,3 +30,6 @@ int seeds_main(int argc, char **argv, const struct seeds *s);
 
 // The level asked for by --log or SIM_LOG, for sim_options.log_level; NULL: the default.
 const char *seeds_log_level(void);
+
+// The size of a test: the long form under ./check --nightly.
+size_t short_or_nightly(size_t in_check, size_t nightly);

@@ -2,6 +2,7 @@
 // lab.h: clusters in the simulated world, with one replicated state: a set of numbered records.
 #pragma once
 #include "gossip/cluster.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/sim_env.h"
 #include "tests/support/check.h"
 

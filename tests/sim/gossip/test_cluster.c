@@ -43,15 +43,16 @@ static void one_alone_is_ready_and_leaves_at_once(void **state)
     lab_free(lab);
 }
 
-static void a_hundred_converge(void **state)
+static void a_large_cluster_converges(void **state)
 {
     (void)state;
-    struct lab *lab = lab_start(&(struct sim_options){.seed = 3}, 100);
-    wait_members(lab, 0, 100, 100, DUR_SECONDS(30));
+    size_t count = short_or_nightly(50, NODES_MAX);
+    struct lab *lab = lab_start(&(struct sim_options){.seed = 3}, count);
+    wait_members(lab, 0, count, count, DUR_SECONDS(30));
     uint64_t record = add_record(&lab->nodes[42], 0);
-    wait_record(lab, 0, 100, record, DUR_SECONDS(10));
+    wait_record(lab, 0, count, record, DUR_SECONDS(10));
     sim_run(lab->world, DUR_MINUTES(2));
-    for (size_t i = 0; i < 100; i++)
+    for (size_t i = 0; i < count; i++)
         assert_int_equal(cluster_stats(lab->nodes[i].cluster)->peers_left, 0);
     lab_free(lab);
 }
@@ -547,7 +548,7 @@ int test_cluster(void)
         cmocka_unit_test(updates_survive_heavy_loss_without_false_alarms),
         cmocka_unit_test(noise_and_silent_connections_do_no_harm),
         cmocka_unit_test(the_same_seed_gives_the_same_run),
-        cmocka_unit_test(a_hundred_converge),
+        cmocka_unit_test(a_large_cluster_converges),
     };
     return run_group("cluster", tests);
 }

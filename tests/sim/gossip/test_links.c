@@ -741,7 +741,7 @@ static void random_fault(struct lab *lab, uint64_t *next_number)
 static void peers_converge_after_random_faults(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 30; seed++) {
+    for (uint64_t seed = 1; seed <= short_or_nightly(12, 30); seed++) {
         struct lab *lab = lab_new(
             &(struct sim_options){.seed = seed, .loss_percent = (double)(seed % 3) * 5}, PEERS_MAX);
         uint64_t next_number = 0;
