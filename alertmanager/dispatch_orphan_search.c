@@ -159,7 +159,7 @@ void orphans_match(struct dispatcher *d, struct alert *a)
     if (unmatched->count == 0)
         return;
     uint64_t hash = labels_xxh64(a->labels);
-    for (struct ledger_record *r; (r = map_remove(unmatched, hash, is_any, NULL)); r->refs--) {
+    for (struct ledger_record *r; (r = map_remove(unmatched, hash, map_eq_any, NULL)); r->refs--) {
         if (episode_is_shown(ledger_episode(r, hash)) || (!find_home(d, r) && ledger_is_open(r)))
             match(d, a, r, hash);
     }

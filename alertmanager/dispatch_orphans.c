@@ -105,7 +105,7 @@ static void remove_alert(struct orphan *o, struct labels *labels)
 
 bool orphans_need(const struct dispatcher *d, const struct labels *labels)
 {
-    return map_find(&d->orphans.by_alert, labels_hash(labels), is_any, NULL) != NULL;
+    return map_find(&d->orphans.by_alert, labels_hash(labels), map_eq_any, NULL) != NULL;
 }
 
 // A peer may open an incident under the heir's own key. The orphan is then left with all alerts

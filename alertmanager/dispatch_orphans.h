@@ -45,10 +45,3 @@ static inline bool has_record(const void *item, const void *record)
 {
     return ((const struct orphan *)item)->record == record;
 }
-
-static inline bool is_any(const void *item, const void *unused)
-{
-    (void)item;
-    (void)unused;
-    return true;
-}

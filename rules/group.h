@@ -52,7 +52,7 @@ struct group {
     const struct group_hooks *hooks;
     struct rule_files *files;
     const struct group_conf *conf;
-    str file; // as shown: "<group ID>/<base name>" with -rule.stripFilePath, and no secret of a URL
+    str file; // conf->file without secrets; "<group ID>/<base name>" with -rule.stripFilePath
     struct any_rule *rules; // in the order of the file
     size_t rule_count;
     struct group_stats stats;

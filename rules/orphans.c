@@ -187,13 +187,6 @@ static void on_timer(void *owner)
 
 // ---- after a reload ----------------------------------------------------------------------------
 
-static bool is_any(const void *item, const void *key)
-{
-    (void)item;
-    (void)key;
-    return true; // the hash is the key
-}
-
 // Headers are not stored. A loaded group may have the same ones.
 static void find_tenant(struct orphan *p, struct map *tenants, struct group *const *groups,
                         size_t group_count)
@@ -204,12 +197,12 @@ static void find_tenant(struct orphan *p, struct map *tenants, struct group *con
     if (tenant && tenants->count == 0) {
         for (size_t i = 0; i < group_count; i++) {
             uint64_t its = rule_identity_tenant(groups[i]->conf);
-            if (!map_find(tenants, its, is_any, NULL))
+            if (!map_find(tenants, its, map_eq_any, NULL))
                 map_insert(tenants, its, groups[i]);
         }
     }
     if (tenant) {
-        const struct group *same = map_find(tenants, tenant, is_any, NULL);
+        const struct group *same = map_find(tenants, tenant, map_eq_any, NULL);
         if (!same)
             return;
         conf.notifier_headers = same->conf->notifier_headers;
@@ -245,7 +238,7 @@ static void mark_invalid_files(struct orphans *o, const struct rule_files *files
         map_insert(&invalid, rule_identity_file(files->invalid[i].name), &files->invalid[i]);
     list_each (node, &o->list) {
         struct orphan *p = list_item(node, struct orphan, link);
-        p->is_file_invalid = map_find(&invalid, p->identity.parts[IDENTITY_FILE], is_any, NULL);
+        p->is_file_invalid = map_find(&invalid, p->identity.parts[IDENTITY_FILE], map_eq_any, NULL);
         p->may_be_skipped =
             p->is_file_invalid || rule_files_invalid_may_have(files, p->rule->rule.conf);
     }

@@ -35,13 +35,6 @@ static bool take_word(str *text, uint64_t *ret_hash)
     return begin < end;
 }
 
-static bool is_any(const void *item, const void *key)
-{
-    (void)item;
-    (void)key;
-    return true; // the hash is the key
-}
-
 void rule_files_add_invalid(struct rule_files *f, const struct rule_file_text *file, str error)
 {
     struct invalid_file *added = &f->invalid[f->invalid_count++];
@@ -49,7 +42,7 @@ void rule_files_add_invalid(struct rule_files *f, const struct rule_file_text *f
                                    file->error.n > 0};
     uint64_t word;
     for (str rest = file->text; take_word(&rest, &word);) {
-        if (!map_find(&f->invalid_words, word, is_any, NULL))
+        if (!map_find(&f->invalid_words, word, map_eq_any, NULL))
             map_insert(&f->invalid_words, word, added);
     }
 }
@@ -58,7 +51,7 @@ bool rule_files_invalid_may_have(const struct rule_files *f, const struct rule_c
 {
     uint64_t word;
     for (str rest = rule->name; take_word(&rest, &word);) {
-        if (!map_find(&f->invalid_words, word, is_any, NULL))
+        if (!map_find(&f->invalid_words, word, map_eq_any, NULL))
             return false;
     }
     return f->invalid_count > 0;

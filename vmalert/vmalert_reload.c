@@ -8,8 +8,9 @@
 #include "vmalert/vmalert.h"
 
 // A folder whose rules are all gone may be one that is being replaced: it gets that long.
-#define UNREADABLE_RETRY DUR_SECONDS(5)
-#define FOLDER_GRACE     DUR_SECONDS(5)
+#define FOLDER_GRACE DUR_SECONDS(5)
+
+#define UNREADABLE_RETRY DUR_SECONDS(5) // of a file that -rule.skipInvalidFiles has skipped
 
 #define GROUPS_PER_TURN 256
 

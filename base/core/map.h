@@ -25,6 +25,12 @@ struct map {
 // Is this item the one with that key?
 typedef bool map_eq_fn(const void *item, const void *key);
 
+// For a map whose hashes are its keys.
+static inline bool map_eq_any(UNUSED const void *item, UNUSED const void *key)
+{
+    return true;
+}
+
 void map_done(struct map *m);
 void map_clear(struct map *m);
 

@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/text/cursor.h"
+#include "base/text/pb.h"
 #include "rules/group_state.h"
 
 #define RESPONSE_BYTES_SOFT ((size_t)1 << 20) // a response gets no further group beyond this
@@ -137,7 +138,6 @@ void handover_respond(str request, const struct group *(*find)(const void *owner
         buf_clear(&state);
         group_state_put(g, &state);
         buf_put_u64le(out, key);
-        buf_put_uvarint(out, state.n);
-        buf_put(out, buf_str(&state));
+        pb_put_record(out, buf_str(&state));
     }
 }

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/cluster/report.h"
 
-#include <endian.h>
-
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/text/cursor.h"
 
 #define MAGIC S("TCM") // and the format's digit
 
-// Little-endian. Each review reads every group of every report, so it is copied whole.
+// Little-endian, as the machine. Each review reads every group of every report, so it is copied
+// whole.
 struct __attribute__((packed)) wire_group {
     uint64_t key;
     uint8_t flags;
@@ -43,9 +42,8 @@ void report_clear(struct report *r)
 void report_add_group(struct report *r, const struct report_group *g)
 {
     assert(r->format == REPORT_FORMAT_2);
-    const struct wire_group wire = {htole64(g->key),       (uint8_t)g->flags, (uint8_t)g->health,
-                                    htole32(g->file),      htole64(g->name),  htole64(g->checksum),
-                                    htole64(g->taken_from)};
+    const struct wire_group wire = {g->key,  (uint8_t)g->flags, (uint8_t)g->health, g->file,
+                                    g->name, g->checksum,       g->taken_from};
     buf_put(&r->groups, str_from(&wire, sizeof(wire)));
     r->files_sum += g->key ^ g->checksum;
 }
@@ -66,7 +64,7 @@ static struct report_group group_in_format_1(const char *bytes)
     memcpy(&wire, bytes, GROUP_BYTES[REPORT_FORMAT_1]);
     bool is_evaluated = wire.flags & REPORT_EVALUATED;
     bool is_failing = is_evaluated && !(wire.flags & REPORT_ANSWERED);
-    return (struct report_group){.key = le64toh(wire.key),
+    return (struct report_group){.key = wire.key,
                                  .flags = wire.flags | (is_evaluated ? REPORT_TESTED : 0),
                                  .health = is_failing ? HEALTH_NO_DATASOURCE : HEALTH_GOOD,
                                  .taken_from = UINT64_MAX};
@@ -79,13 +77,13 @@ static struct report_group group_at(const struct report *r, size_t index)
         return group_in_format_1(bytes);
     struct wire_group wire;
     memcpy(&wire, bytes, sizeof(wire));
-    return (struct report_group){.key = le64toh(wire.key),
+    return (struct report_group){.key = wire.key,
                                  .flags = wire.flags,
                                  .health = (enum health)(wire.health % HEALTH_COUNT),
-                                 .file = le32toh(wire.file),
-                                 .name = le64toh(wire.name),
-                                 .checksum = le64toh(wire.checksum),
-                                 .taken_from = le64toh(wire.taken_from)};
+                                 .file = wire.file,
+                                 .name = wire.name,
+                                 .checksum = wire.checksum,
+                                 .taken_from = wire.taken_from};
 }
 
 struct report_group report_find_group(const struct report *r, uint64_t key, size_t *at)

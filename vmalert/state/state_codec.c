@@ -3,6 +3,7 @@
 
 #include "base/service/frames.h"
 #include "base/text/cursor.h"
+#include "base/text/pb.h"
 #include "rules/alerting_state.h"
 
 //   file    = header frame of kind "rules 1"  { frame: record }
@@ -45,12 +46,6 @@ void state_encoder_done(struct state_encoder *e)
     *e = (struct state_encoder){0};
 }
 
-static void put_text(struct buf *out, str text)
-{
-    buf_put_uvarint(out, text.n);
-    buf_put(out, text);
-}
-
 static void put_head(struct state_encoder *e, const struct rule *r,
                      const struct rule_identity *given)
 {
@@ -63,8 +58,8 @@ static void put_head(struct state_encoder *e, const struct rule *r,
         buf_put_u64le(out, identity.parts[i]);
     buf_put_u64le(out, r->group->id);
     buf_put_u64le(out, (uint64_t)r->group->interval);
-    put_text(out, r->group->name);
-    put_text(out, r->conf->name);
+    pb_put_record(out, r->group->name);
+    pb_put_record(out, r->conf->name);
 }
 
 void state_encoder_add(struct state_encoder *e, const struct alerting_rule *r,

@@ -38,14 +38,8 @@ struct batch *lanes_take(struct lanes *l)
     return link ? list_item(link, struct batch, link) : NULL;
 }
 
-// Series whose hashes collide share a lane, which does no harm.
-static bool matches_any(const void *item, const void *key)
-{
-    (void)item, (void)key;
-    return true;
-}
-
-// Series go to the lanes in turn, which fills them more evenly than their hashes would.
+// Series go to the lanes in turn, which fills them more evenly than their hashes would. Series
+// whose hashes collide share a lane, which does no harm.
 static void regroup(void *job)
 {
     struct lanes *l = job;
@@ -61,7 +55,7 @@ static void regroup(void *job)
         struct cursor c = cursor_from(buf_str(&b->bytes));
         for (struct encoded_series s; write_request_next(&c, &s);) {
             uint64_t hash = xxh64(s.labels);
-            struct batch *lane = map_find(&lane_of_series, hash, matches_any, NULL);
+            struct batch *lane = map_find(&lane_of_series, hash, map_eq_any, NULL);
             if (!lane) {
                 lane = lanes[lane_of_series.count % count];
                 map_insert(&lane_of_series, hash, lane);

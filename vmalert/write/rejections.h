@@ -8,8 +8,7 @@
 //
 // - By series only while no backlog waits, and until REJECTED_PARTS_MAX parts in a row are dropped.
 // - After REJECTED_RULES_MAX rules in a row have had drops, only by time and down to a second,
-// until
-//   something is accepted or REJECTED_SECONDS_MAX parts are dropped.
+//   until something is accepted or REJECTED_SECONDS_MAX parts are dropped.
 // - If something was accepted then, the age of the samples was the cause. The next time,
 //   REJECTED_RULES_AGAIN rules are enough.
 #pragma once
