@@ -81,17 +81,21 @@ def figure(values: list[float]) -> str:
 
 
 def target(row: Row) -> str:
-    text = f"≤ {row.most:,g}" if row.most is not None else f"≥ {row.least:,g}" if row.least is not None else ""
-    return text + " **missed**" * row.is_missed()
+    bounds = (("≤ {:,g}", row.most), ("≥ {:,g}", row.least),
+              ("ratio ≤ {:.3g}", row.ratio_most), ("ratio ≥ {:.3g}", row.ratio_least))
+    text = ", ".join(form.format(bound) for form, bound in bounds if bound is not None)
+    is_unchecked = row.ratio() is None and (row.ratio_most, row.ratio_least) != (None, None)
+    return text + " (not checked)" * is_unchecked + " **missed**" * row.is_missed()
 
 
 def print_rows(loads: list[Load]) -> bool:
     """Returns whether every target is met."""
     rows = [(load, row) for load in loads for row in load.rows.values() if row.ours]
-    print("\n| load | figure | Tocsin | upstream | target |\n| --- | --- | ---: | ---: | --- |")
+    print("\n| load | figure | Tocsin | upstream | ratio | target |\n| --- | --- | ---: | ---: | ---: | --- |")
     for load, row in rows:
         peer = figure(row.peer) if row.peer else load.peer_failure
-        print(f"| {load.name} | {row.name}, {row.unit} | {figure(row.ours)} | {peer} | {target(row)} |")
+        ratio = "" if row.ratio() is None else f"{row.ratio():.3g}"
+        print(f"| {load.name} | {row.name}, {row.unit} | {figure(row.ours)} | {peer} | {ratio} | {target(row)} |")
     return not any(row.is_missed() for _, row in rows)
 
 

@@ -27,12 +27,24 @@ class Row:
     unit: str
     most: float | None = None  # the target; or:
     least: float | None = None
+    ratio_most: float | None = None  # the target for ours / the peer's; or:
+    ratio_least: float | None = None
     ours: list[float] = field(default_factory=list)
     peer: list[float] = field(default_factory=list)
 
+    def ratio(self) -> float | None:
+        """Of the medians; None without a figure of the peer."""
+        peer = statistics.median(self.peer) if self.peer else 0
+        return statistics.median(self.ours) / peer if peer else None
+
     def is_missed(self) -> bool:
-        value = statistics.median(self.ours)
-        return (self.most is not None and value > self.most) or (self.least is not None and value < self.least)
+        ratio = self.ratio()
+        return (is_outside(statistics.median(self.ours), self.least, self.most)
+                or (ratio is not None and is_outside(ratio, self.ratio_least, self.ratio_most)))
+
+
+def is_outside(value: float, least: float | None, most: float | None) -> bool:
+    return (most is not None and value > most) or (least is not None and value < least)
 
 
 @dataclass
@@ -119,9 +131,9 @@ class Trial:
     world: harness.World
     peer: str | None  # the peer's program; None: it is our turn
 
-    def add(self, name: str, unit: str, value: float, most: float | None = None, least: float | None = None) -> None:
-        """A figure for the row of that name, with its target."""
-        row = self.load.rows.setdefault(name, Row(name, unit, most, least))
+    def add(self, name: str, unit: str, value: float, **targets: float | None) -> None:
+        """A figure for the row of that name. The targets are those of Row."""
+        row = self.load.rows.setdefault(name, Row(name, unit, ours=[], peer=[], **targets))
         (row.peer if self.peer else row.ours).append(value)
         print(f"  {name}: {os.path.basename(self.peer or 'ours')} {value:.4g} {unit}", flush=True)
 
