@@ -11,6 +11,7 @@
 #include "base/io/folder_lock.h"
 #include "base/io/interfaces.h"
 #include "base/io/outlets.h"
+#include "base/io/process_budget.h"
 #include "base/io/process_metrics.h"
 #include "notify/integrations/aws_environment.h"
 
@@ -21,6 +22,7 @@ static const struct outlets OUTLETS = {outlet_lines_open, outlet_kafka_open};
 
 struct program {
     struct env *env;
+    struct process_budget *budget;
     struct am *am;
     struct histogram *turns; // NULL until there is an app
 };
@@ -148,6 +150,7 @@ static void run(struct program *p, const struct am_options *opt)
     struct metrics *registry = am_metrics_registry(p->am);
     struct process_metrics *process = process_metrics_new(registry, PROCESS_METRICS_CLIENT_GOLANG);
     p->turns = process_metrics_turns(registry);
+    process_budget_expose(p->budget, registry);
     env_uv_on_signal(p->env, SIGHUP, on_signal, p);
     env_uv_on_signal(p->env, SIGTERM, on_signal, p);
     env_uv_on_signal(p->env, SIGINT, on_signal, p);
@@ -227,11 +230,14 @@ int main(int argc, char **argv)
         log_error(&p.env->log, "error parsing the feature flag list", LOG_ERR(&err));
         exit(1);
     }
+    p.budget = process_budget_start(p.env, (struct memory_flags){.ratio = opt.gomemlimit_ratio});
     if (opt.storage_fold)
         fold(&p, &opt, &mem);
     else
         run(&p, &opt);
+    process_budget_stop(p.budget);
     env_uv_free(p.env);
+    process_budget_free(p.budget);
     arena_done(&mem);
     return 0;
 }

@@ -24,9 +24,7 @@ static bool parse_log_format(const struct flag *flag, str value, struct arena *m
     return true;
 }
 
-#define DEBIAN_NAME  "prometheus-alertmanager"
-#define NO_COLLECTOR "Accepted for compatibility: this program has no garbage collector to tune."
-
+#define DEBIAN_NAME "prometheus-alertmanager"
 struct flags am_flags(struct am_options *o, struct arena *mem)
 {
     const char *program = o->program ? o->program : "alertmanager";
@@ -89,10 +87,13 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
           "Let amtool and the pages send test messages to receivers, and try out templates."),
         F("web.ui-path", FLAG_STR, ignored_ui_path, "",
           "Accepted for Debian's sake: the pages are part of this program.", .is_hidden = true),
-        F("auto-gomemlimit", FLAG_BOOL, auto_gomemlimit, "false", NO_COLLECTOR),
-        F("auto-gomemlimit.ratio", FLAG_FLOAT, gomemlimit_ratio, "0.9", NO_COLLECTOR),
+        F("auto-gomemlimit", FLAG_BOOL, auto_gomemlimit, "false",
+          "Accepted for compatibility: the memory budget always follows the limit."),
+        F("auto-gomemlimit.ratio", FLAG_FLOAT, gomemlimit_ratio, "0.9",
+          "The memory budget, as a part of the cgroup's limit, or else of GOMEMLIMIT or the "
+          "machine's memory."),
         F("auto-gomemlimit.refresh-interval", FLAG_DUR, gomemlimit_refresh_interval, "0s",
-          NO_COLLECTOR),
+          "Accepted for compatibility: the limit is read every 10 seconds."),
         F("cluster.listen-address", FLAG_STR, cluster_listen, "0.0.0.0:9094",
           "Address for gossip, UDP and TCP. Empty: no cluster."),
         F("cluster.advertise-address", FLAG_STR, cluster_advertise, "",

@@ -13,6 +13,7 @@
 // - Timers with equal deadlines fire in the order in which they were set.
 #pragma once
 #include "base/core/arena.h"
+#include "base/core/budget.h"
 #include "base/core/err.h"
 #include "base/core/log.h"
 #include "base/core/time.h"
@@ -307,6 +308,7 @@ struct env_ops {
 struct env {
     const struct env_ops *ops;
     struct log log;
+    struct budget *budget; // NULL: memory is unlimited
     struct http_meter metered;
     bool has_turns;     // of a loop: their slices share SLICE_TIME
     mono_ns slices_end; // in this turn; 0: none has begun

@@ -48,6 +48,11 @@ static inline const struct alert_restored *alert_restored(const struct alert *a)
     return a->is_restored ? container_of(a, const struct alert_restored, alert) : NULL;
 }
 
+static inline str alert_name(const struct alert *a)
+{
+    return labels_value(a->labels, S("alertname"), NULL);
+}
+
 // The end as the sender promised it.
 static inline time_ns alert_promised_end(const struct alert *a)
 {

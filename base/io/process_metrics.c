@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/core/alloc.h"
+#include "base/io/memory_limit.h"
 
 #define PROC_FILE_BYTES_MAX 65536
 #define UNLIMITED           18446744073709551615.0 // how client_golang shows RLIM_INFINITY
@@ -305,17 +306,10 @@ static double cores_by_quota(struct process_metrics *p, double cores)
     return cores;
 }
 
-static double memory_limit(struct process_metrics *p)
+static double memory_limit(void)
 {
-    char path[512];
-    str text;
-    double x, all = (double)sysconf(_SC_PHYS_PAGES) * p->page_bytes;
-    if (!p->cgroup)
-        return all;
-    snprintf(path, sizeof(path), "%s/memory.max", p->cgroup);
-    if (read_file(p, path, &text) && str_to_f64(str_trim(text), &x))
-        return MIN(all, x);
-    return all;
+    struct memory_limits limits = memory_limits_read();
+    return (double)MIN(limits.cgroup, limits.physical);
 }
 
 static void collect(void *owner)
@@ -334,7 +328,7 @@ static void collect(void *owner)
     collect_pressure(p, "io.pressure", IO_WAITING, IO_STALLED);
     collect_pressure(p, "memory.pressure", MEMORY_WAITING, MEMORY_STALLED);
     put(p, CPU_CORES, cores_by_quota(p, (double)sysconf(_SC_NPROCESSORS_ONLN)));
-    put(p, MEMORY_LIMIT, memory_limit(p));
+    put(p, MEMORY_LIMIT, memory_limit());
 }
 
 // ---- start ---------------------------------------------------------------------------------

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+// alert_quota.h: which new alerts get memory when the budget is short.
+//
+// The more an alert name holds, the more memory must stay free for its next alert to be admitted
+// (dynamic thresholds: Choudhury and Hahne, 1998). The largest name is therefore rejected first,
+// and leaves room for the others.
+//
+//   a name that holds      is admitted while the use is below
+//   nothing                100 % of the budget
+//   up to 64 KiB           100 % to 90 %
+//   more                   85 %, less a quarter of what the name holds
+//
+// Once the small names together hold a quarter of the budget, they count as one large name.
+//
+// Thread: any one. Cost: a table lookup per new or dropped alert. Memory: 100 bytes per name.
+#pragma once
+#include "alertmanager/states/alert.h"
+#include "base/core/budget.h"
+#include "base/core/map.h"
+
+#define ALERT_QUOTA_SMALL_BYTES ((uint64_t)64 << 10)
+
+// An alert that a peer or an earlier process has admitted needs only a sixteenth to stay free, so
+// that peers keep the same alerts, and a restart keeps them all.
+enum alert_origin { ORIGIN_SENDER, ORIGIN_PEER, ORIGIN_DISK };
+
+struct alert_quota {
+    struct budget *budget;
+    uint64_t seed; // of the table; senders choose the names
+    struct map names;
+    uint64_t small_bytes; // the first ALERT_QUOTA_SMALL_BYTES of all names
+};
+
+struct alert_usage {
+    size_t count;
+    uint64_t bytes;
+};
+
+void alert_quota_done(struct alert_quota *q);
+
+// An estimate, in which shared texts count for each alert.
+uint64_t alert_quota_bytes(const struct alert *a);
+
+// May the alerts of this name grow by so many bytes? The caller then adds the alert.
+bool alert_quota_admits(struct alert_quota *q, enum alert_origin origin, str name, uint64_t bytes);
+void alert_quota_add(struct alert_quota *q, const struct alert *a);
+void alert_quota_remove(struct alert_quota *q, const struct alert *a);
+
+struct alert_usage alert_quota_usage(const struct alert_quota *q, str name);

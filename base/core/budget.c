@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/core/budget.h"
+
+uint64_t budget_share(const struct budget *b, enum budget_class class)
+{
+    static const unsigned PERCENT[] = {
+        [BUDGET_LOAD] = 85, [BUDGET_STATE] = 85, [BUDGET_WORK] = 95, [BUDGET_ESSENTIAL] = 100};
+    if (!b)
+        return UINT64_MAX;
+    return (class == BUDGET_LOAD ? b->load_bytes : b->bytes) / 100 * PERCENT[class];
+}
+
+uint64_t budget_measure(struct budget *b)
+{
+    if (!b)
+        return 0;
+    uint64_t used = b->measure(b->owner);
+    b->estimate = used;
+    b->unmeasured = 0;
+    return used + b->reserved;
+}
+
+static bool fits(const struct budget *b, enum budget_class class, uint64_t bytes, uint64_t margin)
+{
+    uint64_t share = budget_share(b, class), used = b->estimate + b->reserved;
+    return used <= share && bytes <= share - used && margin <= share - used - bytes;
+}
+
+bool budget_take_leaving(struct budget *b, enum budget_class class, uint64_t bytes, uint64_t margin)
+{
+    if (!b)
+        return true;
+    if (bytes >= BUDGET_STEP_BYTES || b->unmeasured >= BUDGET_STEP_BYTES - bytes)
+        budget_measure(b);
+    if (!fits(b, class, bytes, margin)) {
+        if (b->reclaim)
+            b->reclaim(b->owner);
+        budget_measure(b);
+        if (!fits(b, class, bytes, margin))
+            return false;
+    }
+    b->estimate += bytes;
+    b->unmeasured += bytes;
+    return true;
+}
+
+void budget_reserve(struct budget *b, uint64_t bytes)
+{
+    if (b)
+        b->reserved += bytes;
+}
+
+void budget_release(struct budget *b, uint64_t bytes)
+{
+    if (!b)
+        return;
+    assert(b->reserved >= bytes);
+    b->reserved -= bytes;
+}

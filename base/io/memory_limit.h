@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// memory_limit.h: how much memory the process may use, and the budget that follows from it.
+#pragma once
+#include "base/core/str.h"
+
+#define MEMORY_LIMIT_NONE    UINT64_MAX
+#define MEMORY_RATIO_DEFAULT 0.9 // the rest is for the program's code and the kernel's buffers
+
+struct memory_limits { // in bytes, or MEMORY_LIMIT_NONE
+    uint64_t cgroup;
+    uint64_t gomemlimit;
+    uint64_t physical;
+};
+
+struct memory_flags {
+    double ratio;   // of the limit; outside (0, 1]: MEMORY_RATIO_DEFAULT
+    uint64_t bytes; // the budget itself; 0: the ratio decides
+};
+
+struct memory_budget_sizes {
+    uint64_t bytes, load_bytes; // see struct budget
+};
+
+struct memory_limits memory_limits_read(void);
+
+// GOMEMLIMIT is a soft limit upstream, so a cgroup's limit overrules it, except for loading.
+struct memory_budget_sizes memory_budget_sizes(struct memory_limits limits,
+                                               struct memory_flags flags);
+
+// The lowest limit of the process's cgroup and its ancestors, v1 or v2. `root` is put in front of
+// all paths: "" for the real ones.
+uint64_t memory_cgroup_limit(const char *root);
+
+// "512MiB", "1073741824" or "off", as Go reads GOMEMLIMIT. False: the text is none of these.
+bool memory_parse_gomemlimit(str text, uint64_t *ret);
