@@ -20,6 +20,7 @@ enum err_code {
     ERR_TIMEOUT,
     ERR_CANCELED,
     ERR_UNSUPPORTED,
+    ERR_BUDGET, // the memory budget has no room at the moment
 };
 
 #define ERR_TEXT_BYTES 2048

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#define BANNED_ALLOW_IMPURE
 #include "base/io/memory_limit.h"
 
 #include "tests/unit/base/io/loop.h"
