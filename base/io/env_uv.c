@@ -16,6 +16,7 @@
 #include "base/io/http_server.h"
 #include "base/io/io.h"
 #include "base/io/tls.h"
+#include "base/io/tls_trust.h"
 
 #define OPEN_FILES_MAX    (1 << 20)
 #define MMAP_BYTES_MIN    (128 << 10)
@@ -359,7 +360,7 @@ void env_uv_free(struct env *env)
     side_loops_end(e);
     mailbox_open_all(&e->mail);
     uv_mutex_destroy(&e->guests_lock);
-    tls_creds_unref(e->system_creds);
+    tls_trusts_free(e->trusts);
     mem_free(e->read_buffer);
     env_uv_free_bare(e);
     ares_library_cleanup();

@@ -97,6 +97,7 @@ bool jwt_put(struct buf *out, struct env *env, const struct httpconf_oauth2 *o, 
 
 bool http_tls_load(struct http_call *call); // reads files; false: call->err
 void http_tls_setup(struct http_call *call);
+void http_tls_clear(struct http_call *call);         // what _setup took
 void http_tls_explain(struct http_call *call);       // call->result is about certificates
 bool http_tls_explain_alert(struct http_call *call); // did the other side send a TLS alert
 

@@ -50,6 +50,8 @@ struct httpconf;
 struct http_auth;
 struct http_file;
 struct auth_fetch;
+struct tls_trust;
+struct x509_st;
 
 enum call_state {
     CALL_FAILED,    // before it began, or had only to get credentials; told next turn
@@ -94,6 +96,8 @@ struct http_call {
     const struct httpconf *conf;    // the requester's; NULL: none
     struct auth_fetch *fetch;       // CALL_AUTH: what it waits for
     struct http_file *tls_files[3]; // references: CA, certificate, key
+    struct tls_trust *trust;        // a reference; NULL: no TLS, or no verification
+    struct x509_st *certificate;    // of the last handshake, a reference; NULL: none
     mono_ns began_at;
     struct call_proxy proxy; // of the current URL
 

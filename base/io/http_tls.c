@@ -1,26 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Certificates: what is trusted, what is shown, and what it means when they do not fit. The texts
 // are those of Go's crypto/tls and crypto/x509.
-#include <unistd.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include "base/core/alloc.h"
 #include "base/io/http_auth.h"
+#include "base/io/tls_trust.h"
 
-// OpenSSL's verdicts (x509_vfy.h), as curl hands them on.
-enum {
-    VERIFY_OK = 0,
-    VERIFY_NOT_ASKED = 1, // curl's: the chain was fine, the name was not
-    VERIFY_NO_ISSUER = 2,
-    VERIFY_NOT_YET_VALID = 9,
-    VERIFY_EXPIRED = 10,
-    VERIFY_SELF_SIGNED = 18,
-    VERIFY_SELF_SIGNED_IN_CHAIN = 19,
-    VERIFY_NO_LOCAL_ISSUER = 20,
-    VERIFY_LEAF = 21,
-    VERIFY_PURPOSE = 26,
-    VERIFY_HOSTNAME = 62,
-    VERIFY_IP = 64,
-};
+#define VERIFY_NOT_ASKED 1 // curl's result where the chain was fine and the name was not
 
 // ---- what is loaded ----------------------------------------------------------------------------
 
@@ -121,16 +109,54 @@ static void set_server_name(struct http_call *call, str name)
     curl_url_cleanup(u);
 }
 
-// Where the system has no file of authorities, a newer curl gives up before it connects, whatever
-// else is wrong. Without that file it trusts nobody, and says so when it matters.
-static void skip_missing_authorities(CURL *easy)
+// curl compares the names afterwards, and does not say which ones the certificate has.
+static void on_handshake_step(const SSL *ssl, int where, UNUSED int result)
 {
-    char *path = NULL;
-    if (curl_easy_getinfo(easy, CURLINFO_CAINFO, &path) != CURLE_OK || !path ||
-        access(path, F_OK) == 0)
+    SSL_CTX *context = SSL_get_SSL_CTX(ssl);
+    struct http_call *call = SSL_CTX_get_app_data(context);
+    if (!call || !(where & SSL_CB_HANDSHAKE_DONE))
         return;
+    SSL_CTX_set_app_data(context, NULL); // the connection outlives the call
+    X509_free(call->certificate);
+    call->certificate = SSL_get_peer_certificate(ssl);
+}
+
+// For each new connection, to a proxy too.
+static CURLcode on_tls_context(UNUSED CURL *easy, void *context, void *owner)
+{
+    struct http_call *call = owner;
+    size_t count;
+    X509_STORE *store = tls_trust_openssl(call->trust, &count);
+    if (count == 0 && call->conf && httpconf_is_given(&call->conf->tls.ca))
+        return CURLE_SSL_CACERT_BADFILE;
+    SSL_CTX_set_app_data(context, call);
+    SSL_CTX_set_info_callback(context, on_handshake_step);
+    return SSL_CTX_set1_verify_cert_store(context, store) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
+}
+
+// curl would parse the CAs for each connection, so it gets none. But it must not reuse a connection
+// or resume a session that other CAs have verified, and it compares CA directories for that. So it
+// gets a directory that is named after the CAs and cannot exist.
+static void set_trust(struct http_call *call, const struct httpconf_tls *tls)
+{
+    CURL *easy = call->easy;
     curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
     curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, NULL);
+    if (tls->insecure_skip_verify) {
+        curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
+        curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
+        curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYPEER, 0L);
+        curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYHOST, 0L);
+        return;
+    }
+    call->trust = httpconf_is_given(&tls->ca)
+                      ? tls_trust_of_pem(call->env, material(call, FILE_CA, &tls->ca))
+                      : tls_trust_of_system(call->env);
+    str directory = arena_printf(&call->mem, "/dev/null/%s", tls_trust_id(call->trust));
+    curl_easy_setopt(easy, CURLOPT_CAPATH, directory.p);
+    curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, directory.p);
+    curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context);
+    curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, call);
 }
 
 void http_tls_setup(struct http_call *call)
@@ -139,30 +165,23 @@ void http_tls_setup(struct http_call *call)
     CURL *easy = call->easy;
     const struct httpconf_tls *tls = call->conf ? &call->conf->tls : &DEFAULT;
     set_versions(easy, tls);
-    skip_missing_authorities(easy);
-    curl_easy_setopt(easy, CURLOPT_CERTINFO, 1L); // for the names in it, when they do not fit
+    set_trust(call, tls);
     if (!call->conf)
         return;
-    if (httpconf_is_given(&tls->ca)) { // instead of the system's
-        curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
-        curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, NULL);
-        set_blob(easy, CURLOPT_CAINFO_BLOB, CURLOPT_PROXY_CAINFO_BLOB,
-                 material(call, FILE_CA, &tls->ca));
-    }
     set_blob(easy, CURLOPT_SSLCERT_BLOB, CURLOPT_PROXY_SSLCERT_BLOB,
              material(call, FILE_CERT, &tls->cert));
     set_blob(easy, CURLOPT_SSLKEY_BLOB, CURLOPT_PROXY_SSLKEY_BLOB,
              material(call, FILE_KEY, &tls->key));
     curl_easy_setopt(easy, CURLOPT_KEYPASSWD, ""); // an encrypted key fails; nobody is asked
     curl_easy_setopt(easy, CURLOPT_PROXY_KEYPASSWD, "");
-    if (tls->insecure_skip_verify) {
-        curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
-        curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
-        curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYPEER, 0L);
-        curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYHOST, 0L);
-    }
     if (tls->server_name.n && call->is_https)
         set_server_name(call, tls->server_name);
+}
+
+void http_tls_clear(struct http_call *call)
+{
+    tls_trust_unref(take(&call->trust));
+    X509_free(take(&call->certificate));
 }
 
 // ---- what went wrong ---------------------------------------------------------------------------
@@ -173,34 +192,33 @@ static str expected_name(const struct http_call *call)
     return is_other ? call->conf->tls.server_name : call->hostname;
 }
 
-// "DNS:a, DNS:b, IP Address:10.0.0.1" of the certificate shown; empty: there is none.
-static str shown_names(const struct http_call *call)
+static void put_name(struct buf *b, const GENERAL_NAME *name)
 {
-    static const char PREFIX[] = "X509v3 Subject Alternative Name:";
-    struct curl_certinfo *info = NULL;
-    if (curl_easy_getinfo(call->easy, CURLINFO_CERTINFO, &info) != CURLE_OK || !info ||
-        info->num_of_certs < 1)
-        return (str){0};
-    for (const struct curl_slist *line = info->certinfo[0]; line; line = line->next) {
-        if (str_starts(str_c(line->data), str_c(PREFIX)))
-            return str_skip(str_c(line->data), sizeof(PREFIX) - 1);
+    const ASN1_STRING *value = name->type == GEN_DNS ? name->d.dNSName : name->d.iPAddress;
+    str bytes = str_from(ASN1_STRING_get0_data(value), (size_t)ASN1_STRING_length(value));
+    if (name->type == GEN_DNS) {
+        buf_put(b, bytes);
+    } else if (bytes.n == 4 || bytes.n == 16) {
+        struct addr ip = {.ip_bytes = (uint8_t)bytes.n};
+        memcpy(ip.ip, bytes.p, bytes.n);
+        buf_put_ip(b, &ip);
     }
-    return (str){0};
 }
 
-static size_t put_names(struct buf *b, str names, str kind)
+// The certificate's names of one type, "a, b"; returns their number.
+static size_t put_names(struct buf *b, const X509 *certificate, int type)
 {
     size_t count = 0;
-    while (names.n) {
-        str one, rest;
-        str_cut(names, ',', &one, &rest);
-        names = rest;
-        one = str_trim(one);
-        if (!str_starts(one, kind))
+    GENERAL_NAMES *names =
+        certificate ? X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL) : NULL;
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
+        if (name->type != type)
             continue;
         buf_put(b, count++ ? S(", ") : S(""));
-        buf_put(b, str_skip(one, kind.n));
+        put_name(b, name);
     }
+    GENERAL_NAMES_free(names);
     return count;
 }
 
@@ -208,10 +226,9 @@ static void explain_name(struct http_call *call, const char *begin)
 {
     struct addr ip;
     str wanted = expected_name(call);
-    str names = shown_names(call);
     bool is_ip = addr_parse_ip(wanted, &ip);
     struct buf list = {.max = 1024};
-    size_t count = put_names(&list, names, is_ip ? S("IP Address:") : S("DNS:"));
+    size_t count = put_names(&list, call->certificate, is_ip ? GEN_IPADD : GEN_DNS);
     if (count)
         err_set(&call->err, ERR_NETWORK, "%s certificate is valid for %.*s, not %.*s", begin,
                 STR(buf_str(&list)), STR(wanted));
@@ -231,28 +248,28 @@ static void explain_verdict(struct http_call *call)
     static const char BEGIN[] = "tls: failed to verify certificate: x509:";
     long verdict = 0;
     curl_easy_getinfo(call->easy, CURLINFO_SSL_VERIFYRESULT, &verdict);
-    if (verdict == VERIFY_OK)
+    if (verdict == X509_V_OK)
         curl_easy_getinfo(call->easy, CURLINFO_PROXY_SSL_VERIFYRESULT, &verdict);
     switch (verdict) {
-    case VERIFY_NO_ISSUER:
-    case VERIFY_SELF_SIGNED:
-    case VERIFY_SELF_SIGNED_IN_CHAIN:
-    case VERIFY_NO_LOCAL_ISSUER:
-    case VERIFY_LEAF:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
         err_set(&call->err, ERR_NETWORK, "%s certificate signed by unknown authority", BEGIN);
         return;
-    case VERIFY_NOT_YET_VALID:
-    case VERIFY_EXPIRED:
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+    case X509_V_ERR_CERT_HAS_EXPIRED:
         err_set(&call->err, ERR_NETWORK, "%s certificate has expired or is not yet valid", BEGIN);
         return;
-    case VERIFY_PURPOSE:
+    case X509_V_ERR_INVALID_PURPOSE:
         err_set(&call->err, ERR_NETWORK, "%s certificate specifies an incompatible key usage",
                 BEGIN);
         return;
-    case VERIFY_OK:
+    case X509_V_OK:
     case VERIFY_NOT_ASKED:
-    case VERIFY_HOSTNAME:
-    case VERIFY_IP:
+    case X509_V_ERR_HOSTNAME_MISMATCH:
+    case X509_V_ERR_IP_ADDRESS_MISMATCH:
         explain_name(call, BEGIN);
         return;
     default:
@@ -273,8 +290,6 @@ void http_tls_explain(struct http_call *call)
     if (call->result == CURLE_SSL_CACERT_BADFILE && tls && httpconf_is_given(&tls->ca))
         err_set(&call->err, ERR_INVALID, "unable to use specified CA cert %.*s",
                 STR(source(call, &tls->ca)));
-    else if (call->result == CURLE_SSL_CACERT_BADFILE)
-        err_set(&call->err, ERR_IO, "x509: cannot read the system's certificate authorities");
     else if (call->result == CURLE_SSL_CERTPROBLEM && tls)
         err_set(&call->err, ERR_INVALID,
                 "unable to use specified client cert (%.*s) & key (%.*s): tls: they are not a "

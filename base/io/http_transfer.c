@@ -269,6 +269,7 @@ void transfer_clear(struct http_call *call)
     curl_slist_free_all(take(&call->resolve_list));
     curl_slist_free_all(take(&call->connect_list));
     curl_slist_free_all(take(&call->proxy_list));
+    http_tls_clear(call);
     call->host_line = NULL;
     call->error_text[0] = '\0';
     call->was_cut_off = false;

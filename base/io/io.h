@@ -17,7 +17,7 @@ struct dns;
 struct http_client;
 struct fd_poll;
 struct side_loop;
-struct tls_creds;
+struct tls_trusts;
 struct workers;
 
 // Something that looks at the world once per turn, right before the loop waits.
@@ -69,7 +69,7 @@ struct env_uv {
 
     struct dns *dns;
     struct http_client *http;
-    struct tls_creds *system_creds; // of TLS streams; NULL: not asked for yet
+    struct tls_trusts *trusts; // NULL: not asked for yet
     struct env_uv_counts counts;
 
     uint64_t idle_ns_seen; // for on_turn

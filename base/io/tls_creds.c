@@ -5,10 +5,13 @@
 #include "base/core/alloc.h"
 #include "base/io/io.h"
 #include "base/io/tls.h"
+#include "base/io/tls_trust.h"
 
 struct tls_creds {
     uint32_t refs; // the side's, and one per session
     gnutls_certificate_credentials_t handle;
+    struct tls_trust *trust;                 // NULL: no chain is verified
+    gnutls_certificate_credentials_t shared; // a client's sessions use the trust store's; or NULL
 
     // A client's own certificate, as tls_creds_pair() gives it; none: no chain.
     gnutls_pcert_st *chain;
@@ -18,7 +21,7 @@ struct tls_creds {
 
 gnutls_certificate_credentials_t tls_creds_handle(struct tls_creds *c)
 {
-    return c->handle;
+    return c->shared ? c->shared : c->handle;
 }
 
 struct tls_creds *tls_creds_ref(struct tls_creds *c)
@@ -37,6 +40,7 @@ void tls_creds_unref(struct tls_creds *c)
     if (c->key)
         gnutls_privkey_deinit(c->key);
     gnutls_certificate_free_credentials(c->handle);
+    tls_trust_unref(c->trust);
     mem_free(c);
 }
 
@@ -168,26 +172,38 @@ static bool load_pair(struct tls *t, struct tls_creds *to, struct err *err)
            err_set(err, ERR_INVALID, "failed to load X509KeyPair: tls: %s", gnutls_strerror(rc));
 }
 
-static bool load_authorities(struct tls *t, gnutls_certificate_credentials_t to, struct err *err)
+static bool uses_system_trust(const struct tlsconf *c)
+{
+    return !httpconf_is_given(&c->ca) &&
+           (c->is_server ? c->client_auth >= TLS_VERIFY_IF_GIVEN : !c->insecure_skip_verify);
+}
+
+// Returns the number of CAs.
+static size_t use_trust(struct tls *t, struct tls_creds *c, struct tls_trust *trust /* takes */)
+{
+    size_t count;
+    c->trust = trust;
+    if (t->conf.is_server)
+        return tls_trust_add_to(trust, c->handle);
+    c->shared = tls_trust_gnutls(trust, &count);
+    return count;
+}
+
+static bool load_authorities(struct tls *t, struct tls_creds *to, struct err *err)
 {
     defer(buf_done) struct buf ca = {0};
-    if (httpconf_is_given(&t->conf.ca)) {
-        if (!read_secret(t, &t->conf.ca, &ca, err)) {
-            if (!t->conf.is_server)
-                err_wrap(err, "unable to read CA cert: unable to read file %.*s",
-                         STR(t->conf.ca.file));
-            return false;
-        }
-        gnutls_datum_t datum = datum_of(&ca);
-        return gnutls_certificate_set_x509_trust_mem(to, &datum, GNUTLS_X509_FMT_PEM) > 0 ||
-               err_set(err, ERR_INVALID, "unable to use specified CA cert %s%.*s",
-                       t->conf.ca.file.n ? "file " : "inline", STR(t->conf.ca.file));
+    if (uses_system_trust(&t->conf)) // none installed: nothing is trusted
+        use_trust(t, to, tls_trust_of_system(env_uv_of(t->env)));
+    if (!httpconf_is_given(&t->conf.ca))
+        return true;
+    if (!read_secret(t, &t->conf.ca, &ca, err)) {
+        if (!t->conf.is_server)
+            err_wrap(err, "unable to read CA cert: unable to read file %.*s", STR(t->conf.ca.file));
+        return false;
     }
-    bool needs_system = t->conf.is_server ? t->conf.client_auth >= TLS_VERIFY_IF_GIVEN
-                                          : !t->conf.insecure_skip_verify;
-    if (needs_system)
-        gnutls_certificate_set_x509_system_trust(to); // none installed: nothing is trusted
-    return true;
+    return use_trust(t, to, tls_trust_of_pem(env_uv_of(t->env), buf_str(&ca))) > 0 ||
+           err_set(err, ERR_INVALID, "unable to use specified CA cert %s%.*s",
+                   t->conf.ca.file.n ? "file " : "inline", STR(t->conf.ca.file));
 }
 
 static struct tls_creds *creds_new(void)
@@ -199,33 +215,11 @@ static struct tls_creds *creds_new(void)
     return c;
 }
 
-// What clients share who show nothing and trust the system's authorities (one and a half hundred,
-// 15 ms to read): read once, as Go does.
-static struct tls_creds *system_creds(struct env *env)
-{
-    struct env_uv *e = env_uv_of(env);
-    if (!e->system_creds) {
-        e->system_creds = creds_new();
-        gnutls_certificate_set_x509_system_trust(e->system_creds->handle);
-    }
-    return tls_creds_ref(e->system_creds);
-}
-
-static bool needs_nothing_of_its_own(const struct tlsconf *c)
-{
-    return !c->is_server && !c->insecure_skip_verify && !httpconf_is_given(&c->ca) &&
-           !httpconf_is_given(&c->cert);
-}
-
 bool tls_creds_load(struct tls *t, struct err *err)
 {
-    if (needs_nothing_of_its_own(&t->conf)) {
-        t->creds = system_creds(t->env);
-        return true;
-    }
     files_changed(t); // before reading: a change meanwhile is seen next time
     struct tls_creds *c = creds_new();
-    if (!load_pair(t, c, err) || !load_authorities(t, c->handle, err)) {
+    if (!load_pair(t, c, err) || !load_authorities(t, c, err)) {
         tls_creds_unref(c);
         return false;
     }
@@ -234,10 +228,20 @@ bool tls_creds_load(struct tls *t, struct err *err)
     return true;
 }
 
+static bool system_trust_changed(struct tls *t)
+{
+    if (!uses_system_trust(&t->conf))
+        return false;
+    struct tls_trust *now = tls_trust_of_system(env_uv_of(t->env));
+    bool is_changed = now != t->creds->trust;
+    tls_trust_unref(now);
+    return is_changed;
+}
+
 struct tls_creds *tls_creds_current(struct tls *t)
 {
     struct err err = ERR_INIT;
-    if (files_changed(t) && !tls_creds_load(t, &err))
+    if ((files_changed(t) || system_trust_changed(t)) && !tls_creds_load(t, &err))
         log_warn(&t->env->log, "Cannot read changed TLS files, keeping the certificate in force",
                  LOG_ERR(&err));
     return t->creds;

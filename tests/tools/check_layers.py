@@ -46,7 +46,7 @@ ALLOWED["vmalert/tool"] = ALLOWED["vmalert/web"]
 MAY_USE_IO = re.compile(r"^(alertmanager|vmalert)/(main|[a-z]+/main)\.c$")
 # Third-party headers that only one room may see.
 ONLY_IN = {
-    "base/io": ["uv.h", "curl/", "microhttpd.h", "ares.h", "gnutls/", "librdkafka/"],
+    "base/io": ["uv.h", "curl/", "microhttpd.h", "ares.h", "gnutls/", "openssl/", "librdkafka/"],
     "base/text": ["cjson/", "yaml.h", "re2/", "zstd.h", "zlib.h", "snappy-c.h", "unistr.h", "unictype.h", "unicase.h"],
 }
 # Single files that may see a header of another room's: AES-GCM where libsodium has none.

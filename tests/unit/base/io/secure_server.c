@@ -83,6 +83,8 @@ struct pem pem_make(const struct pem_options *opt)
     gnutls_x509_crt_set_expiration_time(cert, opt->is_expired ? now - DAY_S : now + DAY_S);
     gnutls_x509_crt_set_key(cert, key);
     gnutls_x509_crt_set_basic_constraints(cert, opt->issuer == NULL, -1);
+    if (opt->is_for_clients_only)
+        gnutls_x509_crt_set_key_purpose_oid(cert, GNUTLS_KP_TLS_WWW_CLIENT, 0);
     name_it(cert, opt);
     sign_it(cert, key, opt->issuer);
     assert_int_equal(gnutls_x509_crt_export2(cert, GNUTLS_X509_FMT_PEM, &text), 0);

@@ -14,7 +14,8 @@ struct pem_options {
     const char *dns[3];       // subject alternative names
     bool has_loopback_ip;     // 127.0.0.1 among them
     bool is_expired;
-    bool is_rsa; // otherwise a curve, which is quicker
+    bool is_for_clients_only; // by its extended key usage
+    bool is_rsa;              // otherwise a curve, which is quicker
 };
 
 struct pem pem_make(const struct pem_options *opt);
