@@ -119,13 +119,14 @@ void alert_histories_drop_alert(struct alert_histories *all, const struct labels
 
 bool alert_histories_gc(struct alert_histories *all, size_t count, time_ns now)
 {
+    size_t tombstones_max = all->tombstones_max ? all->tombstones_max : TOMBSTONES_MAX;
     for (size_t i = 0; i < count; i++) {
         struct item *item = map_walk_next(&all->items, &all->gc_walk);
         if (!item)
             return true;
         if (item->tombstone_until == TIME_UNSET)
             continue;
-        bool is_evicted = item->tombstone_until > now && all->tombstone_count > TOMBSTONES_MAX;
+        bool is_evicted = item->tombstone_until > now && all->tombstone_count > tombstones_max;
         all->evicted += is_evicted;
         if (is_evicted || item->tombstone_until <= now)
             remove_item(all, item);

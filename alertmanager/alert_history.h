@@ -12,15 +12,16 @@
 // Most alerts have never resolved. Their history follows from the alert and is not stored. The
 // history of a resolved alert outlives the alert as its tombstone.
 //
-// Thread: core. Memory: about 120 bytes per stored history. Nothing is kept on disk.
+// Thread: core. Nothing is kept on disk.
 #pragma once
 #include "alertmanager/states/alert.h"
 #include "base/core/map.h"
 
 // vmalert resends a remembered alert for a day by default.
-#define TOMBSTONE_KEPT_MIN DUR_HOURS(25)
-#define TOMBSTONE_KEPT_MAX DUR_HOURS(120)
-#define TOMBSTONES_MAX     250000 // above, the oldest are dropped early
+#define TOMBSTONE_KEPT_MIN  DUR_HOURS(25)
+#define TOMBSTONE_KEPT_MAX  DUR_HOURS(120)
+#define TOMBSTONES_MAX      250000 // above, the oldest are dropped early
+#define ALERT_HISTORY_BYTES 144    // with its place in the table
 
 enum alert_phase {   // the numbers are gossiped; of two equal versions the higher one counts
     PHASE_RESOLVED,  // by a sender
@@ -68,7 +69,8 @@ struct alert_histories {
     struct map items; // oldest first
     uint64_t seed;
     size_t tombstone_count;
-    uint64_t evicted; // tombstones, by TOMBSTONES_MAX
+    size_t tombstones_max; // 0: TOMBSTONES_MAX
+    uint64_t evicted;      // tombstones, by that maximum
     struct map_walk gc_walk;
 };
 

@@ -2,10 +2,13 @@
 #include "alertmanager/alerts.h"
 
 #include "alertmanager/alert_limit.h"
+#include "alertmanager/states/alert_quota.h"
 #include "base/core/alloc.h"
 #include "base/model/labels_map.h"
 
-#define GC_PER_TURN 4096 // alerts looked at in one loop turn
+#define GC_PER_TURN                4096 // alerts looked at in one loop turn
+#define GC_INTERVAL_WHILE_SHEDDING DUR_SECONDS(10)
+#define TOMBSTONES_BUDGET_DIVISOR  16
 
 // Replicas that began to fire a while ago come from a peer's full state, one batch after another.
 #define BACKLOG_AGE_MIN  DUR_SECONDS(2)
@@ -20,6 +23,8 @@ struct alerts {
     struct alert_histories histories;
     struct list subscribers;
     struct alert_limit limit;
+    struct alert_quota quota;
+    struct alert_shedding shedding;
     struct alerts_stats stats;
 
     alerts_post_fn *on_post;
@@ -50,6 +55,8 @@ struct alerts *alerts_new(const struct alerts_options *opt)
     s->backlog_began_at = s->backlog_until = env_mono(opt->env);
     s->histories.seed = opt->labels->symbols.seed;
     alert_limit_init(&s->limit, opt->per_alertname_limit, env_random(opt->env));
+    s->quota = (struct alert_quota){.budget = opt->env->budget, .seed = s->histories.seed};
+    s->shedding.env = opt->env;
     timer_init(&s->gc_timer, on_gc, s);
     s->gc_started_at = env_mono(opt->env);
     env_timer_after(opt->env, &s->gc_timer, opt->gc_interval);
@@ -65,6 +72,8 @@ void alerts_free(struct alerts *s)
     struct alert *a;
     for (size_t i = 0; (a = alerts_next(s, &i)) != NULL;)
         alert_unref(a);
+    budget_release(s->quota.budget, s->alerts.count * ALERT_HISTORY_BYTES);
+    alert_quota_done(&s->quota);
     labels_map_done(&s->alerts);
     mem_free(s->bits);
     alert_histories_done(&s->histories);
@@ -102,8 +111,7 @@ static void tell_stored(struct alerts *s, struct alert *a, bool is_created)
 static void tell_limited(struct alerts *s, const struct alert *a)
 {
     s->stats.limited++;
-    log_warn(&s->log, "error on set alert",
-             LOG_STR("alertname", labels_value(a->labels, S("alertname"), NULL)),
+    log_warn(&s->log, "error on set alert", LOG_STR("alertname", alert_name(a)),
              LOG_C("err", "alert limited"));
     list_each_safe (node, &s->subscribers) {
         struct alerts_subscriber *sub = list_item(node, struct alerts_subscriber, node);
@@ -112,11 +120,44 @@ static void tell_limited(struct alerts *s, const struct alert *a)
     }
 }
 
-static bool refuse_full(struct alerts *s, struct err *err)
+// Resolved alerts otherwise keep their memory until the next regular collection.
+static void collect_soon(struct alerts *s)
 {
-    s->stats.refused_full++;
-    return err_set(err, ERR_LIMIT, "too many alerts: the limit of %zu is reached",
-                   s->opt.alerts_max);
+    mono_ns at = add_saturated(s->gc_started_at, GC_INTERVAL_WHILE_SHEDDING);
+    if (at < timer_deadline(&s->gc_timer))
+        env_timer_set(s->opt.env, &s->gc_timer, at);
+}
+
+// For an alert that is not stored yet.
+static bool find_room(struct alerts *s, const struct alert *a, enum alert_origin origin,
+                      struct err *err)
+{
+    if (s->alerts.count >= s->opt.alerts_max) {
+        s->stats.refused_full += origin != ORIGIN_PEER;
+        return err_set(err, ERR_LIMIT, "too many alerts: the limit of %zu is reached",
+                       s->opt.alerts_max);
+    }
+    str name = alert_name(a);
+    if (alert_quota_admits(&s->quota, origin, name, alert_quota_bytes(a)))
+        return true;
+    size_t stored_count = alert_quota_usage(&s->quota, name).count;
+    alert_shedding_record(&s->shedding, name, stored_count);
+    collect_soon(s);
+    return err_set(err, ERR_BUDGET,
+                   "the memory budget has no room for more alerts named \"%.*s\": %zu are stored",
+                   STR(name), stored_count);
+}
+
+static bool has_same_texts(const struct alert *a, const struct alert *b)
+{
+    return a->annotations == b->annotations && a->generator_url == b->generator_url;
+}
+
+// Flushes and listings under way hold the known texts, so new ones need room for their whole size.
+static void keep_texts_without_room(struct alerts *s, struct alert *next, const struct alert *known)
+{
+    if (!alert_quota_admits(&s->quota, ORIGIN_PEER, alert_name(next), alert_quota_bytes(next)))
+        alert_share_texts(next, known);
 }
 
 // Would a restart know less without this version? The end that a sender promises anew at each
@@ -124,8 +165,7 @@ static bool refuse_full(struct alerts *s, struct err *err)
 // off much further than before, makes a difference.
 static bool is_worth_keeping(const struct alert *known, const struct alert *news, time_ns now)
 {
-    if (!known || known->annotations != news->annotations ||
-        known->generator_url != news->generator_url || known->starts_at.t != news->starts_at.t ||
+    if (!known || !has_same_texts(known, news) || known->starts_at.t != news->starts_at.t ||
         known->is_timeout != news->is_timeout)
         return true;
     bool was_resolved = alert_is_resolved(known, now), is_resolved = alert_is_resolved(news, now);
@@ -145,16 +185,13 @@ static void insert(struct alerts *s, struct alert *a)
     for (size_t i = 0; i < a->labels->count; i++)
         bits |= alerts_value_bits(labels_value_at(a->labels, i));
     s->bits[labels_number(a->labels)] = bits;
-}
-
-static bool has_room(const struct alerts *s, const struct alert *known)
-{
-    return known || s->alerts.count < s->opt.alerts_max;
+    alert_quota_add(&s->quota, a);
+    budget_reserve(s->quota.budget, ALERT_HISTORY_BYTES); // for its resolution
 }
 
 static bool is_admitted(struct alerts *s, const struct alert *a, time_ns now)
 {
-    str name = s->limit.per_name ? labels_value(a->labels, S("alertname"), NULL) : S("");
+    str name = s->limit.per_name ? alert_name(a) : S("");
     if (alert_limit_admit(&s->limit, name, a->labels->fingerprint, a->ends_at.t, now))
         return true;
     tell_limited(s, a);
@@ -223,6 +260,10 @@ static bool store_update(struct alerts *s, const struct alert_update *u)
     s->stats.unconfirmed += a->is_restored;
     if (known) {
         keep_changed_at(u);
+        if (!has_same_texts(a, known)) {
+            alert_quota_add(&s->quota, a);
+            alert_quota_remove(&s->quota, known);
+        }
         s->stats.unconfirmed -= known->is_restored;
         labels_map_set(&s->alerts, a->labels, alert_ref(a));
         s->stats.merged++;
@@ -243,8 +284,10 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
     struct alert *known = alerts_find(s, labels);
     defer(end_update) struct alert_update u;
     begin_update(s, &u, known, alert_new_after(known, labels, d, now), now);
-    if (!has_room(s, known))
-        return refuse_full(s, err);
+    if (!known && !find_room(s, u.next, ORIGIN_SENDER, err))
+        return false;
+    if (known && !has_same_texts(u.next, known))
+        keep_texts_without_room(s, u.next, known);
     bool was_resolved = u.history.phase == PHASE_RESOLVED;
     enum post_effect effect = alert_update_by_post(&u);
     s->stats.contested += was_resolved && u.history.phase == PHASE_CONTESTED;
@@ -271,8 +314,8 @@ bool alerts_restore(struct alerts *s, struct alert *a, struct err *err)
 {
     defer(end_update) struct alert_update u;
     begin_update(s, &u, alerts_find(s, a->labels), a, env_now(s->opt.env));
-    if (!has_room(s, u.known))
-        return refuse_full(s, err);
+    if (!u.known && !find_room(s, a, ORIGIN_DISK, err))
+        return false;
     if (u.known && alert_continues(u.known, a))
         alert_merge(u.known, a, u.now);
     u.history = alert_history_implied(a);
@@ -345,7 +388,7 @@ bool alerts_merge(struct alerts *s, struct alert *replica, const struct alert_hi
     if (!alert_update_is_firing(&u, u.known) && alert_update_is_firing(&u, u.next) &&
         alert_changed_at(u.next, u.now) < u.now - BACKLOG_AGE_MIN)
         extend_backlog(s);
-    return has_room(s, u.known) && store_update(s, &u);
+    return (u.known || find_room(s, u.next, ORIGIN_PEER, NULL)) && store_update(s, &u);
 }
 
 static void move_time(time_ns *t, dur_ns by)
@@ -460,11 +503,18 @@ struct alerts_stats alerts_stats(const struct alerts *s)
     return stats;
 }
 
+const struct alert_shedding *alerts_shedding(const struct alerts *s)
+{
+    return &s->shedding;
+}
+
 // ---- collecting what is over -------------------------------------------------------------------
 
 static void drop(struct alerts *s, struct alert *a)
 {
     labels_map_set(&s->alerts, a->labels, NULL);
+    alert_quota_remove(&s->quota, a);
+    budget_release(s->quota.budget, ALERT_HISTORY_BYTES);
     if (a->has_history)
         alert_histories_drop_alert(&s->histories, a->labels, env_now(s->opt.env));
     s->stats.unconfirmed -= a->is_restored;
@@ -514,6 +564,8 @@ static void on_gc(void *owner)
     if (s->gc_cursor == 0) {
         s->gc_started_at = env_mono(s->opt.env);
         alert_limit_gc(&s->limit, env_now(s->opt.env));
+        uint64_t bytes = budget_share(s->quota.budget, BUDGET_STATE) / TOMBSTONES_BUDGET_DIVISOR;
+        s->histories.tombstones_max = MIN(TOMBSTONES_MAX, bytes / ALERT_HISTORY_BYTES + 1);
     }
     mono_ns next = env_mono(s->opt.env);
     if (gc_slice(s, GC_PER_TURN))

@@ -7,9 +7,13 @@
 // both). What a restart must not forget goes to the log of alerts first. alert_update.h decides
 // what a post or a peer's replica makes of a known alert.
 //
+// When memory is short, states/alert_quota.h rejects new alerts. Known alerts are still refreshed
+// and resolved, but those of a large name keep the annotations that they have.
+//
 // Thread: core. Cost of an alert that is sent again: one table lookup and one allocation of 64
 // bytes. Memory: 80 bytes per alert beside its texts.
 #pragma once
+#include "alertmanager/alert_shedding.h"
 #include "alertmanager/alert_update.h"
 #include "alertmanager/states/alert_log.h"
 #include "base/core/list.h"
@@ -67,15 +71,15 @@ void alerts_subscribe(struct alerts *s, struct alerts_subscriber *sub);
 void alerts_unsubscribe(struct alerts *s, struct alerts_subscriber *sub); // not in: nothing
 
 // Stores completed drafts, in order, with one `now` for all. Those over the limit per name are left
-// out and counted. False: the store is full and the draft at *ret_done, and those behind it, were
-// not taken: ERR_LIMIT; the sender must hear of it.
+// out and counted. False: the draft at *ret_done and those behind it were not taken, and the sender
+// must be told: ERR_LIMIT (alerts_max) or ERR_BUDGET.
 bool alerts_put(struct alerts *s, const struct alert_draft *drafts, size_t count, time_ns now,
                 size_t *ret_done, struct err *err);
 
 // Takes back what the log kept over a restart; once, in the loop turn of alert_log_open. No log:
 // nothing.
 void alerts_read_log(struct alerts *s);
-// Stores one version as it is, merged with what is known. False: the store is full.
+// Stores one version as it is, merged with what is known. False: as for alerts_put.
 bool alerts_restore(struct alerts *s, struct alert *a /* takes */, struct err *err);
 
 // Is everything that was put on the disk? False: not yet; w is woken then.
@@ -152,3 +156,4 @@ static inline bool alerts_walk_is_done(const struct alerts_walk *w)
 }
 
 struct alerts_stats alerts_stats(const struct alerts *s);
+const struct alert_shedding *alerts_shedding(const struct alerts *s);

@@ -4,6 +4,7 @@
 #include "alertmanager/am_events.h"
 #include "alertmanager/am_traces.h"
 #include "alertmanager/api/api.h"
+#include "alertmanager/dispatch_memory.h"
 #include "alertmanager/version.h"
 #include "base/core/alloc.h"
 #include "base/model/webconf.h"
@@ -234,7 +235,13 @@ static void start_alerts(void *job)
         .gc_interval = am->opt.alerts_gc_interval,
         .log = am->alert_log,
     });
+    struct dispatch_forecast forecast = {.budget = am->env->budget,
+                                         .alerts = am->alerts,
+                                         .labels = &am->labels,
+                                         .root = start->config->route};
+    dispatch_forecast_begin(&forecast);
     alerts_read_log(am->alerts);
+    dispatch_forecast_end(&forecast);
 }
 
 // Gossip must not become a way around the API's protection.

@@ -81,6 +81,7 @@ static void on_flushed(void *owner, const struct err *err)
     orphans_group_flushed(g, f->began_at);
     if (!g->orphan && pipeline_is_settled(opt->pipeline))
         drop_resolved(g, f->began_at);
+    group_reserve_recount(g);
     flush_free(f);
     if (!g->orphan && g->entry_count == 0 && list_is_empty(&g->flushes))
         group_dissolve(g);

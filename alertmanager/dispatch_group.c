@@ -83,6 +83,7 @@ struct group *group_create(struct dispatcher *d, const struct route *route,
     map_insert(&d->groups, group_hash((struct group_id){route, group_labels}), g);
     g->key_hash = hash_seeded(d->seed, g->notify.group_key);
     map_insert(&d->keys, g->key_hash, g);
+    group_reserve_recount(g);
     return g;
 }
 
@@ -93,6 +94,7 @@ void group_dissolve(struct group *g)
     struct labels *labels = (struct labels *)g->notify.group_labels;
     group_cancel_flushes(g);
     schedule_cancel(g);
+    group_reserve_end(g);
     orphan_free(g->orphan);
     map_remove_item(&d->groups, group_hash((struct group_id){g->route, labels}), g);
     map_remove_item(&d->keys, g->key_hash, g);
@@ -133,6 +135,7 @@ void group_join(struct group *g, struct group_entry *m, struct alert *a)
     m->mark = (struct alert_mark){0};
     g->entries[g->entry_count++] = m;
     g->is_sorted = g->entry_count == 1;
+    group_reserve(g);
     mem_free(take(&g->hashes));
     const struct alert_restored *restored = alert_restored(a);
     if (restored && (restored->may_have_sent_firing || restored->may_have_sent_resolved))
@@ -163,6 +166,7 @@ void group_leave(struct group *g, struct group_entry *m)
         g->is_sorted = false;
     }
     mem_free(take(&g->hashes));
+    group_reserve(g);
     defer(alert_unref_p) struct alert *a = take(&m->alert);
     m->route = g->route;
     placement_free_if_unused(g->dispatcher, a->labels);

@@ -7,10 +7,11 @@
 //
 // dispatch.c routes and loads, dispatch_group.c has a group's entries, dispatch_schedule.c decides
 // when it is flushed, dispatch_flush.c flushes it, dispatch_view.c shows it to others,
-// dispatch_peers.c takes the peers' log entries, and
+// dispatch_peers.c takes the peers' log entries, dispatch_memory.h reserves memory, and
 // dispatch_orphans.h follows open incidents through edits of the configuration.
 #pragma once
 #include "alertmanager/dispatch.h"
+#include "alertmanager/dispatch_memory.h"
 #include "base/model/labels_map.h"
 
 struct orphan;
@@ -69,6 +70,7 @@ struct group {
     uint64_t *hashes;      // of the sorted entries, kept during a flush; NULL: not known
 
     struct group_schedule schedule;
+    struct group_reservation reservation;
     struct list flushes;     // under way, oldest first
     struct labels *rendered; // the route's labels for the API; NULL: none, or outdated
     char uuid[UUID_BYTES + 1];

@@ -107,6 +107,16 @@ void am_metrics_unwatch_alerts(struct am *am)
     alerts_unsubscribe(am->alerts, &am->metrics->limit_subscriber);
 }
 
+static void collect_shedding(struct am_metrics *m, const struct alert_shedding *shedding)
+{
+    const struct shed_name *name;
+    metric_set(m->shed, (double)shedding->rejected_count);
+    metric_remove_all(m->shed_names);
+    for (size_t i = 0; (name = alert_shedding_next(shedding, &i)) != NULL;)
+        metric_set(metric_get(m->shed_names, (str[]){str_c(name->text)}),
+                   (double)name->stored_count);
+}
+
 static void collect_store(struct am *am)
 {
     struct am_metrics *m = am->metrics;
@@ -119,6 +129,7 @@ static void collect_store(struct am *am)
     metric_set(m->invalid, (double)counts->invalid);
     metric_set(m->stored, (double)stats.count);
     metric_set(m->refused_full, (double)stats.refused_full);
+    collect_shedding(m, alerts_shedding(am->alerts));
     if (!am->opt.features.alert_names_in_metrics && stats.limited)
         metric_get(m->limited, NULL)->value = (double)stats.limited;
     // Every version that is stored goes to each subscriber.
@@ -192,6 +203,12 @@ static void register_alerts(struct am *am)
     m->stored = metrics_gauge(r, "tocsin_alerts_stored", "Alerts held, resolved ones included.");
     m->refused_full = metrics_counter(r, "tocsin_alerts_refused_total",
                                       "Alerts refused because the store was full.");
+    m->shed = metrics_counter(r, "tocsin_alerts_shed_total",
+                              "New alerts that were rejected because memory was short.");
+    m->shed_names = metrics_family(r, METRIC_GAUGE, "tocsin_shed_name_alerts",
+                                   "Stored alerts of each name whose new alerts were rejected "
+                                   "in the last 5 minutes.",
+                                   "name", NULL, 0);
 }
 
 // ---- dispatcher, configuration -----------------------------------------------------------------

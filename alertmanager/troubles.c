@@ -10,6 +10,8 @@ str trouble_kind_str(enum trouble_kind kind)
         return S("state");
     case TROUBLE_PEER:
         return S("peer");
+    case TROUBLE_MEMORY:
+        return S("memory");
     case TROUBLE_CONFIGURATION:
     case TROUBLE_KIND_COUNT:
         break;
@@ -114,6 +116,24 @@ static void add_configuration(const struct am *am, struct troubles *ret)
                    "it.");
 }
 
+static void add_shed_names(const struct am *am, struct arena *mem, struct troubles *ret)
+{
+    const struct shed_name *name;
+    for (size_t i = 0;
+         am->alerts && (name = alert_shedding_next(alerts_shedding(am->alerts), &i));) {
+        struct trouble *t = add(ret, TROUBLE_MEMORY);
+        if (!t)
+            continue;
+        t->name = str_c(name->text);
+        t->since = name->since;
+        t->meaning =
+            arena_printf(mem,
+                         "Memory is short, and new alerts named \"%s\" are rejected: %zu are "
+                         "stored, %llu were rejected. Stored alerts are still notified.",
+                         name->text, name->stored_count, (unsigned long long)name->rejected_count);
+    }
+}
+
 struct troubles troubles_now(struct am *am, struct arena *mem)
 {
     struct troubles ret = {.items = arena_array(mem, struct trouble, TROUBLES_MAX)};
@@ -121,5 +141,6 @@ struct troubles troubles_now(struct am *am, struct arena *mem)
     add_states(am, &ret);
     add_peers(am, mem, &ret);
     add_configuration(am, &ret);
+    add_shed_names(am, mem, &ret);
     return ret;
 }

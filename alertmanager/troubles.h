@@ -11,6 +11,7 @@ enum trouble_kind {
     TROUBLE_STATE,         // one of the states can't be written to the disk
     TROUBLE_PEER,          // nobody answers where a peer should be
     TROUBLE_CONFIGURATION, // the last one read was bad
+    TROUBLE_MEMORY,        // new alerts of a name are rejected
     TROUBLE_KIND_COUNT
 };
 
@@ -18,7 +19,8 @@ str trouble_kind_str(enum trouble_kind kind); // "receiver", "state", …
 
 struct trouble {
     enum trouble_kind kind;
-    str name;      // "team-x/webhook[0]", "silences", "10.0.0.7:9094", the configuration's path
+    str name;      // "team-x/webhook[0]", "silences", "10.0.0.7:9094", the configuration's path, an
+                   // alert name
     time_ns since; // TIME_UNSET: not known
     str error;     // the last one, without secrets; may be empty
     str meaning;   // for notifications, in words for people

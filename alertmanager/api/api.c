@@ -104,7 +104,7 @@ static const struct http_header JSON_TYPE = {{"Content-Type", 12}, {"application
 
 static void reply_as_json(struct web_request *r, struct http_reply *reply)
 {
-    struct http_header headers[API_HEADERS_MAX + 2];
+    struct http_header headers[API_HEADERS_MAX + 4];
     size_t count = put_api_headers(r, headers);
     if (reply->body.n || reply->next)
         headers[count++] = JSON_TYPE;
@@ -123,12 +123,6 @@ void api_reply_json(struct web_request *r, int status, str body)
 void api_reply_empty(struct web_request *r, int status)
 {
     reply_as_json(r, &(struct http_reply){.status = status});
-}
-
-void api_reply_accepted(struct web_request *r)
-{
-    const struct http_header accepts = {S("Tocsin-Accepts"), S("remembered")};
-    reply_as_json(r, &(struct http_reply){.status = 200, .headers = &accepts, .header_count = 1});
 }
 
 // Appends about API_PIECE_BYTES. False: the list is complete.
@@ -176,12 +170,46 @@ void api_reply_list(struct web_request *r, struct api_list *l)
     list_done(l);
 }
 
-void api_reply_text(struct web_request *r, int status, str text)
+static void reply_text(struct web_request *r, struct http_reply reply, str text)
 {
     defer(buf_done) struct buf body = {0};
     buf_put_json_str(&body, JSON_ESCAPE_GO, text);
     buf_put_c(&body, '\n');
-    api_reply_json(r, status, buf_str(&body));
+    reply.body = buf_str(&body);
+    reply_as_json(r, &reply);
+}
+
+void api_reply_text(struct web_request *r, int status, str text)
+{
+    reply_text(r, (struct http_reply){.status = status}, text);
+}
+
+#define ACCEPTS_HEADER ((struct http_header){S("Tocsin-Accepts"), S("remembered")})
+#define RETRY_HEADER   ((struct http_header){S("Retry-After"), S("5")})
+
+void api_reply_accepted(struct web_request *r)
+{
+    reply_as_json(
+        r, &(struct http_reply){.status = 200, .headers = &ACCEPTS_HEADER, .header_count = 1});
+}
+
+void api_reply_shed(struct web_request *r, size_t count, str cause)
+{
+    const struct http_header headers[] = {
+        ACCEPTS_HEADER,
+        RETRY_HEADER,
+        {S("Tocsin-Rejected-Alerts"), arena_printf(r->x->mem, "%zu", count)}};
+    reply_text(
+        r,
+        (struct http_reply){.status = 429, .headers = headers, .header_count = ARRAY_LEN(headers)},
+        arena_printf(r->x->mem, "new alerts rejected: %zu; all others were accepted; %.*s", count,
+                     STR(cause)));
+}
+
+void api_reply_no_memory(struct web_request *r)
+{
+    reply_text(r, (struct http_reply){.status = 503, .headers = &RETRY_HEADER, .header_count = 1},
+               S("the memory budget has no room for decoding a request of this size"));
 }
 
 #define CODE_STATUS_MAX 599

@@ -15,13 +15,14 @@
 #include "base/text/regex.h"
 #include "base/text/url.h"
 
-#define API_WORKER_BODY_BYTES ((size_t)128 << 10) // a longer body is decoded by a worker
-#define API_PUT_SLICE         1024                // alerts stored per loop turn
-#define API_LIST_SLICE        1024                // alerts looked at per loop turn
-#define API_SORT_SLICE        8192                // groups moved per loop turn while sorting
-#define API_PIECE_BYTES       ((size_t)128 << 10) // of a list's answer, about
-#define API_ERRORS_BYTES_MAX  ((size_t)64 << 10)  // of the joined messages about invalid alerts
-#define API_MATCHERS_MAX      1000                // in the parameters of one request
+#define API_WORKER_BODY_BYTES   ((size_t)128 << 10) // a longer body is decoded by a worker
+#define API_DECODING_BYTES_FREE ((size_t)2 << 20)
+#define API_PUT_SLICE           1024                // alerts stored per loop turn
+#define API_LIST_SLICE          1024                // alerts looked at per loop turn
+#define API_SORT_SLICE          8192                // groups moved per loop turn while sorting
+#define API_PIECE_BYTES         ((size_t)128 << 10) // of a list's answer, about
+#define API_ERRORS_BYTES_MAX    ((size_t)64 << 10)  // of the joined messages about invalid alerts
+#define API_MATCHERS_MAX        1000                // in the parameters of one request
 
 struct api {
     struct am *am;
@@ -57,6 +58,9 @@ struct api_list {
 void api_reply_list(struct web_request *r, struct api_list *l);
 void api_reply_empty(struct web_request *r, int status);
 void api_reply_accepted(struct web_request *r); // to posted alerts: 200, and what senders may mark
+// The same if `count` new alerts were rejected for lack of memory: 429.
+void api_reply_shed(struct web_request *r, size_t count, str cause);
+void api_reply_no_memory(struct web_request *r); // 503: nothing of the request was taken
 void api_reply_text(struct web_request *r, int status, str text); // as a JSON string
 // {"code":…,"message":…}; codes above 599 go out as 422.
 void api_reply_code(struct web_request *r, int code, str message);
@@ -75,6 +79,17 @@ struct api_drafts {
     struct alert_draft *items;
     size_t count;
 };
+
+// Memory for decoding a body, reserved in the budget until api_decoding_end. Any thread. False:
+// there is no room. What needs less than API_DECODING_BYTES_FREE always has room, so that known
+// alerts are refreshed whatever else fills the budget.
+enum api_decoder { DECODER_PLAIN, DECODER_TREE }; // plain_alerts.h, or the functions below
+struct api_decoding {
+    struct budget *budget;
+    uint64_t bytes;
+};
+bool api_decoding_begin(struct api_decoding *d, enum api_decoder decoder, str body);
+void api_decoding_end(struct api_decoding *d);
 
 // Pure functions over the body: they may run on a worker. What they return lives in mem and in the
 // body. False: *ret_problem says why.

@@ -235,6 +235,38 @@ bool api_decode_alerts(str body, struct arena *mem, struct api_drafts *ret,
     return !has_problem(&d);
 }
 
+// ---- memory ------------------------------------------------------------------------------------
+
+static uint64_t count_of(str text, char c)
+{
+    uint64_t count = 0;
+    for (size_t at; (at = str_find(text, c)) != STR_NONE; text = str_skip(text, at + 1))
+        count++;
+    return count;
+}
+
+// Texts take at most their own length. The rest grows with the number of values, of which a dense
+// body has one in two bytes.
+bool api_decoding_begin(struct api_decoding *d, enum api_decoder decoder, str body)
+{
+    static const struct {
+        uint64_t value, container;
+    } BYTES[] = {[DECODER_PLAIN] = {32, 256}, [DECODER_TREE] = {160, 320}};
+    uint64_t bytes = body.n + count_of(body, ',') * BYTES[decoder].value +
+                     (count_of(body, '{') + count_of(body, '[')) * BYTES[decoder].container;
+    if (bytes > API_DECODING_BYTES_FREE && !budget_take(d->budget, BUDGET_WORK, bytes))
+        return false;
+    budget_reserve(d->budget, bytes);
+    d->bytes += bytes;
+    return true;
+}
+
+void api_decoding_end(struct api_decoding *d)
+{
+    budget_release(d->budget, d->bytes);
+    d->bytes = 0;
+}
+
 // ---- silences ----------------------------------------------------------------------------------
 
 struct matcher_draft {

@@ -10,12 +10,14 @@
 #include "alertmanager/api/plain_alerts.h"
 #include "base/core/alloc.h"
 
-#define ROW 16 // alerts that are checked, while their places are fetched, and then stored
+#define CODE_NO_MEMORY 503 // of a problem
+#define ROW            16 // alerts that are checked, while their places are fetched, and then stored
 
 // The alerts of a request, as far as any thread can take them.
 struct batch {
     str body;
     struct arena *mem;
+    struct budget *budget;
     enum name_mode names;
     uint64_t seed; // of the label store
     struct api_drafts drafts;
@@ -33,9 +35,10 @@ struct post {
     dur_ns resolve_timeout;
     struct timer timer; // the next slice
     struct buf invalid; // messages, a line each
-    struct err full;    // the store refused some
-    struct err why;     // scratch: of the alert looked at
-    bool is_decoding;   // a worker has it
+    struct err full;    // why the store refused the last one
+    size_t shed_count;
+    struct err why;   // scratch: of the alert looked at
+    bool is_decoding; // a worker has it
     struct waiter waiter;
 };
 
@@ -45,15 +48,31 @@ static struct batch batch_of(const struct am *am, str body, struct arena *mem)
 {
     return (struct batch){.body = body,
                           .mem = mem,
+                          .budget = am->env->budget,
                           .names = config_name_mode(am_matcher_mode(&am->opt)),
                           .seed = am->labels.symbols.seed};
+}
+
+// False: the budget has no room. A short body in the usual form is not worth counting.
+static bool batch_decode(struct batch *b)
+{
+    defer(api_decoding_end) struct api_decoding decoding = {.budget = b->budget};
+    if (b->body.n > API_WORKER_BODY_BYTES && !api_decoding_begin(&decoding, DECODER_PLAIN, b->body))
+        return false;
+    if (plain_alerts_read(b->body, b->mem, &b->drafts))
+        return true;
+    api_decoding_end(&decoding);
+    if (!api_decoding_begin(&decoding, DECODER_TREE, b->body))
+        return false;
+    api_decode_alerts(b->body, b->mem, &b->drafts, &b->problem);
+    return true;
 }
 
 static void batch_read(void *job)
 {
     struct batch *b = job;
-    if (!plain_alerts_read(b->body, b->mem, &b->drafts))
-        api_decode_alerts(b->body, b->mem, &b->drafts, &b->problem);
+    if (!batch_decode(b))
+        b->problem.code = CODE_NO_MEMORY;
     for (size_t i = 0; i < b->drafts.count && b->problem.code == 0; i++)
         alert_draft_prepare(&b->drafts.items[i], b->names, b->seed);
 }
@@ -96,7 +115,9 @@ static void finish(void *owner)
     if (p->invalid.n)
         log_error(log, "Failed to validate alerts", LOG_STR("path", r->path),
                   LOG_STR("method", r->x->method), LOG_STR("err", buf_str(&p->invalid)));
-    if (p->full.code != ERR_NONE) {
+    if (p->full.code == ERR_BUDGET) {
+        api_reply_shed(r, p->shed_count, err_str(&p->full));
+    } else if (p->full.code != ERR_NONE) {
         log_error(log, "Failed to create alerts", LOG_STR("path", r->path),
                   LOG_STR("method", r->x->method), LOG_ERR(&p->full));
         api_reply_text(r, 500, err_str(&p->full));
@@ -137,7 +158,7 @@ static void store_row(struct post *p)
         valid[count++] = d;
     }
     for (size_t i = 0; i < count; i++) // one that is refused is left out: the next may be known
-        alerts_put(p->am->alerts, valid[i], 1, p->now.t, &done, &p->full);
+        p->shed_count += !alerts_put(p->am->alerts, valid[i], 1, p->now.t, &done, &p->full);
 }
 
 static void store_slice(void *owner)
@@ -163,7 +184,10 @@ static void on_decoded(struct post *p)
         store_slice(p);
         return;
     }
-    api_reply_code(p->r, p->batch.problem.code, p->batch.problem.message);
+    if (p->batch.problem.code == CODE_NO_MEMORY)
+        api_reply_no_memory(p->r);
+    else
+        api_reply_code(p->r, p->batch.problem.code, p->batch.problem.message);
     post_free(p);
 }
 
@@ -199,6 +223,10 @@ void api_post_alerts(struct web_request *r, str id)
         p->batch = batch_of(am, r->x->body, r->x->mem);
         batch_read(&p->batch);
         on_decoded(p);
+    } else if (r->x->body.n > API_DECODING_BYTES_FREE &&
+               !budget_take(am->env->budget, BUDGET_WORK, r->x->body.n)) { // for the worker's copy
+        api_reply_no_memory(r);
+        post_free(p);
     } else {
         p->batch = batch_of(am, arena_str(&p->mem, r->x->body), &p->mem);
         p->is_decoding = true;

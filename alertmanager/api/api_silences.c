@@ -237,7 +237,10 @@ void api_post_silences(struct web_request *r, str id)
     (void)id;
     struct silence_input in;
     struct api_problem problem;
-    if (api_decode_silence(r->x->body, r->x->mem, &in, &problem))
+    defer(api_decoding_end) struct api_decoding decoding = {.budget = r->am->env->budget};
+    if (!api_decoding_begin(&decoding, DECODER_TREE, r->x->body))
+        api_reply_no_memory(r);
+    else if (api_decode_silence(r->x->body, r->x->mem, &in, &problem))
         create(r, &in);
     else
         api_reply_code(r, problem.code, problem.message);

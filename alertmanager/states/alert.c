@@ -171,6 +171,14 @@ struct alert *alert_copy(const struct alert *a)
     return copy;
 }
 
+void alert_share_texts(struct alert *a, const struct alert *from)
+{
+    labels_unref(a->annotations);
+    a->annotations = labels_ref(from->annotations);
+    symbol_unref(&a->labels->names->store->symbols, a->generator_url);
+    a->generator_url = symbol_ref(from->generator_url);
+}
+
 struct alert_restored *alert_restored_new(const struct alert *known, struct labels *labels,
                                           const struct alert_draft *d, time_ns updated_at)
 {
@@ -218,11 +226,7 @@ void alert_merge(const struct alert *known, struct alert *news, time_ns now)
         is_news_newer ? merged_end(known, news, now) : merged_end(news, known, now);
 
     if (!is_news_newer) {
-        struct label_store *store = news->labels->names->store;
-        labels_unref(news->annotations);
-        news->annotations = labels_ref(known->annotations);
-        symbol_unref(&store->symbols, news->generator_url);
-        news->generator_url = symbol_ref(known->generator_url);
+        alert_share_texts(news, known);
         news->is_timeout = known->is_timeout;
         news->updated_at = known->updated_at;
     }

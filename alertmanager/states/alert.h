@@ -148,6 +148,8 @@ struct alert *alert_new_after(const struct alert *known, struct labels *labels /
                               const struct alert_draft *d, time_ns updated_at);
 // A new version with the same content, which is not restored.
 struct alert *alert_copy(const struct alert *a);
+// Replaces annotations and URL by those of `from`. Nobody else refers to `a` yet.
+void alert_share_texts(struct alert *a, const struct alert *from);
 // The same as alert_new_after for one from before a restart; the caller sets what struct
 // alert_restored adds.
 struct alert_restored *alert_restored_new(const struct alert *known,

@@ -13,7 +13,8 @@ const VERSION_FIELDS = [["version", "Version"], ["revision", "Revision"], ["bran
     ["buildDate", "Built"], ["buildUser", "Built by"], ["goVersion", "Language"]];
 
 /** @param {Trouble} t */
-const viewTrouble = (t) => verdict("critical", `${t.name} does not work`, t.meaning,
+const viewTrouble = (t) => verdict("critical",
+    t.kind === "memory" ? `Too many alerts named ${t.name}` : `${t.name} does not work`, t.meaning,
     h("span.soft", null, t.since && ["Since ", time.at(Date.parse(t.since)), ". "], t.error));
 
 /** @param {Status} s */

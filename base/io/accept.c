@@ -151,17 +151,18 @@ static void accept_again(void *owner)
     poll_set(a->env, a->fd, POLL_READ, on_acceptable, a);
 }
 
-static size_t guests_max(void)
+static size_t guests_max(const struct env *env)
 {
     struct rlimit files;
-    if (getrlimit(RLIMIT_NOFILE, &files) != 0)
-        return GUESTS_MAX;
-    return CLAMP(files.rlim_cur / 2, 1, GUESTS_MAX);
+    uint64_t count = budget_share(env->budget, BUDGET_ESSENTIAL) / 4 / GUEST_BYTES;
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0)
+        count = MIN(count, files.rlim_cur / 2);
+    return CLAMP(count, 1, GUESTS_MAX);
 }
 
 void acceptor_start(struct acceptor *a)
 {
-    a->env->guest_max = guests_max();
+    a->env->guest_max = guests_max(&a->env->env);
     list_append(&a->env->acceptors, &a->link);
     timer_init(&a->retry, accept_again, a);
     accept_again(a);

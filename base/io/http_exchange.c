@@ -254,36 +254,60 @@ static void take_headers(struct exchange *x, const char *method)
     p->method = arena_str(&x->mem, str_c(method));
 }
 
-static const char TOO_LARGE[] = "http: request body too large\n";
-static const char TOO_BUSY[] = "too many request bodies at once\n";
+struct refusal {
+    int status;
+    const char *reason, *text;
+};
 
-// Before a byte of the body is read; microhttpd closes the connection behind it.
-static enum MHD_Result refuse(struct exchange *x, unsigned status, const char *text)
+static const struct refusal TOO_LARGE = {MHD_HTTP_CONTENT_TOO_LARGE, "Request Entity Too Large",
+                                         "http: request body too large\n"};
+static const struct refusal TOO_BUSY = {MHD_HTTP_SERVICE_UNAVAILABLE, "Service Unavailable",
+                                        "too many request bodies at once\n"};
+static const struct refusal NO_MEMORY = {
+    MHD_HTTP_SERVICE_UNAVAILABLE, "Service Unavailable",
+    "the memory budget has no room for a request body of this size\n"};
+
+// x->response refuses a request whose body is unread. microhttpd closes the connection behind such
+// a response, and a client that is still writing may then see only the reset. So a body of moderate
+// length is read and discarded first.
+static enum MHD_Result respond_before_body(struct exchange *x)
 {
-    struct MHD_Response *r = MHD_create_response_from_buffer(strlen(text), (void *)(uintptr_t)text,
-                                                             MHD_RESPMEM_PERSISTENT);
-    MHD_add_response_header(r, "Content-Type", "text/plain; charset=utf-8");
-    MHD_add_response_header(r, "X-Content-Type-Options", "nosniff");
-    MHD_add_response_header(r, "Connection", "close");
-    enum MHD_Result result = MHD_queue_response(x->connection, status, r);
-    MHD_destroy_response(r);
+    const struct http_exchange *p = &x->public;
+    bool is_waiting = http_header_find(p->headers, p->header_count, S("Expect")).n > 0;
+    if (!is_waiting && x->body_length > 0 &&
+        x->body_length <= MIN(HTTP_SERVER_DISCARDED_BYTES_MAX, x->server->opt.body_bytes_max)) {
+        x->state = EXCHANGE_DISCARDING;
+        note_progress(x);
+        return MHD_YES;
+    }
     list_remove(&x->receive_link);
-    x->state = EXCHANGE_SENDING;
-    return result;
+    MHD_add_response_header(x->response, "Connection", "close");
+    return exchange_queue_response(x);
+}
+
+static enum MHD_Result refuse(struct exchange *x, struct refusal refusal)
+{
+    x->reply.status = refusal.status;
+    x->response = MHD_create_response_from_buffer(
+        strlen(refusal.text), (void *)(uintptr_t)refusal.text, MHD_RESPMEM_PERSISTENT);
+    MHD_add_response_header(x->response, "Content-Type", "text/plain; charset=utf-8");
+    MHD_add_response_header(x->response, "X-Content-Type-Options", "nosniff");
+    if (refusal.status == MHD_HTTP_SERVICE_UNAVAILABLE)
+        MHD_add_response_header(x->response, "Retry-After", "5");
+    return respond_before_body(x);
 }
 
 // In the middle of a body of unknown length microhttpd takes no response: the answer goes straight
 // to the socket, as far as it will have it, and the connection is closed.
-static enum MHD_Result refuse_late(struct exchange *x, unsigned status, const char *reason,
-                                   const char *text)
+static enum MHD_Result refuse_late(struct exchange *x, struct refusal refusal)
 {
     char answer[512];
     if (x->server->has_tls)
         return MHD_NO; // nothing can be said past the records
     int n = snprintf(answer, sizeof(answer),
-                     "HTTP/1.1 %u %s\r\nContent-Type: text/plain; charset=utf-8\r\n"
+                     "HTTP/1.1 %d %s\r\nContent-Type: text/plain; charset=utf-8\r\n"
                      "Connection: close\r\nContent-Length: %zu\r\n\r\n%s",
-                     status, reason, strlen(text), text);
+                     refusal.status, refusal.reason, strlen(refusal.text), refusal.text);
     ssize_t sent = send(connection_fd(x), answer, (size_t)n, MSG_DONTWAIT | MSG_NOSIGNAL);
     (void)sent; // the client is told if it can be told
     return MHD_NO;
@@ -310,27 +334,53 @@ static const char *ambiguity(const struct http_exchange *p)
     return hosts > 1 ? "400 Bad Request: too many Host headers" : NULL;
 }
 
-static enum MHD_Result on_headers(struct exchange *x, const char *method)
+// May a body that will have `total` bytes take `more` now?
+static bool has_memory(const struct exchange *x, uint64_t total, uint64_t more)
 {
-    struct http_server *s = x->server;
-    struct http_exchange *p = &x->public;
-    take_headers(x, method);
-    const char *problem = ambiguity(p);
-    if (problem)
-        return refuse(x, MHD_HTTP_BAD_REQUEST, problem);
-    uint64_t length;
-    str length_text = http_header_find(p->headers, p->header_count, S("Content-Length"));
-    if (str_to_u64(length_text, &length) && length > 0) {
-        if (length > s->opt.body_bytes_max)
-            return refuse(x, MHD_HTTP_CONTENT_TOO_LARGE, TOO_LARGE);
-        if (s->bodies_bytes + length > s->bodies_bytes_max)
-            return refuse(x, MHD_HTTP_SERVICE_UNAVAILABLE, TOO_BUSY);
-        buf_reserve(&x->body, MIN((size_t)length, HTTP_SERVER_CONNECTION_BYTES));
-        p->has_body = true;
+    return total <= HTTP_SERVER_SMALL_BODY_BYTES ||
+           x->server->bodies_bytes + more <= HTTP_SERVER_BODIES_BYTES_FREE ||
+           budget_take(x->core->env.budget, BUDGET_WORK, more);
+}
+
+static enum MHD_Result begin_body(struct exchange *x)
+{
+    if (x->body_length > 0) {
+        if (x->server->bodies_bytes + x->body_length > x->server->bodies_bytes_max)
+            return refuse(x, TOO_BUSY);
+        if (!has_memory(x, x->body_length, x->body_length))
+            return refuse(x, NO_MEMORY);
+        buf_reserve(&x->body, MIN((size_t)x->body_length, HTTP_SERVER_CONNECTION_BYTES));
+        x->public.has_body = true;
     }
     x->state = EXCHANGE_RECEIVING;
     note_progress(x);
     return MHD_YES;
+}
+
+static enum MHD_Result on_checked(struct exchange *x)
+{
+    x->access = ACCESS_CHECKED;
+    return x->response ? respond_before_body(x) : begin_body(x);
+}
+
+// A small body is read first, which saves its request a visit to the core thread.
+static enum MHD_Result on_headers(struct exchange *x, const char *method)
+{
+    const struct http_exchange *p = &x->public;
+    take_headers(x, method);
+    const char *problem = ambiguity(p);
+    if (problem)
+        return refuse(x, (struct refusal){.status = MHD_HTTP_BAD_REQUEST, .text = problem});
+    str_to_u64(http_header_find(p->headers, p->header_count, S("Content-Length")), &x->body_length);
+    if (x->body_length > x->server->opt.body_bytes_max)
+        return refuse(x, TOO_LARGE);
+    if (!x->server->door ||
+        (x->body_length <= HTTP_SERVER_SMALL_BODY_BYTES &&
+         http_header_find(p->headers, p->header_count, S("Transfer-Encoding")).n == 0))
+        return begin_body(x);
+    list_remove(&x->receive_link);
+    x->access = ACCESS_CHECKING;
+    return exchange_visit_core(x, http_server_on_headers) ? on_checked(x) : MHD_YES;
 }
 
 static enum MHD_Result on_body(struct exchange *x, str data)
@@ -338,11 +388,24 @@ static enum MHD_Result on_body(struct exchange *x, str data)
     struct http_server *s = x->server;
     x->public.has_body = true;
     if (x->body.n + data.n > s->opt.body_bytes_max)
-        return refuse_late(x, MHD_HTTP_CONTENT_TOO_LARGE, "Request Entity Too Large", TOO_LARGE);
+        return refuse_late(x, TOO_LARGE);
+    if (!has_memory(x, x->body.n + data.n, data.n))
+        return refuse_late(x, NO_MEMORY);
     buf_put(&x->body, data);
     count_body(x, x->body.cap);
     if (s->bodies_bytes > s->bodies_bytes_max)
-        return refuse_late(x, MHD_HTTP_SERVICE_UNAVAILABLE, "Service Unavailable", TOO_BUSY);
+        return refuse_late(x, TOO_BUSY);
+    note_progress(x);
+    return MHD_YES;
+}
+
+static enum MHD_Result on_discarded(struct exchange *x, size_t *bytes)
+{
+    if (*bytes == 0) {
+        list_remove(&x->receive_link);
+        return exchange_queue_response(x);
+    }
+    *bytes = 0;
     note_progress(x);
     return MHD_YES;
 }
@@ -372,7 +435,10 @@ static void on_return(void *exchange)
         return;
     }
     assert(x->state == EXCHANGE_AWAY);
-    x->state = x->response ? EXCHANGE_REPLIED : EXCHANGE_SENDING;
+    if (x->access == ACCESS_CHECKING)
+        x->state = EXCHANGE_CHECKED;
+    else
+        x->state = x->response ? EXCHANGE_REPLIED : EXCHANGE_SENDING;
     guest_await(x->core, x->guest); // to take it
     if (!x->is_suspended)
         return;
@@ -414,6 +480,10 @@ enum MHD_Result exchange_on_request(void *cls, struct MHD_Connection *connection
     switch (x->state) {
     case EXCHANGE_NEW:
         return on_headers(x, method);
+    case EXCHANGE_CHECKED:
+        return on_checked(x);
+    case EXCHANGE_DISCARDING:
+        return on_discarded(x, upload_data_size);
     case EXCHANGE_RECEIVING:
         if (*upload_data_size == 0)
             return on_complete_request(x);

@@ -69,13 +69,17 @@ struct connection {
 };
 
 enum exchange_state {
-    EXCHANGE_NEW,       // only the request line is known
-    EXCHANGE_RECEIVING, // headers are known, the body comes
-    EXCHANGE_AWAY,      // at the core thread, for its reply or the next piece of that
-    EXCHANGE_REPLIED,   // the response waits for microhttpd to ask again
-    EXCHANGE_SENDING,   // in microhttpd's hands
-    EXCHANGE_ORPHAN,    // away, and the connection is gone
+    EXCHANGE_NEW,        // only the request line is known
+    EXCHANGE_CHECKED,    // back from the access check before its body, with a response if refused
+    EXCHANGE_RECEIVING,  // headers are known, the body comes
+    EXCHANGE_DISCARDING, // the same, and a refusal waits for its end
+    EXCHANGE_AWAY,       // at the core thread, for its reply or the next piece of that
+    EXCHANGE_REPLIED,    // the response waits for microhttpd to ask again
+    EXCHANGE_SENDING,    // in microhttpd's hands
+    EXCHANGE_ORPHAN,     // away, and the connection is gone
 };
+
+enum exchange_access { ACCESS_UNCHECKED, ACCESS_CHECKING, ACCESS_CHECKED };
 
 struct exchange {
     struct env_uv *env, *core;  // its daemon's loop, and the core thread's: perhaps the same
@@ -96,6 +100,8 @@ struct exchange {
 
     // Always its loop's.
     enum exchange_state state;
+    enum exchange_access access; // the core thread reads it while the exchange is away
+    uint64_t body_length;        // announced; 0: none, or chunked
     struct http_daemon *daemon;
     struct MHD_Connection *connection;
     struct guest *guest;      // the connection's
@@ -109,6 +115,7 @@ struct exchange {
 // ---- http_server.c: on the core thread -----------------------------------------------------
 
 void http_server_let_in(struct http_server *s, int fd /* takes */, const struct addr *peer);
+void http_server_on_headers(void *exchange); // the access check alone
 void http_server_on_request(void *exchange);
 void http_server_on_closed(void *connection);
 

@@ -70,10 +70,19 @@ static void hand_over(struct exchange *x)
         s->opt.handle(s->opt.owner, &x->public);
 }
 
+void http_server_on_headers(void *exchange)
+{
+    struct exchange *x = exchange;
+    if (x->server->is_ending)
+        hand_over(x);
+    else
+        web_door_enter(x->server->door, x, exchange_return);
+}
+
 void http_server_on_request(void *exchange)
 {
     struct exchange *x = exchange;
-    if (x->server->door && !x->server->is_ending)
+    if (x->server->door && x->access == ACCESS_UNCHECKED && !x->server->is_ending)
         web_door_enter(x->server->door, x, hand_over);
     else
         hand_over(x);

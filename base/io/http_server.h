@@ -11,20 +11,27 @@
 // connections itself. It takes no TLS where there are others: a handshake would be its longest
 // turn. A side loop starts with its first connection.
 //
+// A request with a large or chunked body visits the core thread before that is read, for users and
+// rate. Bodies ask the memory budget once they exceed HTTP_SERVER_BODIES_BYTES_FREE together.
+//
 // A request is collected whole, then handed to `handle`; its connection is suspended until the
 // reply. An exchange stays valid until it has been replied to, even if the client or the server is
 // gone by then: the reply goes nowhere. accept.h limits the connections; the other limits:
 #pragma once
 #include "base/io/io.h"
 
-#define HTTP_SERVER_CORE_CONNECTIONS   8                   // of each server
-#define HTTP_SERVER_CONNECTION_BYTES   ((size_t)128 << 10) // buffers of one: bounds its headers
-#define HTTP_SERVER_BODIES_BYTES_MAX   ((size_t)1 << 30)   // all request bodies together, then 503
+#define HTTP_SERVER_CORE_CONNECTIONS  8                   // of each server
+#define HTTP_SERVER_CONNECTION_BYTES  ((size_t)128 << 10) // buffers of one: bounds its headers
+#define HTTP_SERVER_BODIES_BYTES_MAX  ((size_t)1 << 30)   // all request bodies together, then 503
+#define HTTP_SERVER_BODIES_BYTES_FREE ((size_t)2 << 20)
+#define HTTP_SERVER_SMALL_BODY_BYTES  ((size_t)64 << 10) // always has room
+#define HTTP_SERVER_DISCARDED_BYTES_MAX                                                            \
+    ((size_t)1 << 20) // of a refused body; a longer one is not read
 #define HTTP_SERVER_RECEIVE_IDLE       DUR_SECONDS(60)     // nothing more of a request came
 #define HTTP_SERVER_CONNECTION_IDLE_S  300                 // nothing at all happened
 #define HTTP_SERVER_FIRST_WORDS_TIME   DUR_SECONDS(5)      // for what comes before microhttpd
 #define HTTP_SERVER_SEND_PIECE_BYTES   ((size_t)256 << 10) // of a streamed reply, about
-#define HTTP_SERVER_KEPT_EXCHANGES_MAX 1024                // for reuse, with up to …
+#define HTTP_SERVER_KEPT_EXCHANGES_MAX 64                  // for reuse, with up to …
 #define HTTP_SERVER_KEPT_BYTES_MAX     ((size_t)256 << 10) // … this much memory for each purpose
 
 struct http_server *http_server_new(struct env *env, const struct http_server_options *options,

@@ -25,7 +25,7 @@ struct web_door *web_door_new(struct env *env, const struct web_config *config, 
 void web_door_free(struct web_door *d);
 bool web_door_has_tls(const struct web_door *d);
 
-// A request has come in full: hands it to let_in, or answers it, now or later.
+// A request's headers have come: hands it to let_in, or answers it, now or later.
 void web_door_enter(struct web_door *d, struct exchange *x, void (*let_in)(struct exchange *x));
 
 // Certificate and demands for one TLS connection, as they are now. It must outlive the session.

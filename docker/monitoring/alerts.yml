@@ -17,6 +17,12 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} cannot write {{ $labels.name }} to its disk"
       description: "Alerts are told, silences are refused. A restart would forget what was told meanwhile: mend the disk first."
+  - alert: AlertmanagerRejectsAlerts
+    expr: max by (job, name) (tocsin_shed_name_alerts)
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.job }} rejects new alerts named {{ $labels.name }}"
+      description: "Memory is short, and {{ $value | humanize }} alerts of this name are stored. Correct the rule that makes them, or raise the memory limit."
   - alert: AlertmanagerPeerMissing
     expr: time() - tocsin_trouble_since_timestamp_seconds{kind="peer"} > 900
     labels: {severity: warning}

@@ -27,6 +27,7 @@ tests:
   - {series: 'tocsin_trouble_since_timestamp_seconds{job="am", instance="a", kind="peer", name="10.0.0.7:9094"}', values: "946685400x60"}
   - {series: 'alertmanager_cluster_members{job="am", instance="a"}', values: "2x60"}
   - {series: 'alertmanager_cluster_members{job="am", instance="b"}', values: "1x60"}
+  - {series: 'tocsin_shed_name_alerts{job="am", instance="a", name="Storm"}', values: "40000x60"}
   - {series: 'alertmanager_config_hash{job="am", instance="a"}', values: "7x60"}
   - {series: 'alertmanager_config_hash{job="am", instance="b"}', values: "8x60"}
   - {series: 'alertmanager_config_last_reload_successful{job="am", instance="a"}', values: "0x60"}
@@ -43,6 +44,7 @@ tests:
     eval_time: 45m
     exp_samples:
     - {labels: '{alertname="AlertmanagerReceiverFails"}', value: 1}
+    - {labels: '{alertname="AlertmanagerRejectsAlerts"}', value: 1}
     - {labels: '{alertname="AlertmanagerStateNotSaved"}', value: 1}
     - {labels: '{alertname="AlertmanagerPeerMissing"}', value: 1}
     - {labels: '{alertname="AlertmanagerClusterIncomplete"}', value: 1}

@@ -20,6 +20,7 @@ import time
 import harness
 import loads_alertmanager  # noqa: F401 (adds to LOADS)
 import loads_replication  # noqa: F401
+import loads_storm  # noqa: F401
 import loads_vmalert  # noqa: F401
 from measuring import LOADS, Load, Row, Trial
 

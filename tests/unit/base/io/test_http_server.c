@@ -3,6 +3,7 @@
 
 #include <malloc.h>
 
+#include "tests/support/test_budget.h"
 #include "tests/unit/base/io/web.h"
 
 bool loop_has_sides;
@@ -398,6 +399,46 @@ static void a_chunked_body_is_refused_where_it_passes_the_limit(void **state)
     loop_wait(&l, &r.closed, 1);
     assert_int_equal(w.handled, 0);
     raw_done(&r);
+    web_done(&w);
+    loop_done(&l);
+}
+
+static void check_post(struct web *w, size_t bytes, const char *status)
+{
+    struct raw r;
+    defer(buf_done) struct buf request = {0};
+    buf_printf(&request, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: %zu\r\n\r\n", bytes);
+    buf_put_fill(&request, 'b', bytes);
+    raw_open(&r, w);
+    raw_send(&r, buf_str(&request));
+    raw_wait_for(&r, "\r\n\r\n");
+    check_str(str_slice(buf_str(&r.got), 9, 12), str_c(status));
+    raw_done(&r);
+}
+
+static void bodies_ask_the_budget_beyond_an_allowance(UNUSED void **state)
+{
+    struct loop l;
+    struct web w;
+    struct test_budget budget;
+    struct answer held = {0};
+    loop_init(&l);
+    web_init(&w, &l);
+    l.env->budget = test_budget_init(&budget, 100000000);
+    defer(buf_done) struct buf body = {0};
+    buf_put_fill(&body, 'b', HTTP_SERVER_BODIES_BYTES_FREE);
+    web_call(&w, "POST", "/hold", buf_str(&body), &held);
+    loop_wait(&l, &w.held_count, 1);
+    check_post(&w, 500000, "200");
+    test_budget_use(&budget, 96);
+    check_post(&w, 500000, "503");
+    check_post(&w, HTTP_SERVER_SMALL_BODY_BYTES, "200");
+    web_reply(w.held[0], 200, S(""));
+    loop_wait(&l, &held.count, 1);
+    while (w.server->bodies_bytes > 0)
+        loop_run_for(&l, DUR_MS(1));
+    check_post(&w, 500000, "200");
+    answer_done(&held);
     web_done(&w);
     loop_done(&l);
 }
@@ -852,6 +893,7 @@ int test_http_server(void)
         cmocka_unit_test(a_body_that_is_announced_too_long_is_refused_unread),
         cmocka_unit_test(ambiguous_requests_are_refused),
         cmocka_unit_test(a_chunked_body_is_refused_where_it_passes_the_limit),
+        cmocka_unit_test(bodies_ask_the_budget_beyond_an_allowance),
         cmocka_unit_test(all_bodies_together_have_a_limit),
         cmocka_unit_test(bad_requests_leave_nothing_behind),
         cmocka_unit_test(replies_may_come_later_and_out_of_order),

@@ -69,7 +69,7 @@ static void lab_init(struct lab *lab)
 static bool lab_listen(struct lab *lab, struct err *err)
 {
     struct http_server_options options = {.listen = S("127.0.0.1:0"),
-                                          .body_bytes_max = 1000,
+                                          .body_bytes_max = WEB_BODY_BYTES_MAX,
                                           .handle = handle,
                                           .owner = lab,
                                           .web_config = &lab->config};
@@ -131,6 +131,56 @@ static void expect(struct lab *lab, const char *login, int status, const char *h
 }
 
 // ---- users ---------------------------------------------------------------------------------
+
+struct upload {
+    struct buf response;
+    int is_closed;
+};
+
+static void upload_on_data(void *owner, str data)
+{
+    buf_put(&((struct upload *)owner)->response, data);
+}
+
+static void upload_on_close(void *owner, UNUSED const struct err *why)
+{
+    ((struct upload *)owner)->is_closed = 1;
+}
+
+static void check_upload(struct lab *lab, const char *headers, size_t sent_bytes,
+                         const char *status)
+{
+    static const struct stream_events EVENTS = {NULL, upload_on_data, upload_on_close};
+    struct upload u = {0};
+    defer(buf_done) struct buf request = {0};
+    buf_printf(&request, "POST / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n%s\r\n\r\n", headers);
+    buf_put_fill(&request, ' ', sent_bytes);
+    env_stream_write(lab->l.env, env_dial(lab->l.env, &lab->at, &EVENTS, &u), buf_str(&request));
+    loop_wait(&lab->l, &u.is_closed, 1);
+    check_str(str_slice(buf_str(&u.response), 9, 12), str_c(status));
+    buf_done(&u.response);
+}
+
+static void a_large_body_is_read_only_after_the_password(UNUSED void **state)
+{
+    struct lab lab;
+    char hash[64], text[128];
+    lab_init(&lab);
+    bcrypt("b", hash);
+    snprintf(text, sizeof(text), "basic_auth_users: {a: '%s'}\n", hash);
+    lab_open(&lab, text);
+    check_upload(&lab, "Content-Length: 5000000", 0, "401");
+    check_upload(&lab, "Content-Length: 5000000\r\nAuthorization: Basic YTpj", 0, "401");
+    check_upload(&lab, "Transfer-Encoding: chunked", 0, "401");
+    check_upload(&lab, "Content-Length: 500000\r\nExpect: 100-continue", 0, "401");
+    check_upload(&lab, "Content-Length: 500000", 500000, "401"); // and no reset
+    assert_int_equal(lab.handled, 0);
+    check_upload(&lab, "Content-Length: 5000000\r\nAuthorization: Basic YTpi", 5000000, "200");
+    check_upload(&lab, "Transfer-Encoding: chunked\r\nAuthorization: Basic YTpi\r\n\r\n1\r\nx\r\n0",
+                 0, "200");
+    assert_int_equal(lab.handled, 2);
+    lab_done(&lab);
+}
 
 static void users_need_their_passwords(void **state)
 {
@@ -345,6 +395,7 @@ int test_web_config(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(users_need_their_passwords),
+        cmocka_unit_test(a_large_body_is_read_only_after_the_password),
         cmocka_unit_test(many_at_once_are_all_answered),
         cmocka_unit_test(the_end_comes_in_the_middle_of_a_comparison),
         cmocka_unit_test(headers_are_on_every_reply_of_a_good_file),
