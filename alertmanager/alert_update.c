@@ -223,14 +223,29 @@ static enum post_effect confirm_resolved(struct alert_update *u)
     return is_changed ? POST_CHANGED : POST_RESENT;
 }
 
-// The first gap may lie between the reports of two senders, and so be too short. Until the spacing
-// is measured, only a new resolution counts, which is probably the contesting sender's own.
+// The first gap may lie between the reports of two senders, and so be too short. A new resolution
+// is probably the contesting sender's own, and trusts it. A resent one may be anybody's, and takes
+// the longest estimate: replicas resend at the same interval, by default four times in a lifetime.
+static dur_ns contest_spacing(const struct alert_update *u)
+{
+    const struct alert_history *h = &u->history;
+    dur_ns spacing = MAX(h->spacing, SAME_POST_WITHIN);
+    if (h->is_spacing_measured || u->next->ends_at.t > h->resolved_at)
+        return spacing;
+    dur_ns resend_gap = sub_saturated(u->next->updated_at, h->resolution_seen_at);
+    dur_ns lifetime = sub_saturated(u->known->ends_at.t, h->firing_seen_at);
+    return MAX(spacing, MAX(resend_gap, lifetime / 4));
+}
+
 static enum post_effect resolve_contested(struct alert_update *u)
 {
     struct alert_history *h = &u->history;
-    bool is_repeat = u->next->ends_at.t <= h->resolved_at;
-    time_ns until = add_saturated(h->firing_seen_at, 2 * MAX(h->spacing, SAME_POST_WITHIN));
-    bool counts = h->phase == PHASE_CONTESTED && (h->is_spacing_measured || !is_repeat);
+    time_ns until = add_saturated(h->firing_seen_at, mul_saturated(contest_spacing(u), 2));
+    bool is_new = u->next->ends_at.t > h->resolved_at;
+    bool is_same_post =
+        sub_saturated(u->next->updated_at, h->resolution_seen_at) < SAME_POST_WITHIN;
+    bool counts = h->phase == PHASE_CONTESTED ? h->is_spacing_measured || is_new || !is_same_post
+                                              : is_new && until < u->known->ends_at.t;
     if (counts && until <= u->now)
         return resolve_episode(u);
     record_resolution(h, u->next->ends_at.t, u->next->updated_at);

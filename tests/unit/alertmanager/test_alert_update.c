@@ -128,6 +128,21 @@ static void the_gap_between_two_senders_is_not_their_spacing(void **state)
     assert_true(fires(w, 0));
 }
 
+// The contesting sender resolves with the same endsAt as the other, or is killed before it does.
+static void a_single_contesting_report_ends_after_two_resend_intervals(void **state)
+{
+    struct peers *w = *state;
+    fire_and_resolve(w);
+    run_until(w, 120);
+    report(w, 0, 0, 360);
+    run_until(w, 160);
+    report(w, 0, 0, 90);
+    run_until(w, 239);
+    assert_true(fires(w, 0));
+    run_until(w, 240);
+    assert_false(fires(w, 0));
+}
+
 static void a_contest_ends_without_resolutions(void **state)
 {
     struct peers *w = *state;
@@ -209,6 +224,7 @@ int test_alert_update(void)
         peers_test(an_earlier_episode_does_not_touch_a_later_one),
         peers_test(scripts_resolve_with_any_past_time),
         peers_test(a_contested_episode_fires_until_the_reports_stop),
+        peers_test(a_single_contesting_report_ends_after_two_resend_intervals),
         peers_test(the_gap_between_two_senders_is_not_their_spacing),
         peers_test(a_contest_ends_without_resolutions),
         peers_test(a_later_episode_is_not_contested),
