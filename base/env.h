@@ -111,6 +111,7 @@ struct http_request {
     const void *requester;
     bool no_redirects;
     bool new_connection; // a kept one may be why the attempt before this one failed
+    bool is_paced;       // the requester limits its requests and has asked the budget for them
     bool is_metered;     // it counts in env.metered
     // Nothing is sent: what comes back has no status, and the headers that the request would have
     // had. For services of other protocols that want the same tokens.
@@ -125,7 +126,9 @@ struct http_request {
     bool (*on_piece)(void *owner, str piece);
 };
 
-#define HTTP_RESPONSE_BYTES_MAX ((size_t)64 << 20)
+#define HTTP_RESPONSE_BYTES_MAX   ((size_t)64 << 20)
+#define HTTP_RESPONSE_SMALL_BYTES ((size_t)64 << 10) // a longer body asks the budget as it grows
+#define HTTP_CONNECTION_BYTES     ((size_t)96 << 10) // with TLS and a request under way
 
 struct http_meter {
     uint64_t connections;   // open ones that have carried such a request
@@ -520,8 +523,9 @@ static inline void env_resolve_cancel(struct env *e, struct dns_query *q)
 }
 
 // At most 64 requests of one requester to one host (scheme, name, port) are under way at once, and
-// 4,096 in all, a quarter of which is for requesters that have none yet. The others wait, their
-// timeouts running. More than 100,000 at once are refused (ERR_LIMIT).
+// 4,096 in all, a quarter of which is for requesters that have none yet; fewer when the memory
+// budget is short. Paced requests obey only the total. The others wait, their timeouts running.
+// More than 100,000 at once are refused (ERR_LIMIT).
 static inline struct http_call *env_http(struct env *e, const struct http_request *request,
                                          http_done_fn *on_done, void *owner)
 {

@@ -234,8 +234,11 @@ static void client_pump(struct http_client *c)
                 timer_queue_set(&c->env->timers, &c->pump_timer, (mono_ns)uv_hrtime());
             return;
         }
+        struct http_call *call = http_lines_take_next(&c->lines);
+        if (!call)
+            return;
         c->begun++;
-        call_dial_first(http_lines_take_next(&c->lines));
+        call_dial_first(call);
     }
 }
 
@@ -412,6 +415,7 @@ static void copy_request(struct http_call *call, const struct http_request *r)
     call->no_redirects = r->no_redirects || (r->conf && r->conf->no_redirects);
     call->new_connection = r->new_connection;
     call->credentials_only = r->credentials_only;
+    call->is_paced = r->is_paced;
     call->is_metered = r->is_metered;
     call->may_leave = r->may_leave;
     call->on_piece = r->on_piece;
@@ -548,7 +552,9 @@ struct http_client *http_client_new(struct env_uv *e)
     curl_multi_setopt(c->multi, CURLMOPT_TIMERFUNCTION, on_curl_timer);
     curl_multi_setopt(c->multi, CURLMOPT_TIMERDATA, c);
     // By default four times the transfers, shrinking with them and closing warm connections.
-    curl_multi_setopt(c->multi, CURLMOPT_MAXCONNECTS, (long)HTTP_CONNECTIONS_KEPT);
+    uint64_t affordable = budget_share(e->env.budget, BUDGET_WORK) / 8 / HTTP_CONNECTION_BYTES;
+    curl_multi_setopt(c->multi, CURLMOPT_MAXCONNECTS,
+                      (long)CLAMP(affordable, HTTP_UNBUDGETED, HTTP_CONNECTIONS_KEPT));
     return c;
 }
 

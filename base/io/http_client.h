@@ -23,14 +23,15 @@
 
 #include "base/io/io.h"
 
-#define HTTP_PER_LINE_MAX     64     // under way
-#define HTTP_IN_FLIGHT_MAX    4096   // over all lines
+#define HTTP_PER_LINE_MAX     64   // under way
+#define HTTP_IN_FLIGHT_MAX    4096 // over all lines
+#define HTTP_UNBUDGETED       16 // calls under way without asking the budget; twice that for idle lines
 #define HTTP_CALLS_MAX        100000 // waiting and in flight; more are ERR_LIMIT
 #define HTTP_REDIRECTS_MAX    10
 #define HTTP_HEADER_BYTES_MAX ((size_t)256 << 10) // of a response, together; curl has 300 KiB
-#define HTTP_CONNECTIONS_KEPT 1024
-#define HTTP_CONNECTION_AGE_S 55              // idle; below what servers usually grant
-#define HTTP_CONNECT_TIMEOUT  DUR_SECONDS(30) // all addresses of a name, TLS, a proxy's answer
+#define HTTP_CONNECTIONS_KEPT 1024                // or what an eighth of the memory budget holds
+#define HTTP_CONNECTION_AGE_S 55                  // idle; below what servers usually grant
+#define HTTP_CONNECT_TIMEOUT  DUR_SECONDS(30)     // all addresses of a name, TLS, a proxy's answer
 #define HTTP_DIAL_SHARE       DUR_SECONDS(4)  // of one address while there are others: three SYNs
 #define HTTP_SILENCE_MAX      DUR_SECONDS(10) // of the other side's kernel
 #define HTTP_SILENT_FOR       DUR_MINUTES(1)
@@ -110,7 +111,7 @@ struct http_call {
     struct buf body; // or the piece of it that is being sent
     struct http_long_body long_body;
     size_t next_piece, piece_sent;
-    bool no_redirects, new_connection, credentials_only, is_metered;
+    bool no_redirects, new_connection, credentials_only, is_paced, is_metered;
     int redirects;
     bool is_retry;
     bool is_decoding; // gzip, on our own account

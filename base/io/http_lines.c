@@ -4,6 +4,8 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
+#define CALL_BYTES ((uint64_t)16 << 10) // allocated at once; the connection follows later
+
 // The calls of one requester to one host.
 struct http_line {
     const void *requester;
@@ -12,17 +14,19 @@ struct http_line {
     struct list waiting; // struct http_call
     uint32_t in_flight;
     uint32_t call_count;
-    struct list *stands_in; // one of http_lines' three; NULL: nothing may begin
+    struct list *stands_in; // one of http_lines' lists; NULL: nothing may begin
     struct list link;
 };
 
 void http_lines_init(struct http_lines *all, struct env_uv *e)
 {
+    all->env = &e->env;
     all->seed = rand_u64(&e->rand);
     all->per_line_max =
         e->options.http_per_line_max ? e->options.http_per_line_max : HTTP_PER_LINE_MAX;
     all->in_flight_max =
         e->options.http_in_flight_max ? e->options.http_in_flight_max : HTTP_IN_FLIGHT_MAX;
+    list_init(&all->paced);
     list_init(&all->telling);
     list_init(&all->idle);
     list_init(&all->busy);
@@ -63,14 +67,25 @@ static struct http_line *line_get(struct http_lines *all, const void *requester,
     return l;
 }
 
+static const struct http_call *first_waiting(const struct http_line *l)
+{
+    return list_item(l->waiting.next, struct http_call, link);
+}
+
+static struct list *place_of(struct http_lines *all, const struct http_line *l)
+{
+    if (list_is_empty(&l->waiting))
+        return NULL;
+    if (first_waiting(l)->is_paced)
+        return &all->paced;
+    if (l->in_flight == 0)
+        return first_waiting(l)->body.n ? &all->telling : &all->idle;
+    return l->in_flight < all->per_line_max ? &all->busy : NULL;
+}
+
 static void line_update(struct http_lines *all, struct http_line *l)
 {
-    struct list *place = list_is_empty(&l->waiting)         ? NULL
-                         : l->in_flight == 0                ? &all->idle
-                         : l->in_flight < all->per_line_max ? &all->busy
-                                                            : NULL;
-    if (place == &all->idle && list_item(l->waiting.next, struct http_call, link)->body.n)
-        place = &all->telling;
+    struct list *place = place_of(all, l);
     if (place == l->stands_in)
         return;
     list_remove(&l->link);
@@ -102,6 +117,8 @@ void http_lines_join(struct http_lines *all, struct http_call *call, str scheme)
 // answers to some leave room for all others.
 static struct list *next_line(struct http_lines *all)
 {
+    if (!list_is_empty(&all->paced) && all->in_flight < all->in_flight_max)
+        return all->paced.next;
     if (!list_is_empty(&all->telling) && all->in_flight < all->in_flight_max)
         return all->telling.next;
     if (!list_is_empty(&all->idle) && all->in_flight < all->in_flight_max)
@@ -116,9 +133,24 @@ bool http_lines_have_next(struct http_lines *all)
     return next_line(all) != NULL;
 }
 
+// Connections get at most half of the free memory: as much as they may hold has to stay free. A
+// line with an alert to send needs only its own connection.
+static bool has_memory(const struct http_lines *all, const struct http_line *l)
+{
+    if (l->stands_in == &all->paced ||
+        all->in_flight < (l->in_flight ? HTTP_UNBUDGETED : 2 * HTTP_UNBUDGETED))
+        return true;
+    if (l->stands_in == &all->telling)
+        return budget_take(all->env->budget, BUDGET_ESSENTIAL, HTTP_CONNECTION_BYTES);
+    return budget_take_leaving(all->env->budget, BUDGET_WORK, CALL_BYTES,
+                               (uint64_t)all->in_flight * HTTP_CONNECTION_BYTES);
+}
+
 struct http_call *http_lines_take_next(struct http_lines *all)
 {
     struct http_line *l = list_item(next_line(all), struct http_line, link);
+    if (!has_memory(all, l))
+        return NULL;
     struct list *first = list_take_first(&l->waiting);
     l->in_flight++;
     all->in_flight++;

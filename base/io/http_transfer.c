@@ -58,11 +58,25 @@ static bool give_piece(struct http_call *call, str piece)
            err_set(&call->err, ERR_CANCELED, "the answer is not wanted any more");
 }
 
+// A buffer that grows may be copied, so that it is in memory twice for a moment.
+static bool has_memory_for(struct http_call *call, size_t more)
+{
+    const struct buf *body = &call->response_body;
+    size_t bytes = body->n + more;
+    return bytes <= HTTP_RESPONSE_SMALL_BYTES ||
+           budget_take_leaving(call->env->env.budget, BUDGET_WORK, more,
+                               bytes > body->cap ? body->n : 0) ||
+           err_set(&call->err, ERR_LIMIT,
+                   "response body of more than %zu bytes does not fit the memory budget", body->n);
+}
+
 static size_t on_body(char *data, size_t size, size_t count, void *owner)
 {
     struct http_call *call = owner;
     if (comes_in_pieces(call))
         return give_piece(call, str_from(data, size * count)) ? size * count : 0;
+    if (!has_memory_for(call, size * count))
+        return 0;
     buf_put(&call->response_body, str_from(data, size * count));
     if (!call->response_body.is_full)
         return size * count;

@@ -3,6 +3,7 @@
 
 #include <poll.h>
 
+#include "tests/support/test_budget.h"
 #include "tests/unit/base/io/web.h"
 
 static void run_until_readable(struct loop *l, int fd)
@@ -507,6 +508,60 @@ static void responses_have_limits(void **state)
     loop_done(&l);
 }
 
+static void only_small_responses_pass_a_full_budget(UNUSED void **state)
+{
+    struct loop l;
+    struct web w;
+    struct test_budget budget;
+    struct answer a = {0};
+    loop_init(&l);
+    web_init(&w, &l);
+    l.env->budget = test_budget_init(&budget, 128 << 20);
+    test_budget_use(&budget, 96);
+    call_and_wait(&w, &(struct http_request){.url = web_url(&w, "/")}, &a);
+    assert_int_equal(a.status, 200);
+    const struct http_request large = {.url = web_url(&w, "/stream?2")};
+    call_and_wait(&w, &large, &a);
+    assert_int_equal(a.err.code, ERR_LIMIT);
+    assert_true(str_ends(err_str(&a.err), S("does not fit the memory budget")));
+    test_budget_use(&budget, 50);
+    call_and_wait(&w, &large, &a);
+    assert_int_equal(a.status, 200);
+    answer_done(&a);
+    web_done(&w);
+    loop_done(&l);
+}
+
+static void a_full_budget_limits_connections_but_not_paced_requests(UNUSED void **state)
+{
+    enum { COUNT = HTTP_UNBUDGETED + 4 };
+    struct loop l;
+    struct web w;
+    struct test_budget budget;
+    struct answer held = {0}, paced = {0};
+    loop_init(&l);
+    web_init(&w, &l);
+    l.env->budget = test_budget_init(&budget, 128 << 20);
+    test_budget_use(&budget, 96);
+    for (int i = 0; i < COUNT; i++)
+        env_http(l.env, &(struct http_request){.url = web_url(&w, "/hold")}, on_answer, &held);
+    loop_wait(&l, &w.held_count, HTTP_UNBUDGETED);
+    struct http_request request = {.url = web_url(&w, "/"), .requester = &paced, .is_paced = true};
+    for (int i = 0; i < COUNT; i++)
+        env_http(l.env, &request, on_answer, &paced);
+    loop_wait(&l, &paced.count, COUNT);
+    assert_int_equal(w.held_count, HTTP_UNBUDGETED);
+    for (int i = 0; i < COUNT; i++) {
+        loop_wait(&l, &w.held_count, i + 1);
+        web_reply(w.held[i], 200, S(""));
+    }
+    loop_wait(&l, &held.count, COUNT);
+    answer_done(&held);
+    answer_done(&paced);
+    web_done(&w);
+    loop_done(&l);
+}
+
 static void response_headers_have_a_limit(void **state)
 {
     (void)state;
@@ -693,6 +748,8 @@ int test_http_client(void)
         cmocka_unit_test(an_answer_in_front_of_a_reset_is_read),
         cmocka_unit_test(failures_have_gos_words),
         cmocka_unit_test(responses_have_limits),
+        cmocka_unit_test(only_small_responses_pass_a_full_budget),
+        cmocka_unit_test(a_full_budget_limits_connections_but_not_paced_requests),
         cmocka_unit_test(response_headers_have_a_limit),
         cmocka_unit_test(redirects_are_followed_as_in_go),
         cmocka_unit_test(endless_redirects_stop_after_ten),
