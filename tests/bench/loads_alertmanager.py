@@ -58,8 +58,8 @@ def wait_rest(am: Alertmanager) -> None:
 @load("alertmanager/10k")
 def few(t: Trial) -> None:
     am = alertmanager(t, sites.config()).start()
-    t.add("CPU per first arrival (ours: durable)", "µs", post_us(am, 10_000), most=4)
-    t.add("CPU per re-posted alert", "µs", post_us(am, 10_000, rounds=5 if t.peer else 50), most=1.2)
+    t.add("CPU per first arrival (ours: durable)", "µs", post_us(am, 10_000), ratio_most=0.075)
+    t.add("CPU per re-posted alert", "µs", post_us(am, 10_000, rounds=5 if t.peer else 50), ratio_most=0.024)
     t.add_turns(am.address)
 
 
@@ -82,10 +82,11 @@ def many(t: Trial) -> None:
     am = alertmanager(t, sites.config()).start()
     rounds = 1 if t.peer else 5
     sites.post(am, 100_000)
-    t.add("CPU per re-posted alert", "µs", post_us(am, 100_000, rounds), most=2)
+    t.add("CPU per re-posted alert", "µs", post_us(am, 100_000, rounds), ratio_most=0.034)
     t.add("memory", "MB", memory_mb(am))
-    t.add("listing of all", "s", statistics.median(sites.get(am, rounds=rounds)), most=0.15)
-    t.add("listing with a matcher that finds one", "s", statistics.median(sites.get(am, FINDS_ONE, 5)), most=0.002)
+    t.add("listing of all", "s", statistics.median(sites.get(am, rounds=rounds)), ratio_most=0.045)
+    t.add("listing with a matcher that finds one", "s", statistics.median(sites.get(am, FINDS_ONE, 5)),
+          ratio_most=0.012)
     t.add_turns(am.address)
     expect("alerts found", listed(am, FINDS_ONE), 1)
     expect("alerts listed", listed(am), 100_000)
@@ -111,12 +112,12 @@ def million(t: Trial) -> None:
 @load("alertmanager/silences")
 def silences(t: Trial) -> None:
     costs = []
-    for count, most in ((1_000, 0.05), (10_000, 0.2)):
+    for count, target in ((1_000, {"ratio_most": 0.015}), (10_000, {"most": 0.2})):  # the peer is cut off at 10,000
         am = alertmanager(t, sites.config(), f"am{count}").start()
         sites.post(am, 10_000)
         making = cpu_of(am, lambda: sites.post_silences(am, count))
         listing = cpu_of(am, lambda: sites.get(am))
-        t.add(f"CPU of the first listing of 10,000 alerts after {count:,} with expressions", "s", listing, most=most)
+        t.add(f"CPU of the first listing of 10,000 alerts after {count:,} with expressions", "s", listing, **target)
         t.add_turns(am.address)
         expect("alerts silenced", listed(am, "?active=false"), 256)
         costs.append((making + listing) / count)
@@ -174,7 +175,7 @@ def flush(t: Trial) -> None:
             break
         am.kill()
     cpu = cpu_of(am, lambda: (wait_messages(am, hook, 200), wait_rest(am)))
-    t.add("CPU per alert of 200 messages with 500 each", "µs", cpu / 100_000 * 1e6, most=5)
+    t.add("CPU per alert of 200 messages with 500 each", "µs", cpu / 100_000 * 1e6, ratio_most=0.23)
     t.add("memory at its peak", "MB", peak_mb(am), most=100)
     t.add_turns(am.address)
 
@@ -214,7 +215,7 @@ def storm(t: Trial) -> None:
         time.sleep(0.005)
         merged = entries_merged(others)
     t.add("log entries of 10,000 groups that reach both other members", "1/s", merged / (time.monotonic() - began),
-          least=20_000)
+          ratio_least=90)
     if merged >= 10_000:
         t.add("from the last message until they have the last entry", "ms", (time.monotonic() - told) * 1e3)
     for am in members:

@@ -148,10 +148,11 @@ class Trial:
 
     def add_idle(self, process: harness.Alertmanager | harness.Vmalert) -> None:
         """The rows of a program that has nothing to do; `process` has not been started."""
+        memory_ratio, start_ratio = (0.38, 0.25) if isinstance(process, harness.Alertmanager) else (0.83, 1.9)
         starts = [start_seconds(process)]
         time.sleep(SETTLE_SECONDS)
-        self.add("memory when idle", "MB", memory_mb(process), most=10)
+        self.add("memory when idle", "MB", memory_mb(process), ratio_most=memory_ratio)
         while len(starts) < STARTS:
             process.kill()
             starts.append(start_seconds(process))
-        self.add("from the start until it is ready", "ms", statistics.median(starts) * 1e3, most=10)
+        self.add("from the start until it is ready", "ms", statistics.median(starts) * 1e3, ratio_most=start_ratio)

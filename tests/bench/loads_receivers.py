@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Notifications to receivers as they are deployed. Each is about a group of one new alert."""
+
+import json
+import os
+import ssl
+import time
+
+import sites
+from harness import Alertmanager, wait_for
+from loads_alertmanager import alertmanager, cpu_of, expect, wait_rest
+from mail_server import make_certificate
+from measuring import Trial, load, peak_mb
+from receiver import Receiver
+
+NEW_CONNECTIONS = 300
+KEPT_ROUNDS, KEPT_PER_ROUND = 100, 20
+WAITING_GROUPS, WAITING_SECONDS = 15_000, 10
+
+
+def start(t: Trial, receiver: Receiver, kind: str = "webhook") -> Alertmanager:
+    integration = {"webhook": {"url": receiver.url}, "slack": {"api_url": receiver.url, "channel": "#alerts"}}[kind]
+    am = alertmanager(t, json.dumps({
+        "route": {"receiver": "team", "group_by": ["..."], "group_wait": "0s"},
+        "receivers": [{"name": "team", f"{kind}_configs": [integration]}]}), kind)
+    am.argv = ["env", f"SSL_CERT_FILE={os.path.join(t.world.folder, 'bundle.crt')}", *am.argv]
+    return am.start()
+
+
+def server_tls(t: Trial) -> ssl.SSLContext:
+    """Its CA is added to the system's, in bundle.crt. It resumes no session, so each handshake is a full one."""
+    context = make_certificate(t.world, "receiver", "IP:127.0.0.1")
+    context.num_tickets = 0
+    with (open(ssl.get_default_verify_paths().cafile, encoding="utf-8") as system,
+          open(os.path.join(t.world.folder, "receiver-ca.crt"), encoding="ascii") as own):
+        t.world.write("bundle.crt", system.read() + own.read())
+    return context
+
+
+def notify(am: Alertmanager, receiver: Receiver, count: int) -> None:
+    first = receiver.count
+    am.post_alerts([{"labels": {"alertname": "HighLatency", "instance": f"10.0.{n // 256}.{n % 256}:9100", "job": "api",
+                                "severity": "page"},
+                     "annotations": {"summary": f"Requests to instance {n} are slow"}}
+                    for n in range(first, first + count)])
+    wait_for("the notifications", lambda: receiver.count >= first + count, every=0.005, alive=[am])
+
+
+def us_per_notification(t: Trial, am: Alertmanager, receiver: Receiver, rounds: int, count: int) -> float:
+    def work() -> None:
+        for _ in range(rounds):
+            notify(am, receiver, count)
+        wait_rest(am)
+
+    cpu = cpu_of(am, work)
+    expect("failed requests", am.metric("alertmanager_notification_requests_failed_total"), 0)
+    t.add_turns(am.address)
+    am.kill()
+    return cpu / (rounds * count) * 1e6
+
+
+@load("alertmanager/https-new")
+def new_connections(t: Trial) -> None:
+    """From a cold start: reading the CAs counts."""
+    with Receiver(server_tls(t), closes=True).running() as receiver:
+        cpu = us_per_notification(t, start(t, receiver), receiver, 1, NEW_CONNECTIONS)
+        t.add("CPU per webhook over HTTPS, system CAs, new connections", "µs", cpu, ratio_most=1)
+
+
+@load("alertmanager/https-kept")
+def kept_connections(t: Trial) -> None:
+    """In rounds so small that both sides keep their connections; the first round opens them, and does not count."""
+    tls = server_tls(t)
+    for kind, name in (("webhook", "webhook"), ("slack", "Slack notification with default templates")):
+        with Receiver(tls).running() as receiver:
+            am = start(t, receiver, kind)
+            notify(am, receiver, KEPT_PER_ROUND)
+            cpu = us_per_notification(t, am, receiver, KEPT_ROUNDS, KEPT_PER_ROUND)
+            t.add(f"CPU per {name} over HTTPS, kept connections", "µs", cpu, ratio_most=1 / 3)
+
+
+@load("alertmanager/waiting")
+def waiting(t: Trial) -> None:
+    with Receiver(delay=1).running() as receiver:
+        am = start(t, receiver)
+        sites.post(am, WAITING_GROUPS)
+        wait_for("the first responses", lambda: receiver.count >= 100, alive=[am])
+        time.sleep(WAITING_SECONDS)
+        t.add("peak of memory with 15,000 groups for a receiver that takes 1 s", "MB", peak_mb(am), most=64,
+              ratio_most=0.2)
+        t.add_turns(am.address)
+        am.kill()
