@@ -47,7 +47,7 @@ struct am_metrics {
     struct metric_family *notifications, *notifications_failed, *notification_requests,
         *notification_requests_failed, *notification_latency, *suppressed, *failed_texts;
     struct metric *claims_held, *claims_waited_for, *claims_lapsed, *claims_dropped;
-    struct metric *suspected_duplicates, *given_up, *ledger_records;
+    struct metric *suspected_duplicates, *given_up, *queued, *ledger_records;
 
     // metrics_states.c
     struct state_metrics nflog, silences;

@@ -131,6 +131,7 @@ void am_metrics_collect_notifications(struct am *am)
     metric_set(m->claims_dropped, (double)am->claims.stats.dropped);
     metric_set(m->suspected_duplicates, (double)am->suspected_duplicates);
     metric_set(m->given_up, (double)am->ledger.given_up);
+    metric_set(m->queued, am->runtime ? (double)pipeline_queued_count(am->runtime->pipeline) : 0);
     metric_set(m->ledger_records, am->ledger.records.count);
 }
 
@@ -173,6 +174,9 @@ void am_metrics_register_notifications(struct am_metrics *m)
                         "Of these, times that the other member was not heard of any more.");
     m->claims_dropped = metrics_counter(all, "tocsin_claims_dropped_total",
                                         "Claims not made or not heard because of a limit.");
+    m->queued =
+        metrics_gauge(all, "tocsin_notifications_queued",
+                      "Notifications that wait for a free connection to their integration.");
     m->given_up = metrics_counter(
         all, "tocsin_notifications_given_up_total",
         "Resolved alerts whose notification could not be delivered in time, once per destination.");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A delivery's life, and what it waits for before a request.
 #include "base/core/alloc.h"
+#include "base/core/hash.h"
 #include "notify/delivery_internal.h"
 #include "notify/ledger/ledger_log.h"
 
@@ -30,10 +31,23 @@ static bool is_waiting(enum delivery_state state)
     return state < CONNECTING && state != MUTING;
 }
 
+// The time in a queue of this process counts neither towards the deadline nor as patience with a
+// peer, so that a delivery keeps its place however long the queue is.
+static bool is_queued(enum delivery_state state)
+{
+    return state == AWAIT_SLOT || state == AWAIT_MEMORY;
+}
+
+static bool may_have_slot(enum delivery_state state)
+{
+    return state >= AWAIT_MEMORY && state != LOGGING;
+}
+
 static void clear_attempt(struct delivery *d)
 {
     struct delivery_attempt *a = &d->attempt;
     assert(!a->request);
+    delivery_memory_release(d);
     if (!a->alerts.items)
         return;
     d->opt.group->release(d->opt.group, &a->alerts);
@@ -50,17 +64,19 @@ void delivery_enter(struct delivery *d, enum delivery_state state, mono_ns until
     assert(state >= CONNECTING || !d->is_draining);
     if (is_waiting(state) || state == LOGGING)
         clear_attempt(d);
+    if (!may_have_slot(state))
+        slot_release(&d->opt.pipeline->slots, &d->slot);
     d->state = state;
-    until = state < CONNECTING ? MIN(until, d->opt.deadline) : until;
+    until = state < CONNECTING && !is_queued(state) ? MIN(until, d->opt.deadline) : until;
     if (until == MONO_NEVER)
         env_timer_cancel(delivery_env(d), &d->timer);
     else
         env_timer_set(delivery_env(d), &d->timer, until);
 }
 
-static void wake(void *owner)
+void delivery_wake(void *delivery)
 {
-    struct delivery *d = owner;
+    struct delivery *d = delivery;
     assert(is_waiting(d->state));
     delivery_enter(d, d->state, env_mono(delivery_env(d)));
 }
@@ -76,7 +92,7 @@ static void stop_being_sender(struct delivery *d)
     list_each (node, &r->deliveries) {
         struct delivery *other = list_item(node, struct delivery, in_record);
         if (other != d && other->state == AWAIT_EARLIER)
-            wake(other);
+            delivery_wake(other);
     }
 }
 
@@ -172,6 +188,29 @@ static void take_position(struct delivery *d, mono_ns now)
     d->opt.deadline = pipeline_deadline(d->opt.pipeline, d->opt.group);
 }
 
+// Peers need not wait for a delivery that is queued here: theirs may get through sooner.
+static struct step step_into_queue(struct delivery *d, struct step step, mono_ns now)
+{
+    claim_end(&d->claim);
+    d->queued_at = now;
+    return step;
+}
+
+static void discount_time_in_queue(struct delivery *d, mono_ns now)
+{
+    struct delivery_position *p = &d->position;
+    dur_ns waited = now - d->queued_at;
+    d->opt.deadline = add_saturated(d->opt.deadline, waited);
+    d->retries.next_at += waited;
+    p->ready_at += waited;
+    p->latest_at = MAX(p->latest_at, p->ready_at);
+}
+
+static bool has_slot(struct delivery *d)
+{
+    return slot_take(&d->opt.pipeline->slots, &d->slot, d->opt.integration);
+}
+
 // The first wait that is needed before the alerts are collected; MUTING: none.
 static struct step step_before_plan(struct delivery *d, mono_ns now)
 {
@@ -195,7 +234,14 @@ static struct step step_before_plan(struct delivery *d, mono_ns now)
     if (now < d->retries.next_at)
         return (struct step){AWAIT_RETRY, d->retries.next_at};
     mono_ns until = peer_claim_end(d);
-    return until ? (struct step){AWAIT_PEER_CLAIM, until} : (struct step){MUTING, now};
+    if (until)
+        return (struct step){AWAIT_PEER_CLAIM, until};
+    // After these waits the slot is next, and a plan that is made before it would be in vain.
+    if ((d->state == AWAIT_INTENT || d->state == AWAIT_SLOT) && !has_slot(d))
+        return step_into_queue(d, (struct step){AWAIT_SLOT, MONO_NEVER}, now);
+    until = delivery_memory_wait(d, now);
+    return until ? step_into_queue(d, (struct step){AWAIT_MEMORY, until}, now)
+                 : (struct step){MUTING, now};
 }
 
 static bool has_peer_state(struct delivery *d, mono_ns now)
@@ -232,6 +278,8 @@ static struct step step_after_plan(struct delivery *d, mono_ns now)
     }
     if (!has_durable_intent(d))
         return (struct step){AWAIT_INTENT, now + INTENT_WAIT_MAX};
+    if (!has_slot(d))
+        return step_into_queue(d, (struct step){AWAIT_SLOT, MONO_NEVER}, now);
     dur_ns wait = claim_take(&d->claim);
     return (struct step){wait ? AWAIT_OWN_CLAIM : CONNECTING, now + wait};
 }
@@ -262,6 +310,7 @@ static void mute_and_plan(struct delivery *d, mono_ns now)
     struct notify_group *group = d->opt.group;
     if (!a->alerts.items) {
         group->collect(group, env_now(delivery_env(d)), &a->alerts);
+        d->memory.alert_count = a->alerts.total;
         a->route_labels = group->route_labels ? group->route_labels(group, &a->alerts) : NULL;
     }
     // A time interval that began after the flush does not stop the flush's firing notification.
@@ -299,6 +348,8 @@ static void on_wait_over(struct delivery *d, mono_ns now)
 {
     list_remove(&d->waiter.node);
     list_remove(&d->claim.waiter.node);
+    if (is_queued(d->state))
+        discount_time_in_queue(d, now);
     if (!is_still_due(d)) {
         succeed(d);
     } else if (now >= d->opt.deadline) {
@@ -332,7 +383,7 @@ static void await_next_request(struct delivery *d)
         return;
     d->retries.next_at = now;
     d->opt.deadline = MAX(d->opt.deadline, pipeline_deadline(d->opt.pipeline, d->opt.group));
-    wake(d);
+    delivery_wake(d);
 }
 
 // Beside an upstream peer a delivery keeps its position, to correct that peer's outdated entry.
@@ -343,7 +394,7 @@ void delivery_record_changed(struct ledger_record *r)
         bool keeps_position =
             d->state == AWAIT_POSITION && pipeline_stale_send_window(d->opt.pipeline) > 0;
         if (is_waiting(d->state) && !keeps_position && !is_due(d))
-            wake(d);
+            delivery_wake(d);
         else if (d->state == AWAIT_PEER_CLAIM)
             await_next_request(d);
     }
@@ -384,7 +435,8 @@ static bool is_under_way(const struct delivery_options *opt)
         add_saturated(env_mono(opt->pipeline->opt.env), opt->group->group_interval);
     list_each (node, &opt->record->deliveries) {
         const struct delivery *d = list_item(node, struct delivery, in_record);
-        if (d->opt.group == opt->group && d->opt.deadline > next_flush && is_due(d))
+        if (d->opt.group == opt->group && (is_queued(d->state) || d->opt.deadline > next_flush) &&
+            is_due(d))
             return true;
     }
     return false;
@@ -397,11 +449,24 @@ static bool may_be_contradicted(const struct delivery_options *opt)
     return window > 0 && sub_saturated(opt->tick, opt->record->last.sent_at) < window;
 }
 
-static struct delivery *delivery_new(const struct delivery_options *opt)
+// The route, and the name of the alert that a shortened notification would keep.
+static uint64_t flow_key(const struct delivery_options *opt, const struct notify_alerts *alerts)
+{
+    const struct notify_alert *first = alerts->items;
+    for (size_t i = 1; i < alerts->total && first->role != ROLE_NEW_FIRING; i++)
+        first = alerts->items[i].role < first->role ? &alerts->items[i] : first;
+    str name = alerts->total ? labels_value(first->labels, S("alertname"), NULL) : S("");
+    return hash_seeded(hash_seeded(opt->record->ledger->seed, opt->group->route_id), name);
+}
+
+static struct delivery *delivery_new(const struct delivery_options *opt,
+                                     const struct notify_alerts *alerts)
 {
     struct delivery *d = mem_new(struct delivery);
     d->opt = *opt;
-    d->waiter = (struct waiter){.on_done = wake, .owner = d};
+    d->slot = (struct slot){.owner = d, .flow_key = flow_key(opt, alerts)};
+    d->memory.alert_count = alerts->total;
+    d->waiter = (struct waiter){.on_done = delivery_wake, .owner = d};
     d->claim = (struct claim){.all = opt->pipeline->opt.claims,
                               .key = notify_log_key_id(&opt->record->key),
                               .waiter = d->waiter};
@@ -421,7 +486,7 @@ struct delivery *delivery_start(const struct delivery_options *opt, struct notif
     if (plan.reason == NOTIFY_NONE ? !may_be_contradicted(opt)
                                    : !plan.has_changed && is_under_way(opt))
         return NULL;
-    struct delivery *d = delivery_new(opt);
+    struct delivery *d = delivery_new(opt, alerts);
     if (pipeline_stale_send_window(opt->pipeline) > 0)
         delivery_set_scope(d, alerts, FIRING_ROLES, NEW_RESOLVED_ROLES | ROLE_BIT(ROLE_OMITTED));
     else
@@ -454,6 +519,7 @@ void delivery_cancel(struct delivery *d)
         return;
     delivery_attempt_cancel(d);
     clear_attempt(d);
+    slot_release(&d->opt.pipeline->slots, &d->slot);
     stop_being_sender(d);
     env_timer_cancel(delivery_env(d), &d->timer);
     list_remove(&d->waiter.node);
@@ -477,7 +543,7 @@ void delivery_end(struct delivery *d, const struct err *err)
 void delivery_fail(struct delivery *d, const char *how)
 {
     const struct integration *in = d->opt.integration;
-    str why = d->retries.error ? err_str(d->retries.error) : S("context deadline exceeded");
+    str why = d->retries.error ? str_c(d->retries.error) : S("context deadline exceeded");
     struct err err = ERR_INIT;
     err_set(&err, ERR_INVALID, "%.*s/%.*s[%u]: notify retry canceled %safter %u attempts: %.*s",
             STR(in->receiver), STR(in->ops->name), in->idx, how, d->retries.count, STR(why));

@@ -12,6 +12,10 @@
 // off has to be sent again. Proxies in front of a slower service usually respond after a minute.
 #define DELIVERY_RESPONSE_TIME DUR_SECONDS(60)
 
+// The memory that one group needs per integration, measured with group keys of 100 bytes.
+#define DELIVERY_WAITING_BYTES 1300 // while a notification waits: the flush and its delivery
+#define DELIVERY_RECORD_BYTES  1650 // afterwards: the ledger record, log entry and decisions
+
 struct delivery;
 
 struct delivery_options {
@@ -33,6 +37,8 @@ void delivery_cancel(struct delivery *d); // on_done is not called; NULL is fine
 
 // Ends the delivery after the request under way. False: there is none; the caller cancels.
 bool delivery_drain(struct delivery *d);
+
+void delivery_wake(void *delivery); // what it waits for may have come
 
 // ledger_move, together with the deliveries under way. At most one of the records has a sender.
 void delivery_move_record(struct ledger_record *to, struct ledger_record *from);

@@ -32,6 +32,7 @@ static void on_logged(void *owner, const struct err *err)
         mem_free(d->retries.error);
         d->retries = (struct delivery_retries){.alerts_max = d->retries.alerts_max,
                                                .parts = d->retries.parts};
+        d->memory.alerts_max += d->memory.alerts_max / 4; // the shortage may be over
         d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
         try_again(d, now);
     } else if (err->code == ERR_NONE) {
@@ -85,8 +86,8 @@ static void on_failed(struct delivery *d, const struct notify_result *result)
     struct env *env = delivery_env(d);
     struct delivery_retries *retries = &d->retries;
     mono_ns now = env_mono(env);
-    retries->error = retries->error ? retries->error : mem_new(struct err);
-    *retries->error = result->err;
+    mem_free(retries->error);
+    retries->error = mem_dup(err_str(&result->err));
     retries->failure = result->failure;
     if (result->is_unanswered)
         record_unanswered(d);
@@ -108,13 +109,25 @@ static void on_failed(struct delivery *d, const struct notify_result *result)
     try_again(d, claim_failed(&d->claim, add_saturated(now, MAX(pause, result->retry_after))));
 }
 
+// The integration could not make the message. Nothing was sent, so this is no failed attempt.
+static bool halve_unsent(struct delivery *d, const struct notify_result *result)
+{
+    size_t count = d->attempt.alert_count;
+    if (d->state != CONNECTING || !result->is_too_large || count < 2)
+        return false;
+    d->memory.alerts_max = count / 2;
+    d->opt.deadline = MAX(d->opt.deadline, env_mono(delivery_env(d)) + FLUSH_TIME_MIN);
+    delivery_report_shortened(d, count, count / 2, err_str(&result->err));
+    return true;
+}
+
 static void on_result(void *owner, const struct notify_result *result)
 {
     struct delivery *d = owner;
     mono_ns now = env_mono(delivery_env(d));
     assert(d->state == CONNECTING || d->state == WITHDRAWN || d->state == SENDING);
     d->attempt.request = NULL;
-    if (d->state == WITHDRAWN) {
+    if (d->state == WITHDRAWN || halve_unsent(d, result)) {
         span_end(take(&d->report.step));
         try_again(d, now);
         return;
@@ -132,9 +145,9 @@ static void on_result(void *owner, const struct notify_result *result)
 // ---- requests that hang ------------------------------------------------------------------------
 
 // When the peers stop waiting for this request. A peer that has not connected hands over after one
-// peer timeout, which runs beside the next peer's position wait; but a request that is queued
-// behind others that do connect keeps its claim. A stalled peer claims only so that two do not
-// start at once.
+// peer timeout, which runs beside the next peer's position wait; but a request keeps its claim
+// while others to the destination do connect. A stalled peer claims only so that two do not start
+// at once.
 static mono_ns hand_over_at(const struct delivery *d, enum delivery_state state)
 {
     if (d->claim.state == CLAIM_RELEASED)
@@ -172,12 +185,11 @@ static void cut_off(struct delivery *d)
                                    .is_unanswered = d->state == SENDING,
                                    .failure = FAILURE_DEADLINE,
                                    .err = ERR_INIT};
-    if (d->retries.error) { // says more than that the time is up
-        result.err = *d->retries.error;
+    // An earlier error says more than that the time is up.
+    err_set(&result.err, ERR_TIMEOUT, "%s",
+            d->retries.error ? d->retries.error : "context deadline exceeded");
+    if (d->retries.error)
         result.failure = d->retries.failure;
-    } else {
-        err_set(&result.err, ERR_TIMEOUT, "context deadline exceeded");
-    }
     d->opt.integration->ops->cancel(d->attempt.request);
     on_result(d, &result);
 }
@@ -210,6 +222,7 @@ static bool on_connected(void *owner)
         return false;
     }
     claim_resume(&d->claim);
+    delivery_memory_reserve(d, 0); // the template data is made by now, or in this call
     delivery_egress(d)->connected_at = env_mono(delivery_env(d));
     d->attempt.plan.sent_at = env_now(delivery_env(d));
     d->position.pauses = 0;
@@ -230,6 +243,17 @@ static struct notify_group *group_as_known(struct delivery *d)
     *known = *d->opt.group;
     known->group_key = d->opt.record->key.group_key;
     return known;
+}
+
+static void shorten(struct delivery *d, struct notify_message *message)
+{
+    notify_message_shorten(message, d->retries.alerts_max);
+    notify_message_shorten(message, d->memory.alerts_max);
+    size_t affordable = delivery_memory_alerts_max(d, message);
+    if (affordable < message->alert_count)
+        delivery_report_shortened(d, message->alert_count, affordable, S("the memory budget"));
+    notify_message_shorten(message, affordable);
+    plan_defer_truncated(&d->attempt.alerts, message);
 }
 
 void delivery_attempt_start(struct delivery *d)
@@ -254,8 +278,7 @@ void delivery_attempt_start(struct delivery *d)
     message.key = plan_idempotency_key(d->opt.record, message.alerts, message.alert_count, &a->mem);
     if (message.reason != NOTIFY_FIRST)
         message.memo_count = ledger_memos(d->opt.record, &a->mem, &message.memos);
-    notify_message_shorten(&message, d->retries.alerts_max);
-    plan_defer_truncated(&a->alerts, &message);
+    shorten(d, &message);
     a->alert_count = message.alert_count;
     delivery_report_attempt(d);
     message.span = d->report.step;

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // delivery_internal.h: the state machine of a delivery. delivery.c has the waits before a request,
-// delivery_attempt.c the request, delivery_report.c metrics, spans, log lines and decisions.
+// delivery_memory.c asks the memory budget, delivery_attempt.c has the request, delivery_report.c
+// metrics, spans, log lines and decisions.
 //
 // The states are in the order in which a delivery passes them; it skips a wait that it does not
 // need. After every wait and every failed attempt it starts from the top, with the group's current
-// alerts, so no notification is made from an outdated list.
+// alerts, so no notification is made from an outdated list. A waiting delivery holds no alerts and
+// nothing that is rendered.
 #pragma once
 #include "notify/delivery.h"
 #include "notify/mute.h"
@@ -18,9 +20,11 @@ enum delivery_state {
     // From here on the delivery is the record's sender.
     AWAIT_RETRY,      // the backoff, or the destination's Retry-After
     AWAIT_PEER_CLAIM, // a peer is sending
+    AWAIT_MEMORY,     // other large notifications have to end first
     MUTING,           // the current alerts, in slices; then the plan is made
     AWAIT_PEER_STATE, // the peers ahead are asked for their notification log
     AWAIT_INTENT,     // the record is written to the disk
+    AWAIT_SLOT,       // the integration has enough requests under way
     AWAIT_OWN_CLAIM,  // peers may object to our claim
 
     // From here on the deadline does not end the delivery.
@@ -64,7 +68,15 @@ struct delivery_retries {
     uint32_t parts;     // notifications that were delivered
     bool omits_backlog; // the next attempt does: the last one had a backlog and was rejected
     enum notify_failure failure;
-    struct err *error; // of the last attempt; heap. NULL: none has failed
+    char *error; // of the last attempt; heap. NULL: none has failed
+};
+
+struct delivery_memory {
+    size_t alert_count;  // of the group, when it was last collected
+    size_t alerts_max;   // since a message could not be rendered with more; 0: no limit
+    size_t reserved;     // in the budget, for template data that is yet to be made
+    mono_ns shortens_at; // from then on a part of the memory will do; 0: it has not waited
+    bool is_large;       // counted in pipeline.large_count
 };
 
 struct delivery_report {
@@ -84,6 +96,9 @@ struct delivery {
     struct delivery_scope scope;
     struct delivery_position position;
     struct claim claim;
+    struct slot slot;
+    mono_ns queued_at; // AWAIT_SLOT, AWAIT_MEMORY: the wait is accounted for up to this time
+    struct delivery_memory memory;
     struct delivery_attempt attempt;
     struct delivery_retries retries;
     struct notify_log_write *write;
@@ -121,6 +136,15 @@ void delivery_set_scope(struct delivery *d, const struct notify_alerts *alerts,
 // Asked before the first byte: has a peer sent the notification, or may it have?
 bool delivery_is_overtaken(struct delivery *d);
 
+// ---- delivery_memory.c -------------------------------------------------------------------------
+
+// Before the alerts are collected: when to ask again; 0: they may be collected now.
+mono_ns delivery_memory_wait(struct delivery *d, mono_ns now);
+// How many of the message's alerts the budget has room for; at least one. Reserves that room.
+size_t delivery_memory_alerts_max(struct delivery *d, const struct notify_message *message);
+void delivery_memory_reserve(struct delivery *d, size_t bytes); // in place of what it had reserved
+void delivery_memory_release(struct delivery *d);               // the alerts are released
+
 // ---- delivery_attempt.c ------------------------------------------------------------------------
 
 void delivery_attempt_start(struct delivery *d); // the plan is made
@@ -134,6 +158,7 @@ void delivery_report_plan(const struct delivery_options *opt, const struct plan 
 void delivery_report_nothing_due(const struct delivery_options *opt, const struct plan *plan,
                                  const struct notify_alerts *alerts);
 void delivery_report_wait(const struct delivery *d);
+void delivery_report_shortened(const struct delivery *d, size_t alert_count, size_t kept, str why);
 void delivery_report_attempt(struct delivery *d);
 void delivery_report_result(struct delivery *d, const struct notify_result *result);
 void delivery_report_failure(struct delivery *d);

@@ -68,6 +68,15 @@ void delivery_report_wait(const struct delivery *d)
 
 // ---- requests ----------------------------------------------------------------------------------
 
+void delivery_report_shortened(const struct delivery *d, size_t alert_count, size_t kept, str why)
+{
+    const struct integration *in = d->opt.integration;
+    log_warn(&delivery_env(d)->log, "Splitting a notification that is too large",
+             LOG_STR("receiver", in->receiver), LOG_STR("integration", in->ops->name),
+             LOG_STR("aggrGroup", d->opt.group->group_key), LOG_INT("numAlerts", alert_count),
+             LOG_INT("kept", kept), LOG_STR("reason", why));
+}
+
 void delivery_report_attempt(struct delivery *d)
 {
     struct delivery_report *report = &d->report;
@@ -102,7 +111,7 @@ static void log_result(const struct delivery *d, const struct notify_result *res
         log_warn(&log, "The receiver rejects the notification as too large",
                  LOG_INT("numAlerts", d->attempt.alert_count));
     else if (result->may_retry &&
-             !(d->retries.error && str_eq(err_str(&result->err), err_str(d->retries.error))))
+             !(d->retries.error && str_eq(err_str(&result->err), str_c(d->retries.error))))
         log_warn(&log, "Notify attempt failed, will retry later", LOG_INT("attempts", attempts),
                  LOG_ERR(&result->err));
 }

@@ -2,8 +2,7 @@
 // egress.h: whether this peer's requests get through to a destination, over all groups.
 //
 // Peers wait behind a claim (claims.h), so a peer whose requests hang has to release its claims.
-// One slow request does not show that: in a storm, requests wait for a connection while others
-// succeed.
+// One slow request does not show that: others may succeed meanwhile.
 //
 // Thread: core. Memory: 32 bytes per destination; egress_gc drops those unused for a day.
 #pragma once

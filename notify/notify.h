@@ -311,7 +311,9 @@ struct integration_ops {
     void (*cancel)(struct notify_attempt *); // no callback comes any more
     // Of those that leave start and cancel to integrations/attempt.h: makes the first request.
     void (*begin)(struct notify_attempt *);
-    bool makes_own_data; // begin calls attempt_make_data where it needs any
+    // For how many alerts at once it needs template data; begin then calls attempt_make_data.
+    // NULL: for all, and the data is made before begin.
+    size_t (*data_alerts_max)(const struct integration *);
 };
 
 // One configured integration: compiled with the configuration, immutable, freed with its arena.

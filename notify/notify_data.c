@@ -4,6 +4,10 @@
 #include "notify/tplcache.h"
 #include "notify/tplfuncs.h"
 
+// A rendered text grows by copying, and is then parsed, escaped or encoded, and copied for sending.
+#define TEXT_EXPANSION    16
+#define SCRATCH_EXPANSION 8 // of that, during the execution
+
 static struct gotime alert_time(struct zoned_time t)
 {
     return t.t == TIME_UNSET ? gotime_zero() : gotime_from_zoned(t);
@@ -69,10 +73,35 @@ struct tpldata *notify_data(const struct integration *integration, const struct 
     return d;
 }
 
-static bool render(const struct notify_context *c, struct tplcache *texts,
-                   const struct tpl_set *templates, const struct notify_message *m,
-                   const struct tpldata *data, str text, str *ret, struct err *err)
+size_t notify_data_alert_bytes(size_t label_count)
 {
+    const size_t fingerprint_bytes = 32;
+    return sizeof(struct tpldata_alert) + fingerprint_bytes + label_count * sizeof(struct label);
+}
+
+size_t notify_mean_label_count(const struct notify_message *m)
+{
+    size_t sum = 0;
+    for (const struct notify_alert *a = m->alerts; a < m->alerts + m->alert_count; a++)
+        sum += a->labels->count + (a->annotations ? a->annotations->count : 0);
+    return sum ? (sum - 1) / m->alert_count + 1 : 0;
+}
+
+// ---- rendering ---------------------------------------------------------------------------------
+
+struct rendering {
+    const struct notify_context *context;
+    struct tplcache *cache;
+    const struct tpl_set *templates;
+    const struct tpldata *data;
+    struct arena *mem;
+    str text;
+};
+
+// A failure leaves nothing in the arena.
+static bool render_within(const struct rendering *r, size_t bytes_max, str *ret, struct err *err)
+{
+    const struct notify_context *c = r->context;
     struct tplfuncs_context context = {
         .now = env_now(c->env),
         .since_start = env_mono(c->env) - c->started_at,
@@ -80,12 +109,48 @@ static bool render(const struct notify_context *c, struct tplcache *texts,
         .find_zone = c->find_zone,
         .owner = c->zones,
     };
-    struct tpl_run run = {.data = tpldata_value(data), .mem = m->mem, .context = &context};
-    struct buf out = {.mem = m->mem};
-    bool ok = texts ? tplcache_render(texts, text, &run, &out, err)
-                    : tpl_render(templates, text, &run, &out, err);
-    *ret = out.n ? buf_str(&out) : S("");
+    const struct tpl_limits limits = {.output_bytes = bytes_max,
+                                      .memory_bytes =
+                                          MIN(bytes_max * SCRATCH_EXPANSION, TPL_MEMORY_BYTES_MAX)};
+    struct tpl_run run = {tpldata_value(r->data), r->mem, &context, &limits};
+    struct arena_mark mark = arena_mark(r->mem);
+    struct buf out = {.mem = r->mem};
+    bool ok = r->cache ? tplcache_render(r->cache, r->text, &run, &out, err)
+                       : tpl_render(r->templates, r->text, &run, &out, err);
+    *ret = ok && out.n ? buf_str(&out) : S("");
+    if (!ok)
+        arena_rewind(r->mem, mark);
     return ok;
+}
+
+static size_t affordable_text_bytes(struct budget *budget)
+{
+    size_t bytes = TPL_OUTPUT_BYTES_MAX;
+    while (bytes > NOTIFY_TEXT_SMALL_BYTES &&
+           !budget_take_leaving(budget, BUDGET_WORK, BUDGET_STEP_BYTES, bytes * TEXT_EXPANSION))
+        bytes /= 2;
+    return bytes;
+}
+
+// Nearly all texts are small, so the budget is asked only when a first try has shown otherwise.
+static bool render(const struct rendering *r, str *ret, struct err *err)
+{
+    struct budget *budget = r->context->env->budget;
+    if (!budget)
+        return render_within(r, TPL_OUTPUT_BYTES_MAX, ret, err);
+    if (render_within(r, NOTIFY_TEXT_SMALL_BYTES, ret, err))
+        return true;
+    if (err->code != ERR_LIMIT)
+        return false;
+    size_t bytes_max = affordable_text_bytes(budget);
+    if (bytes_max > NOTIFY_TEXT_SMALL_BYTES) {
+        err_clear(err);
+        if (render_within(r, bytes_max, ret, err))
+            return true;
+    }
+    if (err->code == ERR_LIMIT && bytes_max < TPL_OUTPUT_BYTES_MAX)
+        err_wrap(err, "the memory budget has room for a text of %zu bytes", bytes_max);
+    return false;
 }
 
 bool notify_render(const struct integration *integration, const struct notify_message *m,
@@ -95,7 +160,7 @@ bool notify_render(const struct integration *integration, const struct notify_me
     *ret = text;
     if (str_find_str(text, S("{{")) == STR_NONE)
         return true;
-    return render(c, c->texts, c->templates, m, data, text, ret, err);
+    return render(&(struct rendering){c, c->texts, c->templates, data, m->mem, text}, ret, err);
 }
 
 bool notify_render_html(const struct integration *integration, const struct notify_message *m,
@@ -105,5 +170,6 @@ bool notify_render_html(const struct integration *integration, const struct noti
     *ret = text;
     if (text.n == 0) // any other is escaped, without a template in it, too
         return true;
-    return render(c, c->html_texts, c->html_templates, m, data, text, ret, err);
+    return render(&(struct rendering){c, c->html_texts, c->html_templates, data, m->mem, text}, ret,
+                  err);
 }

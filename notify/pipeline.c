@@ -35,13 +35,22 @@ struct pipeline *pipeline_new(const struct pipeline_options *opt)
     struct pipeline *p = mem_new(struct pipeline);
     p->opt = *opt;
     list_init(&p->deliveries);
+    slots_init(&p->slots, opt->env->budget, delivery_wake);
     return p;
 }
 
 void pipeline_free(struct pipeline *p)
 {
-    assert(!p || list_is_empty(&p->deliveries));
+    if (!p)
+        return;
+    assert(list_is_empty(&p->deliveries) && p->large_count == 0);
+    slots_done(&p->slots);
     mem_free(p);
+}
+
+size_t pipeline_queued_count(const struct pipeline *p)
+{
+    return p->slots.waiting;
 }
 
 const struct notify_muters *pipeline_muters(const struct pipeline *p)

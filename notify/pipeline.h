@@ -66,6 +66,8 @@ bool pipeline_flush_drain(struct flush *f);
 #define FLUSH_TIME_MIN DUR_SECONDS(10)
 dur_ns pipeline_flush_time(const struct notify_group *group); // group_interval, or that minimum
 
+size_t pipeline_queued_count(const struct pipeline *p); // deliveries that wait for a slot
+
 const struct notify_muters *pipeline_muters(const struct pipeline *p);
 
 // See notify_cluster; these also work without a cluster.

@@ -3,10 +3,13 @@
 #pragma once
 #include "base/trace/span.h"
 #include "notify/pipeline.h"
+#include "notify/slots.h"
 
 struct pipeline {
     struct pipeline_options opt;
     struct list deliveries; // under way
+    struct slots slots;
+    size_t large_count; // deliveries that hold the memory of a large notification
 };
 
 uint32_t pipeline_position(const struct pipeline *p); // how many peers go first

@@ -48,7 +48,7 @@ struct notify_attempt *attempt_start(const struct integration *integration,
         .result = {.err = ERR_INIT},
     };
     timer_init(&a->timer, on_timer, a);
-    if (!integration->ops->makes_own_data)
+    if (!integration->ops->data_alerts_max)
         attempt_make_data(a, m->alert_count);
     integration->ops->begin(a);
     a->is_begun = true;
@@ -220,6 +220,7 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
         .response_bytes_max = ATTEMPT_RESPONSE_BYTES_MAX,
         .conf = r->http ? r->http : conf->http,
         .requester = a->integration,
+        .is_paced = true, // slots.h
         .may_leave = may_leave,
     };
     a->call = env_http(env, &request, on_response, a);
@@ -264,6 +265,13 @@ void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum n
                                        .retry_after = a->retry_after,
                                        .failure = why,
                                        .err = a->err};
+    finish(a);
+}
+
+void attempt_fail_too_large(struct notify_attempt *a)
+{
+    a->result =
+        (struct notify_result){.is_too_large = true, .failure = FAILURE_OTHER, .err = a->err};
     finish(a);
 }
 

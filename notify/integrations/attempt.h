@@ -141,6 +141,8 @@ enum attempt_verdict { FAIL_FOR_GOOD, FAIL_AND_RETRY };
 void attempt_succeed(struct notify_attempt *a);
 // With a->err, which has been set.
 void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum notify_failure why);
+// With a->err, before any request: the message cannot be made with so many alerts.
+void attempt_fail_too_large(struct notify_attempt *a);
 // The answer's body says how many seconds the service wishes not to be asked; the longest wish of
 // an answer counts.
 void attempt_retry_after(struct notify_attempt *a, double seconds);

@@ -6,7 +6,8 @@
 #include "notify/integrations/attempt.h"
 #include "notify/integrations/webhook.h"
 
-#define BODY_BYTES_MAX ((size_t)512 << 10)
+#define BODY_BYTES_MAX     ((size_t)512 << 10)
+#define MEASURED_BYTES_MAX (2 * BODY_BYTES_MAX) // of a body that will not be sent anyway
 
 static const int RETRY_CODES[] = {429};
 static const struct retrier RETRIER = {
@@ -18,7 +19,7 @@ static const struct retrier RETRIER = {
 static void add_metadata(struct notify_attempt *a)
 {
     const struct incidentio_conf *conf = a->integration->conf;
-    if (conf->metadata.count == 0)
+    if (conf->metadata.count == 0 || a->body.is_full)
         return;
     struct buf member = {.mem = a->mem};
     struct json_writer w = {.out = &member, .needs_comma = true};
@@ -34,7 +35,7 @@ static void add_metadata(struct notify_attempt *a)
 
 static str encode(struct notify_attempt *a, const struct tpldata *data, uint64_t truncated)
 {
-    a->body.n = 0;
+    buf_clear(&a->body);
     webhook_put_body(data, S("1"), a->message.group->group_key, truncated, &a->body);
     add_metadata(a);
     return buf_str(&a->body);
@@ -62,10 +63,12 @@ static str make_body(struct notify_attempt *a)
         attempt_make_data(a, (size_t)conf->max_alerts);
     }
     uint64_t truncated = a->message.truncated_count;
+    a->body.max = a->data->alert_count > 1 ? MEASURED_BYTES_MAX : 0;
     str body = encode(a, a->data, truncated);
-    if (body.n <= BODY_BYTES_MAX || a->data->alert_count == 0)
+    if ((body.n <= BODY_BYTES_MAX && !a->body.is_full) || a->data->alert_count == 0)
         return body;
     size_t before = body.n;
+    a->body.max = 0;
     struct tpldata first = *a->data;
     tpldata_put_news_first(&first, a->mem);
     first.alert_count = 1;

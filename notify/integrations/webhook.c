@@ -6,8 +6,11 @@
 #include "notify/integrations/attempt.h"
 #include "notify/integrations/payload.h"
 
-#define VERSION      S("4")
-#define PIECE_ALERTS 64 // a message with more is made while it is sent
+#define VERSION S("4")
+
+// A message with more is made while it is sent.
+#define PIECE_ALERTS 64
+#define PIECE_BYTES  ((size_t)64 << 10) // of annotations
 
 // ---- the standard body -------------------------------------------------------------------------
 
@@ -98,19 +101,31 @@ void webhook_put_body(const struct tpldata *d, str version, str group_key, uint6
 // ---- the same in pieces ------------------------------------------------------------------------
 
 struct pieces { // notify_attempt.state
-    size_t alert_count, count;
+    size_t alerts_each, count;
     struct buf head, tail;
 };
+
+// By the first alerts, which are usually like the others.
+static size_t alerts_per_piece(const struct notify_message *m)
+{
+    size_t count = 0, bytes = 0;
+    for (; count < MIN(m->alert_count, PIECE_ALERTS) && bytes < PIECE_BYTES; count++) {
+        const struct labels *l = m->alerts[count].annotations;
+        for (size_t i = 0; l && i < l->count; i++)
+            bytes += labels_value_at(l, i).n;
+    }
+    return count;
+}
 
 static const struct tpldata *piece_data(const struct notify_attempt *a, size_t index,
                                         struct arena *mem)
 {
     const struct pieces *p = a->state;
     struct notify_message part = a->message;
-    part.alerts += index * PIECE_ALERTS;
+    size_t first = index * p->alerts_each;
+    part.alerts += first;
     part.mem = mem;
-    return notify_data(a->integration, &part,
-                       MIN(PIECE_ALERTS, p->alert_count - index * PIECE_ALERTS));
+    return notify_data(a->integration, &part, MIN(p->alerts_each, part.alert_count - first));
 }
 
 static void put_piece(void *owner, size_t index, struct buf *out)
@@ -133,11 +148,11 @@ static struct tplkv copy_kv(struct tplkv kv, struct arena *mem) // but not its t
 
 // Receivers expect a Content-Length, so all pieces are made once beforehand. Then one alert stands
 // for each, with what its alerts have in common: that sums up as the whole message would.
-static struct http_long_body measure_pieces(struct notify_attempt *a, size_t alert_count)
+static struct http_long_body measure_pieces(struct notify_attempt *a, size_t alerts_each)
 {
     struct pieces *p = a->state = arena_new(a->mem, struct pieces);
-    size_t count = (alert_count + PIECE_ALERTS - 1) / PIECE_ALERTS, bytes = 0;
-    *p = (struct pieces){alert_count, count, {.mem = a->mem}, {.mem = a->mem}};
+    size_t count = (a->message.alert_count + alerts_each - 1) / alerts_each, bytes = 0;
+    *p = (struct pieces){alerts_each, count, {.mem = a->mem}, {.mem = a->mem}};
     struct tpldata_alert *sums = arena_array(a->mem, struct tpldata_alert, count);
     defer(buf_done) struct buf text = {0};
     for (size_t i = 0; i < count; i++) {
@@ -203,13 +218,17 @@ static void webhook_begin(struct notify_attempt *a)
 {
     const struct webhook_conf *conf = a->integration->conf;
     notify_message_shorten(&a->message, (size_t)conf->max_alerts);
-    size_t count = a->message.alert_count;
+    size_t count = a->message.alert_count, alerts_each = alerts_per_piece(&a->message);
     struct http_long_body long_body = {0};
-    if (count > PIECE_ALERTS && !conf->payload) {
-        long_body = measure_pieces(a, count);
+    if (count > alerts_each && !conf->payload) {
+        long_body = measure_pieces(a, alerts_each);
     } else {
         attempt_make_data(a, count);
         put_body(a);
+    }
+    if (a->err.code == ERR_LIMIT) {
+        attempt_fail_too_large(a);
+        return;
     }
     str url = render_url(a, count);
     if (attempt_failed(a)) {
@@ -231,8 +250,16 @@ static void webhook_begin(struct notify_attempt *a)
                  attempt_judge_plain);
 }
 
+static size_t data_alerts_max(const struct integration *integration)
+{
+    const struct webhook_conf *conf = integration->conf;
+    if (!conf->payload && str_find_str(conf->url.text, S("{{")) == STR_NONE)
+        return PIECE_ALERTS;
+    return conf->max_alerts ? (size_t)conf->max_alerts : SIZE_MAX;
+}
+
 const struct integration_ops WEBHOOK_OPS = {.name = {"webhook", 7},
                                             .start = attempt_start,
                                             .cancel = attempt_cancel,
                                             .begin = webhook_begin,
-                                            .makes_own_data = true};
+                                            .data_alerts_max = data_alerts_max};

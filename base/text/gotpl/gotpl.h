@@ -233,6 +233,7 @@ struct tpl_call {
     void *context;                // tpl_run.context
     const struct tpl_value *self; // methods: the receiver
     struct tpl_exec *exec;        // for tpl_call_*
+    size_t result_bytes_max;      // the execution's limit of output
 };
 
 // Arguments have been checked against the parameter types; a nil list or map has is_nil set, an
@@ -262,7 +263,7 @@ struct tpl_funcs {
 #define TPL_RESULT(call)                                                                           \
     (struct buf)                                                                                   \
     {                                                                                              \
-        .max = TPL_OUTPUT_BYTES_MAX, .mem = (call)->mem                                            \
+        .max = (call)->result_bytes_max, .mem = (call)->mem                                        \
     }
 // Returns it as a string. Errors: ERR_LIMIT.
 bool tpl_return(const struct buf *result, struct tpl_value *ret, struct err *err);

@@ -303,7 +303,11 @@ static __attribute__((noinline)) bool invoke(struct tpl_exec *e, const struct tp
                                              const struct tpl_value *argv, size_t count,
                                              struct tpl_value *ret)
 {
-    struct tpl_call call = {.mem = e->mem, .context = e->run->context, .self = self, .exec = e};
+    struct tpl_call call = {.mem = e->mem,
+                            .context = e->run->context,
+                            .self = self,
+                            .exec = e,
+                            .result_bytes_max = e->budget->output_bytes_max};
     struct err why; // its text is large: not cleared
     why.code = ERR_NONE;
     why.n = 0;

@@ -4,8 +4,10 @@
 #include "notify/delivery.h"
 #include "notify/ledger/ledger_log.h"
 #include "notify/mute.h"
+#include "notify/pipeline_internal.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/support/test_budget.h"
 
 #define ALERTS_MAX   (2 * MUTE_SLICE + 8)
 #define ATTEMPTS_MAX 16
@@ -1756,6 +1758,131 @@ static void the_deadline_leaves_room_for_those_before_us(UNUSED void **state)
     rig_free(r);
 }
 
+// ---- slots and memory --------------------------------------------------------------------------
+
+#define OTHERS_COUNT (SLOTS_PER_INTEGRATION + SLOTS_RESERVE)
+
+static void others_take_all_slots(struct rig *r, struct slot others[OTHERS_COUNT])
+{
+    for (size_t i = 0; i < OTHERS_COUNT; i++) {
+        others[i] = (struct slot){.flow_key = i};
+        assert_true(slot_take(&r->pipeline->slots, &others[i], &r->integrations[0]));
+    }
+}
+
+static void others_release_slots(struct rig *r, struct slot others[OTHERS_COUNT])
+{
+    for (size_t i = 0; i < OTHERS_COUNT; i++)
+        slot_release(&r->pipeline->slots, &others[i]);
+    fake_env_settle(&r->fake);
+}
+
+static void a_queued_delivery_holds_nothing_and_outlasts_its_deadline(UNUSED void **state)
+{
+    struct rig *r = rig_new();
+    struct slot others[OTHERS_COUNT];
+    r->has_member = true;
+    others_take_all_slots(r, others);
+    set_alert(r, 1, false);
+    flush_to(r, 1);
+    fake_env_advance(&r->fake, DUR_MINUTES(10));
+    assert_int_equal(pipeline_queued_count(r->pipeline), 1);
+    assert_int_equal(r->attempt_count + r->claims.ours.count, 0);
+    assert_int_equal(r->lists_open + r->done_count, 0);
+    set_alert(r, 2, false);
+    others_release_slots(r, others);
+    assert_int_equal(r->attempts[0].firing_count, 2);
+    deliver(r, 0);
+    assert_int_equal(r->pipeline->slots.held[SLOT_FIRST], 0);
+    sync_log(r, 0, NULL);
+    assert_done(r, true);
+    rig_free(r);
+}
+
+static void a_peers_notification_ends_the_wait_for_a_slot(UNUSED void **state)
+{
+    struct rig *r = rig_new();
+    struct slot others[OTHERS_COUNT];
+    others_take_all_slots(r, others);
+    set_alert(r, 1, false);
+    flush_to(r, 1);
+    peer_tells(r, 1, 0);
+    assert_done(r, true);
+    others_release_slots(r, others);
+    assert_int_equal(r->attempt_count, 0);
+    rig_free(r);
+}
+
+static void a_message_that_cannot_be_made_is_split_without_a_failure(UNUSED void **state)
+{
+    struct rig *r = rig_new();
+    set_alert(r, 1, false);
+    set_alert(r, 2, false);
+    flush_to(r, 1);
+    finish(r, 0, &(struct notify_result){.is_too_large = true});
+    for (size_t part = 0; part < 2; part++) {
+        assert_int_equal(r->attempts[1 + part].alert_count, 1);
+        deliver(r, 1 + part);
+        sync_log(r, part, NULL);
+    }
+    assert_done(r, true);
+    assert_int_equal(r->log[0].firing_count, 2);
+    assert_int_equal(r->counters.requests_failed, 0);
+    rig_free(r);
+}
+
+// The budget has room for the template data of one integration.
+static struct rig *rig_with_large_group(struct test_budget *budget)
+{
+    struct rig *r = rig_new();
+    r->fake.env.budget = test_budget_init(budget, 2200 << 10);
+    for (uint64_t n = 1; n <= 2000; n++)
+        set_alert(r, n, false);
+    return r;
+}
+
+static void a_large_notification_waits_for_another_to_end(UNUSED void **state)
+{
+    struct test_budget budget;
+    struct rig *r = rig_with_large_group(&budget);
+    flush_to(r, 2);
+    assert_int_equal(r->attempt_count, 1);
+    assert_int_equal(r->lists_open, 1);
+    deliver(r, 0);
+    fake_env_advance(&r->fake, DUR_MS(100));
+    assert_int_equal(r->attempts[0].alert_count + r->attempts[1].alert_count, 2 * 2000);
+    pipeline_flush_cancel(r->flush);
+    assert_int_equal(budget.budget.reserved, 0);
+    rig_free(r);
+}
+
+static void a_hanging_large_notification_delays_another_by_seconds(UNUSED void **state)
+{
+    struct test_budget budget;
+    struct rig *r = rig_with_large_group(&budget);
+    flush_to(r, 2);
+    fake_env_advance(&r->fake, DUR_SECONDS(4));
+    assert_int_equal(r->attempt_count, 2);
+    pipeline_flush_cancel(r->flush);
+    rig_free(r);
+}
+
+static void without_any_memory_all_alerts_are_sent_in_parts(UNUSED void **state)
+{
+    struct test_budget budget;
+    struct rig *r = rig_with_large_group(&budget);
+    size_t part = 0;
+    test_budget_use(&budget, 100);
+    for (flush_to(r, 1); r->flush; part++) {
+        deliver(r, part);
+        sync_log(r, part, NULL);
+    }
+    assert_true(part > 1);
+    assert_int_equal(r->log[0].firing_count, 2000);
+    assert_done(r, true);
+    rig_free(r);
+}
+
 int test_pipeline(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -1817,6 +1944,12 @@ int test_pipeline(void)
         cmocka_unit_test(each_decision_can_be_asked_for),
         cmocka_unit_test(a_flush_can_be_canceled_at_any_point),
         cmocka_unit_test(the_deadline_leaves_room_for_those_before_us),
+        cmocka_unit_test(a_queued_delivery_holds_nothing_and_outlasts_its_deadline),
+        cmocka_unit_test(a_peers_notification_ends_the_wait_for_a_slot),
+        cmocka_unit_test(a_message_that_cannot_be_made_is_split_without_a_failure),
+        cmocka_unit_test(a_large_notification_waits_for_another_to_end),
+        cmocka_unit_test(a_hanging_large_notification_delays_another_by_seconds),
+        cmocka_unit_test(without_any_memory_all_alerts_are_sent_in_parts),
     };
     return run_group("pipeline", tests);
 }

@@ -6,6 +6,7 @@
 #include "base/core/utf8.h"
 #include "notify/fit.h"
 #include "notify/truncate.h"
+#include "tests/support/test_budget.h"
 #include "tests/unit/notify/attempt_rig.h"
 
 #define BROKEN S("{{ .Nothing }}")
@@ -140,6 +141,31 @@ static void a_plain_form_fits_too(void **state)
     attempt_rig_done(&r);
 }
 
+// ---- the memory budget -------------------------------------------------------------------------
+
+static void a_large_text_needs_room_and_a_small_one_does_not(UNUSED void **state)
+{
+    const str large[] = {S("{{ .Alerts | toJson }}"), S("{{ range .Alerts }}{{ . }}{{ end }}")};
+    struct attempt_rig r;
+    struct test_budget budget;
+    init(&r);
+    r.fake.env.budget = test_budget_init(&budget, 128 << 20);
+    attempt_rig_crowd(&r, 2000);
+    const struct texts t = texts_of(&r);
+    for (size_t i = 0; i < ARRAY_LEN(large); i++) {
+        test_budget_use(&budget, 50);
+        assert_true(text_main(&t, "text", large[i]).n > NOTIFY_TEXT_SMALL_BYTES);
+        test_budget_use(&budget, 100);
+        size_t used_before = r.mem.used_bytes;
+        check_str(text_detail(&t, "footer", large[i]), S(""));
+        assert_int_equal(r.mem.used_bytes, used_before);
+        assert_true(str_ends(text_main(&t, "text", large[i]), S("and 1950 more alerts")));
+    }
+    check_str(text_main(&t, "text", S("{{ len .Alerts.Firing }}")), S("1334"));
+    assert_true(str_find_str(buf_str(&r.log), S("the memory budget")) != STR_NONE);
+    attempt_rig_done(&r);
+}
+
 int test_texts(void)
 {
     const struct CMUnitTest tests[] = {
@@ -150,6 +176,7 @@ int test_texts(void)
         cmocka_unit_test(whole_alerts_are_left_out),
         cmocka_unit_test(one_that_is_too_long_alone_is_cut),
         cmocka_unit_test(a_plain_form_fits_too),
+        cmocka_unit_test(a_large_text_needs_room_and_a_small_one_does_not),
     };
     return run_group("texts", tests);
 }

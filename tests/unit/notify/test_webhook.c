@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// webhook: the key that a receiver knows a repetition by.
+// webhook: the idempotency key, and a payload that does not fit the memory budget.
 #include "notify/integrations/webhook.h"
 
 #include "base/model/httpconf.h"
+#include "base/text/yaml/yaml.h"
+#include "tests/support/test_budget.h"
 #include "tests/unit/notify/attempt_rig.h"
 
 static void check_key(const struct httpconf *http, const char *want)
@@ -31,11 +33,32 @@ static void a_header_of_the_users_own_wins(void **state)
     check_key(&(struct httpconf){.headers = &own, .header_count = 1}, "");
 }
 
+static void a_payload_without_room_asks_for_fewer_alerts(UNUSED void **state)
+{
+    struct attempt_rig r;
+    struct test_budget budget;
+    struct yaml_node payload = {.kind = YAML_SCALAR, .text = S("{{ .Alerts | toJson }}")};
+    const struct webhook_conf conf = {.url = {S("http://hook/"), true}, .payload = &payload};
+    attempt_rig_init(&r, &WEBHOOK_OPS, &conf);
+    r.fake.env.budget = test_budget_init(&budget, 128 << 20);
+    test_budget_use(&budget, 100);
+    attempt_rig_crowd(&r, 2000);
+    attempt_rig_start(&r);
+    assert_true(r.is_done && r.result.is_too_large);
+    assert_int_equal(r.call_count, 0);
+    r.message.alert_count = 100;
+    attempt_rig_start(&r);
+    attempt_rig_answer(&r, 200, "");
+    check_delivered(&r);
+    attempt_rig_done(&r);
+}
+
 int test_webhook(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_request_names_its_message),
         cmocka_unit_test(a_header_of_the_users_own_wins),
+        cmocka_unit_test(a_payload_without_room_asks_for_fewer_alerts),
     };
     return run_group("webhook", tests);
 }

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+// Who gets a slot, and in which order.
+#include "notify/slots.h"
+
+#include "base/core/alloc.h"
+#include "tests/support/check.h"
+#include "tests/support/test_budget.h"
+
+#define TAKEN_MAX 4096
+
+struct rig {
+    struct slots all;
+    struct slot taken[TAKEN_MAX];
+    size_t count;
+    const struct slot *granted; // last
+    char integrations[64];      // only their addresses count
+};
+
+static void on_granted(void *owner)
+{
+    struct rig *r = owner;
+    r->granted = NULL;
+    for (size_t i = 0; i < r->count; i++) {
+        if (r->taken[i].state == SLOT_HELD && r->taken[i].owner) {
+            r->granted = &r->taken[i];
+            r->taken[i].owner = NULL;
+        }
+    }
+    assert_non_null(r->granted);
+}
+
+static struct rig *rig_new(struct budget *budget)
+{
+    struct rig *r = mem_new(struct rig);
+    slots_init(&r->all, budget, on_granted);
+    return r;
+}
+
+static void rig_free(struct rig *r)
+{
+    while (r->count)
+        slot_release(&r->all, &r->taken[--r->count]);
+    assert_int_equal(r->all.waiting, 0);
+    slots_done(&r->all);
+    mem_free(r);
+}
+
+// Returns how many of them are granted at once.
+static size_t ask(struct rig *r, size_t integration, uint64_t flow, size_t count)
+{
+    size_t held = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct slot *s = &r->taken[r->count++];
+        *s = (struct slot){.owner = r, .flow_key = flow};
+        if (slot_take(&r->all, s, &r->integrations[integration])) {
+            s->owner = NULL; // on_granted must not come
+            held++;
+        }
+    }
+    return held;
+}
+
+static uint64_t flow_after_release(struct rig *r, size_t slot)
+{
+    slot_release(&r->all, &r->taken[slot]);
+    return r->granted->flow_key;
+}
+
+static void a_storm_delays_neither_another_flow_nor_another_integration(UNUSED void **state)
+{
+    struct rig *r = rig_new(NULL);
+    assert_int_equal(ask(r, 0, 1, 200), SLOTS_PER_INTEGRATION);
+    assert_int_equal(ask(r, 0, 2, 1), 1);
+    assert_int_equal(ask(r, 1, 1, 100), SLOTS_PER_INTEGRATION);
+    rig_free(r);
+}
+
+static void busy_flows_take_turns(UNUSED void **state)
+{
+    struct rig *r = rig_new(NULL);
+    ask(r, 0, 1, 200);
+    assert_int_equal(ask(r, 0, 2, 10), 1);
+    slot_release(&r->all, &r->taken[0]); // that one came out of the reserve
+    assert_null(r->granted);
+    for (size_t i = 1; i <= 6; i++)
+        assert_int_equal(flow_after_release(r, i), 2 - i % 2);
+    rig_free(r);
+}
+
+static void a_storm_of_many_names_delays_no_later_alert(UNUSED void **state)
+{
+    struct rig *r = rig_new(NULL);
+    size_t held = 0;
+    for (uint64_t flow = 0; flow <= 500; flow++)
+        held += ask(r, 0, flow, 1);
+    assert_int_equal(held, SLOTS_PER_INTEGRATION + SLOTS_RESERVE);
+    assert_int_equal(flow_after_release(r, 0), held);
+    assert_int_equal(flow_after_release(r, 1), 500);
+    assert_int_equal(flow_after_release(r, 2), held + 1);
+    rig_free(r);
+}
+
+static void the_total_leaves_room_for_first_slots(UNUSED void **state)
+{
+    struct rig *r = rig_new(NULL);
+    size_t held = 0;
+    for (size_t i = 0; i < 32; i++)
+        held += ask(r, i, 1, SLOTS_PER_INTEGRATION);
+    assert_int_equal(held, SLOTS_MAX / 3 * 2);
+    assert_int_equal(ask(r, 32, 1, 10), 1);
+    rig_free(r);
+}
+
+static void without_memory_few_are_granted_but_always_some(UNUSED void **state)
+{
+    struct test_budget budget;
+    struct rig *r = rig_new(test_budget_init(&budget, 128 << 20));
+    test_budget_use(&budget, 100);
+    assert_int_equal(ask(r, 0, 1, 100), 1 + SLOTS_UNBUDGETED);
+    assert_int_equal(ask(r, 0, 2, 1), 1);
+    assert_int_equal(flow_after_release(r, 1), 1);
+    test_budget_use(&budget, 10);
+    slot_release(&r->all, &r->taken[2]);
+    assert_int_equal(r->all.held[SLOT_FIRST] + r->all.held[SLOT_FURTHER], SLOTS_PER_INTEGRATION);
+    rig_free(r);
+}
+
+int test_slots(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_storm_delays_neither_another_flow_nor_another_integration),
+        cmocka_unit_test(busy_flows_take_turns),
+        cmocka_unit_test(a_storm_of_many_names_delays_no_later_alert),
+        cmocka_unit_test(the_total_leaves_room_for_first_slots),
+        cmocka_unit_test(without_memory_few_are_granted_but_always_some),
+    };
+    return run_group("notify/slots", tests);
+}
