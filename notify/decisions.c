@@ -3,6 +3,9 @@
 
 #include "base/core/alloc.h"
 
+#define SUBJECT_BYTES  1024
+#define BUDGET_DIVISOR 16
+
 str decision_kind_str(enum decision_kind kind)
 {
     static const char *const NAMES[DECISION_KIND_COUNT] = {
@@ -61,6 +64,12 @@ static struct decided *decided_new(const struct notify_log_key *key, const struc
     return d;
 }
 
+static bool has_room(const struct decisions *all)
+{
+    uint64_t bytes = budget_share(all->env->budget, BUDGET_STATE) / BUDGET_DIVISOR;
+    return all->subjects.count < CLAMP(bytes / SUBJECT_BYTES, 1, DECISION_SUBJECTS_MAX);
+}
+
 // NULL: there is no place for one of which there is no news.
 static struct decided *find_or_add(struct decisions *all, const struct notify_log_key *key,
                                    const struct labels *labels, enum decision_kind kind)
@@ -69,7 +78,7 @@ static struct decided *find_or_add(struct decisions *all, const struct notify_lo
     struct decided *d = map_find(&all->subjects, hash, has_key, key);
     if (d)
         return d;
-    if (all->subjects.count >= DECISION_SUBJECTS_MAX) {
+    if (!has_room(all)) {
         if (kind == DECISION_NOTHING_NEW)
             return NULL;
         forget(all, list_item(all->by_news.next, struct decided, node));

@@ -8,8 +8,8 @@
 // for its outcome.
 //
 // Thread: core. Memory: about 450 bytes for a group and integration, at most 2 KB and its key; so
-// usually 9 MB for DECISION_SUBJECTS_MAX of them, and 40 MB at the worst. Beyond, one goes of which
-// there has been no news for the longest time.
+// usually 9 MB for DECISION_SUBJECTS_MAX of them, and 40 MB at the worst. A small budget keeps
+// fewer. Beyond that number, the one with the oldest decision is dropped.
 #pragma once
 #include "base/core/map.h"
 #include "notify/notify.h"

@@ -206,10 +206,16 @@ void api_reply_shed(struct web_request *r, size_t count, str cause)
                      STR(cause)));
 }
 
+bool api_list_has_room(const struct am *am, size_t count, size_t item_bytes)
+{
+    return count <= API_LIST_SLICE || budget_take(am->env->budget, BUDGET_WORK, item_bytes);
+}
+
 void api_reply_no_memory(struct web_request *r)
 {
     reply_text(r, (struct http_reply){.status = 503, .headers = &RETRY_HEADER, .header_count = 1},
-               S("the memory budget has no room for decoding a request of this size"));
+               S("the memory budget has no room for this request: send a smaller one, or filter a "
+                 "listing"));
 }
 
 #define CODE_STATUS_MAX 599

@@ -56,6 +56,8 @@ struct api_list {
     bool is_begun, needs_comma;
 };
 void api_reply_list(struct web_request *r, struct api_list *l);
+// May a list of `count` items collect one more? A short one always may.
+bool api_list_has_room(const struct am *am, size_t count, size_t item_bytes);
 void api_reply_empty(struct web_request *r, int status);
 void api_reply_accepted(struct web_request *r); // to posted alerts: 200, and what senders may mark
 // The same if `count` new alerts were rejected for lack of memory: 429.

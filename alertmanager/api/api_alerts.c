@@ -10,6 +10,8 @@
 #include "base/core/alloc.h"
 #include "base/core/sort.h"
 
+#define LISTED_ALERT_BYTES 40 // a reference, and a sort item twice
+
 struct sort_item {
     uint64_t fingerprint;
     struct alert *alert; // never looked into while sorting
@@ -180,8 +182,14 @@ static void collect_slice(void *owner)
             on_collected(l);
             return;
         }
-        if (is_plain || fits(l, a, &status))
-            keep(l, a);
+        if (!is_plain && !fits(l, a, &status))
+            continue;
+        if (!api_list_has_room(l->am, l->count, LISTED_ALERT_BYTES)) {
+            api_reply_no_memory(l->r);
+            list_free(l);
+            return;
+        }
+        keep(l, a);
     }
     env_timer_after(l->am->env, &l->timer, 0);
 }

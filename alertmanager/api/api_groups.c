@@ -9,6 +9,9 @@
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
 
+#define LISTED_GROUP_BYTES 96
+#define LISTED_ALERT_BYTES 96 // with its receivers
+
 struct listed_group {
     struct labels *labels;       // a reference
     struct labels *route_labels; // a reference; NULL: none
@@ -77,6 +80,12 @@ static void list_free(void *owner)
     map_done(&l->receivers);
     api_query_done(&l->query);
     mem_free(l);
+}
+
+static void refuse(struct group_list *l)
+{
+    api_reply_no_memory(l->r);
+    list_free(l);
 }
 
 // ---- answer ------------------------------------------------------------------------------------
@@ -215,6 +224,10 @@ static void filter_slice(void *owner)
         struct alert *a = g->alerts[l->alert_at++];
         if (!fits(l, a, now))
             continue;
+        if (!api_list_has_room(l->am, l->receivers.count, LISTED_ALERT_BYTES)) {
+            refuse(l);
+            return;
+        }
         note_receiver(l, a->labels, g->route->receiver); // of a muted group, too
         if (!l->query.muted && g->muted_by_count > 0)
             continue;
@@ -338,6 +351,10 @@ static void collect_slice(void *owner)
     }
     struct slice slice = slice_begin(l->am->env, API_LIST_SLICE);
     for (struct group *g; (g = dispatcher_walk_next(d, &l->walk)) != NULL;) {
+        if (!api_list_has_room(l->am, l->count, LISTED_GROUP_BYTES)) {
+            refuse(l);
+            return;
+        }
         if (is_wanted(l, g))
             collect_group(l, g, &l->groups[l->count++]);
         if (!slice_goes_on(&slice)) {

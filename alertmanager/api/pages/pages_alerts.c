@@ -154,7 +154,10 @@ static void go_on(void *owner)
     if (q->pages->am->is_stopping) {
         web_abandon(q->r);
     } else if (survey_go_on(&q->survey)) {
-        answer(q->r, &q->survey);
+        if (q->survey.step == SURVEY_HAS_NO_MEMORY)
+            api_reply_no_memory(q->r);
+        else
+            answer(q->r, &q->survey);
         request_free(q);
     } else {
         wake_first(q->pages);

@@ -125,7 +125,7 @@ static struct labels *custom_labels(struct survey *s, const struct labels *label
     return labels_get(&s->am->labels, pairs, count);
 }
 
-// NULL: it is not wanted.
+// NULL: it is not wanted, or has no room.
 static struct card *card_of(struct survey *s, const struct card_row *row)
 {
     const struct route *route = s->is_custom ? NULL : row->route;
@@ -136,6 +136,10 @@ static struct card *card_of(struct survey *s, const struct card_row *row)
     struct card *c = find_card(s, id);
     if (c || (s->only && id != s->only))
         return c;
+    if (!api_list_has_room(s->am, s->cards.count, CARD_BYTES)) {
+        s->step = SURVEY_HAS_NO_MEMORY;
+        return NULL;
+    }
     c = arena_new(&s->query.mem, struct card);
     *c = (struct card){.id = id,
                        .route = route,
@@ -336,6 +340,7 @@ bool survey_go_on(struct survey *s)
             order_next(s);
             break;
         case SURVEY_IS_DONE:
+        case SURVEY_HAS_NO_MEMORY:
             return true;
         }
     }

@@ -13,7 +13,7 @@
 //   only      the id of the one card that is wanted
 //   rows      repeatable, <card's id>:<n>: a page of its alerts from the nth on
 //   value     facets count only values that contain it
-// Thread: core. Memory: about 250 bytes for each card.
+// Thread: core.
 #pragma once
 #include "alertmanager/api/pages/facets.h"
 #include "alertmanager/api/pages/pages.h"
@@ -21,8 +21,9 @@
 #include "alertmanager/severity.h"
 #include "base/core/heap.h"
 
-#define CARD_ROWS          5  // at first sight
-#define CARD_PAGE_ROWS     50 // of a page
+#define CARD_BYTES         400 // with its rows and labels
+#define CARD_ROWS          5   // at first sight
+#define CARD_PAGE_ROWS     50  // of a page
 #define CARD_ROW_FROM_MAX  20000
 #define CARD_SHARED_MAX    64 // labels, and annotations; further ones count as differing
 #define SURVEY_PAGED_MAX   32 // cards that show a page
@@ -81,7 +82,7 @@ struct survey {
     size_t from, to;     // of the window
 
     // How far it has come.
-    enum { SURVEY_READS, SURVEY_HEAPS, SURVEY_ORDERS, SURVEY_IS_DONE } step;
+    enum { SURVEY_READS, SURVEY_HEAPS, SURVEY_ORDERS, SURVEY_IS_DONE, SURVEY_HAS_NO_MEMORY } step;
     time_ns now;   // of this slice
     size_t cursor; // among the alerts
     struct route_list routes;

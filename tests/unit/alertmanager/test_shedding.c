@@ -204,6 +204,25 @@ static void a_dense_body_is_refused_before_it_is_decoded(UNUSED void **state)
     stop(&w);
 }
 
+static void long_listings_need_room_and_filtered_ones_do_not(UNUSED void **state)
+{
+    static const char *const PATHS[] = {"/api/v2/alerts?", "/api/v2/alerts/groups?",
+                                        "/api/v2/pages/alerts?group=i&"};
+    struct world w;
+    start(&w, WORLD_CONFIG);
+    assert_int_equal(post(&w, (struct post){.name = "Storm", .count = 1100}), 200);
+    for (size_t i = 0; i < ARRAY_LEN(PATHS); i++) {
+        test_budget_use(&w.budget, 82);
+        assert_true(response_has(&w, PATHS[i], "Storm"));
+        test_budget_use(&w.budget, 96);
+        assert_true(response_has(&w, PATHS[i], "memory budget"));
+        assert_int_equal(w.api.status, 503);
+        assert_true(
+            response_has(&w, arena_printf(&w.api.mem, "%sfilter=i=7", PATHS[i]).p, "Storm"));
+    }
+    stop(&w);
+}
+
 int test_shedding(void)
 {
     const struct CMUnitTest tests[] = {
@@ -214,6 +233,7 @@ int test_shedding(void)
         cmocka_unit_test(a_storm_of_names_leaves_room_for_requests),
         cmocka_unit_test(groups_that_have_not_been_flushed_count),
         cmocka_unit_test(resolved_alerts_are_collected_early_while_shedding),
+        cmocka_unit_test(long_listings_need_room_and_filtered_ones_do_not),
         cmocka_unit_test(a_dense_body_is_refused_before_it_is_decoded),
     };
     return run_group("shedding", tests);
