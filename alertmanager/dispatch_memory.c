@@ -2,9 +2,7 @@
 #include "alertmanager/dispatch_memory.h"
 
 #include "alertmanager/dispatch_internal.h"
-
-#define DELIVERY_WAITING_BYTES 1000
-#define DELIVERY_RECORD_BYTES  700
+#include "notify/delivery.h"
 
 #define GROUP_BYTES       600 // beside its keys
 #define ENTRY_BYTES       48
