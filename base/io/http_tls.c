@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Certificates: what is trusted, what is shown, and what it means when they do not fit. The texts
 // are those of Go's crypto/tls and crypto/x509.
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -121,17 +122,30 @@ static void on_handshake_step(const SSL *ssl, int where, UNUSED int result)
     call->certificate = SSL_get_peer_certificate(ssl);
 }
 
+// Without a call this is a renegotiation, which has to do with the CAs that are parsed.
+static int on_chain(X509_STORE_CTX *verification, void *context)
+{
+    const struct http_call *call = SSL_CTX_get_app_data((SSL_CTX *)context);
+    STACK_OF(X509) *chain = X509_STORE_CTX_get0_untrusted(verification); // with the leaf
+    for (int i = 0; call && i < sk_X509_num(chain); i++)
+        tls_anchors_prepare(tls_trust_openssl(call->trust), sk_X509_value(chain, i));
+    ERR_set_mark(); // curl would report a wrong signature as a broken handshake
+    int result = X509_verify_cert(verification);
+    ERR_pop_to_mark();
+    return result > 0;
+}
+
 // For each new connection, to a proxy too.
 static CURLcode on_tls_context(UNUSED CURL *easy, void *context, void *owner)
 {
     struct http_call *call = owner;
-    size_t count;
-    X509_STORE *store = tls_trust_openssl(call->trust, &count);
-    if (count == 0 && call->conf && httpconf_is_given(&call->conf->tls.ca))
+    const struct tls_anchors *anchors = tls_trust_openssl(call->trust);
+    if (anchors->count == 0 && call->conf && httpconf_is_given(&call->conf->tls.ca))
         return CURLE_SSL_CACERT_BADFILE;
     SSL_CTX_set_app_data(context, call);
     SSL_CTX_set_info_callback(context, on_handshake_step);
-    return SSL_CTX_set1_verify_cert_store(context, store) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
+    SSL_CTX_set_cert_verify_callback(context, on_chain, context);
+    return SSL_CTX_set1_verify_cert_store(context, anchors->store) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
 }
 
 // curl would parse the CAs for each connection, so it gets none. But it must not reuse a connection

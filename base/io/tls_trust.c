@@ -2,9 +2,6 @@
 // Sets of CAs, and their parsed forms.
 #include "base/io/tls_trust.h"
 
-#include <openssl/err.h>
-#include <openssl/pem.h>
-
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/text/digest.h"
@@ -14,9 +11,9 @@ struct tls_trust {
     uint64_t hash;
     mono_ns used_at;
     char id[2 * SHA256_BYTES + 1];
-    X509_STORE *openssl;                     // NULL: not parsed yet
-    gnutls_certificate_credentials_t gnutls; // the same
-    size_t openssl_count, gnutls_count;
+    struct tls_anchors openssl;
+    gnutls_certificate_credentials_t gnutls; // NULL: not parsed yet
+    size_t gnutls_count;
     str pem; // in `text`
     char text[];
 };
@@ -46,7 +43,7 @@ void tls_trust_unref(struct tls_trust *t)
 {
     if (!t || --t->refs)
         return;
-    X509_STORE_free(t->openssl);
+    tls_anchors_done(&t->openssl);
     if (t->gnutls)
         gnutls_certificate_free_credentials(t->gnutls);
     mem_free(t);
@@ -127,30 +124,14 @@ bool tls_trust_next_certificate(str *pem, str *ret_block)
     return false;
 }
 
-static bool add_to_openssl(X509_STORE *store, str block)
+struct tls_anchors *tls_trust_openssl(struct tls_trust *t)
 {
-    BIO *in = BIO_new_mem_buf(block.p, (int)block.n);
-    X509 *certificate = in ? PEM_read_bio_X509_AUX(in, NULL, NULL, (char[]){""}) : NULL;
-    bool is_added = certificate && X509_STORE_add_cert(store, certificate);
-    X509_free(certificate);
-    BIO_free(in);
-    ERR_clear_error(); // libcurl would take it for the handshake's
-    return is_added;
-}
-
-X509_STORE *tls_trust_openssl(struct tls_trust *t, size_t *ret_count)
-{
-    if (!t->openssl) {
-        t->openssl = X509_STORE_new();
-        if (!t->openssl)
-            panic("out of memory for a trust store");
-        // As in Go, any certificate of the set ends a chain, not only a root.
-        X509_STORE_set_flags(t->openssl, X509_V_FLAG_TRUSTED_FIRST | X509_V_FLAG_PARTIAL_CHAIN);
+    if (!t->openssl.store) {
+        tls_anchors_init(&t->openssl);
         for (str rest = t->pem, block; tls_trust_next_certificate(&rest, &block);)
-            t->openssl_count += add_to_openssl(t->openssl, block);
+            tls_anchors_add(&t->openssl, block);
     }
-    *ret_count = t->openssl_count;
-    return t->openssl;
+    return &t->openssl;
 }
 
 size_t tls_trust_add_to(const struct tls_trust *t, gnutls_certificate_credentials_t to)

@@ -3,7 +3,7 @@
 //
 // HTTP clients (OpenSSL, under libcurl) and TLS streams (GnuTLS) share it. Parsing the system's
 // bundle takes tens of milliseconds, so equal sets of CAs are one object, and each library parses
-// it once, for its first handshake.
+// it at most once, when a handshake needs it.
 //
 // The system's CAs are those that Go reads: the file SSL_CERT_FILE, or the first of the usual
 // bundles, and every file in the directories of SSL_CERT_DIR, or in the usual ones. Unlike in Go,
@@ -12,10 +12,10 @@
 // Thread: core.
 #pragma once
 #include <gnutls/gnutls.h>
-#include <openssl/x509_vfy.h>
 
 #include "base/core/map.h"
 #include "base/io/io.h"
+#include "base/io/tls_anchors.h"
 
 #define TLS_TRUST_CHECK_INTERVAL DUR_SECONDS(1)  // of the system's files
 #define TLS_TRUST_KEPT           DUR_MINUTES(10) // after its last use
@@ -40,8 +40,8 @@ void tls_trust_unref(struct tls_trust *t); // NULL is fine
 
 const char *tls_trust_id(const struct tls_trust *t); // equal only for equal CAs; hexadecimal
 
-// Borrowed. *ret_count: how many of the certificates the library could parse.
-X509_STORE *tls_trust_openssl(struct tls_trust *t, size_t *ret_count);
+struct tls_anchors *tls_trust_openssl(struct tls_trust *t); // borrowed
+// Borrowed. *ret_count: how many of the certificates GnuTLS could parse.
 gnutls_certificate_credentials_t tls_trust_gnutls(struct tls_trust *t, size_t *ret_count);
 // For a server, whose credentials also hold its certificate. Parses again; returns the count.
 size_t tls_trust_add_to(const struct tls_trust *t, gnutls_certificate_credentials_t to);

@@ -54,6 +54,13 @@ static void sign_it(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const str
         assert_int_equal(gnutls_x509_crt_import(ca, &cert_pem, GNUTLS_X509_FMT_PEM), 0);
         assert_int_equal(gnutls_x509_privkey_import(ca_key, &key_pem, GNUTLS_X509_FMT_PEM), 0);
     }
+    unsigned char id[64];
+    size_t id_bytes = sizeof(id);
+    assert_int_equal(gnutls_x509_crt_get_key_id(ca, 0, id, &id_bytes), 0);
+    if (issuer)
+        gnutls_x509_crt_set_authority_key_id(cert, id, id_bytes);
+    else
+        gnutls_x509_crt_set_subject_key_id(cert, id, id_bytes);
     assert_int_equal(gnutls_x509_crt_sign2(cert, ca, ca_key, GNUTLS_DIG_SHA256, 0), 0);
     if (issuer) {
         gnutls_x509_crt_deinit(ca);
@@ -82,7 +89,7 @@ struct pem pem_make(const struct pem_options *opt)
     gnutls_x509_crt_set_activation_time(cert, now - 2 * DAY_S);
     gnutls_x509_crt_set_expiration_time(cert, opt->is_expired ? now - DAY_S : now + DAY_S);
     gnutls_x509_crt_set_key(cert, key);
-    gnutls_x509_crt_set_basic_constraints(cert, opt->issuer == NULL, -1);
+    gnutls_x509_crt_set_basic_constraints(cert, !opt->issuer || opt->is_ca, -1);
     if (opt->is_for_clients_only)
         gnutls_x509_crt_set_key_purpose_oid(cert, GNUTLS_KP_TLS_WWW_CLIENT, 0);
     name_it(cert, opt);

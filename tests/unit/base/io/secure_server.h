@@ -14,6 +14,7 @@ struct pem_options {
     const char *dns[3];       // subject alternative names
     bool has_loopback_ip;     // 127.0.0.1 among them
     bool is_expired;
+    bool is_ca;               // although it has an issuer
     bool is_for_clients_only; // by its extended key usage
     bool is_rsa;              // otherwise a curve, which is quicker
 };

@@ -520,7 +520,7 @@ static void only_small_responses_pass_a_full_budget(UNUSED void **state)
     test_budget_use(&budget, 96);
     call_and_wait(&w, &(struct http_request){.url = web_url(&w, "/")}, &a);
     assert_int_equal(a.status, 200);
-    const struct http_request large = {.url = web_url(&w, "/stream?2")};
+    struct http_request large = {.url = web_url(&w, "/stream?2")};
     call_and_wait(&w, &large, &a);
     assert_int_equal(a.err.code, ERR_LIMIT);
     assert_true(str_ends(err_str(&a.err), S("does not fit the memory budget")));

@@ -46,20 +46,24 @@ static void on_accept(void *owner, struct stream *stream, UNUSED const struct ad
     env_stream_events(r->l.env, stream, &EVENTS, c);
 }
 
-static void serve(struct rig *r, struct pem_options options)
+static void serve_chain(struct rig *r, str chain, str key)
 {
     struct err err = ERR_INIT;
     struct addr any = loop_addr();
-    options.issuer = &r->ca;
-    options.name = "server";
-    struct pem pem = pem_make(&options);
-    const struct tlsconf conf = {
-        .is_server = true, .cert.text = str_c(pem.cert), .key.text = str_c(pem.key)};
+    const struct tlsconf conf = {.is_server = true, .cert.text = chain, .key.text = key};
     struct tls *tls = env_tls_new(r->l.env, &conf, &err);
     env_listener_close(r->l.env, r->listener);
     r->listener = env_listen_tls(r->l.env, &any, tls, on_accept, r, &r->at, &err);
     check_err(&err, "");
     env_tls_free(r->l.env, tls);
+}
+
+static void serve(struct rig *r, struct pem_options options)
+{
+    options.issuer = &r->ca;
+    options.name = "server";
+    struct pem pem = pem_make(&options);
+    serve_chain(r, str_c(pem.cert), str_c(pem.key));
     pem_done(&pem);
 }
 
@@ -112,7 +116,8 @@ static bool request_passes(struct rig *r, str url, const struct httpconf *conf)
     env_http(r->l.env, &(struct http_request){.url = url, .conf = conf}, on_answer, &a);
     loop_wait(&r->l, &a.count, 1);
     bool has_passed = a.status == 200;
-    assert_true(has_passed || str_starts(err_str(&a.err), S("tls: failed to verify certificate")));
+    if (!has_passed && !str_starts(err_str(&a.err), S("tls: failed to verify certificate")))
+        check_err(&a.err, "tls: failed to verify certificate");
     answer_done(&a);
     return has_passed;
 }
@@ -216,6 +221,28 @@ static void bad_certificates_of_a_trusted_ca_are_rejected(UNUSED void **state)
     rig_done(&r);
 }
 
+static void chains_end_at_a_root_an_intermediate_or_a_pinned_leaf(UNUSED void **state)
+{
+    struct rig r;
+    rig_init(&r);
+    struct pem middle =
+        pem_make(&(struct pem_options){.issuer = &r.ca, .name = "Sub", .is_ca = true});
+    struct pem leaf = pem_make(
+        &(struct pem_options){.issuer = &middle, .name = "server", .has_loopback_ip = true});
+    serve_chain(&r, arena_printf(&r.mem, "%s%s", leaf.cert, middle.cert), str_c(leaf.key));
+    assert_int_equal(passing_clients(&r, str_c(r.ca.cert)), 3);
+    assert_int_equal(passing_clients(&r, str_c(middle.cert)), 3);
+    assert_true(https_passes(&r, str_c(leaf.cert)));
+    struct pem namesake = pem_make(&(struct pem_options){.name = "CA"});
+    assert_int_equal(passing_clients(&r, str_c(namesake.cert)), 0);
+    assert_int_equal(passing_clients(&r, arena_printf(&r.mem, "%s%s", namesake.cert, r.ca.cert)),
+                     3);
+    pem_done(&namesake);
+    pem_done(&middle);
+    pem_done(&leaf);
+    rig_done(&r);
+}
+
 static void a_connection_is_reused_only_under_the_cas_that_verified_it(UNUSED void **state)
 {
     struct rig r;
@@ -233,17 +260,17 @@ static void a_connection_is_reused_only_under_the_cas_that_verified_it(UNUSED vo
 static void cas_are_parsed_once_and_damage_costs_one_certificate(UNUSED void **state)
 {
     struct rig r;
-    size_t count;
     rig_init(&r);
     struct env_uv *e = env_uv_of(r.l.env);
-    str pem = arena_printf(&r.mem, "%.200s\n%s-----BEGIN CERTIFICATE-----\n!\n%s\n%s", r.ca.cert,
-                           r.ca.key, "-----END CERTIFICATE-----", r.ca.cert);
+    str pem = arena_printf(&r.mem, "%.200s\n%s-----BEGIN CERTIFICATE-----\n!\n%s\n%s%s", r.ca.cert,
+                           r.ca.key, "-----END CERTIFICATE-----", r.other_ca.cert, r.ca.cert);
     struct tls_trust *before = tls_trust_of_pem(e, pem);
-    const X509_STORE *store = tls_trust_openssl(before, &count);
-    assert_int_equal(count, 1);
+    const struct tls_anchors *anchors = tls_trust_openssl(before);
+    assert_int_equal(anchors->count, 2);
     assert_int_equal(passing_clients(&r, pem), 3);
+    assert_int_equal(sk_X509_OBJECT_num(X509_STORE_get0_objects(anchors->store)), 1);
     struct tls_trust *after = tls_trust_of_pem(e, arena_str(&r.mem, pem));
-    assert_ptr_equal(tls_trust_openssl(after, &count), store);
+    assert_ptr_equal(after, before);
     assert_int_equal(e->trusts->by_pem.count, 1);
     tls_trust_unref(before);
     tls_trust_unref(after);
@@ -255,6 +282,7 @@ int test_tls_trust(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_systems_cas_are_followed_without_a_restart),
         cmocka_unit_test(bad_certificates_of_a_trusted_ca_are_rejected),
+        cmocka_unit_test(chains_end_at_a_root_an_intermediate_or_a_pinned_leaf),
         cmocka_unit_test(a_connection_is_reused_only_under_the_cas_that_verified_it),
         cmocka_unit_test(cas_are_parsed_once_and_damage_costs_one_certificate),
     };
