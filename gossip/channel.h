@@ -9,8 +9,9 @@
 //
 //   CHANNEL_ANY_PEER  upstream peers too. The full state is part of memberlist's push/pull: on
 //                     joining, on returning, before a peer's turn, and once per push/pull interval.
-//                     An exchange holds CHANNEL_STATE_BYTES_MAX: high priorities and new records
-//                     first. Tocsin peers request the remainder; upstream peers do not get it.
+//                     An exchange holds CHANNEL_STATE_BYTES_MAX, or less when memory is short: high
+//                     priorities and new records first. Tocsin peers request the remainder;
+//                     upstream peers do not get it.
 //                     A small update may overtake others, and a peer passes it on if it was new
 //   CHANNEL_CLAIMS    Tocsin peers. Short-lived messages, see channel_send_datagram
 //   CHANNEL_ALERTS    Tocsin peers that replicate alerts. Updates arrive in order and are never
@@ -69,7 +70,7 @@ struct channel_ops {
                   struct err *err);
 
     // Optional. Appends length-prefixed records to `response` for a peer's channel_query, which
-    // comes whole. Hostile input.
+    // comes whole. Hostile input. Records beyond the buffer's maximum are left out.
     void (*respond)(void *owner, const struct channel_source *from, str records,
                     struct buf *response);
 };

@@ -3,11 +3,13 @@
 
 #include "base/core/alloc.h"
 #include "base/text/lzw.h"
+#include "gossip/membership/allowance.h"
 #include "gossip/membership/packet.h"
 
 // The worker touches only these bytes, the result and the keys; the rest is the core thread's.
 struct bulk {
     enum bulk_kind kind;
+    struct budget *budget;
     struct buf head;
     struct buf home; // of the bytes
     str bytes;
@@ -34,6 +36,11 @@ static void pack(enum bulk_kind kind, str message, const struct keyring *keyring
         buf_put(out, message);
 }
 
+size_t bulk_unpacked_bytes_max(struct budget *budget)
+{
+    return allowance(budget, WORK_BULK_THREADS_MAX, BULK_BYTES_MIN, STREAM_BYTES_MAX);
+}
+
 static void work(struct bulk *b)
 {
     str label = buf_str(&b->label);
@@ -41,12 +48,14 @@ static void work(struct bulk *b)
     case BULK_PACK:
     case BULK_SEAL:
         buf_put(&b->head, b->bytes);
+        buf_done(&b->home);
         pack(b->kind, buf_str(&b->head), b->keyring, b->nonce, label, &b->result);
         return;
     case BULK_OPEN:
         keyring_open_stream(b->keyring, b->bytes, label, &b->result, &b->err);
         return;
     case BULK_UNPACK:
+        b->result.max = bulk_unpacked_bytes_max(b->budget);
         lzw_decode(b->bytes, &b->result, &b->err);
         return;
     }
@@ -77,6 +86,7 @@ struct bulk *bulk_start(struct env *env, const struct bulk_input *in, bulk_fn *o
     struct bulk *b = mem_new(struct bulk);
     bool is_writing = in->kind == BULK_PACK || in->kind == BULK_SEAL;
     b->kind = in->kind;
+    b->budget = env->budget;
     b->result.max = is_writing ? 0 : STREAM_BYTES_MAX;
     b->on_done = on_done;
     b->owner = owner;

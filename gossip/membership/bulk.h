@@ -33,6 +33,9 @@ struct bulk *bulk_start(struct env *env, const struct bulk_input *in, bulk_fn *o
                         void *owner); // which is called from the event loop
 void bulk_cancel(struct bulk *b);     // the callback will not come; NULL is fine
 
+// The maximum size of a message that is decompressed now.
+size_t bulk_unpacked_bytes_max(struct budget *budget);
+
 // BULK_PACK or BULK_SEAL, at once.
 void bulk_pack(struct env *env, enum bulk_kind kind, str message, const struct keyring *keyring,
                str label, struct buf *out);

@@ -2,9 +2,11 @@
 #include "gossip/membership/session.h"
 
 #include "base/core/alloc.h"
+#include "gossip/membership/allowance.h"
 
 #define PIECE_BYTES       ((size_t)256 << 10) // handed to the stream in one turn
 #define PENDING_BYTES_MAX ((size_t)1 << 20)   // handed to it and not sent yet; then we pause
+#define GRANTED_BYTES     ((size_t)16 << 10)  // received, whatever the memory budget says
 #define WRITE_PAUSE       DUR_MS(5)
 
 static const struct stream_events SESSION_EVENTS;
@@ -288,6 +290,12 @@ static void session_on_open(void *owner)
 
 // ---- events --------------------------------------------------------------------------------
 
+bool session_may_hold(const struct session *n, size_t bytes, struct err *err)
+{
+    return allowance_admits(n->swim->env->budget, n->held_bytes, bytes, GRANTED_BYTES) ||
+           err_set(err, ERR_LIMIT, "no room for a stream message in the memory budget");
+}
+
 void session_hold(struct session *n, size_t bytes)
 {
     n->swim->held_bytes += bytes - n->held_bytes;
@@ -301,9 +309,10 @@ static void session_on_data(void *owner, str data)
     bool is_understood = n->is_unsealed || n->unpacking || n->plain.n > 0;
     if (is_understood || (is_writing(n) && n->kind == SESSION_SERVER))
         return; // it has said all that it may
-    if (s->held_bytes + data.n > STREAMS_HELD_BYTES_MAX || n->in.n + data.n > STREAM_BYTES_MAX) {
-        struct err err = ERR_INIT;
+    struct err err = ERR_INIT;
+    if (s->held_bytes + data.n > STREAMS_HELD_BYTES_MAX || n->in.n + data.n > STREAM_BYTES_MAX)
         err_set(&err, ERR_LIMIT, "stream message too large");
+    if (err.code != ERR_NONE || !session_may_hold(n, data.n, &err)) {
         session_refuse(n, &err);
         return;
     }

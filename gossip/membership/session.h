@@ -60,6 +60,8 @@ void session_write_state(struct session *n);
 bool session_has_state(struct session *n, str remote);
 // The conversation is over as soon as the response has been written.
 void session_finish(struct session *n);
+// Has the memory budget room for so many more? Error: ERR_LIMIT.
+bool session_may_hold(const struct session *n, size_t bytes, struct err *err);
 void session_hold(struct session *n, size_t bytes); // so many that came are kept now
 
 // ---- session_read.c ------------------------------------------------------------------------

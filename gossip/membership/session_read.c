@@ -63,6 +63,8 @@ static enum scan_result unseal(struct session *n, struct err *err)
     }
     if (bytes == 0 || n->in.n < bytes)
         return SCAN_MORE;
+    if (!session_may_hold(n, bytes, err))
+        return SCAN_BAD;
     str sealed = str_slice(buf_str(&n->in), 0, bytes);
     n->is_unsealed = true;
     if (bytes >= BULK_BYTES_MIN) {
@@ -148,7 +150,8 @@ static enum scan_result unpack(struct session *n, struct arena *mem, struct err 
         unpack_later(n, lzw);
         return SCAN_MORE;
     }
-    bool is_good = decompress(body, STREAM_BYTES_MAX, mem, &n->plain, err);
+    bool is_good =
+        decompress(body, bulk_unpacked_bytes_max(n->swim->env->budget), mem, &n->plain, err);
     return is_good ? SCAN_COMPLETE : SCAN_BAD;
 }
 

@@ -122,7 +122,7 @@ static void request_records(struct cluster *c)
 {
     struct anti_entropy *a = &c->replication.anti_entropy;
     struct buckets lacking;
-    size_t response_bytes = c->options.state_bytes_max / 2; // buckets differ in size
+    size_t response_bytes = state_writer_bytes_max(c, WANTS_NEWEST) / 2; // buckets differ in size
     if (summary_lacks(a->ours, a->theirs, response_bytes, &a->next_bucket, &lacking))
         send_request(c, (struct full_state_extras){
                             .wants_buckets = str_from(lacking.bits, sizeof(lacking.bits))});

@@ -4,12 +4,14 @@
 // Changes are numbered; a number is a position. Consecutive updates of one origin share a change
 // until a cursor reads it, so that a million small updates a second cost a million appends and few
 // allocations.
-// Memory: the owner keeps change_log_bytes below CHANGE_LOG_BYTES_MAX by trimming.
+// Memory: the owner keeps change_log_bytes below change_log_bytes_max by trimming.
 #pragma once
+#include "base/core/budget.h"
 #include "base/core/buf.h"
 #include "base/core/time.h"
 
 #define CHANGE_LOG_BYTES_MAX ((size_t)32 << 20)
+#define CHANGE_LOG_SHARE     32                 // a log holds at most this part of the budget
 #define CHANGE_BYTES_MAX     ((size_t)64 << 10) // no update is added to a change beyond this
 
 enum change_route {
@@ -52,3 +54,8 @@ struct change *change_log_at(const struct change_log *log, uint64_t position);
 // Bytes of records from that position to the end.
 uint64_t change_log_bytes_from(const struct change_log *log, uint64_t position);
 size_t change_log_bytes(const struct change_log *log); // records and bookkeeping
+
+static inline size_t change_log_bytes_max(const struct budget *budget)
+{
+    return MIN(budget_share(budget, BUDGET_ESSENTIAL) / CHANGE_LOG_SHARE, CHANGE_LOG_BYTES_MAX);
+}

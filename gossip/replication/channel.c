@@ -73,7 +73,8 @@ void channel_trim(struct channel *ch)
 // The cursors that are furthest behind fall off the log.
 static void enforce_log_limit(struct channel *ch)
 {
-    while (change_log_bytes(&ch->log) > CHANGE_LOG_BYTES_MAX) {
+    size_t bytes_max = change_log_bytes_max(ch->cluster->env->budget);
+    while (change_log_bytes(&ch->log) > bytes_max) {
         list_each (node, &ch->cursors) {
             if (cursor_at(node)->acked == ch->log.first)
                 peer_cursor_overflow(cursor_at(node));

@@ -2,6 +2,9 @@
 #include "gossip/replication/link.h"
 
 #include "base/core/alloc.h"
+#include "gossip/membership/allowance.h"
+
+#define GRANTED_BYTES ((size_t)1 << 20) // received, whatever the memory budget says: a usual batch
 
 static const struct stream_events LINK_EVENTS;
 static void on_deadline(void *owner);
@@ -216,6 +219,8 @@ static bool read_data(struct link *l, str data, struct err *err)
     struct swim *s = l->swim;
     if (s->held_bytes + data.n > STREAMS_HELD_BYTES_MAX)
         return err_set(err, ERR_LIMIT, "too many bytes are held on streams");
+    if (!allowance_admits(s->env->budget, l->in.n, data.n, GRANTED_BYTES))
+        return err_set(err, ERR_LIMIT, "no room for a frame in the memory budget");
     buf_put(&l->in, data);
     s->held_bytes += data.n;
     str rest = buf_str(&l->in);

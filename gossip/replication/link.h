@@ -8,8 +8,8 @@
 //   dialled    LINK_DIALLING ─► LINK_GREETING ─► LINK_OPEN
 //   accepted                    LINK_GREETING ─► LINK_OPEN
 //
-// Memory: an incomplete frame counts toward STREAMS_HELD_BYTES_MAX. A peer that leaves
-// LINK_PENDING_BYTES_MAX unread loses its link.
+// Memory: an incomplete frame counts toward STREAMS_HELD_BYTES_MAX, and a large one asks the
+// budget. A peer that leaves LINK_PENDING_BYTES_MAX unread loses its link.
 #pragma once
 #include "gossip/membership/swim.h"
 #include "gossip/replication/frame.h"

@@ -3,15 +3,19 @@
 
 #include "base/core/alloc.h"
 #include "gossip/cluster_internal.h"
+#include "gossip/membership/allowance.h"
 
 #define SLICE_COST  ((size_t)64 << 10) // bytes: a millisecond's work
 #define RECORD_COST ((size_t)200)      // of a record beside its bytes
+
+#define GRANTED_BYTES ((size_t)2 << 20) // of updates, whatever the memory budget says
 
 #define UPDATE_WARNING S("merge broadcast")
 #define STATE_WARNING  S("merge remote state")
 
 struct merge {
     struct list node;
+    enum merge_lane lane;
     struct buf bytes;        // holds `parts` and `records`
     str parts;               // of a push/pull, still to come
     struct channel *channel; // of `records`
@@ -84,10 +88,20 @@ static enum merge_lane first_lane(const struct merge_queue *q)
     return lane;
 }
 
+// Of the updates in this lane and in those that are merged before it.
+static size_t bytes_ahead(const struct merge_queue *q, enum merge_lane lane)
+{
+    size_t bytes = 0;
+    for (enum merge_lane i = LANE_HIGH; i <= lane; i++)
+        bytes += i == LANE_PUSHPULL ? 0 : q->lane_bytes[i];
+    return bytes;
+}
+
 static void merge_dequeue(struct merge_queue *q, struct merge *m)
 {
     list_remove(&m->node);
     q->bytes -= sizeof(*m) + m->bytes.n;
+    q->lane_bytes[m->lane] -= sizeof(*m) + m->bytes.n;
     buf_done(&m->bytes);
 }
 
@@ -147,7 +161,9 @@ static struct merge *merge_enqueue(struct cluster *c, enum merge_lane lane, cons
     *takes = (struct buf){0};
     list_init(&m->waiters);
     list_append(&q->lanes[lane], &m->node);
+    m->lane = lane;
     q->bytes += sizeof(*m) + m->bytes.n;
+    q->lane_bytes[lane] += sizeof(*m) + m->bytes.n;
     if (!timer_is_set(&q->timer))
         env_timer_after(c->env, &q->timer, 0);
     return m;
@@ -175,7 +191,8 @@ bool merge_queue_add(struct channel *ch, const struct peer *from, str records,
             merged->on_done(merged->owner);
         return true;
     }
-    if (q->bytes + records.n > MERGE_QUEUE_BYTES_MAX)
+    if (q->bytes + records.n > MERGE_QUEUE_BYTES_MAX ||
+        !allowance_admits(ch->cluster->env->budget, bytes_ahead(q, lane), records.n, GRANTED_BYTES))
         return err_set(err, ERR_LIMIT, "too many records are waiting to be merged");
     struct buf copy = {0};
     buf_put(&copy, records);

@@ -5,7 +5,8 @@
 // merged in slices, one per event loop iteration. The next slice comes from the first lane that has
 // any; within a lane the order of arrival holds. What fits into one slice and has nothing to wait
 // for is merged at once.
-// Memory: MERGE_QUEUE_BYTES_MAX.
+// Memory: MERGE_QUEUE_BYTES_MAX, and what the memory budget admits. A lower priority cannot take
+// the room of a higher one.
 #pragma once
 #include "base/env.h"
 #include "gossip/channel.h"
@@ -19,7 +20,7 @@ enum merge_lane { LANE_HIGH, LANE_NORMAL, LANE_PUSHPULL, LANE_LOW, LANE_COUNT };
 
 struct merge_queue {
     struct list lanes[LANE_COUNT];
-    size_t bytes;
+    size_t bytes, lane_bytes[LANE_COUNT];
     struct timer timer;
 };
 

@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gossip/replication/query.h"
 
+#include "base/text/pb_wire.h"
 #include "gossip/cluster_internal.h"
+#include "gossip/membership/allowance.h"
 
-#define RESPONSE_BYTES_MAX (LINK_PENDING_BYTES_MAX / 2) // records beyond are left out
+// Records beyond the size of a response are left out.
+#define RESPONSE_BYTES_MIN CHANNEL_UPDATE_BYTES_MAX
+#define RESPONSE_BYTES_MAX (LINK_PENDING_BYTES_MAX / 2)
+#define RESPONSE_SHARE     8  // of the free memory; the link holds a copy
+#define LENGTH_BYTES_MAX   10 // in front of a record
 
 // ---- asking --------------------------------------------------------------------------------
 
@@ -112,21 +118,36 @@ bool query_on_response(struct peer_cursor *pc, const struct frame *f, struct err
 
 // ---- responding ----------------------------------------------------------------------------
 
+// A buffer that is full ends in a part of a record, or of its length.
+static str whole_records(const struct buf *response)
+{
+    if (!response->is_full)
+        return buf_str(response);
+    str all = str_slice(buf_str(response), 0, response->max - LENGTH_BYTES_MAX);
+    size_t end = 0;
+    for (struct cursor c = cursor_from(all); pb_read_bytes(&c), !c.failed;)
+        end = all.n - cursor_left(&c);
+    return str_slice(all, 0, end);
+}
+
 bool query_respond(struct peer_cursor *pc, const struct frame *f, struct err *err)
 {
     struct channel *ch = pc->channel;
     struct channel_source from = peer_source(pc->peer);
-    defer(buf_done) struct buf response = {0};
     if (f->body.n > CHANNEL_QUERY_BYTES_MAX)
         return err_set(err, ERR_LIMIT, "query of %zu bytes", f->body.n);
+    defer(buf_done) struct buf response = {.max =
+                                               allowance(ch->cluster->env->budget, RESPONSE_SHARE,
+                                                         RESPONSE_BYTES_MIN, RESPONSE_BYTES_MAX)};
     if (ch->ops.respond)
         ch->ops.respond(ch->owner, &from, f->body, &response);
-    str rest = buf_str(&response);
+    ch->stats.oversize_dropped += response.is_full;
+    str rest = whole_records(&response);
     for (bool has_more = true; has_more;) {
         str slice = records_take(&rest, BATCH_BYTES_MAX, 0);
         bool fits = slice.n <= CHANNEL_UPDATE_BYTES_MAX;
-        has_more = rest.n > 0 && response.n - rest.n < RESPONSE_BYTES_MAX;
-        ch->stats.oversize_dropped += !fits || (rest.n > 0 && !has_more);
+        has_more = rest.n > 0;
+        ch->stats.oversize_dropped += !fits;
         link_send(pc->peer->link, (struct frame){.type = FRAME_RESPONSE,
                                                  .flags = has_more ? FRAME_HAS_MORE : 0,
                                                  .id = f->id,

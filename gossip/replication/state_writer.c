@@ -3,12 +3,19 @@
 
 #include "base/text/pb.h"
 #include "gossip/cluster_internal.h"
+#include "gossip/membership/allowance.h"
 
 #define SLICE_COST       ((size_t)512 << 10) // bytes copied: less than a millisecond's work
 #define RECORD_COST      ((size_t)300)       // of looking at a record, as bytes copied
 #define PART_BYTES       ((size_t)256 << 10) // of records; then another part begins
 #define EXTRAS_BYTES_MAX ((size_t)64 << 10)  // of what is not records: heads of parts, a summary
 #define LENGTH_BYTES_MAX 4                   // in front of a record
+
+// Parts of the free memory. Compression and encryption each make a copy, and the peer needs room
+// too. Requested buckets get more, because a response that is cut may complete none of them.
+#define STATE_SHARE     8
+#define BUCKETS_SHARE   3
+#define STATE_BYTES_MIN (2 * EXTRAS_BYTES_MAX)
 
 // ---- ages ----------------------------------------------------------------------------------
 
@@ -67,10 +74,17 @@ static void channel_begin(struct cluster *c, size_t index)
     walk_begin(w, first_request(w)->wants == WANTS_NEWEST);
 }
 
+size_t state_writer_bytes_max(const struct cluster *c, enum state_request wants)
+{
+    return allowance(c->env->budget, wants == WANTS_BUCKETS ? BUCKETS_SHARE : STATE_SHARE,
+                     STATE_BYTES_MIN, c->options.state_bytes_max);
+}
+
 static void state_begin(struct cluster *c)
 {
     struct state_writer *w = &c->replication.state_writer;
     w->number = first_request(w)->number;
+    w->bytes_max = state_writer_bytes_max(c, first_request(w)->wants);
     w->is_cut = false;
     w->summary = (struct summary){0};
     buf_clear(&w->state);
@@ -80,9 +94,8 @@ static void state_begin(struct cluster *c)
 
 static size_t room_left(const struct cluster *c)
 {
-    size_t used =
-        c->replication.state_writer.state.n + c->replication.state_writer.part.n + EXTRAS_BYTES_MAX;
-    return c->options.state_bytes_max - MIN(used, c->options.state_bytes_max);
+    const struct state_writer *w = &c->replication.state_writer;
+    return w->bytes_max - MIN(w->state.n + w->part.n + EXTRAS_BYTES_MAX, w->bytes_max);
 }
 
 static bool is_wanted(struct state_writer *w, const struct channel *ch,
@@ -150,7 +163,7 @@ static void state_end(struct cluster *c)
         extras.rest_at = c->options.peer_name;
     if (w->is_cut && c->stats.states_cut == 0)
         log_info(&c->log, "Not all records fit into an exchange: upstream peers get the newest",
-                 LOG_INT("limit", c->options.state_bytes_max));
+                 LOG_INT("limit", w->bytes_max));
     if (first_request(w)->wants == WANTS_SUMMARY)
         summary_put(&w->summary, &summary);
     extras.summary = buf_str(&summary);

@@ -6,7 +6,7 @@
 // records take longer than a probe waits. So that the newest records are taken where not all fit,
 // each channel is walked twice: first its records are weighed by age, then they are written as far
 // as there is room for their age.
-// Memory: cluster_options.state_bytes_max for each push/pull under way.
+// Memory: state_writer_bytes_max for each push/pull under way.
 #pragma once
 #include "gossip/membership/swim.h"
 
@@ -26,7 +26,8 @@ struct state_writer {
     struct timer timer;
     uint64_t last_number;
     uint64_t number; // of the request that the fields below are for; 0: none
-    size_t channel;  // index in replication.by_priority
+    size_t bytes_max;
+    size_t channel; // index in replication.by_priority
     struct map_walk walk;
     bool is_weighing;
     struct ages ages;
@@ -37,6 +38,8 @@ struct state_writer {
 
 void state_writer_init(struct cluster *c);
 void state_writer_done(struct cluster *c);
+// The size of a state that is written now, by the memory that is free.
+size_t state_writer_bytes_max(const struct cluster *c, enum state_request wants);
 // True: request->bytes are complete. False: its waiter is woken when they are.
 bool state_writer_add(struct cluster *c, struct local_state *request);
 // The same for a peer that has sent the state `remote`, which says what the peer wants.

@@ -3,6 +3,7 @@
 #include "base/text/pb.h"
 #include "gossip/cluster_internal.h"
 #include "tests/sim/gossip/lab.h"
+#include "tests/support/test_budget.h"
 
 #define STATE_BYTES_MAX ((size_t)256 << 10)
 #define FILLING         500
@@ -256,6 +257,45 @@ static void when_the_one_that_is_asked_dies_another_one_goes_on(void **state)
     lab_free(lab);
 }
 
+// ---- memory --------------------------------------------------------------------------------
+
+static void an_exchange_takes_a_part_of_the_free_memory(void **state)
+{
+    (void)state;
+    struct giver g;
+    struct test_budget budget;
+    uint64_t oldest;
+    giver_init(&g);
+    g.cluster->options.state_bytes_max = CHANNEL_STATE_BYTES_MAX;
+    g.cluster->env->budget = test_budget_init(&budget, 100 << 20);
+    test_budget_use(&budget, 87);
+    g.silences.count = 100;
+    g.entries.count = 50000;
+    for (g.is_complete = state_writer_add(g.cluster, &g.got); !g.is_complete;)
+        assert_true(sim_step(g.world));
+    assert_in_range(g.got.bytes.n, 800 << 10, 1 << 20);
+    assert_int_equal(count_records(buf_str(&g.got.bytes), S("sil"), &oldest), 100);
+    giver_done(&g);
+}
+
+static void a_state_without_room_is_rejected_and_learned_later(void **state)
+{
+    (void)state;
+    struct test_budget budget;
+    struct lab *lab = lab_with_rich(4, 2, 1);
+    struct node *poor = &lab->nodes[1];
+    node_start(poor, "1");
+    poor->filling_bytes = FILLING;
+    poor->cluster->env->budget = test_budget_init(&budget, 20 << 20);
+    test_budget_use(&budget, 96);
+    sim_run(lab->world, DUR_SECONDS(5));
+    assert_true(poor->record_count < RECORDS / 2);
+    assert_int_equal(poor->cluster->swim->held_bytes, 0);
+    test_budget_use(&budget, 85);
+    assert_true(sim_run_until(lab->world, has_all, poor, DUR_MINUTES(3)));
+    lab_free(lab);
+}
+
 int test_anti_entropy(void);
 int test_anti_entropy(void)
 {
@@ -265,6 +305,8 @@ int test_anti_entropy(void)
         cmocka_unit_test(a_newcomer_learns_more_than_fits_and_the_newest_first),
         cmocka_unit_test(each_learns_what_only_the_other_one_has),
         cmocka_unit_test(when_the_one_that_is_asked_dies_another_one_goes_on),
+        cmocka_unit_test(an_exchange_takes_a_part_of_the_free_memory),
+        cmocka_unit_test(a_state_without_room_is_rejected_and_learned_later),
     };
     return run_group("anti_entropy", tests);
 }

@@ -6,6 +6,7 @@
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/session.h"
 #include "tests/sim/gossip/lab.h"
+#include "tests/support/test_budget.h"
 
 #define PEERS_MAX   4
 #define NUMBERS_MAX 200000
@@ -790,6 +791,51 @@ static void bad_frames_end_the_link_and_are_counted(void **state)
     finish(lab);
 }
 
+// ---- memory --------------------------------------------------------------------------------
+
+static void with_a_full_budget_the_log_is_short_and_batches_still_pass(void **state)
+{
+    (void)state;
+    struct test_budget budget;
+    struct lab *lab = start(prepare(21, 3));
+    test_budget_init(&budget, 32 << 20);
+    test_budget_use(&budget, 99);
+    for (size_t i = 0; i < 3; i++)
+        lab->nodes[i].cluster->env->budget = &budget.budget;
+    sim_node_freeze(lab->nodes[2].machine);
+    for (uint64_t number = 0; number < 30; number++) {
+        broadcast(alerts(0), number, number + 1, 100000);
+        assert_true(change_log_bytes(&alerts(0)->channel->log) <= 1 << 20);
+        sim_run(lab->world, DUR_MS(10));
+    }
+    assert_int_equal(alerts(1)->count, 30);
+    sim_node_thaw(lab->nodes[2].machine);
+    assert_true(reaches(alerts(2), 30, DUR_SECONDS(1)));
+    finish(lab);
+}
+
+static void ignore(UNUSED void *owner)
+{
+}
+
+static void a_response_that_is_cut_ends_with_a_whole_record(void **state)
+{
+    (void)state;
+    struct test_budget budget;
+    struct lab *lab = start(prepare(22, 2));
+    lab->nodes[1].cluster->env->budget = test_budget_init(&budget, 16 << 20);
+    alerts(1)->filling = 100000;
+    for (uint64_t number = 0; number < 50; number++)
+        store_put(alerts(1), number);
+    struct waiter waiter = {.on_done = ignore};
+    assert_false(channel_query(alerts(0)->channel, S("\1?"), &waiter));
+    sim_run(lab->world, DUR_SECONDS(1));
+    assert_int_equal(alerts(0)->count, CHANNEL_UPDATE_BYTES_MAX / 100019);
+    assert_int_equal(alert_stats(0).merges_failed, 0);
+    assert_int_equal(alert_stats(1).oversize_dropped, 1);
+    finish(lab);
+}
+
 int test_links(void);
 int test_links(void)
 {
@@ -818,6 +864,8 @@ int test_links(void)
         cmocka_unit_test(claims_and_small_updates_pass_where_only_tcp_does),
         cmocka_unit_test(peers_converge_after_random_faults),
         cmocka_unit_test(bad_frames_end_the_link_and_are_counted),
+        cmocka_unit_test(with_a_full_budget_the_log_is_short_and_batches_still_pass),
+        cmocka_unit_test(a_response_that_is_cut_ends_with_a_whole_record),
     };
     return run_group("links", tests);
 }
