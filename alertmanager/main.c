@@ -17,6 +17,8 @@
 
 #define FLAGS_FILE_MAX ((size_t)1 << 20)
 #define SOCKETS_MAX    1024
+#define LOCK_WAIT_MAX  DUR_SECONDS(20) // for a process that is shutting down
+#define LOCK_RETRY     DUR_MS(50)
 
 static const struct outlets OUTLETS = {outlet_lines_open, outlet_kafka_open};
 
@@ -111,6 +113,47 @@ static size_t passed_sockets(void)
     return is_for == (uint64_t)getpid() ? MIN(count, SOCKETS_MAX) : 0;
 }
 
+// ---- the data directory ------------------------------------------------------------------------
+
+static bool lock_storage(struct env *env, str path, struct err *err)
+{
+    struct err why = ERR_INIT;
+    if (folder_lock(path, &why))
+        return true;
+    if (why.code != ERR_UNSUPPORTED)
+        return err_set(err, why.code, "%.*s", STR(err_str(&why)));
+    log_warn(&env->log,
+             "The data directory cannot be locked; make sure that no other process uses it",
+             LOG_ERR(&why));
+    return true;
+}
+
+// A container's first process ignores the signals that it does not handle.
+static void exit_at_once(UNUSED int signum)
+{
+    _exit(0);
+}
+
+// False: another process holds the directory. Whatever else is wrong with it, am_new reports.
+static bool await_storage(struct env *env, str path, struct err *err)
+{
+    struct err why = ERR_INIT;
+    if (!env_dir_make(env, path, NULL) || lock_storage(env, path, &why) || why.code != ERR_LIMIT)
+        return true;
+    signal(SIGHUP, SIG_IGN); // the configuration is yet to be read
+    signal(SIGTERM, exit_at_once);
+    signal(SIGINT, exit_at_once);
+    log_warn(&env->log, "Waiting for another process to release the data directory",
+             LOG_STR("path", path), LOG_DUR("timeout", LOCK_WAIT_MAX));
+    for (dur_ns waited = 0; waited < LOCK_WAIT_MAX; waited += LOCK_RETRY) {
+        usleep(LOCK_RETRY / DUR_US(1));
+        if (lock_storage(env, path, NULL))
+            return true;
+    }
+    *err = why;
+    return false;
+}
+
 // ---- running -----------------------------------------------------------------------------------
 
 static void on_stopped(void *owner)
@@ -138,15 +181,12 @@ static void on_turn(void *owner, dur_ns busy)
 static void run(struct program *p, const struct am_options *opt)
 {
     struct err err = ERR_INIT;
-    bool is_held = folder_lock(opt->storage_path, FOLDER_SHARED, &err); // against --storage.fold
-    if (err.code != ERR_LIMIT) // what else is wrong with the folder, am_new mends or tells
+    if (await_storage(p->env, opt->storage_path, &err))
         p->am = am_new(p->env, opt, &err);
     if (!p->am) {
         log_error(&p->env->log, "alertmanager exited with error", LOG_ERR(&err));
         exit(1); // what is under way on the disk ends with the process
     }
-    if (!is_held)
-        folder_lock(opt->storage_path, FOLDER_SHARED, NULL); // it has just been made
     struct metrics *registry = am_metrics_registry(p->am);
     struct process_metrics *process = process_metrics_new(registry, PROCESS_METRICS_CLIENT_GOLANG);
     p->turns = process_metrics_turns(registry);
@@ -176,7 +216,7 @@ static bool check_owner(const char *folder, struct err *err)
 static void fold(struct program *p, const struct am_options *opt, struct arena *mem)
 {
     struct err err = ERR_INIT;
-    if (folder_lock(opt->storage_path, FOLDER_ALONE, &err) &&
+    if (lock_storage(p->env, opt->storage_path, &err) &&
         check_owner(arena_c(mem, opt->storage_path), &err))
         p->am = am_fold(p->env, opt, on_stopped, p, &err);
     if (!p->am) {
@@ -230,11 +270,13 @@ int main(int argc, char **argv)
         log_error(&p.env->log, "error parsing the feature flag list", LOG_ERR(&err));
         exit(1);
     }
-    p.budget = process_budget_start(p.env, (struct memory_flags){.ratio = opt.gomemlimit_ratio});
-    if (opt.storage_fold)
-        fold(&p, &opt, &mem);
-    else
+    if (opt.storage_fold) {
+        fold(&p, &opt, &mem); // without a budget: the snapshots must get every record
+    } else {
+        p.budget =
+            process_budget_start(p.env, (struct memory_flags){.ratio = opt.gomemlimit_ratio});
         run(&p, &opt);
+    }
     process_budget_stop(p.budget);
     env_uv_free(p.env);
     process_budget_free(p.budget);

@@ -137,9 +137,12 @@ static void log_flags(const struct env *env, const struct vmalert_options *opt)
 
 static bool hold_folder(struct env *env, str folder, struct err *err)
 {
-    return folder.n == 0 ||
-           (env_dir_make(env, folder, err) && folder_lock(folder, FOLDER_ALONE, err)) ||
-           err_wrap(err, "cannot use -remoteWrite.tmpDataPath");
+    struct err why = ERR_INIT;
+    if (folder.n == 0 || (env_dir_make(env, folder, &why) && folder_lock(folder, &why)) ||
+        why.code == ERR_UNSUPPORTED)
+        return true;
+    *err = why;
+    return err_wrap(err, "cannot use -remoteWrite.tmpDataPath");
 }
 
 static bool is_same_directory(str a, str b)
@@ -156,8 +159,8 @@ static bool lock_storage(struct env *env, const struct vmalert_options *opt, str
     str path = opt->storage_data_path;
     struct err why = ERR_INIT;
     if (path.n == 0 || opt->replay_from.n || !env_dir_make(env, path, NULL) ||
-        is_same_directory(path, opt->remote_write_tmp_data_path) ||
-        folder_lock(path, FOLDER_ALONE, &why) || why.code != ERR_LIMIT)
+        is_same_directory(path, opt->remote_write_tmp_data_path) || folder_lock(path, &why) ||
+        why.code != ERR_LIMIT)
         return true;
     *err = why;
     return err_wrap(err, "cannot use -storageDataPath");
