@@ -129,6 +129,20 @@ static void report_load(struct am *am, const char *component, const struct journ
                  LOG_INT("bytes", r->torn_bytes));
 }
 
+static void report_set_aside(struct am *am, const char *component, const char *file,
+                             const struct journal_stats *stats)
+{
+    struct log log = log_with(&am->log, LOG_C("component", component));
+    str files = arena_printf(&am->mem, "%.*s/%s.set-aside.*",
+                             STR(str_trim_right(am->opt.storage_path, '/')), file);
+    if (stats->left_out > 0)
+        log_error(&log, "Stored state exceeds the memory budget; what is not loaded is set aside",
+                  LOG_INT("records", stats->left_out), LOG_STR("files", files));
+    else if (stats->set_aside > 0)
+        log_warn(&log, "State that an earlier start set aside is not loaded",
+                 LOG_STR("files", files));
+}
+
 static void on_maintenance(void *owner)
 {
     struct am *am = owner;
@@ -143,28 +157,13 @@ static void on_maintenance(void *owner)
     env_timer_after(am->env, &am->maintenance_timer, am->opt.data_maintenance_interval);
 }
 
+// What loads first has the first claim on memory.
 static bool start_states(struct am *am, struct err *err)
 {
     str folder = str_trim_right(am->opt.storage_path, '/');
     struct journal_report report = {0};
     if (!env_dir_make(am->env, am->opt.storage_path, err))
         return err_wrap(err, "unable to create data directory");
-    am->nflog = nflog_new(am->env,
-                          &(struct nflog_options){
-                              .path = arena_printf(&am->mem, "%.*s/nflog", STR(folder)),
-                              .retention = am->opt.data_retention,
-                          },
-                          &report, err);
-    if (!am->nflog)
-        return err_wrap(err, "error creating notification log");
-    report_load(am, "nflog", &report);
-    ledger_init(&am->ledger, &(struct ledger_options){
-                                 .env = am->env,
-                                 .log = nflog_adapter_init(&am->nflog_adapter, am->env, am->nflog),
-                                 .firing_owed_max = am->opt.dispatch_give_up_after,
-                                 .retention = am->opt.data_retention,
-                             });
-    report = (struct journal_report){0};
     enum matcher_mode mode = am_matcher_mode(&am->opt);
     am->silences = silences_new(am->env,
                                 &(struct silences_options){
@@ -178,6 +177,23 @@ static bool start_states(struct am *am, struct err *err)
     if (!am->silences)
         return err_wrap(err, "error creating silence");
     report_load(am, "silences", &report);
+    report_set_aside(am, "silences", "silences", silences_journal_stats(am->silences));
+    am->nflog = nflog_new(am->env,
+                          &(struct nflog_options){
+                              .path = arena_printf(&am->mem, "%.*s/nflog", STR(folder)),
+                              .retention = am->opt.data_retention,
+                          },
+                          &report, err);
+    if (!am->nflog)
+        return err_wrap(err, "error creating notification log");
+    report_load(am, "nflog", &report);
+    report_set_aside(am, "nflog", "nflog", nflog_journal_stats(am->nflog));
+    ledger_init(&am->ledger, &(struct ledger_options){
+                                 .env = am->env,
+                                 .log = nflog_adapter_init(&am->nflog_adapter, am->env, am->nflog),
+                                 .firing_owed_max = am->opt.dispatch_give_up_after,
+                                 .retention = am->opt.data_retention,
+                             });
     timer_init(&am->maintenance_timer, on_maintenance, am);
     env_timer_after(am->env, &am->maintenance_timer, am->opt.data_maintenance_interval);
     return true;
@@ -211,11 +227,13 @@ static void open_ledger_file(struct am *am, struct task beside)
     str folder = str_trim_right(am->opt.storage_path, '/');
     str path = arena_printf(&am->mem, "%.*s/ledger.state", STR(folder));
     am->ledger_file = ledger_file_open(&am->ledger, path, beside, &report, &err);
-    if (!am->ledger_file)
+    if (!am->ledger_file) {
         log_error(&am->log, "The ledger cannot be read; a restart will forget owed notifications",
                   LOG_ERR(&err));
-    else
-        report_load(am, "ledger", &report);
+        return;
+    }
+    report_load(am, "ledger", &report);
+    report_set_aside(am, "ledger", "ledger.state", ledger_file_stats(am->ledger_file));
 }
 
 struct alerts_start {
@@ -242,6 +260,8 @@ static void start_alerts(void *job)
     dispatch_forecast_begin(&forecast);
     alerts_read_log(am->alerts);
     dispatch_forecast_end(&forecast);
+    if (am->alert_log)
+        report_set_aside(am, "alerts", "alerts.state", alert_log_journal_stats(am->alert_log));
 }
 
 // Gossip must not become a way around the API's protection.

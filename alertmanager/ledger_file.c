@@ -36,10 +36,22 @@ static bool is_durable(void *owner, struct waiter *w)
     return journal_batch_is_durable(&((struct ledger_file *)owner)->batch, w);
 }
 
-static bool load(void *owner, enum journal_source from, str record, struct err *err)
+static bool admits(struct ledger *ledger, struct journal_loading *l, str record)
 {
-    (void)from; // the records' numbers decide
-    return ledger_record_load(((struct ledger_file *)owner)->ledger, record, err);
+    uint32_t count;
+    const struct ledger_record *old = ledger_record_peek(ledger, record, &count);
+    if (!old)
+        return journal_admits_new(l, sizeof(*old) + record.n + count * sizeof(*old->episodes));
+    return journal_admits_growth(l, (count - MIN(count, old->count)) * sizeof(*old->episodes));
+}
+
+// The notification log stands in for a record that is left out.
+static bool load(void *owner, struct journal_loading *l, str record, struct err *err)
+{
+    struct ledger *ledger = ((struct ledger_file *)owner)->ledger;
+    if (!admits(ledger, l, record))
+        return true;
+    return ledger_record_load(ledger, record, err);
 }
 
 static bool marshal(void *owner, bool is_first, struct buf *out)
@@ -47,14 +59,14 @@ static bool marshal(void *owner, bool is_first, struct buf *out)
     struct ledger_file *f = owner;
     if (is_first)
         map_walk_end(&f->snapshot_walk);
-    for (size_t end = out->n + SNAPSHOT_PART_BYTES; out->n < end && !out->is_full;) {
+    for (size_t end = out->n + SNAPSHOT_PART_BYTES; out->n < end;) {
         const struct ledger_record *r = map_walk_next(&f->ledger->records, &f->snapshot_walk);
         if (!r)
             return false;
         if (encode(f, r))
             frames_put(out, buf_str(&f->encoded));
     }
-    return !out->is_full;
+    return true;
 }
 
 struct ledger_file *ledger_file_open(struct ledger *ledger, str path, struct task beside,

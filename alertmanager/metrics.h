@@ -56,6 +56,7 @@ struct am_metrics {
     struct metric *silences_scanned, *silences_skipped;
     struct metric *silence_sizes[3];
     struct metric *journal_bytes[4], *journal_errors[4], *journal_broken[4];
+    struct metric *left_out[4], *set_aside[4], *own_rejected[2], *peer_rejected[2];
     struct metric *unconfirmed, *not_durable;
 
     struct metric *troubles[TROUBLE_KIND_COUNT];

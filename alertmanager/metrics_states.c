@@ -79,7 +79,25 @@ static void register_journals(struct am_metrics *m)
     struct metric_family *broken = metrics_family(
         m->registry, METRIC_GAUGE, "tocsin_journal_broken",
         "Whether the disk lacks something that is in memory: 1, or 0.", "state", NULL, 0);
+    struct metric_family *left_out = metrics_family(
+        m->registry, METRIC_GAUGE, "tocsin_state_records_not_loaded",
+        "Stored records that did not fit into memory at the start.", "state", NULL, 0);
+    struct metric_family *set_aside =
+        metrics_family(m->registry, METRIC_GAUGE, "tocsin_state_copies_set_aside",
+                       "Copies of state files with records that are not loaded, as of the start.",
+                       "state", NULL, 0);
+    struct metric_family *rejected = metrics_family(
+        m->registry, METRIC_COUNTER, "tocsin_state_records_rejected_total",
+        "Silences and notification log entries rejected by a limit on their number or by the "
+        "memory budget.",
+        "source,state", NULL, 0);
+    for (size_t i = 0; i < ARRAY_LEN(m->own_rejected); i++) {
+        m->own_rejected[i] = metric_get(rejected, (str[]){S("local"), names[i]});
+        m->peer_rejected[i] = metric_get(rejected, (str[]){S("peer"), names[i]});
+    }
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        m->left_out[i] = metric_get(left_out, &names[i]);
+        m->set_aside[i] = metric_get(set_aside, &names[i]);
         m->journal_bytes[i] = metric_get(bytes, &names[i]);
         m->journal_errors[i] = metric_get(errors, &names[i]);
         m->journal_broken[i] = metric_get(broken, &names[i]);
@@ -114,6 +132,14 @@ static void set_own(struct am_metrics *m, size_t state, const struct journal_sta
     metric_set(m->journal_bytes[state], (double)j->journal_bytes);
     metric_set(m->journal_errors[state], (double)j->append_errors);
     metric_set(m->journal_broken[state], j->is_broken);
+    metric_set(m->left_out[state], (double)j->left_out);
+    metric_set(m->set_aside[state], j->set_aside);
+}
+
+static void set_rejected(struct am_metrics *m, size_t state, const struct store_stats *s)
+{
+    metric_set(m->own_rejected[state], (double)s->write_over_limit);
+    metric_set(m->peer_rejected[state], (double)s->merge_over_limit);
 }
 
 // A query is a look-up in memory, far below the first bucket's bound: counted, not timed.
@@ -142,6 +168,7 @@ static void collect_nflog(struct am *am)
     set_queries(s, stats->queries, stats->query_misses);
     metric_set(s->propagated, (double)stats->store.merged);
     set_own(am->metrics, 0, journal);
+    set_rejected(am->metrics, 0, &stats->store);
 }
 
 static void collect_silences(struct am *am)
@@ -166,6 +193,7 @@ static void collect_silences(struct am *am)
     metric_set(m->silences_scanned, (double)stats->evaluated);
     metric_set(m->silences_skipped, (double)stats->skipped);
     set_own(m, 1, journal);
+    set_rejected(m, 1, &stats->store);
 }
 
 static void collect_alerts(struct am *am)

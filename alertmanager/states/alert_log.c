@@ -5,7 +5,7 @@
 #include "base/core/alloc.h"
 #include "base/service/frames.h"
 
-#define FOLD_PART 1024 // alerts encoded per loop turn
+#define FOLD_PART 1024 // alerts in one part of the snapshot, at most
 
 void alert_log_put(struct alert_log *log, const struct alert *a)
 {
@@ -33,7 +33,7 @@ static void fold_put(struct alert_log *log, const struct alert *a, struct buf *o
 {
     buf_clear(&log->record);
     alert_record_encode(a, log->number, &log->record);
-    if (log->record.is_full || log->record.n + FRAMES_HEAD_BYTES > out->max - out->n)
+    if (log->record.is_full)
         log->stats.left_out++;
     else
         frames_put(out, buf_str(&log->record));
@@ -47,7 +47,7 @@ static bool fold_part(void *owner, bool is_first, struct buf *out)
     struct alert_log *log = owner;
     if (is_first)
         log->fold_cursor = log->stats.left_out = 0;
-    for (size_t i = 0; i < FOLD_PART; i++) {
+    for (size_t i = 0; i < FOLD_PART && out->n < SNAPSHOT_PART_BYTES; i++) {
         const struct alert *a = log->holder.next(log->holder.owner, &log->fold_cursor);
         if (!a)
             return false;
@@ -70,6 +70,8 @@ struct alert_log *alert_log_open(const struct alert_log_options *opt, struct jou
     log->opt = *opt;
     log->log = log_with(&opt->env->log, LOG_C("component", "alerts"));
     log->record.max = FRAMES_RECORD_BYTES_MAX;
+    log->loaded.quota =
+        (struct alert_quota){.budget = opt->env->budget, .seed = opt->labels->symbols.seed};
     struct journal_options journal = {
         .path = opt->path,
         .kind = S("alerts"),

@@ -10,11 +10,15 @@
 // had time to resend it (ALERT_CONFIRM_MAX), and past its endsAt it inhibits only for a third of
 // its lifetime.
 //
+// A start loads alerts as far as alert_quota.h admits them and the holder has room. If any are left
+// out, the files are set aside. No later start merges them unasked: it could not tell which of
+// their alerts have been resolved and dropped since.
+//
 // While the disk takes nothing alerts live in memory only, and nobody waits for it for longer than
 // JOURNAL_ANSWER_MAX.
 //
 // Files: "<storage.path>/alerts.state" and journals beside it; see journal.h, docs/wire/alerts.md.
-// Thread: core. Memory: nothing per alert; while folding, the snapshot.
+// Thread: core. Memory: nothing per alert once they are restored.
 #pragma once
 #include "alertmanager/states/journal.h"
 #include "base/core/waiter.h"
@@ -37,10 +41,10 @@ struct alert_log_options {
 struct alert_log_stats {
     uint64_t restored;  // alerts that came back
     uint64_t too_large; // records over FRAMES_RECORD_BYTES_MAX: these alerts are not durable
-    uint64_t left_out;  // of the last snapshot, because it was full
+    uint64_t left_out;  // the same, of the last snapshot
 };
 
-// Reads what was kept. Damage is no error, see journal_open. Errors (NULL): ERR_IO, ERR_LIMIT: a
+// Reads what was kept. Damage is no error, see journal_open. Error (NULL): ERR_IO: a
 // file that is there can't be read.
 struct alert_log *alert_log_open(const struct alert_log_options *opt, struct journal_report *report,
                                  struct err *err);

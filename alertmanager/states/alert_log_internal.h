@@ -2,11 +2,18 @@
 // alert_log_internal.h: what alert_log.c (writing) and alert_log_load.c (start-up) share.
 #pragma once
 #include "alertmanager/states/alert_log.h"
+#include "alertmanager/states/alert_quota.h"
 #include "alertmanager/states/alert_wire.h"
 #include "alertmanager/states/journal_batch.h"
 #include "base/model/labels_map.h"
 
-struct alert_loaded; // a label set that was read
+// What was read; only between open and restore.
+struct alerts_loaded {
+    struct labels_map by_labels; // struct alert_loaded
+    struct alert_quota quota;
+    uint8_t *full_names; // a bit for each hash of a name; NULL: no record was left out
+    struct arena mem;
+};
 
 struct alert_log {
     struct alert_log_options opt;
@@ -16,8 +23,7 @@ struct alert_log {
     struct log log;
     uint64_t number; // of the newest record
 
-    struct labels_map loaded; // struct alert_loaded; only between open and restore
-    struct arena loaded_mem;
+    struct alerts_loaded loaded;
     struct arena scratch;
 
     struct buf record; // being encoded
@@ -29,5 +35,5 @@ struct alert_log {
 };
 
 // Keeps the newest record of each label set: the journal's load hook.
-bool alert_log_load(void *owner, enum journal_source from, str record, struct err *err);
+bool alert_log_load(void *owner, struct journal_loading *loading, str record, struct err *err);
 void alert_log_forget_loaded(struct alert_log *log);

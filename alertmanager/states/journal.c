@@ -3,12 +3,15 @@
 
 #include "alertmanager/states/journal_internal.h"
 #include "base/core/alloc.h"
+#include "base/core/budget.h"
 #include "base/service/frames.h"
 
 // A disk counts as silent when look after look finds no answer. One look is not enough: after a
 // pause of the whole process the clock says that it is late, and the answers come in the same turn.
 #define LOOK_INTERVAL DUR_MS(500)
 #define LOOKS_MAX     (JOURNAL_ANSWER_MAX / LOOK_INTERVAL)
+
+#define WAITING_SHARE 16 // this part of the memory budget may wait for the disk
 
 // ---- waits --------------------------------------------------------------------------------------
 
@@ -116,6 +119,7 @@ static void append_done(void *owner, const struct err *err)
     struct journal_wait *w = owner;
     struct journal *j = w->journal;
     struct journal_file *f = &j->files[j->current];
+    j->appending_bytes -= w->bytes;
     if (err->code != ERR_NONE) {
         j->stats.append_errors++;
         if (w->generation == f->generation)
@@ -161,6 +165,8 @@ void journal_append(struct journal *j, struct buf *takes, file_done_fn *on_done,
     struct journal_file *f = &j->files[j->current];
     struct journal_wait *w = journal_wait_add(j, &j->appending, on_done, owner);
     w->generation = f->generation;
+    w->bytes = takes->n;
+    j->appending_bytes += takes->n;
     f->bytes += takes->n;
     j->stats.journal_bytes = journal_bytes(j);
     env_append(j->env, f->appender, takes, append_done, w);
@@ -196,6 +202,32 @@ static void on_refuse(void *owner)
     journal_answer(j, &j->refused, &j->why);
 }
 
+void journal_answer_refused(struct journal *j)
+{
+    if (!list_is_empty(&j->refused))
+        env_timer_after(j->env, &j->refuse, 0);
+}
+
+static bool is_disk_behind(const struct journal *j)
+{
+    return j->appending_bytes > MIN(budget_share(j->env->budget, BUDGET_ESSENTIAL) / WAITING_SHARE,
+                                    JOURNAL_WAITING_BYTES_MAX);
+}
+
+// The commit waits for the fold that has its records, which slows their senders down.
+static void leave_to_fold(struct journal *j, file_done_fn *on_done, void *owner)
+{
+    struct err err = ERR_INIT;
+    err_set(&err, ERR_LIMIT, "write %s: %llu bytes are waiting for the disk",
+            j->files[j->current].path, (unsigned long long)j->appending_bytes);
+    j->stats.append_errors++;
+    buf_done(&j->pending);
+    journal_note_gap(j, &err);
+    journal_wait_add(j, &j->refused, on_done, owner);
+    if (!timer_is_set(&j->refuse))
+        env_timer_after(j->env, &j->refuse, JOURNAL_ANSWER_MAX);
+}
+
 void journal_commit(struct journal *j, file_done_fn *on_done, void *owner)
 {
     assert(j->pending_records > 0);
@@ -203,10 +235,14 @@ void journal_commit(struct journal *j, file_done_fn *on_done, void *owner)
     j->stats.appended_records += j->pending_records;
     j->pending_records = 0;
     if (!f->appender) {
-        buf_clear(&j->pending);
+        buf_done(&j->pending);
         j->has_gap = j->path != NULL; // the next fold will have them
         journal_wait_add(j, &j->refused, on_done, owner);
         env_timer_after(j->env, &j->refuse, 0);
+        return;
+    }
+    if (is_disk_behind(j)) {
+        leave_to_fold(j, on_done, owner);
         return;
     }
     f->is_live = true;
@@ -247,8 +283,9 @@ struct journal *journal_open(struct env *env, const struct journal_options *opt,
     if (opt->path.n == 0)
         return j;
     j->path = mem_dup(opt->path);
-    j->files[0].path = path_with(opt->path, ".journal");
-    j->files[1].path = path_with(opt->path, ".journal.1");
+    j->asides.merged_for = opt->set_aside_merged_for;
+    for (unsigned i = 0; i < JOURNAL_FILES; i++)
+        j->files[i].path = path_with(opt->path, JOURNAL_SUFFIXES[1 + i]);
     if (journal_load(j, opt->beside, report, err))
         return j;
     journal_free(j);

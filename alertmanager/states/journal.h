@@ -7,6 +7,9 @@
 //   <path>.journal     journals: frames with a checksum, of records accepted since the snapshot;
 //   <path>.journal.1   one is being written, the other is empty or waits to be folded
 //   <path>.corrupt.<unix time>, <path>.journal.corrupt.<unix time>: copies of damaged files
+//   <path>.set-aside.<1 or 2>…: copies of all three files, when they did not fit into memory
+//
+// No file is ever in memory as a whole: each is read, written and copied in pieces.
 //
 // The owner's state must be a last-writer-wins map: replaying a record twice, or in another order,
 // changes nothing. So a crash may leave snapshot and journals overlapping in any way.
@@ -21,6 +24,9 @@
 // JOURNAL_RETRY. What was refused may be on the disk nevertheless, and come back if the process
 // dies before that fold.
 //
+// A disk that is slower than the records come: once a sixteenth of the memory budget waits for it,
+// commits are refused too, and a fold follows. They get their error when that fold has ended.
+//
 // Thread: core. With an empty path nothing is kept on disk and everything succeeds.
 #pragma once
 #include "base/core/err.h"
@@ -29,21 +35,34 @@
 
 struct journal;
 
-#define SNAPSHOT_BYTES_MAX  ((size_t)1 << 30)   // read at start-up; a larger one is not written
-#define JOURNAL_BYTES_MAX   ((size_t)4 << 30)   // read at start-up
-#define SNAPSHOT_PART_BYTES ((size_t)256 << 10) // encoded in one turn of the event loop
+#define SNAPSHOT_PART_BYTES       ((size_t)256 << 10)  // encoded and written at a time
+#define JOURNAL_WAITING_BYTES_MAX ((uint64_t)64 << 20) // however large the budget is
 #define JOURNAL_FOLD_BYTES_MIN                                                                     \
     ((uint64_t)16 << 20)                   // a journal shorter than this is not folded early
 #define JOURNAL_FIRST_FOLD DUR_SECONDS(10) // after a life's first record, in upstream's format
 #define JOURNAL_ANSWER_MAX DUR_SECONDS(5)
 #define JOURNAL_RETRY      DUR_SECONDS(10)
 
-enum journal_source { FROM_SNAPSHOT, FROM_JOURNAL };
+enum journal_source { FROM_SNAPSHOT, FROM_JOURNAL, FROM_SET_ASIDE };
+
+// What hooks.load knows of the loading, and where it asks for memory.
+struct journal_loading {
+    enum journal_source from;
+    struct budget *budget;
+    uint64_t margin_bytes; // for the states that load later
+    size_t left_out;       // records that did not fit
+};
+
+// May a record take so many bytes? If not it counts as left out, and so does every later record
+// with a new key: that might be an older version of this one.
+bool journal_admits_new(struct journal_loading *l, uint64_t bytes);
+// The same for a record that replaces a loaded one, and needs so many bytes more.
+bool journal_admits_growth(struct journal_loading *l, uint64_t bytes);
 
 struct journal_hooks {
     // Loading: one record. A later one of the snapshot replaces an earlier one with the same key;
-    // one of a journal is merged, expired or not. False (and err): not a valid record.
-    bool (*load)(void *owner, enum journal_source from, str record, struct err *err);
+    // any other is merged, expired or not. False (and err): not a valid record.
+    bool (*load)(void *owner, struct journal_loading *l, str record, struct err *err);
     // Appends the next part of the state to `out`, as the snapshot file has it; true: there is
     // more, in another turn of the event loop. What changes between two parts is journalled behind
     // the fold, so any mixture of older and newer will do.
@@ -56,6 +75,9 @@ struct journal_options {
     str kind; // names the format in the journals' headers: "nflog"; at most FRAMES_KIND_BYTES
     const char *meanwhile; // for the log: what it means when the disk takes nothing
     bool is_framed;        // the snapshot too: marshal appends frames
+    // For so long a later start merges files that were set aside. It must end before the owner can
+    // have forgotten a newer version of one of their records.
+    dur_ns set_aside_merged_for;
     struct journal_hooks hooks;
     // Optional, with a path: runs inside journal_open, while another thread calls hooks.load.
     struct task beside;
@@ -80,16 +102,21 @@ struct journal_stats {
     dur_ns fold_ns;          // over all folds, successful ones
     uint64_t snapshot_bytes; // of the last one written or read
     uint64_t journal_bytes;  // in both journals
+    uint64_t left_out;       // records that did not fit into memory at the start
+    unsigned set_aside;      // copies of the files, found or made at the start and still needed
     bool is_broken;          // something accepted is in memory only
     bool is_silent;          // the disk has not answered for JOURNAL_ANSWER_MAX
 };
 
 // Loads the snapshot and both journals through hooks.load, then opens a journal for writing. Damage
 // is not an error: what is good is loaded, a copy of what was bad is set aside, and a fold follows
-// at once. What a kill left half written is removed. Errors (NULL): ERR_IO, ERR_LIMIT: a file that
-// is there can't be read.
+// at once. What a kill left half written is removed. The files are also set aside if a
+// record was left out. Error (NULL): ERR_IO: a file that is there can't be read.
 struct journal *journal_open(struct env *env, const struct journal_options *opt,
                              struct journal_report *report, struct err *err);
+
+// The owner has no room for so many of the loaded records after all. In the turn of journal_open.
+void journal_leave_out(struct journal *j, size_t count);
 
 // Queues a record. The owner's state holds it already, or will when on_done has returned.
 void journal_add(struct journal *j, str record);

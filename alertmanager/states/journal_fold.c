@@ -2,10 +2,9 @@
 // Folding: the journals become a new snapshot. That is also what helps after any trouble, because
 // the owner's state has everything.
 #include "alertmanager/states/journal_internal.h"
-#include "base/core/alloc.h"
 #include "base/service/frames.h"
 
-#define BYTES_MAX ((uint64_t)256 << 20) // journals stay far below what is read at start-up
+#define BYTES_MAX ((uint64_t)256 << 20) // of journals, however large the snapshot is
 
 // ---- when ---------------------------------------------------------------------------------------
 
@@ -23,13 +22,18 @@ static bool lacks_first_snapshot(const struct journal *j)
     return !j->is_framed && j->stats.folds == 0 && (j->files[0].is_live || j->files[1].is_live);
 }
 
+static bool has_aside_steps(const struct journal *j)
+{
+    return !list_is_empty(&j->asides.before) || !list_is_empty(&j->asides.after);
+}
+
 void journal_schedule_fold(struct journal *j)
 {
     if (j->step != FOLD_NONE || j->closing > 0 || j->is_closing)
         return; // whoever ends that comes here again
     mono_ns at = env_mono(j->env);
     if (list_is_empty(&j->next_fold)) {
-        bool is_urgent = j->has_gap || j->aside_count > 0 || is_long(j);
+        bool is_urgent = j->has_gap || has_aside_steps(j) || is_long(j);
         if (!is_urgent && !lacks_first_snapshot(j))
             return;
         at = MAX(is_urgent ? at : at + JOURNAL_FIRST_FOLD, j->retry_at);
@@ -93,6 +97,8 @@ static void fold_end(struct journal *j)
     else if (j->path)
         fold_succeeded(j);
     j->stats.journal_bytes = journal_bytes(j);
+    if (!j->has_gap || err.code != ERR_NONE)
+        journal_answer_refused(j);
     journal_answer(j, &j->folding, &err);
     if (j->is_closing) {
         journal_close_file(j, &j->files[j->current]);
@@ -104,55 +110,59 @@ static void fold_end(struct journal *j)
 
 // ---- the snapshot -------------------------------------------------------------------------------
 
-static void on_replaced(void *owner, const struct err *err)
+static void written(struct journal *j)
 {
-    struct journal *j = owner;
-    j->fold_err = *err;
     j->step = FOLD_WRITTEN;
     if (j->closing == 0)
         fold_end(j);
 }
 
-static void replace(struct journal *j)
+// A copy that cannot be removed is merged again at the next start, which changes nothing.
+static void on_removed(void *owner, UNUSED const struct err *err)
 {
-    struct buf state = j->fold_state;
-    j->fold_state = (struct buf){0};
-    j->fold_bytes = state.n;
-    if (state.is_full) { // the journals go on
-        buf_done(&state);
-        struct err err = ERR_INIT;
-        err_set(&err, ERR_LIMIT, "state exceeds %zu bytes", SNAPSHOT_BYTES_MAX);
-        on_replaced(j, &err);
-        return;
+    struct journal *j = owner;
+    list_init(&j->asides.after);
+    written(j);
+}
+
+static void write_part(struct journal *j, bool is_first);
+
+static void on_part_written(void *owner, const struct err *err)
+{
+    struct journal *j = owner;
+    j->fold_err = *err;
+    if (err->code != ERR_NONE) {
+        j->snapshot = NULL;
+        written(j);
+    } else if (j->snapshot) {
+        write_part(j, false);
+    } else {
+        j->step = FOLD_REMOVING;
+        journal_asides_run(j, on_removed);
     }
+}
+
+static void write_part(struct journal *j, bool is_first)
+{
+    struct buf part = {0};
+    if (is_first && j->is_framed)
+        frames_put_header(&part, str_c(j->kind), 1);
+    bool is_last = !j->hooks.marshal(j->hooks.owner, is_first, &part);
+    j->fold_bytes += part.n;
+    env_replacement_write(j->env, is_last ? take(&j->snapshot) : j->snapshot, &part, is_last,
+                          on_part_written, j);
+}
+
+static void write_snapshot(struct journal *j)
+{
     j->step = FOLD_WRITING;
-    env_file_replace(j->env, str_c(j->path), &state, on_replaced, j);
-}
-
-static void encode_part(struct journal *j, bool is_first)
-{
-    if (j->hooks.marshal(j->hooks.owner, is_first, &j->fold_state))
-        env_timer_after(j->env, &j->fold_part, 0);
-    else
-        replace(j);
-}
-
-static void on_fold_part(void *owner)
-{
-    encode_part(owner, false);
-}
-
-static void encode(struct journal *j)
-{
-    j->step = FOLD_ENCODING;
     j->fills_gap = j->has_gap;
     j->has_gap = false;
     for (unsigned i = 0; i < JOURNAL_FILES; i++)
         j->files[i].is_folded = !j->files[i].appender;
-    j->fold_state = (struct buf){.max = SNAPSHOT_BYTES_MAX};
-    if (j->is_framed)
-        frames_put_header(&j->fold_state, str_c(j->kind), 1);
-    encode_part(j, true);
+    j->fold_bytes = 0;
+    j->snapshot = env_replacement_open(j->env, str_c(j->path));
+    write_part(j, true);
 }
 
 // ---- the beginning ------------------------------------------------------------------------------
@@ -171,35 +181,22 @@ static void leave_file(struct journal *j)
         journal_begin_file(j, j->current, 0);
     }
     if (j->closing == 0)
-        encode(j);
+        write_snapshot(j);
 }
-
-static void set_aside_next(struct journal *j);
 
 static void on_set_aside(void *owner, const struct err *err)
 {
     struct journal *j = owner;
-    if (err->code != ERR_NONE) { // without the copy the damaged file is not replaced
-        j->fold_err = *err;
-        fold_end(j);
-        return;
-    }
-    struct journal_aside *a = &j->asides[--j->aside_count];
-    buf_done(&a->path);
-    buf_done(&a->bytes);
-    set_aside_next(j);
-}
-
-static void set_aside_next(struct journal *j)
-{
-    if (j->aside_count == 0) {
+    if (err->code == ERR_NONE) {
         leave_file(j);
         return;
     }
-    struct journal_aside *a = &j->asides[j->aside_count - 1];
-    struct buf copy = {0}; // the bytes are kept: the copy may fail and be tried again
-    buf_put(&copy, buf_str(&a->bytes));
-    env_file_replace(j->env, buf_str(&a->path), &copy, on_set_aside, j);
+    if (j->stats.fold_errors == 0)
+        log_error(&j->log,
+                  "Cannot copy state files; no snapshot replaces them until a retry succeeds",
+                  LOG_ERR(err));
+    j->fold_err = *err;
+    fold_end(j);
 }
 
 static void on_kick(void *owner)
@@ -217,7 +214,7 @@ static void on_kick(void *owner)
         return;
     }
     j->step = FOLD_SETTING_ASIDE;
-    set_aside_next(j);
+    journal_asides_run(j, on_set_aside);
 }
 
 void journal_file_closed(struct journal *j)
@@ -233,14 +230,14 @@ void journal_file_closed(struct journal *j)
             journal_schedule_fold(j);
         return;
     case FOLD_LEAVING:
-        encode(j);
+        write_snapshot(j);
         return;
     case FOLD_WRITTEN:
         fold_end(j);
         return;
     case FOLD_SETTING_ASIDE:
-    case FOLD_ENCODING:
     case FOLD_WRITING:
+    case FOLD_REMOVING:
         return; // these go on by themselves
     }
 }
@@ -269,16 +266,12 @@ void journal_fold_init(struct journal *j)
     list_init(&j->folding);
     list_init(&j->next_fold);
     timer_init(&j->kick, on_kick, j);
-    timer_init(&j->fold_part, on_fold_part, j);
+    list_init(&j->asides.before);
+    list_init(&j->asides.after);
 }
 
 void journal_fold_done(struct journal *j)
 {
     env_timer_cancel(j->env, &j->kick);
-    env_timer_cancel(j->env, &j->fold_part);
-    buf_done(&j->fold_state);
-    for (size_t i = 0; i < j->aside_count; i++) {
-        buf_done(&j->asides[i].path);
-        buf_done(&j->asides[i].bytes);
-    }
+    arena_done(&j->asides.mem);
 }

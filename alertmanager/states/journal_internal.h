@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// journal_internal.h: what journal.c (appending), journal_fold.c (folding, closing) and
-// journal_load.c (start-up) share.
+// journal_internal.h: what journal.c (appending), journal_fold.c (folding, closing),
+// journal_load.c (start-up) and journal_aside.c (copies of files) share.
 #pragma once
 #include "alertmanager/states/journal.h"
+#include "base/core/arena.h"
 #include "base/core/list.h"
 
-#define JOURNAL_FILES 2
+#define JOURNAL_FILES  2
+#define JOURNAL_ASIDES 2 // the first copy is never replaced; the second is the latest
+
+// Behind the path of the snapshot, or of its copy.
+#define JOURNAL_SUFFIXES ((const char *const[1 + JOURNAL_FILES]){"", ".journal", ".journal.1"})
 
 struct journal_file {
     char *path;                // owned
@@ -16,9 +21,20 @@ struct journal_file {
     bool is_folded; // the snapshot being written will have them all
 };
 
-// A damaged file's bytes on their way to a copy.
-struct journal_aside {
-    struct buf path, bytes;
+enum aside_state {
+    ASIDE_NONE,
+    ASIDE_KEPT,      // for the operator
+    ASIDE_MERGEABLE, // this start merges it
+};
+
+// Copies of files, and what the next fold does about them.
+struct journal_asides {
+    enum aside_state states[JOURNAL_ASIDES]; // as the start found them
+    dur_ns merged_for;
+    bool is_planned;           // this start makes a copy
+    struct list before, after; // steps around the writing of the snapshot
+    file_done_fn *on_done;     // of the steps that are being taken
+    struct arena mem;          // of steps and paths
 };
 
 struct journal_wait { // somebody waiting for an append or a fold
@@ -27,17 +43,18 @@ struct journal_wait { // somebody waiting for an append or a fold
     file_done_fn *on_done; // NULL: nobody any more
     void *owner;
     uint64_t generation; // of the file appended to
+    size_t bytes;        // appended
     unsigned looks;      // at the disk that found no answer
 };
 
 enum fold_step {
     FOLD_NONE,
-    FOLD_SETTING_ASIDE, // copies of damaged files are written
+    FOLD_SETTING_ASIDE, // files are copied
     // Appends go to the other file, and the one that they have left answers the last of them. What
     // the owner makes of the answers is in the state that is encoded then.
     FOLD_LEAVING,
-    FOLD_ENCODING, // a part a turn
-    FOLD_WRITING,  // the snapshot is replaced
+    FOLD_WRITING,  // a part is encoded when the one before it is written
+    FOLD_REMOVING, // copies that the new snapshot has made superfluous
     FOLD_WRITTEN,  // a file that has failed meanwhile is being closed
 };
 
@@ -57,6 +74,7 @@ struct journal {
     struct buf pending; // frames added and not committed
     uint64_t pending_records;
     struct list appending; // journal_wait: appends under way, oldest first
+    uint64_t appending_bytes;
     struct timer look;     // whether the oldest of them has its answer
     struct list refused;   // journal_wait: of commits that were not appended
     struct timer refuse;   // tells them why
@@ -69,8 +87,7 @@ struct journal {
     mono_ns retry_at;  // not before that, unless somebody asks for a fold
 
     enum fold_step step;
-    struct buf fold_state;  // encoded so far
-    struct timer fold_part; // encodes the next part
+    struct replacement *snapshot; // NULL unless a further part is to be written
     mono_ns fold_start;
     uint64_t fold_bytes; // of the snapshot being written
     bool fills_gap;      // what was in memory only when it was encoded is in it
@@ -78,8 +95,7 @@ struct journal {
     struct list folding;   // journal_wait: answered by the fold under way
     struct list next_fold; // journal_wait: by the one after it
 
-    struct journal_aside asides[1 + JOURNAL_FILES];
-    size_t aside_count;
+    struct journal_asides asides;
 
     file_done_fn *on_closed;
     void *close_owner;
@@ -106,7 +122,8 @@ void journal_empty_file(struct journal *j, struct journal_file *f);
 
 // Something accepted is in memory only, until a fold has succeeded that encodes the state later.
 void journal_note_gap(struct journal *j, const struct err *why);
-void journal_check_health(struct journal *j); // the log hears of a change
+void journal_answer_refused(struct journal *j); // soon, if commits wait for a fold
+void journal_check_health(struct journal *j);   // the log hears of a change
 
 // ---- journal_fold.c -----------------------------------------------------------------------------
 
@@ -114,6 +131,16 @@ void journal_fold_init(struct journal *j);
 void journal_fold_done(struct journal *j);
 void journal_schedule_fold(struct journal *j); // if there is a reason for one
 void journal_file_closed(struct journal *j);
+
+// ---- journal_aside.c ----------------------------------------------------------------------------
+
+void journal_asides_find(struct journal *j); // may run on the loading thread, as may the next two
+str journal_aside_path(struct journal *j, unsigned which, const char *suffix);
+void journal_aside_damaged(struct journal *j, str path);
+// After loading. own_left_out: records of the state's own files that did not fit.
+void journal_asides_plan(struct journal *j, size_t own_left_out, bool are_all_merged);
+// Takes the steps of the fold's present phase; on_done comes with the first error, or at the end.
+void journal_asides_run(struct journal *j, file_done_fn *on_done);
 
 // ---- journal_load.c -----------------------------------------------------------------------------
 

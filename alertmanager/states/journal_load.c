@@ -1,107 +1,125 @@
 // SPDX-License-Identifier: Apache-2.0
-// Start-up: the snapshot, then both journals. Their order doesn't matter: each record is merged.
+// Start-up: the snapshot, both journals, and then what an earlier start has set aside. The order of
+// the journals doesn't matter: each record is merged.
 #include "alertmanager/states/journal_internal.h"
 #include "alertmanager/states/snapshot.h"
-#include "base/service/frames.h"
+#include "base/core/budget.h"
 
-static bool load_snapshot_record(void *owner, str record, struct err *err)
+// This part of the budget is left for the states that load later. Files that were cut to fit once
+// may use half of it, so that the next start does not set them aside again.
+#define MARGIN_SHARE 8
+
+struct loader {
+    struct journal *journal;
+    struct journal_loading loading;
+    struct journal_report *report;
+    struct err read_err;
+    uint64_t cut[JOURNAL_FILES]; // where a journal can be appended to; 0: it must begin anew
+    size_t own_left_out;
+};
+
+// ---- memory -------------------------------------------------------------------------------------
+
+bool journal_admits_new(struct journal_loading *l, uint64_t bytes)
 {
-    struct journal *j = owner;
-    return j->hooks.load(j->hooks.owner, FROM_SNAPSHOT, record, err);
+    bool fits =
+        l->left_out == 0 && budget_take_leaving(l->budget, BUDGET_LOAD, bytes, l->margin_bytes);
+    l->left_out += !fits;
+    return fits;
 }
 
-static bool load_journal_record(void *owner, str record, struct err *err)
+bool journal_admits_growth(struct journal_loading *l, uint64_t bytes)
 {
-    struct journal *j = owner;
-    return j->hooks.load(j->hooks.owner, FROM_JOURNAL, record, err);
+    bool fits = bytes == 0 || budget_take(l->budget, BUDGET_LOAD, bytes);
+    l->left_out += !fits;
+    return fits;
 }
 
-// Keeps the bytes for a copy beside the file. The file itself stays until a fold has made it
-// superfluous, so a crash before that loses nothing of what is still good in it.
-static void set_aside(struct journal *j, const char *path, struct buf *takes)
+// ---- one file -----------------------------------------------------------------------------------
+
+static bool load_record(void *owner, str record, struct err *err)
 {
-    assert(j->aside_count < ARRAY_LEN(j->asides));
-    struct journal_aside *a = &j->asides[j->aside_count++];
-    snapshot_corrupt_path(str_c(path), env_now(j->env), &a->path);
-    a->bytes = *takes;
-    *takes = (struct buf){0};
+    struct loader *l = owner;
+    const struct journal_hooks *hooks = &l->journal->hooks;
+    return hooks->load(hooks->owner, &l->loading, record, err);
 }
 
-// A missing file is empty.
-static bool read_file(struct journal *j, const char *path, size_t bytes_max, struct buf *out,
-                      struct err *err)
+// Returns the size of the file.
+static uint64_t end_reading(struct loader *l, struct file_reader *file)
 {
-    struct err why = ERR_INIT;
-    if (env_file_read_bytes(j->env, str_c(path), bytes_max, out, &why))
-        return true;
-    if (why.code == ERR_NOT_FOUND)
-        return true;
-    return err_set(err, why.code, "%.*s", STR(err_str(&why)));
+    if (l->read_err.code == ERR_NONE)
+        l->read_err = file->err;
+    file_reader_done(file);
+    return file->offset;
 }
 
-static void report_damage(struct journal_report *report, const char *path, const struct err *damage)
+static uint64_t read_frames(struct loader *l, str path, struct frames_scan *ret)
 {
-    if (report->damage.code == ERR_NONE)
-        err_set(&report->damage, damage->code, "%s: %.*s", path, STR(err_str(damage)));
+    struct file_reader file = file_reader_open(l->journal->env, path);
+    frames_read(&file, str_c(l->journal->kind), load_record, l, ret);
+    return end_reading(l, &file);
 }
 
-// A snapshot replaces its predecessor whole, so one that ends early is damaged.
-static void scan_framed(struct journal *j, str file, struct snapshot_report *ret)
+static uint64_t read_snapshot(struct loader *l, str path, struct snapshot_report *ret)
 {
+    if (!l->journal->is_framed) {
+        struct file_reader file = file_reader_open(l->journal->env, path);
+        snapshot_read(&file, load_record, l, ret);
+        return end_reading(l, &file);
+    }
     struct frames_scan scan;
-    frames_scan(file, str_c(j->kind), load_snapshot_record, j, &scan);
+    uint64_t bytes = read_frames(l, path, &scan);
     *ret = (struct snapshot_report){
         .records = scan.records,
         .bad_records = scan.bad_records,
         .skipped_bytes = scan.skipped_bytes + scan.torn_bytes,
         .damage = scan.damage,
     };
-    if (scan.torn_bytes > 0 && !snapshot_is_damaged(ret))
+    if (scan.torn_bytes > 0 && !snapshot_is_damaged(ret)) // a snapshot is never appended to
         err_set(&ret->damage, ERR_SYNTAX, "unexpected end");
+    return bytes;
 }
 
-static bool load_snapshot(struct journal *j, struct journal_report *report, struct err *err)
+// ---- the state's own files ----------------------------------------------------------------------
+
+static void note_damage(struct loader *l, const char *path, const struct err *damage)
 {
-    defer(buf_done) struct buf file = {.max = SNAPSHOT_BYTES_MAX};
-    if (!read_file(j, j->path, SNAPSHOT_BYTES_MAX, &file, err))
-        return false;
+    if (l->report->damage.code == ERR_NONE)
+        err_set(&l->report->damage, damage->code, "%s: %.*s", path, STR(err_str(damage)));
+    journal_aside_damaged(l->journal, str_c(path));
+}
+
+static void load_snapshot(struct loader *l)
+{
+    struct journal *j = l->journal;
     struct snapshot_report r;
-    if (j->is_framed)
-        scan_framed(j, buf_str(&file), &r);
-    else
-        snapshot_load(buf_str(&file), load_snapshot_record, j, &r);
-    j->stats.snapshot_bytes = file.n;
-    report->snapshot_records = r.records;
-    report->bad_records += r.bad_records;
-    report->skipped_bytes += r.skipped_bytes;
-    report->is_snapshot_damaged = snapshot_is_damaged(&r);
-    if (report->is_snapshot_damaged) {
-        report_damage(report, j->path, &r.damage);
-        set_aside(j, j->path, &file);
-    }
-    return true;
+    l->loading.from = FROM_SNAPSHOT;
+    j->stats.snapshot_bytes = read_snapshot(l, str_c(j->path), &r);
+    l->report->snapshot_records = r.records;
+    l->report->bad_records += r.bad_records;
+    l->report->skipped_bytes += r.skipped_bytes;
+    l->report->is_snapshot_damaged = snapshot_is_damaged(&r);
+    if (snapshot_is_damaged(&r))
+        note_damage(l, j->path, &r.damage);
 }
 
-// ret_cut: where it can be appended to; 0: it has to be begun anew, which its is_live may forbid.
-static void load_journal(struct journal *j, struct journal_file *f, struct buf *file,
-                         uint64_t *ret_cut, struct journal_report *report)
+static void load_journal(struct loader *l, unsigned which)
 {
+    struct journal_file *f = &l->journal->files[which];
     struct frames_scan scan;
-    frames_scan(buf_str(file), str_c(j->kind), load_journal_record, j, &scan);
+    l->loading.from = FROM_JOURNAL;
+    f->bytes = read_frames(l, str_c(f->path), &scan);
     bool is_damaged = scan.damage.code != ERR_NONE;
     f->generation = scan.generation;
-    f->bytes = file->n;
     f->is_live = scan.records > 0 || is_damaged;
-    *ret_cut = is_damaged ? 0 : scan.good_bytes;
-    report->journal_records += scan.records;
-    report->bad_records += scan.bad_records;
-    report->skipped_bytes += scan.skipped_bytes;
-    report->torn_bytes += scan.torn_bytes;
-    if (is_damaged) {
-        report->is_journal_damaged = true;
-        report_damage(report, f->path, &scan.damage);
-        set_aside(j, f->path, file);
-    }
+    l->cut[which] = is_damaged ? 0 : scan.good_bytes;
+    l->report->journal_records += scan.records;
+    l->report->bad_records += scan.bad_records;
+    l->report->skipped_bytes += scan.skipped_bytes;
+    l->report->torn_bytes += scan.torn_bytes;
+    l->report->is_journal_damaged |= is_damaged;
+    if (is_damaged)
+        note_damage(l, f->path, &scan.damage);
 }
 
 // Appends go on in the younger journal; where that is damaged, in the other one if it is empty.
@@ -119,41 +137,53 @@ static void choose_file(struct journal *j, const uint64_t cut[JOURNAL_FILES],
         journal_note_gap(j, damage);
 }
 
-struct loading {
-    struct journal *journal;
-    struct journal_report *report;
-    struct err *err;
-    uint64_t cut[JOURNAL_FILES];
-    bool is_read;
-};
+// ---- all files ----------------------------------------------------------------------------------
+
+// Damage was reported by the start that made the copy.
+static void merge_aside(struct loader *l, unsigned which)
+{
+    struct snapshot_report report;
+    struct frames_scan scan;
+    l->loading.from = FROM_SET_ASIDE;
+    read_snapshot(l, journal_aside_path(l->journal, which, ""), &report);
+    for (unsigned i = 1; i <= JOURNAL_FILES; i++)
+        read_frames(l, journal_aside_path(l->journal, which, JOURNAL_SUFFIXES[i]), &scan);
+}
 
 static void load_files(void *job)
 {
-    struct loading *l = job;
+    struct loader *l = job;
     struct journal *j = l->journal;
-    struct buf files[JOURNAL_FILES] = {{.max = JOURNAL_BYTES_MAX}, {.max = JOURNAL_BYTES_MAX}};
-    l->is_read = load_snapshot(j, l->report, l->err);
-    for (unsigned i = 0; i < JOURNAL_FILES && l->is_read; i++)
-        l->is_read = read_file(j, j->files[i].path, JOURNAL_BYTES_MAX, &files[i], l->err);
-    for (unsigned i = 0; i < JOURNAL_FILES; i++) {
-        if (l->is_read)
-            load_journal(j, &j->files[i], &files[i], &l->cut[i], l->report);
-        buf_done(&files[i]);
+    uint64_t margin_bytes = budget_share(j->env->budget, BUDGET_LOAD) / MARGIN_SHARE;
+    journal_asides_find(j);
+    l->loading.margin_bytes = j->asides.states[0] == ASIDE_NONE ? margin_bytes : margin_bytes / 2;
+    load_snapshot(l);
+    for (unsigned i = 0; i < JOURNAL_FILES; i++)
+        load_journal(l, i);
+    l->own_left_out = l->loading.left_out;
+    l->loading.margin_bytes = margin_bytes;
+    for (unsigned i = JOURNAL_ASIDES; i-- > 0;) {
+        if (j->asides.states[i] == ASIDE_MERGEABLE)
+            merge_aside(l, i);
     }
 }
 
 bool journal_load(struct journal *j, struct task beside, struct journal_report *report,
                   struct err *err)
 {
-    struct loading l = {.journal = j, .report = report, .err = err};
+    struct loader l = {.journal = j, .loading.budget = j->env->budget, .report = report};
     env_file_tidy(j->env, str_c(j->path));
+    for (unsigned i = 0; i < JOURNAL_FILES; i++)
+        env_file_tidy(j->env, str_c(j->files[i].path));
     if (beside.run)
         env_work_beside(j->env, (struct task){load_files, &l}, beside);
     else
         load_files(&l);
-    if (!l.is_read)
-        return false;
+    if (l.read_err.code != ERR_NONE)
+        return err_set(err, l.read_err.code, "%.*s", STR(err_str(&l.read_err)));
     choose_file(j, l.cut, &report->damage);
+    j->stats.left_out = l.loading.left_out - l.own_left_out;
+    journal_asides_plan(j, l.own_left_out, l.loading.left_out == 0);
     journal_schedule_fold(j);
     return true;
 }

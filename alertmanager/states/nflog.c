@@ -5,6 +5,8 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
+#define ENTRY_BYTES 128 // its head, and its place in the table
+
 struct nflog {
     struct env *env;
     struct nflog_options opt;
@@ -122,6 +124,8 @@ struct nflog *nflog_new(struct env *env, const struct nflog_options *opt,
         .kind = S("nflog"),
         .meanwhile = "a restart may repeat notifications",
         .count_max = opt->entries_max ? opt->entries_max : NFLOG_ENTRIES_MAX,
+        .item_bytes = ENTRY_BYTES,
+        .retention = opt->retention,
     };
     if (store_open(&log->store, env, &store, &log->stats.store, report, err))
         return log;
@@ -213,6 +217,10 @@ const struct nflog_entry *nflog_record(struct nflog *log, const struct nflog_wri
                             &log->encoded, err))
         return NULL;
     str record = buf_str(&log->encoded);
+    if (!store_admits(&log->store, old, record.n, err)) {
+        err_wrap(err, "no room for another entry in the notification log");
+        return NULL;
+    }
     struct nflog_entry *e = decode(log, record, err);
     if (!e)
         return NULL;

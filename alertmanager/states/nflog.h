@@ -106,7 +106,7 @@ struct nflog_out {
 struct nflog_options {
     str path;           // "<storage.path>/nflog"; empty: nothing is kept on disk
     dur_ns retention;   // --data.retention: the longest an entry lives
-    size_t entries_max; // 0: NFLOG_ENTRIES_MAX. Bounds what peers send; own records always fit
+    size_t entries_max; // 0: NFLOG_ENTRIES_MAX
     dur_ns ahead_max;   // 0: NFLOG_AHEAD_MAX. A timestamp further ahead of our clock is counted
     struct nflog_out out;
 };
@@ -119,7 +119,7 @@ struct nflog_stats {
     uint64_t merge_ahead;  // merged although more than ahead_max ahead of our clock
 };
 
-// Loads what was kept (report: see journal.h; may be NULL). Errors (NULL): ERR_IO, ERR_LIMIT.
+// Loads what was kept (report: see journal.h; may be NULL). Error (NULL): ERR_IO.
 struct nflog *nflog_new(struct env *env, const struct nflog_options *opt,
                         struct journal_report *report, struct err *err);
 void nflog_set_out(struct nflog *log, const struct nflog_out *out);
@@ -157,7 +157,7 @@ struct nflog_write {
 
 // A notification was delivered. The entry is in force and broadcast at once; the notification
 // counts as done when on_done comes (once, without error: it is on the disk). Returns the entry;
-// NULL, with no callback to come: ERR_LIMIT.
+// NULL, with no callback to come: ERR_LIMIT (its size, entries_max), ERR_BUDGET.
 const struct nflog_entry *nflog_record(struct nflog *log, const struct nflog_write *w,
                                        file_done_fn *on_done, void *owner, struct err *err);
 void nflog_cancel(struct nflog *log, const void *owner); // no on_done for that owner any more

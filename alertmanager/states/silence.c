@@ -5,6 +5,8 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
+#define SILENCE_BYTES 4096 // with a compiled regular expression
+
 // ---- slots --------------------------------------------------------------------------------------
 
 static uint64_t id_hash(const struct silences *s, str id)
@@ -140,6 +142,8 @@ struct silences *silences_new(struct env *env, const struct silences_options *op
         .meanwhile =
             "no silence can be made or changed here, and a restart forgets peers' new ones",
         .count_max = opt->stored_max ? opt->stored_max : SILENCES_STORED_MAX,
+        .item_bytes = SILENCE_BYTES,
+        .retention = opt->retention,
     };
     if (store_open(&s->store, env, &store, &s->stats.store, report, err))
         return s;

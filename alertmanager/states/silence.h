@@ -75,7 +75,7 @@ struct silences_options {
     dur_ns retention; // --data.retention
     size_t count_max; // --silences.max-silences, expired ones included; 0: none. Own ones only
     size_t silence_bytes_max; // --silences.max-silence-size-bytes; 0: none. Own ones only
-    size_t stored_max;        // 0: SILENCES_STORED_MAX. Bounds what peers send
+    size_t stored_max;        // 0: SILENCES_STORED_MAX. Own ones and peers'
     enum name_mode names;     // of label names in new silences
     struct silences_out out;
 };
@@ -92,7 +92,7 @@ struct silences_stats {
     uint64_t gc_errors;                                 // records without expires_at
 };
 
-// Loads what was kept (report: see journal.h; may be NULL). Errors (NULL): ERR_IO, ERR_LIMIT.
+// Loads what was kept (report: see journal.h; may be NULL). Error (NULL): ERR_IO.
 struct silences *silences_new(struct env *env, const struct silences_options *opt,
                               struct journal_report *report, struct err *err);
 void silences_set_out(struct silences *s, const struct silences_out *out);
@@ -141,11 +141,12 @@ bool silence_check(const struct silence_input *in, enum name_mode names, struct 
 //   ERR_NOT_FOUND "silence not found"
 //   ERR_INVALID   "invalid silence: …"
 //   ERR_LIMIT     "exceeded maximum number of silences: …", "silence exceeded maximum size: …"
+//   ERR_BUDGET    "no room for the silence: the memory budget is exhausted"
 const struct silence *silences_set(struct silences *s, const struct silence_input *in,
                                    file_done_fn *on_done, void *owner, struct err *err);
 
-// Ends a silence now; on_done as above. Already expired: fine, nothing changes, on_done comes.
-// False, with no callback to come: ERR_NOT_FOUND "silence not found".
+// Ends a silence now, whatever the limits; on_done as above. Already expired: fine, nothing
+// changes, on_done comes. False, with no callback to come: ERR_NOT_FOUND "silence not found".
 bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *owner,
                      struct err *err);
 // No on_done for that owner any more; the change is made all the same.

@@ -170,14 +170,24 @@ static bool encode_own(struct silences *s, const struct silence_input *in, str i
     return true;
 }
 
+// For the record in s->encoded.
+static bool has_room(struct silences *s, str id, struct err *err)
+{
+    return store_admits(&s->store, silences_slot(s, id), s->encoded.n, err) ||
+           err_wrap(err, "no room for the silence");
+}
+
 // A new silence; what it replaces, if anything, ends.
 static const struct silence *make_new(struct silence_change *c,
                                       const struct silence_stored *previous,
                                       struct silence_input *in, time_ns now, struct err *err)
 {
     struct silences *s = c->silences;
-    size_t count_max = s->opt.count_max, count = count_max > 0 ? count_with_new(s) : 0;
-    if (count_max > 0 && count + 1 > count_max) {
+    size_t count = count_with_new(s), count_max = s->store.opt.count_max;
+    if (s->opt.count_max > 0)
+        count_max = MIN(count_max, s->opt.count_max);
+    if (count >= count_max) {
+        s->stats.store.write_over_limit++;
         err_set(err, ERR_LIMIT, "exceeded maximum number of silences: %zu (limit: %zu)", count,
                 count_max);
         return NULL;
@@ -185,7 +195,7 @@ static const struct silence *make_new(struct silence_change *c,
     in->starts_at = MAX(in->starts_at, now);
     char text[SILENCE_ID_BYTES];
     str id = env_uuid(s->env, text);
-    if (!encode_own(s, in, id, now, err))
+    if (!encode_own(s, in, id, now, err) || !has_room(s, id, err))
         return NULL;
     if (previous && silence_state(&previous->pub, now) != SILENCE_EXPIRED) {
         expire(c, previous, now); // uses s->encoded
@@ -216,7 +226,8 @@ const struct silence *silences_set(struct silences *s, const struct silence_inpu
     const struct silence *made = NULL;
     if (!old || !silence_can_update(&old->pub, &wanted, now))
         made = make_new(c, old, &wanted, now, err);
-    else if (encode_own(s, &wanted, in->id, next_updated_at(s, &old->pub, now), err))
+    else if (encode_own(s, &wanted, in->id, next_updated_at(s, &old->pub, now), err) &&
+             has_room(s, in->id, err))
         made = change_add(c);
     if (made)
         change_start(c);

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/states/store.h"
 
+#include "base/core/budget.h"
 #include "base/text/pb.h"
+
+#define MARGIN_SHARE 4  // a store leaves this part of its records' size free in the budget
+#define GROWTH_FREE  32 // bytes by which other times may lengthen a record
 
 struct place { // of an item's key in a map
     uint64_t hash;
@@ -50,20 +54,55 @@ static void remove_item(struct store *s, void *item)
     s->opt.ops->remove(s->opt.owner, item);
 }
 
+// ---- limits ------------------------------------------------------------------------------------
+
+// The memory that a record needs beyond that of `old`, which may be NULL.
+static uint64_t growth_bytes(const struct store *s, const void *old, size_t record_bytes)
+{
+    if (!old)
+        return s->opt.item_bytes + 2 * record_bytes;
+    size_t old_bytes = record_of(s, old).bytes.n;
+    return record_bytes > old_bytes + GROWTH_FREE ? 2 * (record_bytes - old_bytes) : 0;
+}
+
+static bool has_room(struct store *s, const void *old, size_t record_bytes, struct err *err)
+{
+    if (!old && s->items.count >= s->opt.count_max)
+        return err_set(err, ERR_LIMIT, "the limit of %zu is reached", s->opt.count_max);
+    uint64_t bytes = growth_bytes(s, old, record_bytes);
+    return bytes == 0 ||
+           budget_take_leaving(s->env->budget, BUDGET_ESSENTIAL, bytes,
+                               s->stats->record_bytes / MARGIN_SHARE) ||
+           err_set(err, ERR_BUDGET, "the memory budget is exhausted");
+}
+
+bool store_admits(struct store *s, const void *old, size_t record_bytes, struct err *err)
+{
+    bool fits = has_room(s, old, record_bytes, err);
+    s->stats->write_over_limit += !fits;
+    return fits;
+}
+
 // ---- life --------------------------------------------------------------------------------------
 
 // Expired records are loaded too: one of a journal may have ended what the snapshot still has.
-static bool load(void *owner, enum journal_source from, str record, struct err *err)
+static bool load(void *owner, struct journal_loading *l, str record, struct err *err)
 {
     struct store *s = owner;
     void *item = s->opt.ops->decode(s->opt.owner, record, err);
     if (!item)
         return false;
     struct place at = place_of(s, &s->items, item);
-    if (from == FROM_SNAPSHOT || is_newer(s, item, at))
-        put(s, at, item, STORE_FROM_DISK);
-    else
-        s->opt.ops->discard(item);
+    if (l->from == FROM_SNAPSHOT || is_newer(s, item, at)) {
+        uint64_t bytes = growth_bytes(s, at.old, record.n);
+        if (at.old ? journal_admits_growth(l, bytes) : journal_admits_new(l, bytes)) {
+            put(s, at, item, STORE_FROM_DISK);
+            return true;
+        }
+        if (at.old) // it is outdated
+            remove_item(s, at.old);
+    }
+    s->opt.ops->discard(item);
     return true;
 }
 
@@ -72,13 +111,13 @@ static bool compact(void *owner, bool is_first, struct buf *out)
     struct store *s = owner;
     if (is_first)
         map_walk_end(&s->compaction);
-    for (size_t end = out->n + SNAPSHOT_PART_BYTES; out->n < end && !out->is_full;) {
+    for (size_t end = out->n + SNAPSHOT_PART_BYTES; out->n < end;) {
         const void *item = map_walk_next(&s->items, &s->compaction);
         if (!item)
             return false;
         pb_put_record(out, record_of(s, item).bytes);
     }
-    return !out->is_full;
+    return true;
 }
 
 bool store_open(struct store *s, struct env *env, const struct store_options *opt,
@@ -89,6 +128,7 @@ bool store_open(struct store *s, struct env *env, const struct store_options *op
         .path = opt->path,
         .kind = opt->kind,
         .meanwhile = opt->meanwhile,
+        .set_aside_merged_for = opt->retention,
         .hooks = {.load = load, .marshal = compact, .owner = s},
     };
     s->journal = journal_open(env, &journal, report, err);
@@ -142,9 +182,9 @@ static bool is_accepted(struct store *s, const void *item, struct place at, time
         s->stats->merge_refused++;
         return false;
     }
-    bool is_full = !at.old && s->items.count >= s->opt.count_max;
-    s->stats->merge_over_limit += is_full;
-    return !is_full;
+    bool fits = has_room(s, at.old, r.bytes.n, NULL);
+    s->stats->merge_over_limit += !fits;
+    return fits;
 }
 
 static bool merge_item(struct store *s, void *item, time_ns now)

@@ -9,6 +9,9 @@
 // order. The owner decodes records into items of its own type, and keeps its indexes in `put` and
 // `remove`. Snapshots have upstream's format: each record with its length in front.
 //
+// New items are essential to the memory budget, but a large store leaves room for what else is. A
+// record that is no larger than the one it replaces always fits.
+//
 // Thread: core. Memory: 24 bytes per item beside the item.
 #pragma once
 #include "alertmanager/states/journal.h"
@@ -42,7 +45,9 @@ struct store_options {
     void *owner;
     str path, kind; // as in journal_options
     const char *meanwhile;
-    size_t count_max; // bounds what peers send
+    size_t count_max;  // loading ignores it
+    size_t item_bytes; // an estimate of an item's memory, beside twice its record
+    dur_ns retention;  // the least time for which the record that ends an item is kept
 };
 
 struct store_stats {
@@ -50,7 +55,8 @@ struct store_stats {
     uint64_t merged;           // peers' records that changed the store
     uint64_t merge_errors;     // malformed merges
     uint64_t merge_refused;    // by STORE_VERSION_MAX
-    uint64_t merge_over_limit; // by count_max
+    uint64_t merge_over_limit; // by count_max or the memory budget
+    uint64_t write_over_limit; // the same for the owner's records
     uint64_t gc_runs, gc_removed;
     dur_ns gc_ns;
 };
@@ -65,11 +71,15 @@ struct store {
     struct buf framed;
 };
 
-// Loads what was kept (report: see journal.h; may be NULL). Errors: ERR_IO, ERR_LIMIT; store_done
+// Loads what was kept (report: see journal.h; may be NULL). Error: ERR_IO; store_done
 // follows then too.
 bool store_open(struct store *s, struct env *env, const struct store_options *opt,
                 struct store_stats *stats, struct journal_report *report, struct err *err);
 void store_done(struct store *s); // when journal_free may be called
+
+// May the owner write a record of that size in place of `old` (NULL: its key is new)?
+// Errors: ERR_LIMIT (count_max), ERR_BUDGET.
+bool store_admits(struct store *s, const void *old, size_t record_bytes, struct err *err);
 
 // Stores the owner's own item, which the owner adds to the journal. Returns the record with its
 // length, for the peers; it is valid until the next call.

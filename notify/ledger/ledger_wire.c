@@ -207,6 +207,19 @@ static void read_episodes(struct cursor *c, struct ledger_record *r)
         cursor_fail(c);
 }
 
+const struct ledger_record *ledger_record_peek(struct ledger *l, str bytes, uint32_t *ret_count)
+{
+    struct cursor c = cursor_from(str_skip(bytes, 1));
+    struct ledger_record stored = {0};
+    read_head(&c, &stored);
+    uint64_t count = cursor_uvarint(&c);
+    *ret_count = (uint32_t)MIN(count, bytes.n / EPISODE_BYTES_MIN);
+    if (c.failed)
+        return NULL;
+    l->number = MAX(l->number, stored.number);
+    return ledger_find(l, &stored.key, stored.destination);
+}
+
 bool ledger_record_load(struct ledger *l, str bytes, struct err *err)
 {
     struct cursor c = cursor_from(bytes);

@@ -9,6 +9,9 @@ void ledger_record_put(struct buf *out, const struct ledger_record *r);
 // Adds a stored record to the ledger, unless a newer copy is there.
 // Errors: ERR_UNSUPPORTED (another version), ERR_SYNTAX.
 bool ledger_record_load(struct ledger *l, str bytes, struct err *err);
+// Before that: the copy that the ledger has (NULL: none), and how many episodes the stored one may
+// have. Records that are saved later get higher numbers, also if this one is not loaded.
+const struct ledger_record *ledger_record_peek(struct ledger *l, str bytes, uint32_t *ret_count);
 
 // The head of notify_log_entry.ledger. Episodes follow it, unless they are too many for an entry.
 struct ledger_summary {

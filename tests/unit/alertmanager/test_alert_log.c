@@ -4,6 +4,7 @@
 #include "alertmanager/alerts.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/support/test_budget.h"
 
 #define STATE     "/data/alerts.state"
 #define RETENTION DUR_HOURS(120)
@@ -514,6 +515,100 @@ static void a_record_that_is_too_large_is_counted(void **state)
     world_done(&w);
 }
 
+// ---- memory ------------------------------------------------------------------------------------
+
+#define STORM_COUNT 400
+
+// The alert `name` with a label `n`, and a summary of so many bytes.
+static void put_sized(struct world *w, const char *name, int n, int64_t ends, size_t bytes)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct buf summary = {.mem = &mem};
+    buf_put_fill(&summary, 'x', bytes);
+    struct label labels[] = {{S("alertname"), str_c(name)}, {S("n"), arena_printf(&mem, "%d", n)}};
+    struct alert_draft d = {.labels = labels,
+                            .label_count = 2,
+                            .annotations = &(struct label){S("summary"), buf_str(&summary)},
+                            .annotation_count = 1,
+                            .starts_at = {w->fake.now - DUR_MINUTES(1), 0},
+                            .ends_at = {w->fake.now + DUR_SECONDS(ends), 0}};
+    size_t done;
+    assert_true(alerts_put(w->alerts, &d, 1, w->fake.now, &done, NULL));
+}
+
+static size_t count_firing(struct world *w)
+{
+    size_t count = 0;
+    const struct alert *a;
+    for (size_t i = 0; (a = alerts_next(w->alerts, &i)) != NULL;)
+        count += !alert_is_resolved(a, w->fake.now);
+    return count;
+}
+
+// Loading finds so many bytes free, however much it takes.
+static void crash_with_room(struct world *w, struct test_budget *budget, uint64_t bytes)
+{
+    fake_env_settle(&w->fake);
+    world_free(w);
+    fake_env_reboot(&w->fake);
+    w->fake.env.budget = test_budget_init(budget, 100 << 20);
+    budget->used = budget_share(&budget->budget, BUDGET_LOAD) - bytes;
+    budget_measure(&budget->budget);
+    world_open(w);
+}
+
+static void a_small_name_behind_a_storm_is_loaded_and_the_rest_is_set_aside(void **state)
+{
+    (void)state;
+    struct world w;
+    struct test_budget budget;
+    world_init(&w);
+    for (int n = 0; n < STORM_COUNT; n++)
+        put_sized(&w, "Storm", n, 3600, 4000);
+    put(&w, "Small", 0, 3600);
+    alert_log_fold(w.log);
+    crash_with_room(&w, &budget, 64 << 10);
+    size_t count = alerts_stats(w.alerts).count;
+    assert_non_null(find(&w, "Small"));
+    assert_in_range(count, 2, STORM_COUNT - 1);
+    assert_int_equal(alert_log_journal_stats(w.log)->left_out, STORM_COUNT + 1 - count);
+    assert_in_range(w.fake.piece_bytes_max, 1, SNAPSHOT_PART_BYTES + 5000);
+
+    crash_with_room(&w, &budget, 50 << 20);
+    assert_int_equal(alerts_stats(w.alerts).count, count);
+    put(&w, "Small", 0, 0);
+    fake_file_set(&w.fake, STATE ".set-aside.1.until", S("9999999999\n"));
+    crash_with_room(&w, &budget, 50 << 20);
+    assert_int_equal(count_firing(&w), STORM_COUNT);
+    assert_true(alert_is_resolved(find(&w, "Small"), w.fake.now));
+    world_done(&w);
+}
+
+// A crash between the snapshot and the emptying of the journal leaves the older record behind the
+// newer one.
+static void no_older_version_stands_in_for_one_that_is_left_out(void **state)
+{
+    (void)state;
+    for (int is_folded = 0; is_folded < 2; is_folded++) {
+        struct world w;
+        struct test_budget budget;
+        defer(buf_done) struct buf journal = {0};
+        world_init(&w);
+        put_sized(&w, "A", 1, 3600, 10);
+        put_sized(&w, "A", 1, 0, 200000);
+        fake_env_settle(&w.fake);
+        buf_put(&journal, buf_str(fake_file(&w.fake, STATE ".journal")));
+        if (is_folded)
+            alert_log_fold(w.log);
+        fake_env_settle(&w.fake);
+        fake_file_set(&w.fake, STATE ".journal", buf_str(&journal));
+        crash_with_room(&w, &budget, 64 << 10);
+        assert_int_equal(alerts_stats(w.alerts).count, 0);
+        assert_int_equal(alert_log_journal_stats(w.log)->set_aside, 1);
+        world_done(&w);
+    }
+}
+
 int test_alert_log(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -535,6 +630,8 @@ int test_alert_log(void)
         cmocka_unit_test(a_cut_snapshot_keeps_what_is_whole),
         cmocka_unit_test(on_a_full_disk_alerts_live_in_memory),
         cmocka_unit_test(a_record_that_is_too_large_is_counted),
+        cmocka_unit_test(a_small_name_behind_a_storm_is_loaded_and_the_rest_is_set_aside),
+        cmocka_unit_test(no_older_version_stands_in_for_one_that_is_left_out),
     };
     return run_group("alert_log", tests);
 }

@@ -28,6 +28,29 @@ static void a_group_waits_then_tells_what_changes_and_repeats(void **state)
     world_done(&w);
 }
 
+static void a_full_notification_log_changes_no_notification(void **state)
+{
+    (void)state;
+    struct world w;
+    world_init(&w);
+    nflog_free(w.rig.adapter.nflog);
+    struct nflog *log = w.rig.adapter.nflog =
+        nflog_new(&w.fake.env, &(struct nflog_options){.retention = DUR_HOURS(1), .entries_max = 1},
+                  NULL, NULL);
+    nflog_record(log, &(struct nflog_write){.group_key = S("other")}, NULL, NULL, NULL);
+    put(&w, "n=1", 0, 1000);
+    put(&w, "n=2", 0, 1000);
+    run_until(&w, 7);
+    put(&w, "n=1", 0, 7);
+    run_until(&w, 28);
+    put(&w, "n=2", 0, 28);
+    run_until(&w, 60);
+    check_told(&w, "2.0: 1 2; 10.0: -1 2; 22.0: 2; 30.0: -2; ");
+    assert_int_equal(nflog_stats(log)->store.write_over_limit, 4);
+    assert_int_equal(dispatcher_group_count(w.dispatcher), 0);
+    world_done(&w);
+}
+
 static void group_wait_counts_from_the_arrival(void **state)
 {
     (void)state;
@@ -616,6 +639,7 @@ int test_dispatch(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_group_waits_then_tells_what_changes_and_repeats),
+        cmocka_unit_test(a_full_notification_log_changes_no_notification),
         cmocka_unit_test(group_wait_counts_from_the_arrival),
         cmocka_unit_test(a_tick_during_a_flush_is_kept_and_the_flush_after_it_runs_at_once),
         cmocka_unit_test(a_peers_phase_is_followed_without_delaying_a_flush),

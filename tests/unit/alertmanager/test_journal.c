@@ -6,6 +6,7 @@
 #include "base/text/pb.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/support/test_budget.h"
 
 #define SNAPSHOT  "/data/kv"
 #define JOURNAL_0 "/data/kv.journal"
@@ -23,6 +24,7 @@ struct kv {
     uint64_t versions[KEYS]; // 0: not there
     uint64_t durable[KEYS];  // what a callback has said to be on the disk
     size_t answers, errors;
+    size_t room_for; // keys that loading admits; 0: all
     bool is_closed;
     struct arena writes; // struct kv_write
 };
@@ -37,14 +39,20 @@ static bool kv_parse(str record, size_t *ret_key, uint64_t *ret_version)
     return str_to_u64(version, ret_version);
 }
 
-static bool kv_load(void *owner, enum journal_source from, str record, struct err *err)
+static bool kv_load(void *owner, struct journal_loading *l, str record, struct err *err)
 {
     struct kv *kv = owner;
     size_t key;
     uint64_t version;
     if (!kv_parse(record, &key, &version))
         return err_set(err, ERR_SYNTAX, "no key and version");
-    if (from == FROM_SNAPSHOT || version > kv->versions[key])
+    size_t count = 0;
+    for (size_t i = 0; i < KEYS; i++)
+        count += kv->versions[i] > 0;
+    bool is_full = kv->room_for > 0 && count >= kv->room_for;
+    if (!kv->versions[key] && !journal_admits_new(l, is_full ? UINT32_MAX : 1))
+        return true;
+    if (l->from == FROM_SNAPSHOT || version > kv->versions[key])
         kv->versions[key] = version;
     return true;
 }
@@ -69,6 +77,7 @@ static void kv_open(struct kv *kv)
     struct journal_options opt = {
         .path = S(SNAPSHOT),
         .kind = S("kv"),
+        .set_aside_merged_for = DUR_HOURS(1),
         .hooks = {.load = kv_load, .marshal = kv_marshal, .owner = kv},
     };
     struct err err = ERR_INIT;
@@ -597,7 +606,7 @@ static void an_unreadable_file_is_an_error(void **state)
     struct fake_env fake;
     fake_env_init(&fake);
     fake_file_set(&fake, SNAPSHOT, S(""));
-    buf_put_fill(fake_file(&fake, SNAPSHOT), 'x', SNAPSHOT_BYTES_MAX + 1);
+    fake.is_read_failing = true;
     struct kv kv = {0};
     struct journal_options opt = {
         .path = S(SNAPSHOT),
@@ -606,7 +615,7 @@ static void an_unreadable_file_is_an_error(void **state)
     };
     struct err err = ERR_INIT;
     assert_null(journal_open(&fake.env, &opt, NULL, &err));
-    assert_int_equal(err.code, ERR_LIMIT);
+    assert_int_equal(err.code, ERR_IO);
     fake_env_done(&fake);
 }
 
@@ -723,12 +732,6 @@ static bool kv_marshal_slowly(void *owner, bool is_first, struct buf *out)
     return ++next < KEYS;
 }
 
-static bool kv_load_any(void *owner, enum journal_source from, str record, struct err *err)
-{
-    (void)from;
-    return kv_load(owner, FROM_JOURNAL, record, err);
-}
-
 static void kv_open_parts(struct kv *kv)
 {
     memset(kv->versions, 0, sizeof(kv->versions));
@@ -736,7 +739,7 @@ static void kv_open_parts(struct kv *kv)
         .path = S(SNAPSHOT),
         .kind = S("kv"),
         .is_framed = true,
-        .hooks = {.load = kv_load_any, .marshal = kv_marshal_slowly, .owner = kv},
+        .hooks = {.load = kv_load, .marshal = kv_marshal_slowly, .owner = kv},
     };
     struct err err = ERR_INIT;
     kv->journal = journal_open(&kv->fake.env, &opt, &kv->report, &err);
@@ -793,6 +796,151 @@ static void a_framed_snapshot_that_ends_early_is_damaged(void **state)
     kv_done(&kv);
 }
 
+// ---- memory ------------------------------------------------------------------------------------
+
+static void records_across_pieces_and_behind_damage_are_loaded(void **state)
+{
+    (void)state;
+    struct kv kv = {0};
+    struct buf snapshot = {0}, journal = {0}, record = {0};
+    fake_env_init(&kv.fake);
+    frames_put_header(&journal, S("kv"), 1);
+    for (size_t i = 0; i < KEYS; i++) {
+        buf_clear(&record);
+        buf_printf(&record, "%c=1 ", (char)('a' + i));
+        buf_put_fill(&record, '.', i * i * 997);
+        if (i == KEYS - 1)
+            buf_put_fill(&journal, '!', FILE_READER_PIECE_BYTES + 5);
+        (i % 2 ? frames_put : pb_put_record)(i % 2 ? &journal : &snapshot, buf_str(&record));
+    }
+    fake_file_set(&kv.fake, SNAPSHOT, buf_str(&snapshot));
+    fake_file_set(&kv.fake, JOURNAL_0, buf_str(&journal));
+    kv_open(&kv);
+    for (size_t i = 0; i < KEYS; i++)
+        assert_int_equal(kv.versions[i], 1);
+    assert_int_equal(kv.report.skipped_bytes, FILE_READER_PIECE_BYTES + 5);
+    assert_int_equal(journal_stats(kv.journal)->snapshot_bytes, snapshot.n);
+    fake_env_settle(&kv.fake);
+    assert_true(str_eq(buf_str(&fake_file_starting(&kv.fake, JOURNAL_0 ".corrupt.")->bytes),
+                       buf_str(&journal)));
+    assert_int_equal(kv.fake.piece_bytes_max, FILE_READER_PIECE_BYTES);
+    buf_done(&snapshot);
+    buf_done(&journal);
+    buf_done(&record);
+    kv_done(&kv);
+}
+
+static void a_disk_that_is_behind_gets_a_snapshot_instead_of_more_appends(void **state)
+{
+    (void)state;
+    struct kv kv;
+    struct test_budget budget;
+    kv_init(&kv);
+    kv.fake.env.budget = test_budget_init(&budget, 1600); // 100 bytes may wait
+    kv.fake.is_disk_hanging = true;
+    for (uint64_t version = 1; version <= 100; version++)
+        kv_put(&kv, 'a', version);
+    assert_in_range(journal_stats(kv.journal)->journal_bytes, 100, 120);
+    fake_env_advance(&kv.fake, DUR_SECONDS(1));
+    assert_int_equal(kv.answers, 0);
+    kv.fake.is_disk_hanging = false;
+    while (kv.answers < 100)
+        assert_true(fake_env_step(&kv.fake));
+    assert_false(journal_stats(kv.journal)->is_broken);
+    kv.fake.env.budget = NULL;
+    kv_crash(&kv);
+    assert_int_equal(kv.versions[0], 100);
+    kv_done(&kv);
+}
+
+// Two keys in the snapshot and two in a journal, and a budget.
+static void kv_init_four(struct kv *kv, struct test_budget *budget)
+{
+    kv_init(kv);
+    kv_put(kv, 'a', 1);
+    kv_put(kv, 'b', 1);
+    journal_fold(kv->journal, NULL, NULL);
+    fake_env_settle(&kv->fake);
+    kv_put(kv, 'c', 1);
+    kv_put(kv, 'd', 1);
+    fake_env_settle(&kv->fake);
+    kv->fake.env.budget = test_budget_init(budget, 100 << 20);
+}
+
+static void kv_restart_with_room(struct kv *kv, size_t room_for)
+{
+    kv->room_for = room_for;
+    kv_crash(kv);
+    fake_env_settle(&kv->fake);
+}
+
+static void what_does_not_fit_comes_back_with_more_memory(void **state)
+{
+    (void)state;
+    struct kv kv;
+    struct test_budget budget;
+    kv_init_four(&kv, &budget);
+    for (int start = 0; start < 5; start++) {
+        kv_restart_with_room(&kv, 1);
+        assert_int_equal(journal_stats(kv.journal)->left_out, 3);
+        assert_int_equal(journal_stats(kv.journal)->set_aside, 1);
+    }
+    check_str(buf_str(fake_file(&kv.fake, SNAPSHOT)), S("\003a=1"));
+    kv_put(&kv, 'a', 2);
+    fake_env_settle(&kv.fake);
+    kv_restart_with_room(&kv, 0);
+    check_str(buf_str(fake_file(&kv.fake, SNAPSHOT)), S("\003a=2\003b=1\003c=1\003d=1"));
+    assert_int_equal(journal_stats(kv.journal)->set_aside, 0);
+    assert_null(fake_file_starting(&kv.fake, SNAPSHOT ".set-aside"));
+    kv_done(&kv);
+}
+
+static void a_crash_while_setting_aside_or_merging_loses_nothing(void **state)
+{
+    (void)state;
+    for (uint64_t disk_budget = 0, cuts = 1; cuts > 0; disk_budget++) {
+        struct kv kv;
+        struct test_budget budget;
+        kv_init_four(&kv, &budget);
+        cuts = 0;
+        for (size_t i = 0; i < 2; i++) {
+            journal_free(kv.journal);
+            fake_env_reboot(&kv.fake);
+            kv.fake.disk_budget = disk_budget;
+            kv.room_for = i == 0;
+            kv_open(&kv);
+            fake_env_settle(&kv.fake);
+            cuts += kv.fake.is_dead;
+        }
+        kv_crash(&kv);
+        check_all_durable_is_there(&kv);
+        kv_done(&kv);
+    }
+}
+
+static void at_most_two_copies_are_kept_and_the_first_is_never_replaced(void **state)
+{
+    (void)state;
+    struct kv kv;
+    struct test_budget budget;
+    kv_init_four(&kv, &budget);
+    for (int start = 0; start < 5; start++) {
+        kv_restart_with_room(&kv, 1);
+        kv_put(&kv, (char)('k' + start), 1);
+        fake_env_settle(&kv.fake);
+    }
+    assert_int_equal(journal_stats(kv.journal)->set_aside, 2);
+    assert_null(fake_file_starting(&kv.fake, SNAPSHOT ".set-aside.3"));
+    kv_restart_with_room(&kv, 0);
+    assert_int_equal(kv.versions['n' - 'a'], 1);
+    assert_int_equal(kv.versions['d' - 'a'], 0); // a copy that was replaced may have ended it
+    fake_file_set(&kv.fake, SNAPSHOT ".set-aside.1.until", S("9999999999\n"));
+    kv_restart_with_room(&kv, 0);
+    assert_int_equal(kv.versions['d' - 'a'], 1);
+    assert_null(fake_file_starting(&kv.fake, SNAPSHOT ".set-aside"));
+    kv_done(&kv);
+}
+
 int test_journal(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -819,6 +967,11 @@ int test_journal(void)
         cmocka_unit_test(without_a_path_everything_succeeds),
         cmocka_unit_test(a_fold_in_parts_loses_nothing_acknowledged),
         cmocka_unit_test(a_framed_snapshot_that_ends_early_is_damaged),
+        cmocka_unit_test(records_across_pieces_and_behind_damage_are_loaded),
+        cmocka_unit_test(a_disk_that_is_behind_gets_a_snapshot_instead_of_more_appends),
+        cmocka_unit_test(what_does_not_fit_comes_back_with_more_memory),
+        cmocka_unit_test(a_crash_while_setting_aside_or_merging_loses_nothing),
+        cmocka_unit_test(at_most_two_copies_are_kept_and_the_first_is_never_replaced),
     };
     return run_group("journal", tests);
 }

@@ -6,6 +6,7 @@
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/state_records.h"
+#include "tests/support/test_budget.h"
 
 // A peer: a log, what it has told the others, and which callbacks came.
 struct peer {
@@ -341,22 +342,53 @@ static void merged_records_survive_a_crash_as_they_came(void **state)
     peer_done(&p);
 }
 
-static void peers_records_are_bounded_own_ones_always_fit(void **state)
+static void the_number_of_entries_is_bounded(void **state)
 {
     (void)state;
     struct peer a, b;
+    struct err err = ERR_INIT;
     peer_init(&a);
     peer_init(&b);
-    for (int i = 0; i < 1005; i++) {
+    for (int i = 0; i < 1000; i++) {
         char key[16];
         int n = snprintf(key, sizeof(key), "k%d", i);
         peer_write(&a, str_from(key, (size_t)n), NULL, 0);
     }
-    assert_int_equal(nflog_stats(a.log)->store.count, 1005);
-    assert_int_equal(peer_take(&b, buf_str(&a.sent)), 1000);
-    assert_int_equal(nflog_stats(b.log)->store.merge_over_limit, 5);
     peer_write(&b, S("own"), NULL, 0);
-    assert_int_equal(nflog_stats(b.log)->store.count, 1001);
+    assert_int_equal(peer_take(&b, buf_str(&a.sent)), 999);
+    assert_int_equal(nflog_stats(b.log)->store.merge_over_limit, 1);
+    assert_null(
+        nflog_record(b.log, &(struct nflog_write){.group_key = S("new")}, NULL, NULL, &err));
+    check_err(&err,
+              "no room for another entry in the notification log: the limit of 1000 is reached");
+    assert_int_equal(nflog_stats(b.log)->store.write_over_limit, 1);
+    peer_write(&b, S("own"), (uint64_t[]){1}, 1);
+    assert_int_equal(nflog_stats(b.log)->store.count, 1000);
+    peer_done(&a);
+    peer_done(&b);
+}
+
+static void a_full_budget_rejects_only_new_entries(void **state)
+{
+    (void)state;
+    struct peer a, b;
+    struct test_budget budget;
+    struct err err = ERR_INIT;
+    peer_init(&a);
+    peer_init(&b);
+    peer_write(&b, S("known"), (uint64_t[]){1}, 1);
+    b.fake.env.budget = test_budget_init(&budget, 100 << 20);
+    test_budget_use(&budget, 100);
+    a.fake.now += DUR_SECONDS(1);
+    peer_write(&a, S("known"), (uint64_t[]){2}, 1);
+    peer_write(&a, S("new"), NULL, 0);
+    assert_int_equal(peer_take(&b, buf_str(&a.sent)), 1);
+    assert_int_equal(nflog_stats(b.log)->store.merge_over_limit, 1);
+    assert_null(
+        nflog_record(b.log, &(struct nflog_write){.group_key = S("new")}, NULL, NULL, &err));
+    assert_int_equal(err.code, ERR_BUDGET);
+    test_budget_use(&budget, 99);
+    assert_int_equal(peer_take(&b, buf_str(&a.sent)), 1);
     peer_done(&a);
     peer_done(&b);
 }
@@ -524,7 +556,8 @@ int test_nflog(void)
         cmocka_unit_test(of_equal_timestamps_the_first_stays),
         cmocka_unit_test(a_merge_is_all_or_nothing),
         cmocka_unit_test(merged_records_survive_a_crash_as_they_came),
-        cmocka_unit_test(peers_records_are_bounded_own_ones_always_fit),
+        cmocka_unit_test(the_number_of_entries_is_bounded),
+        cmocka_unit_test(a_full_budget_rejects_only_new_entries),
         cmocka_unit_test(an_entry_past_the_limit_is_refused),
         cmocka_unit_test(expired_entries_are_served_until_collected),
         cmocka_unit_test(an_expired_record_of_the_journal_still_counts),

@@ -7,6 +7,7 @@
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/state_records.h"
+#include "tests/support/test_budget.h"
 
 struct peer {
     struct fake_env fake;
@@ -804,6 +805,73 @@ static void a_record_without_expiry_is_an_error_of_the_collection(void **state)
     fake_env_done(&fake);
 }
 
+// ---- limits ------------------------------------------------------------------------------------
+
+static void own_silences_count_against_the_stored_maximum(void **state)
+{
+    (void)state;
+    struct peer p;
+    struct err err = ERR_INIT;
+    peer_init(&p);
+    p.opt.stored_max = 1;
+    peer_crash(&p);
+    peer_set(&p, S(""), "a=1", 0, DUR_HOURS(1));
+    assert_false(peer_try(&p, S(""), "a=2", 0, DUR_HOURS(1), &err));
+    check_err(&err, "exceeded maximum number of silences: 1 (limit: 1)");
+    peer_done(&p);
+}
+
+static void with_a_full_budget_silences_can_be_extended_and_expired(void **state)
+{
+    (void)state;
+    struct peer p;
+    struct test_budget budget;
+    struct err err = ERR_INIT;
+    peer_init(&p);
+    p.fake.env.budget = test_budget_init(&budget, 100 << 20);
+    test_budget_use(&budget, 99);
+    peer_set(&p, S(""), "a=1", 0, DUR_HOURS(1));
+    test_budget_use(&budget, 100);
+    assert_false(peer_try(&p, S(""), "a=2", 0, DUR_HOURS(1), &err));
+    check_err(&err, "no room for the silence: the memory budget is exhausted");
+    peer_set(&p, p.id, "a=1", 0, DUR_HOURS(2));
+    fake_env_advance(&p.fake, DUR_SECONDS(1));
+    peer_expire(&p, p.id);
+    assert_int_equal(silence_state(silences_find(p.s, p.id), p.fake.now), SILENCE_EXPIRED);
+    assert_int_equal(silences_stats(p.s)->store.count, 1);
+    peer_done(&p);
+}
+
+// The expired version is collected after the retention, and the copy still has the active one.
+static void a_copy_that_was_set_aside_revives_no_silence(void **state)
+{
+    (void)state;
+    struct peer p, other;
+    struct test_budget budget;
+    peer_init(&p);
+    peer_init(&other);
+    peer_set(&p, S(""), "a=1", 0, DUR_DAYS(365));
+    p.fake.env.budget = test_budget_init(&budget, 100 << 20);
+    test_budget_use(&budget, 90);
+    peer_crash(&p);
+    fake_env_advance(&p.fake, DUR_SECONDS(1));
+    assert_null(silences_find(p.s, p.id));
+    assert_int_equal(silences_journal_stats(p.s)->left_out, 1);
+    peer_take(&other, buf_str(&p.sent));
+    fake_env_advance(&other.fake, DUR_SECONDS(1));
+    peer_expire(&other, p.id);
+    assert_int_equal(peer_take(&p, buf_str(&other.sent)), 1);
+    fake_env_advance(&p.fake, p.opt.retention);
+    silences_maintain(p.s, NULL, NULL);
+    fake_env_settle(&p.fake);
+    p.fake.env.budget = NULL;
+    peer_crash(&p);
+    assert_null(silences_find(p.s, p.id));
+    assert_int_equal(silences_journal_stats(p.s)->set_aside, 1);
+    peer_done(&p);
+    peer_done(&other);
+}
+
 int test_silence(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -827,6 +895,9 @@ int test_silence(void)
         cmocka_unit_test(listings_are_sorted_by_state_and_time),
         cmocka_unit_test(filters_want_matchers_word_by_word),
         cmocka_unit_test(a_record_without_expiry_is_an_error_of_the_collection),
+        cmocka_unit_test(own_silences_count_against_the_stored_maximum),
+        cmocka_unit_test(with_a_full_budget_silences_can_be_extended_and_expired),
+        cmocka_unit_test(a_copy_that_was_set_aside_revives_no_silence),
     };
     return run_group("silence", tests);
 }

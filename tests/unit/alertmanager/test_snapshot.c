@@ -16,7 +16,8 @@ static void check_load(str file, str want, size_t bad, uint64_t skipped, const c
 {
     struct buf got = {0};
     struct snapshot_report r;
-    snapshot_load(file, collect, &got, &r);
+    struct file_reader reader = file_reader_of(file);
+    snapshot_read(&reader, collect, &got, &r);
     check_str(buf_str(&got), want);
     check_err(&r.damage, damage);
     assert_int_equal(r.bad_records, bad);
@@ -48,21 +49,11 @@ static void damaged_files_give_what_is_still_framed(void **state)
     check_load(S("\003bad\002b"), S(""), 1, 5, "a bad record");
 }
 
-static void copies_are_named_after_the_time(void **state)
-{
-    (void)state;
-    struct buf path = {0};
-    snapshot_corrupt_path(S("/data/nflog"), DUR_SECONDS(1767571200) + 5, &path);
-    check_str(buf_str(&path), S("/data/nflog.corrupt.1767571200"));
-    buf_done(&path);
-}
-
 int test_snapshot(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(good_files_are_read_whole),
         cmocka_unit_test(damaged_files_give_what_is_still_framed),
-        cmocka_unit_test(copies_are_named_after_the_time),
     };
     return run_group("snapshot", tests);
 }

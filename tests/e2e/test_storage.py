@@ -1,0 +1,90 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The data directory: one process at a time, and stored state that exceeds the memory budget."""
+
+import glob
+import os
+import signal
+import unittest
+
+from harness import Process, World, alert, am_config, request, rfc3339, wait_for
+
+NO_ROOM = ["env", "GOMEMLIMIT=1MiB"]  # less than the process needs without any state
+
+
+def silence(am, name):
+    return request("POST", am.address, "/api/v2/silences", {
+        "matchers": [{"name": "alertname", "value": name, "isRegex": False}],
+        "startsAt": rfc3339(), "endsAt": rfc3339(3600), "createdBy": "test", "comment": name})
+
+
+def silenced(am):
+    return sorted(s["comment"] for s in am.get("/api/v2/silences").json())
+
+
+class Storage(unittest.TestCase):
+    def start_waiting(self, world, name, first):
+        am = world.alertmanager(name, am_config("http://127.0.0.1:1/"), cluster=False)
+        am.argv = [f"--storage.path={first.data}" if a.startswith("--storage.path") else a for a in am.argv]
+        Process.start(am)
+        wait_for("the second process to wait", lambda: "Waiting for another process" in am.log(), alive=[am])
+        return am
+
+    def test_a_second_process_waits_for_the_directory(self):
+        with World() as world:
+            old = world.alertmanager("old", am_config("http://127.0.0.1:1/"), cluster=False).start()
+            self.start_waiting(world, "stopped", old).stop()
+            new = self.start_waiting(world, "new", old)
+            new.popen.send_signal(signal.SIGHUP)
+            self.assertEqual(silence(old, "Late").status, 200)
+            old.stop()
+            wait_for("the new process", lambda: new.get("/-/ready").status == 200, alive=[new])
+            self.assertEqual(silenced(new), ["Late"])
+
+    def test_state_without_room_is_set_aside_and_comes_back(self):
+        with World() as world:
+            sink = world.sink()
+            config = am_config(sink.url("am"), group_wait="10ms", group_interval="100ms")
+            am = world.alertmanager("am", config, cluster=False).start()
+            argv = am.argv
+            self.assertEqual(silence(am, "Planned").status, 200)
+            am.post_alerts([alert("Firing", ends_in=600)])
+            sink.wait(1, alive=[am])
+            am.stop()
+
+            am.argv = NO_ROOM + argv
+            am.start().stop()
+            self.assertEqual(am.log().count("what is not loaded is set aside"), 4)
+            code, said = world.run("fold", [*NO_ROOM, world.program("alertmanager"), "--storage.fold",
+                                            f"--storage.path={am.data}"])
+            self.assertEqual(code, 0, said)
+            self.assertEqual(glob.glob(f"{am.data}/silences.set-aside*"), [])
+
+            am.argv = argv
+            am.start()
+            self.assertEqual(silenced(am), ["Planned"])
+            self.assertEqual(am.alerts(), [])
+            self.assertEqual(am.metric("tocsin_state_copies_set_aside", state="alerts"), 1)
+            am.post_alerts([alert("Firing", ends_in=600), alert("Other", ends_in=600)])
+            sink.wait(1, alive=[am], name="Other")
+            am.stop()
+            self.assertEqual(len(sink.find(name="Firing")), 1)
+
+    def test_an_alert_that_is_left_out_is_not_notified_as_resolved(self):
+        with World() as world:
+            sink = world.sink()
+            config = am_config(sink.url("am"), group_wait="10ms", group_interval="100ms")
+            am = world.alertmanager("am", config, cluster=False).start()
+            am.post_alerts([alert("Firing", ends_in=600)])
+            sink.wait(1, alive=[am])
+            am.stop()
+            os.remove(f"{am.data}/alerts.state")
+            am.start()
+            self.assertEqual(am.metric("tocsin_ledger_records"), 1)
+            am.post_alerts([alert("Other", ends_in=600)])
+            sink.wait(1, alive=[am], name="Other")
+            am.stop()
+            self.assertEqual(sink.find(status="resolved"), [])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
