@@ -11,6 +11,7 @@
 struct alerts_loaded {
     struct labels_map by_labels; // struct alert_loaded
     struct alert_quota quota;
+    bool is_counted;     // in the quota; that begins when memory gets short
     uint8_t *full_names; // a bit for each hash of a name; NULL: no record was left out
     struct arena mem;
 };

@@ -5,7 +5,7 @@
 #include "base/core/hash.h"
 
 #define FULL_NAMES_BITS (1U << 20)
-#define LABEL_BYTES     64 // an estimate, for a record that has only labels
+#define LABEL_BYTES     64 // an estimate of what a label needs beside its text
 
 struct alert_loaded {
     struct labels *labels;
@@ -33,27 +33,6 @@ static void version_free(struct alert_restored *v)
 
 // ---- memory ------------------------------------------------------------------------------------
 
-// A name is full once one of its records was left out, and then gets no new label set: a record
-// that is read later might be an older version of that one.
-static size_t name_bit(const struct alerts_loaded *all, str name)
-{
-    return hash_seeded(all->quota.seed, name) % FULL_NAMES_BITS;
-}
-
-static bool is_name_full(const struct alerts_loaded *all, str name)
-{
-    size_t bit = all->full_names ? name_bit(all, name) : 0;
-    return all->full_names && all->full_names[bit / 8] & 1U << bit % 8;
-}
-
-static void set_name_full(struct alerts_loaded *all, str name)
-{
-    size_t bit = name_bit(all, name);
-    if (!all->full_names)
-        all->full_names = mem_zalloc(FULL_NAMES_BITS / 8);
-    all->full_names[bit / 8] |= (uint8_t)(1U << bit % 8);
-}
-
 static str draft_name(const struct alert_draft *d)
 {
     for (size_t i = 0; i < d->label_count; i++) {
@@ -63,23 +42,69 @@ static str draft_name(const struct alert_draft *d)
     return S("");
 }
 
-// A resolution is about as large as the version that it replaces, and so is not left out.
-static bool admits(struct alerts_loaded *all, str name, const struct alert_restored *old,
-                   const struct alert_restored *v)
+// A name is full once one of its records was left out, and then gets no new label set: a record
+// that is read later might be an older version of that one.
+static size_t name_bit(const struct alerts_loaded *all, const struct alert_draft *d)
 {
-    uint64_t bytes = alert_quota_bytes(&v->alert);
-    if (!old)
-        return alert_quota_admits(&all->quota, ORIGIN_DISK, name, bytes);
-    uint64_t old_bytes = alert_quota_bytes(&old->alert);
-    return bytes <= old_bytes || budget_take(all->quota.budget, BUDGET_LOAD, bytes - old_bytes);
+    return hash_seeded(all->quota.seed, draft_name(d)) % FULL_NAMES_BITS;
+}
+
+static bool is_name_full(const struct alerts_loaded *all, const struct alert_draft *d)
+{
+    if (!all->full_names)
+        return false;
+    size_t bit = name_bit(all, d);
+    return all->full_names[bit / 8] & 1U << bit % 8;
+}
+
+static void set_name_full(struct alerts_loaded *all, const struct alert_draft *d)
+{
+    size_t bit = name_bit(all, d);
+    if (!all->full_names)
+        all->full_names = mem_zalloc(FULL_NAMES_BITS / 8);
+    all->full_names[bit / 8] |= (uint8_t)(1U << bit % 8);
+}
+
+static void begin_counting(struct alerts_loaded *all)
+{
+    if (all->is_counted)
+        return;
+    all->is_counted = true;
+    const struct alert_loaded *l;
+    for (size_t i = 0; (l = labels_map_next(&all->by_labels, &i)) != NULL;) {
+        if (l->version)
+            alert_quota_add(&all->quota, &l->version->alert);
+    }
+}
+
+// While a quarter of the budget is free, no name is too large.
+static bool is_memory_ample(struct alerts_loaded *all, const struct alert_record *r, size_t bytes)
+{
+    struct budget *budget = all->quota.budget;
+    bytes += (1 + r->draft.label_count + r->draft.annotation_count) * LABEL_BYTES;
+    return !all->is_counted &&
+           budget_take_leaving(budget, BUDGET_LOAD, bytes, budget_share(budget, BUDGET_LOAD) / 4);
+}
+
+// A resolution is about as large as the version that it replaces, and so is not left out.
+static bool admits(struct alerts_loaded *all, const struct alert_record *r,
+                   const struct alert_loaded *known, const struct alert_restored *v)
+{
+    begin_counting(all);
+    uint64_t bytes = v ? alert_quota_bytes(&v->alert) : r->draft.label_count * LABEL_BYTES;
+    if (known && (known->version || !v)) {
+        uint64_t held = known->version ? alert_quota_bytes(&known->version->alert) : bytes;
+        return bytes <= held || budget_take(all->quota.budget, BUDGET_LOAD, bytes - held);
+    }
+    return alert_quota_admits(&all->quota, ORIGIN_DISK, draft_name(&r->draft), bytes);
 }
 
 static void set_version(struct alerts_loaded *all, struct alert_loaded *l,
                         struct alert_restored *takes)
 {
-    if (takes)
+    if (all->is_counted && takes)
         alert_quota_add(&all->quota, &takes->alert);
-    if (l->version)
+    if (all->is_counted && l->version)
         alert_quota_remove(&all->quota, &l->version->alert);
     version_free(l->version);
     l->version = takes;
@@ -96,23 +121,20 @@ static struct alert_loaded *loaded_add(struct alerts_loaded *all, struct labels 
 }
 
 // False: the record does not fit. The version before it is dropped all the same.
-static bool load_record(struct alert_log *log, const struct alert_record *r)
+static bool load_record(struct alert_log *log, const struct alert_record *r, size_t bytes)
 {
     struct alerts_loaded *all = &log->loaded;
-    str name = draft_name(&r->draft);
     defer(labels_unref_p) struct labels *labels = alert_draft_labels(log->opt.labels, &r->draft);
     struct alert_loaded *l = labels_map_find(&all->by_labels, labels);
     if (l && r->number <= l->number)
         return true;
-    if (!l && is_name_full(all, name))
+    if (!l && is_name_full(all, &r->draft))
         return false;
-    struct alert_restored *old = l ? l->version : NULL, *v = version_from(old, labels, r);
-    bool fits = v ? admits(all, name, old, v)
-                  : l || alert_quota_admits(&all->quota, ORIGIN_DISK, name,
-                                            r->draft.label_count * LABEL_BYTES);
+    struct alert_restored *v = version_from(l ? l->version : NULL, labels, r);
+    bool fits = is_memory_ample(all, r, bytes) || admits(all, r, l, v);
     if (!fits) {
         version_free(take(&v));
-        set_name_full(all, name);
+        set_name_full(all, &r->draft);
     }
     if (fits && !l)
         l = loaded_add(all, labels);
@@ -131,7 +153,7 @@ bool alert_log_load(void *owner, struct journal_loading *loading, str record, st
     if (!alert_record_decode(record, &log->scratch, &r, err))
         return false;
     log->number = MAX(log->number, r.number);
-    loading->left_out += !load_record(log, &r);
+    loading->left_out += !load_record(log, &r, record.n);
     return true;
 }
 
@@ -180,32 +202,46 @@ static bool extend_after_restart(const struct alert_log *log, struct alert_resto
     return true;
 }
 
-// Offers the alerts of names that hold at most so many bytes. Returns how many were refused.
-static size_t restore_names(struct alert_log *log, uint64_t name_bytes_max)
+// False: the holder has no room for it.
+static bool restore(struct alert_log *log, struct alert_restored *takes, time_ns now)
 {
-    time_ns now = env_now(log->opt.env);
+    if (!extend_after_restart(log, takes, now)) {
+        version_free(takes);
+        return true;
+    }
+    bool is_taken = log->holder.restore(log->holder.owner, &takes->alert, NULL);
+    log->stats.restored += is_taken;
+    return is_taken;
+}
+
+// The remaining alerts of names that hold at most so many bytes. Returns how many were refused.
+static size_t restore_names(struct alert_log *log, uint64_t name_bytes_max, time_ns now)
+{
+    struct alerts_loaded *all = &log->loaded;
     size_t refused = 0;
     struct alert_loaded *l;
-    for (size_t i = 0; (l = labels_map_next(&log->loaded.by_labels, &i)) != NULL;) {
-        struct alert *a = l->version ? &l->version->alert : NULL;
-        if (!a || alert_quota_usage(&log->loaded.quota, alert_name(a)).bytes > name_bytes_max)
-            continue;
-        if (!extend_after_restart(log, take(&l->version), now))
-            alert_unref(a);
-        else if (log->holder.restore(log->holder.owner, a, NULL))
-            log->stats.restored++;
-        else
-            refused++;
+    for (size_t i = 0; (l = labels_map_next(&all->by_labels, &i)) != NULL;) {
+        if (l->version &&
+            alert_quota_usage(&all->quota, alert_name(&l->version->alert)).bytes <= name_bytes_max)
+            refused += !restore(log, take(&l->version), now);
     }
     return refused;
 }
 
-// The holder needs more memory per alert than loading did, so small names come first.
+// The holder needs more memory per alert than loading did. Once it refuses, small names come first.
 void alert_log_restore(struct alert_log *log, const struct alert_holder *holder)
 {
+    time_ns now = env_now(log->opt.env);
+    size_t refused = 0;
     log->holder = *holder;
-    size_t refused = restore_names(log, ALERT_QUOTA_SMALL_BYTES);
-    refused += restore_names(log, UINT64_MAX);
+    struct alert_loaded *l;
+    for (size_t i = 0; !refused && (l = labels_map_next(&log->loaded.by_labels, &i)) != NULL;)
+        refused += l->version && !restore(log, take(&l->version), now);
+    if (refused) {
+        begin_counting(&log->loaded);
+        refused += restore_names(log, ALERT_QUOTA_SMALL_BYTES, now);
+        refused += restore_names(log, UINT64_MAX, now);
+    }
     alert_log_forget_loaded(log);
     journal_leave_out(log->journal, refused);
     if (log->stats.restored)
