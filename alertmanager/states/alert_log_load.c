@@ -5,7 +5,8 @@
 #include "base/core/hash.h"
 
 #define FULL_NAMES_BITS (1U << 20)
-#define LABEL_BYTES     64 // an estimate of what a label needs beside its text
+#define HOLDER_BYTES    8192 // a generous estimate of what the groups of an alert need
+#define LABEL_BYTES     64   // an estimate of what a label needs beside its text
 
 struct alert_loaded {
     struct labels *labels;
@@ -228,16 +229,21 @@ static size_t restore_names(struct alert_log *log, uint64_t name_bytes_max, time
     return refused;
 }
 
-// The holder needs more memory per alert than loading did. Once it refuses, small names come first.
+// The holder needs more memory per alert than loading did. Where that may not fit, small names
+// come first.
 void alert_log_restore(struct alert_log *log, const struct alert_holder *holder)
 {
     time_ns now = env_now(log->opt.env);
     size_t refused = 0;
     log->holder = *holder;
+    bool is_ample = budget_take_leaving(log->opt.env->budget, BUDGET_LOAD, 0,
+                                        (uint64_t)log->loaded.by_labels.count * HOLDER_BYTES);
     struct alert_loaded *l;
-    for (size_t i = 0; !refused && (l = labels_map_next(&log->loaded.by_labels, &i)) != NULL;)
+    for (size_t i = 0; is_ample && (l = labels_map_next(&log->loaded.by_labels, &i)) != NULL;) {
         refused += l->version && !restore(log, take(&l->version), now);
-    if (refused) {
+        is_ample = refused == 0;
+    }
+    if (!is_ample) {
         begin_counting(&log->loaded);
         refused += restore_names(log, ALERT_QUOTA_SMALL_BYTES, now);
         refused += restore_names(log, UINT64_MAX, now);
