@@ -7,6 +7,8 @@
 #include "base/text/unicode.h"
 #include "rules/err_list.h"
 
+#define HEADER_NAME_SHOWN_MAX 20
+
 // ---- what a file binds to ----------------------------------------------------------------------
 
 struct unknown_keys {
@@ -414,6 +416,28 @@ static bool check_group(struct reader *r, const struct group_conf *g, const stru
 
 // ---- from bound to usable ----------------------------------------------------------------------
 
+static bool is_name_byte(char c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-';
+}
+
+// Without a colon, the value may be anywhere after the first word. That word is shown only if it
+// looks like a header's name, and not like a token.
+static bool refuse_header(str header, struct err *err)
+{
+    size_t n = 0;
+    while (n < header.n && (is_name_byte(header.p[n])))
+        n++;
+    bool is_name =
+        n <= HEADER_NAME_SHOWN_MAX && (n == header.n || header.p[n] == ' ' || header.p[n] == '=');
+    str name = str_slice(header, 0, is_name ? n + 1 : 0);
+    defer(buf_done) struct buf shown = {0};
+    buf_printf(&shown, "%.*s%s", STR(name), name.n < header.n ? "<secret>" : "");
+    return err_set(err, ERR_SYNTAX,
+                   "missing ':' in header \"%.*s\"; expecting \"key: value\" format",
+                   STR(buf_str(&shown)));
+}
+
 static bool take_headers(struct arena *mem, const struct str_list *list, struct http_header **ret,
                          size_t *ret_count, struct err *err)
 {
@@ -422,9 +446,7 @@ static bool take_headers(struct arena *mem, const struct str_list *list, struct 
     for (size_t i = 0; i < list->count; i++) {
         str name, value;
         if (list->items[i].n && !str_cut(list->items[i], ':', &name, &value))
-            return err_set(err, ERR_SYNTAX,
-                           "missing ':' in header \"%.*s\"; expecting \"key: value\" format",
-                           STR(list->items[i]));
+            return refuse_header(list->items[i], err);
         if (list->items[i].n)
             (*ret)[i] = (struct http_header){str_trim(name), str_trim(value)};
     }

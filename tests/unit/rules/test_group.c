@@ -185,6 +185,22 @@ static void a_hand_over_finds_an_edited_rule(void **state)
     world_done(&w);
 }
 
+static void the_password_in_the_url_of_a_file_is_hidden(void **state)
+{
+    (void)state;
+    struct world w;
+    world_init(&w);
+    struct group_conf conf = w.conf;
+    conf.file = S("https://ops:hunter2@rules.example/g.yml?token=hunter2");
+    for (int strip_path = 0; strip_path <= 1; strip_path++) {
+        struct group *g = group_new(&w.shared, &w.hooks, &w.files, &conf, strip_path);
+        assert_int_not_equal(str_find_str(g->file, S("/g.yml")), STR_NONE);
+        assert_int_equal(str_find_str(g->file, S("hunter2")), STR_NONE);
+        group_free(g);
+    }
+    world_done(&w);
+}
+
 static void a_provisional_age_is_not_written(void **state)
 {
     struct world w;
@@ -206,6 +222,7 @@ int test_group(void)
         cmocka_unit_test(each_alert_is_told_once_however_many_there_are),
         cmocka_unit_test(a_group_may_end_between_any_two_slices),
         cmocka_unit_test(a_hand_over_finds_an_edited_rule),
+        cmocka_unit_test(the_password_in_the_url_of_a_file_is_hidden),
         cmocka_unit_test(a_provisional_age_is_not_written),
     };
     return run_group("group", tests);

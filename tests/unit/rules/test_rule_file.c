@@ -84,12 +84,33 @@ static void errors_say_which_rule(void **state)
                   "  line 5: cannot unmarshal !!str `x` into uint64");
 }
 
+static void a_malformed_header_does_not_show_its_value(void **state)
+{
+    (void)state;
+    static const char *const CASES[][2] = {{"Authorization Bearer abc", "Authorization <secret>"},
+                                           {"X-Token=abc", "X-Token=<secret>"},
+                                           {"glsa_4f9c2e", "<secret>"},
+                                           {"kQzXwRtYuIoPaSdFgHjKlMnB", "<secret>"},
+                                           {"X-Tenant", "X-Tenant"}};
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        defer(buf_done) struct buf text = {0}, want = {0};
+        struct err err = ERR_INIT;
+        buf_printf(&text, "groups: [{name: g, %s: ['%s'], rules: [{alert: A, expr: up}]}]",
+                   i % 2 ? "headers" : "notifier_headers", CASES[i][0]);
+        buf_printf(&want, "missing ':' in header \"%s\";", CASES[i][1]);
+        struct rule_file_text file = {.name = S("f"), .text = buf_str(&text)};
+        assert_null(rule_files_parse(&file, 1, &OPTIONS, &err));
+        assert_int_not_equal(str_find_str(err_str(&err), buf_str(&want)), STR_NONE);
+    }
+}
+
 int test_rule_file(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(many_files_and_many_groups_are_no_trouble),
         cmocka_unit_test(a_group_may_have_very_many_rules),
         cmocka_unit_test(errors_say_which_rule),
+        cmocka_unit_test(a_malformed_header_does_not_show_its_value),
     };
     return run_group("rule_file", tests);
 }
