@@ -181,13 +181,18 @@ struct rule_alert *alerting_add(struct alerting_rule *r, struct label *labels, s
 }
 
 // One block: the array, then the texts it points at.
-static void set_annotations(struct rule_alert *a, const struct rule_texts *texts, const str *values)
+static size_t annotation_bytes(const struct rule_texts *texts, const str *values)
 {
     size_t bytes = texts->count * sizeof(struct label);
     for (size_t i = 0; i < texts->count; i++)
         bytes += texts->items[i].name.n + values[i].n;
+    return bytes;
+}
+
+static void set_annotations(struct rule_alert *a, const struct rule_texts *texts, const str *values)
+{
     mem_free(a->annotations);
-    a->annotations = mem_alloc(bytes);
+    a->annotations = mem_alloc(annotation_bytes(texts, values));
     a->annotation_count = texts->count;
     char *text = (char *)(a->annotations + texts->count);
     for (size_t i = 0; i < texts->count; i++) {
@@ -236,19 +241,25 @@ static bool is_maybe_there(const struct alerting_rule *r, struct rule_alert *a, 
     return sub_saturated(ts, a->missing_since) < r->rule.shared->partial_answer_hold;
 }
 
+static void end_series(const struct rule_alert *a, enum stale_kind state, struct stale_list *stale)
+{
+    stale_list_add(stale, a->labels, state);
+    stale_list_add(stale, a->labels, STALE_ALERTS_FOR_STATE);
+}
+
 static void resolve(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
-                    struct series_list *out)
+                    struct stale_list *stale)
 {
     a->state = ALERT_INACTIVE;
     a->resolved_at = ts;
     a->owed_to = ALERT_TO_ALL;
-    alert_put_stale(a, "firing", ts, out);
+    end_series(a, STALE_ALERTS_FIRING, stale);
     rules_note_alerts_changed(r->rule.shared);
 }
 
 // The evaluation did not return the alert.
 static void move_absent(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
-                        struct series_list *out)
+                        struct stale_list *stale)
 {
     dur_ns keep = r->rule.conf->keep_firing_for_ns;
     if (alert_give_up_copy(a)) {
@@ -260,7 +271,7 @@ static void move_absent(struct alerting_rule *r, struct rule_alert *a, time_ns t
     case ALERT_INACTIVE:
         return;
     case ALERT_PENDING:
-        alert_put_stale(a, "pending", ts, out);
+        end_series(a, STALE_ALERTS_PENDING, stale);
         alerting_delete(r, a);
         rules_note_alerts_changed(r->rule.shared);
         return;
@@ -270,12 +281,13 @@ static void move_absent(struct alerting_rule *r, struct rule_alert *a, time_ns t
             rules_note_alerts_changed(r->rule.shared);
         }
         if (keep <= 0 || sub_saturated(ts, a->keep_firing_since) >= keep)
-            resolve(r, a, ts, out);
+            resolve(r, a, ts, stale);
         return;
     }
 }
 
-static void fire(struct alerting_rule *r, struct rule_alert *a, time_ns ts, struct series_list *out)
+static void fire(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
+                 struct stale_list *stale)
 {
     a->state = ALERT_FIRING;
     a->start = ts;
@@ -284,33 +296,111 @@ static void fire(struct alerting_rule *r, struct rule_alert *a, time_ns ts, stru
     r->rule.shared->counters->alerts_fired++;
     rules_note_alerts_changed(r->rule.shared);
     if (r->rule.conf->for_ns > 0)
-        alert_put_stale_state(a, "pending", ts, out);
+        stale_list_add(stale, a->labels, STALE_ALERTS_PENDING);
 }
 
 static void move_alert(struct alerting_rule *r, struct rule_alert *a,
-                       const struct query_result *result, time_ns ts, struct series_list *out)
+                       const struct query_result *result, time_ns ts, struct stale_list *stale)
 {
     if (!a->is_seen) {
         if (!result->is_partial || !is_maybe_there(r, a, ts))
-            move_absent(r, a, ts, out);
+            move_absent(r, a, ts, stale);
     } else if (a->state == ALERT_PENDING &&
                sub_saturated(ts, a->active_at) >= r->rule.conf->for_ns) {
-        fire(r, a, ts, out);
+        fire(r, a, ts, stale);
     }
 }
+
+// ---- memory ------------------------------------------------------------------------------------
+
+uint64_t alert_bytes(const struct label *labels, size_t label_count, uint64_t annotation_bytes)
+{
+    return sizeof(struct rule_alert) + MAP_ITEM_BYTES + quota_label_bytes(labels, label_count) +
+           annotation_bytes;
+}
+
+size_t alerting_forget_resolved(struct alerting_rule *r)
+{
+    size_t before = r->alerts.count;
+    map_each (struct rule_alert, a, &r->alerts) {
+        bool is_queued = a->refs > 1;
+        if (a->state == ALERT_INACTIVE && a->last_sent >= a->resolved_at && !is_queued &&
+            !a->missed_by)
+            alerting_delete(r, a);
+    }
+    return before - r->alerts.count;
+}
+
+static bool is_lingering(const struct rule_alert *a)
+{
+    return a->state == ALERT_INACTIVE || a->keep_firing_since != TIME_UNSET ||
+           a->missing_since != TIME_UNSET;
+}
+
+static size_t held_annotation_bytes(const struct rule_alert *a)
+{
+    size_t bytes = a->annotation_count * sizeof(struct label);
+    for (size_t i = 0; i < a->annotation_count; i++)
+        bytes += a->annotations[i].name.n + a->annotations[i].value.n;
+    return bytes;
+}
+
+static void note_growth(const struct alerting_rule *r, const struct alert_input *in,
+                        struct alert_moves *m)
+{
+    if (!in->annotations)
+        return;
+    size_t annotations = annotation_bytes(&r->annotations, in->annotations);
+    uint64_t bytes = alert_bytes(in->labels, in->label_count, annotations);
+    m->changed_count++;
+    m->changed_bytes += bytes;
+    m->growth_bytes +=
+        in->active ? annotations - MIN(annotations, held_annotation_bytes(in->active)) : bytes;
+}
+
+// The rule's size is estimated from the alerts that change. Those that this evaluation resolves do
+// not count, so a rule that shrinks always has room to.
+static bool take_growth(const struct alerting_rule *r, size_t series_count, struct alert_moves *m)
+{
+    uint64_t bytes = m->changed_bytes / m->changed_count * (series_count + m->lingering_count);
+    m->quota = (struct quota){.budget = r->rule.shared->env->budget,
+                              .bytes = bytes - MIN(bytes, m->growth_bytes)};
+    return quota_take(&m->quota, m->growth_bytes);
+}
+
+// The alerts are made in slices, between which other rules ask the budget.
+static bool reserve_growth(struct alerting_rule *r, size_t series_count, struct alert_moves *m,
+                           struct err *err)
+{
+    if (m->growth_bytes == 0)
+        return true;
+    if (!take_growth(r, series_count, m)) {
+        size_t forgotten = alerting_forget_resolved(r);
+        m->lingering_count -= MIN(forgotten, m->lingering_count);
+        if (forgotten == 0 || !take_growth(r, series_count, m))
+            return quota_explain(&m->quota, "the alerts", err);
+    }
+    m->reserved_bytes = m->growth_bytes;
+    budget_reserve(m->quota.budget, m->reserved_bytes);
+    return true;
+}
+
+// An equal part for each of the inputs that were left.
+static void release_growth(struct alert_moves *m, size_t inputs_left)
+{
+    if (m->reserved_bytes == 0)
+        return;
+    uint64_t bytes = m->reserved_bytes / inputs_left;
+    budget_release(m->quota.budget, bytes);
+    m->reserved_bytes -= bytes;
+}
+
+// ---- the steps ---------------------------------------------------------------------------------
 
 void alert_moves_done(struct alert_moves *m)
 {
     map_done(&m->seen);
-}
-
-// Only the result counts. Alerts that are resolved or kept firing cannot change while the rule
-// fails, so counting them, as upstream does before it drops them all, would keep it failing.
-static bool check_limit(int64_t limit, const struct query_result *result, struct err *err)
-{
-    return limit <= 0 || result->count <= (uint64_t)limit ||
-           err_set(err, ERR_LIMIT, "exec exceeded limit of %lld with %zu alerts", (long long)limit,
-                   result->count);
+    release_growth(m, 1);
 }
 
 static void next_step(struct alert_moves *m)
@@ -320,9 +410,8 @@ static void next_step(struct alert_moves *m)
 }
 
 bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *result,
-                          const struct alert_input *inputs, time_ns ts, int64_t limit,
-                          struct slice *slice, struct alert_moves *m, struct series_list *out,
-                          struct err *err)
+                          const struct alert_input *inputs, time_ns ts, struct slice *slice,
+                          struct alert_moves *m, struct stale_list *stale, struct err *err)
 {
     struct rule_alert *a;
     while (!slice || slice_goes_on(slice)) {
@@ -331,25 +420,26 @@ bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *re
             a = map_next(&r->alerts, &m->next);
             if (a) {
                 a->is_seen = false;
-                alerting_forget_if_old(r, a, ts);
+                m->lingering_count += !alerting_forget_if_old(r, a, ts) && is_lingering(a);
                 break;
             }
             next_step(m);
             break;
         case ALERT_STEP_CHECK:
             if (m->next < result->count) {
-                if (!note_input(&m->seen, &inputs[m->next++], err))
+                if (!note_input(&m->seen, &inputs[m->next], err))
                     return true;
+                note_growth(r, &inputs[m->next++], m);
                 break;
             }
-            if (!check_limit(limit, result, err))
+            if (!reserve_growth(r, result->count, m, err))
                 return true;
             next_step(m);
             break;
         case ALERT_STEP_TAKE:
             if (m->next < result->count) {
                 take_input(r, &inputs[m->next], result->series[m->next].samples[0].value, ts);
-                m->next++;
+                release_growth(m, result->count - m->next++);
                 break;
             }
             next_step(m);
@@ -357,7 +447,7 @@ bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *re
         case ALERT_STEP_MOVE:
             a = map_next(&r->alerts, &m->next);
             if (a) {
-                move_alert(r, a, result, ts, out);
+                move_alert(r, a, result, ts, stale);
                 break;
             }
             if (!result->is_partial && r->complete_at == TIME_UNSET)

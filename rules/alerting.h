@@ -19,7 +19,7 @@
 // returned (templates; may have to wait for their queries), alerting_apply_slice moves the states.
 // upstream: app/vmalert/rule/alerting.go.
 #pragma once
-#include "rules/rule.h"
+#include "rules/stale.h"
 
 #define ALERT_RETENTION DUR_MINUTES(15) // resolved alerts are kept and sent that long
 
@@ -56,6 +56,7 @@ struct alerting_rule {
     struct rule_texts labels, annotations;
     struct map alerts;   // by id, in order of creation
     uint64_t unknown_to; // notifiers that have come since alerts were last collected
+    size_t send_from;    // the place in `alerts` at which a round begins
     // The time before what this life wrote itself, as of which remote read is asked about pending
     // alerts. TIME_UNSET: it is not asked, or has answered.
     time_ns restore_at;
@@ -72,6 +73,9 @@ struct rule_alert *alerting_find(const struct alerting_rule *r, uint64_t id); //
 // An inactive alert with these labels, which it sorts. NULL: there is one already.
 struct rule_alert *alerting_add(struct alerting_rule *r, struct label *labels, size_t count);
 size_t alerting_count(const struct alerting_rule *r, enum rule_alert_state state);
+
+// What an alert costs, about.
+uint64_t alert_bytes(const struct label *labels, size_t label_count, uint64_t annotation_bytes);
 
 // FNV-1a 64 over name, value, 0xff for sorted labels without __name__.
 uint64_t alert_id(const struct label *sorted, size_t count);
@@ -110,13 +114,13 @@ struct alert_inputs {
 };
 
 // Prepares the series of a result until the slice is over (NULL: all of them). False: not all are
-// there, or queries are pending.
+// there, queries are pending, or the quota, which pays for what is put into mem, is exceeded.
 bool alerting_prepare(struct alerting_rule *r, const struct query_result *result, time_ns ts,
-                      struct rule_queries *queries, struct arena *mem, struct slice *slice,
-                      struct alert_inputs *inputs, struct err *err);
+                      struct rule_queries *queries, struct arena *mem, struct quota *quota,
+                      struct slice *slice, struct alert_inputs *inputs, struct err *err);
 
-// Moves the states and writes stale markers to `out` (NULL: not wanted). All or nothing: on an
-// error (duplicate label sets, more series than `limit`) no alert has changed. inputs: of all
+// Moves the states and adds the series that end to `stale` (may be NULL). All or nothing: on an
+// error (duplicate label sets, no memory for the new alerts) no alert has changed. inputs: of all
 // series of the result. Whoever looks between two slices finds some alerts as they were before.
 enum alert_step { ALERT_STEP_FORGET, ALERT_STEP_CHECK, ALERT_STEP_TAKE, ALERT_STEP_MOVE };
 
@@ -124,15 +128,25 @@ struct alert_moves {
     enum alert_step step;
     size_t next;     // input or place in the rule's alerts
     struct map seen; // inputs without an active alert, by ID
+
+    size_t lingering_count;  // alerts that stay without a series
+    size_t changed_count;    // inputs with a new alert or new annotations
+    uint64_t changed_bytes;  // of their alerts, afterwards
+    uint64_t growth_bytes;   // what that is more than before
+    struct quota quota;      // of the rule's alerts
+    uint64_t reserved_bytes; // in its budget: the growth that is still to come
 };
 
 void alert_moves_done(struct alert_moves *m); // also in the middle
 
 // False: the slice is over, to be called again. err->code says whether it went well.
 bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *result,
-                          const struct alert_input *inputs, time_ns ts, int64_t limit,
-                          struct slice *slice, struct alert_moves *moves, struct series_list *out,
-                          struct err *err);
+                          const struct alert_input *inputs, time_ns ts, struct slice *slice,
+                          struct alert_moves *moves, struct stale_list *stale, struct err *err);
+
+// For a rule that is short of memory: deletes the resolved alerts that every notifier has got,
+// before ALERT_RETENTION is over. Returns how many.
+size_t alerting_forget_resolved(struct alerting_rule *r);
 
 // Afterwards: the series of the alert at *place in the rule's, which moves on. False: none is left.
 bool alerting_put_series(const struct alerting_rule *r, size_t *place, time_ns ts,
@@ -155,11 +169,13 @@ enum alert_round_kind {
     ALERT_ROUND_REPEAT,   // without an evaluation: deletes what that would have
 };
 
-// A walk over a rule's alerts, to send what is due.
+// A walk over a rule's alerts, in a circle, to send what is due.
 struct alert_round {
     time_ns now;
     dur_ns resolve_duration, resend_delay;
-    size_t next;         // place in the rule's alerts
+    size_t first, next;  // places in the rule's alerts
+    bool has_wrapped;    // from the last place to place 0
+    bool has_postponed;  // a notifier's queue had no room for an alert
     uint64_t unknown_to; // the rule's, when it began
     enum alert_round_kind kind;
     bool is_over;

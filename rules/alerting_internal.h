@@ -20,8 +20,6 @@ bool alerting_forget_if_old(struct alerting_rule *r, struct rule_alert *a, time_
 
 bool alerting_awaits_restore(const struct alerting_rule *r, const struct rule_alert *a);
 
-// Stale markers for ALERTS in that state; for ALERTS_FOR_STATE as well. `out` may be NULL.
-void alert_put_stale_state(const struct rule_alert *a, const char *state, time_ns ts,
-                           struct series_list *out);
-void alert_put_stale(const struct rule_alert *a, const char *state, time_ns ts,
-                     struct series_list *out);
+// A series with an alert's labels and a metric name. state: replaces the label alertstate; or NULL.
+void alert_put_sample(const struct labels *labels, const char *name, const char *state,
+                      double value, time_ns ts, struct series_list *out);

@@ -198,8 +198,8 @@ static bool prepare_series(struct preparation *p, const struct series *s, struct
 }
 
 bool alerting_prepare(struct alerting_rule *r, const struct query_result *result, time_ns ts,
-                      struct rule_queries *queries, struct arena *mem, struct slice *slice,
-                      struct alert_inputs *inputs, struct err *err)
+                      struct rule_queries *queries, struct arena *mem, struct quota *quota,
+                      struct slice *slice, struct alert_inputs *inputs, struct err *err)
 {
     const struct rule *rule = &r->rule;
     struct preparation p = {
@@ -215,9 +215,13 @@ bool alerting_prepare(struct alerting_rule *r, const struct query_result *result
     };
     if (!inputs->items)
         inputs->items = arena_alloc_raw(mem, (result->count + 1) * sizeof(*inputs->items));
-    for (; inputs->count < result->count && (!slice || slice_goes_on(slice)); inputs->count++) {
+    while (inputs->count < result->count && (!slice || slice_goes_on(slice))) {
+        size_t used_before = mem->used_bytes;
         if (!prepare_series(&p, &result->series[inputs->count], &inputs->items[inputs->count], err))
             inputs->is_pending = true;
+        if (!quota_take(quota, sizeof(*inputs->items) + mem->used_bytes - used_before))
+            break;
+        inputs->count++;
         arena_clear(&p.scratch);
     }
     arena_done(&p.scratch);

@@ -54,7 +54,20 @@ struct alert_round alerting_round(struct alerting_rule *r, time_ns now, dur_ns r
     return (struct alert_round){.now = now,
                                 .resolve_duration = resolve_duration,
                                 .resend_delay = resend_delay,
+                                .first = r->send_from,
+                                .next = r->send_from,
                                 .unknown_to = r->unknown_to};
+}
+
+static struct rule_alert *next_in_round(const struct alerting_rule *r, struct alert_round *round)
+{
+    struct rule_alert *a = map_next(&r->alerts, &round->next);
+    if (!a && !round->has_wrapped && round->first > 0) {
+        round->has_wrapped = true;
+        round->next = 0;
+        a = map_next(&r->alerts, &round->next);
+    }
+    return round->has_wrapped && round->next > round->first ? NULL : a;
 }
 
 size_t alerting_collect(struct alerting_rule *r, struct alert_round *round, size_t count,
@@ -63,9 +76,11 @@ size_t alerting_collect(struct alerting_rule *r, struct alert_round *round, size
     size_t due = 0;
     time_ns now = round->now;
     for (size_t i = 0; i < count; i++) {
-        struct rule_alert *a = map_next(&r->alerts, &round->next);
+        struct rule_alert *a = next_in_round(r, round);
         if (!a) {
             r->unknown_to &= ~round->unknown_to;
+            if (!round->has_postponed)
+                r->send_from = 0;
             round->is_over = true;
             break;
         }

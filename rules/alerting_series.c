@@ -11,35 +11,30 @@ static int64_t series_ts_ms(time_ns ts)
     return s * 1000;
 }
 
-// The alert's labels with a metric name and, for ALERTS, the state (which replaces a label of that
-// name).
-static void put_state_series(const struct rule_alert *a, const char *name, const char *state,
-                             double value, int64_t ts_ms, struct series_list *out)
+void alert_put_sample(const struct labels *labels, const char *name, const char *state,
+                      double value, time_ns ts, struct series_list *out)
 {
-    size_t cap = a->labels->count + 2;
+    size_t cap = labels->count + 2;
     struct label_list l = {.items = arena_alloc_raw(out->mem, cap * sizeof(struct label))};
-    for (size_t i = 0; i < a->labels->count; i++)
-        l.items[l.count++] =
-            (struct label){labels_name_at(a->labels, i), labels_value_at(a->labels, i)};
+    for (size_t i = 0; i < labels->count; i++)
+        l.items[l.count++] = (struct label){labels_name_at(labels, i), labels_value_at(labels, i)};
     label_list_put(&l, S("__name__"), str_c(name));
     if (state)
         label_list_put(&l, S("alertstate"), str_c(state));
-    series_list_add(out, l.items, l.count, value, ts_ms);
-    if (is_stale_nan(value)) // the alert may be gone before the series is written
-        series_list_keep_texts(out, out->count - 1);
+    series_list_add(out, l.items, l.count, value, series_ts_ms(ts));
 }
 
 static void put_alerts_series(const struct rule_alert *a, time_ns ts, struct series_list *out)
 {
     const char *state = a->state == ALERT_FIRING ? "firing" : "pending";
-    put_state_series(a, "ALERTS", state, 1, series_ts_ms(ts), out);
+    alert_put_sample(a->labels, "ALERTS", state, 1, ts, out);
 }
 
 void alert_put_series(const struct rule_alert *a, time_ns ts, struct series_list *out)
 {
     int64_t active_s = series_ts_ms(a->active_at) / 1000;
     put_alerts_series(a, ts, out);
-    put_state_series(a, "ALERTS_FOR_STATE", NULL, (double)active_s, series_ts_ms(ts), out);
+    alert_put_sample(a->labels, "ALERTS_FOR_STATE", NULL, (double)active_s, ts, out);
 }
 
 bool alerting_put_series(const struct alerting_rule *r, size_t *place, time_ns ts,
@@ -54,19 +49,4 @@ bool alerting_put_series(const struct alerting_rule *r, size_t *place, time_ns t
     else if (a->state != ALERT_INACTIVE)
         alert_put_series(a, ts, out);
     return true;
-}
-
-void alert_put_stale_state(const struct rule_alert *a, const char *state, time_ns ts,
-                           struct series_list *out)
-{
-    if (out)
-        put_state_series(a, "ALERTS", state, stale_nan(), series_ts_ms(ts), out);
-}
-
-void alert_put_stale(const struct rule_alert *a, const char *state, time_ns ts,
-                     struct series_list *out)
-{
-    alert_put_stale_state(a, state, ts, out);
-    if (out)
-        put_state_series(a, "ALERTS_FOR_STATE", NULL, stale_nan(), series_ts_ms(ts), out);
 }

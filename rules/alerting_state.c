@@ -35,13 +35,34 @@ void alert_state_put(const struct rule_alert *a, struct buf *out)
         put_pair(out, a->annotations[i].name, a->annotations[i].value);
 }
 
-void alerting_state_put(const struct alerting_rule *r, struct buf *out)
+static void log_cut(const struct alerting_rule *r, size_t count)
 {
+    log_printf(&r->rule.shared->env->log, LOG_WARN, LOG_WHERE,
+               "group \"%.*s\": rule \"%.*s\": memory limit reached: only %zu of its alerts are "
+               "handed over",
+               STR(r->rule.group->name), STR(r->rule.conf->name), count);
+}
+
+void alerting_state_put(const struct alerting_rule *r, size_t bytes_max, struct buf *out)
+{
+    struct budget *budget = r->rule.shared->env->budget;
+    size_t start = out->n, count = 0;
     buf_put_u64le(out, (uint64_t)r->rule.good_at);
     buf_put_u64le(out, (uint64_t)r->restore_at);
     buf_put_u64le(out, (uint64_t)r->complete_at);
-    map_each (const struct rule_alert, a, &r->alerts)
+    map_each (const struct rule_alert, a, &r->alerts) {
+        size_t before = out->n;
         alert_state_put(a, out);
+        // The margin is for the copy that the HTTP server makes.
+        if (out->n - start > MAX(bytes_max, QUOTA_GRANTED_BYTES) ||
+            !quota_take(&(struct quota){.budget = budget, .bytes = before - start},
+                        out->n - before)) {
+            out->n = before;
+            log_cut(r, count);
+            return;
+        }
+        count++;
+    }
 }
 
 // ---- reading -----------------------------------------------------------------------------------
@@ -73,7 +94,8 @@ static struct label *read_pairs(struct cursor *c, size_t *ret_count)
     return pairs;
 }
 
-static void read_alert(struct cursor *c, struct alerting_rule *into)
+// Returns what it costs.
+static uint64_t read_alert(struct cursor *c, struct alerting_rule *into)
 {
     uint8_t state = cursor_u8(c), is_restored = cursor_u8(c);
     uint64_t value = cursor_u64le(c);
@@ -81,10 +103,11 @@ static void read_alert(struct cursor *c, struct alerting_rule *into)
     size_t count;
     struct label *labels = read_pairs(c, &count);
     struct rule_alert *a = alerting_add(into, labels, count);
+    uint64_t bytes = alert_bytes(labels, count, 0);
     mem_free(labels);
     if (!a || state > ALERT_FIRING) {
         cursor_fail(c);
-        return;
+        return 0;
     }
     a->state = (enum rule_alert_state)state;
     a->is_restored = is_restored;
@@ -94,14 +117,16 @@ static void read_alert(struct cursor *c, struct alerting_rule *into)
     a->resolved_at = read_time(&times);
     a->keep_firing_since = read_time(&times);
     a->missing_since = read_time(&times);
+    size_t left = cursor_left(c);
     a->annotations = read_pairs(c, &a->annotation_count);
+    return bytes + a->annotation_count * sizeof(struct label) + left - cursor_left(c);
 }
 
-bool alerting_state_add(struct alerting_rule *r, str alerts)
+bool alerting_state_add(struct alerting_rule *r, str alerts, struct quota *quota)
 {
     struct cursor c = cursor_from(alerts);
-    while (cursor_left(&c))
-        read_alert(&c, r);
+    while (cursor_left(&c) && !quota->is_exceeded)
+        quota_take(quota, read_alert(&c, r));
     return !c.failed;
 }
 
@@ -195,8 +220,11 @@ bool alerting_state_take(struct alerting_rule *r, str state)
     other.rule.good_at = read_time(&c);
     other.restore_at = read_time(&c);
     other.complete_at = read_time(&c);
-    while (cursor_left(&c))
-        read_alert(&c, &other);
+    struct quota quota = {.budget = r->rule.shared->env->budget};
+    if (!alerting_state_add(&other, cursor_rest(&c), &quota))
+        cursor_fail(&c);
+    if (quota.is_exceeded)
+        log_cut(r, other.alerts.count);
     dur_ns lag = sub_saturated(other.rule.good_at, r->rule.good_at);
     if (!c.failed && (r->complete_at == TIME_UNSET ? lag > 0 : lag / 3 > interval / 2))
         replace(r, &other);
@@ -216,6 +244,7 @@ bool alerting_state_take(struct alerting_rule *r, str state)
 size_t alerting_state_presume(struct alerting_rule *r, const struct query_result *result)
 {
     defer(arena_done) struct arena mem = {0};
+    struct quota quota = {.budget = r->rule.shared->env->budget};
     for (size_t i = 0; i < result->count && r->rule.good_at == TIME_UNSET; i++) {
         const struct series *s = &result->series[i];
         struct label *labels = arena_array(&mem, struct label, s->label_count + 1);
@@ -224,6 +253,8 @@ size_t alerting_state_presume(struct alerting_rule *r, const struct query_result
             if (!str_eq(s->labels[j].name, S("__name__")))
                 labels[count++] = s->labels[j];
         }
+        if (!quota_take(&quota, alert_bytes(labels, count, 0)))
+            break;
         struct rule_alert *a = alerting_add(r, labels, count);
         if (a) {
             a->state = ALERT_PENDING;

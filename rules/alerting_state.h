@@ -4,20 +4,22 @@
 #pragma once
 #include "rules/alerting.h"
 
-void alerting_state_put(const struct alerting_rule *r, struct buf *out);
+// Leaves out the alerts beyond bytes_max, or beyond the rule's quota, and logs that.
+void alerting_state_put(const struct alerting_rule *r, size_t bytes_max, struct buf *out);
 // Could the rule have produced the first alert of that state?
 bool alerting_state_fits(const struct alerting_rule *r, str state);
 
 // Single alerts. The state file holds them too (docs/wire/state.md): their encoding must not
 // change.
 void alert_state_put(const struct rule_alert *a, struct buf *out);
-bool alerting_state_add(struct alerting_rule *r, str alerts); // false: malformed; some are added
+// Adds alerts until the quota is exceeded. False: malformed; some are added.
+bool alerting_state_add(struct alerting_rule *r, str alerts, struct quota *quota);
 
 // Between evaluations. A state that is two evaluations or more ahead of ours replaces ours; so does
 // any newer one before our first complete evaluation. From one of about the same time, the alerts
 // that both have take the greater age. From an older one, only those do whose start the newer has
 // not seen. Firing alerts that only one side has are kept. False: it is malformed, and nothing
-// has changed.
+// has changed. Alerts beyond the rule's quota are left out, and that is logged.
 bool alerting_state_take(struct alerting_rule *r, str state);
 
 // For a rule that was never evaluated: what alerting_restore_query has brought is pending, as old

@@ -21,6 +21,9 @@ struct query_request {
     bool is_range; // replay: start, end, step instead of ts
     time_ns start, end;
     dur_ns step;
+    // A datasource may skip the series of a result that has more than this. 0: unlimited.
+    uint64_t series_max;
+    uint64_t held_bytes;             // by the same evaluation; they count in the response's quota
     const struct url_params *params; // of the group; NULL: none
     const void *requester;           // the group: http_request.requester
     const struct http_header *headers;
@@ -35,7 +38,8 @@ struct query_outcome {
 
 struct query;
 // The outcome is borrowed until the callback returns. err is complete except for the expression
-// ("unexpected response code 422 for …").
+// ("unexpected response code 422 for …"). ERR_BUDGET: the datasource has responded, and there is no
+// memory for the result.
 typedef void query_done_fn(void *owner, const struct query_outcome *outcome, const struct err *err);
 
 // Did the server reject the expression, so that a retry would change nothing?

@@ -18,6 +18,7 @@ struct template_query {
 };
 
 static void go_on(void *owner);
+static void evaluation_end(struct evaluation *e);
 
 static const struct rule *base_rule(const struct evaluation *e)
 {
@@ -39,11 +40,21 @@ static void on_template_query(void *owner, const struct query_outcome *outcome,
         *outcome->mem = (struct arena){0};
         t->result = *outcome->result;
         q->result = &t->result;
+        e->quota.bytes += t->mem.used_bytes;
     } else {
         q->error = arena_str(&e->mem, err_str(err));
     }
-    if (--e->open_count == 0)
+    // Rendering the error instead would change labels, and so resolve the rule's alerts.
+    if (!outcome->result && err->code == ERR_BUDGET) {
+        e->err = *err;
+        err_wrap(&e->err, "query \"%.*s\" of a template", STR(q->expr));
+        evaluation_end(e);
+    } else if (!quota_take(&e->quota, sizeof(*t))) {
+        quota_explain(&e->quota, "the results of the templates' queries", &e->err);
+        evaluation_end(e);
+    } else if (--e->open_count == 0) {
         go_on(e);
+    }
 }
 
 // One template_query per rule_query, in the same order. The array moves when more are asked, and
@@ -64,9 +75,18 @@ static void ask_pending(struct evaluation *e)
     qs->pending_count = 0;
     for (size_t i = first; i < qs->count; i++) {
         struct query_request request = rule_request(base_rule(e), qs->items[i].expr, e->ts);
+        request.held_bytes = e->quota.bytes;
         all[i] = (struct template_query){.evaluation = e, .at = i};
         all[i].query =
             e->datasource->start(e->datasource->owner, &request, on_template_query, &all[i]);
+    }
+}
+
+static void cancel_template_queries(struct evaluation *e)
+{
+    for (size_t i = 0; i < e->open_slots; i++) {
+        if (e->open[i].query)
+            e->datasource->cancel(take(&e->open[i].query));
     }
 }
 
@@ -84,6 +104,11 @@ static void evaluation_end(struct evaluation *e)
     struct rule *r = any_rule_base(&e->rule);
     if (e->has_no_answer && !e->rule.alerting)
         name_query(e);
+    cancel_template_queries(e);
+    r->is_too_large = e->err.code == ERR_BUDGET;
+    r->shared->counters->memory_errors += r->is_too_large;
+    if (r->is_too_large && e->rule.alerting)
+        alerting_forget_resolved(e->rule.alerting);
     bool is_failed = e->err.code != ERR_NONE;
     const struct err *err = is_failed ? &e->err : &e->template_err;
     if (is_failed) {
@@ -102,29 +127,33 @@ static void evaluation_end(struct evaluation *e)
     e->on_done(e->owner, e);
 }
 
+static void end_or_go_on(struct evaluation *e, bool is_over)
+{
+    if (is_over)
+        evaluation_end(e);
+    else
+        env_timer_after(base_rule(e)->shared->env, &e->timer, 0);
+}
+
 // Slice by slice: prepares what the query has returned, then moves the alerts.
 static void go_on(void *owner)
 {
     struct evaluation *e = owner;
-    struct alert_inputs *inputs = &e->inputs;
     struct slice slice = slice_begin(base_rule(e)->shared->env, STEPS_PER_TURN);
     if (e->rule.recording) {
-        if (recording_apply_slice(e->rule.recording, &e->result, e->ts, e->limit, &slice,
-                                  &e->recording, &e->markers, &e->err))
-            evaluation_end(e);
-        else
-            env_timer_after(slice.env, &e->timer, 0);
-        return;
-    }
-    bool is_ready = alerting_prepare(e->rule.alerting, &e->result, e->ts, &e->queries, &e->mem,
-                                     &slice, inputs, &e->template_err);
-    if (is_ready && alerting_apply_slice(e->rule.alerting, &e->result, inputs->items, e->ts,
-                                         e->limit, &slice, &e->moves, &e->markers, &e->err)) {
+        end_or_go_on(e, recording_apply_slice(e->rule.recording, &e->result, e->ts, &e->quota,
+                                              &slice, &e->recording, &e->stale, &e->err));
+    } else if (alerting_prepare(e->rule.alerting, &e->result, e->ts, &e->queries, &e->mem,
+                                &e->quota, &slice, &e->inputs, &e->template_err)) {
+        end_or_go_on(e, alerting_apply_slice(e->rule.alerting, &e->result, e->inputs.items, e->ts,
+                                             &slice, &e->moves, &e->stale, &e->err));
+    } else if (e->quota.is_exceeded) {
+        quota_explain(&e->quota, "the labels and annotations", &e->err);
         evaluation_end(e);
-    } else if (is_ready || inputs->count < e->result.count) {
+    } else if (e->inputs.count < e->result.count) {
         env_timer_after(slice.env, &e->timer, 0);
     } else {
-        *inputs = (struct alert_inputs){0};
+        e->inputs = (struct alert_inputs){0};
         err_clear(&e->template_err);
         if (++e->rounds == RULE_QUERY_ROUNDS_MAX)
             e->queries.refusal = "queries depend on each other too deeply";
@@ -138,6 +167,13 @@ static void on_query(void *owner, const struct query_outcome *outcome, const str
     e->query = NULL;
     span_end(take(&e->query_span));
     e->duration = outcome->duration;
+    if (!outcome->result &&
+        err->code == ERR_BUDGET) { // a response all the same: the datasource is healthy
+        e->result.series = arena_new(&e->mem, struct series);
+        e->err = *err;
+        evaluation_end(e);
+        return;
+    }
     if (!outcome->result) {
         e->err = *err;
         e->has_no_answer = true;
@@ -147,7 +183,12 @@ static void on_query(void *owner, const struct query_outcome *outcome, const str
     e->mem = *outcome->mem;
     *outcome->mem = (struct arena){0};
     e->result = *outcome->result;
-    go_on(e);
+    e->quota =
+        (struct quota){.budget = base_rule(e)->shared->env->budget, .bytes = e->mem.used_bytes};
+    if (rule_check_limit(base_rule(e), &e->result, e->limit, &e->err))
+        go_on(e);
+    else
+        evaluation_end(e);
 }
 
 static void begin_spans(struct evaluation *e)
@@ -182,23 +223,20 @@ struct evaluation *evaluation_start(struct any_rule rule, const struct datasourc
     e->limit = limit;
     e->on_done = on_done;
     e->owner = owner;
-    e->markers.mem = &e->mem;
     e->queries.mem = &e->mem;
     e->started_at = env_now(base_rule(e)->shared->env);
     base_rule(e)->shared->counters->executions++;
     begin_spans(e);
     struct query_request request = rule_request(base_rule(e), base_rule(e)->conf->expr, ts);
+    request.series_max = (uint64_t)MAX(limit, 0);
     e->query = ds->start(ds->owner, &request, on_query, e);
     return e;
 }
 
 static bool put_series(struct evaluation *e, struct series_list *out)
 {
-    if (e->next_marker < e->markers.count) {
-        const struct series *s = &e->markers.items[e->next_marker++];
-        series_list_add(out, s->labels, s->label_count, s->samples->value, s->samples->ts_ms);
+    if (stale_list_put_next(&e->stale, e->ts, out))
         return true;
-    }
     if (e->rule.alerting)
         return alerting_put_series(e->rule.alerting, &e->next_series, e->ts, out);
     return recording_put_series(e->rule.recording, &e->result, &e->next_series, out);
@@ -246,11 +284,10 @@ void evaluation_free(struct evaluation *e)
     recording_moves_done(&e->recording);
     if (e->query)
         e->datasource->cancel(e->query);
-    for (size_t i = 0; i < e->open_slots; i++) {
-        if (e->open[i].query)
-            e->datasource->cancel(e->open[i].query);
+    cancel_template_queries(e);
+    for (size_t i = 0; i < e->open_slots; i++)
         arena_done(&e->open[i].mem);
-    }
+    stale_list_done(&e->stale);
     free_memory(env, &e->mem);
     mem_free(e);
 }

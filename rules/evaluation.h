@@ -34,13 +34,14 @@ struct evaluation {
     dur_ns duration; // of the query
     struct query *query;
     struct span *span, *query_span;
-    struct arena mem; // the result's, then all that is made of it
+    struct arena mem;   // the result's, then all that is made of it
+    struct quota quota; // for that, and for the results of templates' queries
     struct query_result result;
     struct alert_inputs inputs; // of an alerting rule
     struct alert_moves moves;   // the same
     struct recording_moves recording;
-    struct series_list markers;      // of series that have become stale
-    size_t next_marker, next_series; // for evaluation_series
+    struct stale_list stale;
+    size_t next_series; // for evaluation_series
     struct err template_err;
     struct timer timer; // the next slice of all that
     struct rule_queries queries;

@@ -24,7 +24,9 @@ struct group_hooks {
     bool is_member;
     struct orphans *orphans; // takes the alerts of rules that a reload changes; NULL: they are lost
     // Series into the remote write queue; NULL: there is none. Errors do not stop anything.
-    bool (*push)(void *owner, const struct series *series, size_t count, struct err *err);
+    // pushed_before: series of the same evaluation.
+    bool (*push)(void *owner, const struct series *series, size_t count, size_t pushed_before,
+                 struct err *err);
     // Hands alerts over to the notifiers; NULL: there are none. No evaluation waits for a notifier:
     // whoever does not get an alert is noted in alert.missed_by, for the rule's next evaluation.
     void (*send)(void *owner, const struct group *g, const struct alerting_rule *rule,

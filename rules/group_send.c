@@ -16,6 +16,18 @@ struct alert_round group_send_begin(const struct group *g, struct alerting_rule 
     return round;
 }
 
+// If a queue has no room for all alerts of a rule, the next round begins where it was full.
+// Otherwise the same alerts would always be left out, and expire.
+static void note_postponed(struct alerting_rule *r, struct alert_round *round, size_t place,
+                           const struct alert_due *due, size_t count)
+{
+    for (size_t i = 0; i < count && !round->has_postponed; i++) {
+        round->has_postponed = due[i].alert->missed_by != 0;
+        if (round->has_postponed)
+            r->send_from = place;
+    }
+}
+
 bool group_send(const struct group *g, struct alerting_rule *r, struct alert_round *round)
 {
     struct slice slice = slice_begin(g->shared->env, SENDS_PER_TURN);
@@ -23,9 +35,10 @@ bool group_send(const struct group *g, struct alerting_rule *r, struct alert_rou
     while (!round->is_over) {
         if (!slice_goes_on(&slice))
             return false;
-        size_t count = alerting_collect(r, round, ALERTS_PER_SEND, due);
+        size_t place = round->next, count = alerting_collect(r, round, ALERTS_PER_SEND, due);
         if (count)
             g->hooks->send(g->hooks->owner, g, r, due, count);
+        note_postponed(r, round, place, due, count);
     }
     return true;
 }

@@ -4,21 +4,27 @@
 #include "base/text/cursor.h"
 #include "rules/alerting_state.h"
 
-// An evaluation that is under way is the other's first one: its state may lack it.
-void group_state_put(const struct group *g, struct buf *out)
+void group_state_put_length(struct buf *out, size_t start)
 {
-    defer(buf_done) struct buf state = {0};
+    char room[10];
+    struct buf length = {.p = room, .cap = sizeof(room), .max = sizeof(room)};
+    buf_put_uvarint(&length, out->n - start);
+    buf_insert(out, start, buf_str(&length));
+}
+
+// An evaluation that is under way is the other's first one: its state may lack it.
+void group_state_put(const struct group *g, size_t bytes_max, struct buf *out)
+{
     bool is_done = g->stats.iterations > 0 && !g->iteration;
     buf_put_u64le(out, (uint64_t)add_saturated(g->eval_ts, is_done ? g->conf->interval : 0));
     for (size_t i = 0; i < g->rule_count; i++) {
         const struct alerting_rule *r = g->rules[i].alerting;
         if (!r)
             continue;
-        buf_clear(&state);
-        alerting_state_put(r, &state);
         buf_put_u64le(out, r->rule.conf->id);
-        buf_put_uvarint(out, state.n);
-        buf_put(out, buf_str(&state));
+        size_t start = out->n;
+        alerting_state_put(r, (bytes_max - MIN(bytes_max, start)) / 2, out);
+        group_state_put_length(out, start);
     }
 }
 

@@ -4,7 +4,11 @@
 #pragma once
 #include "rules/group.h"
 
-void group_state_put(const struct group *g, struct buf *out);
+// Each rule gets at most half of what `out` has left of bytes_max,
+// so that small rules find room after a large one.
+void group_state_put(const struct group *g, size_t bytes_max, struct buf *out);
+// Puts the length of what `out` has from `start` on in front of that, without a second buffer.
+void group_state_put_length(struct buf *out, size_t start);
 
 // A group that rests wakes with it. One that is awake merges it (alerting_state_take), after the
 // evaluation that is under way. The alerts of a rule that only the other side has go to an edited

@@ -15,6 +15,7 @@ struct slot {
     // After the evaluation.
     struct timer timer; // the next slice
     bool has_series;    // to push
+    size_t pushed_count;
     bool is_push_refused;
     bool has_alerts; // to send
     struct alert_round alerts;
@@ -151,11 +152,13 @@ static bool push_series(struct slot *s)
         struct series_list series = {.mem = &mem};
         struct err err = ERR_INIT;
         s->has_series = evaluation_series(s->evaluation, &series);
-        if (series.count && !hooks->push(hooks->owner, series.items, series.count, &err) &&
+        if (series.count &&
+            !hooks->push(hooks->owner, series.items, series.count, s->pushed_count, &err) &&
             !s->is_push_refused) {
             add_error(it, s->rule, "remote write failure", &err);
             s->is_push_refused = true;
         }
+        s->pushed_count += series.count;
         arena_clear(&mem);
     }
     return true;
@@ -195,6 +198,7 @@ static void on_evaluated(void *owner, struct evaluation *e)
     it->partial += e->result.is_partial;
     it->group->stats.partial_answers += e->result.is_partial;
     s->has_series = it->group->hooks->push != NULL;
+    s->pushed_count = 0;
     s->is_push_refused = false;
     bool is_told = r && (!is_failed || alerting_may_repeat(r));
     s->has_alerts = is_told && it->group->hooks->send;

@@ -104,9 +104,10 @@ static void refuse_twin(const struct series *s, const struct labels *l, struct e
 
 // ---- evaluation --------------------------------------------------------------------------------
 
-// The label set of a series, by its hash and with one reference; false: another has the same.
+// The label set of a series, by its hash and with one reference. False: another has the same,
+// or the quota is exceeded.
 static bool collect_set(struct recording_rule *r, const struct series *s, struct arena *mem,
-                        struct map *sets, struct err *err)
+                        struct map *sets, struct quota *quota, struct err *err)
 {
     struct label *labels;
     size_t count = record_labels(r, s, mem, &labels);
@@ -117,21 +118,9 @@ static bool collect_set(struct recording_rule *r, const struct series *s, struct
         return false;
     }
     map_insert(sets, labels_hash(l), l);
-    return true;
-}
-
-static struct label *plain_labels(const struct labels *l, struct arena *mem)
-{
-    struct label *labels = arena_array(mem, struct label, l->count + 1);
-    for (size_t i = 0; i < l->count; i++)
-        labels[i] = (struct label){labels_name_at(l, i), labels_value_at(l, i)};
-    return labels;
-}
-
-static void put_stale_marker(const struct labels *l, time_ns ts, struct series_list *out)
-{
-    series_list_add(out, plain_labels(l, out->mem), l->count, stale_nan(), ts / 1000000);
-    series_list_keep_texts(out, out->count - 1); // this evaluation gives the set up
+    return quota_take(quota,
+                      MAP_ITEM_BYTES + (l->refs == 1 ? quota_label_bytes(labels, count) : 0)) ||
+           quota_explain(quota, "the recorded series", err);
 }
 
 // What a partial answer lacks may be there all the same: no marker ends it for now.
@@ -144,14 +133,14 @@ static bool is_in_doubt(const struct rule *r, const struct query_result *result,
 // A set of the evaluation before.
 static void compare_old(const struct recording_rule *r, struct labels *l,
                         const struct query_result *result, time_ns ts, struct map *sets,
-                        struct series_list *out)
+                        struct stale_list *stale)
 {
     if (map_find(sets, labels_hash(l), NULL, l))
         return;
     if (is_in_doubt(&r->rule, result, ts))
         map_insert(sets, labels_hash(l), labels_ref(l));
-    else if (out)
-        put_stale_marker(l, ts, out);
+    else
+        stale_list_add(stale, l, STALE_RECORDED);
 }
 
 void recording_moves_done(struct recording_moves *m)
@@ -171,28 +160,23 @@ static void next_step(struct recording_moves *m)
 }
 
 bool recording_apply_slice(struct recording_rule *r, const struct query_result *result, time_ns ts,
-                           int64_t limit, struct slice *slice, struct recording_moves *m,
-                           struct series_list *out, struct err *err)
+                           struct quota *quota, struct slice *slice, struct recording_moves *m,
+                           struct stale_list *stale, struct err *err)
 {
     struct labels *l;
-    if (limit > 0 && result->count > (uint64_t)limit) {
-        err_set(err, ERR_LIMIT, "exec exceeded limit of %lld with %zu series", (long long)limit,
-                result->count);
-        return true;
-    }
     while (!slice || slice_goes_on(slice)) {
         switch (m->step) {
         case RECORDING_STEP_COLLECT:
             if (m->next == result->count)
                 next_step(m);
-            else if (!collect_set(r, &result->series[m->next++], &m->scratch, &m->sets, err))
+            else if (!collect_set(r, &result->series[m->next++], &m->scratch, &m->sets, quota, err))
                 return true;
             arena_clear(&m->scratch);
             break;
         case RECORDING_STEP_COMPARE:
             l = map_next(&r->previous, &m->next);
             if (l) {
-                compare_old(r, l, result, ts, &m->sets, out);
+                compare_old(r, l, result, ts, &m->sets, stale);
             } else {
                 struct map old = r->previous;
                 r->previous = m->sets;
@@ -219,7 +203,7 @@ bool recording_put_series(const struct recording_rule *r, const struct query_res
         return false;
     const struct sample *sample = &result->series[*place].samples[0];
     const struct labels *l = map_next(&r->previous, place);
-    series_list_add(out, plain_labels(l, out->mem), l->count, sample->value, sample->ts_ms);
+    series_list_add_set(out, l, sample->value, sample->ts_ms);
     return true;
 }
 
@@ -227,9 +211,10 @@ bool recording_replay(struct recording_rule *r, const struct query_result *resul
                       struct arena *mem, struct series_list *out, struct err *err)
 {
     struct map sets = {0};
+    struct quota quota = {.budget = r->rule.shared->env->budget};
     bool ok = true;
     for (size_t i = 0; i < result->count && ok; i++)
-        ok = collect_set(r, &result->series[i], mem, &sets, err);
+        ok = collect_set(r, &result->series[i], mem, &sets, &quota, err);
     for (size_t i = 0; i < result->count && ok; i++) {
         struct label *labels;
         const struct series *s = &result->series[i];

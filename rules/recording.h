@@ -4,7 +4,7 @@
 // Label sets that a successful evaluation no longer returns get a stale marker.
 // upstream: app/vmalert/rule/recording.go.
 #pragma once
-#include "rules/rule.h"
+#include "rules/stale.h"
 
 struct recording_rule {
     struct rule rule;
@@ -32,12 +32,12 @@ struct recording_moves {
 
 void recording_moves_done(struct recording_moves *m); // also in the middle
 
-// Takes the label sets of a result, and writes stale markers at ts for those that are gone. An
+// Takes the label sets of a result, and adds those that are gone to `stale` (may be NULL). An
 // error changes nothing. False: the slice is over, to be called again. err->code says whether it
 // went well.
 bool recording_apply_slice(struct recording_rule *r, const struct query_result *result, time_ns ts,
-                           int64_t limit, struct slice *slice, struct recording_moves *moves,
-                           struct series_list *out, struct err *err);
+                           struct quota *quota, struct slice *slice, struct recording_moves *moves,
+                           struct stale_list *stale, struct err *err);
 // Afterwards: the series at *place in the result, which moves on. False: none is left.
 bool recording_put_series(const struct recording_rule *r, const struct query_result *result,
                           size_t *place, struct series_list *out);

@@ -55,6 +55,15 @@ static bool find_next(struct restore *r)
     return false;
 }
 
+static void restore_rule(const struct restore *r, const struct query_result *result)
+{
+    size_t restored = is_ahead(r->group) ? alerting_state_presume(r->rule, result)
+                                         : alerting_restore(r->rule, result);
+    if (restored)
+        log_printf(&r->group->shared->env->log, LOG_INFO, LOG_WHERE,
+                   "alert \"%.*s\": %zu states restored", STR(r->rule->rule.conf->name), restored);
+}
+
 static void ask(struct restore *r);
 
 static void on_answer(void *owner, const struct query_outcome *outcome, const struct err *err)
@@ -76,15 +85,11 @@ static void on_answer(void *owner, const struct query_outcome *outcome, const st
                    "while restoring rule \"%.*s\": failed to execute restore query: %.*s",
                    STR(g->conf->name), STR(g->file), STR(r->rule->rule.conf->name),
                    STR(err_str(err)));
-        restore_end(r);
-        return;
+    } else {
+        restore_rule(r, outcome->result);
     }
-    size_t restored = is_ahead(g) ? alerting_state_presume(r->rule, outcome->result)
-                                  : alerting_restore(r->rule, outcome->result);
-    if (restored)
-        log_printf(log, LOG_INFO, LOG_WHERE, "alert \"%.*s\": %zu states restored",
-                   STR(r->rule->rule.conf->name), restored);
-    if (find_next(r))
+    bool is_source_up = outcome->result || err->code == ERR_BUDGET;
+    if (is_source_up && find_next(r))
         ask(r);
     else
         restore_end(r);

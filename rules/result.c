@@ -7,6 +7,8 @@
 #include "base/text/json_reader.h"
 #include "rules/warning.h"
 
+#define ITEM_BYTES_PER_CHARGE (16 << 10) // of the labels or samples of one series
+
 double stale_nan(void)
 {
     uint64_t bits = STALE_NAN_BITS;
@@ -40,6 +42,8 @@ struct answer {
     struct json_reader json;
     bool is_range;
     struct arena *mem;
+    struct quota *quota;
+    size_t charged_bytes; // to the quota
     struct query_result *result;
     struct buf series;          // struct series, so far
     struct buf labels, samples; // of the one being read
@@ -52,15 +56,44 @@ static void answer_done(struct answer *a)
     buf_done(&a->samples);
 }
 
-static struct answer answer_of(str body, struct arena *mem, struct query_result *result)
+static struct answer answer_of(str body, struct arena *mem, struct quota *quota,
+                               struct query_result *result)
 {
     *result = (struct query_result){.series = arena_new(mem, struct series)};
-    return (struct answer){
-        .json = json_reader_of(body, mem), .mem = mem, .result = result, .series.mem = mem};
+    return (struct answer){.json = json_reader_of(body, mem),
+                           .mem = mem,
+                           .quota = quota,
+                           .result = result,
+                           .series.mem = mem};
+}
+
+// Pays for what has been read. A refusal ends the reading.
+static bool charge(struct answer *a)
+{
+    size_t bytes = a->mem->used_bytes + a->labels.cap + a->samples.cap;
+    if (quota_take(a->quota, bytes - a->charged_bytes))
+        a->charged_bytes = bytes;
+    else
+        json_reader_fail(&a->json);
+    return !a->quota->is_exceeded;
+}
+
+static void add_item(struct answer *a, struct buf *items, const void *item, size_t bytes)
+{
+    buf_put(items, str_from(item, bytes));
+    if (items->n % ITEM_BYTES_PER_CHARGE == 0)
+        charge(a);
+}
+
+static bool explain_quota(const struct answer *a, struct err *err)
+{
+    return quota_explain(a->quota, "the series of the response", err);
 }
 
 static bool answer_end(struct answer *a, str body, struct err *err)
 {
+    if (a->quota->is_exceeded)
+        return explain_quota(a, err);
     if (json_read_end(&a->json))
         return true;
     if (json_parse(body, false, a->mem, err)) // which has the words
@@ -108,7 +141,7 @@ static bool read_labels(struct answer *a, struct err *err)
         if (json_peek(&a->json) != '"')
             return err_set(err, ERR_SYNTAX, "label \"%.*s\" is not a string", STR(l.name));
         l.value = json_read_str(&a->json);
-        buf_put(&a->labels, str_from(&l, sizeof(l)));
+        add_item(a, &a->labels, &l, sizeof(l));
     }
     return true;
 }
@@ -118,7 +151,7 @@ static bool add_sample(struct answer *a, double value, double seconds, struct er
     if (!(fabs(seconds) < 9e15))
         return err_set(err, ERR_SYNTAX, "timestamp %g is out of range", seconds);
     struct sample s = {value, (int64_t)seconds * 1000};
-    buf_put(&a->samples, str_from(&s, sizeof(s)));
+    add_item(a, &a->samples, &s, sizeof(s));
     return true;
 }
 
@@ -147,7 +180,7 @@ static bool add_series(struct answer *a, struct err *err)
     buf_put(&a->series, str_from(&s, sizeof(s)));
     a->result->series = (struct series *)(void *)a->series.p;
     a->result->count++;
-    return true;
+    return charge(a);
 }
 
 // ---- Prometheus: the result --------------------------------------------------------------------
@@ -254,7 +287,7 @@ static void read_data(struct answer *a, struct envelope *e)
             json_read_raw(&a->json);
         } else if (read_result(a, e->result_type, NULL)) {
             e->unread_result = (str){0};
-        } else {
+        } else if (!a->quota->is_exceeded) {
             a->json = before;
             e->unread_result = json_read_raw(&a->json);
         }
@@ -317,10 +350,10 @@ static void read_envelope(struct answer *a, struct envelope *e)
     }
 }
 
-bool result_parse_prometheus(str body, bool is_range, struct arena *mem, struct query_result *ret,
-                             struct err *err)
+bool result_parse_prometheus(str body, bool is_range, struct arena *mem, struct quota *quota,
+                             struct query_result *ret, struct err *err)
 {
-    defer(answer_done) struct answer a = answer_of(body, mem, ret);
+    defer(answer_done) struct answer a = answer_of(body, mem, quota, ret);
     struct envelope e;
     a.is_range = is_range;
     read_envelope(&a, &e);
@@ -333,7 +366,10 @@ bool result_parse_prometheus(str body, bool is_range, struct arena *mem, struct 
         return err_set(err, ERR_INVALID, "unknown response status \"%.*s\"", STR(e.status));
     if (e.unread_result.n) {
         a.json = json_reader_of(e.unread_result, mem);
-        if (!read_result(&a, e.result_type, err))
+        bool ok = read_result(&a, e.result_type, err);
+        if (quota->is_exceeded)
+            return explain_quota(&a, err);
+        if (!ok)
             return false;
     }
     if (ret->has_series_fetched && !str_to_i64(e.series_fetched, &ret->series_fetched))
@@ -378,9 +414,10 @@ static bool read_target(struct answer *a, struct err *err)
     return ok && (a->samples.n == 0 || add_series(a, err));
 }
 
-bool result_parse_graphite(str body, struct arena *mem, struct query_result *ret, struct err *err)
+bool result_parse_graphite(str body, struct arena *mem, struct quota *quota,
+                           struct query_result *ret, struct err *err)
 {
-    defer(answer_done) struct answer a = answer_of(body, mem, ret);
+    defer(answer_done) struct answer a = answer_of(body, mem, quota, ret);
     bool ok = enter(&a.json, '[') || err_set(err, ERR_SYNTAX, "the answer must be an array");
     while (ok && json_read_item(&a.json))
         ok = read_target(&a, err);

@@ -22,6 +22,15 @@ void series_list_add(struct series_list *l, struct label *labels, size_t label_c
     l->items[l->count++] = (struct series){labels, label_count, sample, 1};
 }
 
+void series_list_add_set(struct series_list *l, const struct labels *set, double value,
+                         int64_t ts_ms)
+{
+    struct label *labels = arena_alloc_raw(l->mem, set->count * sizeof(*labels));
+    for (size_t i = 0; i < set->count; i++)
+        labels[i] = (struct label){labels_name_at(set, i), labels_value_at(set, i)};
+    series_list_add(l, labels, set->count, value, ts_ms);
+}
+
 void series_list_keep_texts(struct series_list *l, size_t first)
 {
     for (size_t i = first; i < l->count; i++) {
@@ -118,6 +127,7 @@ static void set_conf(struct rule *r, struct rule_files *files, const struct grou
     merge_labels(r);
     rule_history_init(&r->history, (size_t)MAX(entries, 1));
     r->last_error = (str){0};
+    r->is_too_large = false;
 }
 
 void rule_init(struct rule *r, const struct rules_shared *shared, struct rule_files *files,
@@ -165,6 +175,16 @@ struct query_request rule_request(const struct rule *r, str expr, time_ns ts)
     };
 }
 
+bool rule_check_limit(const struct rule *r, const struct query_result *result, int64_t limit,
+                      struct err *err)
+{
+    size_t count = result->count + result->skipped_count;
+    return limit <= 0 || count <= (uint64_t)limit ||
+           err_set(err, ERR_LIMIT, "exec exceeded limit of %lld with %zu %s%s", (long long)limit,
+                   count, r->conf->is_recording ? "series" : "alerts",
+                   result->has_uncounted ? " or more" : "");
+}
+
 static struct rule_notes *notes_of(const struct query_result *result)
 {
     size_t count = result->warning_count + result->info_count, bytes = 0;
@@ -208,7 +228,7 @@ void rule_record_update(struct rule *r, time_ns time, time_ns at, dur_ns duratio
         .duration = duration,
         .error = error.n ? mem_dup(error) : NULL,
         .has_answer = result != NULL,
-        .samples = result ? (int32_t)result->count : 0,
+        .samples = result ? (int32_t)MIN(result->count + result->skipped_count, INT32_MAX) : 0,
         .series_fetched = result && result->has_series_fetched ? result->series_fetched : -1,
     };
     rule_history_add(&r->history, &u);

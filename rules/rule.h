@@ -19,6 +19,9 @@ struct series_list {
 // Adds a series of one sample. Borrows the labels, which are sorted by name.
 void series_list_add(struct series_list *l, struct label *labels, size_t label_count, double value,
                      int64_t ts_ms);
+// The same with the labels of a set, whose texts it borrows.
+void series_list_add_set(struct series_list *l, const struct labels *set, double value,
+                         int64_t ts_ms);
 // For series that outlive their label sets: copies the texts of those from `first` on.
 void series_list_keep_texts(struct series_list *l, size_t first);
 
@@ -29,7 +32,7 @@ struct rule_update {
     time_ns at;      // evaluation time
     dur_ns duration; // of the query
     char *error;     // heap; NULL: none
-    int32_t samples; // RESULT_SERIES_MAX at most
+    int32_t samples;
     bool has_answer;
     int64_t series_fetched; // -1: not reported
 };
@@ -76,6 +79,7 @@ static inline void rules_note_alerts_changed(const struct rules_shared *shared)
 
 struct rules_counters {
     uint64_t executions, execution_errors, alerts_fired;
+    uint64_t memory_errors; // among execution_errors
 };
 
 // What the datasource said beside its last answer: warnings, then infos. One heap block.
@@ -98,6 +102,7 @@ struct rule {
     int64_t last_samples, last_series_fetched; // -1: not reported
     time_ns partial_since;    // the first of a row of partial answers; TIME_UNSET: it was complete
     str last_error;           // of the newest history entry, or empty
+    bool is_too_large;        // it failed for lack of memory
     struct rule_notes *notes; // NULL: none
 };
 
@@ -109,6 +114,11 @@ void rule_update_conf(struct rule *r, struct rule_files *files, const struct gro
                       const struct rule_conf *conf);
 // What the datasource is asked for an expression of the rule: its own, or a template's.
 struct query_request rule_request(const struct rule *r, str expr, time_ns ts);
+// Is the result within the group's limit (0: none)? Only the result counts. Alerts that are
+// resolved or kept firing cannot change while the rule fails, so counting them, as upstream does
+// before it drops them all, would keep it failing.
+bool rule_check_limit(const struct rule *r, const struct query_result *result, int64_t limit,
+                      struct err *err);
 // Ends an evaluation: history, errors, last_*. error may be empty.
 void rule_record_update(struct rule *r, time_ns time, time_ns at, dur_ns duration,
                         const struct query_result *result, str error);

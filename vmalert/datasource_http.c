@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/service/client_auth.h"
 #include "base/text/shown_url.h"
+#include "vmalert/query_body.h"
 
 struct http_datasource {
     struct env *env;
@@ -22,6 +23,7 @@ struct query {
     enum rule_type type;
     bool is_range;
     bool is_second_try;
+    uint64_t series_max, held_bytes;
     const void *requester;
     query_done_fn *on_done;
     void *owner;
@@ -35,7 +37,7 @@ struct query {
     mono_ns started, deadline;
 
     // The answer. While is_reading, it and `mem` are a worker's.
-    struct buf body;
+    struct query_body body;
     struct query_result result;
     struct err problem;
     bool is_reading;
@@ -318,7 +320,7 @@ void buf_put_curl(struct buf *b, str method, str url, const struct http_header *
 
 static void query_free(struct query *q)
 {
-    buf_done(&q->body);
+    buf_done(&q->body.text);
     arena_done(&q->mem);
     mem_free(q);
 }
@@ -347,20 +349,20 @@ static void rename_metric(struct query_result *result)
     }
 }
 
-static void read_body(struct query *q, str body)
-{
-    bool ok = q->type == RULE_GRAPHITE
-                  ? result_parse_graphite(body, &q->mem, &q->result, &q->problem)
-                  : result_parse_prometheus(body, q->is_range, &q->mem, &q->result, &q->problem);
-    if (ok && q->type == RULE_VLOGS)
-        rename_metric(&q->result);
-}
-
-static void read_on_worker(void *job)
+static void read_body(void *job)
 {
     struct query *q = job;
-    read_body(q, buf_str(&q->body));
-    buf_done(&q->body);
+    struct quota quota = {.budget = q->body.quota.budget, .bytes = q->held_bytes};
+    str body = buf_str(&q->body.text);
+    bool ok =
+        q->type == RULE_GRAPHITE
+            ? result_parse_graphite(body, &q->mem, &quota, &q->result, &q->problem)
+            : result_parse_prometheus(body, q->is_range, &q->mem, &quota, &q->result, &q->problem);
+    buf_done(&q->body.text);
+    if (ok && q->type == RULE_VLOGS)
+        rename_metric(&q->result);
+    if (ok && q->body.state == QUERY_BODY_SKIPPED)
+        q->result.skipped_count = q->body.series_count;
 }
 
 static void on_read(void *job)
@@ -371,8 +373,8 @@ static void on_read(void *job)
         query_free(q);
         return;
     }
-    if (q->problem.code == ERR_NONE) {
-        query_end(q, &q->result, &q->problem);
+    if (q->problem.code == ERR_NONE || q->problem.code == ERR_BUDGET) {
+        query_end(q, q->problem.code == ERR_NONE ? &q->result : NULL, &q->problem);
         return;
     }
     struct buf url = {0};
@@ -383,21 +385,15 @@ static void on_read(void *job)
     query_end(q, NULL, &q->problem);
 }
 
-static void take_answer(struct query *q, const struct http_response *response)
+static void take_answer(struct query *q)
 {
-    if (response->body.n < WORKER_BODY_BYTES) {
-        read_body(q, response->body);
+    if (q->body.text.n < WORKER_BODY_BYTES) {
+        read_body(q);
         on_read(q);
         return;
     }
-    if (response->text) {
-        q->body = *response->text;
-        *response->text = (struct buf){0};
-    } else {
-        buf_put(&q->body, response->body);
-    }
     q->is_reading = true;
-    env_work(q->datasource->env, WORK_PROMPT, read_on_worker, on_read, q);
+    env_work(q->datasource->env, WORK_PROMPT, read_body, on_read, q);
 }
 
 static void query_send(struct query *q);
@@ -406,8 +402,20 @@ static void on_response(void *owner, const struct http_response *response, const
 {
     struct query *q = owner;
     q->call = NULL;
+    if (q->body.state == QUERY_BODY_TOO_LARGE) {
+        query_body_explain_size(&q->body, &q->problem);
+        query_end(q, NULL, &q->problem);
+        return;
+    }
+    if (q->body.state == QUERY_BODY_UNCOUNTED) {
+        q->result = (struct query_result){.series = arena_new(&q->mem, struct series),
+                                          .skipped_count = q->body.series_count,
+                                          .has_uncounted = true};
+        query_end(q, &q->result, &q->problem);
+        return;
+    }
     if (response && response->status == 200) {
-        take_answer(q, response);
+        take_answer(q);
         return;
     }
     if (!response && !q->is_second_try && http_was_cut_off(why)) {
@@ -430,8 +438,17 @@ static void on_response(void *owner, const struct http_response *response, const
     query_end(q, NULL, &err);
 }
 
+static bool on_piece(void *owner, str piece)
+{
+    return query_body_put(&((struct query *)owner)->body, piece);
+}
+
 static void query_send(struct query *q)
 {
+    buf_done(&q->body.text);
+    q->body = (struct query_body){
+        .series_max = q->series_max,
+        .quota = {.budget = q->datasource->env->budget, .bytes = q->held_bytes}};
     str agent = q->datasource->opt.user_agent;
     size_t count = q->header_count;
     if (agent.n && http_header_find(q->headers, count, S("User-Agent")).n == 0)
@@ -445,6 +462,7 @@ static void query_send(struct query *q)
         .timeout = MAX(1, sub_saturated(q->deadline, env_mono(q->datasource->env))),
         .conf = q->datasource->opt.conf,
         .requester = q->requester,
+        .on_piece = on_piece,
     };
     q->call = env_http(q->datasource->env, &request, on_response, q);
 }
@@ -490,6 +508,8 @@ static struct query *query_start(void *owner, const struct query_request *reques
         .datasource = d,
         .type = request->type,
         .is_range = request->is_range,
+        .series_max = request->series_max,
+        .held_bytes = request->held_bytes,
         .requester = request->requester,
         .on_done = on_done,
         .owner = done_owner,

@@ -3,7 +3,6 @@
 
 #define NO_CACHE   "Accepted for compatibility: there is no such cache"
 #define NO_STORAGE "Accepted for compatibility: file access has no such setting"
-#define NO_LIMIT   "Accepted for compatibility: memory is bounded by limits of each part"
 #define NO_POOL    "Accepted for compatibility: idle connections are kept as long as they are good"
 #define NO_SLOTS   "Accepted for compatibility: requests of discovery do not wait for each other"
 #define NO_LICENSE "Accepted for compatibility: no licence is needed"
@@ -35,8 +34,6 @@ static const struct ignored_flag {
     F("licenseFile.reloadInterval", FLAG_DUR, durations[2], "1h0m0s", NO_LICENSE),
     F("loggerMaxArgLen", FLAG_INT, numbers[6], "5000",
       "Accepted for compatibility: a line of the log has 4 KiB at most"),
-    F("memory.allowedBytes", FLAG_BYTES, numbers[4], "0", NO_LIMIT),
-    F("memory.allowedPercent", FLAG_FLOAT, percent, "60", NO_LIMIT),
     F("promscrape.discovery.concurrency", FLAG_INT, numbers[7], "100", NO_SLOTS),
     F("promscrape.discovery.concurrentWaitTime", FLAG_DUR, durations[5], "1m0s", NO_SLOTS),
     F("remoteRead.idleConnTimeout", FLAG_DUR, durations[3], "50s", NO_POOL),

@@ -8,7 +8,6 @@
 struct ignored_flags {
     bool switches[8];
     int64_t numbers[8];
-    double percent;
     dur_ns durations[8];
     str texts[4];
 };

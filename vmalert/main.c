@@ -12,6 +12,7 @@
 #include "base/io/console.h"
 #include "base/io/env_uv.h"
 #include "base/io/folder_lock.h"
+#include "base/io/process_budget.h"
 #include "base/io/process_metrics.h"
 #include "base/text/unicode.h"
 #include "vmalert/app.h"
@@ -25,8 +26,12 @@
 
 #define PROGRESS_EVERY DUR_MS(200)
 
+// Upstream sizes only its caches by -memory.allowedBytes, so a command line may name very little.
+#define ALLOWED_BYTES_MIN ((int64_t)32 << 20)
+
 struct program {
     struct env *env;
+    struct process_budget *budget;
     struct vmalert *app;
     struct log_sink sink;
     struct logging logging;
@@ -135,6 +140,17 @@ static void log_flags(const struct env *env, const struct vmalert_options *opt)
     ignored_flags_warn(flags, &env->log);
 }
 
+// The default of -memory.allowedPercent is upstream's share for caches, and no budget.
+static struct memory_flags memory_flags_of(const struct vmalert_options *opt)
+{
+    struct memory_flags flags = {0};
+    if (opt->memory_allowed_bytes > 0)
+        flags.bytes = (uint64_t)MAX(opt->memory_allowed_bytes, ALLOWED_BYTES_MIN);
+    if (vmalert_flag_is_set(opt, &opt->memory_allowed_percent))
+        flags.ratio = MIN(opt->memory_allowed_percent / 100, 1);
+    return flags;
+}
+
 static bool hold_folder(struct env *env, str folder, struct err *err)
 {
     return folder.n == 0 ||
@@ -239,6 +255,7 @@ static int run(struct program *p, struct vmalert_options *opt)
     logging_expose(&p->logging, p->app->metrics);
     struct process_metrics *process = process_metrics_new(p->app->metrics, PROCESS_METRICS_VM);
     p->turns = process_metrics_turns(p->app->metrics);
+    process_budget_expose(p->budget, p->app->metrics);
     env_uv_on_signal(p->env, SIGHUP, on_signal, p);
     env_uv_on_signal(p->env, SIGTERM, on_signal, p);
     env_uv_on_signal(p->env, SIGINT, on_signal, p);
@@ -313,7 +330,9 @@ int main(int argc, char **argv)
     if (status < 0) {
         if (set_up_log(&p, &opt, &err)) {
             log_flags(p.env, &opt);
+            p.budget = process_budget_start(p.env, memory_flags_of(&opt));
             status = run(&p, &opt);
+            process_budget_stop(p.budget);
         } else if (err.code == ERR_INVALID) {
             fprintf(stderr, "panic: %.*s\n", STR(err_str(&err)));
             status = EXIT_FLAGS;
@@ -322,6 +341,7 @@ int main(int argc, char **argv)
         }
     }
     env_uv_free(p.env);
+    process_budget_free(p.budget);
     logging_done(&p.logging);
     arena_done(&mem);
     return status;

@@ -143,6 +143,8 @@ void vmalert_metrics_init(struct vmalert *v)
     m->executions = metrics_counter(v->metrics, "vmalert_execution_total", "Evaluations of rules");
     m->execution_errors = metrics_counter(v->metrics, "vmalert_execution_errors_total",
                                           "Failed evaluations of rules");
+    m->memory_errors = metrics_counter(v->metrics, "tocsin_rule_memory_errors_total",
+                                       "Evaluations of rules that failed for lack of memory");
     m->alerts_fired =
         metrics_counter(v->metrics, "vmalert_alerts_fired_total", "Alerts that became firing");
     m->alerts_orphaned = metrics_gauge(v->metrics, "tocsin_alerts_orphaned",
@@ -233,6 +235,7 @@ static void collect(void *owner)
     collect_web(v);
     m->executions->value = (double)v->counters.executions;
     m->execution_errors->value = (double)v->counters.execution_errors;
+    m->memory_errors->value = (double)v->counters.memory_errors;
     m->alerts_fired->value = (double)v->counters.alerts_fired;
     m->reload_ok->value = !v->reload_error && v->skipped_files.count == 0;
     m->alerts_orphaned->value = v->hooks.orphans ? (double)orphans_count(v->hooks.orphans) : 0;

@@ -4,7 +4,8 @@
 #include "vmalert/vmalert.h"
 
 enum group_figure { ITERATIONS, MISSED, RESETS, INTERVAL, LIMIT, PARTIAL };
-enum rule_figure { PENDING, FIRING, ERRORS, SAMPLES, FETCHED };
+enum rule_figure { PENDING, FIRING, ERRORS, SAMPLES, FETCHED, TOO_LARGE };
+enum rule_set { ALERTING, RECORDING, TOO_LARGE_ONES };
 
 static const struct group_series {
     enum group_figure figure;
@@ -25,7 +26,7 @@ static const struct group_series {
 
 static const struct rule_series {
     enum rule_figure figure;
-    enum { ALERTING, RECORDING } of;
+    enum rule_set of;
     enum metric_kind kind;
     const char *name, *help;
 } RULE_SERIES[] = {
@@ -41,7 +42,20 @@ static const struct rule_series {
      "Failed evaluations of the rule"},
     {SAMPLES, RECORDING, METRIC_GAUGE, "vmalert_recording_rules_last_evaluation_samples",
      "Results of the last evaluation"},
+    {TOO_LARGE, TOO_LARGE_ONES, METRIC_GAUGE, "tocsin_rule_memory_exceeded",
+     "1 for each rule whose last evaluation failed for lack of memory"},
 };
+
+static const char *const RULE_LABELS[] = {[ALERTING] = "alertname,group,file,id",
+                                          [RECORDING] = "recording,group,file,id",
+                                          [TOO_LARGE_ONES] = "rule,group,file,id"};
+
+static bool is_in_set(const struct any_rule *any, enum rule_set set)
+{
+    if (set == TOO_LARGE_ONES)
+        return any_rule_base(any)->is_too_large;
+    return set == (any->recording ? RECORDING : ALERTING);
+}
 
 static double group_value(const struct group *g, enum group_figure figure)
 {
@@ -78,6 +92,8 @@ static double rule_value(const struct any_rule *any, enum rule_figure figure)
         return (double)(r->last_series_fetched == 0 && r->last_samples > 0
                             ? r->last_samples
                             : r->last_series_fetched);
+    case TOO_LARGE:
+        return 1;
     }
     return 0;
 }
@@ -115,7 +131,7 @@ static bool next_rule(void *owner, const void *what, struct metric_row *row)
         const struct group *g = v->groups[row->at[0]];
         while (!g->is_resting && row->at[1] < g->rule_count) {
             const struct any_rule *any = &g->rules[row->at[1]++];
-            if (series->of != (any->recording ? RECORDING : ALERTING))
+            if (!is_in_set(any, series->of))
                 continue;
             name_rule(g, any_rule_base(any)->conf, row);
             row->value = rule_value(any, series->figure);
@@ -135,9 +151,8 @@ void vmalert_metrics_init_rules(struct vmalert *v)
     }
     for (size_t i = 0; i < ARRAY_LEN(RULE_SERIES); i++) {
         const struct rule_series *s = &RULE_SERIES[i];
-        const char *labels =
-            s->of == RECORDING ? "recording,group,file,id" : "alertname,group,file,id";
-        metric_read_rows(metrics_family(v->metrics, s->kind, s->name, s->help, labels, NULL, 0),
-                         next_rule, v, s);
+        metric_read_rows(
+            metrics_family(v->metrics, s->kind, s->name, s->help, RULE_LABELS[s->of], NULL, 0),
+            next_rule, v, s);
     }
 }

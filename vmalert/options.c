@@ -94,6 +94,14 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "Time zone of log lines: a name of the zone database, or Local"),
         F("loggerWarnsPerSecondLimit", FLAG_INT, logger_warns_per_second_limit, "0",
           "Most warning lines per second from one place of the program; 0: any number"),
+        F("memory.allowedBytes", FLAG_BYTES, memory_allowed_bytes, "0",
+          "Memory budget of the process, at least 32MiB; a rule that does not fit into it fails. "
+          "0: "
+          "-memory.allowedPercent decides"),
+        F("memory.allowedPercent", FLAG_FLOAT, memory_allowed_percent, "60",
+          "Memory budget as a percentage of the cgroup's limit, GOMEMLIMIT or the machine's "
+          "memory. "
+          "It applies only if it is given; otherwise the budget is 90 percent"),
         F("metrics.exposeMetadata", FLAG_BOOL, metrics_expose_metadata, "false",
           "Whether to write HELP and TYPE lines at /metrics"),
         F("notifier.blackhole", FLAG_BOOL, notifier_blackhole, "false",
@@ -291,6 +299,15 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
         .env_find = o->env_find,
         .env_owner = o->env_owner,
     };
+}
+
+bool vmalert_flag_is_set(const struct vmalert_options *o, const void *member)
+{
+    for (size_t i = 0; o->flags && i < o->flags->count; i++) {
+        if (o->flags->items[i].to == member)
+            return *o->flags->items[i].is_set;
+    }
+    return false;
 }
 
 // A secret by its name, as upstream decides it, or because the table or -secret.flags says so.

@@ -74,6 +74,8 @@ struct vmalert_options {
     double tracing_sampling_fraction;
     bool tracing_insecure;
     struct push_flags push;
+    int64_t memory_allowed_bytes;
+    double memory_allowed_percent;
     bool metrics_expose_metadata;
     str logger_level, logger_format, logger_output;
     str logger_timezone, logger_json_fields;
@@ -100,6 +102,9 @@ struct vmalert_options {
 };
 
 struct flags vmalert_flags(struct vmalert_options *opt, struct arena *mem); // sorted by name
+
+// Was the flag of that member of `opt` on the command line, or in the environment?
+bool vmalert_flag_is_set(const struct vmalert_options *opt, const void *member);
 
 // The value a flag has now, for logs, /flags and metrics: "secret" where it is one.
 void buf_put_flag_value(struct buf *b, const struct flag *flag, const struct vmalert_options *opt);

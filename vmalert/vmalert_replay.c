@@ -56,7 +56,7 @@ static bool push(void *owner, const struct series *series, size_t count, struct 
 {
     struct replay_job *job = owner;
     job->samples += count;
-    return job->app->hooks.push(job->app, series, count, err);
+    return job->app->hooks.push(job->app, series, count, 0, err);
 }
 
 // A queue that fills faster than it empties would drop samples: the next query waits.

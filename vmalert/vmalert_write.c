@@ -141,12 +141,13 @@ static void warn_of_strays(struct vmalert *v)
 
 // ---- all targets -------------------------------------------------------------------------------
 
-static bool push_series(void *owner, const struct series *series, size_t count, struct err *err)
+static bool push_series(void *owner, const struct series *series, size_t count,
+                        size_t pushed_before, struct err *err)
 {
     const struct vmalert *v = owner;
     bool ok = true;
     for (size_t i = 0; i < v->target_count; i++) {
-        if (remote_write_push(v->targets[i].writer, series, count, err))
+        if (remote_write_push(v->targets[i].writer, series, count, pushed_before, err))
             continue;
         ok = false;
         if (v->target_count > 1)

@@ -4,6 +4,7 @@
     TOCSIN_BIN=$PWD/build/release/bin python3 -B tests/e2e/metrics_page.py > docs/metrics.md
 """
 import glob
+import json
 import os
 import re
 
@@ -26,7 +27,10 @@ receivers:
 - name: cut
   slack_configs: [{{api_url: '{url}', channel: c, title: '{{{{ template "missing" . }}}}'}}]
 """
-RULES = "groups: [{name: g, interval: 1s, rules: [{alert: A, expr: 'vector(1)'}, {record: r, expr: 'vector(1)'}]}]"
+TOO_LARGE = {name: '{{ printf "%999999d" 1 }}' for name in "abcdefghijklmnop"}  # for a budget of 32 MiB
+RULES = json.dumps({"groups": [
+    {"name": "g", "interval": "1s", "rules": [{"alert": "A", "expr": "vector(1)"}, {"record": "r", "expr": "vector(1)"},
+                                              {"alert": "TooLarge", "expr": "vector(1)", "annotations": TOO_LARGE}]}]})
 
 
 def families(address):
@@ -71,13 +75,13 @@ def running():
         vmalert = world.vmalert("vmalert", RULES, database.address, [am.address], flags=[
             "-remoteWrite.tmpDataPath=queues", "-cluster.selector=app=vmalert",
             "-storageDataPath=state", "-rule.skipInvalidFiles", "-rule=" + world.write("invalid.yml", "["),
-            "-metrics.exposeMetadata", f"-remoteWrite.url=http://{database.address}"])
+            "-memory.allowedBytes=32MiB", "-metrics.exposeMetadata", f"-remoteWrite.url=http://{database.address}"])
         Api(world).admit(vmalert).start()
         am.post_alerts([alert("Cut"), alert("Fails")])
         for name in ("tocsin_trouble_since_timestamp_seconds", "tocsin_notification_template_failures_total",
                      "tocsin_cluster_replication_lag_bytes", "alertmanager_cluster_pings_seconds"):
             wait_for(name, lambda name=name: name in families(am.address), alive=[am])
-        wait_for("an evaluation", lambda: vmalert.metric("vmalert_alerts_firing") > 0, alive=[vmalert])
+        wait_for("an evaluation", lambda: vmalert.metric("tocsin_rule_memory_exceeded") > 0, alive=[vmalert])
         found = {"alertmanager": families(am.address), "vmalert": families(vmalert.address)}
         world.stop_all()
         return found

@@ -40,7 +40,7 @@ static void pass_state_on(str state, struct buf *out)
     struct rule_files files = {.refs = 1};
     struct group *g = group_new_resting(&shared, &hooks, &files, &conf, false);
     if (group_state_take(g, state))
-        group_state_put(g, out);
+        group_state_put(g, SIZE_MAX, out);
     group_free(g);
     label_store_done(&labels);
     fake_env_done(&fake);

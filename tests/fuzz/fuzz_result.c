@@ -24,8 +24,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         char *copy = mem_dup(str_from(data, size));
         str body = str_from(copy, size);
         bool ok = kind == GRAPHITE
-                      ? result_parse_graphite(body, &mem, &result, &err)
-                      : result_parse_prometheus(body, kind == RANGE, &mem, &result, &err);
+                      ? result_parse_graphite(body, &mem, &(struct quota){0}, &result, &err)
+                      : result_parse_prometheus(body, kind == RANGE, &mem, &(struct quota){0},
+                                                &result, &err);
         mem_free(copy);
         assert(ok == (err.code == ERR_NONE));
         if (!ok)

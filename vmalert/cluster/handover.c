@@ -3,7 +3,6 @@
 
 #include "base/core/alloc.h"
 #include "base/text/cursor.h"
-#include "base/text/pb.h"
 #include "rules/group_state.h"
 
 #define RESPONSE_BYTES_SOFT ((size_t)1 << 20) // a response gets no further group beyond this
@@ -101,17 +100,27 @@ static void on_response(void *owner, const struct http_response *response, const
     h->opt.on_done(h->opt.owner);
 }
 
+// The response, and the alerts that are made of it, have to fit into memory together.
+static size_t wanted_bytes_max(struct budget *b)
+{
+    uint64_t share = budget_share(b, BUDGET_STATE), used = budget_measure(b);
+    return CLAMP((share - MIN(share, used)) / 2, RESPONSE_BYTES_SOFT, RESPONSE_BYTES_MAX);
+}
+
 static void fetch_send(struct fetch *f)
 {
-    defer(buf_done) struct buf body = {0};
+    defer(buf_done) struct buf body = {0}, url = {0};
+    size_t bytes_max = wanted_bytes_max(f->handover->opt.env->budget);
+    buf_printf(&url, HANDOVER_PATH "?max_bytes=%zu", bytes_max);
     for (size_t i = 0; i < f->count; i++)
         buf_put_u64le(&body, f->keys[i].theirs);
     const struct http_request request = {
         .method = S("POST"),
-        .url = S(HANDOVER_PATH),
+        .url = buf_str(&url),
         .body = buf_str(&body),
         .timeout = f->handover->opt.timeout,
-        .response_bytes_max = RESPONSE_BYTES_MAX,
+        .response_bytes_max =
+            MIN(2 * bytes_max, RESPONSE_BYTES_MAX), // older members ignore max_bytes,
     };
     f->call = roster_request(take(&f->peer), request, on_response, f);
 }
@@ -124,10 +133,10 @@ void handover_send(struct handover *h)
     }
 }
 
-void handover_respond(str request, const struct group *(*find)(const void *owner, uint64_t key),
+void handover_respond(str request, size_t bytes_max,
+                      const struct group *(*find)(const void *owner, uint64_t key),
                       const void *owner, struct buf *out)
 {
-    defer(buf_done) struct buf state = {0};
     struct cursor c = cursor_from(request);
     for (int i = 0; i < HANDOVER_GROUPS_MAX && cursor_left(&c) && out->n < RESPONSE_BYTES_SOFT;
          i++) {
@@ -135,9 +144,9 @@ void handover_respond(str request, const struct group *(*find)(const void *owner
         const struct group *g = find(owner, key);
         if (!g || g->is_resting)
             continue;
-        buf_clear(&state);
-        group_state_put(g, &state);
         buf_put_u64le(out, key);
-        pb_put_record(out, buf_str(&state));
+        size_t start = out->n;
+        group_state_put(g, MIN(bytes_max, RESPONSE_BYTES_MAX), out);
+        group_state_put_length(out, start);
     }
 }

@@ -36,5 +36,7 @@ void handover_want(struct handover *h, const struct peer *from, uint64_t their_k
 void handover_send(struct handover *h);
 
 // The response to another member's request. find: the group with that key, or NULL.
-void handover_respond(str request, const struct group *(*find)(const void *owner, uint64_t key),
+// bytes_max: its parameter max_bytes.
+void handover_respond(str request, size_t bytes_max,
+                      const struct group *(*find)(const void *owner, uint64_t key),
                       const void *owner, struct buf *out);

@@ -28,9 +28,8 @@ static void slot_finish(struct prober_slot *slot, enum source_state result, int6
 
 static void on_response(void *owner, const struct query_outcome *outcome, const struct err *err)
 {
-    (void)err;
     if (!outcome->result)
-        slot_finish(owner, SOURCE_FAILING, 1);
+        slot_finish(owner, err->code == ERR_BUDGET ? SOURCE_COMPLETE : SOURCE_FAILING, 1);
     else
         slot_finish(owner, outcome->result->is_partial ? SOURCE_PARTIAL : SOURCE_COMPLETE, 1);
 }
@@ -56,10 +55,11 @@ static void start_next(void *owner)
         slot_finish(slot, SOURCE_COMPLETE, 1);
         return;
     }
-    const struct query_request request =
+    struct query_request request =
         rule_request(&(struct rule){.shared = g->shared, .group = conf},
                      conf->rules[probe->rule % conf->rule_count].expr,
                      group_query_ts(conf, g->shared->eval_delay, env_now(p->opt.env)));
+    request.series_max = 1; // a probe has no use for them
     p->started++;
     probe->slot = slot;
     slot->query = p->opt.datasource->start(p->opt.datasource->owner, &request, on_response, slot);

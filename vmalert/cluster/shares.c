@@ -37,9 +37,9 @@ static const struct group *find_group(const void *shares, uint64_t key)
     return share ? share->group : NULL;
 }
 
-void shares_put_states(const struct shares *s, str keys, struct buf *out)
+void shares_put_states(const struct shares *s, str keys, size_t bytes_max, struct buf *out)
 {
-    handover_respond(keys, find_group, s, out);
+    handover_respond(keys, bytes_max, find_group, s, out);
 }
 
 // The former holder's last evaluation failed, or reached no notifier.

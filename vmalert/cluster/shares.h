@@ -70,4 +70,4 @@ const struct peer *shares_find_holder(const struct shares *s, const struct group
 // Responses to other members. False: there are no groups yet.
 bool shares_put_report(const struct shares *s, enum report_format format, uint64_t known_sum,
                        struct buf *out);
-void shares_put_states(const struct shares *s, str keys, struct buf *out);
+void shares_put_states(const struct shares *s, str keys, size_t bytes_max, struct buf *out);

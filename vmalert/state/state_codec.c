@@ -187,7 +187,7 @@ static bool decode_record(void *owner, str record, struct err *err)
     }
     defer(rule_files_unref_p) struct rule_files *files = rule_files_of_group(&head.group);
     struct alerting_rule *r = alerting_new(d->shared, files, files->groups, files->groups->rules);
-    if (!alerting_state_add(r, cursor_rest(&c))) {
+    if (!alerting_state_add(r, cursor_rest(&c), &(struct quota){0})) {
         alerting_free(r);
         return err_set(err, ERR_SYNTAX, "malformed alert");
     }

@@ -25,7 +25,7 @@
  *     state: string, health: "ok" | "err", lastError: string, lastEvaluation: string, lastSamples: number,
  *     partialSince?: string, // the datasource's answers have not been complete since
  *     warnings?: string[], infos?: string[], // what it says about the query beside its last answer
- *     alerts?: Alert[],
+ *     alerts?: Alert[], alertsOmitted?: number, // for lack of memory
  *     updates?: Update[], max_updates_entries: number,
  * }} Rule */
 
@@ -35,7 +35,7 @@
  *     states: { [state: string]: number }, // how many rules are in each
  * }} Group */
 
-/** @typedef {{ address: string, labels: Labels, lastError: string }} Target */
+/** @typedef {{ address: string, labels: Labels, lastError: string, lastRejection?: string }} Target */
 
 /** @typedef {{ [name: string]: string }} Params */
 

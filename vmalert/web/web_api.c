@@ -219,8 +219,15 @@ void web_api_alerts(struct vmalert *v, struct http_exchange *x)
     qsort(alerts, count, sizeof(*alerts), compare_alerts);
     struct web_listing all = {.name = S("alerts"), .count = count};
     web_listing_begin(&all, &a.w, NULL);
-    for (size_t i = 0; i < count; i++)
+    struct quota quota = {.budget = v->env->budget};
+    for (size_t i = 0; i < count; i++) {
         api_put_alert(&a, alerts[i].group, alerts[i].rule, alerts[i].alert);
+        if (!quota_take(&quota, a.body.n - quota.bytes)) {
+            quota_explain(&quota, "the list of alerts", &err);
+            api_refuse(&a, 503, &err);
+            return;
+        }
+    }
     api_end_listing(&a, &all);
 }
 

@@ -37,8 +37,12 @@ void web_cluster_report(struct vmalert *v, struct http_exchange *x)
 void web_cluster_states(struct vmalert *v, struct http_exchange *x)
 {
     defer(buf_done) struct buf out = {0};
+    struct url_params params;
+    uint64_t bytes_max = SIZE_MAX;
+    web_read_params(x, &params);
+    str_to_u64(url_param_first(&params, S("max_bytes"), NULL), &bytes_max);
     if (v->shares)
-        shares_put_states(v->shares, x->body, &out);
+        shares_put_states(v->shares, x->body, bytes_max, &out);
     reply_bytes(v, x, v->shares, buf_str(&out));
 }
 

@@ -124,17 +124,28 @@ void api_put_alert(struct api *a, const struct group *g, const struct alerting_r
 
 // ---- rules -------------------------------------------------------------------------------------
 
+// Alerts beyond the quota are left out, so that one large rule does not hide the others, or its own
+// error. The quota's margin is for the copy that the HTTP server makes of the whole body.
 static void put_alerts_of(struct api *a, const struct group *g, const struct alerting_rule *r)
 {
-    if (alerting_count(r, ALERT_FIRING) + alerting_count(r, ALERT_PENDING) == 0)
+    size_t left = r->alerts.count - alerting_count(r, ALERT_INACTIVE), start = a->body.n;
+    if (left == 0)
         return;
+    struct quota quota = {.budget = a->v->env->budget};
     json_put_key(&a->w, S("alerts"));
     json_array_begin(&a->w);
     map_each (const struct rule_alert, alert, &r->alerts) {
-        if (alert->state != ALERT_INACTIVE)
-            api_put_alert(a, g, r, alert);
+        if (alert->state == ALERT_INACTIVE || quota.is_exceeded)
+            continue;
+        size_t before = a->body.n;
+        api_put_alert(a, g, r, alert);
+        left--;
+        quota.bytes = before - start > QUOTA_SMALL_BYTES ? before : before - start;
+        quota_take(&quota, a->body.n - before);
     }
     json_array_end(&a->w);
+    if (left)
+        put_int(&a->w, "alertsOmitted", (int64_t)left);
 }
 
 static void put_curl(struct api *a, const struct datasource *from, const struct rule *r,

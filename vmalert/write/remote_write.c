@@ -31,6 +31,7 @@ static struct batch *take_from_memory(struct remote_write *w, bool even_small)
         return NULL;
     list_remove(&b->link);
     w->queued -= b->rows;
+    w->queued_bytes -= b->bytes.n;
     w->is_flush_due &= w->queued > 0;
     return b;
 }
@@ -44,12 +45,25 @@ static bool has_room(const struct remote_write *w)
     return (int64_t)w->queued < add_saturated(room, (int64_t)w->opt.queue_max);
 }
 
-static bool refuse_full(struct remote_write *w, size_t count, struct err *err)
+// The quota is that of the pushing rule: its own series in the queue, and half of the whole queue.
+static bool has_memory(const struct remote_write *w, size_t count, size_t pushed_before,
+                       struct quota *quota)
+{
+    uint64_t each = w->queued_bytes / MAX(w->queued, 1);
+    *quota = (struct quota){.budget = w->env->budget,
+                            .bytes = w->queued_bytes / 2 + MIN(pushed_before, w->queued) * each};
+    return quota_take(quota, count * each);
+}
+
+static bool refuse_full(struct remote_write *w, size_t count, const struct quota *quota,
+                        struct err *err)
 {
     w->stats.dropped_samples += count;
     w->stats.errors += count;
     if (w->is_closed)
         return err_set(err, ERR_CANCELED, "client is closed");
+    if (quota->is_exceeded)
+        return quota_explain(quota, "the queue", err) || err_wrap(err, "failed to push timeseries");
     return err_set(err, ERR_LIMIT,
                    "failed to push timeseries - queue is full (%zu entries). Queue size is "
                    "controlled by -remoteWrite.maxQueueSize flag",
@@ -57,20 +71,23 @@ static bool refuse_full(struct remote_write *w, size_t count, struct err *err)
 }
 
 bool remote_write_push(struct remote_write *w, const struct series *series, size_t count,
-                       struct err *err)
+                       size_t pushed_before, struct err *err)
 {
-    size_t i = 0;
+    struct quota quota;
+    size_t i = 0, wanted = has_memory(w, count, pushed_before, &quota) ? count : 0;
     w->stats.pushed += count;
     if (w->spool && w->queued == 0 && !w->is_closed)
         env_timer_after(w->env, &w->keep_timer, REMOTE_WRITE_KEEP_DELAY);
-    for (; i < count && !w->is_closed && has_room(w); i++) {
+    for (; i < wanted && !w->is_closed && has_room(w); i++) {
         struct batch *b = growing_batch(w);
+        size_t before = b->bytes.n;
         buf_put_write_request_series(&b->bytes, &series[i]);
+        w->queued_bytes += b->bytes.n - before;
         b->rows++;
         w->queued++;
     }
     remote_write_go_on(w);
-    return i == count || refuse_full(w, count - i, err);
+    return i == count || refuse_full(w, count - i, &quota, err);
 }
 
 // ---- by way of the disk ------------------------------------------------------------------------

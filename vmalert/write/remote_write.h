@@ -67,10 +67,11 @@ struct remote_write *remote_write_new(struct env *env, const struct remote_write
 void remote_write_free(struct remote_write *w);
 
 // Queues series of one sample each; they are encoded at once. Never waits. Errors: "failed to push
-// timeseries - queue is full (N entries). …": what fits was queued. ERR_CANCELED "client is
-// closed".
+// timeseries - queue is full (N entries). …": what fits was queued. The same for the memory
+// budget. ERR_CANCELED "client is closed". pushed_before: series of the same evaluation; the
+// more there are, the sooner the budget refuses.
 bool remote_write_push(struct remote_write *w, const struct series *series, size_t count,
-                       struct err *err);
+                       size_t pushed_before, struct err *err);
 void remote_write_flush(struct remote_write *w); // what is queued does not wait for its interval
 
 // Sends or keeps what is queued, for at most REMOTE_WRITE_DRAIN_MAX, then calls back once; push

@@ -42,6 +42,7 @@ struct remote_write {
     struct remote_write_options opt;
     struct list batches; // in memory; the last one grows
     size_t queued;       // their rows
+    size_t queued_bytes;
     struct timer flush_timer;
     struct remote_write_stats stats;
 

@@ -206,7 +206,8 @@ bool rig_evaluate(struct rig *r, const struct query_result *result, time_ns ts, 
     struct rule_queries queries = {.mem = r->mem, .refusal = "no queries here"};
     struct alert_inputs inputs = {0};
     struct err template_err = ERR_INIT;
-    if (!alerting_prepare(r->alerting, result, ts, &queries, r->mem, NULL, &inputs, &template_err))
+    if (!alerting_prepare(r->alerting, result, ts, &queries, r->mem, &(struct quota){0}, NULL,
+                          &inputs, &template_err))
         return err_set(err, ERR_CANCELED, "a template waits for a query");
     return alerting_apply(r->alerting, result, inputs.items, ts, limit, out, err);
 }

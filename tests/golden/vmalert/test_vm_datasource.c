@@ -247,7 +247,7 @@ static const char *run_vector(const cJSON *c, struct arena *mem)
     str body = arena_printf(
         mem, "{\"status\":\"success\",\"data\":{\"resultType\":\"vector\",\"result\":%.*s}}",
         STR(case_get_text(c, "body", mem)));
-    bool ok = result_parse_prometheus(body, false, mem, &result, &err);
+    bool ok = result_parse_prometheus(body, false, mem, &(struct quota){0}, &result, &err);
     if (ok == (case_get(c, "error") != NULL))
         return case_fail(mem, "%s %.*s", ok ? "accepted" : "refused:", STR(err_str(&err)));
     return ok ? check_answer(&result, case_get(c, "result"), mem) : NULL;

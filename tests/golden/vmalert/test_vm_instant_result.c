@@ -10,7 +10,7 @@ static const char *run_case(const cJSON *c, struct arena *mem)
         STR(case_get_text(c, "data", mem)));
     struct query_result result;
     struct err err = ERR_INIT;
-    bool ok = result_parse_prometheus(body, false, mem, &result, &err);
+    bool ok = result_parse_prometheus(body, false, mem, &(struct quota){0}, &result, &err);
     if (ok == (case_get(c, "error") != NULL))
         return case_fail(mem, "%s %.*s", ok ? "accepted" : "refused:", STR(err_str(&err)));
     return ok ? check_answer(&result, case_get(c, "metrics"), mem) : NULL;

@@ -37,7 +37,7 @@ static const char *run_exec(struct rig *r, const cJSON *c)
         struct query_result result = rig_result(step, r->mem);
         struct series_list out = {.mem = r->mem};
         struct err err = ERR_INIT;
-        if (!recording_apply(r->recording, &result, ts, 0, r->mem, &out, &err))
+        if (!recording_apply(r->recording, &result, ts, 0, &out, &err))
             return case_fail(r->mem, "%.*s", STR(err_str(&err)));
         const char *why = want ? check_series(r, want, &out) : NULL;
         if (why)
@@ -80,8 +80,7 @@ static const char *run_limit(struct rig *r, const cJSON *c)
     }
     struct series_list out = {.mem = r->mem};
     struct err err = ERR_INIT;
-    recording_apply(r->recording, &result, r->fake.now, case_get_i64(c, "limit"), r->mem, &out,
-                    &err);
+    recording_apply(r->recording, &result, r->fake.now, case_get_i64(c, "limit"), &out, &err);
     return check_error(r, c, &err);
 }
 
@@ -90,7 +89,7 @@ static const char *run_duplicate(struct rig *r, const cJSON *c)
     struct query_result result = rig_result(case_get(c, "data"), r->mem);
     struct series_list out = {.mem = r->mem};
     struct err err = ERR_INIT;
-    recording_apply(r->recording, &result, r->fake.now, 0, r->mem, &out, &err);
+    recording_apply(r->recording, &result, r->fake.now, 0, &out, &err);
     return check_error(r, c, &err);
 }
 

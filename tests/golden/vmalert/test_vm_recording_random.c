@@ -20,7 +20,7 @@ static const char *run_step(struct rig *r, const cJSON *step)
     struct query_result result = answer(case_get(step, "data"), ts, r->mem);
     struct series_list out = {.mem = r->mem};
     struct err err = ERR_INIT;
-    bool ok = recording_apply(r->recording, &result, ts, 0, r->mem, &out, &err);
+    bool ok = recording_apply(r->recording, &result, ts, 0, &out, &err);
     if (ok == (case_get(step, "error") != NULL))
         return case_fail(r->mem, "%s %.*s", ok ? "succeeded" : "failed:", STR(err_str(&err)));
     if (ok)

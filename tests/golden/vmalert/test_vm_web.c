@@ -49,8 +49,8 @@ static void fire(struct world *w, struct group *g)
     struct rule_queries queries = {.mem = &w->mem, .refusal = "no queries here"};
     struct alert_inputs inputs = {0};
     struct err err = ERR_INIT;
-    alerting_prepare(g->rules[0].alerting, &result, w->fake.now, &queries, &w->mem, NULL, &inputs,
-                     &err);
+    alerting_prepare(g->rules[0].alerting, &result, w->fake.now, &queries, &w->mem,
+                     &(struct quota){0}, NULL, &inputs, &err);
     alerting_apply(g->rules[0].alerting, &result, inputs.items, w->fake.now, 0, NULL, &err);
     check_err(&err, "");
 }

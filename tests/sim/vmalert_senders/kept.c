@@ -157,7 +157,8 @@ static void write_for(struct scene *s, dur_ns time)
         struct label label = {S("noise"), str_from(noise, s->noise_bytes)};
         struct sample sample = {.ts_ms = (int64_t)++s->pushed};
         assert_true(s->pushed < SAMPLES_MAX);
-        assert_true(remote_write_push(s->writer, &(struct series){&label, 1, &sample, 1}, 1, NULL));
+        assert_true(
+            remote_write_push(s->writer, &(struct series){&label, 1, &sample, 1}, 1, 0, NULL));
         sim_run(s->world, STEP);
         assert_true(sim_disk_bytes(s->node) <= s->disk_bytes_max);
     }

@@ -4,12 +4,14 @@
 #include "tests/sim/sim_env.h"
 #include "tests/sim/vmalert_senders/senders.h"
 #include "tests/support/check.h"
+#include "tests/support/test_budget.h"
 
 struct storage {
     struct sim_world *world;
     struct remote_write *writer;
     mono_ns silent_until;
     size_t requests;
+    size_t pushed_before; // by the rule that pushes
 };
 
 static void take_series(void *owner, const struct http_exchange *request,
@@ -59,7 +61,7 @@ static bool push(struct storage *s, size_t count)
     for (size_t i = 0; i < count; i++)
         series[i] = (struct series){
             .labels = &label, .label_count = 1, .samples = &sample, .sample_count = 1};
-    return remote_write_push(s->writer, series, count, &err);
+    return remote_write_push(s->writer, series, count, s->pushed_before, &err);
 }
 
 static void check_stats(const struct storage *s, uint64_t sent, uint64_t dropped)
@@ -113,11 +115,28 @@ static void a_dead_storage_is_given_up(void **state)
     storage_done(&s);
 }
 
+static void the_budget_refuses_a_large_rule_before_a_small_one(void **state)
+{
+    (void)state;
+    struct test_budget budget;
+    struct storage s;
+    storage_init(&s, 1000000, 1000000);
+    sim_node_env(sim_node_find(s.world, "vm"))->budget = test_budget_init(&budget, 1 << 20);
+    while (push(&s, 100))
+        s.pushed_before += 100;
+    assert_in_range(s.pushed_before, 10000, 30000); // of 31 bytes
+    s.pushed_before = 0;
+    assert_true(push(&s, 100));
+    assert_int_equal(remote_write_stats(s.writer).dropped_samples, 100);
+    storage_done(&s);
+}
+
 int test_remote_write(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_large_push_finds_room_with_idle_senders),
         cmocka_unit_test(a_silent_connection_costs_no_sample),
+        cmocka_unit_test(the_budget_refuses_a_large_rule_before_a_small_one),
         cmocka_unit_test(a_dead_storage_is_given_up),
     };
     return run_group("remote_write", tests);

@@ -160,7 +160,7 @@ static void evaluate_for(struct scene *s, int seconds)
             snprintf(number, sizeof(number), "%03zu", i);
             struct label labels[] = {{S("__name__"), str_c(name)}, {S("i"), str_c(number)}};
             assert_true(
-                remote_write_push(s->writer, &(struct series){labels, 2, &sample, 1}, 1, NULL));
+                remote_write_push(s->writer, &(struct series){labels, 2, &sample, 1}, 1, 0, NULL));
         }
         sim_run(s->world, DUR_SECONDS(1));
     }

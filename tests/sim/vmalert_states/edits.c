@@ -204,7 +204,7 @@ static void a_split_rule_survives_a_hand_over_before_its_evaluation(void **state
     s.status = 503;
     change(&s, (struct files){.a = GROUP("", HOT("in_a") ", " HOT("in_b"))});
     struct buf handed_over = {.mem = &s.mem};
-    group_state_put(s.app->groups[0], &handed_over);
+    group_state_put(s.app->groups[0], SIZE_MAX, &handed_over);
     scene_stop(&s);
     scene_start(&s, NULL);
     assert_true(group_state_take(s.app->groups[0], buf_str(&handed_over)));

@@ -70,7 +70,8 @@ static void cancel(struct query *q)
     mem_free(q);
 }
 
-static bool push(void *owner, const struct series *series, size_t count, struct err *err)
+static bool push(void *owner, const struct series *series, size_t count,
+                 UNUSED size_t pushed_before, struct err *err)
 {
     struct world *w = owner;
     (void)series;
@@ -177,7 +178,7 @@ static void a_hand_over_finds_an_edited_rule(void **state)
     edited.rule_count = ARRAY_LEN(rules);
     struct group *next = group_new_resting(&w.shared, &w.hooks, &w.files, &edited, false);
     defer(buf_done) struct buf alerts = {0};
-    group_state_put(w.group, &alerts);
+    group_state_put(w.group, SIZE_MAX, &alerts);
     assert_true(group_state_take(next, buf_str(&alerts)));
     assert_int_equal(next->rules[0].alerting->alerts.count, 0);
     assert_int_equal(alerting_count(next->rules[1].alerting, ALERT_FIRING), 3);

@@ -55,7 +55,7 @@ static void check_written(struct rig *r, const char *rooms, bool is_partial, int
     struct query_result result = {.series = series, .count = count, .is_partial = is_partial};
     struct series_list out = {.mem = &mem};
     time_ns ts = DUR_MINUTES(minute);
-    assert_true(recording_apply(r->rule, &result, ts, 0, &mem, &out, &err));
+    assert_true(recording_apply(r->rule, &result, ts, 0, &out, &err));
     rule_record_update(&r->rule->rule, ts, ts, 0, &result, (str){0});
     for (size_t i = 0; i < out.count; i++)
         buf_printf(&got, "%s%.*s%s", i ? " " : "", STR(out.items[i].labels[1].value),

@@ -9,7 +9,7 @@ static bool parse(const char *type, const char *result, bool is_range, struct ar
     str body =
         arena_printf(mem, "{\"status\":\"success\",\"data\":{\"resultType\":\"%s\",\"result\":%s}}",
                      type, result);
-    return result_parse_prometheus(body, is_range, mem, ret, err);
+    return result_parse_prometheus(body, is_range, mem, &(struct quota){0}, ret, err);
 }
 
 static void check_answer(const char *type, const char *result, bool is_range, const char *want)
@@ -67,13 +67,13 @@ static void graphite_answers_with_a_list(void **state)
     struct arena mem = {0};
     struct query_result got;
     struct err err = ERR_INIT;
-    assert_false(result_parse_graphite(S("{\"a\":1}"), &mem, &got, &err));
+    assert_false(result_parse_graphite(S("{\"a\":1}"), &mem, &(struct quota){0}, &got, &err));
     check_err(&err, "failed to decode response: the answer must be an array");
     err_clear(&err);
     assert_true(result_parse_graphite(
         S("[{\"tags\":{\"a\":\"b\"},\"datapoints\":[[1,10],[2,20],[null,30]]},"
           "{\"datapoints\":[]},{\"datapoints\":[[null,10]]}]"),
-        &mem, &got, &err));
+        &mem, &(struct quota){0}, &got, &err));
     assert_int_equal(got.count, 1);
     assert_true(got.series[0].samples[0].value == 2);
     assert_int_equal(got.series[0].samples[0].ts_ms, 20000);
@@ -89,10 +89,11 @@ static void members_come_in_any_order(void **state)
     struct query_result r;
     for (size_t n = 0; n < strlen(body); n++) {
         struct err err = ERR_INIT;
-        assert_false(result_parse_prometheus(str_from(body, n), false, &mem, &r, &err));
+        assert_false(
+            result_parse_prometheus(str_from(body, n), false, &mem, &(struct quota){0}, &r, &err));
         check_str(err_str(&err), S("failed to decode response: unexpected end of JSON input"));
     }
-    assert_true(result_parse_prometheus(str_c(body), false, &mem, &r, NULL));
+    assert_true(result_parse_prometheus(str_c(body), false, &mem, &(struct quota){0}, &r, NULL));
     memset(body, 0, sizeof(body));
     assert_int_equal(r.count, 1);
     assert_int_equal(r.series->samples->ts_ms, 2000);
@@ -113,7 +114,7 @@ static bool is_partial_with(const char *warning)
                "\"%s\"],\"infos\":[\"no error\"],\"isPartial\":false,"
                "\"data\":{\"resultType\":\"vector\",\"result\":[]}}",
                warning);
-    assert_true(result_parse_prometheus(buf_str(&body), false, &mem, &r, NULL));
+    assert_true(result_parse_prometheus(buf_str(&body), false, &mem, &(struct quota){0}, &r, NULL));
     return r.is_partial;
 }
 

@@ -9,6 +9,7 @@ struct wire {
     struct fake_env fake;
     struct env_ops ops;
     http_done_fn *on_done;
+    bool (*on_piece)(void *owner, str piece);
     void *owner;
     dur_ns timeout;
     const void *requester;
@@ -24,6 +25,7 @@ static struct http_call *wire_http(struct env *e, const struct http_request *r,
 {
     struct wire *w = container_of(e, struct wire, fake.env);
     w->on_done = on_done;
+    w->on_piece = r->on_piece;
     w->owner = owner;
     w->timeout = r->timeout;
     w->requester = r->requester;
@@ -122,10 +124,9 @@ static void a_large_answer_is_read_by_a_worker(void **state)
         struct buf text = {0};
         put_answer(&text, SERIES);
         text.n -= i == 2; // cut short
-        struct http_response response = {
-            .status = 200, .body = buf_str(&text), .text = i ? &text : NULL};
         struct query *q = ds.start(ds.owner, &request, on_query, &w);
-        w.on_done(w.owner, &response, &err);
+        assert_true(w.on_piece(w.owner, buf_str(&text)));
+        w.on_done(w.owner, &(struct http_response){.status = 200}, &err);
         buf_done(&text);
         assert_int_equal(w.found, i ? SERIES : 0);
         if (i == 1)
