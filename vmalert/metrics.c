@@ -7,9 +7,9 @@
 struct vmalert_metrics {
     struct metric_family *iteration_duration;
     struct metric_family *alerts_sent, *alerts_send_errors, *alerts_send_duration;
-    struct metric_family *alerts_waiting, *alerts_put_off, *alerts_held;
+    struct metric_family *alerts_waiting, *alerts_put_off, *alerts_rejected, *alerts_held;
     struct metric_family *reads, *read_errors;
-    struct metric *executions, *execution_errors, *alerts_fired, *alerts_orphaned;
+    struct metric *executions, *execution_errors, *memory_errors, *alerts_fired, *alerts_orphaned;
     struct metric *requests, *old_connections;
     struct metric_family *listener_accepts, *listener_errors, *listener_conns;
     struct metric *path_metrics, *path_favicon, *path_pprof;
@@ -133,6 +133,8 @@ void vmalert_metrics_init(struct vmalert *v)
                                "Alerts that wait until the notifier has answered", "addr");
     m->alerts_put_off = family(v, METRIC_COUNTER, "tocsin_notifier_alerts_put_off_total",
                                "Alerts that found too many waiting and came again later", "addr");
+    m->alerts_rejected = family(v, METRIC_COUNTER, "tocsin_notifier_alerts_rejected_total",
+                                "New alerts that the notifier rejected for lack of memory", "addr");
     m->alerts_held = family(
         v, METRIC_GAUGE, "tocsin_notifier_alerts_held",
         "Remembered alerts that are resent only if the notifier lists them as active", "addr");
@@ -215,8 +217,8 @@ static void collect(void *owner)
     struct vmalert *v = owner;
     struct vmalert_metrics *m = v->families;
     struct metric_family *const families[] = {
-        m->alerts_sent, m->alerts_send_errors, m->alerts_waiting, m->alerts_put_off, m->alerts_held,
-        m->reads,       m->read_errors};
+        m->alerts_sent, m->alerts_send_errors, m->alerts_waiting, m->alerts_put_off,
+        m->alerts_held, m->alerts_rejected,    m->reads,          m->read_errors};
     for (size_t i = 0; i < ARRAY_LEN(families); i++)
         metric_remove_all(families[i]);
     for (size_t i = 0; v->notifiers && i < notifiers_count(v->notifiers); i++) {
@@ -226,6 +228,7 @@ static void collect(void *owner)
         metric_add(metric_get(m->alerts_send_errors, &n->shown), (double)n->stats.errors);
         metric_add(metric_get(m->alerts_waiting, &n->shown), (double)queue.waiting);
         metric_add(metric_get(m->alerts_put_off, &n->shown), (double)n->stats.put_off);
+        metric_add(metric_get(m->alerts_rejected, &n->shown), (double)n->stats.rejected);
         metric_add(metric_get(m->alerts_held, &n->shown), (double)queue.held);
         metric_add(metric_get(m->reads, &n->shown), (double)n->stats.reads);
         metric_add(metric_get(m->read_errors, &n->shown), (double)n->stats.read_errors);

@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/service/client_auth.h"
+#include "vmalert/notifiers/notifier_hold.h"
 
 #define EMPTY_SET_SLOTS_MAX 1024 // an empty set keeps that much room for the next evaluation
 
@@ -90,12 +91,14 @@ struct destination *destination_new(struct notifier_queue *q, const struct group
     d->hash = set.hash;
     d->emptied_at = env_mono(q->all->env) - NOTIFIER_REQUEST_GAP;
     list_init(&d->parts);
+    send_order_init(&d->order);
     return d;
 }
 
 void destination_free(struct destination *d)
 {
     assert(destination_is_idle(d) && !d->hold && !timer_is_set(&d->gap));
+    send_order_done(&d->order);
     map_done(&d->waiting);
     map_done(&d->in_flight);
     map_done(&d->blocked);
@@ -169,16 +172,31 @@ static bool outranks(const struct notice *older, const struct notice *newer, str
     return is_weaker && (!older->is_firing || older->end > env_now(env));
 }
 
-void destination_put(struct destination *d, struct notice *notice)
+static void add_to_order(struct destination *d, const struct notice *waiting)
+{
+    send_order_add(&d->order, waiting->all->rule_key, waiting->alert->labels);
+}
+
+bool destination_has_memory(const struct destination *d, const struct notices *notices,
+                            size_t queued_count)
+{
+    uint64_t each = notices->bytes / MAX(notices->count, 1) + MAP_ITEM_BYTES;
+    return quota_take_queued(d->queue->all->env->budget, queued_count * each,
+                             notices->count * each);
+}
+
+void destination_put(struct destination *d, struct notice *notice, bool has_memory)
 {
     const struct notifier_queues *all = d->queue->all;
     struct map *set = find_same_alert(&d->in_flight, notice) ? &d->blocked : &d->waiting;
     struct notice *older = find_same_alert(set, notice);
-    if (!older && destination_waiting_count(d) >= all->waiting_max) {
+    if (!older && (!has_memory || destination_waiting_count(d) >= all->waiting_max)) {
         destination_postpone(d, notice);
     } else if (!older) {
         notices_ref(notice->all);
         map_insert(set, hash_of(notice), notice);
+        if (set == &d->waiting)
+            add_to_order(d, notice);
     } else if (outranks(older, notice, all->env)) {
         mark_missed(d, notice);
     } else {
@@ -196,13 +214,20 @@ void destination_postpone(struct destination *d, struct notice *notice)
     if (!d->is_full)
         log_printf(&d->queue->all->env->log, LOG_ERROR, LOG_WHERE,
                    "%zu alerts wait for addr \"%.*s\"; others are sent at their next evaluation",
-                   destination_waiting_count(d), STR(n->shown));
+                   destination_waiting_count(d) + notifier_hold_count(d->hold), STR(n->shown));
     d->is_full = true;
 }
 
-void destination_take(struct destination *d, struct notice *waiting)
+struct notice *destination_first(const struct destination *d)
 {
-    move(waiting, &d->waiting, &d->in_flight);
+    const struct labels *labels = send_order_first(&d->order);
+    return labels ? map_find(&d->waiting, labels_hash(labels), has_labels, labels) : NULL;
+}
+
+void destination_take_first(struct destination *d, struct notice *first)
+{
+    send_order_remove_first(&d->order);
+    move(first, &d->waiting, &d->in_flight);
     d->is_full &= d->waiting.count > 0;
 }
 
@@ -216,13 +241,16 @@ void destination_note_missed(struct destination *d, struct notice *in_flight)
 void destination_release(struct destination *d, struct notice *in_flight)
 {
     struct notice *newer = find_same_alert(&d->blocked, in_flight);
-    if (newer)
+    if (newer) {
         move(newer, &d->blocked, &d->waiting);
+        add_to_order(d, newer);
+    }
     drop(&d->in_flight, in_flight);
 }
 
 void destination_drop_waiting(struct destination *d)
 {
+    send_order_done(&d->order);
     map_each (struct notice, notice, &d->waiting)
         drop(&d->waiting, notice);
     map_each (struct notice, notice, &d->blocked)
@@ -243,6 +271,9 @@ void destination_drop_remembered(struct destination *d)
 {
     drop_remembered_in(d, &d->waiting);
     drop_remembered_in(d, &d->blocked);
+    send_order_done(&d->order);
+    map_each (const struct notice, notice, &d->waiting)
+        add_to_order(d, notice);
 }
 
 size_t destination_waiting_count(const struct destination *d)
@@ -299,4 +330,25 @@ void destination_note_failure(struct destination *d, const struct group_conf *gr
                "notifier failure: failed to send alerts to %.*s: %.*s; since %.*s, sent again at "
                "each evaluation",
                STR(buf_str(&name)), STR(err_str(err)), STR(buf_str(&since)));
+}
+
+void destination_note_shedding(struct destination *d, const struct group_conf *group,
+                               uint64_t count, str cause)
+{
+    defer(buf_done) struct buf name = {0};
+    struct notifier *n = d->queue->notifier;
+    struct notifier_shedding *s = &n->shedding;
+    struct env *env = d->queue->all->env;
+    n->stats.rejected += count;
+    mem_free(s->cause);
+    s->cause = mem_dup(cause);
+    s->shown_until = env_mono(env) + NOTIFIER_SHEDDING_SHOWN;
+    if (env_mono(env) < s->next_log_at)
+        return;
+    s->next_log_at = env_mono(env) + DESTINATION_LOG_INTERVAL;
+    describe(d, group, &name);
+    log_printf(&env->log, LOG_WARN, LOG_WHERE,
+               "%.*s has rejected %llu new alerts and accepted the others; they are sent again at "
+               "each evaluation: %.*s",
+               STR(buf_str(&name)), (unsigned long long)count, STR(cause));
 }

@@ -10,8 +10,9 @@
 // requests may overtake each other, and yet no state of an alert arrives after a newer one.
 #pragma once
 #include "vmalert/notifiers/notifier_body.h"
+#include "vmalert/notifiers/send_order.h"
 
-// Between log lines about a destination that keeps failing.
+// Between log lines about a destination that keeps failing, or keeps shedding alerts.
 #define DESTINATION_LOG_INTERVAL DUR_MINUTES(5)
 
 // By the request that ended last.
@@ -28,6 +29,7 @@ struct destination {
     uint64_t hash; // of the headers
 
     struct map waiting, in_flight, blocked; // struct notice by labels; one reference each
+    struct send_order order;                // of `waiting`
     bool is_full;                           // and that has been logged
     bool accepts_remembered;                // its last successful response said so
     struct notifier_hold *hold;             // remembered alerts while it does not; or NULL
@@ -35,6 +37,7 @@ struct destination {
     enum destination_health health;
     time_ns failing_since;
     mono_ns logged_at;
+    mono_ns small_bodies_until; // it has no memory for large ones
 
     // For the queue's scheduling.
     struct list parts;      // struct notifier_request: of rejected ones, not started yet
@@ -58,10 +61,15 @@ struct http_header *destination_headers(const struct destination *d, struct http
 
 // ---- alerts ------------------------------------------------------------------------------------
 
-void destination_put(struct destination *d, struct notice *notice);
+// Has the budget room for these notices beside the `queued_count` that their rule has here?
+bool destination_has_memory(const struct destination *d, const struct notices *notices,
+                            size_t queued_count);
+// Without memory, a notice can only replace an older one.
+void destination_put(struct destination *d, struct notice *notice, bool has_memory);
 // There is no room for the notice: it comes back with its next evaluation.
 void destination_postpone(struct destination *d, struct notice *notice);
-void destination_take(struct destination *d, struct notice *waiting);
+struct notice *destination_first(const struct destination *d); // of the waiting ones, or NULL
+void destination_take_first(struct destination *d, struct notice *first);
 // Its request has failed: it comes back with its next evaluation, unless it is outdated.
 void destination_note_missed(struct destination *d, struct notice *in_flight);
 void destination_release(struct destination *d, struct notice *in_flight);
@@ -79,3 +87,6 @@ bool destination_is_idle(const struct destination *d);
 void destination_note_success(struct destination *d, const struct group_conf *group);
 void destination_note_failure(struct destination *d, const struct group_conf *group,
                               enum destination_health health, const struct err *err);
+// It has rejected that many new alerts for lack of memory, which is no failure. Logs now and then.
+void destination_note_shedding(struct destination *d, const struct group_conf *group,
+                               uint64_t count, str cause);

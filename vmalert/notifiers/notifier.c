@@ -104,6 +104,7 @@ void notifier_unref(struct notifier *n)
         return;
     notifier_config_unref(n->opt.config);
     mem_free(n->last_error);
+    mem_free(n->shedding.cause);
     arena_done(&n->mem);
     arena_done(&n->labels_mem);
     mem_free(n);

@@ -33,8 +33,17 @@ struct notifier_options {
 struct notifier_stats {
     uint64_t sent, errors;       // in alerts
     uint64_t put_off;            // alerts for which the queue had no room
+    uint64_t rejected;           // new alerts for which the notifier had no memory
     uint64_t reads, read_errors; // of its active alerts
     struct vmrange *duration;    // NULL: not observed
+};
+
+#define NOTIFIER_SHEDDING_SHOWN DUR_MINUTES(5)
+
+// The last response that rejected new alerts (notifier_request.h).
+struct notifier_shedding {
+    char *cause; // heap; NULL: there was none
+    mono_ns shown_until, next_log_at;
 };
 
 struct notifier {
@@ -47,6 +56,7 @@ struct notifier {
     mono_ns read_error_logged_at;
     uint64_t bit;     // of it in sets of notifiers, see alert_due
     char *last_error; // of the request that ended last; heap. NULL: none
+    struct notifier_shedding shedding;
     struct arena mem;
     struct arena labels_mem; // of opt.labels
 };

@@ -142,6 +142,8 @@ struct notices *notices_new(struct alert_batch *batch, const struct relabel *rel
     *n = (struct notices){.refs = 1,
                           .files = rule_files_ref(w->group->files),
                           .group = w->group->conf,
+                          .rule_alert_count = w->rule->alerts.count,
+                          .rule_key = hash_mix(w->group->conf->id, w->rule->rule.conf->id),
                           .trace = w->rule->rule.trace,
                           .evaluated_at = w->rule->rule.good_at,
                           .count = batch->count};
@@ -172,6 +174,7 @@ struct notices *notices_new(struct alert_batch *batch, const struct relabel *rel
             buf_reserve(&text, text.n * (batch->count - 1) / 16 * 17);
     }
     n->text = text.p;
+    n->bytes = sizeof(*n) + n->count * sizeof(n->items[0]) + text.n;
     for (size_t i = 0, at = 0; i < n->count; at += n->items[i++].json.n)
         n->items[i].json = str_slice(buf_str(&text), at, at + n->items[i].json.n);
     return n;

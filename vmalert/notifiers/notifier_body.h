@@ -42,10 +42,13 @@ struct notices {
     uint32_t refs;
     struct rule_files *files;
     const struct group_conf *group; // in `files`; its headers go with them
-    struct span_place trace;        // of the evaluation
-    time_ns evaluated_at;           // the rule's good_at
-    dur_ns lifetime;                // of firing alerts; set if a notice is remembered
-    char *text;                     // of all
+    size_t rule_alert_count;
+    uint64_t rule_key;       // differs between rules
+    struct span_place trace; // of the evaluation
+    time_ns evaluated_at;    // the rule's good_at
+    dur_ns lifetime;         // of firing alerts; set if a notice is remembered
+    char *text;              // of all
+    size_t bytes;            // of all this
     size_t count;
     struct notice items[];
 };

@@ -61,6 +61,7 @@ static struct notifier_hold *hold_new(struct destination *d, const struct notice
     h->env = d->queue->all->env;
     h->lifetime = lifetime_of(notices);
     h->listing.seed = env_random(h->env);
+    h->listing.quota.budget = h->env->budget;
     timer_init(&h->timer, start_read, h);
     env_timer_after(h->env, &h->timer, 0);
     return h;
@@ -106,7 +107,7 @@ static struct held *find_held(const struct notifier_hold *h, const struct notice
     return map_find(&h->held, labels_hash(labels), has_labels, labels);
 }
 
-bool notifier_hold_put(struct destination *d, struct notice *notice)
+bool notifier_hold_put(struct destination *d, struct notice *notice, bool has_memory)
 {
     if (!d->hold)
         d->hold = hold_new(d, notice->all);
@@ -116,7 +117,7 @@ bool notifier_hold_put(struct destination *d, struct notice *notice)
     if (!listed_alert_parse(notice->json, h->listing.seed, &posted))
         return true; // it has left none
     struct held *held = find_held(h, notice);
-    if (!held && h->held.count >= d->queue->all->waiting_max)
+    if (!held && (!has_memory || h->held.count >= d->queue->all->waiting_max))
         return false;
     notices_ref(notice->all);
     if (held) {
@@ -186,7 +187,7 @@ static void decide_firing(struct notifier_hold *h, struct held *held,
         h->result == READ_LISTED ? may_extend(held, listed, now) : may_extend_unread(h, held, now);
     if (is_due || notice_is_owed(held->notice, h->notifier)) {
         held->state = HELD_OURS;
-        destination_put(h->destination, held->notice);
+        destination_put(h->destination, held->notice, true);
     }
 }
 
@@ -196,7 +197,7 @@ static void decide_resolved(struct notifier_hold *h, struct held *held)
     if (held->state != HELD_OURS)
         notice_settle(held->notice, h->notifier);
     if (notice_is_owed(held->notice, h->notifier))
-        destination_put(h->destination, held->notice);
+        destination_put(h->destination, held->notice, true);
     held_free(h, held);
 }
 

@@ -38,8 +38,9 @@ struct destination;
 struct notice;
 struct notifier_hold;
 
-// Holds a remembered notice in d->hold, in the place of an older one. False: the hold is full.
-bool notifier_hold_put(struct destination *d, struct notice *notice);
+// Holds a remembered notice in d->hold, in the place of an older one. False: there is none, and
+// the hold is full or has no memory.
+bool notifier_hold_put(struct destination *d, struct notice *notice, bool has_memory);
 // A newer notice of the alert goes to the notifier directly.
 void notifier_hold_remove(struct notifier_hold *h, const struct notice *newer);
 void notifier_hold_on_delivered(struct notifier_hold *h, const struct notice *notice);

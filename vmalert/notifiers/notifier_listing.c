@@ -9,7 +9,7 @@ void listing_done(struct listing *l)
     buf_done(&l->text);
     map_done(&l->alerts);
     arena_done(&l->mem);
-    *l = (struct listing){.seed = l->seed};
+    *l = (struct listing){.seed = l->seed, .quota.budget = l->quota.budget};
 }
 
 static bool refuse(struct err *err)
@@ -27,6 +27,8 @@ static bool add_alert(struct listing *l, struct err *err)
         return true;
     if (l->alerts.count == LISTING_ALERTS_MAX)
         return err_set(err, ERR_LIMIT, "the response has more than %u alerts", LISTING_ALERTS_MAX);
+    if (!quota_take(&l->quota, sizeof(parsed) + MAP_ITEM_BYTES))
+        return quota_explain(&l->quota, "the response", err);
     struct listed_alert *a = arena_new(&l->mem, struct listed_alert);
     *a = parsed;
     map_insert(&l->alerts, a->key, a);

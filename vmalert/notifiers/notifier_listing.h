@@ -10,6 +10,7 @@
 #include "base/core/err.h"
 #include "base/core/map.h"
 #include "base/core/time.h"
+#include "rules/quota.h"
 
 #define LISTING_ALERTS_MAX      ((uint32_t)1000000)
 #define LISTING_ALERT_BYTES_MAX ((size_t)4 << 20)
@@ -35,6 +36,7 @@ struct listing {
     size_t depth;      // of objects in the alert that is arriving
     struct buf text;   // of that alert
     struct map alerts; // struct listed_alert, by key
+    struct quota quota;
     struct arena mem;
 };
 

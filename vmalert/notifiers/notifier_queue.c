@@ -102,27 +102,31 @@ static struct destination *destination_for(struct notifier_queue *q, const struc
     return d;
 }
 
-static void put_notice(struct destination *d, struct notice *notice)
+static void put_notice(struct destination *d, struct notice *notice, bool has_memory)
 {
     bool is_direct =
         !notice->is_remembered || (d->accepts_remembered && !notice->alert->withdrawn_below);
     if (!is_direct && (notice->is_firing || notice_is_owed(notice, d->queue->notifier))) {
-        if (!notifier_hold_put(d, notice))
+        if (!notifier_hold_put(d, notice, has_memory))
             destination_postpone(d, notice);
         return;
     }
     if (d->hold)
         notifier_hold_remove(d->hold, notice);
     if (is_direct)
-        destination_put(d, notice);
+        destination_put(d, notice, has_memory);
 }
 
 void notifier_queue_put(struct notifier_queue *q, struct notices *notices)
 {
     struct destination *d = destination_for(q, notices->group);
+    size_t queued_count = send_order_count(&d->order, notices->rule_key);
+    if (notices->lifetime) // some are remembered
+        queued_count += MIN(notifier_hold_count(d->hold), notices->rule_alert_count);
+    bool has_memory = destination_has_memory(d, notices, queued_count);
     for (size_t i = 0; i < notices->count; i++) {
         if (notices->items[i].to & q->notifier->bit)
-            put_notice(d, &notices->items[i]);
+            put_notice(d, &notices->items[i], has_memory);
     }
     notifier_queue_send(d);
 }

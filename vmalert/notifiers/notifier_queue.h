@@ -12,6 +12,9 @@
 // destination's last successful response had the header "Tocsin-Accepts: remembered", and goes
 // through notifier_hold.h otherwise.
 //
+// A notice finds no room beyond NOTIFIER_WAITING_MAX, or if the memory budget has none for its rule
+// (rules/quota.h).
+//
 // Destinations get requests in round-robin order. Half of a notifier's requests are reserved for
 // those that are not failing and have none in flight, so that tenants that hang delay no other.
 #pragma once

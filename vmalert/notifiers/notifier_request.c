@@ -2,9 +2,11 @@
 #include "vmalert/notifiers/notifier_request.h"
 
 #include "base/core/alloc.h"
+#include "base/text/json_reader.h"
 #include "vmalert/notifiers/notifier_hold.h"
 
 #define REMEMBERED_TAIL S(",\"remembered\":true}") // in the place of the closing brace
+#define CAUSE_BYTES_MAX 1024
 
 // What a request shares with its parts.
 struct request_batch {
@@ -37,10 +39,14 @@ struct notifier_request *notifier_request_new(struct destination *d, bool is_of_
     struct request_batch *batch = mem_new(struct request_batch);
     struct notice *notice;
     size_t count = 0, cap = 0, bytes = 2;
-    for (size_t at = 0; (notice = map_next(&d->waiting, &at)) != NULL;) {
+    size_t bytes_max = env_mono(d->queue->all->env) < d->small_bodies_until
+                           ? NOTIFIER_SMALL_BODY_BYTES_MAX
+                           : NOTIFIER_BODY_BYTES_MAX;
+    send_order_begin_request(&d->order);
+    while ((notice = destination_first(d)) != NULL) {
         bytes += body_bytes(notice);
         if (count &&
-            (bytes > NOTIFIER_BODY_BYTES_MAX ||
+            (bytes > bytes_max ||
              (is_of_one_trace && notice->all->trace.id != batch->notices[0]->all->trace.id)))
             break;
         if (count == cap) {
@@ -48,7 +54,7 @@ struct notifier_request *notifier_request_new(struct destination *d, bool is_of_
             batch->notices = mem_resize(batch->notices, cap, sizeof(struct notice *));
         }
         batch->notices[count++] = notice;
-        destination_take(d, notice);
+        destination_take_first(d, notice);
     }
     assert(count > 0);
     batch->splits_left = NOTIFIER_SPLITS_MAX;
@@ -157,11 +163,40 @@ static bool split(struct notifier_request *r, int status)
     return true;
 }
 
+// How many of the notices from `from` on make a small body; one at least.
+static size_t small_part_count(const struct notifier_request *r, size_t from)
+{
+    size_t end = from + 1, bytes = 2 + body_bytes(r->notices[from]);
+    while (end < r->count &&
+           (bytes += body_bytes(r->notices[end])) <= NOTIFIER_SMALL_BODY_BYTES_MAX)
+        end++;
+    return end - from;
+}
+
+static bool split_into_small(struct notifier_request *r)
+{
+    struct destination *d = r->destination;
+    if (d->queue->is_closed || small_part_count(r, 0) == r->count)
+        return false;
+    d->small_bodies_until = env_mono(d->queue->all->env) + NOTIFIER_SMALL_BODIES_TIME;
+    for (size_t at = 0, count; at < r->count; at += count) {
+        count = small_part_count(r, at);
+        list_append(&d->parts, &request_of(d, r->batch, r->notices + at, count)->link);
+    }
+    r->count = 0;
+    return true;
+}
+
 // ---- responses ---------------------------------------------------------------------------------
+
+static str header_of(const struct http_response *response, const char *name)
+{
+    return http_header_find(response->headers, response->header_count, str_c(name));
+}
 
 static bool accepts_remembered(const struct http_response *response)
 {
-    str rest = http_header_find(response->headers, response->header_count, S("Tocsin-Accepts"));
+    str rest = header_of(response, "Tocsin-Accepts");
     for (str word; rest.n;) {
         str_cut(rest, ',', &word, &rest);
         if (str_eq(str_trim(word), S("remembered")))
@@ -189,6 +224,34 @@ static void on_accepted(struct notifier_request *r, const struct http_response *
     destination_note_success(d, r->notices[0]->all->group);
 }
 
+// The body is a JSON string.
+static str cause_of(const struct http_response *response, struct arena *mem)
+{
+    struct json_reader reader = json_reader_of(response->body, mem);
+    str text = json_read_str(&reader);
+    return str_slice(reader.has_failed ? response->body : text, 0, CAUSE_BYTES_MAX);
+}
+
+static void on_shed(struct notifier_request *r, const struct http_response *response,
+                    uint64_t rejected_count)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct destination *d = r->destination;
+    const struct group_conf *group = r->notices[0]->all->group;
+    d->accepts_remembered |= accepts_remembered(response);
+    for (size_t i = 0; i < r->count; i++) {
+        struct notice *notice = r->notices[i];
+        if (notice->is_firing)
+            destination_note_missed(d, notice);
+        else
+            notice_settle(notice, d->queue->notifier);
+        if (d->hold)
+            notifier_hold_on_delivered(d->hold, notice);
+    }
+    destination_note_success(d, group);
+    destination_note_shedding(d, group, MIN(rejected_count, r->count), cause_of(response, &mem));
+}
+
 static void on_failed(struct notifier_request *r, enum destination_health health,
                       const struct err *err)
 {
@@ -204,9 +267,14 @@ static void on_status(struct notifier_request *r, const struct http_response *re
     struct err err = ERR_INIT;
     int status = response->status;
     bool is_rejection = status == 400 || status == 413 || status == 422;
+    bool wants_small = status == 503 && header_of(response, "Retry-After").n > 0;
+    uint64_t shed_count;
     if (status / 100 == 2) {
         on_accepted(r, response);
-    } else if (!is_rejection || !split(r, status)) {
+    } else if (status == 429 &&
+               str_to_u64(header_of(response, "Tocsin-Rejected-Alerts"), &shed_count)) {
+        on_shed(r, response, shed_count);
+    } else if (!(is_rejection && split(r, status)) && !(wants_small && split_into_small(r))) {
         err_set(&err, ERR_INVALID, "invalid SC %d from \"%.*s\"; response body: %.*s", status,
                 STR(r->notifier->shown), STR(response->body));
         on_failed(r, is_rejection ? DESTINATION_REJECTING : DESTINATION_FAILING, &err);

@@ -5,8 +5,16 @@ import { h } from "./dom.js";
 import { chips, empty, panel, shape, table } from "./pieces.js";
 
 /** @param {import("./api.js").Target} t */
-const cells = (t) => [[t.lastError ? shape("critical", "fails") : shape("good", "works"), t.address], chips(t.labels),
-    t.lastError && h("span.error", null, t.lastError)];
+function health(t) {
+    if (t.lastError) return shape("critical", "fails");
+    return t.lastRejection === undefined ? shape("good", "works") : shape("warning", "rejects new alerts");
+}
+
+/** @param {import("./api.js").Target} t */
+const problem = (t) => t.lastError || (t.lastRejection !== undefined && `Rejects new alerts: ${t.lastRejection}`);
+
+/** @param {import("./api.js").Target} t */
+const cells = (t) => [[health(t), t.address], chips(t.labels), problem(t) && h("span.error", null, problem(t))];
 
 export class NotifiersPage {
     title = "Notifiers";

@@ -341,6 +341,8 @@ static void put_notifier(struct api *a, const struct notifier *n)
     }
     json_object_end(&a->w);
     json_put_member(&a->w, "lastError", str_c(n->last_error));
+    if (env_mono(a->v->env) < n->shedding.shown_until)
+        json_put_member(&a->w, "lastRejection", str_c(n->shedding.cause));
     json_object_end(&a->w);
 }
 

@@ -66,7 +66,8 @@ static void send_all(struct sending *s)
         due[i] = (struct alert_due){&s->alerts[i], ALERT_TO_ALL};
     const struct group group = {.files = &s->files, .conf = &s->conf};
     wire_forget(&wire);
-    notifiers_send(s->notifiers, &group, &(struct alerting_rule){0}, due, s->count);
+    notifiers_send(s->notifiers, &group,
+                   &(struct alerting_rule){.rule.conf = &(struct rule_conf){0}}, due, s->count);
     notifiers_drain(s->notifiers, on_drained, &wire);
     wire_wait(&wire);
 }

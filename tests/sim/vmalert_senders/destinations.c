@@ -5,6 +5,7 @@
 #include "tests/sim/sim_env.h"
 #include "tests/sim/vmalert_senders/senders.h"
 #include "tests/support/check.h"
+#include "tests/support/test_budget.h"
 #include "vmalert/notifiers/notifier_request.h"
 
 #define ALERTS_MAX 2000
@@ -30,8 +31,12 @@ struct scene {
 
     dur_ns delay;
     bool has_random_delays;
-    size_t hanging_tenants; // the first ones
-    size_t body_bytes_max;  // 0: unlimited
+    size_t hanging_tenants;  // the first ones
+    size_t body_bytes_max;   // 0: unlimited
+    bool is_short_of_memory; // large bodies get 503
+    int status;              // of all responses, with this header; 0: the usual
+    struct http_header header;
+    size_t link_bytes; // makes alerts larger
     size_t requests;
 };
 
@@ -62,6 +67,11 @@ static void serve(void *owner, const struct http_exchange *request, struct sim_h
     }
     if (s->body_bytes_max && request->body.n > s->body_bytes_max)
         answer->status = 413;
+    if (s->is_short_of_memory && request->body.n > NOTIFIER_SMALL_BODY_BYTES_MAX)
+        *answer = (struct sim_http_answer){.status = 503, .header = {S("Retry-After"), S("1")}};
+    if (s->status)
+        *answer = (struct sim_http_answer){
+            .status = s->status, .header = s->header, .body = S("\"no \\\"memory\\\"\"\n")};
     answer->delay =
         s->has_random_delays ? (dur_ns)sim_random_below(s->world, (uint64_t)s->delay) : s->delay;
     if (tenant < s->hanging_tenants)
@@ -75,7 +85,8 @@ static void serve(void *owner, const struct http_exchange *request, struct sim_h
 static void put_link(void *owner, const struct group *g, const struct alerting_rule *rule,
                      const struct rule_alert *a, struct buf *out)
 {
-    (void)owner, (void)g, (void)rule, (void)a, (void)out;
+    (void)g, (void)rule, (void)a;
+    buf_put_fill(out, 'x', ((const struct scene *)owner)->link_bytes);
 }
 
 // As a reload does.
@@ -116,7 +127,7 @@ static struct scene *scene_new(uint64_t seed, size_t tenants, size_t per_tenant)
     for (size_t i = 0; i < s->count; i++)
         s->alerts[i] = (struct alert){new_alert(s, i % per_tenant), .tenant = i / per_tenant};
     s->notifiers =
-        notifiers_new(sim_node_env(sim_node_new(s->world, "vmalert", "10.0.0.1")), put_link, NULL);
+        notifiers_new(sim_node_env(sim_node_new(s->world, "vmalert", "10.0.0.1")), put_link, s);
     sim_http_service(s->world, "am", "10.0.0.10", 9093, serve, s);
     replace_notifier(s);
     return s;
@@ -136,14 +147,16 @@ static void scene_free(struct scene *s)
     mem_free(s);
 }
 
-static void send_with(struct scene *s, const struct group_conf *conf, const struct alert_due *due,
-                      size_t count)
+static void send_with(struct scene *s, const struct group_conf *conf, uint64_t rule_id,
+                      const struct alert_due *due, size_t count)
 {
     struct group_conf *own = arena_new(&s->mem, struct group_conf); // each rule is a group
     *own = *conf;
     s->trace_id += s->trace_id != 0;
     notifiers_send(s->notifiers, &(struct group){.files = &s->files, .conf = own},
-                   &(struct alerting_rule){.rule.trace.id = s->trace_id}, due, count);
+                   &(struct alerting_rule){.rule = {.conf = &(struct rule_conf){.id = rule_id},
+                                                    .trace.id = s->trace_id}},
+                   due, count);
 }
 
 // One rule with these alerts.
@@ -155,7 +168,7 @@ static void evaluate(struct scene *s, size_t first, size_t count)
         due[i].alert->end += DUR_SECONDS(1);
         due[i].alert->missed_by = 0;
     }
-    send_with(s, &s->tenants[s->alerts[first].tenant], due, count);
+    send_with(s, &s->tenants[s->alerts[first].tenant], first, due, count);
 }
 
 static void evaluate_all(struct scene *s, size_t per_rule)
@@ -294,7 +307,7 @@ static void a_resolution_does_not_replace_the_firing_alert_of_another_rule(void 
     resolved->state = ALERT_INACTIVE;
     resolved->end = sim_true_time(s->world);
     evaluate_all(s, 1);
-    send_with(s, &s->tenants[0], &(struct alert_due){resolved, ALERT_TO_ALL}, 1);
+    send_with(s, &s->tenants[0], 2, &(struct alert_due){resolved, ALERT_TO_ALL}, 1);
     assert_int_equal(missing_after(s, DUR_SECONDS(1)), 0);
     assert_true(resolved->missed_by != 0);
     rule_alert_unref(resolved);
@@ -328,6 +341,86 @@ static void reports_arrive_in_order_whatever_happens(void **state)
     }
 }
 
+static void a_large_rule_delays_another_by_one_request(void **state)
+{
+    (void)state;
+    struct scene *s = scene_new(1, 1, 401);
+    s->link_bytes = 60000; // 100 requests, 8 at a time
+    s->delay = DUR_SECONDS(1);
+    evaluate(s, 0, 400);
+    sim_run(s->world, DUR_MS(500));
+    evaluate(s, 400, 1);
+    assert_true(missing_after(s, DUR_MS(600)) > 300);
+    assert_int_equal(s->alerts[400].received_end, s->alerts[400].state->end);
+    assert_int_equal(missing_after(s, DUR_SECONDS(15)), 0);
+    scene_free(s);
+}
+
+static void shedding_is_no_failure(void **state)
+{
+    (void)state;
+    struct scene *s = scene_new(1, 1, 10);
+    const struct notifier *n = notifiers_at(s->notifiers, 0);
+    s->status = 429;
+    s->header = (struct http_header){S("Tocsin-Rejected-Alerts"), S("3")};
+    s->alerts[0].state->state = ALERT_INACTIVE;
+    evaluate_all(s, 10);
+    sim_run(s->world, DUR_SECONDS(1));
+    const struct destination *d = destination_find(&n->queue->destinations, s->tenants);
+    assert_int_equal(s->requests, 1);
+    assert_int_equal(d->health, DESTINATION_HEALTHY);
+    assert_null(n->last_error);
+    assert_int_equal(n->stats.errors, 0);
+    assert_int_equal(n->stats.rejected, 3);
+    assert_string_equal(n->shedding.cause, "no \"memory\"");
+    for (size_t i = 0; i < s->count; i++)
+        assert_int_equal(s->alerts[i].state->missed_by, i ? n->bit : 0);
+
+    s->header = (struct http_header){0};
+    evaluate_all(s, 10);
+    sim_run(s->world, DUR_SECONDS(1));
+    assert_int_equal(d->health, DESTINATION_FAILING);
+    assert_int_equal(n->stats.errors, 10);
+    scene_free(s);
+}
+
+static void a_notifier_without_memory_for_large_bodies_gets_small_ones(void **state)
+{
+    (void)state;
+    struct scene *s = scene_new(1, 1, 20);
+    s->link_bytes = 12000; // five in a small body
+    s->is_short_of_memory = true;
+    evaluate_all(s, 20);
+    assert_int_equal(missing_after(s, DUR_MS(200)), 0);
+    assert_int_equal(s->requests, 1 + 4);
+    evaluate_all(s, 20);
+    assert_int_equal(missing_after(s, NOTIFIER_SMALL_BODIES_TIME), 0);
+    assert_int_equal(s->requests, 1 + 4 + 4);
+    s->is_short_of_memory = false;
+    evaluate_all(s, 20);
+    assert_int_equal(missing_after(s, DUR_MS(200)), 0);
+    assert_int_equal(s->requests, 1 + 4 + 4 + 1);
+    assert_int_equal(notifiers_at(s->notifiers, 0)->stats.errors, 0);
+    scene_free(s);
+}
+
+static void a_full_budget_postpones_only_the_large_rule(void **state)
+{
+    (void)state;
+    struct test_budget budget;
+    struct scene *s = scene_new(1, 1, 1001);
+    sim_node_env(sim_node_find(s->world, "vmalert"))->budget = test_budget_init(&budget, 1 << 20);
+    test_budget_use(&budget, 100);
+    evaluate(s, 0, 1000);
+    evaluate(s, 1000, 1);
+    assert_int_equal(missing_after(s, DUR_SECONDS(1)), 1000);
+    assert_int_equal(notifiers_at(s->notifiers, 0)->stats.put_off, 1000);
+    test_budget_use(&budget, 0);
+    evaluate(s, 0, 1000);
+    assert_int_equal(missing_after(s, DUR_SECONDS(1)), 0);
+    scene_free(s);
+}
+
 int test_destinations(void)
 {
     const struct CMUnitTest tests[] = {
@@ -340,6 +433,10 @@ int test_destinations(void)
         cmocka_unit_test(a_rule_of_invalid_alerts_costs_few_requests),
         cmocka_unit_test(a_request_that_is_too_large_is_split),
         cmocka_unit_test(a_resolution_does_not_replace_the_firing_alert_of_another_rule),
+        cmocka_unit_test(a_large_rule_delays_another_by_one_request),
+        cmocka_unit_test(shedding_is_no_failure),
+        cmocka_unit_test(a_notifier_without_memory_for_large_bodies_gets_small_ones),
+        cmocka_unit_test(a_full_budget_postpones_only_the_large_rule),
         cmocka_unit_test(reports_arrive_in_order_whatever_happens),
     };
     return run_group("destinations", tests);

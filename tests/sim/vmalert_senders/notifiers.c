@@ -111,7 +111,8 @@ static void tell(struct scene *s, const char *text)
         a->end = DUR_SECONDS(text[2] - '0');
         due[count++] = (struct alert_due){a, ALERT_TO_ALL};
     }
-    notifiers_send(s->notifiers, &group, &(struct alerting_rule){0}, due, count);
+    notifiers_send(s->notifiers, &group,
+                   &(struct alerting_rule){.rule.conf = &(struct rule_conf){0}}, due, count);
 }
 
 static void check_told(struct scene *s, size_t manager, const char *want)
