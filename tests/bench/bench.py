@@ -19,6 +19,7 @@ import time
 
 import harness
 import loads_alertmanager  # noqa: F401 (adds to LOADS)
+import loads_chain  # noqa: F401
 import loads_replication  # noqa: F401
 import loads_storm  # noqa: F401
 import loads_vmalert  # noqa: F401
@@ -152,6 +153,7 @@ def main() -> int:
     if not loads:
         sys.exit(f"no load is named like {options.only!r}; --help lists them")
     harness.exit_on_sigterm()
+    harness.ALERTMANAGER_PACKAGED = os.path.abspath(options.peer_alertmanager)  # for loads with both programs
     others = os.getloadavg()[0]
     baselines = copy.deepcopy(loads)
     outcomes = [run(*pair, options) for pair in zip(loads, baselines)] + [print_rows(loads), print_turns(loads)]

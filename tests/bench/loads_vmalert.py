@@ -1,18 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
 """vmalert's rows. Work is counted at the stub, which is datasource, notifier and remote storage."""
 
+import contextlib
 import os
 import signal
+import ssl
+import subprocess
 import time
 
+import cgroup
 import harness
+from datasource import Datasource, vector
 from harness import wait_for
+from loads_alertmanager import expect
 from measuring import Stub, Trial, cpu_seconds, load, memory_mb, peak_mb
 from slow_notifier import SlowNotifier
 
 FEW_RULES, MANY_RULES, MANY_SERIES = 1_000, 10_000, 100_000
 WINDOW_SECONDS = 3
 TENANTS = 100
+EXPLOSION_SERIES, EXPLOSION_LIMIT_MIB, EXPLOSION_SECONDS = 1_000_000, 128, 20
 
 RULE = """\
   - alert: HighRate@N
@@ -41,7 +48,7 @@ def vmalert(t: Trial, rule_file: str, stub: Stub, writes: bool = False) -> harne
     return t.world.vmalert("vmalert", rule_file, stub.address, [stub.address], flags=flags, program=t.peer)
 
 
-def wait_queries(v: harness.Vmalert, stub: Stub, total: int) -> None:
+def wait_queries(v: harness.Vmalert, stub: Stub | Datasource, total: int) -> None:
     wait_for("evaluations", lambda: stub.queries() >= total, seconds=120, every=0.01, alive=[v])
 
 
@@ -66,6 +73,83 @@ def evaluation(t: Trial) -> None:
     cpu, memory = evaluate(t, FEW_RULES, 10, "1s")
     t.add("CPU per evaluation with 10 series, sent", "µs", cpu, most=80)
     t.add("memory with these 10,000 alerts", "MB", memory)
+
+
+def instances(count: int) -> bytes:
+    return vector(f'{{"__name__":"requests","instance":"10.0.0.{i}:9100","job":"api"}}' for i in range(count))
+
+
+def server_tls(world: harness.World) -> tuple[ssl.SSLContext, str]:
+    """For a server on 127.0.0.1, and a file with the system's CAs and its certificate."""
+    certificate, key = os.path.join(world.folder, "server.pem"), os.path.join(world.folder, "server.key")
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-subj", "/CN=datasource", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key,
+                    "-out", certificate], check=True, capture_output=True)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(certificate, key)
+    with open(ssl.get_default_verify_paths().cafile, encoding="utf-8") as system, open(certificate, encoding="ascii") as own:
+        return context, world.write("authorities.pem", system.read() + own.read())
+
+
+@load("vmalert/https")
+def evaluation_over_https(t: Trial) -> None:
+    context, authorities = server_tls(t.world)
+    body = instances(10)
+    with Datasource(lambda _: body, context).running() as source:
+        v = vmalert(t, rules(FEW_RULES, "2s"), Stub(t.world))
+        v.argv += [f"-datasource.url=https://{source.address}", f"-datasource.tlsCAFile={authorities}"]
+        wait_queries(v.start(), source, 2 * FEW_RULES)
+        queries, cpu = source.queries(), cpu_seconds(v)
+        time.sleep(10)
+        cpu = (cpu_seconds(v) - cpu) / (source.queries() - queries)
+        expect("failed evaluations", v.metric("vmalert_execution_errors_total"), 0)
+        t.add("CPU per evaluation over HTTPS with gzip, 10 series, sent", "µs", cpu * 1e6, ratio_most=0.1)
+        t.add_turns(v.address)
+        v.kill()
+
+
+def explode(t: Trial, title: str, flags: list[str], wide_rules: list[str]) -> None:
+    """Each wide rule has 10 series, then a million, then 10 again, beside 100 rules in groups of their own."""
+    few = instances(10)
+    many = vector(f'{{"job":"api","namespace":"shop","pod":"api-{i % 20}","path":"/orders/{i}"}}'
+                  for i in range(EXPLOSION_SERIES))
+    bodies = {"wide": few}
+    groups = "".join(f"- {{name: wide{i}, interval: 2s, rules: [{rule}]}}\n" for i, rule in enumerate(wide_rules))
+    stub = Stub(t.world)
+    with Datasource(lambda params: bodies.get(params["query"], few)).running() as source, contextlib.ExitStack() as stack:
+        v = vmalert(t, rules(100, "1s", per_group=10) + groups, stub, writes=True)
+        v.argv += [f"-datasource.url=http://{source.address}", "-storageDataPath=state", *flags]
+        try:
+            stack.enter_context(cgroup.limited(v, EXPLOSION_LIMIT_MIB))
+        except cgroup.Unavailable as why:
+            print(f"  no cgroup, so only the budget limits the process: {why}")
+            v.argv = ["env", f"GOMEMLIMIT={EXPLOSION_LIMIT_MIB}MiB", *v.argv]
+        v.start()
+        wait_for("all alerts", lambda: v.metric("vmalert_alerts_firing", group="wide0") == 10, alive=[v])
+        bodies["wide"] = many
+        time.sleep(EXPLOSION_SECONDS)
+        v.check_alive()
+        expect("failing rules", len(failing_rules(v)), len(wide_rules))
+        expect("alerts that the wide rule keeps", v.metric("vmalert_alerts_firing", group="wide0"), 10)
+        bodies["wide"] = few
+        wait_for("the wide rules to recover", lambda: not failing_rules(v), alive=[v])
+        lost = sum(v.metric(name, group=f"group{i}") for i in range(10)
+                   for name in ("vmalert_iteration_missed_total", "vmalert_alerting_rules_errors_total"))
+        t.add(f"{title}: missed or failed evaluations of the other rules", "count", lost, most=0)
+        t.add(f"{title}: peak of memory", "MB", peak_mb(v), most=EXPLOSION_LIMIT_MIB)
+
+
+def failing_rules(v: harness.Vmalert) -> list[str]:
+    groups = v.get("/api/v1/rules?exclude_alerts=true").json()["data"]["groups"]
+    return [rule["name"] for group in groups for rule in group["rules"] if rule["lastError"]]
+
+
+@load("vmalert/explosion", has_peer=False)
+def explosion(t: Trial) -> None:
+    alerting, recording = "{alert: Wide, expr: wide, annotations: {summary: '{{ $labels.path }}'}}", "{record: wide:sum, expr: wide}"
+    explode(t, "a rule with 1,000,000 series under 128 MiB", [], [alerting])
+    explode(t, "the same with -rule.resultsLimit=1000", ["-rule.resultsLimit=1000"], [alerting])
+    explode(t, "four such rules, two of them recording", [], [alerting, recording] * 2)
 
 
 @load("vmalert/rules")
