@@ -26,7 +26,11 @@ static void answer_query(void *owner, const struct http_exchange *request,
                "{\"status\":\"success\",\"isPartial\":%s,\"data\":{\"resultType\":\"vector\",",
                s->is_partial ? "true" : "false");
     buf_put(&body, S("\"result\":["));
-    for (const char *room = s->hot; *room; room++) {
+    bool is_wide = str_eq(url_param_first(&params, S("query"), NULL), S("wide"));
+    for (size_t i = 0; is_wide && i < s->wide_count; i++)
+        buf_printf(&body, "%s{\"metric\":{\"room\":\"z\",\"n\":\"%zu\"},\"value\":[1,\"1\"]}",
+                   i ? "," : "", s->wide_first + i);
+    for (const char *room = s->hot; !is_wide && *room; room++) {
         if (!selects(&params, "query", *room) || !selects(&params, "rooms", *room))
             continue;
         buf_printf(&body, "%s{\"metric\":{\"room\":\"%c\"},\"value\":[1767571200,\"77\"]}", comma,
@@ -113,6 +117,10 @@ static void take_alerts(void *owner, const struct http_exchange *request,
     }
     if (s->notifier == NOTIFIER_TOCSIN)
         answer->header = (struct http_header){S("Tocsin-Accepts"), S("remembered")};
+    if (s->is_shedding)
+        *answer = (struct sim_http_answer){.status = 429,
+                                           .body = S("\"out of memory\""),
+                                           .header = {S("Tocsin-Rejected-Alerts"), S("1")}};
     const json *list = json_parse(request->body, false, &mem, &err);
     check_err(&err, "");
     json_each (alert, list)
@@ -155,6 +163,7 @@ void scene_start(struct scene *s, const char *more)
     assert_true(flags_parse(&flags, argc, argv, &s->mem, NULL, &err));
     opt->hostname = S("vm");
     opt->mem = &s->mem;
+    sim_node_env(s->node)->budget = s->budget;
     s->app = vmalert_new(sim_node_env(s->node), opt, &err);
     check_err(&err, "");
     assert_non_null(s->app);

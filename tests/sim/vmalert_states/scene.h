@@ -25,6 +25,8 @@ struct scene {
     struct arena mem;
 
     const char *hot;
+    size_t wide_first, wide_count; // the expression `wide` has these series, all of room z
+    struct budget *budget;         // of each start
     bool is_partial;
     enum sim_http_fate fate;     // of queries
     int status;                  // of their answers; 0: 200
@@ -33,6 +35,7 @@ struct scene {
     char tenants[26];            // by room: X-Tenant of its posts; '*': several
     size_t observed, remembered; // firing alerts that it has received
     enum scene_notifier notifier;
+    bool is_shedding; // it responds as if it had rejected a new alert
 
     // What an earlier life wrote about room "a": pending for so long at the start; 0: nothing.
     dur_ns was_pending;
@@ -64,6 +67,7 @@ bool scene_has_metric(struct scene *s, const char *line);
 int test_edits(void);
 int test_for_state(void);
 int test_invalid_files(void);
+int test_memory(void);
 int test_missed(void);
 int test_outage(void);
 int test_partial(void);
