@@ -4,6 +4,7 @@
 import datetime
 import functools
 import re
+import signal
 import time
 
 import harness
@@ -13,9 +14,10 @@ from loads_vmalert import rules
 from measuring import Stub, Trial, cpu_seconds, load, memory_mb
 
 RULES, SERIES_PER_RULE = 5_000, 4
-INTERVAL_SECONDS = 10
+INTERVAL_SECONDS = 20  # that upstream can keep up with on two CPUs
 ROUNDS_PER_CHANGE = 25  # of one of a rule's four series: 1 % of all alerts in each round
-WARM_ROUNDS, MEASURED_ROUNDS = 2, 3
+WARM_ROUNDS, MEASURED_ROUNDS = 2, 2
+PEER_SECONDS_MIN = 300
 
 
 @functools.cache
@@ -52,6 +54,8 @@ def start_vmalerts(t: Trial, source: Datasource, peers: list[harness.Alertmanage
 
 @load("vmalert/chain")
 def chain(t: Trial) -> None:
+    if t.peer:  # the load takes longer than the default of --peer-seconds
+        signal.alarm(max(signal.alarm(0), PEER_SECONDS_MIN))
     receiver = Stub(t.world)
     with Datasource(respond).running() as source:
         peers = start_peers(t, receiver)

@@ -19,6 +19,7 @@ from slow_notifier import SlowNotifier
 FEW_RULES, MANY_RULES, MANY_SERIES = 1_000, 10_000, 100_000
 WINDOW_SECONDS = 3
 TENANTS = 100
+HTTPS_RULES = 300  # that upstream can keep up with
 EXPLOSION_SERIES, EXPLOSION_LIMIT_MIB, EXPLOSION_SECONDS = 1_000_000, 128, 20
 
 RULE = """\
@@ -96,9 +97,9 @@ def evaluation_over_https(t: Trial) -> None:
     context, authorities = server_tls(t.world)
     body = instances(10)
     with Datasource(lambda _: body, context).running() as source:
-        v = vmalert(t, rules(FEW_RULES, "2s"), Stub(t.world))
+        v = vmalert(t, rules(HTTPS_RULES, "1s"), Stub(t.world))
         v.argv += [f"-datasource.url=https://{source.address}", f"-datasource.tlsCAFile={authorities}"]
-        wait_queries(v.start(), source, 2 * FEW_RULES)
+        wait_queries(v.start(), source, 2 * HTTPS_RULES)
         queries, cpu = source.queries(), cpu_seconds(v)
         time.sleep(10)
         cpu = (cpu_seconds(v) - cpu) / (source.queries() - queries)
