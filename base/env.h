@@ -216,7 +216,8 @@ struct http_server_options {
 
 // ---- files ---------------------------------------------------------------------------------
 
-struct appender; // a file that only grows; see env_append_*
+struct appender;    // a file that only grows; see env_append_*
+struct replacement; // the next content of a file, written in pieces; see env_replacement_*
 typedef void file_done_fn(void *owner, const struct err *err);
 
 // ---- workers -------------------------------------------------------------------------------
@@ -291,7 +292,12 @@ struct env_ops {
                              void *owner);
 
     bool (*file_read)(struct env *, str path, size_t bytes_max, struct buf *out, struct err *);
-    void (*file_replace)(struct env *, str path, struct buf *takes, file_done_fn *, void *owner);
+    bool (*file_read_at)(struct env *, str path, uint64_t offset, size_t bytes, struct buf *out,
+                         struct err *);
+    struct replacement *(*replacement_open)(struct env *, str path);
+    void (*replacement_write)(struct replacement *, struct buf *takes, bool is_last, file_done_fn *,
+                              void *owner);
+    void (*file_copy)(struct env *, str from, str to, file_done_fn *, void *owner);
     void (*file_load)(struct env *, str path, struct buf *out, file_done_fn *, void *owner);
     void (*file_remove)(struct env *, str path, file_done_fn *, void *owner);
     bool (*file_rename)(struct env *, str from, str to, struct err *);
@@ -572,12 +578,42 @@ static inline bool env_file_read(struct env *e, str path, size_t bytes_max, stru
     return true;
 }
 
-// Atomically: a temporary file beside it, fsync, rename, fsync of the directory; off the core
-// thread. Takes the bytes of the buffer. After a crash either the old or the new file is there.
+// For start-up: appends to `out` so many bytes from that offset, and fewer only where the file
+// ends. Errors: ERR_NOT_FOUND, ERR_IO.
+static inline bool env_file_read_at(struct env *e, str path, uint64_t offset, size_t bytes,
+                                    struct buf *out, struct err *err)
+{
+    return e->ops->file_read_at(e, path, offset, bytes, out, err);
+}
+
+// Replaces a file atomically: a temporary file beside it, fsync, rename, fsync of the directory;
+// off the core thread. After a crash either the old or the new file is there. Never NULL.
+static inline struct replacement *env_replacement_open(struct env *e, str path)
+{
+    return e->ops->replacement_open(e, path);
+}
+
+// One piece at a time; takes the bytes of the buffer. The replacement is freed before on_done
+// reports the last piece or an error, and an error leaves no temporary file.
+static inline void env_replacement_write(struct env *e, struct replacement *r, struct buf *takes,
+                                         bool is_last, file_done_fn *on_done, void *owner)
+{
+    e->ops->replacement_write(r, takes, is_last, on_done, owner);
+}
+
+// A replacement in one piece.
 static inline void env_file_replace(struct env *e, str path, struct buf *takes,
                                     file_done_fn *on_done, void *owner)
 {
-    e->ops->file_replace(e, path, takes, on_done, owner);
+    env_replacement_write(e, env_replacement_open(e, path), takes, true, on_done, owner);
+}
+
+// Replaces `to` with the content of `from`, in constant memory. The temporary file is one of
+// `from`. Errors: ERR_NOT_FOUND, ERR_IO.
+static inline void env_file_copy(struct env *e, str from, str to, file_done_fn *on_done,
+                                 void *owner)
+{
+    e->ops->file_copy(e, from, to, on_done, owner);
 }
 
 // Reads a whole file off the core thread. `out`, whose maximum is the file's, is not the caller's
@@ -638,7 +674,7 @@ static inline struct appender *env_append_open(struct env *e, str path, uint64_t
 // of the close. Who must answer somebody sets himself a deadline. Behind it he holds the bytes for
 // neither written nor lost, appends no more (what waits stays in memory), and keeps what `owner`
 // points to: the callback may still come, and that is how he learns that the disk is back. The same
-// goes for env_file_replace.
+// goes for replacements.
 static inline void env_append(struct env *e, struct appender *a, struct buf *takes,
                               file_done_fn *on_done, void *owner)
 {
@@ -665,7 +701,8 @@ static inline void env_work(struct env *e, enum work_class class, void (*run)(vo
 }
 
 // For start-up: runs `own` here and `other` on another thread, if there is one, and waits for both.
-// They share no memory; of the environment, `other` may use only the clock and env_file_read_bytes.
+// They share no memory; of the environment, `other` may use only the clock, the budget and
+// env_file_read_at.
 static inline void env_work_beside(struct env *e, struct task other, struct task own)
 {
     if (e->ops->work_beside && e->ops->work_beside(other, own))

@@ -2,8 +2,8 @@
 // files.h: whole files, names, and files that only grow. Error texts are Go's
 // ("open /x: no such file or directory").
 //
-// Loading, removing, replacing and appending happen on workers. Replacements are done one at a
-// time, in order, so that the last one asked for is the one that stays.
+// Loading, removing, replacing and appending happen on workers. The pieces of replacements are
+// written one at a time, in order, so that the last one that was completed is the one that stays.
 #pragma once
 #include "base/io/io.h"
 
@@ -13,7 +13,9 @@
 #define DIR_MODE                   0777 // before umask, as upstream
 
 bool files_read(struct env *env, str path, size_t bytes_max, struct buf *out, struct err *err);
-void files_replace(struct env *env, str path, struct buf *takes, file_done_fn *fn, void *owner);
+bool files_read_at(struct env *env, str path, uint64_t offset, size_t bytes, struct buf *out,
+                   struct err *err);
+void files_copy(struct env *env, str from, str to, file_done_fn *fn, void *owner);
 void files_load(struct env *env, str path, struct buf *out, file_done_fn *fn, void *owner);
 void files_remove(struct env *env, str path, file_done_fn *fn, void *owner);
 void files_tidy(struct env *env, str path);
@@ -22,11 +24,16 @@ bool files_dir_make(struct env *env, str path, struct err *err);
 bool files_glob(struct env *env, str pattern, struct arena *mem, str **ret, size_t *ret_count,
                 struct err *err);
 
+struct replacement *replacement_open(struct env *env, str path);
+void replacement_write(struct replacement *r, struct buf *takes, bool is_last, file_done_fn *fn,
+                       void *owner);
+
 struct appender *appender_open(struct env *env, str path, uint64_t bytes_kept);
 void appender_append(struct appender *a, struct buf *takes, file_done_fn *fn, void *owner);
 void appender_close(struct appender *a, file_done_fn *fn, void *owner);
 
-// ---- shared with appender.c ----------------------------------------------------------------
+// ---- shared with appender.c and replacement.c ----------------------------------------------
 
+enum err_code file_error_code(int errnum);
 bool file_write_all(int fd, str data); // false: errno says why
 bool dir_sync(const char *path);       // syncs the directory that holds path

@@ -53,7 +53,7 @@ struct env_uv {
     struct list streams;    // struct stream
     struct list servers;    // struct http_server
     struct list orphans;    // exchanges that outlived their server
-    struct list replaces;   // struct replace: waiting file_replace jobs, one runs at a time
+    struct list replaces;   // struct replacement: those with a piece to write, one at a time
     struct list acceptors;  // struct acceptor
     struct list guests;     // struct guest: those who let us wait, the longest first
     uv_mutex_t guests_lock; // of that list: side loops move their own in it

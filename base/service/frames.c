@@ -26,41 +26,54 @@ void frames_put_header(struct buf *out, str kind, uint64_t generation)
     frames_put(out, buf_str(&b));
 }
 
-// The frame at the front, or false.
-static bool frame_take(str file, str *ret_payload)
+// The frame at the front, as far as its length says, if the file has so many bytes.
+static bool frame_peek(struct file_reader *file, str *ret_frame)
 {
-    struct cursor c = cursor_from(file);
-    uint32_t bytes = cursor_u32le(&c);
-    uint32_t crc = cursor_u32le(&c);
+    struct cursor c = cursor_from(file_reader_peek(file, FRAMES_HEAD_BYTES));
+    size_t bytes = cursor_u32le(&c);
     if (c.failed || bytes > FRAMES_RECORD_BYTES_MAX)
         return false;
-    str payload = cursor_bytes(&c, bytes);
-    if (c.failed || crc32_ieee(crc32_ieee(0, str_slice(file, 0, 4)), payload) != crc)
+    bytes += FRAMES_HEAD_BYTES;
+    *ret_frame = str_slice(file_reader_peek(file, bytes), 0, bytes);
+    return ret_frame->n == bytes;
+}
+
+static bool frame_is_valid(str frame)
+{
+    struct cursor c = cursor_from(str_skip(frame, 4));
+    uint32_t crc = cursor_u32le(&c);
+    return crc32_ieee(crc32_ieee(0, str_slice(frame, 0, 4)), cursor_rest(&c)) == crc;
+}
+
+// The payload is valid until the next peek.
+static bool frame_take(struct file_reader *file, str *ret_payload)
+{
+    str frame;
+    if (!frame_peek(file, &frame) || !frame_is_valid(frame))
         return false;
-    *ret_payload = payload;
+    file_reader_skip(file, frame.n);
+    *ret_payload = str_skip(frame, FRAMES_HEAD_BYTES);
     return true;
 }
 
 #define SEARCH_BYTES_MAX ((size_t)256 << 20)
 
-// How many bytes in front of the next valid frame, or STR_NONE. Most lengths that are tried can't
-// be, so few checksums are computed; *budget bounds them when the bytes were chosen to look
-// plausible.
-static size_t frame_search(str file, size_t *budget)
+// Skips to the next valid frame. Most lengths that are tried can't be, so few checksums are
+// computed; *bytes_left bounds them when the bytes were chosen to look plausible.
+static bool frame_search(struct file_reader *file, size_t *bytes_left)
 {
-    for (size_t skipped = 1; skipped + FRAMES_HEAD_BYTES <= file.n; skipped++) {
-        str payload, rest = str_skip(file, skipped);
-        struct cursor c = cursor_from(rest);
-        size_t bytes = cursor_u32le(&c);
-        if (bytes > MIN(FRAMES_RECORD_BYTES_MAX, rest.n - FRAMES_HEAD_BYTES))
+    while (file_reader_peek(file, FRAMES_HEAD_BYTES + 1).n > FRAMES_HEAD_BYTES) {
+        str frame;
+        file_reader_skip(file, 1);
+        if (!frame_peek(file, &frame))
             continue;
-        if (bytes > *budget)
-            return STR_NONE;
-        *budget -= bytes;
-        if (frame_take(rest, &payload))
-            return skipped;
+        if (frame.n - FRAMES_HEAD_BYTES > *bytes_left)
+            return false;
+        *bytes_left -= frame.n - FRAMES_HEAD_BYTES;
+        if (frame_is_valid(frame))
+            return true;
     }
-    return STR_NONE;
+    return false;
 }
 
 static uint64_t header_generation(str payload, str kind)
@@ -80,58 +93,82 @@ static void scan_damage(struct frames_scan *s, uint64_t at, const char *what)
         err_set(&s->damage, ERR_SYNTAX, "%s at byte %llu", what, (unsigned long long)at);
 }
 
-static void scan_records(struct frames_scan *s, str file, uint64_t at,
-                         bool (*on_record)(void *owner, str record, struct err *err), void *owner)
+static void scan_records(struct frames_scan *s, struct file_reader *file,
+                         frames_record_fn *on_record, void *owner)
 {
-    size_t budget = SEARCH_BYTES_MAX;
-    while (at < file.n) {
-        str rest = str_skip(file, at), record;
-        if (!frame_take(rest, &record)) {
-            size_t skipped = frame_search(rest, &budget);
-            if (skipped == STR_NONE) {
-                s->torn_bytes = rest.n;
+    size_t search_bytes_left = SEARCH_BYTES_MAX;
+    for (;;) {
+        uint64_t at = file->offset;
+        str record;
+        if (!frame_take(file, &record)) {
+            if (!frame_search(file, &search_bytes_left)) {
+                file_reader_skip_all(file);
+                s->torn_bytes = file->offset - at;
                 return;
             }
             scan_damage(s, at, "damaged frame");
-            s->skipped_bytes += skipped;
-            at += skipped;
+            s->skipped_bytes += file->offset - at;
             continue;
         }
-        at += FRAMES_HEAD_BYTES + record.n;
-        s->good_bytes = at;
+        s->good_bytes = file->offset;
         struct err err;
         err_clear(&err);
         if (on_record(owner, record, &err)) {
             s->records++;
         } else {
             s->bad_records++;
-            scan_damage(s, at, err.text);
+            scan_damage(s, file->offset, err.text);
         }
     }
 }
 
-void frames_scan(str file, str kind, bool (*on_record)(void *owner, str record, struct err *err),
-                 void *owner, struct frames_scan *ret)
+// A crash that cuts the creation of a file leaves a part of the header, and perhaps zeros.
+// The last zeros of each piece are not skipped, because a frame may begin with some.
+static bool is_header_torn(struct file_reader *file)
+{
+    const size_t zeros_kept = FRAMES_HEAD_BYTES;
+    for (size_t from = FRAMES_HEADER_BYTES - 1;; from = 0) {
+        str rest = file_reader_peek(file, FRAMES_HEADER_BYTES + zeros_kept);
+        if (str_trim_right(rest, '\0').n > from)
+            return false;
+        if (file->is_at_end)
+            return true;
+        file_reader_skip(file, rest.n - zeros_kept);
+    }
+}
+
+void frames_read(struct file_reader *file, str kind, frames_record_fn *on_record, void *owner,
+                 struct frames_scan *ret)
 {
     *ret = (struct frames_scan){0};
-    str payload;
-    if (frame_take(file, &payload)) {
-        ret->generation = header_generation(payload, kind);
+    str header;
+    if (frame_take(file, &header)) {
+        ret->generation = header_generation(header, kind);
         if (ret->generation == 0) {
-            ret->skipped_bytes = file.n;
+            file_reader_skip_all(file);
+            ret->skipped_bytes = file->offset;
             scan_damage(ret, 0, "not a journal of this kind");
             return;
         }
         ret->good_bytes = FRAMES_HEADER_BYTES;
-        scan_records(ret, file, FRAMES_HEADER_BYTES, on_record, owner);
+        scan_records(ret, file, on_record, owner);
         return;
     }
-    if (str_trim_right(file, '\0').n < FRAMES_HEADER_BYTES) { // a crash cut its creation
-        ret->torn_bytes = file.n;
+    if (is_header_torn(file)) {
+        file_reader_skip_all(file);
+        ret->torn_bytes = file->offset;
         return;
     }
     scan_damage(ret, 0, "damaged header");
-    scan_records(ret, file, 0, on_record, owner);
+    ret->skipped_bytes = file->offset;
+    scan_records(ret, file, on_record, owner);
     ret->skipped_bytes += ret->torn_bytes;
     ret->torn_bytes = 0;
+}
+
+void frames_scan(str file, str kind, frames_record_fn *on_record, void *owner,
+                 struct frames_scan *ret)
+{
+    struct file_reader reader = file_reader_of(file);
+    frames_read(&reader, kind, on_record, owner, ret);
 }

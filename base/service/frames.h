@@ -8,8 +8,7 @@
 // A frame of zeros is not valid, so a tail that the file system filled with zeros ends the file.
 // Writing is env_append's part; see alertmanager/states/journal.h for a state that stands on it.
 #pragma once
-#include "base/core/buf.h"
-#include "base/core/err.h"
+#include "base/service/file_reader.h"
 
 #define FRAMES_RECORD_BYTES_MAX ((size_t)4 << 20) // of one record
 #define FRAMES_HEAD_BYTES       8
@@ -30,7 +29,12 @@ struct frames_scan {
     struct err damage; // the first; code ERR_NONE: none, or only torn
 };
 
-// Hands each record to on_record(), also those behind damaged bytes. A file of another kind is
-// damaged as a whole.
-void frames_scan(str file, str kind, bool (*on_record)(void *owner, str record, struct err *err),
-                 void *owner, struct frames_scan *ret);
+typedef bool frames_record_fn(void *owner, str record, struct err *err); // false: it is malformed
+
+// Hands each record to on_record(), also those behind damaged bytes, and reads the file to its end.
+// A file of another kind is damaged as a whole.
+void frames_read(struct file_reader *file, str kind, frames_record_fn *on_record, void *owner,
+                 struct frames_scan *ret);
+// The same for a file in memory, into which the records point.
+void frames_scan(str file, str kind, frames_record_fn *on_record, void *owner,
+                 struct frames_scan *ret);

@@ -31,10 +31,12 @@ struct appender {
     void *close_owner;
 };
 
-struct replace {
+struct replacement {
     struct sim_object obj;
     char *path;
-    struct buf data;
+    char *source;    // NULL: this is no copy
+    struct buf data; // all pieces so far
+    bool is_last;
     file_done_fn *on_done;
     void *owner;
     struct sim_event event;
@@ -92,17 +94,34 @@ static size_t bytes_writable(struct sim_node *n, str path, size_t bytes, struct 
 
 // ---- at once -------------------------------------------------------------------------------
 
+static const struct sim_file *find_readable(struct sim_proc *p, str path, struct err *err)
+{
+    if (!check_alive(p, err))
+        return NULL;
+    const struct sim_file *f = sim_file_find(&p->node->disk, path);
+    if (!f)
+        err_set(err, ERR_NOT_FOUND, "open %.*s: no such file or directory", STR(path));
+    else if (sim_chance(p->node->world, p->node->disk.opt.read_error_percent))
+        err_set(err, ERR_IO, "read %.*s: input/output error", STR(path));
+    else
+        return f;
+    return NULL;
+}
+
+bool sim_file_read_at(struct env *e, str path, uint64_t offset, size_t bytes, struct buf *out,
+                      struct err *err)
+{
+    const struct sim_file *f = find_readable(sim_proc(e), path, err);
+    if (f && offset < f->data.n)
+        buf_put(out, str_slice(buf_str(&f->data), offset, offset + bytes));
+    return f != NULL;
+}
+
 bool sim_file_read(struct env *e, str path, size_t bytes_max, struct buf *out, struct err *err)
 {
-    struct sim_proc *p = sim_proc(e);
-    struct sim_node *n = p->node;
-    if (!check_alive(p, err))
-        return false;
-    const struct sim_file *f = sim_file_find(&n->disk, path);
+    const struct sim_file *f = find_readable(sim_proc(e), path, err);
     if (!f)
-        return err_set(err, ERR_NOT_FOUND, "open %.*s: no such file or directory", STR(path));
-    if (sim_chance(n->world, n->disk.opt.read_error_percent))
-        return err_set(err, ERR_IO, "read %.*s: input/output error", STR(path));
+        return false;
     if (f->data.n > bytes_max)
         return err_set(err, ERR_LIMIT, "read %.*s: file is larger than %zu bytes", STR(path),
                        bytes_max);
@@ -211,10 +230,10 @@ void sim_file_remove(struct env *env, str path, file_done_fn *fn, void *owner)
 // ---- replacing -----------------------------------------------------------------------------
 
 // A dead process leaves its temporary file behind, with a part of the bytes.
-static void leave_temporary(struct replace *r, struct sim_node *n)
+static void leave_temporary(struct replacement *r, struct sim_node *n)
 {
     defer(buf_done) struct buf path = {0};
-    buf_printf(&path, "%s.", r->path);
+    buf_printf(&path, "%s.", r->source ? r->source : r->path);
     buf_put_hex64(&path, sim_random(n->world));
     str part = str_slice(buf_str(&r->data), 0, sim_random_below(n->world, r->data.n + 1));
     sim_file_store(sim_file_make(&n->disk, buf_str(&path)), part);
@@ -222,7 +241,7 @@ static void leave_temporary(struct replace *r, struct sim_node *n)
 
 static void replace_crash(struct sim_object *o)
 {
-    struct replace *r = container_of(o, struct replace, obj);
+    struct replacement *r = container_of(o, struct replacement, obj);
     struct sim_node *n = o->proc->node;
     sim_event_cancel(&r->event);
     struct err err = ERR_INIT;
@@ -230,7 +249,8 @@ static void replace_crash(struct sim_object *o)
                   bytes_writable(n, str_c(r->path), r->data.n, &err) == r->data.n;
     switch (is_fit ? sim_random_below(n->world, 3) : 2) {
     case 0:
-        sim_file_store(sim_file_make(&n->disk, str_c(r->path)), buf_str(&r->data));
+        if (r->is_last)
+            sim_file_store(sim_file_make(&n->disk, str_c(r->path)), buf_str(&r->data));
         return;
     case 1:
         leave_temporary(r, n);
@@ -242,49 +262,82 @@ static void replace_crash(struct sim_object *o)
 
 static void replace_free(struct sim_object *o)
 {
-    struct replace *r = container_of(o, struct replace, obj);
+    struct replacement *r = container_of(o, struct replacement, obj);
     sim_event_cancel(&r->event);
     buf_done(&r->data);
     mem_free(r->path);
+    mem_free(r->source);
     mem_free(r);
 }
 
 static const struct sim_class REPLACE = {"file replacement", replace_crash, replace_free};
 
-static void on_replaced(struct sim_event *ev)
+// The old file stands until the new one is complete: both need room.
+static bool write_pieces(struct replacement *r, struct err *err)
 {
-    struct replace *r = container_of(ev, struct replace, event);
     struct sim_node *n = r->obj.proc->node;
-    struct err err = ERR_INIT;
     str path = str_c(r->path);
-    if (is_hanging(n, ev))
-        return;
-    // The old file stands until the new one is complete: both need room.
-    if (check_writable(n, "open", path, &err) &&
-        bytes_writable(n, path, r->data.n, &err) == r->data.n && err.code == ERR_NONE) {
+    if (r->source) {
+        const struct sim_file *source = find_readable(r->obj.proc, str_c(r->source), err);
+        if (!source)
+            return false;
+        buf_put(&r->data, buf_str(&source->data));
+        r->is_last = true;
+    }
+    if (!check_writable(n, "open", path, err) ||
+        bytes_writable(n, path, r->data.n, err) < r->data.n || err->code != ERR_NONE)
+        return false;
+    if (r->is_last) {
         sim_file_store(sim_file_make(&n->disk, path), buf_str(&r->data));
         sim_disk_renames_synced(&n->disk);
     }
+    return true;
+}
+
+static void on_piece_written(struct sim_event *ev)
+{
+    struct replacement *r = container_of(ev, struct replacement, event);
+    struct err err = ERR_INIT;
+    if (is_hanging(r->obj.proc->node, ev))
+        return;
     file_done_fn *on_done = r->on_done;
     void *owner = r->owner;
-    sim_object_done(&r->obj);
-    replace_free(&r->obj);
+    if (!write_pieces(r, &err) || r->is_last) {
+        sim_object_done(&r->obj);
+        replace_free(&r->obj);
+    }
     if (on_done)
         on_done(owner, &err);
 }
 
-void sim_file_replace(struct env *e, str path, struct buf *takes, file_done_fn *on_done,
-                      void *owner)
+struct replacement *sim_replacement_open(struct env *e, str path)
 {
     struct sim_proc *p = sim_proc(e);
-    struct replace *r = mem_new(struct replace);
-    *r = (struct replace){.path = mem_dup(path), .on_done = on_done, .owner = owner};
-    r->data = *takes;
-    *takes = (struct buf){.max = takes->max};
+    struct replacement *r = mem_new(struct replacement);
+    r->path = mem_dup(path);
     sim_object_init(&r->obj, p, &REPLACE);
-    sim_event_init(&r->event, p->node->world, SIM_EV_DISK, p->node, on_replaced);
-    if (!p->is_dead)
-        sim_event_after(&r->event, disk_latency(p->node));
+    sim_event_init(&r->event, p->node->world, SIM_EV_DISK, p->node, on_piece_written);
+    return r;
+}
+
+void sim_replacement_write(struct replacement *r, struct buf *takes, bool is_last,
+                           file_done_fn *on_done, void *owner)
+{
+    SIM_CHECK(!sim_event_is_pending(&r->event), "a piece before the last one was written");
+    buf_put(&r->data, buf_str(takes));
+    buf_done(takes);
+    r->is_last = is_last;
+    r->on_done = on_done;
+    r->owner = owner;
+    if (!r->obj.proc->is_dead)
+        sim_event_after(&r->event, disk_latency(r->obj.proc->node));
+}
+
+void sim_file_copy(struct env *e, str from, str to, file_done_fn *on_done, void *owner)
+{
+    struct replacement *r = sim_replacement_open(e, to);
+    r->source = mem_dup(from);
+    sim_replacement_write(r, &(struct buf){0}, false, on_done, owner);
 }
 
 // ---- appending -----------------------------------------------------------------------------

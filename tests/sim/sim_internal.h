@@ -288,8 +288,12 @@ void sim_dir_make(struct sim_disk *d, str path);          // with its parents
 bool sim_file_move(struct sim_node *n, str from, str to); // false: no such file
 
 bool sim_file_read(struct env *e, str path, size_t bytes_max, struct buf *out, struct err *err);
-void sim_file_replace(struct env *e, str path, struct buf *takes, file_done_fn *on_done,
-                      void *owner);
+bool sim_file_read_at(struct env *e, str path, uint64_t offset, size_t bytes, struct buf *out,
+                      struct err *err);
+struct replacement *sim_replacement_open(struct env *e, str path);
+void sim_replacement_write(struct replacement *r, struct buf *takes, bool is_last,
+                           file_done_fn *on_done, void *owner);
+void sim_file_copy(struct env *e, str from, str to, file_done_fn *on_done, void *owner);
 void sim_file_load(struct env *env, str path, struct buf *out, file_done_fn *fn, void *owner);
 void sim_file_remove(struct env *env, str path, file_done_fn *fn, void *owner);
 bool sim_file_rename(struct env *e, str from, str to, struct err *err);

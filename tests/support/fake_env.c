@@ -4,7 +4,14 @@
 #include "base/core/alloc.h"
 #include "base/core/list.h"
 
-enum op_kind { OP_APPEND, OP_REPLACE, OP_CLOSE };
+enum op_kind { OP_APPEND, OP_PIECE, OP_REPLACE, OP_COPY, OP_REMOVE, OP_CLOSE };
+
+struct replacement {
+    struct list link;
+    struct fake_env *fake;
+    char *path;
+    struct buf bytes; // all pieces so far
+};
 
 struct appender {
     struct list link;
@@ -17,7 +24,8 @@ struct op {
     struct list link;
     enum op_kind kind;
     struct appender *appender;
-    char *path;
+    struct replacement *replacement;
+    char *path; // that is copied or removed
     struct buf bytes;
     file_done_fn *on_done;
     void *owner;
@@ -143,6 +151,21 @@ static bool fake_file_read(struct env *e, str path, size_t bytes_max, struct buf
     return true;
 }
 
+static bool fake_file_read_at(struct env *e, str path, uint64_t offset, size_t bytes,
+                              struct buf *out, struct err *err)
+{
+    struct fake_env *f = fake_of(e);
+    size_t i = file_index(f, path);
+    if (i == SIZE_MAX)
+        return err_set(err, ERR_NOT_FOUND, "open %.*s: no such file or directory", STR(path));
+    if (f->is_read_failing)
+        return err_set(err, ERR_IO, "read %.*s: input/output error", STR(path));
+    f->piece_bytes_max = MAX(f->piece_bytes_max, bytes);
+    if (offset < f->files[i].bytes.n)
+        buf_put(out, str_slice(buf_str(&f->files[i].bytes), offset, offset + bytes));
+    return true;
+}
+
 static struct op *op_add(struct fake_env *f, enum op_kind kind, file_done_fn *on_done, void *owner)
 {
     struct op *op = mem_new(struct op);
@@ -168,13 +191,42 @@ static void op_free(struct op *op)
     mem_free(op);
 }
 
-static void fake_file_replace(struct env *e, str path, struct buf *takes, file_done_fn *on_done,
-                              void *owner)
+static struct replacement *fake_replacement_open(struct env *e, str path)
 {
-    struct op *op = op_add(fake_of(e), OP_REPLACE, on_done, owner);
-    op->path = mem_dup(path);
-    op->bytes = *takes;
-    *takes = (struct buf){0};
+    struct replacement *r = mem_new(struct replacement);
+    r->fake = fake_of(e);
+    r->path = mem_dup(path);
+    list_append(&r->fake->replacements, &r->link);
+    return r;
+}
+
+static void replacement_free(struct replacement *r)
+{
+    list_remove(&r->link);
+    mem_free(r->path);
+    buf_done(&r->bytes);
+    mem_free(r);
+}
+
+static void fake_replacement_write(struct replacement *r, struct buf *takes, bool is_last,
+                                   file_done_fn *on_done, void *owner)
+{
+    op_add(r->fake, is_last ? OP_REPLACE : OP_PIECE, on_done, owner)->replacement = r;
+    r->fake->piece_bytes_max = MAX(r->fake->piece_bytes_max, takes->n);
+    buf_put(&r->bytes, buf_str(takes));
+    buf_done(takes);
+}
+
+static void fake_file_copy(struct env *e, str from, str to, file_done_fn *on_done, void *owner)
+{
+    struct op *op = op_add(fake_of(e), OP_COPY, on_done, owner);
+    op->replacement = fake_replacement_open(e, to);
+    op->path = mem_dup(from);
+}
+
+static void fake_remove(struct env *e, str path, file_done_fn *on_done, void *owner)
+{
+    op_add(fake_of(e), OP_REMOVE, on_done, owner)->path = mem_dup(path);
 }
 
 static void fake_file_tidy(struct env *e, str path)
@@ -219,6 +271,14 @@ static void op_to_disk(struct fake_env *f, struct op *op, struct err *err)
     bool is_bad = op->kind == OP_APPEND && op->appender->is_bad;
     if (op->kind == OP_CLOSE)
         return;
+    if (op->kind == OP_REMOVE) {
+        if (disk_spend(f, 1) == 1)
+            fake_file_remove(f, op->path);
+        return;
+    }
+    if (op->kind == OP_COPY &&
+        !fake_file_read(&f->env, str_c(op->path), SIZE_MAX, &op->replacement->bytes, err))
+        return;
     if (f->is_disk_full || is_bad) {
         if (op->kind == OP_APPEND && !is_bad) { // half of it still fitted
             struct buf *b = &f->files[op->appender->file].bytes;
@@ -238,8 +298,10 @@ static void op_to_disk(struct fake_env *f, struct op *op, struct err *err)
         err_set(err, ERR_IO, "input/output error");
         return;
     }
+    if (op->kind == OP_PIECE)
+        return;
     if (disk_spend(f, 1) == 1)
-        fake_file_set(f, op->path, buf_str(&op->bytes));
+        fake_file_set(f, op->replacement->path, buf_str(&op->replacement->bytes));
     f->replace_count += !f->is_dead;
 }
 
@@ -251,6 +313,8 @@ bool fake_env_step(struct fake_env *f)
     struct op *op = list_item(node, struct op, link);
     struct err err = ERR_INIT;
     op_to_disk(f, op, &err);
+    if (op->replacement && (op->kind != OP_PIECE || err.code != ERR_NONE))
+        replacement_free(op->replacement);
     file_done_fn *on_done = op->on_done;
     void *owner = op->owner;
     op_free(op);
@@ -280,7 +344,11 @@ static const struct env_ops FAKE_OPS = {
     .timer_set = fake_timer_set,
     .timer_cancel = fake_timer_cancel,
     .file_read = fake_file_read,
-    .file_replace = fake_file_replace,
+    .file_read_at = fake_file_read_at,
+    .replacement_open = fake_replacement_open,
+    .replacement_write = fake_replacement_write,
+    .file_copy = fake_file_copy,
+    .file_remove = fake_remove,
     .file_tidy = fake_file_tidy,
     .append_open = fake_append_open,
     .append = fake_append,
@@ -294,6 +362,7 @@ void fake_env_init(struct fake_env *f)
     rand_seed(&f->rand, 1);
     list_init(&f->ops);
     list_init(&f->appenders);
+    list_init(&f->replacements);
 }
 
 void fake_env_reboot(struct fake_env *f)
@@ -302,6 +371,8 @@ void fake_env_reboot(struct fake_env *f)
         op_free(list_item(node, struct op, link));
     while (!list_is_empty(&f->appenders))
         appender_free(list_item(f->appenders.next, struct appender, link));
+    while (!list_is_empty(&f->replacements))
+        replacement_free(list_item(f->replacements.next, struct replacement, link));
     timer_queue_done(&f->timers);
     f->timers = (struct timer_queue){0};
     f->is_dead = f->is_disk_full = f->is_disk_hanging = f->is_replace_failing = false;

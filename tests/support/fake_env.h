@@ -21,16 +21,19 @@ struct fake_env {
     mono_ns mono;
     struct rand rand;
     struct timer_queue timers;
-    struct fake_file files[16];
+    struct fake_file files[32];
     size_t file_count;
     struct list ops;       // under way, in order
     struct list appenders; // open
+    struct list replacements;
     uint64_t disk_budget;
     uint64_t disk_used;
-    bool is_dead;                       // the budget is spent
-    bool is_disk_full;                  // appends, replacements and openings fail
-    bool is_disk_hanging;               // nothing on it completes
-    bool is_replace_failing;            // replacements alone
+    bool is_dead;            // the budget is spent
+    bool is_disk_full;       // appends, replacements and openings fail
+    bool is_disk_hanging;    // nothing on it completes
+    bool is_replace_failing; // replacements and copies alone
+    bool is_read_failing;
+    size_t piece_bytes_max;             // the largest read at an offset, or piece of a replacement
     size_t append_count, replace_count; // completed
 };
 

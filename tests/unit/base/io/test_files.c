@@ -398,6 +398,41 @@ static void freeing_waits_for_appends_and_their_close(void **state)
     assert_int_equal(ends.failed, 0);
 }
 
+// ---- pieces --------------------------------------------------------------------------------
+
+static void a_file_is_replaced_copied_and_read_in_pieces(void **state)
+{
+    (void)state;
+    struct loop l;
+    struct ends ends = {0};
+    loop_init(&l);
+    defer(folder_done) struct folder f;
+    defer(buf_done) struct buf whole = {0}, tail = {0};
+    folder_init(&f);
+    put_file(in(&f, "state"), S("old"));
+    struct replacement *r = env_replacement_open(l.env, in(&f, "state"));
+    for (int i = 0; i < 3; i++) {
+        struct buf piece = {0};
+        check_file(l.env, in(&f, "state"), S("old"));
+        buf_put_fill(&piece, (char)('a' + i), 200000);
+        buf_put(&whole, buf_str(&piece));
+        env_replacement_write(l.env, r, &piece, i == 2, on_end, &ends);
+        loop_wait(&l, &ends.count, i + 1);
+    }
+    env_file_copy(l.env, in(&f, "state"), in(&f, "copy"), on_end, &ends);
+    loop_wait(&l, &ends.count, 4);
+    assert_int_equal(ends.failed, 0);
+    check_file(l.env, in(&f, "copy"), buf_str(&whole));
+    assert_true(env_file_read_at(l.env, in(&f, "copy"), 399999, 3, &tail, NULL));
+    assert_true(env_file_read_at(l.env, in(&f, "copy"), 599999, 3, &tail, NULL));
+    check_str(buf_str(&tail), S("bccc"));
+    env_file_copy(l.env, in(&f, "missing"), in(&f, "copy"), on_end, &ends);
+    loop_wait(&l, &ends.count, 5);
+    assert_int_equal(ends.last.code, ERR_NOT_FOUND);
+    assert_int_equal(entry_count(f.path), 2);
+    loop_done(&l);
+}
+
 int test_files(void);
 int test_files(void)
 {
@@ -412,6 +447,7 @@ int test_files(void)
         cmocka_unit_test(opening_cuts_to_what_is_kept),
         cmocka_unit_test(the_first_error_of_an_appender_stays),
         cmocka_unit_test(freeing_waits_for_appends_and_their_close),
+        cmocka_unit_test(a_file_is_replaced_copied_and_read_in_pieces),
     };
     return run_group("base/io/files", tests);
 }
