@@ -4,6 +4,13 @@
 #define MIB               (1024.0 * 1024.0)
 #define TABLE_ENTRY_BYTES 16
 
+static enum budget_class class_of(const struct quota *q)
+{
+    if (q->bytes <= QUOTA_SMALL_BYTES)
+        return BUDGET_WORK;
+    return q->is_loading ? BUDGET_LOAD : BUDGET_STATE;
+}
+
 bool quota_take(struct quota *q, uint64_t bytes)
 {
     if (q->is_exceeded)
@@ -11,8 +18,7 @@ bool quota_take(struct quota *q, uint64_t bytes)
     q->bytes += bytes;
     if (bytes == 0 || q->bytes <= QUOTA_GRANTED_BYTES)
         return true;
-    enum budget_class class = q->bytes <= QUOTA_SMALL_BYTES ? BUDGET_WORK : BUDGET_STATE;
-    q->is_exceeded = !budget_take_leaving(q->budget, class, bytes, q->bytes);
+    q->is_exceeded = !budget_take_leaving(q->budget, class_of(q), bytes, q->bytes);
     return !q->is_exceeded;
 }
 

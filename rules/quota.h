@@ -23,6 +23,7 @@
 struct quota {
     struct budget *budget; // NULL: unlimited
     uint64_t bytes;        // in use; after a refusal: what was wanted
+    bool is_loading;       // stored state: BUDGET_LOAD in the place of BUDGET_STATE
     bool is_exceeded;      // everything is refused from then on
 };
 

@@ -39,14 +39,17 @@ static size_t restore(str file, bool is_ours, struct buf *again)
     struct state_report report;
     struct state_encoder encoder;
 
-    state_decode(file, &shared, INT64_MAX, orphans, &report);
+    struct file_reader reader = file_reader_of(file);
+    state_decode(&reader, &shared, INT64_MAX, orphans, &report);
     assert(!is_ours || report.damage.code == ERR_NONE);
     size_t count = orphans_count(orphans);
     state_encoder_init(&encoder, fake.now);
     orphans_visit(orphans, add_orphan, &encoder);
     orphans_settle(orphans, &g, 1, &files);
-    state_encoder_run(&encoder, NULL);
-    buf_put(again, buf_str(&encoder.file));
+    for (bool is_complete = false; !is_complete; buf_clear(&encoder.piece)) {
+        is_complete = state_encoder_run(&encoder, NULL) == STATE_COMPLETE;
+        buf_put(again, buf_str(&encoder.piece));
+    }
     for (int i = 0; i < 20; i++)
         fake_env_step(&fake);
 

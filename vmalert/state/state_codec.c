@@ -31,8 +31,8 @@ static struct entry *next_entry(struct state_encoder *e)
 
 void state_encoder_init(struct state_encoder *e, time_ns now)
 {
-    *e = (struct state_encoder){.written_at = now};
-    frames_put_header(&e->file, KIND, 1);
+    *e = (struct state_encoder){.written_at = now, .file_bytes = FRAMES_HEADER_BYTES};
+    frames_put_header(&e->piece, KIND, 1);
 }
 
 void state_encoder_done(struct state_encoder *e)
@@ -42,7 +42,7 @@ void state_encoder_done(struct state_encoder *e)
     buf_done(&e->heads);
     buf_done(&e->entries);
     buf_done(&e->record);
-    buf_done(&e->file);
+    buf_done(&e->piece);
     *e = (struct state_encoder){0};
 }
 
@@ -80,8 +80,10 @@ void state_encoder_add(struct state_encoder *e, const struct alerting_rule *r,
 
 static void end_record(struct state_encoder *e)
 {
-    if (e->record.n)
-        frames_put(&e->file, buf_str(&e->record));
+    if (e->record.n == 0)
+        return;
+    frames_put(&e->piece, buf_str(&e->record));
+    e->file_bytes += FRAMES_HEAD_BYTES + e->record.n;
     buf_clear(&e->record);
 }
 
@@ -95,7 +97,7 @@ static void encode_entry(struct state_encoder *e, const struct entry *entry)
     e->record_head_at = entry->head_at;
     alert_state_put(entry->alert, &e->record);
     if (e->record.n <= FRAMES_RECORD_BYTES_MAX &&
-        e->file.n + FRAMES_HEAD_BYTES + e->record.n <= STATE_FILE_BYTES_MAX) {
+        e->file_bytes + FRAMES_HEAD_BYTES + e->record.n <= STATE_FILE_BYTES_MAX) {
         e->encoded++;
     } else {
         e->record.n = before;
@@ -103,19 +105,21 @@ static void encode_entry(struct state_encoder *e, const struct entry *entry)
     }
 }
 
-bool state_encoder_run(struct state_encoder *e, struct slice *slice)
+enum state_progress state_encoder_run(struct state_encoder *e, struct slice *slice)
 {
     while (!slice || slice_goes_on(slice)) {
+        if (e->piece.n >= STATE_PIECE_BYTES)
+            return STATE_PIECE_FULL;
         const struct entry *entry = next_entry(e);
         if (!entry) {
             end_record(e);
-            return true;
+            return STATE_COMPLETE;
         }
         if (entry->alert->state != ALERT_INACTIVE)
             encode_entry(e, entry);
         rule_alert_unref(entry->alert);
     }
-    return false;
+    return STATE_SLICE_OVER;
 }
 
 // ---- reading -----------------------------------------------------------------------------------
@@ -125,6 +129,8 @@ struct decoder {
     dur_ns lookback;
     struct orphans *orphans;
     struct state_report *report;
+    struct rule_identity rule; // of the last record; the records of a rule follow each other
+    struct quota quota;        // of that rule
 };
 
 struct head {
@@ -185,28 +191,36 @@ static bool decode_record(void *owner, str record, struct err *err)
         d->report->outdated++;
         return true;
     }
+    if (memcmp(&d->rule, &head.identity, sizeof(d->rule)) != 0)
+        d->quota = (struct quota){.budget = d->shared->env->budget, .is_loading = true};
+    d->rule = head.identity;
+    if (d->quota.is_exceeded)
+        return true;
     defer(rule_files_unref_p) struct rule_files *files = rule_files_of_group(&head.group);
     struct alerting_rule *r = alerting_new(d->shared, files, files->groups, files->groups->rules);
-    if (!alerting_state_add(r, cursor_rest(&c), &(struct quota){0})) {
+    if (!alerting_state_add(r, cursor_rest(&c), &d->quota)) {
         alerting_free(r);
         return err_set(err, ERR_SYNTAX, "malformed alert");
     }
     r->rule.good_at = head.good_at;
     mark_restored(r, head.written_at);
+    d->report->is_too_large |= d->quota.is_exceeded;
     d->report->restored += r->alerts.count;
     orphans_add_stored(d->orphans, r, &head.identity);
     return true;
 }
 
-void state_decode(str file, const struct rules_shared *shared, dur_ns lookback,
+void state_decode(struct file_reader *file, const struct rules_shared *shared, dur_ns lookback,
                   struct orphans *into, struct state_report *ret)
 {
-    struct decoder d = {shared, lookback, into, ret};
+    struct decoder d = {shared, lookback, into, ret,
+                        .quota = {.budget = shared->env->budget, .is_loading = true}};
     struct frames_scan scan;
     *ret = (struct state_report){0};
-    frames_scan(file, KIND, decode_record, &d, &scan);
+    frames_read(file, KIND, decode_record, &d, &scan);
     ret->damage = scan.damage;
-    if (ret->damage.code == ERR_NONE && (scan.torn_bytes || file.n == 0)) // it is replaced whole
+    if (ret->damage.code == ERR_NONE &&
+        (scan.torn_bytes || file->offset == 0)) // it is replaced whole
         err_set(&ret->damage, ERR_SYNTAX, "unreadable from byte %llu",
                 (unsigned long long)scan.good_bytes);
 }

@@ -2,10 +2,12 @@
 // state_codec.h: pending and firing alerts as the bytes of the state file. Format:
 // docs/wire/state.md.
 #pragma once
+#include "base/service/file_reader.h"
 #include "rules/orphans.h"
 
 #define STATE_FILE_BYTES_MAX ((size_t)256 << 20)
-#define STATE_REFRESH_MAX    DUR_MINUTES(1) // between writes, and a quarter of the lookback
+#define STATE_PIECE_BYTES    ((size_t)256 << 10) // of the file, that are in memory together
+#define STATE_REFRESH_MAX    DUR_MINUTES(1)      // between writes, and a quarter of the lookback
 
 // ---- writing -----------------------------------------------------------------------------------
 
@@ -18,7 +20,8 @@ struct state_encoder {
     size_t next_entry;
     struct buf record; // the open one
     size_t record_head_at;
-    struct buf file;
+    struct buf piece;        // of the file; the caller takes it
+    size_t file_bytes;       // of all pieces
     size_t encoded, dropped; // alerts; dropped: beyond the size of a frame or of the file
 };
 
@@ -27,17 +30,21 @@ void state_encoder_done(struct state_encoder *e);
 // identity: NULL for that of the rule's configuration.
 void state_encoder_add(struct state_encoder *e, const struct alerting_rule *r,
                        const struct rule_identity *identity);
-// True: `file` is complete. slice: NULL for all at once.
-bool state_encoder_run(struct state_encoder *e, struct slice *slice);
+
+enum state_progress { STATE_SLICE_OVER, STATE_PIECE_FULL, STATE_COMPLETE };
+
+// slice: NULL for unlimited time.
+enum state_progress state_encoder_run(struct state_encoder *e, struct slice *slice);
 
 // ---- reading -----------------------------------------------------------------------------------
 
 struct state_report {
     size_t restored;   // alerts
     size_t outdated;   // records that were written more than `lookback` from now
+    bool is_too_large; // alerts of the largest rules were left out for lack of memory
     struct err damage; // the first; ERR_NONE: none
 };
 
-// Adds the alerts of every intact record to the orphans.
-void state_decode(str file, const struct rules_shared *shared, dur_ns lookback,
+// Adds the alerts of every intact record to the orphans, as far as each rule's quota allows.
+void state_decode(struct file_reader *file, const struct rules_shared *shared, dur_ns lookback,
                   struct orphans *into, struct state_report *ret);

@@ -18,13 +18,15 @@ struct state_file {
     enum writer_state state;
     struct timer timer; // the next write, the next slice, or the end of patience with a write
     struct state_encoder encoder;
+    struct replacement *replacement; // from the first piece until the last one is handed over
     mono_ns write_not_before;
     // The oldest change that no write has picked up, and that is not on the disk. MONO_NEVER: none.
     mono_ns changed_at, unsaved_since;
     bool is_failing; // and the log says so
 
-    bool is_closing;     // the encoder has the last state, or had it
-    struct timer closed; // calls the owner back
+    bool is_closing;
+    struct state_encoder last; // the alerts at the close, while an earlier write is under way
+    struct timer closed;       // calls the owner back
     void (*on_closed)(void *owner);
     void *close_owner;
 
@@ -33,29 +35,54 @@ struct state_file {
 
 // ---- reading -----------------------------------------------------------------------------------
 
+// The next write would replace the file, with the alerts that were not loaded.
+static void set_aside(struct state_file *f)
+{
+    struct err err = ERR_INIT;
+    str to = arena_printf(&f->mem, "%.*s.set-aside.%lld", STR(f->path),
+                          (long long)(env_now(f->env) / DUR_SECONDS(1)));
+    if (env_file_rename(f->env, f->path, to, &err))
+        log_printf(&f->env->log, LOG_ERROR, LOG_WHERE,
+                   "memory limit reached: alerts of the largest rules are not restored; the state "
+                   "file is kept as \"%.*s\"",
+                   STR(to));
+    else
+        log_printf(&f->env->log, LOG_ERROR, LOG_WHERE,
+                   "memory limit reached: alerts of the largest rules are not restored, and the "
+                   "state file cannot be set aside: %.*s",
+                   STR(err_str(&err)));
+}
+
+static bool is_missing(const struct state_file *f)
+{
+    defer(buf_done) struct buf first = {0};
+    struct err err = ERR_INIT;
+    return !env_file_read_at(f->env, f->path, 0, 1, &first, &err) && err.code == ERR_NOT_FOUND;
+}
+
 static void load(struct state_file *f, struct orphans *into)
 {
     const struct log *log = &f->env->log;
-    defer(buf_done) struct buf bytes = {0};
-    struct err err = ERR_INIT;
     struct state_report report;
     env_dir_make(f->env, f->opt.directory, NULL); // the first write reports a failure
     env_file_tidy(f->env, f->path);
-    if (!env_file_read_bytes(f->env, f->path, STATE_FILE_BYTES_MAX, &bytes, &err)) {
-        if (err.code != ERR_NOT_FOUND)
-            log_printf(log, LOG_ERROR, LOG_WHERE,
-                       "cannot read the state file; starting without its alerts: %.*s",
-                       STR(err_str(&err)));
+    if (is_missing(f))
         return;
-    }
-    state_decode(buf_str(&bytes), f->opt.shared, f->opt.lookback, into, &report);
-    if (report.damage.code != ERR_NONE)
+    defer(file_reader_done) struct file_reader file = file_reader_open(f->env, f->path);
+    state_decode(&file, f->opt.shared, f->opt.lookback, into, &report);
+    if (file.err.code != ERR_NONE)
+        log_printf(log, LOG_ERROR, LOG_WHERE,
+                   "cannot read the state file; starting without its alerts: %.*s",
+                   STR(err_str(&file.err)));
+    else if (report.damage.code != ERR_NONE)
         log_printf(log, LOG_ERROR, LOG_WHERE,
                    "state file \"%.*s\" is damaged; restoring its intact records: %.*s",
                    STR(f->path), STR(err_str(&report.damage)));
     log_printf(log, LOG_INFO, LOG_WHERE, "restored %zu alerts from \"%.*s\"%s", report.restored,
                STR(f->path),
                report.outdated ? ", which was not written within -remoteRead.lookback" : "");
+    if (report.is_too_large)
+        set_aside(f);
 }
 
 // ---- writing -----------------------------------------------------------------------------------
@@ -102,22 +129,43 @@ static void note_outcome(struct state_file *f, const struct err *err)
     f->unsaved_since = f->changed_at;
 }
 
-static void write_encoded(struct state_file *f);
+static void collect_alerts(struct state_file *f, struct state_encoder *e)
+{
+    state_encoder_init(e, env_now(f->env));
+    f->opt.add_rules(f->opt.owner, e);
+    f->changed_at = MONO_NEVER;
+    f->unsaved_since = MIN(f->unsaved_since, env_mono(f->env));
+}
+
+static void encode_soon(struct state_file *f)
+{
+    f->state = WRITER_ENCODING;
+    env_timer_after(f->env, &f->timer, 0);
+}
 
 static void continue_closing(struct state_file *f)
 {
     if (!timer_is_set(&f->closed))
-        return;            // the owner has given up
-    if (f->encoder.file.n) // an earlier write was under way
-        write_encoded(f);
-    else
+        return; // the owner has given up
+    if (f->last.file_bytes == 0) {
         env_timer_after(f->env, &f->closed, 0);
+        return;
+    }
+    f->encoder = f->last;
+    f->last = (struct state_encoder){0};
+    encode_soon(f);
 }
 
 static void on_written(void *owner, const struct err *err)
 {
     struct state_file *f = owner;
-    dur_ns gap = DUR_MS((dur_ns)(f->bytes->value * 1000 / STATE_BYTES_PER_SECOND));
+    if (f->replacement && err->code == ERR_NONE) {
+        encode_soon(f);
+        return;
+    }
+    dur_ns gap = DUR_MS((dur_ns)(f->encoder.file_bytes * 1000 / STATE_BYTES_PER_SECOND));
+    f->replacement = NULL;
+    state_encoder_done(&f->encoder);
     note_outcome(f, err);
     f->state = WRITER_IDLE;
     f->write_not_before =
@@ -131,38 +179,43 @@ static void on_written(void *owner, const struct err *err)
         schedule(f, MIN(STATE_REFRESH_MAX, f->opt.lookback / 4));
 }
 
-static void write_encoded(struct state_file *f)
+static void note_complete(struct state_file *f)
 {
-    struct state_encoder *e = &f->encoder;
+    const struct state_encoder *e = &f->encoder;
     if (e->dropped && f->dropped->value == 0)
         log_printf(&f->env->log, LOG_WARN, LOG_WHERE,
                    "%zu alerts do not fit into the state file, and a restart will lose them",
                    e->dropped);
-    metric_set(f->bytes, (double)e->file.n);
+    metric_set(f->bytes, (double)e->file_bytes);
     metric_set(f->stored, (double)e->encoded);
     metric_set(f->dropped, (double)e->dropped);
-    f->state = WRITER_WRITING;
-    env_file_replace(f->env, f->path, &e->file, on_written, f);
-    state_encoder_done(e);
-    env_timer_after(f->env, &f->timer, WRITE_SLOW);
 }
 
-static void begin_encoding(struct state_file *f)
+static void write_piece(struct state_file *f, bool is_last)
 {
-    state_encoder_done(&f->encoder);
-    state_encoder_init(&f->encoder, env_now(f->env));
-    f->opt.add_rules(f->opt.owner, &f->encoder);
-    f->changed_at = MONO_NEVER;
-    f->unsaved_since = MIN(f->unsaved_since, env_mono(f->env));
+    if (!f->replacement)
+        f->replacement = env_replacement_open(f->env, f->path);
+    f->state = WRITER_WRITING;
+    env_replacement_write(f->env, is_last ? take(&f->replacement) : f->replacement,
+                          &f->encoder.piece, is_last, on_written, f);
+    env_timer_after(f->env, &f->timer, WRITE_SLOW);
 }
 
 static void encode_slice(struct state_file *f)
 {
     struct slice slice = slice_begin(f->env, ALERTS_PER_TURN);
-    if (state_encoder_run(&f->encoder, &slice))
-        write_encoded(f);
-    else
-        env_timer_after(f->env, &f->timer, 0);
+    switch (state_encoder_run(&f->encoder, &slice)) {
+    case STATE_SLICE_OVER:
+        encode_soon(f);
+        return;
+    case STATE_PIECE_FULL:
+        write_piece(f, false);
+        return;
+    case STATE_COMPLETE:
+        note_complete(f);
+        write_piece(f, true);
+        return;
+    }
 }
 
 static void on_timer(void *owner)
@@ -170,9 +223,8 @@ static void on_timer(void *owner)
     struct state_file *f = owner;
     switch (f->state) {
     case WRITER_IDLE:
-        begin_encoding(f);
-        f->state = WRITER_ENCODING;
-        env_timer_after(f->env, &f->timer, 0);
+        collect_alerts(f, &f->encoder);
+        encode_soon(f);
         return;
     case WRITER_ENCODING:
         encode_slice(f);
@@ -224,7 +276,7 @@ struct state_file *state_file_open(const struct state_file_options *opt, struct 
 static void end_closing(void *owner)
 {
     struct state_file *f = owner;
-    if (f->state == WRITER_WRITING)
+    if (f->state != WRITER_IDLE)
         note_failure(f, S("the disk does not respond"));
     f->on_closed(f->close_owner);
 }
@@ -236,15 +288,14 @@ void state_file_close(struct state_file *f, void (*on_closed)(void *owner), void
     f->close_owner = owner;
     timer_init(&f->closed, end_closing, f);
     env_timer_after(f->env, &f->closed, STATE_CLOSE_MAX);
-    begin_encoding(f);
-    state_encoder_run(&f->encoder, NULL);
-    if (f->state != WRITER_WRITING)
-        write_encoded(f);
+    collect_alerts(f, &f->last);
+    if (f->state == WRITER_IDLE)
+        continue_closing(f);
 }
 
 bool state_file_is_writing(const struct state_file *f)
 {
-    return f && f->state == WRITER_WRITING;
+    return f && f->state != WRITER_IDLE;
 }
 
 void state_file_free(struct state_file *f)
@@ -254,6 +305,7 @@ void state_file_free(struct state_file *f)
     env_timer_cancel(f->env, &f->timer);
     env_timer_cancel(f->env, &f->closed);
     state_encoder_done(&f->encoder);
+    state_encoder_done(&f->last);
     arena_done(&f->mem);
     mem_free(f);
 }

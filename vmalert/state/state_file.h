@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // state_file.h: -storageDataPath: the pending and firing alerts in one file, for the next process.
 //
-//              a change, or the refresh interval           encoded
-//     IDLE ─────────────────────────────────► ENCODING ──────────────► WRITING
-//      ▲                                                                  │
-//      └──────────────────────────────────────────────────────────────────┘ replaced, or failed
+//              a change, or the refresh interval        a piece is full
+//     IDLE ─────────────────────────────────► ENCODING ───────────────► WRITING
+//      ▲                                          ▲─────────────────────────┤ the piece is written
+//      └────────────────────────────────────────────────────────────────────┘ replaced, or failed
 //
 // The file is replaced atomically, so it is always whole. It needs no write-ahead log: no request
 // waits for it, a restored alert is only remembered, and the first evaluation corrects what the
@@ -12,7 +12,7 @@
 // time of the last write decides whether they are restored.
 //
 // No failure of the disk stops anything: it is logged, counted and retried.
-// Thread: core. Memory: during a write, the size of the file.
+// Thread: core. Memory: during a write, one piece of the file and 24 bytes for each alert.
 #pragma once
 #include "vmalert/state/state_codec.h"
 
@@ -33,12 +33,14 @@ struct state_file_options {
     void *owner;
 };
 
-// Reads the file, at once: for a start. Its alerts become orphans.
+// Reads the file, at once: for a start. Its alerts become orphans. If they do not all fit into
+// the memory budget, those of the largest rules are left out and the file is renamed.
 struct state_file *state_file_open(const struct state_file_options *opt, struct orphans *into);
 
 void state_file_note_change(void *state_file); // rules_shared.on_alerts_changed
 
-// Writes the alerts as they are now, and nothing later. Calls back once, within STATE_CLOSE_MAX.
+// Writes the alerts that the rules have now, and nothing later. Calls back once, within
+// STATE_CLOSE_MAX.
 void state_file_close(struct state_file *f, void (*on_closed)(void *owner), void *owner);
 bool state_file_is_writing(const struct state_file *f); // after the close: the disk hangs
 
