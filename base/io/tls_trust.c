@@ -96,7 +96,7 @@ static bool has_pem(const void *item, const void *pem)
 struct tls_trust *tls_trust_of_pem(struct env_uv *e, str pem)
 {
     struct tls_trusts *all = tls_trusts_of(e);
-    uint64_t hash = xxh64(pem);
+    uint64_t hash = hash_mix(pem.n, xxh64(str_slice(pem, 0, 256))); // each request comes here
     struct tls_trust *t = map_find(&all->by_pem, hash, has_pem, &pem);
     if (!t) {
         evict(all, loop_now(e));
