@@ -73,6 +73,7 @@ def chain(t: Trial) -> None:
         t.add("CPU of the vmalerts", "s", sum(cpu[:len(vmalerts)]))
         t.add("memory of all five", "MB", sum(memory), ratio_most=0.2)
         t.add("memory of the vmalerts", "MB", sum(memory[:len(vmalerts)]))
+        t.add("evaluations that were done; the ratios hold only near 100", "%", rounds / MEASURED_ROUNDS * 100)
         t.add("notifications per interval", "count", (receiver.other_requests() - notifications) / rounds)
         for process in everyone:
             process.kill()
