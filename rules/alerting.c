@@ -139,6 +139,26 @@ static bool note_input(struct map *seen, const struct alert_input *in, struct er
     return true;
 }
 
+bool alerting_check_limit(struct alerting_rule *r, const struct query_result *result, int64_t limit,
+                          struct err *err)
+{
+    if (rule_check_limit(&r->rule, result, limit, err))
+        return true;
+    defer(arena_done) struct arena mem = {0};
+    defer(map_done) struct map seen = {0};
+    struct rule_queries queries = {.mem = &mem, .refusal = "the limit is exceeded"};
+    struct err template_err = ERR_INIT;
+    for (size_t i = 0; i < result->count && result->count <= LIMIT_CHECKED_SERIES_MAX; i++) {
+        struct alert_labels l;
+        alerting_labels(r, &result->series[i], &queries, &mem, &l, &template_err);
+        struct alert_input *in = arena_new(&mem, struct alert_input);
+        *in = (struct alert_input){.id = l.id, .labels = l.labels, .label_count = l.label_count};
+        if (template_err.code != ERR_NONE || !note_input(&seen, in, err))
+            break;
+    }
+    return false;
+}
+
 void alerting_delete(struct alerting_rule *r, struct rule_alert *a)
 {
     map_remove_item(&r->alerts, a->id, a);

@@ -96,6 +96,12 @@ struct alert_labels {
 bool alerting_labels(struct alerting_rule *r, const struct series *s, struct rule_queries *queries,
                      struct arena *mem, struct alert_labels *ret, struct err *err);
 
+// rule_check_limit, before any annotation is rendered. Upstream reports duplicate label sets first,
+// and so does this for a result of up to LIMIT_CHECKED_SERIES_MAX series.
+#define LIMIT_CHECKED_SERIES_MAX 64
+bool alerting_check_limit(struct alerting_rule *r, const struct query_result *result, int64_t limit,
+                          struct err *err);
+
 // One returned series, ready to be an alert. In the evaluation's arena.
 struct alert_input {
     uint64_t id;

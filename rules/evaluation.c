@@ -185,7 +185,8 @@ static void on_query(void *owner, const struct query_outcome *outcome, const str
     e->result = *outcome->result;
     e->quota =
         (struct quota){.budget = base_rule(e)->shared->env->budget, .bytes = e->mem.used_bytes};
-    if (rule_check_limit(base_rule(e), &e->result, e->limit, &e->err))
+    if (e->rule.alerting ? alerting_check_limit(e->rule.alerting, &e->result, e->limit, &e->err)
+                         : rule_check_limit(base_rule(e), &e->result, e->limit, &e->err))
         go_on(e);
     else
         evaluation_end(e);
@@ -228,7 +229,7 @@ struct evaluation *evaluation_start(struct any_rule rule, const struct datasourc
     base_rule(e)->shared->counters->executions++;
     begin_spans(e);
     struct query_request request = rule_request(base_rule(e), base_rule(e)->conf->expr, ts);
-    request.series_max = (uint64_t)MAX(limit, 0);
+    request.series_max = limit > 0 ? (uint64_t)MAX(limit, LIMIT_CHECKED_SERIES_MAX) : 0;
     e->query = ds->start(ds->owner, &request, on_query, e);
     return e;
 }

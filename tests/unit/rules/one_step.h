@@ -45,7 +45,7 @@ static inline bool alerting_apply(struct alerting_rule *r, const struct query_re
     defer(stale_list_done) struct stale_list stale = {0};
     struct alert_moves moves = {0};
     struct err why = ERR_INIT;
-    if (rule_check_limit(&r->rule, result, limit, &why))
+    if (alerting_check_limit(r, result, limit, &why))
         alerting_apply_slice(r, result, inputs, ts, NULL, &moves, &stale, &why);
     alert_moves_done(&moves);
     if (why.code == ERR_NONE) {
