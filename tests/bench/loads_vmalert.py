@@ -147,7 +147,8 @@ def failing_rules(v: harness.Vmalert) -> list[str]:
 
 @load("vmalert/explosion", has_peer=False)
 def explosion(t: Trial) -> None:
-    alerting, recording = "{alert: Wide, expr: wide, annotations: {summary: '{{ $labels.path }}'}}", "{record: wide:sum, expr: wide}"
+    alerting = "{alert: Wide, expr: wide, annotations: {summary: '{{ $labels.path }}'}}"
+    recording = "{record: wide:sum, expr: wide}"
     explode(t, "a rule with 1,000,000 series under 128 MiB", [], [alerting])
     explode(t, "the same with -rule.resultsLimit=1000", ["-rule.resultsLimit=1000"], [alerting])
     explode(t, "four such rules, two of them recording", [], [alerting, recording] * 2)
