@@ -102,27 +102,31 @@ static struct destination *destination_for(struct notifier_queue *q, const struc
     return d;
 }
 
-static void put_notice(struct destination *d, struct notice *notice)
+static void put_notice(struct destination *d, struct notice *notice, bool has_memory)
 {
     bool is_direct =
         !notice->is_remembered || (d->accepts_remembered && !notice->alert->withdrawn_below);
     if (!is_direct && (notice->is_firing || notice_is_owed(notice, d->queue->notifier))) {
-        if (!notifier_hold_put(d, notice))
+        if (!notifier_hold_put(d, notice, has_memory))
             destination_postpone(d, notice);
         return;
     }
     if (d->hold)
         notifier_hold_remove(d->hold, notice);
     if (is_direct)
-        destination_put(d, notice);
+        destination_put(d, notice, has_memory);
 }
 
 void notifier_queue_put(struct notifier_queue *q, struct notices *notices)
 {
     struct destination *d = destination_for(q, notices->group);
+    size_t queued_count = send_order_count(&d->order, notices->rule_key);
+    if (notices->lifetime) // some are remembered
+        queued_count += MIN(notifier_hold_count(d->hold), notices->rule_alert_count);
+    bool has_memory = destination_has_memory(d, notices, queued_count);
     for (size_t i = 0; i < notices->count; i++) {
         if (notices->items[i].to & q->notifier->bit)
-            put_notice(d, &notices->items[i]);
+            put_notice(d, &notices->items[i], has_memory);
     }
     notifier_queue_send(d);
 }
@@ -147,11 +151,11 @@ static mono_ns due_at(const struct destination *d)
         return d->request_count < DESTINATION_PARTS_MAX ? 0 : MONO_NEVER;
     if (d->waiting.count == 0 || d->request_count >= DESTINATION_REQUESTS_MAX)
         return MONO_NEVER;
-    bool is_busy = d->request_count > 0;
-    if (d->waiting.count >= (is_busy ? NOTIFIER_PLENTY_BUSY : NOTIFIER_PLENTY) ||
+    bool may_wait = d->request_count > 0 || !d->has_changes;
+    if (d->waiting.count >= (may_wait ? NOTIFIER_PLENTY_BUSY : NOTIFIER_PLENTY) ||
         d->queue->all->on_drained)
         return 0;
-    return d->emptied_at + (is_busy ? NOTIFIER_REQUEST_GAP_BUSY : NOTIFIER_REQUEST_GAP);
+    return d->emptied_at + (may_wait ? NOTIFIER_REQUEST_GAP_BUSY : NOTIFIER_REQUEST_GAP);
 }
 
 static void schedule(struct destination *d)

@@ -12,6 +12,9 @@
 // destination's last successful response had the header "Tocsin-Accepts: remembered", and goes
 // through notifier_hold.h otherwise.
 //
+// A notice finds no room beyond NOTIFIER_WAITING_MAX, or if the memory budget has none for its rule
+// (rules/quota.h).
+//
 // Destinations get requests in round-robin order. Half of a notifier's requests are reserved for
 // those that are not failing and have none in flight, so that tenants that hang delay no other.
 #pragma once
@@ -31,7 +34,7 @@
 // more for a request than for ten alerts, and a group's rules are evaluated in a row.
 #define NOTIFIER_REQUEST_GAP DUR_MS(5)
 #define NOTIFIER_PLENTY      64
-// The same while a request is in flight.
+// The same while a request is in flight, or while only resends wait.
 #define NOTIFIER_REQUEST_GAP_BUSY DUR_MS(100)
 #define NOTIFIER_PLENTY_BUSY      1024
 

@@ -111,7 +111,8 @@ static void tell(struct scene *s, const char *text)
         a->end = DUR_SECONDS(text[2] - '0');
         due[count++] = (struct alert_due){a, ALERT_TO_ALL};
     }
-    notifiers_send(s->notifiers, &group, &(struct alerting_rule){0}, due, count);
+    notifiers_send(s->notifiers, &group,
+                   &(struct alerting_rule){.rule.conf = &(struct rule_conf){0}}, due, count);
 }
 
 static void check_told(struct scene *s, size_t manager, const char *want)
@@ -253,6 +254,7 @@ static void rules_in_a_row_share_a_request(void **state)
     sim_link_set(to, from, &near);
     static const char *const RULES[] = {"a=1", "b=1", "c=1"};
     for (size_t i = 0; i < ARRAY_LEN(RULES); i++) {
+        s.alerts[i]->owed_to = ALERT_TO_ALL; // it has just started
         tell(&s, RULES[i]);
         sim_run(s.world, NOTIFIER_REQUEST_GAP / 4);
         check_told(&s, 0, "a=1 |");

@@ -70,7 +70,8 @@ static void cancel(struct query *q)
     mem_free(q);
 }
 
-static bool push(void *owner, const struct series *series, size_t count, struct err *err)
+static bool push(void *owner, const struct series *series, size_t count,
+                 UNUSED size_t pushed_before, struct err *err)
 {
     struct world *w = owner;
     (void)series;
@@ -177,11 +178,27 @@ static void a_hand_over_finds_an_edited_rule(void **state)
     edited.rule_count = ARRAY_LEN(rules);
     struct group *next = group_new_resting(&w.shared, &w.hooks, &w.files, &edited, false);
     defer(buf_done) struct buf alerts = {0};
-    group_state_put(w.group, &alerts);
+    group_state_put(w.group, SIZE_MAX, &alerts);
     assert_true(group_state_take(next, buf_str(&alerts)));
     assert_int_equal(next->rules[0].alerting->alerts.count, 0);
     assert_int_equal(alerting_count(next->rules[1].alerting, ALERT_FIRING), 3);
     group_free(next);
+    world_done(&w);
+}
+
+static void the_password_in_the_url_of_a_file_is_hidden(void **state)
+{
+    (void)state;
+    struct world w;
+    world_init(&w);
+    struct group_conf conf = w.conf;
+    conf.file = S("https://ops:hunter2@rules.example/g.yml?token=hunter2");
+    for (int strip_path = 0; strip_path <= 1; strip_path++) {
+        struct group *g = group_new(&w.shared, &w.hooks, &w.files, &conf, strip_path);
+        assert_int_not_equal(str_find_str(g->file, S("/g.yml")), STR_NONE);
+        assert_int_equal(str_find_str(g->file, S("hunter2")), STR_NONE);
+        group_free(g);
+    }
     world_done(&w);
 }
 
@@ -206,6 +223,7 @@ int test_group(void)
         cmocka_unit_test(each_alert_is_told_once_however_many_there_are),
         cmocka_unit_test(a_group_may_end_between_any_two_slices),
         cmocka_unit_test(a_hand_over_finds_an_edited_rule),
+        cmocka_unit_test(the_password_in_the_url_of_a_file_is_hidden),
         cmocka_unit_test(a_provisional_age_is_not_written),
     };
     return run_group("group", tests);
