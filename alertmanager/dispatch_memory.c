@@ -8,9 +8,12 @@
 #define ENTRY_BYTES       48
 #define GROWTH_FACTOR_MAX 64 // from the loaded alerts to their groups and deliveries
 
+// An alert's place in the list of a flush. Large lists are made one after another if need be.
+#define LISTED_BYTES (sizeof(struct notify_alert) + 32)
+
 // For each alert and integration.
-#define FLUSHED_ALERT_BYTES 64 // its place in a flush and a notification
-#define EPISODE_BYTES       96 // in the ledger and the log entry, and in their encoded forms
+#define EPISODE_BYTES        sizeof(struct ledger_episode)
+#define LOGGED_EPISODE_BYTES 48
 
 // ---- groups ------------------------------------------------------------------------------------
 
@@ -29,21 +32,25 @@ void group_reserve(struct group *g)
     const struct group_reservation *r = &g->reservation;
     uint64_t deliveries = g->notify.integration_count, episodes = deliveries * g->entry_count;
     uint64_t record_bytes = DELIVERY_RECORD_BYTES + 2 * g->notify.group_key.n;
-    set_reservation(g, deliveries * DELIVERY_WAITING_BYTES + episodes * FLUSHED_ALERT_BYTES +
-                           (deliveries - r->record_count) * record_bytes +
-                           (episodes - MIN(episodes, r->episode_count)) * EPISODE_BYTES);
+    set_reservation(g,
+                    deliveries * DELIVERY_WAITING_BYTES + g->entry_count * LISTED_BYTES +
+                        (deliveries - r->logged_count) * record_bytes +
+                        (episodes - MIN(episodes, r->episode_count)) * EPISODE_BYTES +
+                        (episodes - MIN(episodes, r->logged_episode_count)) * LOGGED_EPISODE_BYTES);
 }
 
 void group_reserve_recount(struct group *g)
 {
     struct group_reservation *r = &g->reservation;
-    r->record_count = r->episode_count = 0;
+    *r = (struct group_reservation){.bytes = r->bytes};
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *record = group_own_record(g, i);
-        if (!record || record->last.version == 0) // it has no log entry yet
+        if (!record)
             continue;
-        r->record_count++;
+        bool is_logged = record->last.version != 0;
         r->episode_count += record->count;
+        r->logged_count += is_logged;
+        r->logged_episode_count += is_logged ? record->count : 0;
     }
     group_reserve(g);
 }
@@ -61,7 +68,7 @@ static uint64_t bytes_in_route(struct dispatch_forecast *f, const struct route *
 {
     defer(labels_unref_p) struct labels *labels = route_group_labels(route, f->labels, a->labels);
     uint64_t deliveries = route->receiver->integration_count;
-    uint64_t bytes = ENTRY_BYTES + deliveries * FLUSHED_ALERT_BYTES;
+    uint64_t bytes = ENTRY_BYTES + LISTED_BYTES;
     uint64_t hash = hash_mix(labels->fingerprint, route->index);
     if (map_find(&f->groups, hash, map_eq_any, NULL))
         return bytes;

@@ -14,7 +14,8 @@ struct group;
 
 struct group_reservation {
     uint64_t bytes;
-    uint32_t record_count, episode_count; // that the ledger had at the last look
+    // What the ledger had at the last count, and what of that was in the notification log.
+    uint32_t episode_count, logged_count, logged_episode_count;
 };
 
 void group_reserve(struct group *g);         // its entries have changed

@@ -65,10 +65,14 @@ static uint64_t *hashes_of(struct alert *const *alerts, size_t count)
     return hashes;
 }
 
+#define RECOUNTED_ENTRIES_MIN 1000
+
 void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret)
 {
     struct group *g = group_from_notify(n);
     alerts_follow_clock(g->dispatcher->opt.alerts);
+    if (g->entry_count >= RECOUNTED_ENTRIES_MIN) // the notification needs the room
+        group_reserve_recount(g);
     defer(buf_done) struct buf list = {0};
     size_t count = g->entry_count + group_put_rerouted(g, &list);
     const struct rerouted *rerouted = (const struct rerouted *)list.p;

@@ -7,36 +7,22 @@
 #include "notify/delivery_internal.h"
 #include "notify/notify_data.h"
 
-#define SMALL_BYTES          ((size_t)128 << 10) // never waits, and is never shortened
-#define LIST_ALERT_BYTES     (sizeof(struct notify_alert) + 32) // with references, key and log entry
-#define USUAL_LABEL_COUNT    10 // with annotations; the real number is known after the wait
-#define RESERVED_ALERT_BYTES 96 // per integration: see counted_twice
-#define WAIT_MAX             DUR_SECONDS(3)
-#define LOOK_AGAIN_AFTER     DUR_MS(50)
+#define SMALL_BYTES       ((size_t)128 << 10)                // never waits, and is never shortened
+#define LIST_ALERT_BYTES  (sizeof(struct notify_alert) + 32) // with references, key and log entry
+#define USUAL_LABEL_COUNT 10 // with annotations; the real number is known after the wait
+#define WAIT_MAX          DUR_SECONDS(3)
+#define LOOK_AGAIN_AFTER  DUR_MS(50)
 
 static struct budget *budget_of(const struct delivery *d)
 {
     return delivery_env(d)->budget;
 }
 
-// The dispatcher reserves memory for a group's lists and episodes. By now the episodes are
-// allocated and each list asks for itself, so that part of the reservation is counted twice.
-static size_t counted_twice(const struct delivery *d)
-{
-    size_t bytes = d->memory.alert_count * d->opt.group->integration_count * RESERVED_ALERT_BYTES;
-    return MIN(bytes, budget_of(d)->reserved - d->opt.pipeline->reserved_bytes);
-}
-
 // Half as much again stays free for the rendered texts.
 static bool has_room(const struct delivery *d, size_t bytes)
 {
-    if (bytes <= SMALL_BYTES || !budget_of(d))
-        return true;
-    size_t credit = counted_twice(d), needed = bytes + bytes / 2;
-    uint64_t share = budget_share(budget_of(d), BUDGET_WORK);
-    if (budget_take_leaving(budget_of(d), BUDGET_WORK, BUDGET_STEP_BYTES, needed))
-        return true;
-    return budget_measure(budget_of(d)) + needed <= share + credit;
+    return bytes <= SMALL_BYTES ||
+           budget_take_leaving(budget_of(d), BUDGET_WORK, BUDGET_STEP_BYTES, bytes + bytes / 2);
 }
 
 static size_t data_alert_count(const struct delivery *d, size_t alert_count)
@@ -50,7 +36,6 @@ static size_t data_alert_count(const struct delivery *d, size_t alert_count)
 void delivery_memory_reserve(struct delivery *d, size_t bytes)
 {
     budget_release(budget_of(d), d->memory.reserved);
-    d->opt.pipeline->reserved_bytes += bytes - d->memory.reserved;
     d->memory.reserved = bytes;
     budget_reserve(budget_of(d), bytes);
 }

@@ -9,8 +9,7 @@ struct pipeline {
     struct pipeline_options opt;
     struct list deliveries; // under way
     struct slots slots;
-    size_t reserved_bytes; // by all deliveries, in the memory budget
-    size_t large_count;    // deliveries that hold the memory of a large notification
+    size_t large_count; // deliveries that hold the memory of a large notification
 };
 
 uint32_t pipeline_position(const struct pipeline *p); // how many peers go first

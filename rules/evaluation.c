@@ -167,8 +167,7 @@ static void on_query(void *owner, const struct query_outcome *outcome, const str
     e->query = NULL;
     span_end(take(&e->query_span));
     e->duration = outcome->duration;
-    if (!outcome->result &&
-        err->code == ERR_BUDGET) { // a response all the same: the datasource is healthy
+    if (!outcome->result && err->code == ERR_BUDGET) { // the datasource has responded
         e->result.series = arena_new(&e->mem, struct series);
         e->err = *err;
         evaluation_end(e);

@@ -96,12 +96,10 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "Most warning lines per second from one place of the program; 0: any number"),
         F("memory.allowedBytes", FLAG_BYTES, memory_allowed_bytes, "0",
           "Memory budget of the process, at least 32MiB; a rule that does not fit into it fails. "
-          "0: "
-          "-memory.allowedPercent decides"),
+          "0: -memory.allowedPercent decides"),
         F("memory.allowedPercent", FLAG_FLOAT, memory_allowed_percent, "60",
           "Memory budget as a percentage of the cgroup's limit, GOMEMLIMIT or the machine's "
-          "memory. "
-          "It applies only if it is given; otherwise the budget is 90 percent"),
+          "memory. It applies only if it is given; otherwise the budget is 90 percent"),
         F("metrics.exposeMetadata", FLAG_BOOL, metrics_expose_metadata, "false",
           "Whether to write HELP and TYPE lines at /metrics"),
         F("notifier.blackhole", FLAG_BOOL, notifier_blackhole, "false",

@@ -200,7 +200,8 @@ static struct silence_call *change_new(struct web_request *r)
 static void refuse_creation(struct web_request *r, const struct err *err)
 {
     log_failure(r, "Failed to create silence", err);
-    api_reply_text(r, err->code == ERR_NOT_FOUND ? 404 : 400, err_str(err));
+    int status = err->code == ERR_NOT_FOUND ? 404 : err->code == ERR_BUDGET ? 503 : 400;
+    api_reply_text(r, status, err_str(err));
 }
 
 static bool check_times(const struct silence_input *in, time_ns now, struct err *err)

@@ -23,6 +23,12 @@ groups:
     annotations:
       summary: "{{ $labels.job }} rejects new alerts named {{ $labels.name }}"
       description: "Memory is short, and {{ $value | humanize }} alerts of this name are stored. Correct the rule that makes them, or raise the memory limit."
+  - alert: AlertmanagerStateNotLoaded
+    expr: tocsin_state_records_not_loaded > 0
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} had no memory for {{ $value | humanize }} stored records when it started"
+      description: "They are set aside in its data directory. Raise the memory limit and restart it."
   - alert: AlertmanagerPeerMissing
     expr: time() - tocsin_trouble_since_timestamp_seconds{kind="peer"} > 900
     labels: {severity: warning}
@@ -110,3 +116,10 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} cannot write to -storageDataPath"
       description: "A restart may resolve alerts and start their `for` again. The log has the error."
+  - alert: VmalertRuleTooLarge
+    expr: tocsin_rule_memory_exceeded > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: "The rule {{ $labels.rule }} of group {{ $labels.group }} does not fit into the memory of {{ $labels.instance }}"
+      description: "Its alerts neither start nor resolve. Aggregate its expression, or give vmalert more memory."

@@ -28,6 +28,8 @@ tests:
   - {series: 'alertmanager_cluster_members{job="am", instance="a"}', values: "2x60"}
   - {series: 'alertmanager_cluster_members{job="am", instance="b"}', values: "1x60"}
   - {series: 'tocsin_shed_name_alerts{job="am", instance="a", name="Storm"}', values: "40000x60"}
+  - {series: 'tocsin_state_records_not_loaded{job="am", instance="a", state="alerts"}', values: "7x60"}
+  - {series: 'tocsin_rule_memory_exceeded{job="va", instance="a", group="g", rule="x"}', values: "1x60"}
   - {series: 'alertmanager_config_hash{job="am", instance="a"}', values: "7x60"}
   - {series: 'alertmanager_config_hash{job="am", instance="b"}', values: "8x60"}
   - {series: 'alertmanager_config_last_reload_successful{job="am", instance="a"}', values: "0x60"}
@@ -45,6 +47,8 @@ tests:
     exp_samples:
     - {labels: '{alertname="AlertmanagerReceiverFails"}', value: 1}
     - {labels: '{alertname="AlertmanagerRejectsAlerts"}', value: 1}
+    - {labels: '{alertname="AlertmanagerStateNotLoaded"}', value: 1}
+    - {labels: '{alertname="VmalertRuleTooLarge"}', value: 1}
     - {labels: '{alertname="AlertmanagerStateNotSaved"}', value: 1}
     - {labels: '{alertname="AlertmanagerPeerMissing"}', value: 1}
     - {labels: '{alertname="AlertmanagerClusterIncomplete"}', value: 1}

@@ -70,9 +70,9 @@ def evaluate(t: Trial, rule_count: int, series: int, interval: str) -> tuple[flo
 
 @load("vmalert/evaluation")
 def evaluation(t: Trial) -> None:
-    t.add("CPU per evaluation without series", "µs", evaluate(t, FEW_RULES, 0, "1s")[0], most=40)
+    t.add("CPU per evaluation without series", "µs", evaluate(t, FEW_RULES, 0, "1s")[0], ratio_most=0.55)
     cpu, memory = evaluate(t, FEW_RULES, 10, "1s")
-    t.add("CPU per evaluation with 10 series, sent", "µs", cpu, most=80)
+    t.add("CPU per evaluation with 10 series, sent", "µs", cpu, ratio_most=0.04)
     t.add("memory with these 10,000 alerts", "MB", memory)
 
 

@@ -119,8 +119,8 @@ static void fetch_send(struct fetch *f)
         .url = buf_str(&url),
         .body = buf_str(&body),
         .timeout = f->handover->opt.timeout,
-        .response_bytes_max =
-            MIN(2 * bytes_max, RESPONSE_BYTES_MAX), // older members ignore max_bytes,
+        // Older members ignore max_bytes.
+        .response_bytes_max = MIN(2 * bytes_max, RESPONSE_BYTES_MAX),
     };
     f->call = roster_request(take(&f->peer), request, on_response, f);
 }

@@ -35,12 +35,12 @@ struct state_file {
 
 // ---- reading -----------------------------------------------------------------------------------
 
-// The next write would replace the file, with the alerts that were not loaded.
+// The next write would replace the file, with the alerts that were not loaded. One copy is kept, so
+// that restarts cannot fill the volume.
 static void set_aside(struct state_file *f)
 {
     struct err err = ERR_INIT;
-    str to = arena_printf(&f->mem, "%.*s.set-aside.%lld", STR(f->path),
-                          (long long)(env_now(f->env) / DUR_SECONDS(1)));
+    str to = arena_printf(&f->mem, "%.*s.set-aside", STR(f->path));
     if (env_file_rename(f->env, f->path, to, &err))
         log_printf(&f->env->log, LOG_ERROR, LOG_WHERE,
                    "memory limit reached: alerts of the largest rules are not restored; the state "

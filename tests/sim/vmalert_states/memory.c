@@ -232,8 +232,7 @@ static void a_state_file_that_is_too_large_is_set_aside(void **state)
     scene_start(&s, "-storageDataPath=/data");
     assert_in_range(alerting_at(&s, 0)->alerts.count, 100, 1000);
     assert_int_equal(alerting_at(&s, 1)->alerts.count, 1);
-    str path =
-        arena_printf(&s.mem, STATE_FILE ".set-aside.%lld", (long long)(s.started / DUR_SECONDS(1)));
+    str path = S(STATE_FILE ".set-aside");
     sim_run(s.world, INTERVAL);
     assert_true(sim_disk_get(s.node, path.p, &aside));
     assert_true(str_eq(buf_str(&aside), buf_str(&before)));
