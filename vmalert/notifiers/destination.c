@@ -89,7 +89,7 @@ struct destination *destination_new(struct notifier_queue *q, const struct group
     d->headers = copy_headers(&set);
     d->header_count = set.count;
     d->hash = set.hash;
-    d->emptied_at = env_mono(q->all->env) - NOTIFIER_REQUEST_GAP_BUSY;
+    d->emptied_at = env_mono(q->all->env) - NOTIFIER_REQUEST_GAP;
     list_init(&d->parts);
     send_order_init(&d->order);
     return d;
@@ -190,7 +190,6 @@ void destination_put(struct destination *d, struct notice *notice, bool has_memo
     const struct notifier_queues *all = d->queue->all;
     struct map *set = find_same_alert(&d->in_flight, notice) ? &d->blocked : &d->waiting;
     struct notice *older = find_same_alert(set, notice);
-    d->has_changes |= notice_is_owed(notice, d->queue->notifier);
     if (!older && (!has_memory || destination_waiting_count(d) >= all->waiting_max)) {
         destination_postpone(d, notice);
     } else if (!older) {
@@ -230,7 +229,6 @@ void destination_take_first(struct destination *d, struct notice *first)
     send_order_remove_first(&d->order);
     move(first, &d->waiting, &d->in_flight);
     d->is_full &= d->waiting.count > 0;
-    d->has_changes &= destination_waiting_count(d) > 0;
 }
 
 void destination_note_missed(struct destination *d, struct notice *in_flight)

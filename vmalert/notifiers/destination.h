@@ -31,9 +31,8 @@ struct destination {
     struct map waiting, in_flight, blocked; // struct notice by labels; one reference each
     struct send_order order;                // of `waiting`
     bool is_full;                           // and that has been logged
-    bool has_changes;           // a start or a resolution may be among those that are not in flight
-    bool accepts_remembered;    // its last successful response said so
-    struct notifier_hold *hold; // remembered alerts while it does not; or NULL
+    bool accepts_remembered;                // its last successful response said so
+    struct notifier_hold *hold;             // remembered alerts while it does not; or NULL
 
     enum destination_health health;
     time_ns failing_since;

@@ -151,11 +151,11 @@ static mono_ns due_at(const struct destination *d)
         return d->request_count < DESTINATION_PARTS_MAX ? 0 : MONO_NEVER;
     if (d->waiting.count == 0 || d->request_count >= DESTINATION_REQUESTS_MAX)
         return MONO_NEVER;
-    bool may_wait = d->request_count > 0 || !d->has_changes;
-    if (d->waiting.count >= (may_wait ? NOTIFIER_PLENTY_BUSY : NOTIFIER_PLENTY) ||
+    bool is_busy = d->request_count > 0;
+    if (d->waiting.count >= (is_busy ? NOTIFIER_PLENTY_BUSY : NOTIFIER_PLENTY) ||
         d->queue->all->on_drained)
         return 0;
-    return d->emptied_at + (may_wait ? NOTIFIER_REQUEST_GAP_BUSY : NOTIFIER_REQUEST_GAP);
+    return d->emptied_at + (is_busy ? NOTIFIER_REQUEST_GAP_BUSY : NOTIFIER_REQUEST_GAP);
 }
 
 static void schedule(struct destination *d)

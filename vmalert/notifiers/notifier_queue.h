@@ -34,7 +34,7 @@
 // more for a request than for ten alerts, and a group's rules are evaluated in a row.
 #define NOTIFIER_REQUEST_GAP DUR_MS(5)
 #define NOTIFIER_PLENTY      64
-// The same while a request is in flight, or while only resends wait.
+// The same while a request is in flight.
 #define NOTIFIER_REQUEST_GAP_BUSY DUR_MS(100)
 #define NOTIFIER_PLENTY_BUSY      1024
 

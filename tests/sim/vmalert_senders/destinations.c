@@ -356,22 +356,6 @@ static void a_large_rule_delays_another_by_one_request(void **state)
     scene_free(s);
 }
 
-static void resends_share_requests_and_changes_do_not_wait(void **state)
-{
-    (void)state;
-    struct scene *s = scene_new(1, 1, 51);
-    s->delay = 0;
-    for (size_t i = 0; i < 50; i++) {
-        evaluate(s, i, 1);
-        sim_run(s->world, DUR_MS(19));
-    }
-    assert_in_range(s->requests, 10, 11);
-    s->alerts[50].state->owed_to = ALERT_TO_ALL;
-    evaluate(s, 50, 1);
-    assert_int_equal(missing_after(s, DUR_MS(20)), 0);
-    scene_free(s);
-}
-
 static void shedding_is_no_failure(void **state)
 {
     (void)state;
@@ -450,7 +434,6 @@ int test_destinations(void)
         cmocka_unit_test(a_request_that_is_too_large_is_split),
         cmocka_unit_test(a_resolution_does_not_replace_the_firing_alert_of_another_rule),
         cmocka_unit_test(a_large_rule_delays_another_by_one_request),
-        cmocka_unit_test(resends_share_requests_and_changes_do_not_wait),
         cmocka_unit_test(shedding_is_no_failure),
         cmocka_unit_test(a_notifier_without_memory_for_large_bodies_gets_small_ones),
         cmocka_unit_test(a_full_budget_postpones_only_the_large_rule),

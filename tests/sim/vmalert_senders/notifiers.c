@@ -254,7 +254,6 @@ static void rules_in_a_row_share_a_request(void **state)
     sim_link_set(to, from, &near);
     static const char *const RULES[] = {"a=1", "b=1", "c=1"};
     for (size_t i = 0; i < ARRAY_LEN(RULES); i++) {
-        s.alerts[i]->owed_to = ALERT_TO_ALL; // it has just started
         tell(&s, RULES[i]);
         sim_run(s.world, NOTIFIER_REQUEST_GAP / 4);
         check_told(&s, 0, "a=1 |");
