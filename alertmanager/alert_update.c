@@ -2,8 +2,9 @@
 // What a sender's post makes of the known state.
 #include "alertmanager/alert_update.h"
 
-#define SAME_POST_WITHIN DUR_MS(500)    // one post reaches several peers, and each tells the others
-#define OVERTAKEN_BY_MAX DUR_SECONDS(5) // between the posts of one evaluation, by two replicas
+#define SAME_POST_WITHIN     DUR_MS(500) // one post reaches several peers, and each tells the others
+#define OVERTAKEN_BY_MAX     DUR_SECONDS(5) // between the posts of one evaluation, by two replicas
+#define EVALUATION_DELAY_MAX DUR_MINUTES(1) // vmalert's default is half of it
 
 static void advance(struct alert_history *h, time_ns at_least)
 {
@@ -277,6 +278,15 @@ static enum post_effect start_contest(struct alert_update *u)
     return POST_CHANGED;
 }
 
+// A restart forgets the resolutions, so the last firing report shows whether one is outdated. A
+// sender's own last report arrives after its endsAt too, by the sender's evaluation delay.
+static bool was_firing_after(const struct alert *known, time_ns end)
+{
+    if (known->is_restored)
+        return end < known->updated_at;
+    return !known->is_remembered && end < sub_saturated(known->updated_at, EVALUATION_DELAY_MAX);
+}
+
 // A post without startsAt takes its endsAt for it. Such a resolution ends whatever fires, and such
 // a firing report gives no clue to its episode.
 static enum post_effect on_resolution(struct alert_update *u)
@@ -295,8 +305,7 @@ static enum post_effect on_resolution(struct alert_update *u)
     // if a peer's copy of a slightly later report has overtaken it.
     if (end >= alert_posted_end(known, h) - (h->clock_shift > 0 ? OVERTAKEN_BY_MAX : 0))
         return known->is_restored ? confirm_resolved(u) : POST_IGNORED;
-    // A restart forgets the resolutions, so a restored alert's last firing report decides.
-    if (next->is_remembered && (is_repeat || (known->is_restored && end < known->updated_at)))
+    if (next->is_remembered && (is_repeat || was_firing_after(known, end)))
         return POST_IGNORED;
     if (is_earlier_episode && known->is_replica)
         return start_contest(u);

@@ -143,6 +143,18 @@ static void a_single_contesting_report_ends_after_two_resend_intervals(void **st
     assert_false(fires(w, 0));
 }
 
+// The peer has not seen that resolution, or has restarted since.
+static void a_remembered_resolution_does_not_end_a_later_observation(void **state)
+{
+    struct peers *w = *state;
+    run_until(w, 300);
+    report(w, 0, 0, 540);
+    assert_int_equal(remember(w, 0, 0, 200), POST_IGNORED);
+    assert_true(fires(w, 0));
+    assert_int_equal(remember(w, 0, 0, 270), POST_CHANGED); // the same sender's, with its delay
+    assert_false(fires(w, 0));
+}
+
 static void a_contest_ends_without_resolutions(void **state)
 {
     struct peers *w = *state;
@@ -225,6 +237,7 @@ int test_alert_update(void)
         peers_test(scripts_resolve_with_any_past_time),
         peers_test(a_contested_episode_fires_until_the_reports_stop),
         peers_test(a_single_contesting_report_ends_after_two_resend_intervals),
+        peers_test(a_remembered_resolution_does_not_end_a_later_observation),
         peers_test(the_gap_between_two_senders_is_not_their_spacing),
         peers_test(a_contest_ends_without_resolutions),
         peers_test(a_later_episode_is_not_contested),
