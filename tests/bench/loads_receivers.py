@@ -23,7 +23,8 @@ def start(t: Trial, receiver: Receiver, kind: str = "webhook") -> Alertmanager:
     am = alertmanager(t, json.dumps({
         "route": {"receiver": "team", "group_by": ["..."], "group_wait": "0s"},
         "receivers": [{"name": "team", f"{kind}_configs": [integration]}]}), kind)
-    am.argv = ["env", f"SSL_CERT_FILE={os.path.join(t.world.folder, 'bundle.crt')}", *am.argv]
+    # Go ignores the machine's openssl.cnf, so OpenSSL gets its defaults too, and both use the same key exchange.
+    am.argv = ["env", "OPENSSL_CONF=/dev/null", f"SSL_CERT_FILE={os.path.join(t.world.folder, 'bundle.crt')}", *am.argv]
     return am.start()
 
 
