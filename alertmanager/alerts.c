@@ -25,6 +25,7 @@ struct alerts {
     struct alert_limit limit;
     struct alert_quota quota;
     struct alert_shedding shedding;
+    uint64_t reserved_bytes; // see reserve_histories
     struct alerts_stats stats;
 
     alerts_post_fn *on_post;
@@ -72,7 +73,7 @@ void alerts_free(struct alerts *s)
     struct alert *a;
     for (size_t i = 0; (a = alerts_next(s, &i)) != NULL;)
         alert_unref(a);
-    budget_release(s->quota.budget, s->alerts.count * ALERT_HISTORY_BYTES);
+    budget_release(s->quota.budget, s->reserved_bytes);
     alert_quota_done(&s->quota);
     labels_map_done(&s->alerts);
     mem_free(s->bits);
@@ -186,7 +187,6 @@ static void insert(struct alerts *s, struct alert *a)
         bits |= alerts_value_bits(labels_value_at(a->labels, i));
     s->bits[labels_number(a->labels)] = bits;
     alert_quota_add(&s->quota, a);
-    budget_reserve(s->quota.budget, ALERT_HISTORY_BYTES); // for its resolution
 }
 
 static bool is_admitted(struct alerts *s, const struct alert *a, time_ns now)
@@ -250,6 +250,14 @@ static void keep_changed_at(const struct alert_update *u)
         alert_set_changed_at(u->next, alert_changed_at(u->known, is_firing ? TIME_MIN : u->now));
 }
 
+// Every alert needs a history when it resolves, and a storm resolves all at once.
+static void reserve_histories(struct alerts *s)
+{
+    size_t with_history = s->histories.items.count - s->histories.tombstone_count;
+    uint64_t bytes = (s->alerts.count - MIN(s->alerts.count, with_history)) * ALERT_HISTORY_BYTES;
+    budget_set_reserved(s->quota.budget, &s->reserved_bytes, bytes);
+}
+
 // False: the limit per name leaves the alert out.
 static bool store_update(struct alerts *s, const struct alert_update *u)
 {
@@ -271,6 +279,7 @@ static bool store_update(struct alerts *s, const struct alert_update *u)
         insert(s, a);
         s->stats.created++;
     }
+    reserve_histories(s);
     if (s->opt.log && !a->is_restored && is_worth_keeping(known, a, u->now))
         alert_log_put(s->opt.log, a);
     tell_stored(s, a, !known);
@@ -514,9 +523,9 @@ static void drop(struct alerts *s, struct alert *a)
 {
     labels_map_set(&s->alerts, a->labels, NULL);
     alert_quota_remove(&s->quota, a);
-    budget_release(s->quota.budget, ALERT_HISTORY_BYTES);
     if (a->has_history)
         alert_histories_drop_alert(&s->histories, a->labels, env_now(s->opt.env));
+    reserve_histories(s);
     s->stats.unconfirmed -= a->is_restored;
     s->stats.dropped_end = MAX(s->stats.dropped_end, a->ends_at.t);
     list_each_safe (node, &s->subscribers) {

@@ -3,6 +3,7 @@
 #include "alertmanager/am.h"
 #include "alertmanager/am_events.h"
 #include "alertmanager/am_traces.h"
+#include "alertmanager/dispatch_memory.h"
 
 struct config *am_config_load(struct am *am, struct err *err)
 {
@@ -83,6 +84,8 @@ static bool load_and_apply(struct am *am, struct err *err)
     if (am->cluster && !cluster_reload_keys(am->cluster, err))
         return false;
     struct config *config = am_config_load(am, err);
+    if (config && am->runtime && !dispatch_reload_fits(am->runtime->dispatcher, config->route, err))
+        config_unref(take(&config));
     struct am_runtime *fresh = config ? am_runtime_new(am, config, err) : NULL;
     if (fresh)
         am_runtime_apply(am, fresh);

@@ -253,13 +253,15 @@ static void start_alerts(void *job)
         .gc_interval = am->opt.alerts_gc_interval,
         .log = am->alert_log,
     });
-    struct dispatch_forecast forecast = {.budget = am->env->budget,
-                                         .alerts = am->alerts,
-                                         .labels = &am->labels,
-                                         .root = start->config->route};
-    dispatch_forecast_begin(&forecast);
+    struct dispatch_restore restore = {
+        .budget = am->env->budget,
+        .alerts = am->alerts,
+        .log_entry_count = nflog_stats(am->nflog)->store.count,
+        .forecast = {.labels = &am->labels, .root = start->config->route},
+    };
+    dispatch_restore_begin(&restore);
     alerts_read_log(am->alerts);
-    dispatch_forecast_end(&forecast);
+    dispatch_restore_end(&restore);
     if (am->alert_log)
         report_set_aside(am, "alerts", "alerts.state", alert_log_journal_stats(am->alert_log));
 }

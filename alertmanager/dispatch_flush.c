@@ -81,8 +81,8 @@ static void on_flushed(void *owner, const struct err *err)
     orphans_group_flushed(g, f->began_at);
     if (!g->orphan && pipeline_is_settled(opt->pipeline))
         drop_resolved(g, f->began_at);
-    group_reserve_recount(g);
     flush_free(f);
+    group_reserve_recount(g);
     if (!g->orphan && g->entry_count == 0 && list_is_empty(&g->flushes))
         group_dissolve(g);
 }
@@ -98,6 +98,7 @@ void group_flush(struct group *g)
     list_append(&g->flushes, &f->node);
     g->dispatcher->flushes_open++;
     g->notify.flush_id++;
+    group_reserve(g);
     f->flush = pipeline_flush_start(opt->pipeline, &g->notify, f->began_at, on_flushed, f);
 }
 

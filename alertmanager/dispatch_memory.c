@@ -4,9 +4,10 @@
 #include "alertmanager/dispatch_internal.h"
 #include "notify/delivery.h"
 
-#define GROUP_BYTES       600 // beside its keys
+#define GROUP_BYTES       750
 #define ENTRY_BYTES       48
-#define GROWTH_FACTOR_MAX 64 // from the loaded alerts to their groups and deliveries
+#define GROWTH_FACTOR_MAX 64                  // from alerts to their groups and deliveries
+#define RELOAD_BYTES_FREE ((uint64_t)1 << 20) // always fit
 
 // An alert's place in the list of a flush. Large lists are made one after another if need be.
 #define LISTED_BYTES (sizeof(struct notify_alert) + 32)
@@ -19,21 +20,17 @@
 
 static void set_reservation(struct group *g, uint64_t bytes)
 {
-    struct budget *budget = g->dispatcher->opt.env->budget;
-    if (bytes > g->reservation.bytes)
-        budget_reserve(budget, bytes - g->reservation.bytes);
-    else
-        budget_release(budget, g->reservation.bytes - bytes);
-    g->reservation.bytes = bytes;
+    budget_set_reserved(g->dispatcher->opt.env->budget, &g->reservation.bytes, bytes);
 }
 
 void group_reserve(struct group *g)
 {
     const struct group_reservation *r = &g->reservation;
     uint64_t deliveries = g->notify.integration_count, episodes = deliveries * g->entry_count;
+    uint64_t unstarted = list_is_empty(&g->flushes) ? deliveries : 0;
     uint64_t record_bytes = DELIVERY_RECORD_BYTES + 2 * g->notify.group_key.n;
     set_reservation(g,
-                    deliveries * DELIVERY_WAITING_BYTES + g->entry_count * LISTED_BYTES +
+                    unstarted * DELIVERY_WAITING_BYTES + g->entry_count * LISTED_BYTES +
                         (deliveries - r->logged_count) * record_bytes +
                         (episodes - MIN(episodes, r->episode_count)) * EPISODE_BYTES +
                         (episodes - MIN(episodes, r->logged_episode_count)) * LOGGED_EPISODE_BYTES);
@@ -62,44 +59,85 @@ void group_reserve_end(struct group *g)
 
 // ---- before the groups exist -------------------------------------------------------------------
 
-// The ledger and the notification log are loaded by now, and count as used.
-static uint64_t bytes_in_route(struct dispatch_forecast *f, const struct route *route,
-                               const struct alert *a)
+static void forecast_route(struct group_forecast *f, const struct route *route,
+                           const struct alert *a)
 {
     defer(labels_unref_p) struct labels *labels = route_group_labels(route, f->labels, a->labels);
     uint64_t deliveries = route->receiver->integration_count;
-    uint64_t bytes = ENTRY_BYTES + LISTED_BYTES;
-    uint64_t hash = hash_mix(labels->fingerprint, route->index);
+    uint64_t hash = hash_seeded(hash_mix(labels->fingerprint, deliveries), route->key);
+    hash = hash_seeded(hash, route->receiver->name);
+    f->bytes += ENTRY_BYTES + LISTED_BYTES + deliveries * (EPISODE_BYTES + LOGGED_EPISODE_BYTES);
     if (map_find(&f->groups, hash, map_eq_any, NULL))
-        return bytes;
+        return;
     map_insert(&f->groups, hash, f);
-    return bytes + GROUP_BYTES + deliveries * DELIVERY_WAITING_BYTES;
+    f->bytes += GROUP_BYTES + deliveries * DELIVERY_WAITING_BYTES;
+    if (!f->before || !map_find(&f->before->groups, hash, map_eq_any, NULL))
+        f->record_count += deliveries;
+}
+
+static void forecast_alert(struct group_forecast *f, const struct alert *a)
+{
+    f->routes.count = 0;
+    route_match(f->root, a->labels, &f->routes);
+    for (size_t i = 0; i < f->routes.count; i++)
+        forecast_route(f, f->routes.items[i], a);
+}
+
+static void forecast_done(struct group_forecast *f)
+{
+    map_done(&f->groups);
+    route_list_done(&f->routes);
+}
+
+// A forecast matches all alerts against the routes, which is not worth it far below the budget.
+static bool needs_forecast(struct budget *budget)
+{
+    return budget_measure(budget) > budget_share(budget, BUDGET_LOAD) / GROWTH_FACTOR_MAX;
 }
 
 static void on_restored(void *owner, struct alert *a, UNUSED bool is_created)
 {
-    struct dispatch_forecast *f = owner;
-    f->routes.count = 0;
-    route_match(f->root, a->labels, &f->routes);
-    for (size_t i = 0; i < f->routes.count; i++) {
-        uint64_t bytes = bytes_in_route(f, f->routes.items[i], a);
-        budget_reserve(f->budget, bytes);
-        f->reserved_bytes += bytes;
+    struct dispatch_restore *r = owner;
+    forecast_alert(&r->forecast, a);
+    uint64_t count = r->forecast.record_count, unlogged = count - MIN(count, r->log_entry_count);
+    budget_set_reserved(r->budget, &r->reserved_bytes,
+                        r->forecast.bytes + unlogged * DELIVERY_RECORD_BYTES);
+}
+
+void dispatch_restore_begin(struct dispatch_restore *r)
+{
+    r->subscriber = (struct alerts_subscriber){.on_alert = on_restored, .owner = r};
+    if (needs_forecast(r->budget))
+        alerts_subscribe(r->alerts, &r->subscriber);
+}
+
+void dispatch_restore_end(struct dispatch_restore *r)
+{
+    alerts_unsubscribe(r->alerts, &r->subscriber);
+    budget_release(r->budget, r->reserved_bytes);
+    forecast_done(&r->forecast);
+}
+
+bool dispatch_reload_fits(const struct dispatcher *d, const struct route *root, struct err *err)
+{
+    const struct dispatcher_options *opt = &d->opt;
+    if (!needs_forecast(opt->env->budget))
+        return true;
+    defer(forecast_done) struct group_forecast before = {.labels = opt->labels,
+                                                         .root = opt->config->route};
+    defer(forecast_done) struct group_forecast after = {
+        .labels = opt->labels, .root = root, .before = &before};
+    const struct alert *a;
+    for (size_t i = 0; (a = alerts_next(opt->alerts, &i)) != NULL;) {
+        forecast_alert(&before, a);
+        forecast_alert(&after, a);
     }
-}
-
-// Matching routes a second time slows the start, so it is left out far below the budget.
-void dispatch_forecast_begin(struct dispatch_forecast *f)
-{
-    f->subscriber = (struct alerts_subscriber){.on_alert = on_restored, .owner = f};
-    if (budget_measure(f->budget) > budget_share(f->budget, BUDGET_LOAD) / GROWTH_FACTOR_MAX)
-        alerts_subscribe(f->alerts, &f->subscriber);
-}
-
-void dispatch_forecast_end(struct dispatch_forecast *f)
-{
-    alerts_unsubscribe(f->alerts, &f->subscriber);
-    budget_release(f->budget, f->reserved_bytes);
-    map_done(&f->groups);
-    route_list_done(&f->routes);
+    uint64_t bytes = after.bytes + after.record_count * DELIVERY_RECORD_BYTES;
+    bytes -= MIN(bytes, before.bytes);
+    return bytes <= RELOAD_BYTES_FREE || budget_take(opt->env->budget, BUDGET_WORK, bytes) ||
+           err_set(err, ERR_BUDGET,
+                   "the memory budget has no room for the new routes: the %zu stored alerts would "
+                   "form %u groups and need %llu MiB more",
+                   alerts_stats(opt->alerts).count, after.groups.count,
+                   (unsigned long long)(bytes >> 20));
 }

@@ -10,6 +10,7 @@
 #include "alertmanager/alerts.h"
 #include "alertmanager/config/route.h"
 
+struct dispatcher;
 struct group;
 
 struct group_reservation {
@@ -18,22 +19,35 @@ struct group_reservation {
     uint32_t episode_count, logged_count, logged_episode_count;
 };
 
-void group_reserve(struct group *g);         // its entries have changed
+void group_reserve(struct group *g);         // its entries or flushes have changed
 void group_reserve_recount(struct group *g); // its ledger records may have changed, too
 void group_reserve_end(struct group *g);
 
-// The same for restored alerts, which are admitted before there is a dispatcher.
-struct dispatch_forecast {
-    struct budget *budget;
-    struct alerts *alerts;
+// What alerts would need under a routing tree.
+struct group_forecast {
     struct label_store *labels;
     const struct route *root;
+    const struct group_forecast *before; // its groups have their records; NULL: none has
 
-    struct alerts_subscriber subscriber;
     struct map groups; // their hashes only
     struct route_list routes;
+    uint64_t bytes;        // without the records
+    uint64_t record_count; // in the ledger, each with its log entry
+};
+
+// The reservation for restored alerts, which are admitted before there is a dispatcher.
+struct dispatch_restore {
+    struct budget *budget;
+    struct alerts *alerts;
+    size_t log_entry_count; // that were loaded, and so count as used
+    struct group_forecast forecast;
+
+    struct alerts_subscriber subscriber;
     uint64_t reserved_bytes;
 };
 
-void dispatch_forecast_begin(struct dispatch_forecast *f); // the first four fields are set
-void dispatch_forecast_end(struct dispatch_forecast *f);   // releases the reservation
+void dispatch_restore_begin(struct dispatch_restore *r); // the first four fields are set
+void dispatch_restore_end(struct dispatch_restore *r);
+
+// Is there room for the stored alerts under other routes? Error: ERR_BUDGET.
+bool dispatch_reload_fits(const struct dispatcher *d, const struct route *root, struct err *err);

@@ -3,9 +3,12 @@
 
 #include "base/core/alloc.h"
 
-#define ALERT_BYTES 256  // the version, and its places in the store and in a group
-#define LABEL_BYTES 24   // beside its value
-#define NAME_BYTES  2048 // most names have an aggregation group of their own
+#define ALERT_BYTES 256 // the version, and its places in the store and in a group
+#define LABEL_BYTES 24  // beside its value
+
+#define ESSENTIAL_ALERTS_MAX  16   // of a name
+#define ESSENTIAL_ALERT_BYTES 4096 // with an aggregation group of its own
+#define ESSENTIAL_DIVISOR     8    // of the budget, for the essential alerts of all names
 
 struct name {
     struct alert_usage usage;
@@ -45,27 +48,32 @@ uint64_t alert_quota_bytes(const struct alert *a)
            (a->generator_url ? symbol_str(a->generator_url).n : 0);
 }
 
-bool alert_quota_admits(struct alert_quota *q, enum alert_origin origin, str name, uint64_t bytes)
+static uint64_t essential_count(const struct alert_quota *q)
 {
-    enum budget_class class = origin == ORIGIN_DISK ? BUDGET_LOAD : BUDGET_STATE;
-    uint64_t share = budget_share(q->budget, class), held = alert_quota_usage(q, name).bytes;
-    bool is_small = held + bytes <= ALERT_QUOTA_SMALL_BYTES;
-    if (is_small && q->small_bytes + q->names.count * (uint64_t)NAME_BYTES < share / 4) {
-        if (origin == ORIGIN_DISK)
-            return budget_take(q->budget, class, bytes);
-        uint64_t margin = budget_share(q->budget, BUDGET_ESSENTIAL) / 10 / ALERT_QUOTA_SMALL_BYTES;
-        return budget_take_leaving(q->budget, BUDGET_ESSENTIAL, bytes, margin * held);
-    }
-    uint64_t contending = is_small ? q->small_bytes : held + bytes;
-    return budget_take_leaving(q->budget, class, bytes,
-                               contending / (origin == ORIGIN_SENDER ? 4 : 16));
+    uint64_t bytes = budget_share(q->budget, BUDGET_STATE) / ESSENTIAL_DIVISOR;
+    return MIN(bytes / ESSENTIAL_ALERT_BYTES / ((uint64_t)q->names.count + 1),
+               ESSENTIAL_ALERTS_MAX);
 }
 
-static void set_bytes(struct alert_quota *q, struct name *name, uint64_t bytes)
+bool alert_quota_admits(struct alert_quota *q, enum alert_origin origin, str name, uint64_t bytes)
 {
-    q->small_bytes -= MIN(name->usage.bytes, ALERT_QUOTA_SMALL_BYTES);
-    q->small_bytes += MIN(bytes, ALERT_QUOTA_SMALL_BYTES);
-    name->usage.bytes = bytes;
+    struct alert_usage held = alert_quota_usage(q, name);
+    uint64_t total = held.bytes + bytes, essential = essential_count(q);
+    uint64_t tenth =
+        budget_share(q->budget, origin == ORIGIN_DISK ? BUDGET_LOAD : BUDGET_STATE) / 10;
+    uint64_t crowding = essential < ESSENTIAL_ALERTS_MAX ? tenth / 2 : 0;
+    bool is_small = total <= ALERT_QUOTA_SMALL_BYTES;
+    bool is_essential = is_small && held.count < essential;
+    if (origin == ORIGIN_DISK)
+        return budget_take_leaving(q->budget, BUDGET_LOAD, bytes,
+                                   is_essential ? 0 : crowding + total / 16);
+    if (is_essential)
+        return budget_take(q->budget, BUDGET_ESSENTIAL, bytes);
+    if (is_small)
+        return budget_take_leaving(q->budget, BUDGET_WORK, bytes,
+                                   crowding + tenth / ALERT_QUOTA_SMALL_BYTES * total);
+    return budget_take_leaving(q->budget, BUDGET_STATE, bytes,
+                               crowding + total / (origin == ORIGIN_SENDER ? 4 : 16));
 }
 
 void alert_quota_add(struct alert_quota *q, const struct alert *a)
@@ -80,7 +88,7 @@ void alert_quota_add(struct alert_quota *q, const struct alert *a)
         map_insert(&q->names, hash_seeded(q->seed, text), name);
     }
     name->usage.count++;
-    set_bytes(q, name, name->usage.bytes + alert_quota_bytes(a));
+    name->usage.bytes += alert_quota_bytes(a);
 }
 
 void alert_quota_remove(struct alert_quota *q, const struct alert *a)
@@ -89,7 +97,7 @@ void alert_quota_remove(struct alert_quota *q, const struct alert *a)
     struct name *name = find(q, text);
     uint64_t bytes = alert_quota_bytes(a);
     assert(name && name->usage.bytes >= bytes);
-    set_bytes(q, name, name->usage.bytes - bytes);
+    name->usage.bytes -= bytes;
     if (--name->usage.count > 0)
         return;
     map_remove_item(&q->names, hash_seeded(q->seed, text), name);

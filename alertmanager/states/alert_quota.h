@@ -6,11 +6,12 @@
 // and leaves room for the others.
 //
 //   a name that holds      is admitted while the use is below
-//   nothing                100 % of the budget
-//   up to 64 KiB           100 % to 90 %
+//   fewer than 16 alerts   100 % of the budget, not counting reservations
+//   up to 64 KiB           95 % to 85 %
 //   more                   85 %, less a quarter of what the name holds
 //
-// Once the small names together hold a quarter of the budget, they count as one large name.
+// With hundreds of names, fewer than 16 alerts of each are essential, and the second row starts at
+// 90 %. With thousands, none is.
 //
 // Thread: any one. Cost: a table lookup per new or dropped alert. Memory: 100 bytes per name.
 #pragma once
@@ -28,7 +29,6 @@ struct alert_quota {
     struct budget *budget;
     uint64_t seed; // of the table; senders choose the names
     struct map names;
-    uint64_t small_bytes; // the first ALERT_QUOTA_SMALL_BYTES of all names
 };
 
 struct alert_usage {

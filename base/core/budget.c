@@ -22,7 +22,8 @@ uint64_t budget_measure(struct budget *b)
 
 static bool fits(const struct budget *b, enum budget_class class, uint64_t bytes, uint64_t margin)
 {
-    uint64_t share = budget_share(b, class), used = b->estimate + b->reserved;
+    uint64_t share = budget_share(b, class);
+    uint64_t used = b->estimate + (class == BUDGET_ESSENTIAL ? 0 : b->reserved);
     return used <= share && bytes <= share - used && margin <= share - used - bytes;
 }
 
@@ -56,4 +57,13 @@ void budget_release(struct budget *b, uint64_t bytes)
         return;
     assert(b->reserved >= bytes);
     b->reserved -= bytes;
+}
+
+void budget_set_reserved(struct budget *b, uint64_t *held, uint64_t bytes)
+{
+    if (bytes > *held)
+        budget_reserve(b, bytes - *held);
+    else if (bytes < *held)
+        budget_release(b, *held - bytes);
+    *held = bytes;
 }

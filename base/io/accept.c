@@ -29,10 +29,17 @@ void guest_spare(struct env_uv *e, struct guest *g)
     uv_mutex_unlock(&e->guests_lock);
 }
 
+static size_t guests_kept_max(const struct env_uv *e)
+{
+    return (size_t)MIN(budget_share(e->env.budget, BUDGET_ESSENTIAL) / 4 / GUEST_BYTES, GUESTS_MAX);
+}
+
 void guest_enter(struct env_uv *e, struct guest *g, int fd)
 {
     g->fd = fd;
+    g->is_kept = e->kept_guest_count < guests_kept_max(e);
     e->guest_count++;
+    e->kept_guest_count += g->is_kept;
 }
 
 // The descriptor is closed by the time the timers run.
@@ -40,6 +47,7 @@ void guest_leave(struct env_uv *e, struct guest *g)
 {
     guest_spare(e, g);
     e->guest_count--;
+    e->kept_guest_count -= g->is_kept;
     list_each (node, &e->acceptors) {
         struct acceptor *a = list_item(node, struct acceptor, link);
         if (timer_is_set(&a->retry))
@@ -119,13 +127,22 @@ static void on_success(struct acceptor *a)
     a->failing_since = 0;
 }
 
+// The margin is for the clients that are accepted in this turn, before any of them is read.
+static bool has_room(const struct env_uv *e)
+{
+    return e->guest_count < e->guest_max &&
+           (e->guest_count < guests_kept_max(e) ||
+            budget_take_leaving(e->env.budget, BUDGET_WORK, GUEST_BYTES,
+                                ACCEPTS_PER_TURN * GUEST_BYTES / 2));
+}
+
 static void on_acceptable(void *owner, int listen_fd, int events)
 {
     (void)events;
     struct acceptor *a = owner;
     const struct env_uv *e = a->env;
     for (int i = 0; i < ACCEPTS_PER_TURN && a->fd >= 0; i++) {
-        if (a->has_guests && e->guest_count >= e->guest_max) {
+        if (a->has_guests && !has_room(e)) {
             if (i == 0) // somebody is there for certain
                 on_full_house(a);
             return;
@@ -151,18 +168,17 @@ static void accept_again(void *owner)
     poll_set(a->env, a->fd, POLL_READ, on_acceptable, a);
 }
 
-static size_t guests_max(const struct env *env)
+static size_t guests_max(void)
 {
     struct rlimit files;
-    uint64_t count = budget_share(env->budget, BUDGET_ESSENTIAL) / 4 / GUEST_BYTES;
-    if (getrlimit(RLIMIT_NOFILE, &files) == 0)
-        count = MIN(count, files.rlim_cur / 2);
-    return CLAMP(count, 1, GUESTS_MAX);
+    if (getrlimit(RLIMIT_NOFILE, &files) != 0)
+        return GUESTS_MAX;
+    return CLAMP(files.rlim_cur / 2, 1, GUESTS_MAX);
 }
 
 void acceptor_start(struct acceptor *a)
 {
-    a->env->guest_max = guests_max(&a->env->env);
+    a->env->guest_max = guests_max();
     list_append(&a->env->acceptors, &a->link);
     timer_init(&a->retry, accept_again, a);
     accept_again(a);

@@ -5,20 +5,24 @@
 // so and tries again until there is one; who comes in the meantime waits in the socket's backlog.
 //
 // Clients of the web servers are guests: together they may have half of the process' descriptors,
-// so that its files and its own connections always find some, and a quarter of its memory. When the
-// house is full, the guest that has let us wait for the longest time is sent away, and the next one
-// comes in.
+// so that its files and its own connections always find some. When the descriptors or the memory
+// budget are used up, the guest that has let us wait for the longest time is sent away, and the
+// next one comes in.
+//
+// microhttpd touches a connection's whole buffer when it keeps it for another request. Kept
+// connections get a quarter of the budget, and the others are closed after their response.
 #pragma once
 #include "base/io/io.h"
 
-#define GUESTS_MAX     8192                // or half of the descriptors, if that is less
-#define GUEST_BYTES    ((size_t)128 << 10) // microhttpd touches a connection's whole buffer
-#define GUEST_PATIENCE DUR_SECONDS(1)      // nobody is sent away earlier
+#define GUESTS_MAX     8192 // or half of the descriptors, if that is less
+#define GUEST_BYTES    ((size_t)128 << 10)
+#define GUEST_PATIENCE DUR_SECONDS(1) // nobody is sent away earlier
 
 struct guest {
     struct list link; // env_uv.guests while we wait for it; no list while it waits for us
     mono_ns waits_since;
     int fd;
+    bool is_kept; // after a response
 };
 
 // `e` is the core's in all four.

@@ -100,7 +100,7 @@ void exchange_reply(struct http_exchange *public, const struct http_reply *reply
 
 enum MHD_Result exchange_queue_response(struct exchange *x)
 {
-    if (x->daemon->is_stopping)
+    if (x->daemon->is_stopping || !x->guest->is_kept)
         MHD_add_response_header(x->response, "Connection", "close");
     enum MHD_Result result =
         MHD_queue_response(x->connection, (unsigned)x->reply.status, x->response);

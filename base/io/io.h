@@ -57,7 +57,7 @@ struct env_uv {
     struct list acceptors;  // struct acceptor
     struct list guests;     // struct guest: those who let us wait, the longest first
     uv_mutex_t guests_lock; // of that list: side loops move their own in it
-    size_t guest_count, guest_max;
+    size_t guest_count, kept_guest_count, guest_max;
     bool is_replacing;
     struct side_loop *sides[HTTP_LOOPS_MAX]; // NULL: not started; the first place is this loop's
     size_t core_connections_max;             // HTTP_SERVER_CORE_CONNECTIONS

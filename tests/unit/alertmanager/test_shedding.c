@@ -151,7 +151,7 @@ static void a_storm_of_names_leaves_room_for_requests(UNUSED void **state)
         else if (alerts_shedding(w.api.am->alerts)->rejected_count > 2 * (size_t)SHED_NAMES_MAX)
             break;
     }
-    assert_in_range(budget_measure(&w.budget.budget), BUDGET_BYTES / 2, BUDGET_BYTES / 100 * 86);
+    assert_in_range(budget_measure(&w.budget.budget), BUDGET_BYTES / 2, BUDGET_BYTES / 100 * 92);
     assert_true(response_has(&w, "/metrics", "\ntocsin_troubles{kind=\"memory\"} 10\n"));
     stop(&w);
 }
@@ -169,6 +169,33 @@ static void groups_that_have_not_been_flushed_count(UNUSED void **state)
     fake_env_advance(&w.api.fake, DUR_SECONDS(1));
     assert_int_equal(w.budget.budget.reserved, reserved);
     assert_int_equal(post(&w, (struct post){.name = "Canary", .count = 1}), 200);
+    stop(&w);
+}
+
+static void a_storm_of_many_large_names_leaves_room_for_a_new_one(UNUSED void **state)
+{
+    struct world w;
+    start(&w, WORLD_CONFIG);
+    for (size_t i = 0; i < 60; i++)
+        post(&w, (struct post){.name = arena_printf(&w.api.mem, "N%zu", i).p, .count = 60});
+    test_budget_use(&w.budget, 85);
+    assert_int_equal(post(&w, (struct post){.name = "N0", .first = 60, .count = 1}), 429);
+    assert_int_equal(post(&w, (struct post){.name = "Canary", .count = 2}), 200);
+    stop(&w);
+}
+
+static void a_reload_whose_groups_have_no_room_is_refused(UNUSED void **state)
+{
+    struct world w;
+    start_in_storm(&w);
+    api_world_ask(&w.api, "POST", "/-/reload", NULL);
+    assert_int_equal(w.api.status, 200);
+    fake_file_set(&w.api.fake, "alertmanager.yml", S(GROUP_PER_ALERT));
+    api_world_ask(&w.api, "POST", "/-/reload", NULL);
+    assert_true(response_has(&w, NULL, "1000 stored alerts would form 1000 groups"));
+    test_budget_use(&w.budget, 15);
+    api_world_ask(&w.api, "POST", "/-/reload", NULL);
+    assert_int_equal(w.api.status, 200);
     stop(&w);
 }
 
@@ -232,6 +259,8 @@ int test_shedding(void)
         cmocka_unit_test(metrics_and_troubles_name_the_storm_until_it_is_over),
         cmocka_unit_test(a_storm_of_names_leaves_room_for_requests),
         cmocka_unit_test(groups_that_have_not_been_flushed_count),
+        cmocka_unit_test(a_storm_of_many_large_names_leaves_room_for_a_new_one),
+        cmocka_unit_test(a_reload_whose_groups_have_no_room_is_refused),
         cmocka_unit_test(resolved_alerts_are_collected_early_while_shedding),
         cmocka_unit_test(long_listings_need_room_and_filtered_ones_do_not),
         cmocka_unit_test(a_dense_body_is_refused_before_it_is_decoded),

@@ -40,6 +40,7 @@ static void reservations_count_until_they_are_released(UNUSED void **state)
     budget_reserve(b, 85 * MB);
     assert_int_equal(budget_measure(b), 85 * MB);
     assert_false(budget_take(b, BUDGET_STATE, 1));
+    assert_true(budget_take(b, BUDGET_ESSENTIAL, 20 * MB));
     budget_release(b, 85 * MB);
     assert_true(budget_take(b, BUDGET_STATE, 1));
 }

@@ -443,6 +443,28 @@ static void bodies_ask_the_budget_beyond_an_allowance(UNUSED void **state)
     loop_done(&l);
 }
 
+static void connections_beyond_a_quarter_of_the_budget_serve_one_request(UNUSED void **state)
+{
+    struct loop l;
+    struct web w;
+    struct test_budget budget;
+    struct raw clients[20];
+    const size_t kept_count = 16;
+    loop_init(&l);
+    l.env->budget = test_budget_init(&budget, (4 * kept_count + 1) * GUEST_BYTES);
+    web_init(&w, &l);
+    for (size_t i = 0; i < ARRAY_LEN(clients); i++) {
+        raw_open(&clients[i], &w);
+        raw_send(&clients[i], S("GET / HTTP/1.1\r\nHost: x\r\n\r\n"));
+        raw_wait_for(&clients[i], "hello");
+        assert_int_equal(raw_has(&clients[i], "Connection: close"), i >= kept_count);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(clients); i++)
+        raw_done(&clients[i]);
+    web_done(&w);
+    loop_done(&l);
+}
+
 // One request holds most of what all bodies may take together; others wait for better times.
 static void all_bodies_together_have_a_limit(void **state)
 {
@@ -894,6 +916,7 @@ int test_http_server(void)
         cmocka_unit_test(ambiguous_requests_are_refused),
         cmocka_unit_test(a_chunked_body_is_refused_where_it_passes_the_limit),
         cmocka_unit_test(bodies_ask_the_budget_beyond_an_allowance),
+        cmocka_unit_test(connections_beyond_a_quarter_of_the_budget_serve_one_request),
         cmocka_unit_test(all_bodies_together_have_a_limit),
         cmocka_unit_test(bad_requests_leave_nothing_behind),
         cmocka_unit_test(replies_may_come_later_and_out_of_order),
