@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/budget.h"
 
-uint64_t budget_share(const struct budget *b, enum budget_class class)
+static uint64_t share_of(const struct budget *b, enum budget_class class)
 {
     static const unsigned PERCENT[] = {
         [BUDGET_LOAD] = 85, [BUDGET_STATE] = 85, [BUDGET_WORK] = 95, [BUDGET_ESSENTIAL] = 100};
-    if (!b)
-        return UINT64_MAX;
     return (class == BUDGET_LOAD ? b->load_bytes : b->bytes) / 100 * PERCENT[class];
+}
+
+uint64_t budget_share(const struct budget *b, enum budget_class class)
+{
+    return b ? share_of(b, class) : UINT64_MAX;
 }
 
 uint64_t budget_measure(struct budget *b)
@@ -22,7 +25,7 @@ uint64_t budget_measure(struct budget *b)
 
 static bool fits(const struct budget *b, enum budget_class class, uint64_t bytes, uint64_t margin)
 {
-    uint64_t share = budget_share(b, class);
+    uint64_t share = share_of(b, class);
     uint64_t used = b->estimate + (class == BUDGET_ESSENTIAL ? 0 : b->reserved);
     return used <= share && bytes <= share - used && margin <= share - used - bytes;
 }
