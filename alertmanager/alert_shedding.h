@@ -24,7 +24,8 @@ struct alert_shedding {
     struct env *env;
     struct shed_name names[SHED_NAMES_MAX];
     size_t name_count;
-    uint64_t rejected_count; // of all names, since the start
+    uint64_t rejected_count;     // of all names, since the start
+    uint64_t ignored_text_count; // resends whose new annotations had no room
 };
 
 void alert_shedding_record(struct alert_shedding *s, str name, size_t stored_count);

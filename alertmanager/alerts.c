@@ -157,8 +157,10 @@ static bool has_same_texts(const struct alert *a, const struct alert *b)
 // Flushes and listings under way hold the known texts, so new ones need room for their whole size.
 static void keep_texts_without_room(struct alerts *s, struct alert *next, const struct alert *known)
 {
-    if (!alert_quota_admits(&s->quota, ORIGIN_PEER, alert_name(next), alert_quota_bytes(next)))
-        alert_share_texts(next, known);
+    if (alert_quota_admits(&s->quota, ORIGIN_PEER, alert_name(next), alert_quota_bytes(next)))
+        return;
+    alert_share_texts(next, known);
+    s->shedding.ignored_text_count++;
 }
 
 // Would a restart know less without this version? The end that a sender promises anew at each

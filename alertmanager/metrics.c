@@ -111,6 +111,7 @@ static void collect_shedding(struct am_metrics *m, const struct alert_shedding *
 {
     const struct shed_name *name;
     metric_set(m->shed, (double)shedding->rejected_count);
+    metric_set(m->shed_annotations, (double)shedding->ignored_text_count);
     metric_remove_all(m->shed_names);
     for (size_t i = 0; (name = alert_shedding_next(shedding, &i)) != NULL;)
         metric_set(metric_get(m->shed_names, (str[]){str_c(name->text)}),
@@ -205,6 +206,9 @@ static void register_alerts(struct am *am)
                                       "Alerts refused because the store was full.");
     m->shed = metrics_counter(r, "tocsin_alerts_shed_total",
                               "New alerts that were rejected because memory was short.");
+    m->shed_annotations =
+        metrics_counter(r, "tocsin_alert_annotations_shed_total",
+                        "Resent alerts that kept their annotations because memory was short.");
     m->shed_names = metrics_family(r, METRIC_GAUGE, "tocsin_shed_name_alerts",
                                    "Stored alerts of each name whose new alerts were rejected "
                                    "in the last 5 minutes.",

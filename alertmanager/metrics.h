@@ -31,7 +31,7 @@ struct am_metrics {
     struct metric *connections, *displaced, *accept_errors;
 
     struct metric *received_firing, *received_resolved, *invalid, *stored, *refused_full;
-    struct metric *shed;
+    struct metric *shed, *shed_annotations;
     struct metric_family *shed_names;
     struct metric_family *limited, *subscriber_writes, *alerts;
     const size_t *counted_alerts; // by state, for the exposition under way; NULL: not counted yet

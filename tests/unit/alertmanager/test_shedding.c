@@ -120,6 +120,7 @@ static void known_alerts_are_refreshed_and_resolved_at_any_use(UNUSED void **sta
     assert_false(response_has(&w, "/api/v2/alerts?filter=i=0", "Storm"));
     assert_false(response_has(&w, "/api/v2/alerts?filter=i=500", "Storm"));
     assert_true(response_has(&w, "/api/v2/alerts?filter=i=1", "aaaa")); // no room for the new text
+    assert_true(response_has(&w, "/metrics", "\ntocsin_alert_annotations_shed_total 500\n"));
     test_budget_use(&w.budget, 20);
     assert_int_equal(post(&w, (struct post){.name = "Storm", .count = 2, .text = 'b'}), 200);
     assert_true(response_has(&w, "/api/v2/alerts?filter=i=1", "bbbb"));
