@@ -30,7 +30,7 @@ function entryOf(group, rule, alerts) {
     const rows = alerts.map((a) => Object.assign(a, { shared })).sort((a, b) => Date.parse(a.activeAt) - Date.parse(b.activeAt));
     return {
         id: `${group.id}-${rule.id}`, title: rule.name, text: [rule.name, rule.query, group.name, group.file].join("\n"), rows,
-        details: joined([group.name, group.file, rule.alertsOmitted && `${rule.alertsOmitted} more are not listed for lack of memory`]),
+        details: joined([group.name, group.file, rule.alertsOmitted ? `${rule.alertsOmitted} more are not listed for lack of memory` : ""]),
         when: since(rows[0].activeAt),
         actions: [h("a", { href: api.ruleLink(rule) }, "Rule"), linkOut(rows[0].source, "Source")],
         about: h("div", null, h("pre", null, rule.query), chips(shared)),

@@ -6,7 +6,9 @@ import { chips, empty, panel, shape, table } from "./pieces.js";
 
 /** @param {import("./api.js").Target} t */
 function health(t) {
-    if (t.lastError) return shape("critical", "fails");
+    if (t.lastError) {
+        return shape("critical", "fails");
+    }
     return t.lastRejection === undefined ? shape("good", "works") : shape("warning", "rejects new alerts");
 }
 
