@@ -45,7 +45,7 @@ static int post_all(struct world *w, const struct post *posts, size_t count)
             buf_printf(&body, "%c{\"labels\":{\"alertname\":\"%s\",\"i\":\"%zu\"},",
                        body.n ? ',' : '[', p->name, i);
             buf_put(&body, S("\"annotations\":{\"text\":\""));
-            buf_put_fill(&body, p->text ? p->text : 'a', TEXT_BYTES);
+            buf_put_fill(&body, (char)(p->text ? p->text : 'a'), TEXT_BYTES);
             buf_printf(&body, "\"}%s}", p->times ? p->times : FIRING);
         }
     }
