@@ -38,6 +38,11 @@ static bool is_durable(void *owner, struct waiter *w)
 
 static bool admits(struct ledger *ledger, struct journal_loading *l, str record)
 {
+    // Peeking reads the record a second time, so it is skipped while there is room for the worst.
+    uint64_t worst = sizeof(struct ledger_record) + record.n * sizeof(struct ledger_episode);
+    if (l->left_out == 0 &&
+        budget_take_leaving(l->budget, BUDGET_LOAD, record.n, l->margin_bytes + worst))
+        return true;
     uint32_t count;
     const struct ledger_record *old = ledger_record_peek(ledger, record, &count);
     if (!old)
