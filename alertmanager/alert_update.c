@@ -245,9 +245,10 @@ static enum post_effect resolve_contested(struct alert_update *u)
     bool is_new = u->next->ends_at.t > h->resolved_at;
     bool is_same_post =
         sub_saturated(u->next->updated_at, h->resolution_seen_at) < SAME_POST_WITHIN;
-    bool counts = h->phase == PHASE_CONTESTED ? h->is_spacing_measured || is_new || !is_same_post
-                                              : is_new && until < u->known->ends_at.t;
-    if (counts && until <= u->now)
+    bool is_due = until <= u->now;
+    bool counts = h->phase == PHASE_CONTESTED &&
+                  (h->is_spacing_measured || is_new || (is_due && !is_same_post));
+    if (counts && is_due)
         return resolve_episode(u);
     record_resolution(h, u->next->ends_at.t, u->next->updated_at);
     if (!counts)

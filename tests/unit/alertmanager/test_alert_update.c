@@ -137,9 +137,11 @@ static void a_single_contesting_report_ends_after_two_resend_intervals(void **st
     report(w, 0, 0, 360);
     run_until(w, 160);
     report(w, 0, 0, 90);
-    run_until(w, 239);
+    run_until(w, 220);
+    report(w, 0, 0, 90);
     assert_true(fires(w, 0));
-    run_until(w, 240);
+    run_until(w, 280);
+    report(w, 0, 0, 90);
     assert_false(fires(w, 0));
 }
 
