@@ -8,46 +8,47 @@
 
 #define LISTEN_BACKLOG   4096
 #define ACCEPTS_PER_TURN 64
-#define RETRY_PAUSE      DUR_MS(100) // unless a guest leaves earlier
-#define COMPLAINT_PAUSE  DUR_MINUTES(1)
+#define RETRY_PAUSE      DUR_MS(100) // unless a slot is released earlier
+#define LOG_INTERVAL     DUR_MINUTES(1)
 
-// ---- guests --------------------------------------------------------------------------------
+// ---- client slots --------------------------------------------------------------------------
 
-void guest_await(struct env_uv *e, struct guest *g)
+void slot_mark_idle(struct env_uv *e, struct client_slot *slot)
 {
-    uv_mutex_lock(&e->guests_lock);
-    list_remove(&g->link);
-    g->waits_since = (mono_ns)uv_hrtime();
-    list_append(&e->guests, &g->link);
-    uv_mutex_unlock(&e->guests_lock);
+    uv_mutex_lock(&e->idle_slots_lock);
+    list_remove(&slot->link);
+    slot->idle_since = (mono_ns)uv_hrtime();
+    list_append(&e->idle_slots, &slot->link);
+    uv_mutex_unlock(&e->idle_slots_lock);
 }
 
-void guest_spare(struct env_uv *e, struct guest *g)
+void slot_mark_busy(struct env_uv *e, struct client_slot *slot)
 {
-    uv_mutex_lock(&e->guests_lock);
-    list_remove(&g->link);
-    uv_mutex_unlock(&e->guests_lock);
+    uv_mutex_lock(&e->idle_slots_lock);
+    list_remove(&slot->link);
+    uv_mutex_unlock(&e->idle_slots_lock);
 }
 
-static size_t guests_kept_max(const struct env_uv *e)
+static size_t kept_slots_max(const struct env_uv *e)
 {
-    return (size_t)MIN(budget_share(e->env.budget, BUDGET_ESSENTIAL) / 4 / GUEST_BYTES, GUESTS_MAX);
+    return (size_t)MIN(budget_share(e->env.budget, BUDGET_ESSENTIAL) / 4 / CLIENT_SLOT_BYTES,
+                       CLIENT_SLOTS_MAX);
 }
 
-void guest_enter(struct env_uv *e, struct guest *g, int fd)
+void slot_acquire(struct env_uv *e, struct client_slot *slot, int fd)
 {
-    g->fd = fd;
-    g->is_kept = e->kept_guest_count < guests_kept_max(e);
-    e->guest_count++;
-    e->kept_guest_count += g->is_kept;
+    slot->fd = fd;
+    slot->is_kept = e->kept_slot_count < kept_slots_max(e);
+    e->slot_count++;
+    e->kept_slot_count += slot->is_kept;
 }
 
 // The descriptor is closed by the time the timers run.
-void guest_leave(struct env_uv *e, struct guest *g)
+void slot_release(struct env_uv *e, struct client_slot *slot)
 {
-    guest_spare(e, g);
-    e->guest_count--;
-    e->kept_guest_count -= g->is_kept;
+    slot_mark_busy(e, slot);
+    e->slot_count--;
+    e->kept_slot_count -= slot->is_kept;
     list_each (node, &e->acceptors) {
         struct acceptor *a = list_item(node, struct acceptor, link);
         if (timer_is_set(&a->retry))
@@ -55,29 +56,30 @@ void guest_leave(struct env_uv *e, struct guest *g)
     }
 }
 
-// Whoever watches the socket sees its end, and closes it.
-static void send_one_away(struct acceptor *a)
+// The loop that polls the socket sees its end, and closes it.
+static void evict_oldest_idle(struct acceptor *a)
 {
     struct env_uv *e = a->env;
-    uv_mutex_lock(&e->guests_lock);
-    struct guest *g =
-        list_is_empty(&e->guests) ? NULL : list_item(e->guests.next, struct guest, link);
-    if (g && loop_now(e) - g->waits_since >= GUEST_PATIENCE) {
-        list_remove(&g->link);
-        shutdown(g->fd, SHUT_RDWR);
+    uv_mutex_lock(&e->idle_slots_lock);
+    struct client_slot *slot = list_is_empty(&e->idle_slots)
+                                   ? NULL
+                                   : list_item(e->idle_slots.next, struct client_slot, link);
+    if (slot && loop_now(e) - slot->idle_since >= CLIENT_IDLE_MIN) {
+        list_remove(&slot->link);
+        shutdown(slot->fd, SHUT_RDWR);
         a->counts->displaced++;
     }
-    uv_mutex_unlock(&e->guests_lock);
+    uv_mutex_unlock(&e->idle_slots_lock);
 }
 
 // ---- accepting -----------------------------------------------------------------------------
 
-static bool may_complain(const struct acceptor *a, mono_ns *said)
+static bool may_log(const struct acceptor *a, mono_ns *logged_at)
 {
     mono_ns now = loop_now(a->env);
-    if (*said && now - *said < COMPLAINT_PAUSE)
+    if (*logged_at && now - *logged_at < LOG_INTERVAL)
         return false;
-    *said = now;
+    *logged_at = now;
     return true;
 }
 
@@ -87,15 +89,15 @@ static void pause_accepting(struct acceptor *a)
     timer_queue_set(&a->env->timers, &a->retry, loop_now(a->env) + RETRY_PAUSE);
 }
 
-static void on_full_house(struct acceptor *a)
+static void on_slots_exhausted(struct acceptor *a)
 {
     const struct env_uv *e = a->env;
-    if (may_complain(a, &a->said_full))
+    if (may_log(a, &a->full_logged_at))
         log_warn(&e->env.log,
                  "Clients hold as many connections as they may: the longest idle ones are closed "
                  "for new ones",
-                 LOG_INT("connections", e->guest_count));
-    send_one_away(a);
+                 LOG_INT("connections", e->slot_count));
+    evict_oldest_idle(a);
     pause_accepting(a);
 }
 
@@ -108,13 +110,13 @@ static void on_failure(struct acceptor *a, int errnum)
 {
     char text[OS_TEXT_BYTES];
     a->counts->accept_errors++;
-    if (!a->failing_since && may_complain(a, &a->said_failing)) {
+    if (!a->failing_since && may_log(a, &a->failure_logged_at)) {
         a->failing_since = loop_now(a->env);
         log_error(&a->env->env.log, "Cannot accept connections, trying again",
                   LOG_C("err", os_text(errnum, text)));
     }
     if (is_shortage(errnum))
-        send_one_away(a);
+        evict_oldest_idle(a);
     pause_accepting(a);
 }
 
@@ -130,10 +132,10 @@ static void on_success(struct acceptor *a)
 // The margin is for the clients that are accepted in this turn, before any of them is read.
 static bool has_room(const struct env_uv *e)
 {
-    return e->guest_count < e->guest_max &&
-           (e->guest_count < guests_kept_max(e) ||
-            budget_take_leaving(e->env.budget, BUDGET_WORK, GUEST_BYTES,
-                                ACCEPTS_PER_TURN * GUEST_BYTES / 2));
+    return e->slot_count < e->slot_max &&
+           (e->slot_count < kept_slots_max(e) ||
+            budget_take_leaving(e->env.budget, BUDGET_WORK, CLIENT_SLOT_BYTES,
+                                ACCEPTS_PER_TURN * CLIENT_SLOT_BYTES / 2));
 }
 
 static void on_acceptable(void *owner, int listen_fd, int events)
@@ -142,9 +144,9 @@ static void on_acceptable(void *owner, int listen_fd, int events)
     struct acceptor *a = owner;
     const struct env_uv *e = a->env;
     for (int i = 0; i < ACCEPTS_PER_TURN && a->fd >= 0; i++) {
-        if (a->has_guests && !has_room(e)) {
-            if (i == 0) // somebody is there for certain
-                on_full_house(a);
+        if (a->uses_slots && !has_room(e)) {
+            if (i == 0) // a client is waiting for certain
+                on_slots_exhausted(a);
             return;
         }
         struct sockaddr_storage sa;
@@ -168,17 +170,17 @@ static void accept_again(void *owner)
     poll_set(a->env, a->fd, POLL_READ, on_acceptable, a);
 }
 
-static size_t guests_max(void)
+static size_t slots_max(void)
 {
     struct rlimit files;
     if (getrlimit(RLIMIT_NOFILE, &files) != 0)
-        return GUESTS_MAX;
-    return CLAMP(files.rlim_cur / 2, 1, GUESTS_MAX);
+        return CLIENT_SLOTS_MAX;
+    return CLAMP(files.rlim_cur / 2, 1, CLIENT_SLOTS_MAX);
 }
 
 void acceptor_start(struct acceptor *a)
 {
-    a->env->guest_max = guests_max();
+    a->env->slot_max = slots_max();
     list_append(&a->env->acceptors, &a->link);
     timer_init(&a->retry, accept_again, a);
     accept_again(a);

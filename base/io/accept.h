@@ -1,36 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-// accept.h: connections from others, as long as there are descriptors. Not for other folders.
+// accept.h: accepts connections while there are descriptors. Not for other folders.
 //
-// One loop accepts for every listening socket of this folder. Where no descriptor is left it says
-// so and tries again until there is one; who comes in the meantime waits in the socket's backlog.
+// One loop accepts for every listening socket of this folder. When no descriptor is left it logs
+// that and retries; new clients wait in the socket's backlog.
 //
-// Clients of the web servers are guests: together they may have half of the process' descriptors,
-// so that its files and its own connections always find some. When the descriptors or the memory
-// budget are used up, the guest that has let us wait for the longest time is sent away, and the
-// next one comes in.
+// Each client of a web server takes a slot. The slots together get half of the process'
+// descriptors, so that its files and its own connections always find some. When the slots or the
+// memory budget are used up, the client that has been idle longest is evicted for the next one.
 //
 // microhttpd touches a connection's whole buffer when it keeps it for another request. Kept
 // connections get a quarter of the budget, and the others are closed after their response.
 #pragma once
 #include "base/io/io.h"
 
-#define GUESTS_MAX     8192 // or half of the descriptors, if that is less
-#define GUEST_BYTES    ((size_t)128 << 10)
-#define GUEST_PATIENCE DUR_SECONDS(1) // nobody is sent away earlier
+#define CLIENT_SLOTS_MAX  8192 // or half of the descriptors, if that is less
+#define CLIENT_SLOT_BYTES ((size_t)128 << 10)
+#define CLIENT_IDLE_MIN   DUR_SECONDS(1) // before a client may be evicted
 
-struct guest {
-    struct list link; // env_uv.guests while we wait for it; no list while it waits for us
-    mono_ns waits_since;
+struct client_slot {
+    struct list link; // env_uv.idle_slots; in no list while the client waits for us
+    mono_ns idle_since;
     int fd;
     bool is_kept; // after a response
 };
 
 // `e` is the core's in all four.
-void guest_enter(struct env_uv *e, struct guest *g, int fd);
-void guest_leave(struct env_uv *e, struct guest *g); // its descriptor is no more the guest's
-// These two from any thread.
-void guest_await(struct env_uv *e, struct guest *g); // it is to move, and may be sent away
-void guest_spare(struct env_uv *e, struct guest *g); // it waits for us, or is about to be closed
+void slot_acquire(struct env_uv *e, struct client_slot *slot, int fd);
+void slot_release(struct env_uv *e, struct client_slot *slot); // does not close the descriptor
+// From any thread. Idle: we wait for the client. Busy: the client waits for us, or is being closed.
+void slot_mark_idle(struct env_uv *e, struct client_slot *slot);
+void slot_mark_busy(struct env_uv *e, struct client_slot *slot);
 
 struct acceptor {
     struct env_uv *env;
@@ -38,12 +37,12 @@ struct acceptor {
     // Takes the descriptor, which does not block. May stop the acceptor, but not free it.
     void (*on_accept)(void *owner, int fd, const struct addr *peer);
     void *owner;
-    bool has_guests;                   // on_accept makes guests of them
-    struct http_server_counts *counts; // where failures are counted
-    struct list link;                  // env_uv.acceptors
-    struct timer retry;                // set: it accepts nobody for the moment
-    mono_ns failing_since;             // and that has been said; 0: it is not
-    mono_ns said_failing, said_full;   // when; 0: never
+    bool uses_slots;                           // on_accept acquires one for each connection
+    struct http_server_counts *counts;         // where failures are counted
+    struct list link;                          // env_uv.acceptors
+    struct timer retry;                        // set while accepting is paused
+    mono_ns failing_since;                     // of a logged failure; 0: none
+    mono_ns failure_logged_at, full_logged_at; // 0: never
 };
 
 // Bound and listening, or -1 with errno. Of an IPv6 address also for IPv4 where that is possible.

@@ -124,7 +124,7 @@ static void on_prepare(uv_prepare_t *prepare)
         struct turn_hook *hook = list_item(node, struct turn_hook, link);
         hook->fn(hook->owner);
     }
-    mailbox_flush(&e->mail);
+    loop_queue_flush(&e->queue);
     if (e->options.on_turn && !e->is_closing)
         report_turn(e);
     e->env.slices_end = 0;
@@ -298,14 +298,14 @@ struct env_uv *env_uv_new_bare(const struct env_uv_options *options)
     e->env.ops = &OPS;
     e->env.has_turns = true;
     e->options = *options;
-    struct list *const lists[] = {&e->turn_hooks, &e->signals, &e->udps,    &e->listeners,
-                                  &e->streams,    &e->servers, &e->orphans, &e->replaces,
-                                  &e->acceptors,  &e->guests};
+    struct list *const lists[] = {&e->turn_hooks, &e->signals,   &e->udps,    &e->listeners,
+                                  &e->streams,    &e->servers,   &e->orphans, &e->replaces,
+                                  &e->acceptors,  &e->idle_slots};
     for (size_t i = 0; i < ARRAY_LEN(lists); i++)
         list_init(lists[i]);
     if (options->on_turn)
         uv_loop_configure(&e->loop, UV_METRICS_IDLE_TIME);
-    mailbox_init(&e->mail, &e->loop);
+    loop_queue_init(&e->queue, &e->loop);
     uv_prepare_init(&e->loop, &e->prepare);
     uv_timer_init(&e->loop, &e->timer);
     e->prepare.data = e->timer.data = e;
@@ -316,7 +316,7 @@ struct env_uv *env_uv_new_bare(const struct env_uv_options *options)
 void env_uv_free_bare(struct env_uv *e)
 {
     http_orphans_drop(e);
-    mailbox_close(&e->mail);
+    loop_queue_close(&e->queue);
     poll_done(e);
     uv_close((uv_handle_t *)&e->prepare, NULL);
     uv_close((uv_handle_t *)&e->timer, NULL);
@@ -333,7 +333,7 @@ struct env *env_uv_new(const struct env_uv_options *options, struct err *err)
     if (!process_init(err))
         return NULL;
     struct env_uv *e = env_uv_new_bare(options);
-    if (!e || uv_mutex_init(&e->guests_lock) != 0)
+    if (!e || uv_mutex_init(&e->idle_slots_lock) != 0)
         panic("cannot make an event loop");
     e->core_connections_max = HTTP_SERVER_CORE_CONNECTIONS;
     e->read_buffer = mem_alloc(READ_BUFFER_BYTES);
@@ -361,8 +361,8 @@ void env_uv_free(struct env *env)
     workers_free(e->workers);
     dns_free(e->dns);
     side_loops_end(e);
-    mailbox_open_all(&e->mail);
-    uv_mutex_destroy(&e->guests_lock);
+    loop_queue_run_all(&e->queue);
+    uv_mutex_destroy(&e->idle_slots_lock);
     tls_trusts_free(e->trusts);
     mem_free(e->read_buffer);
     env_uv_free_bare(e);

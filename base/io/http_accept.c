@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // From the listening socket to microhttpd, which has none of its own: at EMFILE it would stop
-// accepting, and nothing would make it begin again. Connections that begin with a PROXY header go
-// there when that has been read, with the address it names; those that are to speak TLS when they
-// do, and who speaks HTTP instead is told so.
+// accepting and never resume. A connection is pending until its PROXY header has been read, which
+// names the client's address, and until its first byte shows TLS. Plain HTTP there gets a 400.
 #include <errno.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -11,81 +10,81 @@
 #include "base/io/http_exchange.h"
 #include "base/io/proxy_header.h"
 
-#define COMPLAINT_PAUSE DUR_SECONDS(5)
+#define LOG_INTERVAL DUR_SECONDS(5)
 
-struct newcomer {
-    struct list link; // http_server.newcomers
+struct pending_connection {
+    struct list link; // http_server.pending
     struct http_server *server;
-    struct guest guest;
+    struct client_slot slot;
     struct addr peer;
     struct timer timer;
     size_t have;
     char header[PROXY_HEADER_BYTES_MAX];
 };
 
-// Gives the descriptor to whoever wants it, or closes it.
-static int newcomer_free(struct newcomer *n)
+// Returns the descriptor, which the caller passes on or closes.
+static int pending_release(struct pending_connection *p)
 {
-    int fd = n->guest.fd;
-    poll_drop(n->server->env, fd);
-    guest_leave(n->server->env, &n->guest);
-    timer_queue_cancel(&n->server->env->timers, &n->timer);
-    list_remove(&n->link);
-    mem_free(n);
+    int fd = p->slot.fd;
+    poll_drop(p->server->env, fd);
+    slot_release(p->server->env, &p->slot);
+    timer_queue_cancel(&p->server->env->timers, &p->timer);
+    list_remove(&p->link);
+    mem_free(p);
     return fd;
 }
 
-static void turn_away(struct newcomer *n, const struct err *why)
+static void pending_reject(struct pending_connection *p, const struct err *why)
 {
-    struct http_server *s = n->server;
+    struct http_server *s = p->server;
     char text[ADDR_TEXT_BYTES];
     mono_ns now = (mono_ns)uv_hrtime();
-    if (why && (s->complained_at == 0 || now - s->complained_at >= COMPLAINT_PAUSE)) {
-        s->complained_at = now;
+    if (why && (s->logged_at == 0 || now - s->logged_at >= LOG_INTERVAL)) {
+        s->logged_at = now;
         log_printf(&s->env->env.log, LOG_ERROR, LOG_WHERE,
                    "cannot read proxy proto conn for TCP addr \"%s\": %.*s",
-                   addr_text(&n->peer, text), STR(err_str(why)));
+                   addr_text(&p->peer, text), STR(err_str(why)));
     }
-    close(newcomer_free(n));
+    close(pending_release(p));
 }
 
-static void on_late(void *owner)
+static void on_header_timeout(void *owner)
 {
     struct err err = ERR_INIT;
     err_set(&err, ERR_TIMEOUT, "i/o timeout");
-    turn_away(owner, &err);
+    pending_reject(owner, &err);
 }
 
-static void greet(struct http_server *s, int fd, const struct addr *peer, poll_fn *on_readable,
-                  void (*on_time_over)(void *owner))
+static void await_first_bytes(struct http_server *s, int fd, const struct addr *peer,
+                              poll_fn *on_readable, void (*on_time_over)(void *owner))
 {
-    struct newcomer *n = mem_new(struct newcomer);
-    n->server = s;
-    n->peer = *peer;
-    guest_enter(s->env, &n->guest, fd);
-    guest_await(s->env, &n->guest);
-    timer_init(&n->timer, on_time_over, n);
-    timer_queue_set(&s->env->timers, &n->timer,
-                    add_saturated((mono_ns)uv_hrtime(), HTTP_SERVER_FIRST_WORDS_TIME));
-    list_append(&s->newcomers, &n->link);
-    poll_set(s->env, fd, POLL_READ, on_readable, n);
+    struct pending_connection *p = mem_new(struct pending_connection);
+    p->server = s;
+    p->peer = *peer;
+    slot_acquire(s->env, &p->slot, fd);
+    slot_mark_idle(s->env, &p->slot);
+    timer_init(&p->timer, on_time_over, p);
+    timer_queue_set(&s->env->timers, &p->timer,
+                    add_saturated((mono_ns)uv_hrtime(), HTTP_SERVER_FIRST_BYTES_TIME));
+    list_append(&s->pending, &p->link);
+    poll_set(s->env, fd, POLL_READ, on_readable, p);
 }
 
 // ---- HTTP where TLS is spoken ------------------------------------------------------------------
 
-static void on_farewell_over(void *owner)
+static void on_linger_end(void *owner)
 {
-    close(newcomer_free(owner));
+    close(pending_release(owner));
 }
 
 // Until the other side closes as well: a reset would overtake the answer.
-static void on_farewell(void *owner, int fd, int events)
+static void on_linger(void *owner, int fd, int events)
 {
     (void)events;
     char dropped[4096];
-    ssize_t n = recv(fd, dropped, sizeof(dropped), 0);
-    if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))
-        on_farewell_over(owner);
+    ssize_t got = recv(fd, dropped, sizeof(dropped), 0);
+    if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR))
+        on_linger_end(owner);
 }
 
 static void on_first_byte(void *owner, int fd, int events)
@@ -93,36 +92,36 @@ static void on_first_byte(void *owner, int fd, int events)
     static const char ANSWER[] = "HTTP/1.0 400 Bad Request\r\n\r\n"
                                  "Client sent an HTTP request to an HTTPS server.\n";
     (void)events;
-    struct newcomer *n = owner;
-    struct http_server *s = n->server;
-    struct addr peer = n->peer;
+    struct pending_connection *p = owner;
+    struct http_server *s = p->server;
+    struct addr peer = p->peer;
     char first = 0; // of a method's name, or of a TLS record
     ssize_t got = recv(fd, &first, 1, MSG_PEEK);
     if (got < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (first < 'A' || first > 'Z') {
-        http_server_let_in(s, newcomer_free(n), &peer);
+        http_server_add_connection(s, pending_release(p), &peer);
         return;
     }
     send(fd, ANSWER, sizeof(ANSWER) - 1, MSG_NOSIGNAL);
     shutdown(fd, SHUT_WR);
-    poll_set(s->env, fd, POLL_READ, on_farewell, n);
+    poll_set(s->env, fd, POLL_READ, on_linger, p);
 }
 
-static void on_nothing_said(void *owner) // microhttpd waits on
+static void on_no_first_byte(void *owner) // microhttpd waits on
 {
-    struct newcomer *n = owner;
-    struct http_server *s = n->server;
-    struct addr peer = n->peer;
-    http_server_let_in(s, newcomer_free(n), &peer);
+    struct pending_connection *p = owner;
+    struct http_server *s = p->server;
+    struct addr peer = p->peer;
+    http_server_add_connection(s, pending_release(p), &peer);
 }
 
-static void welcome(struct http_server *s, int fd, const struct addr *peer)
+static void after_proxy_header(struct http_server *s, int fd, const struct addr *peer)
 {
     if (s->has_tls)
-        greet(s, fd, peer, on_first_byte, on_nothing_said);
+        await_first_bytes(s, fd, peer, on_first_byte, on_no_first_byte);
     else
-        http_server_let_in(s, fd, peer);
+        http_server_add_connection(s, fd, peer);
 }
 
 // ---- PROXY headers -----------------------------------------------------------------------------
@@ -131,55 +130,55 @@ static void welcome(struct http_server *s, int fd, const struct addr *peer)
 static void on_readable(void *owner, int fd, int events)
 {
     (void)events;
-    struct newcomer *n = owner;
+    struct pending_connection *p = owner;
     struct err err = ERR_INIT;
     for (;;) {
         size_t want = PROXY_HEADER_FIXED_BYTES;
-        if (n->have >= want &&
-            (want = proxy_header_bytes(str_from(n->header, n->have), &err)) == 0) {
-            turn_away(n, &err);
+        if (p->have >= want &&
+            (want = proxy_header_bytes(str_from(p->header, p->have), &err)) == 0) {
+            pending_reject(p, &err);
             return;
         }
-        if (n->have == want)
+        if (p->have == want)
             break;
-        ssize_t got = recv(fd, n->header + n->have, want - n->have, 0);
+        ssize_t got = recv(fd, p->header + p->have, want - p->have, 0);
         if (got > 0) {
-            n->have += (size_t)got;
+            p->have += (size_t)got;
             continue;
         }
         if (got < 0 && (errno == EAGAIN || errno == EINTR))
             return;
         if (got < 0)
             err_os(&err, ERR_NETWORK, errno, "read");
-        turn_away(n, got < 0 ? &err : NULL);
+        pending_reject(p, got < 0 ? &err : NULL);
         return;
     }
-    if (!proxy_header_parse(str_from(n->header, n->have), &n->peer, &err)) {
-        turn_away(n, &err);
+    if (!proxy_header_parse(str_from(p->header, p->have), &p->peer, &err)) {
+        pending_reject(p, &err);
         return;
     }
-    struct http_server *s = n->server;
-    struct addr peer = n->peer;
-    welcome(s, newcomer_free(n), &peer);
+    struct http_server *s = p->server;
+    struct addr peer = p->peer;
+    after_proxy_header(s, pending_release(p), &peer);
 }
 
 static void on_accept(void *owner, int fd, const struct addr *peer)
 {
     struct http_server *s = owner;
     if (s->opt.has_proxy_header)
-        greet(s, fd, peer, on_readable, on_late);
+        await_first_bytes(s, fd, peer, on_readable, on_header_timeout);
     else
-        welcome(s, fd, peer);
+        after_proxy_header(s, fd, peer);
 }
 
 void http_accept_start(struct http_server *s, int listen_fd)
 {
-    list_init(&s->newcomers);
+    list_init(&s->pending);
     s->acceptor = (struct acceptor){.env = s->env,
                                     .fd = listen_fd,
                                     .on_accept = on_accept,
                                     .owner = s,
-                                    .has_guests = true,
+                                    .uses_slots = true,
                                     .counts = s->opt.counts};
     acceptor_start(&s->acceptor);
 }
@@ -191,6 +190,6 @@ void http_accept_stop(struct http_server *s)
         return;
     acceptor_stop(&s->acceptor);
     close(listen_fd);
-    while (!list_is_empty(&s->newcomers))
-        turn_away(list_item(s->newcomers.next, struct newcomer, link), NULL);
+    while (!list_is_empty(&s->pending))
+        pending_reject(list_item(s->pending.next, struct pending_connection, link), NULL);
 }

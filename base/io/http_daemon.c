@@ -43,8 +43,9 @@ static void connection_give_back(struct connection *c)
 {
     struct env_uv *core = c->daemon->server->env;
     list_remove(&c->link);
-    guest_spare(core, &c->guest);
-    mail_send_later(&c->daemon->env->mail, &core->mail, &c->letter, http_server_on_closed, c);
+    slot_mark_busy(core, &c->slot);
+    loop_queue_send_later(&c->daemon->env->queue, &core->queue, &c->message, http_server_on_closed,
+                          c);
 }
 
 // microhttpd 0.9 speaks of a connection while it is added, 1.0 in its next run.
@@ -53,7 +54,7 @@ static struct connection *connection_find(struct http_daemon *d, struct MHD_Conn
     int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
     list_each (node, &d->arriving) {
         struct connection *c = list_item(node, struct connection, link);
-        if (c->guest.fd == fd)
+        if (c->slot.fd == fd)
             return c;
     }
     panic("an HTTP connection that nobody has accepted");
@@ -69,7 +70,7 @@ static void on_connection(void *cls, struct MHD_Connection *connection, void **c
     }
     struct connection *c = *context = connection_find(d, connection);
     list_remove(&c->link);
-    guest_await(d->server->env, &c->guest);
+    slot_mark_idle(d->server->env, &c->slot);
     if (c->tls)
         web_tls_apply(
             c->tls,
@@ -84,7 +85,7 @@ static void add(void *owner)
     socklen_t sa_bytes = addr_to_os(&c->peer, &sa);
     list_prepend(&d->arriving, &c->link);
     d->needs_run = true;
-    if (MHD_add_connection(d->mhd, c->guest.fd, (struct sockaddr *)&sa, sa_bytes) != MHD_YES &&
+    if (MHD_add_connection(d->mhd, c->slot.fd, (struct sockaddr *)&sa, sa_bytes) != MHD_YES &&
         list_is_linked(&c->link))
         connection_give_back(c); // it closes what it refuses
 }
@@ -94,14 +95,14 @@ void http_daemon_add(struct connection *c)
     if (c->loop == 0)
         add(c);
     else
-        mail_send(&c->daemon->env->mail, &c->letter, add, c);
+        loop_queue_send(&c->daemon->env->queue, &c->message, add, c);
 }
 
 // ---- life ----------------------------------------------------------------------------------
 
 static void call_on_its_loop(struct http_daemon *d, void (*fn)(void *owner))
 {
-    mail_call(&d->server->env->mail, &d->env->mail, fn, d);
+    loop_queue_call(&d->server->env->queue, &d->env->queue, fn, d);
 }
 
 // The certificate is the session's by the time anybody asks (web_tls_apply); microhttpd only wants
@@ -139,7 +140,7 @@ static void start(void *owner)
         flags |= MHD_USE_TLS;
     d->mhd = MHD_start_daemon(flags, 0, NULL, NULL, exchange_on_request, d,                     //
                               MHD_OPTION_NOTIFY_CONNECTION, on_connection, d,                   //
-                              MHD_OPTION_CONNECTION_LIMIT, (unsigned)GUESTS_MAX,                //
+                              MHD_OPTION_CONNECTION_LIMIT, (unsigned)CLIENT_SLOTS_MAX,          //
                               MHD_OPTION_CONNECTION_MEMORY_LIMIT, HTTP_SERVER_CONNECTION_BYTES, //
                               MHD_OPTION_CONNECTION_TIMEOUT, idle_s,                            //
                               MHD_OPTION_URI_LOG_CALLBACK, exchange_on_uri, d,                  //

@@ -92,7 +92,7 @@ void exchange_on_completed(void *cls, struct MHD_Connection *connection, void **
     list_remove(&x->link);
     d->server->active_count--;
     x->connection = NULL;
-    guest_await(x->core, x->guest);
+    slot_mark_idle(x->core, x->slot);
     if (x->state == EXCHANGE_AWAY) {
         x->state = EXCHANGE_ORPHAN;
         list_append(&x->env->orphans, &x->link);
@@ -101,7 +101,7 @@ void exchange_on_completed(void *cls, struct MHD_Connection *connection, void **
     if (x->response)
         MHD_destroy_response(take(&x->response));
     if (x->reply.done && x->env != x->core) {
-        mail_send(&x->core->mail, &x->letter, on_last_visit, x);
+        loop_queue_send(&x->core->queue, &x->message, on_last_visit, x);
         return;
     }
     exchange_tell_done(x);
@@ -150,7 +150,7 @@ static void note_progress(struct exchange *x)
     x->last_progress = loop_now(x->env);
     list_remove(&x->receive_link);
     list_append(&x->daemon->receiving, &x->receive_link);
-    guest_await(x->core, x->guest);
+    slot_mark_idle(x->core, x->slot);
     wait_for_oldest(x->daemon);
 }
 
@@ -210,7 +210,7 @@ void *exchange_on_uri(void *cls, const char *uri, struct MHD_Connection *connect
     struct connection *c = info->socket_context;
     p->peer = c->peer;
     p->connected_at = c->opened_at;
-    x->guest = &c->guest;
+    x->slot = &c->slot;
     note_progress(x);
     return x;
 }
@@ -374,7 +374,7 @@ static enum MHD_Result on_headers(struct exchange *x, const char *method)
     str_to_u64(http_header_find(p->headers, p->header_count, S("Content-Length")), &x->body_length);
     if (x->body_length > x->server->opt.body_bytes_max)
         return refuse(x, TOO_LARGE);
-    if (!x->server->door ||
+    if (!x->server->access ||
         (x->body_length <= HTTP_SERVER_SMALL_BODY_BYTES &&
          http_header_find(p->headers, p->header_count, S("Transfer-Encoding")).n == 0))
         return begin_body(x);
@@ -414,12 +414,12 @@ static enum MHD_Result on_discarded(struct exchange *x, size_t *bytes)
 
 bool exchange_visit_core(struct exchange *x, void (*fn)(void *exchange))
 {
-    guest_spare(x->core, x->guest);
+    slot_mark_busy(x->core, x->slot);
     x->state = EXCHANGE_AWAY;
     if (x->env == x->core)
         fn(x);
     else
-        mail_send(&x->core->mail, &x->letter, fn, x);
+        loop_queue_send(&x->core->queue, &x->message, fn, x);
     x->is_suspended = x->state == EXCHANGE_AWAY;
     if (x->is_suspended)
         MHD_suspend_connection(x->connection);
@@ -431,7 +431,7 @@ static void on_return(void *exchange)
     struct exchange *x = exchange;
     if (x->state == EXCHANGE_ORPHAN) {
         list_remove(&x->link);
-        mail_send(&x->core->mail, &x->letter, on_last_visit, x);
+        loop_queue_send(&x->core->queue, &x->message, on_last_visit, x);
         return;
     }
     assert(x->state == EXCHANGE_AWAY);
@@ -439,7 +439,7 @@ static void on_return(void *exchange)
         x->state = EXCHANGE_CHECKED;
     else
         x->state = x->response ? EXCHANGE_REPLIED : EXCHANGE_SENDING;
-    guest_await(x->core, x->guest); // to take it
+    slot_mark_idle(x->core, x->slot); // to take it
     if (!x->is_suspended)
         return;
     x->is_suspended = false;
@@ -452,7 +452,7 @@ void exchange_return(struct exchange *x)
     if (x->env == x->core)
         on_return(x);
     else
-        mail_send_later(&x->core->mail, &x->env->mail, &x->letter, on_return, x);
+        loop_queue_send_later(&x->core->queue, &x->env->queue, &x->message, on_return, x);
 }
 
 static enum MHD_Result on_complete_request(struct exchange *x)

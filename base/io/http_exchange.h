@@ -14,14 +14,14 @@ struct http_server {
     struct list link;               // env_uv.servers
     struct http_server_options opt; // `listen` and `web_config` are gone; `counts` is never NULL
     struct http_server_counts own_counts; // where the options have none, and in the end
-    struct web_door *door;                // NULL: everybody is let in, without TLS
+    struct web_access *access;            // NULL: no checks and no TLS
     bool has_tls;
     dur_ns receive_idle;     // HTTP_SERVER_RECEIVE_IDLE
     size_t bodies_bytes_max; // HTTP_SERVER_BODIES_BYTES_MAX
 
     struct acceptor acceptor;
-    struct list newcomers;                       // for whose first words we wait
-    mono_ns complained_at;                       // about one of them; 0: never
+    struct list pending;                         // struct pending_connection
+    mono_ns logged_at;                           // a rejected one; 0: never
     struct http_daemon *daemons[HTTP_LOOPS_MAX]; // by loop; NULL: none yet
     size_t connection_counts[HTTP_LOOPS_MAX];
 
@@ -58,11 +58,11 @@ struct http_daemon {
 
 // Made and freed by the core thread, its daemon's in between.
 struct connection {
-    struct letter letter;
+    struct loop_message message;
     struct list link; // http_daemon.arriving
     struct http_daemon *daemon;
     size_t loop;
-    struct guest guest;
+    struct client_slot slot;
     struct addr peer;
     mono_ns opened_at;
     struct web_tls *tls; // NULL: plain
@@ -83,15 +83,15 @@ enum exchange_access { ACCESS_UNCHECKED, ACCESS_CHECKING, ACCESS_CHECKED };
 
 struct exchange {
     struct env_uv *env, *core;  // its daemon's loop, and the core thread's: perhaps the same
-    struct http_server *server; // lives until all its daemons' letters have been opened
+    struct http_server *server; // lives until all its daemons' messages have run
 
     // The core thread's while it is away.
-    struct letter letter;
+    struct loop_message message;
     struct http_exchange public;
     struct arena mem;
     struct buf body;
-    struct http_header *door_headers; // added to the reply
-    size_t door_header_count;
+    struct http_header *access_headers; // added to the reply
+    size_t access_header_count;
     struct http_reply reply; // status, next, done, owner
     struct MHD_Response *response;
     struct buf reply_body; // the whole one, or the current piece of a stream
@@ -104,7 +104,7 @@ struct exchange {
     uint64_t body_length;        // announced; 0: none, or chunked
     struct http_daemon *daemon;
     struct MHD_Connection *connection;
-    struct guest *guest;      // the connection's
+    struct client_slot *slot; // the connection's
     struct list link;         // http_daemon.active, .kept or env_uv.orphans
     struct list receive_link; // http_daemon.receiving
     mono_ns last_progress;
@@ -114,7 +114,7 @@ struct exchange {
 
 // ---- http_server.c: on the core thread -----------------------------------------------------
 
-void http_server_let_in(struct http_server *s, int fd /* takes */, const struct addr *peer);
+void http_server_add_connection(struct http_server *s, int fd /* takes */, const struct addr *peer);
 void http_server_on_headers(void *exchange); // the access check alone
 void http_server_on_request(void *exchange);
 void http_server_on_closed(void *connection);
@@ -124,7 +124,7 @@ void http_server_on_closed(void *connection);
 struct http_daemon *http_daemon_new(struct http_server *s, struct env_uv *loop); // NULL: failed
 void http_daemon_add(struct connection *c);
 void http_daemon_stop(struct http_daemon *d); // replies close their connections; none is prepared
-// Closes every connection; what is away becomes an orphan. Free it when its letters are opened.
+// Closes every connection; what is away becomes an orphan. Free it when its messages have run.
 void http_daemon_end(struct http_daemon *d);
 
 // ---- http_exchange.c: on the daemon's loop -------------------------------------------------

@@ -69,9 +69,9 @@ static void add_headers(struct exchange *x, const struct http_reply *reply)
         MHD_add_response_header(x->response, header_text(&x->mem, h->name),
                                 header_text(&x->mem, h->value));
     }
-    for (size_t i = 0; i < x->door_header_count; i++)
-        MHD_add_response_header(x->response, header_text(&x->mem, x->door_headers[i].name),
-                                header_text(&x->mem, x->door_headers[i].value));
+    for (size_t i = 0; i < x->access_header_count; i++)
+        MHD_add_response_header(x->response, header_text(&x->mem, x->access_headers[i].name),
+                                header_text(&x->mem, x->access_headers[i].value));
 }
 
 // The body lives in the exchange, which outlives the response: no copy of microhttpd's own.
@@ -100,7 +100,7 @@ void exchange_reply(struct http_exchange *public, const struct http_reply *reply
 
 enum MHD_Result exchange_queue_response(struct exchange *x)
 {
-    if (x->daemon->is_stopping || !x->guest->is_kept)
+    if (x->daemon->is_stopping || !x->slot->is_kept)
         MHD_add_response_header(x->response, "Connection", "close");
     enum MHD_Result result =
         MHD_queue_response(x->connection, (unsigned)x->reply.status, x->response);

@@ -7,8 +7,8 @@
 #include "base/core/alloc.h"
 #include "base/io/http_exchange.h"
 
-#define GUESTS_PER_LOOP_MIN 64        // or there are fewer loops: each takes six descriptors
-#define STOP_LOOK_PAUSE     DUR_MS(2) // between two looks whether all requests have ended
+#define SLOTS_PER_LOOP_MIN 64        // or there are fewer loops: each takes six descriptors
+#define STOP_LOOK_PAUSE    DUR_MS(2) // between two looks whether all requests have ended
 
 // ---- connections ---------------------------------------------------------------------------
 
@@ -22,7 +22,7 @@ static bool start_daemon(struct http_server *s, size_t number)
 static size_t choose_loop(struct http_server *s)
 {
     size_t count = MIN(s->env->options.http_loops, HTTP_LOOPS_MAX);
-    count = MIN(count, s->env->guest_max / GUESTS_PER_LOOP_MIN);
+    count = MIN(count, s->env->slot_max / SLOTS_PER_LOOP_MIN);
     if (count < 2 || (!s->has_tls && s->connection_counts[0] < s->env->core_connections_max))
         return 0;
     size_t best = 1;
@@ -33,15 +33,15 @@ static size_t choose_loop(struct http_server *s)
     return s->daemons[best] || start_daemon(s, best) ? best : 0;
 }
 
-void http_server_let_in(struct http_server *s, int fd, const struct addr *peer)
+void http_server_add_connection(struct http_server *s, int fd, const struct addr *peer)
 {
     struct connection *c = mem_new(struct connection);
     c->loop = choose_loop(s);
     c->daemon = s->daemons[c->loop];
     c->peer = *peer;
     c->opened_at = (mono_ns)uv_hrtime();
-    c->tls = s->has_tls ? web_tls_new(s->door, peer) : NULL;
-    guest_enter(s->env, &c->guest, fd);
+    c->tls = s->has_tls ? web_tls_new(s->access, peer) : NULL;
+    slot_acquire(s->env, &c->slot, fd);
     s->connection_counts[c->loop]++;
     s->opt.counts->accepted++;
     s->opt.counts->open++;
@@ -54,7 +54,7 @@ void http_server_on_closed(void *connection)
     struct http_server *s = c->daemon->server;
     s->connection_counts[c->loop]--;
     s->opt.counts->open--;
-    guest_leave(s->env, &c->guest);
+    slot_release(s->env, &c->slot);
     web_tls_free(c->tls);
     mem_free(c);
 }
@@ -76,14 +76,14 @@ void http_server_on_headers(void *exchange)
     if (x->server->is_ending)
         hand_over(x);
     else
-        web_door_enter(x->server->door, x, exchange_return);
+        web_access_check(x->server->access, x, exchange_return);
 }
 
 void http_server_on_request(void *exchange)
 {
     struct exchange *x = exchange;
-    if (x->server->door && x->access == ACCESS_UNCHECKED && !x->server->is_ending)
-        web_door_enter(x->server->door, x, hand_over);
+    if (x->server->access && x->access == ACCESS_UNCHECKED && !x->server->is_ending)
+        web_access_check(x->server->access, x, hand_over);
     else
         hand_over(x);
 }
@@ -97,10 +97,10 @@ static void server_free(struct http_server *s)
     timer_queue_cancel(&s->env->timers, &s->stop_timer);
     for (size_t i = 0; i < HTTP_LOOPS_MAX; i++)
         http_daemon_end(s->daemons[i]);
-    mailbox_open_all(&s->env->mail);
+    loop_queue_run_all(&s->env->queue);
     for (size_t i = 0; i < HTTP_LOOPS_MAX; i++)
         mem_free(s->daemons[i]);
-    web_door_free(s->door);
+    web_access_free(s->access);
     list_remove(&s->link);
     mem_free(s);
 }
@@ -135,7 +135,7 @@ void http_server_stop(struct http_server *s, dur_ns grace, void (*on_stopped)(vo
 
 void http_servers_drop(struct env_uv *e)
 {
-    list_each (node, &e->servers) // the end of one opens the letters of all
+    list_each (node, &e->servers) // ending one runs the messages of all
         list_item(node, struct http_server, link)->is_ending = true;
     list_each_safe (node, &e->servers)
         server_free(list_item(node, struct http_server, link));
@@ -154,27 +154,27 @@ static int listening_socket(const struct http_server_options *options, struct ad
 struct http_server *http_server_new(struct env *env, const struct http_server_options *options,
                                     struct addr *ret_bound, struct err *err)
 {
-    struct web_door *door = NULL;
-    if (options->web_config && (door = web_door_new(env, options->web_config, err)) == NULL)
+    struct web_access *access = NULL;
+    if (options->web_config && (access = web_access_new(env, options->web_config, err)) == NULL)
         return NULL;
     int fd = listening_socket(options, ret_bound, err);
     if (fd < 0) {
-        web_door_free(door);
+        web_access_free(access);
         return NULL;
     }
     struct http_server *s = mem_new(struct http_server);
     s->env = env_uv_of(env);
     s->opt = *options;
     s->opt.counts = options->counts ? options->counts : &s->own_counts;
-    s->door = door;
-    s->has_tls = door && web_door_has_tls(door);
+    s->access = access;
+    s->has_tls = access && web_access_has_tls(access);
     s->receive_idle = HTTP_SERVER_RECEIVE_IDLE;
     s->bodies_bytes_max = HTTP_SERVER_BODIES_BYTES_MAX;
     timer_init(&s->stop_timer, on_stop_timer, s);
     if (!start_daemon(s, 0)) {
         err_set(err, ERR_IO, "cannot start the HTTP server");
         close(fd);
-        web_door_free(door);
+        web_access_free(access);
         mem_free(s);
         return NULL;
     }

@@ -3,7 +3,7 @@
 //
 //   core thread   accept ──► the loop with the    users, rate ──► handle ──► reply, its pieces
 //                            fewest connections         ▲                      │
-//                                   ▼                   │ mail                 ▼ mail
+//                                   ▼                   │ message              ▼ message
 //   that loop                TLS ──► read ──► prepare ──┘                    TLS ──► send
 //
 // There is one listening socket, and all limits are the whole server's. Waking another thread costs
@@ -29,7 +29,7 @@
     ((size_t)1 << 20) // of a refused body; a longer one is not read
 #define HTTP_SERVER_RECEIVE_IDLE       DUR_SECONDS(60)     // nothing more of a request came
 #define HTTP_SERVER_CONNECTION_IDLE_S  300                 // nothing at all happened
-#define HTTP_SERVER_FIRST_WORDS_TIME   DUR_SECONDS(5)      // for what comes before microhttpd
+#define HTTP_SERVER_FIRST_BYTES_TIME   DUR_SECONDS(5)      // for what comes before microhttpd
 #define HTTP_SERVER_SEND_PIECE_BYTES   ((size_t)256 << 10) // of a streamed reply, about
 #define HTTP_SERVER_KEPT_EXCHANGES_MAX 64                  // for reuse, with up to …
 #define HTTP_SERVER_KEPT_BYTES_MAX     ((size_t)256 << 10) // … this much memory for each purpose

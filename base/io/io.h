@@ -9,7 +9,7 @@
 #include "base/core/rand.h"
 #include "base/env.h"
 #include "base/io/env_uv.h"
-#include "base/io/mail.h"
+#include "base/io/loop_queue.h"
 
 #define READ_BUFFER_BYTES ((size_t)64 << 10) // the shared read buffer: the largest datagram fits
 
@@ -36,7 +36,7 @@ struct env_uv {
     struct env env; // first: a struct env * of ours is a struct env_uv *
     struct env_uv_options options;
     uv_loop_t loop;
-    struct mailbox mail;
+    struct loop_queue queue;
     uv_prepare_t prepare;
     uv_timer_t timer;                 // the loop's view of `timers`
     mono_ns timer_armed_at;           // deadline `timer` stands for
@@ -47,17 +47,17 @@ struct env_uv {
     bool is_closing; // inside env_uv_free
 
     struct list turn_hooks;
-    struct list signals;    // struct signal_handler
-    struct list udps;       // struct udp
-    struct list listeners;  // struct listener
-    struct list streams;    // struct stream
-    struct list servers;    // struct http_server
-    struct list orphans;    // exchanges that outlived their server
-    struct list replaces;   // struct replacement: those with a piece to write, one at a time
-    struct list acceptors;  // struct acceptor
-    struct list guests;     // struct guest: those who let us wait, the longest first
-    uv_mutex_t guests_lock; // of that list: side loops move their own in it
-    size_t guest_count, kept_guest_count, guest_max;
+    struct list signals;        // struct signal_handler
+    struct list udps;           // struct udp
+    struct list listeners;      // struct listener
+    struct list streams;        // struct stream
+    struct list servers;        // struct http_server
+    struct list orphans;        // exchanges that outlived their server
+    struct list replaces;       // struct replacement: those with a piece to write, one at a time
+    struct list acceptors;      // struct acceptor
+    struct list idle_slots;     // struct client_slot, the longest idle first
+    uv_mutex_t idle_slots_lock; // of that list: side loops move their own in it
+    size_t slot_count, kept_slot_count, slot_max;
     bool is_replacing;
     struct side_loop *sides[HTTP_LOOPS_MAX]; // NULL: not started; the first place is this loop's
     size_t core_connections_max;             // HTTP_SERVER_CORE_CONNECTIONS
@@ -89,7 +89,7 @@ static inline mono_ns loop_now(const struct env_uv *e) // when this turn began, 
 
 // ---- env_uv.c --------------------------------------------------------------------------------
 
-// Timers, polled descriptors and mail, and nothing else. NULL: no descriptors are left.
+// Timers, polled descriptors and a queue, and nothing else. NULL: no descriptors are left.
 struct env_uv *env_uv_new_bare(const struct env_uv_options *options);
 void env_uv_free_bare(struct env_uv *e);
 

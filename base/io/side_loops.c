@@ -61,7 +61,7 @@ void side_loops_end(struct env_uv *core)
         struct side_loop *s = take(&core->sides[i]);
         if (!s)
             continue;
-        mail_call(&core->mail, &s->env->mail, stop, &s->env->env);
+        loop_queue_call(&core->queue, &s->env->queue, stop, &s->env->env);
         uv_thread_join(&s->thread);
         env_uv_free_bare(s->env);
         mem_free(s);

@@ -19,7 +19,7 @@ struct verdict {
     bool is_good;
 };
 
-struct web_door {
+struct web_access {
     struct env *env;
     uint32_t refs; // the server, and a login under way
     str path;
@@ -42,10 +42,10 @@ struct web_door {
 };
 
 struct login {
-    struct list link; // web_door.logins; the first one may be at a worker
-    struct web_door *door;
+    struct list link; // web_access.logins; the first one may be at a worker
+    struct web_access *access;
     struct exchange *exchange; // NULL: nobody waits any more
-    void (*let_in)(struct exchange *x);
+    void (*on_allowed)(struct exchange *x);
     uint8_t key[VERDICT_BYTES];
     char password[WEB_SECRET_BYTES_MAX + 1];
     char hash[64];
@@ -56,77 +56,77 @@ struct login {
 // ---- the file ------------------------------------------------------------------------------
 
 // TLS without a file around it.
-static bool door_take(struct web_door *d, const struct tlsconf *tls, struct err *err)
+static bool access_set_tls(struct web_access *a, const struct tlsconf *tls, struct err *err)
 {
-    d->tls = tls_new(d->env, tls, err);
-    return d->tls != NULL;
+    a->tls = tls_new(a->env, tls, err);
+    return a->tls != NULL;
 }
 
-static bool door_read(struct web_door *d, struct err *err)
+static bool access_read(struct web_access *a, struct err *err)
 {
     struct arena mem = {0};
     struct webconf conf;
     str dir, name;
     defer(buf_done) struct buf text = {0};
-    if (!str_cut_last(d->path, '/', &dir, &name))
+    if (!str_cut_last(a->path, '/', &dir, &name))
         dir = S("");
-    if (!env_file_read(d->env, d->path, WEBCONF_BYTES_MAX, &text, err) ||
+    if (!env_file_read(a->env, a->path, WEBCONF_BYTES_MAX, &text, err) ||
         !webconf_parse(arena_str(&mem, buf_str(&text)), dir, &mem, &conf, err)) {
         arena_done(&mem);
         return false;
     }
     struct tls *tls = NULL;
-    if (conf.has_tls && (tls = tls_new(d->env, &conf.tls, err)) == NULL) {
+    if (conf.has_tls && (tls = tls_new(a->env, &conf.tls, err)) == NULL) {
         arena_done(&mem);
         return false;
     }
     if (tls) {
-        tls_free(d->tls);
-        d->tls = tls;
+        tls_free(a->tls);
+        a->tls = tls;
     }
-    arena_done(&d->mem);
-    d->mem = mem;
-    d->conf = conf;
+    arena_done(&a->mem);
+    a->mem = mem;
+    a->conf = conf;
     return true;
 }
 
-static void door_look(struct web_door *d)
+static void access_reload_if_changed(struct web_access *a)
 {
     struct err err = ERR_INIT;
-    if (d->path.n == 0)
+    if (a->path.n == 0)
         return;
-    struct tls_stamp now = tls_stamp_of(d->path);
-    if (memcmp(&now, &d->stamp, sizeof(now)) == 0)
+    struct tls_stamp now = tls_stamp_of(a->path);
+    if (memcmp(&now, &a->stamp, sizeof(now)) == 0)
         return;
-    d->stamp = now;
-    d->is_good = door_read(d, &err);
-    if (!d->is_good)
-        log_error(&d->env->log, "Unable to parse configuration", LOG_ERR(&err));
+    a->stamp = now;
+    a->is_good = access_read(a, &err);
+    if (!a->is_good)
+        log_error(&a->env->log, "Unable to parse configuration", LOG_ERR(&err));
 }
 
-struct web_door *web_door_new(struct env *env, const struct web_config *config, struct err *err)
+struct web_access *web_access_new(struct env *env, const struct web_config *config, struct err *err)
 {
-    struct web_door *d = mem_new(struct web_door);
-    d->env = env;
-    d->refs = 1;
-    d->path = config->path;
-    d->stamp = tls_stamp_of(d->path);
-    list_init(&d->logins);
-    randombytes_buf(d->verdict_secret, sizeof(d->verdict_secret));
-    d->is_good = config->tls ? door_take(d, config->tls, err) : door_read(d, err);
-    if (!d->is_good) {
-        web_door_free(d);
+    struct web_access *a = mem_new(struct web_access);
+    a->env = env;
+    a->refs = 1;
+    a->path = config->path;
+    a->stamp = tls_stamp_of(a->path);
+    list_init(&a->logins);
+    randombytes_buf(a->verdict_secret, sizeof(a->verdict_secret));
+    a->is_good = config->tls ? access_set_tls(a, config->tls, err) : access_read(a, err);
+    if (!a->is_good) {
+        web_access_free(a);
         return NULL;
     }
-    d->rate_limit = d->conf.rate_limit;
-    d->tokens = (double)d->rate_limit.burst;
-    d->tokens_at = (mono_ns)uv_hrtime();
-    return d;
+    a->rate_limit = a->conf.rate_limit;
+    a->tokens = (double)a->rate_limit.burst;
+    a->tokens_at = (mono_ns)uv_hrtime();
+    return a;
 }
 
-bool web_door_has_tls(const struct web_door *d)
+bool web_access_has_tls(const struct web_access *a)
 {
-    return d->tls != NULL;
+    return a->tls != NULL;
 }
 
 // ---- answers -------------------------------------------------------------------------------
@@ -153,30 +153,30 @@ static void answer_unauthorized(struct exchange *x)
 }
 
 // Copies, since the file may be read again before the reply is sent.
-static void take_headers(const struct web_door *d, struct exchange *x)
+static void take_headers(const struct web_access *a, struct exchange *x)
 {
-    const struct yaml_str_map *map = &d->conf.headers;
-    x->door_headers = arena_array(&x->mem, struct http_header, MAX(map->count, 1));
+    const struct yaml_str_map *map = &a->conf.headers;
+    x->access_headers = arena_array(&x->mem, struct http_header, MAX(map->count, 1));
     for (size_t i = 0; i < map->count; i++) {
         str value = map->items[i].value;
-        x->door_headers[x->door_header_count++] = (struct http_header){
+        x->access_headers[x->access_header_count++] = (struct http_header){
             arena_str(&x->mem, map->items[i].key),
             value.n ? arena_str(&x->mem, value) : S(" ")}; // microhttpd sends no empty one
     }
 }
 
-static bool has_token(struct web_door *d)
+static bool has_token(struct web_access *a)
 {
-    const struct web_rate_limit *limit = &d->rate_limit;
+    const struct web_rate_limit *limit = &a->rate_limit;
     if (limit->interval <= 0)
         return true;
     mono_ns now = (mono_ns)uv_hrtime();
-    double fresh = (double)(now - d->tokens_at) / (double)limit->interval;
-    d->tokens = MIN(d->tokens + fresh, (double)limit->burst);
-    d->tokens_at = now;
-    if (d->tokens < 1)
+    double fresh = (double)(now - a->tokens_at) / (double)limit->interval;
+    a->tokens = MIN(a->tokens + fresh, (double)limit->burst);
+    a->tokens_at = now;
+    if (a->tokens < 1)
         return false;
-    d->tokens -= 1;
+    a->tokens -= 1;
     return true;
 }
 
@@ -200,45 +200,45 @@ static void login_compare(void *job)
     mem_free(data);
 }
 
-static struct verdict *verdict_find(struct web_door *d, const uint8_t key[VERDICT_BYTES])
+static struct verdict *verdict_find(struct web_access *a, const uint8_t key[VERDICT_BYTES])
 {
-    for (size_t i = 0; i < d->verdict_count; i++) {
-        if (sodium_memcmp(d->verdicts[i].key, key, VERDICT_BYTES) == 0)
-            return &d->verdicts[i];
+    for (size_t i = 0; i < a->verdict_count; i++) {
+        if (sodium_memcmp(a->verdicts[i].key, key, VERDICT_BYTES) == 0)
+            return &a->verdicts[i];
     }
     return NULL;
 }
 
 // A full memory forgets a tenth, at random.
-static void verdict_add(struct web_door *d, const uint8_t key[VERDICT_BYTES], bool is_good)
+static void verdict_add(struct web_access *a, const uint8_t key[VERDICT_BYTES], bool is_good)
 {
-    if (d->verdict_count == WEB_VERDICTS_MAX) {
+    if (a->verdict_count == WEB_VERDICTS_MAX) {
         for (int i = 0; i < WEB_VERDICTS_MAX / 10; i++) {
-            size_t gone = (size_t)env_random_below(d->env, d->verdict_count);
-            d->verdicts[gone] = d->verdicts[--d->verdict_count];
+            size_t gone = (size_t)env_random_below(a->env, a->verdict_count);
+            a->verdicts[gone] = a->verdicts[--a->verdict_count];
         }
     }
-    struct verdict *v = &d->verdicts[d->verdict_count++];
+    struct verdict *v = &a->verdicts[a->verdict_count++];
     memcpy(v->key, key, VERDICT_BYTES);
     v->is_good = is_good;
 }
 
-static void door_compare_next(struct web_door *d);
-static void door_unref(struct web_door *d);
+static void access_compare_next(struct web_access *a);
+static void access_unref(struct web_access *a);
 
 static void login_conclude(struct login *l)
 {
-    struct web_door *d = l->door;
+    struct web_access *a = l->access;
     struct exchange *x = l->exchange;
-    void (*let_in)(struct exchange *) = l->let_in;
+    void (*on_allowed)(struct exchange *) = l->on_allowed;
     bool is_good = l->is_good;
     list_remove(&l->link);
-    d->login_count--;
+    a->login_count--;
     login_free(l);
     if (!x)
         return;
     if (is_good)
-        let_in(x);
+        on_allowed(x);
     else
         answer_unauthorized(x);
 }
@@ -246,38 +246,38 @@ static void login_conclude(struct login *l)
 static void login_compared(void *job)
 {
     struct login *l = job;
-    struct web_door *d = l->door;
-    d->is_comparing = false;
-    if (!verdict_find(d, l->key))
-        verdict_add(d, l->key, l->is_good);
+    struct web_access *a = l->access;
+    a->is_comparing = false;
+    if (!verdict_find(a, l->key))
+        verdict_add(a, l->key, l->is_good);
     login_conclude(l);
-    door_compare_next(d);
-    door_unref(d);
+    access_compare_next(a);
+    access_unref(a);
 }
 
 // One at a time, in order: guessing passwords must not take all workers.
-static void door_compare_next(struct web_door *d)
+static void access_compare_next(struct web_access *a)
 {
-    while (!d->is_comparing && !list_is_empty(&d->logins)) {
-        struct login *l = list_item(d->logins.next, struct login, link);
-        const struct verdict *v = verdict_find(d, l->key); // the same was asked meanwhile
+    while (!a->is_comparing && !list_is_empty(&a->logins)) {
+        struct login *l = list_item(a->logins.next, struct login, link);
+        const struct verdict *v = verdict_find(a, l->key); // the same was asked meanwhile
         if (v) {
             l->is_good = v->is_good;
             login_conclude(l);
             continue;
         }
-        d->is_comparing = true;
-        d->refs++;
-        io_work(d->env, WORK_BULK, login_compare, login_compared, l);
+        a->is_comparing = true;
+        a->refs++;
+        io_work(a->env, WORK_BULK, login_compare, login_compared, l);
     }
 }
 
-static void verdict_key(const struct web_door *d, str name, const struct login *l,
+static void verdict_key(const struct web_access *a, str name, const struct login *l,
                         uint8_t ret[VERDICT_BYTES])
 {
     crypto_generichash_state state;
     uint64_t lengths[2] = {name.n, strlen(l->hash)};
-    crypto_generichash_init(&state, d->verdict_secret, sizeof(d->verdict_secret), VERDICT_BYTES);
+    crypto_generichash_init(&state, a->verdict_secret, sizeof(a->verdict_secret), VERDICT_BYTES);
     crypto_generichash_update(&state, (const uint8_t *)lengths, sizeof(lengths));
     crypto_generichash_update(&state, (const uint8_t *)name.p, name.n);
     crypto_generichash_update(&state, (const uint8_t *)l->hash, strlen(l->hash));
@@ -299,16 +299,17 @@ static bool read_credentials(const struct exchange *x, struct buf *out, str *ret
            str_find(*ret_password, '\0') == STR_NONE;
 }
 
-static str find_hash(const struct web_door *d, str name)
+static str find_hash(const struct web_access *a, str name)
 {
-    for (size_t i = 0; i < d->conf.users.count; i++) {
-        if (str_eq(d->conf.users.items[i].key, name))
-            return d->conf.users.items[i].value;
+    for (size_t i = 0; i < a->conf.users.count; i++) {
+        if (str_eq(a->conf.users.items[i].key, name))
+            return a->conf.users.items[i].value;
     }
     return S("");
 }
 
-static void authenticate(struct web_door *d, struct exchange *x, void (*let_in)(struct exchange *x))
+static void authenticate(struct web_access *a, struct exchange *x,
+                         void (*on_allowed)(struct exchange *x))
 {
     defer(buf_wipe) struct buf secret = {0};
     str name, password;
@@ -316,43 +317,45 @@ static void authenticate(struct web_door *d, struct exchange *x, void (*let_in)(
         answer_unauthorized(x);
         return;
     }
-    if (d->login_count >= WEB_LOGINS_MAX) {
+    if (a->login_count >= WEB_LOGINS_MAX) {
         answer(x, 503, "too many logins at once\n", NULL);
         return;
     }
     struct login *l = mem_new(struct login);
-    str hash = find_hash(d, name);
-    *l = (struct login){.door = d, .exchange = x, .let_in = let_in, .is_known = hash.n > 0};
+    str hash = find_hash(a, name);
+    *l = (struct login){
+        .access = a, .exchange = x, .on_allowed = on_allowed, .is_known = hash.n > 0};
     memcpy(l->password, password.p, password.n);
     memcpy(l->hash, l->is_known ? hash.p : NOBODY, l->is_known ? hash.n : sizeof(NOBODY) - 1);
-    verdict_key(d, name, l, l->key);
-    list_append(&d->logins, &l->link);
-    d->login_count++;
-    const struct verdict *v = verdict_find(d, l->key);
+    verdict_key(a, name, l, l->key);
+    list_append(&a->logins, &l->link);
+    a->login_count++;
+    const struct verdict *v = verdict_find(a, l->key);
     if (v) {
         l->is_good = v->is_good;
         login_conclude(l);
         return;
     }
-    door_compare_next(d);
+    access_compare_next(a);
 }
 
-void web_door_enter(struct web_door *d, struct exchange *x, void (*let_in)(struct exchange *x))
+void web_access_check(struct web_access *a, struct exchange *x,
+                      void (*on_allowed)(struct exchange *x))
 {
-    door_look(d);
-    if (!d->is_good) {
+    access_reload_if_changed(a);
+    if (!a->is_good) {
         answer(x, 500, "Internal Server Error\n", NULL);
         return;
     }
-    if (!has_token(d)) {
+    if (!has_token(a)) {
         answer(x, 429, "Too Many Requests\n", NULL);
         return;
     }
-    take_headers(d, x);
-    if (d->conf.users.count)
-        authenticate(d, x, let_in);
+    take_headers(a, x);
+    if (a->conf.users.count)
+        authenticate(a, x, on_allowed);
     else
-        let_in(x);
+        on_allowed(x);
 }
 
 // ---- TLS -----------------------------------------------------------------------------------
@@ -369,11 +372,11 @@ static int on_certificate(gnutls_session_t session)
     return tls_verify(t->tls, session, &t->peer, NULL) ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
 
-struct web_tls *web_tls_new(struct web_door *d, const struct addr *peer)
+struct web_tls *web_tls_new(struct web_access *a, const struct addr *peer)
 {
-    door_look(d);
+    access_reload_if_changed(a);
     struct web_tls *t = mem_new(struct web_tls);
-    *t = (struct web_tls){.tls = d->tls, .peer = *peer};
+    *t = (struct web_tls){.tls = a->tls, .peer = *peer};
     t->tls->refs++;
     t->creds = tls_creds_ref(tls_creds_current(t->tls));
     return t;
@@ -399,31 +402,31 @@ void web_tls_apply(struct web_tls *t, gnutls_session_t session)
 
 // ---- the end -------------------------------------------------------------------------------
 
-static void door_unref(struct web_door *d)
+static void access_unref(struct web_access *a)
 {
-    if (--d->refs)
+    if (--a->refs)
         return;
-    tls_free(d->tls);
-    arena_done(&d->mem);
-    sodium_memzero(d, sizeof(*d));
-    mem_free(d);
+    tls_free(a->tls);
+    arena_done(&a->mem);
+    sodium_memzero(a, sizeof(*a));
+    mem_free(a);
 }
 
-void web_door_free(struct web_door *d)
+void web_access_free(struct web_access *a)
 {
-    if (!d)
+    if (!a)
         return;
-    list_each_safe (node, &d->logins) {
+    list_each_safe (node, &a->logins) {
         struct login *l = list_item(node, struct login, link);
         struct exchange *x = take(&l->exchange);
         if (x)
             answer_unauthorized(x); // an orphan: it goes nowhere
-        bool is_at_worker = d->is_comparing && d->logins.next == node;
+        bool is_at_worker = a->is_comparing && a->logins.next == node;
         if (is_at_worker)
             continue; // frees itself
         list_remove(&l->link);
-        d->login_count--;
+        a->login_count--;
         login_free(l);
     }
-    door_unref(d);
+    access_unref(a);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// web_config.h: the door of an HTTP server: what a web configuration file says about TLS, users,
+// web_config.h: access to an HTTP server: what a web configuration file says about TLS, users,
 // headers and rate (base/model/webconf.h), or TLS alone.
 //
 // The file is looked at before each request and each TLS connection, and read again when it has
@@ -17,18 +17,20 @@
 #define WEB_SECRET_BYTES_MAX 1024 // of name and password; bcrypt looks at 72 bytes of the latter
 
 struct exchange;
-struct web_door;
+struct web_access;
 
 // NULL: the file is bad.
-struct web_door *web_door_new(struct env *env, const struct web_config *config, struct err *err);
+struct web_access *web_access_new(struct env *env, const struct web_config *config,
+                                  struct err *err);
 // Requests that wait for their verdict are answered: they must be orphans by then.
-void web_door_free(struct web_door *d);
-bool web_door_has_tls(const struct web_door *d);
+void web_access_free(struct web_access *a);
+bool web_access_has_tls(const struct web_access *a);
 
-// A request's headers have come: hands it to let_in, or answers it, now or later.
-void web_door_enter(struct web_door *d, struct exchange *x, void (*let_in)(struct exchange *x));
+// A request's headers have come: hands it to on_allowed, or answers it, now or later.
+void web_access_check(struct web_access *a, struct exchange *x,
+                      void (*on_allowed)(struct exchange *x));
 
 // Certificate and demands for one TLS connection, as they are now. It must outlive the session.
-struct web_tls *web_tls_new(struct web_door *d, const struct addr *peer);
+struct web_tls *web_tls_new(struct web_access *a, const struct addr *peer);
 void web_tls_free(struct web_tls *t);                            // NULL is fine
 void web_tls_apply(struct web_tls *t, gnutls_session_t session); // on the session's thread

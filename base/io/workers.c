@@ -20,7 +20,7 @@ static const struct {
 
 struct job {
     struct list link; // pool.waiting
-    struct letter letter;
+    struct loop_message message;
     struct env_uv *env;
     void (*run)(void *job);
     void (*on_done)(void *job);
@@ -67,7 +67,7 @@ static void thread_run(void *owner)
         j->run(j->job);
         uv_mutex_lock(&w->lock);
         p->busy_count--;
-        mail_send(&j->env->mail, &j->letter, on_job_done, j);
+        loop_queue_send(&j->env->queue, &j->message, on_job_done, j);
     }
     uv_mutex_unlock(&w->lock);
 }

@@ -134,7 +134,7 @@ static void when_all_places_are_taken_the_longest_idle_client_leaves(void **stat
     loop_init(&l);
     web_init(&w, &l);
     lines_init(&lines, l.env);
-    env_uv_of(l.env)->guest_count = env_uv_of(l.env)->guest_max - 3;
+    env_uv_of(l.env)->slot_count = env_uv_of(l.env)->slot_max - 3;
     for (int i = 0; i < 3; i++)
         client_connect(clients[i] = client_new(), &w.addr);
     client_ask(clients[0], "/hold");

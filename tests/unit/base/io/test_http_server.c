@@ -451,7 +451,7 @@ static void connections_beyond_a_quarter_of_the_budget_serve_one_request(UNUSED 
     struct raw clients[20];
     const size_t kept_count = 16;
     loop_init(&l);
-    l.env->budget = test_budget_init(&budget, (4 * kept_count + 1) * GUEST_BYTES);
+    l.env->budget = test_budget_init(&budget, (4 * kept_count + 1) * CLIENT_SLOT_BYTES);
     web_init(&w, &l);
     for (size_t i = 0; i < ARRAY_LEN(clients); i++) {
         raw_open(&clients[i], &w);

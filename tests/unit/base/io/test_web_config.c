@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The door of the HTTP server: who is let in, over what, how often, and what everybody is told.
+// Access to the HTTP server: users, TLS, the rate limit and the headers added to responses.
 #define BANNED_ALLOW_IMPURE // files are written behind the environment's back
 #include "base/io/web_config.h"
 
