@@ -81,8 +81,23 @@ static size_t syntax_rewrite_group(struct syntax *s, str p, size_t from, size_t 
     return at + name_at + (is_first ? 0 : name.n + 1);
 }
 
+// Whether a class ("[Aa]") or a flag may make some letters match in both cases.
+static bool may_ignore_case(str p)
+{
+    for (size_t at = 0; at < p.n; at++) {
+        bool is_flag =
+            str_starts(str_skip(p, at), S("(?")) && !str_starts(str_skip(p, at), S("(?:"));
+        if (is_flag || p.p[at] == '[')
+            return true;
+    }
+    return false;
+}
+
 static void syntax_walk(struct syntax *s, str p)
 {
+    // libre2 before 2024 merges the alternatives "a|[Aa]" into a class without the "A". It does not
+    // merge an alternative that ends with an empty group.
+    bool keeps_alternatives_apart = may_ignore_case(p);
     size_t depth = 0, from = 0;
     for (size_t at = 0; at < p.n;) {
         if (p.p[at] == '\\') {
@@ -90,6 +105,10 @@ static void syntax_walk(struct syntax *s, str p)
             at = escape_end(p, at);
         } else if (p.p[at] == '[') {
             at = class_end(p, at);
+        } else if (p.p[at] == '|' && keeps_alternatives_apart) {
+            buf_put(&s->out, str_slice(p, from, at));
+            buf_put(&s->out, S("(?:)"));
+            from = at++;
         } else {
             from = syntax_rewrite_group(s, p, from, at);
             depth += p.p[at] == '(';

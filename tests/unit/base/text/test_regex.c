@@ -223,6 +223,24 @@ static void whole_is_what_go_makes_of_it(void **state)
     regex_free(r);
 }
 
+static void an_alternative_keeps_both_cases(void **state)
+{
+    (void)state;
+    static const str patterns[] = {S("z-a|z-[Aa]"),
+                                   S("z-(?:[a-c]|[aA])"),
+                                   S("z-a|z-(?i)a"),
+                                   S("z-(a|x|(?i:a))"),
+                                   S("z-(?:y|(?:a|[Aa]))"),
+                                   S("z-(?:(?:y|a)|[Aa])"),
+                                   S("\\Q|\\E?z-a|z-[|]|z-[Aa]")};
+    for (size_t i = 0; i < ARRAY_LEN(patterns); i++) {
+        struct regex *r = compiled(patterns[i], REGEX_WHOLE);
+        assert_true(regex_matches(r, S("z-a")) && regex_matches(r, S("z-A")));
+        assert_false(regex_matches(r, S("z-B")) || regex_matches(r, S("z-")));
+        regex_free(r);
+    }
+}
+
 static void groups_are_found_by_name(void **state)
 {
     (void)state;
@@ -300,6 +318,7 @@ int test_regex(void)
         cmocka_unit_test(lone_dots_are_found_anywhere),
         cmocka_unit_test(large_alternations_are_searched),
         cmocka_unit_test(whole_is_what_go_makes_of_it),
+        cmocka_unit_test(an_alternative_keeps_both_cases),
         cmocka_unit_test(groups_are_found_by_name),
         cmocka_unit_test(replacing_is_gos),
     };
