@@ -20,6 +20,24 @@ void buf_put_gzip(struct buf *b, str data)
     gzip_free(g);
 }
 
+bool buf_put_gunzipped(struct buf *b, str data, size_t bytes_max)
+{
+    assert(data.n <= BUF_BYTES_MAX && bytes_max <= BUF_BYTES_MAX);
+    Bytef *plain = mem_alloc(bytes_max);
+    z_stream z = {.next_in = (const Bytef *)data.p,
+                  .avail_in = (uInt)data.n,
+                  .next_out = plain,
+                  .avail_out = (uInt)bytes_max};
+    if (inflateInit2(&z, MAX_WBITS + WITH_GZIP_HEADER) != Z_OK)
+        panic("out of memory: gzip");
+    bool ok = inflate(&z, Z_FINISH) == Z_STREAM_END;
+    if (ok)
+        buf_put(b, str_from(plain, z.total_out));
+    inflateEnd(&z);
+    mem_free(plain);
+    return ok;
+}
+
 struct gzip *gzip_new(void)
 {
     struct gzip *g = mem_new(struct gzip);

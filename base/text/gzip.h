@@ -4,6 +4,8 @@
 #include "base/core/buf.h"
 
 void buf_put_gzip(struct buf *b, str data);
+// Decompresses a small message. False, and b is unchanged: it is damaged or longer than bytes_max.
+bool buf_put_gunzipped(struct buf *b, str data, size_t bytes_max);
 
 // The same in pieces; each appends all that it has given. Memory: 270 KB.
 struct gzip;

@@ -11,9 +11,10 @@
 #include "base/text/gzip.h"
 #include "base/text/pb_writer.h"
 
-#define HTTP_PATH        "/v1/traces"
-#define GRPC_PATH        "/opentelemetry.proto.collector.trace.v1.TraceService/Export"
-#define ANSWER_BYTES_MAX ((size_t)64 << 10)
+#define HTTP_PATH          "/v1/traces"
+#define GRPC_PATH          "/opentelemetry.proto.collector.trace.v1.TraceService/Export"
+#define RESPONSE_BYTES_MAX ((size_t)64 << 10)
+#define GRPC_PREFIX_BYTES  5
 
 static void send_batch(void *owner);
 
@@ -43,9 +44,10 @@ void tracer_put(struct tracer *t, str span)
     schedule(t);
 }
 
-static void forget(struct tracer *t, size_t bytes, size_t count, struct metric *fate)
+static void remove_waiting(struct tracer *t, size_t bytes, size_t count, size_t exported_count)
 {
-    metric_add(fate, (double)count);
+    metric_add(t->exported, (double)exported_count);
+    metric_add(t->dropped, (double)(count - exported_count));
     buf_remove_front(&t->waiting, bytes);
     t->waiting_count -= count;
     t->failures = 0;
@@ -55,39 +57,79 @@ static void forget(struct tracer *t, size_t bytes, size_t count, struct metric *
 
 // ---- a request ---------------------------------------------------------------------------------
 
-// Sets err unless the spans were taken. True: it may pass (OTLP, "Failures").
-static bool judge(const struct tracer *t, const struct http_response *r, struct err *err)
+struct outcome {
+    size_t exported_count; // of the batch
+    bool may_retry;        // OTLP, "Failures"
+    struct err err;        // set if a span was not exported
+};
+
+// The last value of this field; empty: there is none.
+static str field_of(str message, uint64_t tag)
+{
+    str found = S("");
+    for (struct cursor c = cursor_from(message); cursor_left(&c) > 0;) {
+        uint64_t next = pb_read_tag(&c);
+        str value = pb_read_value(&c, next);
+        if (next == tag)
+            found = value;
+    }
+    return found;
+}
+
+// ExportTraceServiceResponse { 1 partial_success { 1 rejected_spans  2 error_message } }
+static void read_success(const struct tracer *t, str body, struct outcome *o)
+{
+    defer(buf_done) struct buf plain = {0};
+    str message = str_skip(body, t->is_grpc ? GRPC_PREFIX_BYTES : 0);
+    bool is_compressed = t->is_grpc && body.n && body.p[0] == 1;
+    if (is_compressed && buf_put_gunzipped(&plain, message, RESPONSE_BYTES_MAX))
+        message = buf_str(&plain);
+    str partial = field_of(message, PB_TAG(1, PB_BYTES));
+    struct cursor count = cursor_from(field_of(partial, PB_TAG(1, PB_VARINT)));
+    uint64_t announced = cursor_uvarint(&count);
+    size_t rejected = (size_t)MIN(announced, t->batch_count);
+    o->exported_count = t->batch_count - rejected;
+    if (rejected)
+        err_set(&o->err, ERR_INVALID, "the collector rejected %zu of %zu spans: \"%.*s\"", rejected,
+                t->batch_count, STR(field_of(partial, PB_TAG(2, PB_BYTES))));
+}
+
+static void read_response(const struct tracer *t, const struct http_response *r, struct outcome *o)
 {
     // Cancelled, deadline exceeded, exhausted, aborted, out of range, unavailable, data loss.
-    static const bool GRPC_MAY_PASS[] = {
+    static const bool GRPC_MAY_RETRY[] = {
         [1] = true, [4] = true, [8] = true, [10] = true, [11] = true, [14] = true, [15] = true};
     uint64_t code = 0;
     if (r->status / 100 != 2) {
-        err_set(err, ERR_INVALID, "unexpected status code %d", r->status);
-        return r->status == 429 || (r->status >= 502 && r->status <= 504);
-    }
-    if (t->is_grpc &&
-        !str_to_u64(http_header_find(r->headers, r->header_count, S("grpc-status")), &code))
-        return err_set(err, ERR_SYNTAX, "the answer is not gRPC's");
-    if (code != 0)
-        err_set(err, ERR_INVALID, "gRPC status %llu: \"%.*s\"", (unsigned long long)code,
+        err_set(&o->err, ERR_INVALID, "unexpected status code %d", r->status);
+        o->may_retry = r->status == 429 || (r->status >= 502 && r->status <= 504);
+    } else if (t->is_grpc &&
+               !str_to_u64(http_header_find(r->headers, r->header_count, S("grpc-status")),
+                           &code)) {
+        err_set(&o->err, ERR_SYNTAX, "the response is not gRPC");
+    } else if (code != 0) {
+        err_set(&o->err, ERR_INVALID, "gRPC status %llu: \"%.*s\"", (unsigned long long)code,
                 STR(http_header_find(r->headers, r->header_count, S("grpc-message"))));
-    return code < ARRAY_LEN(GRPC_MAY_PASS) && GRPC_MAY_PASS[code];
+        o->may_retry = code < ARRAY_LEN(GRPC_MAY_RETRY) && GRPC_MAY_RETRY[code];
+    } else {
+        read_success(t, r->body, o);
+    }
 }
 
-static void on_answer(void *owner, const struct http_response *response, const struct err *why)
+static void on_response(void *owner, const struct http_response *response, const struct err *why)
 {
     struct tracer *t = owner;
-    struct err refusal = ERR_INIT;
+    struct outcome o = {.may_retry = !response, .err = ERR_INIT};
     t->call = NULL;
-    bool may_pass = !response || judge(t, response, &refusal);
-    bool has_failed = !response || refusal.code != ERR_NONE;
-    if (has_failed && !t->has_complained)
+    if (response)
+        read_response(t, response, &o);
+    bool has_failed = o.exported_count < t->batch_count;
+    if (has_failed && !t->has_logged_failure)
         log_printf(&t->env->log, LOG_ERROR, LOG_WHERE, "cannot export traces: %.*s",
-                   STR(err_str(response ? &refusal : why)));
-    t->has_complained = has_failed;
-    if (!may_pass || ++t->failures == TRACER_ATTEMPTS_MAX)
-        forget(t, t->batch_bytes, t->batch_count, has_failed ? t->dropped : t->exported);
+                   STR(err_str(response ? &o.err : why)));
+    t->has_logged_failure = has_failed;
+    if (!o.may_retry || ++t->failures == TRACER_ATTEMPTS_MAX)
+        remove_waiting(t, t->batch_bytes, t->batch_count, o.exported_count);
     schedule(t);
 }
 
@@ -150,11 +192,11 @@ static void send_batch(void *owner)
         .header_count = count,
         .body = buf_str(&body),
         .timeout = t->timeout,
-        .response_bytes_max = ANSWER_BYTES_MAX,
+        .response_bytes_max = RESPONSE_BYTES_MAX,
         .conf = &t->http,
         .requester = t,
     };
-    t->call = env_http(t->env, &request, on_answer, t);
+    t->call = env_http(t->env, &request, on_response, t);
 }
 
 // ---- life --------------------------------------------------------------------------------------
@@ -198,7 +240,7 @@ void tracer_configure(struct tracer *t, const struct tracer_options *opt)
     halt(t);
     t->is_on = opt != NULL;
     if (!opt) {
-        forget(t, t->waiting.n, t->waiting_count, t->dropped);
+        remove_waiting(t, t->waiting.n, t->waiting_count, 0);
         return;
     }
     t->is_grpc = opt->is_grpc;
@@ -219,7 +261,7 @@ void tracer_configure(struct tracer *t, const struct tracer_options *opt)
         .refusal = arena_str(&t->mem, opt->http->refusal),
     };
     t->failures = 0;
-    t->has_complained = false;
+    t->has_logged_failure = false;
     schedule(t);
 }
 

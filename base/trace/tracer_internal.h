@@ -20,7 +20,7 @@ struct tracer {
     size_t batch_bytes, batch_count; // the first of them, which are being sent
     struct http_call *call;          // NULL: none is under way
     uint32_t failures;               // of this batch
-    bool has_complained;             // since the last success
+    bool has_logged_failure;         // since the last success
     struct timer timer;              // the next request
     struct timer drain_timer;        // set: the program ends
 };

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/text/gzip.h"
 #include "base/trace/tracer_internal.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
@@ -101,6 +102,43 @@ static void what_waits_is_bounded_and_all_is_counted(void **state)
     rig_done(&r);
 }
 
+static void rejected_spans_count_as_dropped(void **state)
+{
+    (void)state;
+    const str two_rejected = S("\x0a\x06\x08\x02\x12\x02no");
+    defer(buf_done) struct buf framed = {0}, compressed = {0};
+    buf_put(&framed, S("\0\0\0\0\x08"));
+    buf_put(&framed, two_rejected);
+    buf_put(&compressed, S("\1\0\0\0\x20"));
+    buf_put_gzip(&compressed, two_rejected);
+    const struct {
+        str body;
+        bool is_grpc;
+        int dropped;
+    } cases[] = {{two_rejected, false, 2},
+                 {buf_str(&framed), true, 2},
+                 {buf_str(&compressed), true, 2},
+                 {S("\x0a\x02\x08\x7f"), false, 5},
+                 {S("\x0a\x04\x12\x02hm"), false, 0},
+                 {S("{\"partialSuccess\":{}}"), false, 0},
+                 {S("\1\0\0\0\3bad"), true, 0}};
+    const struct http_header ok = {S("grpc-status"), S("0")};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct rig r;
+        rig_init(&r, 1);
+        r.t->is_grpc = cases[i].is_grpc;
+        count_traced(&r, "", 5);
+        fake_env_advance(&r.fake, DUR_MINUTES(1));
+        const struct http_response response = {
+            .status = 200, .headers = &ok, .header_count = 1, .body = cases[i].body};
+        take (&r.on_done)(r.t, &response, NULL);
+        assert_int_equal(r.t->dropped->value, cases[i].dropped);
+        assert_int_equal(r.t->exported->value, 5 - cases[i].dropped);
+        assert_int_equal(r.t->waiting.n, 0);
+        rig_done(&r);
+    }
+}
+
 static void on_drained(void *owner)
 {
     ((struct rig *)owner)->is_drained = true;
@@ -132,6 +170,7 @@ int test_tracer(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_good_parent_decides_and_else_the_fraction),
         cmocka_unit_test(what_waits_is_bounded_and_all_is_counted),
+        cmocka_unit_test(rejected_spans_count_as_dropped),
         cmocka_unit_test(patience_has_an_end),
     };
     return run_group("tracer", tests);
