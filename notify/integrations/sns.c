@@ -9,9 +9,13 @@
 #include "notify/integrations/endpoint.h"
 #include "notify/truncate.h"
 
-#define MESSAGE_BYTES_MAX ((size_t)256 << 10) // AWS' own, as are the next ones
+// AWS' limits.
+#define MESSAGE_BYTES_MAX ((size_t)256 << 10) // with the names, types and values of the attributes
 #define SMS_BYTES_MAX     ((size_t)1600)
 #define SUBJECT_RUNES_MAX 99
+#define ATTRIBUTE_TYPE    S("String")
+
+#define ATTRIBUTES_BYTES_MAX (MESSAGE_BYTES_MAX / 2) // ours, so that the message has room
 
 #define PARAMS_FIXED         9 // beside those of the attributes
 #define PARAMS_PER_ATTRIBUTE 3
@@ -60,9 +64,17 @@ static void put_attributes(struct notify_attempt *a, struct sns_message *m)
         const struct yaml_str_pair *attribute = &m->attributes.items[i];
         str entry = arena_printf(a->mem, "MessageAttributes.entry.%zu.", i + 1);
         put(m, arena_printf(a->mem, "%.*sName", STR(entry)), attribute->key);
-        put(m, arena_printf(a->mem, "%.*sValue.DataType", STR(entry)), S("String"));
+        put(m, arena_printf(a->mem, "%.*sValue.DataType", STR(entry)), ATTRIBUTE_TYPE);
         put(m, arena_printf(a->mem, "%.*sValue.StringValue", STR(entry)), attribute->value);
     }
+}
+
+static size_t attributes_bytes(const struct sns_message *m)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < m->attributes.count; i++)
+        bytes += m->attributes.items[i].key.n + ATTRIBUTE_TYPE.n + m->attributes.items[i].value.n;
+    return bytes;
 }
 
 // For an empty one AWS refuses the whole message.
@@ -110,15 +122,37 @@ static str render_message(struct notify_attempt *a)
     return buf_str(&repaired);
 }
 
-// Between two characters, and marked by an attribute.
-static str cut_message(struct sns_message *m, str text, size_t bytes_max)
+static str cut_between_runes(str text, size_t bytes_max)
 {
-    if (text.n <= bytes_max)
-        return text;
-    set_attribute(m, S("truncated"), S("true"));
-    while (bytes_max && ((uint8_t)text.p[bytes_max] & 0xC0) == 0x80)
+    while (bytes_max && bytes_max < text.n && ((uint8_t)text.p[bytes_max] & 0xC0) == 0x80)
         bytes_max--;
     return str_slice(text, 0, bytes_max);
+}
+
+// Halves the longest value; false: none can be shorter.
+static bool shorten_attributes(struct sns_message *m)
+{
+    str *longest = &m->attributes.items[0].value;
+    for (size_t i = 1; i < m->attributes.count; i++) {
+        if (m->attributes.items[i].value.n > longest->n)
+            longest = &m->attributes.items[i].value;
+    }
+    if (longest->n < 8) // half of it may be less than a character
+        return false;
+    *longest = cut_between_runes(*longest, longest->n / 2);
+    return true;
+}
+
+// Cuts the text, and oversized attributes, until both fit together. An attribute says so.
+static str fit_message(struct sns_message *m, str text, size_t text_bytes_max)
+{
+    if (text.n <= text_bytes_max && text.n + attributes_bytes(m) <= MESSAGE_BYTES_MAX)
+        return text;
+    set_attribute(m, S("truncated"), S("true"));
+    while (attributes_bytes(m) > ATTRIBUTES_BYTES_MAX && shorten_attributes(m))
+        continue;
+    size_t room = MESSAGE_BYTES_MAX - MIN(attributes_bytes(m), ATTRIBUTES_BYTES_MAX);
+    return cut_between_runes(text, MIN(text_bytes_max, room));
 }
 
 static str render_subject(struct notify_attempt *a)
@@ -134,7 +168,7 @@ static void put_message(struct notify_attempt *a, struct sns_message *m)
 {
     const struct sns_conf *conf = a->integration->conf;
     size_t bytes_max = conf->phone_number.n ? SMS_BYTES_MAX : MESSAGE_BYTES_MAX;
-    put(m, S("Message"), cut_message(m, render_message(a), bytes_max));
+    put(m, S("Message"), fit_message(m, render_message(a), bytes_max));
     if (conf->subject.n)
         put(m, S("Subject"), render_subject(a));
 }

@@ -164,6 +164,39 @@ static void long_messages_are_cut_and_marked(void **state)
     attempt_rig_done(&r);
 }
 
+static void message_and_attributes_fit_together(void **state)
+{
+    (void)state;
+    const size_t limit = 256 << 10;
+    const struct {
+        size_t message_bytes, value_bytes;
+        bool is_cut;
+    } cases[] = {{limit - 17, 10, false},
+                 {limit - 16, 10, true},
+                 {10, 200000, false},
+                 {300000, 10, true},
+                 {300000, 300000, true}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        defer(arena_done) struct arena mem = {0};
+        struct attempt_rig r;
+        struct sns_conf conf = with_keys();
+        struct yaml_str_pair pair = {S("a"),
+                                     arena_printf(&mem, "%0*d", (int)cases[i].value_bytes, 0)};
+        conf.attributes = (struct yaml_str_map){&pair, 1};
+        conf.message = arena_printf(&mem, "%0*d", (int)cases[i].message_bytes, 0);
+        rig_init(&r, &conf);
+        attempt_rig_start(&r);
+        bool is_cut = param(&r, "MessageAttributes.entry.2.Name").n > 0;
+        size_t sent = param(&r, "Message").n + strlen("aString") +
+                      param(&r, "MessageAttributes.entry.1.Value.StringValue").n +
+                      (is_cut ? strlen("truncatedStringtrue") : 0);
+        assert_int_equal(is_cut, cases[i].is_cut);
+        assert_int_equal(sent, MIN(limit, cases[i].message_bytes + cases[i].value_bytes + 7));
+        attempt_rig_cancel(&r);
+        attempt_rig_done(&r);
+    }
+}
+
 static void endpoints(void **state)
 {
     (void)state;
@@ -460,6 +493,7 @@ int test_sns(void)
         cmocka_unit_test(a_fifo_topic_drops_only_the_same_message),
         cmocka_unit_test(what_aws_would_refuse_is_mended),
         cmocka_unit_test(long_messages_are_cut_and_marked),
+        cmocka_unit_test(message_and_attributes_fit_together),
         cmocka_unit_test(endpoints),
         cmocka_unit_test(aws_own_client),
         cmocka_unit_test(refusals),
