@@ -29,12 +29,15 @@ struct k8s_watch {
     struct k8s_store store;
     uint64_t told_changes;
     bool is_ready, has_listed;
+    mono_ns listed_at;
+    mono_ns list_due_at; // MONO_NEVER: no watch was interrupted since the last list
 
     struct http_call *call;
     bool is_listing; // that call
     mono_ns asked_at;
-    struct err refusal; // why the store would not have its events
-    struct timer timer; // the next request: after a pause, or in the place of a silent one
+    mono_ns watch_ends_at; // if nothing interrupts it; 0: the last request was no watch
+    struct err refusal;    // why the store would not have its events
+    struct timer timer;    // the next request: after a pause, or in the place of a silent one
     dur_ns pause;
     uint64_t complaint; // a hash of the last one
     mono_ns complained_at;
@@ -126,6 +129,11 @@ static void ask_later(struct k8s_watch *w, dur_ns at_least)
 
 // ---- requests ----------------------------------------------------------------------------------
 
+static void await_events(struct k8s_watch *w)
+{
+    env_timer_after(w->env, &w->timer, MIN(K8S_SILENCE_MAX, w->list_due_at - env_mono(w->env)));
+}
+
 static bool on_piece(void *owner, str piece)
 {
     struct k8s_watch *w = owner;
@@ -133,7 +141,7 @@ static bool on_piece(void *owner, str piece)
     bool ok = k8s_store_take_events(&w->store, piece, &w->refusal);
     if (w->store.events > events)
         w->pause = 0;
-    env_timer_after(w->env, &w->timer, K8S_SILENCE_MAX);
+    await_events(w);
     tell_readers(w);
     return ok;
 }
@@ -147,6 +155,7 @@ static void on_response(void *owner, const struct http_response *r, const struct
     if (status == 200 && w->is_listing && k8s_store_take_page(&w->store, r->body, &err)) {
         if (w->store.version.n) {
             w->has_listed = true;
+            w->listed_at = env_mono(w->env);
             tell_readers(w);
         }
         ask(w);
@@ -196,6 +205,15 @@ static void hang_up(struct k8s_watch *w)
     err_clear(&w->refusal);
 }
 
+static void start_over_if_due(struct k8s_watch *w)
+{
+    mono_ns now = env_mono(w->env);
+    if (now < w->watch_ends_at)
+        w->list_due_at = w->listed_at + K8S_LIST_INTERVAL_MIN;
+    if (now >= w->list_due_at)
+        k8s_store_start_over(&w->store);
+}
+
 static void ask(void *owner)
 {
     struct k8s_watch *w = owner;
@@ -212,9 +230,13 @@ static void ask(void *owner)
         .requester = w,
     };
     hang_up(w);
+    start_over_if_due(w);
     put_url(&url, query_of(w));
+    w->asked_at = env_mono(w->env);
     w->is_listing = w->store.version.n == 0;
     if (w->is_listing) {
+        w->list_due_at = MONO_NEVER;
+        w->watch_ends_at = 0;
         put_param(&url, "continue", buf_str(&w->store.next_page));
         buf_printf(&url, "limit=%d", K8S_PAGE_OBJECTS);
     } else {
@@ -223,10 +245,10 @@ static void ask(void *owner)
         buf_printf(&url, "watch=1&allowWatchBookmarks=true&timeoutSeconds=%d", seconds);
         request.timeout += DUR_SECONDS(seconds);
         request.on_piece = on_piece;
-        env_timer_after(w->env, &w->timer, K8S_SILENCE_MAX);
+        w->watch_ends_at = w->asked_at + DUR_SECONDS(seconds);
+        await_events(w);
     }
     request.url = buf_str(&url);
-    w->asked_at = env_mono(w->env);
     w->hub->stats.requests++;
     w->call = env_http(w->env, &request, on_response, w);
 }

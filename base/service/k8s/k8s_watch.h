@@ -5,16 +5,20 @@
 // Whoever asks the same server the same with the same credentials shares one watch, so a reload
 // neither asks again nor forgets. Nothing but a whole list or an event removes an object: while the
 // API is away or refuses, all stay. Failures are logged here.
+//
+// After etcd is restored from a backup, a watch from our version is accepted and skips every event
+// up to that version. A restore interrupts all watches, so a new list follows each interruption.
 #pragma once
 #include "base/service/k8s/k8s_store.h"
 #include "base/service/sd.h"
 #include "base/service/sd_client.h"
 
-#define K8S_PAGE_OBJECTS    100
-#define K8S_SILENCE_MAX     DUR_SECONDS(90) // of a stream; bookmarks come once a minute
-#define K8S_PAUSE_MIN       DUR_MS(100)     // between requests; it doubles while they bring nothing
-#define K8S_PAUSE_MAX       DUR_SECONDS(15)
-#define K8S_RETRY_AFTER_MAX DUR_MINUTES(5)
+#define K8S_PAGE_OBJECTS      100
+#define K8S_SILENCE_MAX       DUR_SECONDS(90) // of a stream; bookmarks come once a minute
+#define K8S_PAUSE_MIN         DUR_MS(100) // between requests; it doubles while they bring nothing
+#define K8S_PAUSE_MAX         DUR_SECONDS(15)
+#define K8S_LIST_INTERVAL_MIN DUR_MINUTES(2) // for proxies that interrupt every watch
+#define K8S_RETRY_AFTER_MAX   DUR_MINUTES(5)
 
 enum k8s_role {
     K8S_POD,

@@ -121,15 +121,38 @@ static void an_ill_api_is_spared_and_costs_no_notifier(void **state)
     struct api a;
     const char *watch = "resourceVersion=5&watch=1&allowWatchBookmarks=true&timeoutSeconds=";
     api_init(&a, CONFIG);
-    EXCHANGE(&a, watch, .status = 429, .header = {S("Retry-After"), S("40")});
-    assert_in_range(EXCHANGE(&a, watch, .fate = SIM_HTTP_NEVER), DUR_SECONDS(40), DUR_SECONDS(41));
-    assert_in_range(EXCHANGE(&a, watch, .fate = SIM_HTTP_RESETS), DUR_SECONDS(89), DUR_SECONDS(91));
+    EXCHANGE(&a, watch, .status = 429, .header = {S("Retry-After"), S("20")});
+    assert_in_range(EXCHANGE(&a, watch, .fate = SIM_HTTP_NEVER), DUR_SECONDS(20), DUR_SECONDS(21));
+    assert_in_range(EXCHANGE(&a, watch, .fate = SIM_HTTP_NEVER), DUR_SECONDS(89), DUR_SECONDS(91));
+    EXCHANGE(&a, "limit=", .body = S(PAGE(5, "", POD(1, 4))));
+    EXCHANGE(&a, watch, .fate = SIM_HTTP_RESETS);
     for (int i = 0; i < 10; i++)
         EXCHANGE(&a, watch, .status = i % 2 ? 403 : 200);
     assert_in_range(EXCHANGE(&a, watch, .body = S(FIRST)), K8S_PAUSE_MAX / 2,
                     K8S_PAUSE_MAX + DUR_SECONDS(1));
     assert_int_equal(a.scene.gone_count, 0);
     api_done(&a, AT(1) " " AT(2));
+}
+
+// The restored API is at version 3, and has nothing to say to a watch from version 5.
+static void a_restored_api_is_listed_again(void **state)
+{
+    (void)state;
+    const struct sim_http_answer interruptions[] = {
+        {.fate = SIM_HTTP_RESETS}, {.status = 503}, {.status = 200}};
+    for (size_t i = 0; i < ARRAY_LEN(interruptions); i++) {
+        struct api a;
+        api_init(&a, CONFIG);
+        mono_ns listed_at = sim_now(a.scene.world);
+        exchange(&a, "resourceVersion=5&", interruptions[i]);
+        EXCHANGE(&a, "resourceVersion=5&", .fate = SIM_HTTP_NEVER);
+        EXCHANGE(&a, "resourceVersion=5&", .fate = SIM_HTTP_NEVER);
+        EXCHANGE(&a, "limit=", .body = S(PAGE(3, "", POD(2, 3))));
+        assert_in_range(sim_now(a.scene.world) - listed_at, K8S_LIST_INTERVAL_MIN,
+                        K8S_LIST_INTERVAL_MIN + DUR_SECONDS(1));
+        EXCHANGE(&a, "resourceVersion=3&", .fate = SIM_HTTP_NEVER);
+        api_done(&a, AT(2));
+    }
 }
 
 static void equal_requests_share_a_watch_even_over_a_reload(void **state)
@@ -187,6 +210,7 @@ int test_kubernetes(void)
         cmocka_unit_test(a_stream_may_be_cut_at_every_byte),
         cmocka_unit_test(only_a_whole_list_replaces_what_is_known),
         cmocka_unit_test(an_ill_api_is_spared_and_costs_no_notifier),
+        cmocka_unit_test(a_restored_api_is_listed_again),
         cmocka_unit_test(equal_requests_share_a_watch_even_over_a_reload),
         cmocka_unit_test(wrong_items_are_refused),
     };
