@@ -32,6 +32,7 @@ struct alerts {
     void *post_owner;
     time_ns expired_until;
     time_ns epoch; // env_epoch at the last alerts_follow_clock
+    time_ns last_put_at;
     mono_ns backlog_began_at, backlog_until;
 
     struct log log; // component=provider
@@ -313,7 +314,9 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
 bool alerts_put(struct alerts *s, const struct alert_draft *drafts, size_t count, time_ns now,
                 size_t *ret_done, struct err *err)
 {
-    alerts_follow_clock(s);
+    if (now != s->last_put_at) // a request has one time, and reading the clocks is not cheap
+        alerts_follow_clock(s);
+    s->last_put_at = now;
     for (*ret_done = 0; *ret_done < count; ++*ret_done) {
         if (!store_post(s, &drafts[*ret_done], now, err))
             return false;

@@ -103,7 +103,9 @@ bool api_decode_silence(str body, struct arena *mem, struct silence_input *ret,
 // api_values.c. strfmt's date-times: RFC 3339 and its looser relatives. The empty text is 1970.
 // Errors: Go's.
 bool api_parse_time(str text, struct zoned_time *ret, struct err *err);
-bool api_uri_is_valid(str text); // an absolute URI or an absolute path
+// An absolute URI or an absolute path. *last_origin begins empty and borrows from the text: it
+// saves checking the same scheme, host and port in the next call.
+bool api_uri_is_valid(str text, str *last_origin);
 
 // ---- parameters (api_query.c) ------------------------------------------------------------------
 

@@ -196,7 +196,7 @@ static void decode_alert(struct decoder *d, const json *v, struct alert_draft *a
 
 static void check_alert(const struct decoder *d, const struct alert_draft *a, size_t index)
 {
-    if (a->generator_url.n && !api_uri_is_valid(a->generator_url)) {
+    if (a->generator_url.n && !api_uri_is_valid(a->generator_url, &(str){0})) {
         defer(buf_done) struct buf text = {0};
         buf_printf(&text, "%zu.generatorURL in body must be of type uri: ", index);
         buf_put_quoted(&text, a->generator_url);

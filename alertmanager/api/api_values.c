@@ -30,32 +30,42 @@ static bool has_control(str s) // of eight bytes or more
     return false;
 }
 
-// http(s)://host[:port][/path without escapes][?query]: what almost every sender uses, and what any
-// parser accepts.
-static bool is_plain_uri(str s)
+// http(s)://host[:port] at the start of s; empty: there is none.
+static str plain_origin(str s)
 {
     size_t i = str_starts(s, S("http://")) ? 7 : str_starts(s, S("https://")) ? 8 : 0, from = i;
     if (i == 0)
-        return false;
+        return S("");
     while (i < s.n && (((s.p[i] | 0x20) >= 'a' && (s.p[i] | 0x20) <= 'z') ||
                        (s.p[i] >= '0' && s.p[i] <= '9') || s.p[i] == '.' || s.p[i] == '-'))
         i++;
     if (i == from)
-        return false;
+        return S("");
     if (i < s.n && s.p[i] == ':')
         for (i++; i < s.n && s.p[i] >= '0' && s.p[i] <= '9';)
             i++;
-    if (i < s.n && s.p[i] != '/' && s.p[i] != '?')
+    return str_slice(s, 0, i);
+}
+
+// origin[/path without escapes][?query]: what almost every sender uses, and what any parser
+// accepts.
+static bool is_plain_uri(str s, str origin)
+{
+    if (origin.n == 0 || !str_starts(s, origin) ||
+        (s.n > origin.n && s.p[origin.n] != '/' && s.p[origin.n] != '?'))
         return false;
-    str path = str_slice(s, i, str_find(s, '?'));
+    str path = str_slice(s, origin.n, str_find(s, '?'));
     return str_find(path, '%') == STR_NONE && !has_control(s);
 }
 
-bool api_uri_is_valid(str text)
+bool api_uri_is_valid(str text, str *last_origin)
 {
     struct arena mem = {0};
     struct url url;
-    if (is_plain_uri(text) || str_eq(text, S("*")))
+    if (is_plain_uri(text, *last_origin))
+        return true;
+    *last_origin = plain_origin(text);
+    if (is_plain_uri(text, *last_origin) || str_eq(text, S("*")))
         return true;
     // A fragment is not cut off by Go's request parser, but can't make a good URL bad either.
     str before, fragment;

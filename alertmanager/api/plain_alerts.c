@@ -28,6 +28,11 @@ struct last_time { // the alerts of one evaluation end together, and often began
     struct zoned_time value;
 };
 
+struct last_alert {
+    struct last_time start, end;
+    str origin; // of the generator URL
+};
+
 static struct zoned_time read_time(struct json_reader *r, struct last_time *last)
 {
     str text = json_read_str(r);
@@ -38,8 +43,7 @@ static struct zoned_time read_time(struct json_reader *r, struct last_time *last
     return last->value;
 }
 
-static struct alert_draft read_alert(struct json_reader *r, struct last_time *start,
-                                     struct last_time *end)
+static struct alert_draft read_alert(struct json_reader *r, struct last_alert *last)
 {
     struct alert_draft a = {.starts_at.t = TIME_UNSET, .ends_at.t = TIME_UNSET, .is_utf8 = true};
     str key;
@@ -49,9 +53,9 @@ static struct alert_draft read_alert(struct json_reader *r, struct last_time *st
         else if (str_eq(key, S("annotations")))
             read_labels(r, &a.annotations, &a.annotation_count);
         else if (str_eq(key, S("startsAt")))
-            a.starts_at = read_time(r, start);
+            a.starts_at = read_time(r, &last->start);
         else if (str_eq(key, S("endsAt")))
-            a.ends_at = read_time(r, end);
+            a.ends_at = read_time(r, &last->end);
         else if (str_eq(key, S("generatorURL")))
             a.generator_url = json_read_str(r);
         else if (str_eq(key, S("remembered")))
@@ -59,7 +63,7 @@ static struct alert_draft read_alert(struct json_reader *r, struct last_time *st
         else
             json_reader_fail(r);
     }
-    if (!a.labels || (a.generator_url.n && !api_uri_is_valid(a.generator_url)))
+    if (!a.labels || (a.generator_url.n && !api_uri_is_valid(a.generator_url, &last->origin)))
         json_reader_fail(r);
     return a;
 }
@@ -68,11 +72,11 @@ bool plain_alerts_read(str body, struct arena *mem, struct api_drafts *ret)
 {
     struct arena_mark mark = arena_mark(mem);
     struct json_reader r = json_reader_of(body, mem);
-    struct last_time start = {0}, end = {0};
+    struct last_alert last = {0};
     struct buf drafts = {.mem = mem};
     buf_reserve(&drafts, body.n / 4); // enough where alerts are of the usual length
     for (json_read_array(&r); json_read_item(&r);) {
-        struct alert_draft a = read_alert(&r, &start, &end);
+        struct alert_draft a = read_alert(&r, &last);
         buf_put(&drafts, str_from(&a, sizeof(a)));
     }
     if (!json_read_end(&r) || drafts.is_full) {

@@ -330,12 +330,15 @@ static void times_and_urls(void **state)
                                        "HTTPS://[::1]/",
                                        "http://h?%",
                                        "http://h/a b"};
-    static const char *const bad_uris[] = {"x",           "://bad", "http://h/%zz",
-                                           "http://a b/", "a\nb",   "http://h/\x7f"};
-    for (size_t i = 0; i < ARRAY_LEN(uris); i++)
-        assert_true(api_uri_is_valid(str_c(uris[i])));
-    for (size_t i = 0; i < ARRAY_LEN(bad_uris); i++)
-        assert_false(api_uri_is_valid(str_c(bad_uris[i])));
+    static const char *const bad_uris[] = {"x",    "://bad",        "http://h/%zz", "http://a b/",
+                                           "a\nb", "http://h/\x7f", "http://h b/",  "http://h:x/"};
+    for (size_t i = 0; i < ARRAY_LEN(uris); i++) {
+        for (size_t j = 0; j < ARRAY_LEN(bad_uris); j++) {
+            str origin = {0};
+            assert_true(api_uri_is_valid(str_c(uris[i]), &origin));
+            assert_false(api_uri_is_valid(str_c(bad_uris[j]), &origin));
+        }
+    }
 }
 
 static char *many_alerts(struct api_world *w, size_t count)
