@@ -72,7 +72,7 @@ static str encode(struct alert_replication *r, const struct alert *a, enum recor
     r->stats.too_large += record.n == 0;
     if (record.n == 0 && may_log(r, &r->too_large_logged_at))
         log_warn(&r->opt.env->log, "An alert is too large to be replicated",
-                 LOG_STR("alertname", labels_value(a->labels, S("alertname"), NULL)));
+                 LOG_STR("alertname", alert_name(a)));
     return record;
 }
 

@@ -112,7 +112,7 @@ static struct span *span_of_alert(const struct span *parent, const char *name,
         return NULL;
     defer(buf_done) struct buf fingerprint = {0};
     buf_put_hex64(&fingerprint, a->labels->fingerprint);
-    span_set_text(s, "alerting.alert.name", labels_value(a->labels, S("alertname"), NULL));
+    span_set_text(s, "alerting.alert.name", alert_name(a));
     span_set_text(s, "alerting.alert.fingerprint", buf_str(&fingerprint));
     return s;
 }

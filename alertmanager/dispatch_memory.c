@@ -9,9 +9,6 @@
 #define GROWTH_FACTOR_MAX 64                  // from alerts to their groups and deliveries
 #define RELOAD_BYTES_FREE ((uint64_t)1 << 20) // always fit
 
-// An alert's place in the list of a flush. Large lists are made one after another if need be.
-#define LISTED_BYTES (sizeof(struct notify_alert) + 32)
-
 // For each alert and integration.
 #define EPISODE_BYTES        sizeof(struct ledger_episode)
 #define LOGGED_EPISODE_BYTES 48
@@ -30,7 +27,7 @@ void group_reserve(struct group *g)
     uint64_t unstarted = list_is_empty(&g->flushes) ? deliveries : 0;
     uint64_t record_bytes = DELIVERY_RECORD_BYTES + 2 * g->notify.group_key.n;
     set_reservation(g,
-                    unstarted * DELIVERY_WAITING_BYTES + g->entry_count * LISTED_BYTES +
+                    unstarted * DELIVERY_WAITING_BYTES + g->entry_count * DELIVERY_ALERT_BYTES +
                         (deliveries - r->logged_count) * record_bytes +
                         (episodes - MIN(episodes, r->episode_count)) * EPISODE_BYTES +
                         (episodes - MIN(episodes, r->logged_episode_count)) * LOGGED_EPISODE_BYTES);
@@ -66,7 +63,8 @@ static void forecast_route(struct group_forecast *f, const struct route *route,
     uint64_t deliveries = route->receiver->integration_count;
     uint64_t hash = hash_seeded(hash_mix(labels->fingerprint, deliveries), route->key);
     hash = hash_seeded(hash, route->receiver->name);
-    f->bytes += ENTRY_BYTES + LISTED_BYTES + deliveries * (EPISODE_BYTES + LOGGED_EPISODE_BYTES);
+    f->bytes +=
+        ENTRY_BYTES + DELIVERY_ALERT_BYTES + deliveries * (EPISODE_BYTES + LOGGED_EPISODE_BYTES);
     if (map_find(&f->groups, hash, map_eq_any, NULL))
         return;
     map_insert(&f->groups, hash, f);
@@ -118,10 +116,24 @@ void dispatch_restore_end(struct dispatch_restore *r)
     forecast_done(&r->forecast);
 }
 
+static bool forms_same_groups(const struct route *a, const struct route *b)
+{
+    bool is_same = str_eq(a->key, b->key) && a->is_continue == b->is_continue &&
+                   str_eq(a->receiver->name, b->receiver->name) &&
+                   a->receiver->integration_count == b->receiver->integration_count &&
+                   a->is_grouped_by_all == b->is_grouped_by_all &&
+                   a->group_by.count == b->group_by.count && a->child_count == b->child_count;
+    for (size_t i = 0; is_same && i < a->group_by.count; i++)
+        is_same = str_eq(a->group_by.items[i], b->group_by.items[i]);
+    for (size_t i = 0; is_same && i < a->child_count; i++)
+        is_same = forms_same_groups(a->children[i], b->children[i]);
+    return is_same;
+}
+
 bool dispatch_reload_fits(const struct dispatcher *d, const struct route *root, struct err *err)
 {
     const struct dispatcher_options *opt = &d->opt;
-    if (!needs_forecast(opt->env->budget))
+    if (!needs_forecast(opt->env->budget) || forms_same_groups(opt->config->route, root))
         return true;
     defer(forecast_done) struct group_forecast before = {.labels = opt->labels,
                                                          .root = opt->config->route};

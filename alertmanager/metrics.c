@@ -87,7 +87,7 @@ static void on_alert(void *owner, struct alert *a, bool is_created)
 static void on_limited(void *owner, const struct alert *a)
 {
     struct am *am = owner;
-    str name = labels_value(a->labels, S("alertname"), NULL);
+    str name = alert_name(a);
     metric_inc(metric_get(am->metrics->limited, &name));
 }
 

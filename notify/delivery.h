@@ -15,6 +15,8 @@
 // The memory that one group needs per integration, measured with group keys of 100 bytes.
 #define DELIVERY_WAITING_BYTES 1300 // while a notification waits: the flush and its delivery
 #define DELIVERY_RECORD_BYTES  1650 // afterwards: the ledger record, log entry and decisions
+// For each alert in the list of a flush, with its references, key and log entry.
+#define DELIVERY_ALERT_BYTES (sizeof(struct notify_alert) + 32)
 
 struct delivery;
 

@@ -7,8 +7,7 @@
 #include "notify/delivery_internal.h"
 #include "notify/notify_data.h"
 
-#define SMALL_BYTES       ((size_t)128 << 10)                // never waits, and is never shortened
-#define LIST_ALERT_BYTES  (sizeof(struct notify_alert) + 32) // with references, key and log entry
+#define SMALL_BYTES       ((size_t)128 << 10) // never waits, and is never shortened
 #define USUAL_LABEL_COUNT 10 // with annotations; the real number is known after the wait
 #define WAIT_MAX          DUR_SECONDS(3)
 #define LOOK_AGAIN_AFTER  DUR_MS(50)
@@ -35,15 +34,13 @@ static size_t data_alert_count(const struct delivery *d, size_t alert_count)
 
 void delivery_memory_reserve(struct delivery *d, size_t bytes)
 {
-    budget_release(budget_of(d), d->memory.reserved);
-    d->memory.reserved = bytes;
-    budget_reserve(budget_of(d), bytes);
+    budget_set_reserved(budget_of(d), &d->memory.reserved, bytes);
 }
 
 mono_ns delivery_memory_wait(struct delivery *d, mono_ns now)
 {
     struct delivery_memory *m = &d->memory;
-    size_t list_bytes = m->alert_count * LIST_ALERT_BYTES;
+    size_t list_bytes = m->alert_count * DELIVERY_ALERT_BYTES;
     size_t data_bytes =
         data_alert_count(d, m->alert_count) * notify_data_alert_bytes(USUAL_LABEL_COUNT);
     if (list_bytes + data_bytes <= SMALL_BYTES)

@@ -16,7 +16,7 @@ void alert_log_put(struct alert_log *log, const struct alert *a)
     if (log->record.is_full) {
         log->stats.too_large++;
         log_warn(&log->log, "An alert is too large to be kept over a restart",
-                 LOG_STR("alertname", labels_value(a->labels, S("alertname"), NULL)));
+                 LOG_STR("alertname", alert_name(a)));
         return;
     }
     journal_batch_add(&log->batch, buf_str(&log->record));

@@ -34,7 +34,7 @@ static bool count_alert(struct census *c, time_ns now)
     if (!a || alert_is_resolved(a, now))
         return a != NULL;
     uint64_t hash = hash_mix(a->labels->fingerprint, 0); // sums of bare FNV hashes collide
-    str name = labels_value(a->labels, S("alertname"), NULL);
+    str name = alert_name(a);
     struct census_name *n = find_or_add(c, str_slice(name, 0, CENSUS_NAME_BYTES_MAX));
     if (n)
         tally_add(&n->alerts, hash);
