@@ -84,14 +84,29 @@ struct http_header {
 
 struct httpconf; // base/model/httpconf.h: authentication, TLS, proxy; NULL for none
 
-// A body that is made while it is sent, and never in memory as a whole.
+// A body that is made while it is sent, and is never in memory as a whole.
 struct http_long_body {
     size_t bytes; // of all pieces; 0: there is no such body
     size_t piece_count;
-    // Appends a piece, the same each time that it is asked for. The owner is the call's.
+    // Appends a piece; an index always gives the same bytes. The owner is the call's.
     void (*put_piece)(void *owner, size_t index, struct buf *out);
 };
 
+// Go's client follows a 301, 302 or 303 with a GET that has no body, and the 200 for that GET looks
+// like a success. The policy says what such a redirect means for a request that it would change. A
+// redirect that the policy does not allow ends the call with ERR_REDIRECT.
+enum http_redirect_policy {
+    HTTP_REDIRECT_INTACT, // the request must arrive as it is
+    // A 303, or the 302 of Google Apps Script, means that the server has processed the request. The
+    // result is fetched with a GET, or if is_body_optional the call ends with status 200 at once.
+    HTTP_REDIRECT_TO_RESULT,
+    HTTP_REDIRECT_AS_GET, // as in Go
+    // The request only reads. After a 301 or 302 a request with a body is sent again whole. No
+    // redirect but a 303 may drop the query string.
+    HTTP_REDIRECT_QUERY,
+};
+
+// The callbacks get the call's owner, and must not start or cancel calls.
 struct http_request {
     str method; // empty: GET
     str url;
@@ -99,30 +114,32 @@ struct http_request {
     size_t header_count;
     str body;
     struct http_long_body long_body; // in place of `body`
-    // For everything from this moment on: credentials, waiting for a place, the name's addresses,
-    // connecting, redirects, the whole answer. 0: none, for answers may take as long as they like;
-    // but a connection ends in any case when the other side's node is silent for 10 s.
+    // Covers credentials, the queue, DNS, connecting, redirects and the whole response. 0: none;
+    // the call still fails when the server's node acknowledges nothing for 10 s.
     dur_ns timeout;
-    size_t response_bytes_max;   // 0: HTTP_RESPONSE_BYTES_MAX; a longer one is ERR_LIMIT
+    size_t response_bytes_max;   // 0: HTTP_RESPONSE_BYTES_MAX; a longer body is ERR_LIMIT
     const struct httpconf *conf; // borrowed until the call ends
-    // On whose behalf: any pointer, never followed. Each requester has its own places (see
-    // env_http), so that slow answers delay only whoever asked. NULL: those who name nobody share
-    // theirs.
+    // Any pointer; it is only compared. Each requester has its own limit of requests in flight (see
+    // env_http), so that slow responses delay no other requester. NULL is one shared requester.
     const void *requester;
-    bool no_redirects;
-    bool new_connection; // a kept one may be why the attempt before this one failed
+    enum http_redirect_policy redirect_policy;
+    bool no_redirects;   // a redirect is the response
+    bool is_body_secret; // the request's body is never redirected to another host
+    // The status is the outcome. If the response's body is broken, too long or late, the response
+    // has the part that arrived.
+    bool is_body_optional;
+    bool new_connection; // a kept connection may be why the previous attempt failed
     bool is_paced;       // the requester limits its requests and has asked the budget for them
-    bool is_metered;     // it counts in env.metered
-    // Nothing is sent: what comes back has no status, and the headers that the request would have
-    // had. For services of other protocols that want the same tokens.
+    bool is_metered;     // the request counts in env.metered
+    // Nothing is sent. The response has no status, and the headers that the request would have had.
+    // For other protocols that use the same tokens.
     bool credentials_only;
-    // Asked when there is a connection, before anything is written to it; waiting for a place and
-    // connecting may have taken long. False: nothing is, and the call ends with ERR_CANCELED. The
-    // owner is the call's. It must not start or cancel calls. NULL: yes.
-    bool (*may_leave)(void *owner);
-    // For answers that go on and on: the body of a 200 is handed over as it comes, cut anywhere,
-    // and is neither kept nor limited. False ends the call with ERR_CANCELED. The owner is the
-    // call's. It must not start or cancel calls. NULL: the body comes whole, at the end.
+    str rejected_authorization; // with credentials_only: an earlier value that the server rejected
+    // Called when there is a connection, before anything is written to it. False ends the call with
+    // ERR_CANCELED. NULL: always send.
+    bool (*may_send)(void *owner);
+    // Receives the body of a 200 as it arrives, cut anywhere; the body is neither kept nor limited.
+    // False ends the call with ERR_CANCELED. NULL: the response has the whole body.
     bool (*on_piece)(void *owner, str piece);
 };
 
@@ -140,7 +157,7 @@ struct http_response {
     const struct http_header *headers;
     size_t header_count;
     str body;
-    struct buf *text; // where the body is: a receiver may take it. NULL: somewhere else
+    struct buf *text; // holds the body, and the callback may take it; may be NULL
 };
 
 struct http_call;
@@ -148,11 +165,11 @@ struct http_call;
 // err->text is the bare cause ("connection refused"), without method and URL.
 typedef void http_done_fn(void *owner, const struct http_response *response, const struct err *err);
 
-// The whole of either kind, in mem: for worlds in which nothing is sent in pieces.
+// The whole body, long or not, in mem. For implementations that do not send in pieces.
 str http_request_body(const struct http_request *r, void *owner, struct arena *mem);
 
-// Did a connection end under the request, by the server's will or because its node has gone silent?
-// Then a second try is worth it at once.
+// Did the connection end during the request, because the server closed it or its node stopped
+// responding? Then an immediate retry is worthwhile.
 bool http_was_cut_off(const struct err *why);
 
 str http_header_find(const struct http_header *headers, size_t count, str name); // any case
@@ -319,8 +336,9 @@ struct env {
     struct log log;
     struct budget *budget; // NULL: memory is unlimited
     struct http_meter metered;
-    bool has_turns;     // of a loop: their slices share SLICE_TIME
-    mono_ns slices_end; // in this turn; 0: none has begun
+    uint32_t reload_count; // of the configuration; a rejected token does not outlive a reload
+    bool has_turns;        // of a loop: their slices share SLICE_TIME
+    mono_ns slices_end;    // in this turn; 0: none has begun
 };
 
 // ---- clock, chance, timers -----------------------------------------------------------------

@@ -19,7 +19,7 @@
 
 struct env_uv_options {
     uint32_t http_loops;         // that serve HTTP, this one included; 0: 1
-    uint32_t http_per_line_max;  // requests of one requester to one host under way; 0: 64
+    uint32_t http_per_queue_max; // requests of one requester to one host under way; 0: 64
     uint32_t http_in_flight_max; // of all; 0: 4096
     const char *resolv_conf;     // NULL: /etc/resolv.conf, with libc as a last resort
     uint16_t dns_port;           // of the servers that resolv_conf names; 0: 53

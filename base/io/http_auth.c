@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/io/http_client_internal.h"
 #include "base/text/encode.h"
 #include "base/text/unicode.h"
 
@@ -30,7 +31,7 @@ static void fetch_free(struct auth_fetch *f)
     mem_free(f);
 }
 
-// Room for one more: the one that has been idle for longest goes.
+// Evicts the least recently used idle fetch if the table is full.
 static void make_room(struct http_auth *a)
 {
     if (a->map.count < HTTP_FETCHES_MAX)
@@ -63,16 +64,17 @@ struct auth_fetch *auth_fetch_get(struct http_auth *a, const uint8_t key[SHA256_
     return f;
 }
 
-// Whatever came after the call began is good for it, even if it holds only for a moment.
+// A result that arrived after the call asked is valid for that call, however short its lifetime.
 bool auth_fetch_is_good(const struct auth_fetch *f, const struct http_call *call)
 {
     return !f->call && f->fetched_at &&
-           (f->fetched_at >= call->began_at || (mono_ns)uv_hrtime() < f->good_until);
+           (f->fetched_at >= call->credentials.wanted_since ||
+            (mono_ns)uv_hrtime() < f->good_until);
 }
 
-enum auth_verdict auth_fetch_wait(struct auth_fetch *f, struct http_call *call)
+enum auth_status auth_fetch_wait(struct auth_fetch *f, struct http_call *call)
 {
-    call->fetch = f;
+    call->credentials.fetch = f;
     list_append(&f->waiters, &call->link);
     return AUTH_WAITING;
 }
@@ -82,24 +84,24 @@ void auth_fetch_end(struct auth_fetch *f, dur_ns good_for)
     f->fetched_at = (mono_ns)uv_hrtime();
     f->good_until = add_saturated(f->fetched_at, good_for);
     fetch_clear_request(f);
-    struct list resumed; // one that waits again stands behind those that wait already
+    struct list resumed; // a resumed call may wait on this fetch again
     list_init(&resumed);
     for (struct list *node; (node = list_take_first(&f->waiters)) != NULL;)
         list_append(&resumed, node);
     for (struct list *node; (node = list_take_first(&resumed)) != NULL;) {
         struct http_call *call = list_item(node, struct http_call, link);
-        call->fetch = NULL;
+        call->credentials.fetch = NULL;
         http_call_resume(call);
     }
 }
 
 void http_auth_leave(struct http_call *call)
 {
-    struct auth_fetch *f = take(&call->fetch);
+    struct auth_fetch *f = take(&call->credentials.fetch);
     if (!f || !list_is_empty(&f->waiters) || !f->call)
         return;
-    http_client_cancel(take(&f->call)); // nobody wants it any more
-    f->style = TOKEN_STYLE_UNKNOWN;     // a probe without an answer has shown nothing
+    http_client_cancel(take(&f->call)); // no call waits for it
+    f->style = TOKEN_STYLE_UNKNOWN;     // the probe had no result
     f->is_probing = false;
     fetch_clear_request(f);
 }
@@ -123,9 +125,9 @@ static void on_secret(void *owner, const struct http_response *response, const s
     auth_fetch_end(f, HTTP_SECRET_AGE_MAX);
 }
 
-static enum auth_verdict fetch_secret(struct http_call *call, str url, const char *what, str *ret)
+static enum auth_status fetch_secret(struct http_call *call, str url, const char *what, str *ret)
 {
-    struct http_auth *a = http_client_auth(call->client);
+    struct http_auth *a = call->client->auth;
     uint8_t key[SHA256_BYTES];
     str name = arena_printf(&call->mem, "secret %.*s", STR(url));
     sha256(name, key);
@@ -150,8 +152,8 @@ static enum auth_verdict fetch_secret(struct http_call *call, str url, const cha
     return auth_fetch_wait(f, call);
 }
 
-enum auth_verdict auth_secret(struct http_call *call, const struct httpconf_secret *secret,
-                              const char *what, str *ret)
+enum auth_status auth_secret(struct http_call *call, const struct httpconf_secret *secret,
+                             const char *what, str *ret)
 {
     bool is_vm = call->conf->dialect == HTTPCONF_VM;
     *ret = secret->text;
@@ -159,11 +161,11 @@ enum auth_verdict auth_secret(struct http_call *call, const struct httpconf_secr
         return AUTH_READY;
     if (is_vm &&
         (str_starts(secret->file, S("http://")) || str_starts(secret->file, S("https://")))) {
-        enum auth_verdict verdict = fetch_secret(call, secret->file, what, ret);
+        enum auth_status status = fetch_secret(call, secret->file, what, ret);
         *ret = str_trim_right_unicode(*ret);
-        return verdict;
+        return status;
     }
-    struct http_file *file = http_file_get(&http_client_auth(call->client)->files, secret->file);
+    struct http_file *file = http_file_get(&call->client->auth->files, secret->file);
     bool ok = file->err.code == ERR_NONE;
     if (ok) {
         str text = arena_str(&call->mem, buf_str(&file->content));
@@ -180,7 +182,7 @@ enum auth_verdict auth_secret(struct http_call *call, const struct httpconf_secr
 
 // ---- the Authorization header ------------------------------------------------------------------
 
-// The words in front of a failure to read the secret called `name`.
+// The prefix of the error if the secret cannot be read.
 static const char *reading(struct http_call *call, const char *prometheus, const char *vm,
                            const struct httpconf_secret *secret)
 {
@@ -189,22 +191,21 @@ static const char *reading(struct http_call *call, const char *prometheus, const
     return arena_printf(&call->mem, "cannot read %s=\"%.*s\"", vm, STR(secret->file)).p;
 }
 
-static enum auth_verdict basic_header(struct http_call *call, str *ret)
+static enum auth_status basic_header(struct http_call *call, str *ret)
 {
     const struct httpconf *conf = call->conf;
     str username, password;
-    enum auth_verdict verdict =
-        auth_secret(call, &conf->username,
-                    reading(call, "unable to read basic auth username",
-                            "username from `username_file`", &conf->username),
-                    &username);
-    if (verdict == AUTH_READY)
-        verdict = auth_secret(call, &conf->password,
-                              reading(call, "unable to read basic auth password",
-                                      "password from `password_file`", &conf->password),
-                              &password);
-    if (verdict != AUTH_READY)
-        return verdict;
+    enum auth_status status = auth_secret(call, &conf->username,
+                                          reading(call, "unable to read basic auth username",
+                                                  "username from `username_file`", &conf->username),
+                                          &username);
+    if (status == AUTH_READY)
+        status = auth_secret(call, &conf->password,
+                             reading(call, "unable to read basic auth password",
+                                     "password from `password_file`", &conf->password),
+                             &password);
+    if (status != AUTH_READY)
+        return status;
     struct buf pair = {.mem = &call->mem}, text = {.mem = &call->mem};
     buf_put(&pair, username);
     buf_put_c(&pair, ':');
@@ -215,17 +216,17 @@ static enum auth_verdict basic_header(struct http_call *call, str *ret)
     return AUTH_READY;
 }
 
-static enum auth_verdict credentials_header(struct http_call *call, str *ret)
+static enum auth_status credentials_header(struct http_call *call, str *ret)
 {
     const struct httpconf *conf = call->conf;
     str credentials;
-    enum auth_verdict verdict =
+    enum auth_status status =
         auth_secret(call, &conf->credentials,
                     reading(call, "unable to read authorization credentials",
                             "credentials from `credentials_file`", &conf->credentials),
                     &credentials);
-    if (verdict != AUTH_READY)
-        return verdict;
+    if (status != AUTH_READY)
+        return status;
     struct buf text = {.mem = &call->mem};
     buf_put(&text, conf->type);
     buf_put_c(&text, ' ');
@@ -237,7 +238,7 @@ static enum auth_verdict credentials_header(struct http_call *call, str *ret)
 // User info in the URL is a credential of its own. Prometheus' client lets it win.
 static bool url_has_user(const struct http_call *call)
 {
-    str text = str_c(call->url);
+    str text = str_c(call->request.url.text);
     size_t start = str_find_str(text, S("://"));
     if (start == STR_NONE)
         return false;
@@ -249,30 +250,32 @@ static bool url_has_user(const struct http_call *call)
     return false;
 }
 
-static enum auth_verdict authorization(struct http_call *call, str *ret)
+static enum auth_status authorization(struct http_call *call, str *ret)
 {
-    enum auth_verdict verdict = AUTH_READY;
+    enum auth_status status = AUTH_READY;
     bool is_vm = call->conf->dialect == HTTPCONF_VM;
-    bool has_own = http_header_find(call->headers, call->header_count, S("Authorization")).n > 0 ||
-                   (!is_vm && url_has_user(call));
+    bool has_own =
+        http_header_find(call->request.headers, call->request.header_count, S("Authorization")).n >
+            0 ||
+        (!is_vm && url_has_user(call));
     if (has_own && (is_vm || call->conf->auth != HTTPCONF_OAUTH2))
         return AUTH_READY;
     switch (call->conf->auth) {
     case HTTPCONF_NO_AUTH:
         return AUTH_READY;
     case HTTPCONF_BASIC:
-        verdict = basic_header(call, ret);
+        status = basic_header(call, ret);
         break;
     case HTTPCONF_AUTHORIZATION:
-        verdict = credentials_header(call, ret);
+        status = credentials_header(call, ret);
         break;
     case HTTPCONF_OAUTH2:
-        verdict = oauth2_header(call, call->conf->oauth2, ret);
+        status = oauth2_header(call, call->conf->oauth2, ret);
         break;
     }
-    if (verdict == AUTH_FAILED && is_vm)
+    if (status == AUTH_FAILED && is_vm)
         err_wrap(&call->err, "failed to obtain Authorization request header");
-    return verdict;
+    return status;
 }
 
 // ---- headers -----------------------------------------------------------------------------------
@@ -282,7 +285,7 @@ static bool header_value(struct http_call *call, const struct httpconf_header *h
     *ret = h->value.text;
     if (h->value.file.n == 0)
         return true;
-    struct http_file *file = http_file_get(&http_client_auth(call->client)->files, h->value.file);
+    struct http_file *file = http_file_get(&call->client->auth->files, h->value.file);
     bool ok = file->err.code == ERR_NONE;
     if (ok) {
         *ret = arena_str(&call->mem, str_trim_unicode(buf_str(&file->content)));
@@ -294,63 +297,49 @@ static bool header_value(struct http_call *call, const struct httpconf_header *h
     return ok;
 }
 
-static bool has_header(const struct http_call *call, str name)
-{
-    for (size_t i = 0; i < call->header_count; i++) {
-        if (str_eq_nocase(call->headers[i].name, name))
-            return true;
-    }
-    return false;
-}
-
 static bool add_headers(struct http_call *call, str authorization_value)
 {
     const struct httpconf *conf = call->conf;
-    struct http_header *all =
-        arena_array(&call->mem, struct http_header, call->header_count + conf->header_count + 1);
+    struct http_header *all = arena_array(&call->mem, struct http_header,
+                                          call->request.header_count + conf->header_count + 1);
     size_t count = 0;
-    for (size_t i = 0; i < call->header_count; i++) {
-        bool is_replaced =
-            authorization_value.n && str_eq_nocase(call->headers[i].name, S("Authorization"));
+    for (size_t i = 0; i < call->request.header_count; i++) {
+        bool is_replaced = authorization_value.n &&
+                           str_eq_nocase(call->request.headers[i].name, S("Authorization"));
         if (!is_replaced)
-            all[count++] = call->headers[i];
+            all[count++] = call->request.headers[i];
     }
     for (size_t i = 0; i < conf->header_count; i++) {
-        if (conf->dialect == HTTPCONF_VM && has_header(call, conf->headers[i].name))
+        if (conf->dialect == HTTPCONF_VM &&
+            http_request_has_header(&call->request, conf->headers[i].name))
             continue;
         struct http_header *h = &all[count++];
         h->name = conf->headers[i].name;
         if (!header_value(call, &conf->headers[i], &h->value) ||
-            !http_header_is_fine(h->name, h->value, &call->err))
+            !http_header_validate(h->name, h->value, &call->err))
             return false;
     }
     if (authorization_value.n) {
         all[count++] = (struct http_header){S("Authorization"), authorization_value};
-        if (!http_header_is_fine(S("Authorization"), authorization_value, &call->err))
+        if (!http_header_validate(S("Authorization"), authorization_value, &call->err))
             return false;
     }
-    call->headers = all;
-    call->header_count = count;
+    call->request.headers = all;
+    call->request.header_count = count;
     return true;
 }
 
-enum auth_verdict http_auth_begin(struct http_call *call)
+enum auth_status http_auth_begin(struct http_call *call)
 {
     str value = {0};
     if (call->conf->refusal.n) {
         err_set(&call->err, ERR_INVALID, "%.*s", STR(call->conf->refusal));
         return AUTH_FAILED;
     }
-    enum auth_verdict verdict = authorization(call, &value);
-    if (verdict != AUTH_READY)
-        return verdict;
+    enum auth_status status = authorization(call, &value);
+    if (status != AUTH_READY)
+        return status;
     return add_headers(call, value) && http_tls_load(call) ? AUTH_READY : AUTH_FAILED;
-}
-
-void http_auth_clear(struct http_call *call)
-{
-    for (size_t i = 0; i < ARRAY_LEN(call->tls_files); i++)
-        http_file_unref(take(&call->tls_files[i]));
 }
 
 // ---- life --------------------------------------------------------------------------------------

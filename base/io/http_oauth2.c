@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // OAuth2 tokens (RFC 6749 §4.4, RFC 7523), with the requests and error texts of Go's oauth2
-// library. How a server wants the client to identify itself is found out: first by HTTP Basic, and
-// where that fails for whatever reason, in the body. The way that worked is remembered.
+// library. The client's credentials go in an Authorization header first, and in the body if that
+// request fails for any reason. The style that worked is remembered.
 #include "base/core/alloc.h"
-#include "base/io/http_auth.h"
+#include "base/io/http_client_internal.h"
 #include "base/text/encode.h"
 #include "base/text/json.h"
 #include "base/text/unicode.h"
@@ -40,7 +40,7 @@ static void put_pairs(struct buf *b, const struct httpconf_pair *pairs, size_t c
     }
 }
 
-// Everything that a token depends on: another secret is another token.
+// A hash of everything that a token depends on, so that a changed secret gets a new token.
 static void token_key(const struct http_call *call, const struct httpconf_oauth2 *o, str secret,
                       uint8_t ret[SHA256_BYTES])
 {
@@ -68,9 +68,9 @@ static void token_key(const struct http_call *call, const struct httpconf_oauth2
     buf_done(&b);
 }
 
-// ---- the answer --------------------------------------------------------------------------------
+// ---- the response ------------------------------------------------------------------------------
 
-struct token_answer {
+struct token_response {
     str access_token, token_type;
     int64_t expires_in; // s; 0: never
     str error, error_description, error_uri;
@@ -86,12 +86,12 @@ static int64_t expires_in(const json *v)
     return CLAMP(seconds, 0, EXPIRES_IN_MAX);
 }
 
-static bool parse_json(str body, struct arena *mem, struct token_answer *ret, struct err *err)
+static bool parse_json(str body, struct arena *mem, struct token_response *ret, struct err *err)
 {
     const json *v = json_parse(body, false, mem, err);
     if (!v)
         return err_wrap(err, "oauth2: cannot parse json");
-    *ret = (struct token_answer){
+    *ret = (struct token_response){
         .access_token = json_str(json_get_nocase(v, S("access_token"))),
         .token_type = json_str(json_get_nocase(v, S("token_type"))),
         .expires_in = expires_in(json_get_nocase(v, S("expires_in"))),
@@ -102,14 +102,14 @@ static bool parse_json(str body, struct arena *mem, struct token_answer *ret, st
     return true;
 }
 
-static void parse_form(str body, struct arena *mem, struct token_answer *ret)
+static void parse_form(str body, struct arena *mem, struct token_response *ret)
 {
     struct url_params params;
     int64_t seconds = 0;
     url_params_parse(body, mem, &params);
     if (!str_to_i64(url_param_first(&params, S("expires_in"), NULL), &seconds))
         seconds = 0;
-    *ret = (struct token_answer){
+    *ret = (struct token_response){
         .access_token = url_param_first(&params, S("access_token"), NULL),
         .token_type = url_param_first(&params, S("token_type"), NULL),
         .expires_in = CLAMP(seconds, 0, EXPIRES_IN_MAX),
@@ -128,7 +128,7 @@ static bool is_form(const struct http_response *r)
            str_eq_nocase(type, S("text/plain"));
 }
 
-static void set_token_error(struct err *err, const struct token_answer *t)
+static void set_token_error(struct err *err, const struct token_response *t)
 {
     struct buf text = {0};
     buf_put_quoted(&text, t->error);
@@ -144,8 +144,8 @@ static void set_token_error(struct err *err, const struct token_answer *t)
     buf_done(&text);
 }
 
-static bool read_answer(struct auth_fetch *f, const struct http_response *r, str reason,
-                        struct token_answer *ret, struct err *err)
+static bool read_response(struct auth_fetch *f, const struct http_response *r, str reason,
+                          struct token_response *ret, struct err *err)
 {
     bool is_good = r->status >= 200 && r->status <= 299;
     bool is_parsed = true;
@@ -197,8 +197,8 @@ static void token_failed(struct auth_fetch *f)
 static void on_token(void *owner, const struct http_response *response, const struct err *err)
 {
     struct auth_fetch *f = owner;
-    struct token_answer answer = {0};
-    str reason = arena_str(&f->mem, take(&f->call)->reason);
+    struct token_response token = {0};
+    str reason = arena_str(&f->mem, take(&f->call)->response.reason);
     buf_clear(&f->value);
     if (!response) {
         struct url url;
@@ -212,15 +212,15 @@ static void on_token(void *owner, const struct http_response *response, const st
         return;
     }
     err_clear(&f->err);
-    if (!read_answer(f, response, reason, &answer, &f->err)) {
+    if (!read_response(f, response, reason, &token, &f->err)) {
         token_failed(f);
         return;
     }
-    buf_put(&f->value, type_name(answer.token_type));
+    buf_put(&f->value, type_name(token.token_type));
     buf_put_c(&f->value, ' ');
-    buf_put(&f->value, answer.access_token);
+    buf_put(&f->value, token.access_token);
     dur_ns good_for =
-        answer.expires_in ? DUR_SECONDS(answer.expires_in) - HTTP_TOKEN_EARLY : MONO_NEVER;
+        token.expires_in ? DUR_SECONDS(token.expires_in) - HTTP_TOKEN_EARLY : MONO_NEVER;
     auth_fetch_end(f, good_for);
 }
 
@@ -351,8 +351,8 @@ static bool token_start(struct auth_fetch *f, const struct http_call *call,
                                 .tls = httpconf_copy_tls(&o->tls, mem),
                                 .proxy = httpconf_copy_proxy(&o->proxy, mem)};
     f->url = arena_str(mem, o->token_url);
-    f->user_agent =
-        arena_str(mem, http_header_find(call->headers, call->header_count, S("User-Agent")));
+    f->user_agent = arena_str(
+        mem, http_header_find(call->request.headers, call->request.header_count, S("User-Agent")));
     if (!make_params(f, o, secret, err)) {
         arena_clear(mem);
         return false;
@@ -368,22 +368,22 @@ static bool token_start(struct auth_fetch *f, const struct http_call *call,
     return true;
 }
 
-enum auth_verdict oauth2_header(struct http_call *call, const struct httpconf_oauth2 *o, str *ret)
+enum auth_status oauth2_header(struct http_call *call, const struct httpconf_oauth2 *o, str *ret)
 {
     bool is_vm = call->conf->dialect == HTTPCONF_VM;
     str secret;
     uint8_t key[SHA256_BYTES];
-    enum auth_verdict verdict =
+    enum auth_status status =
         o->is_jwt
             ? auth_secret(call, &o->key, "unable to get oauth2 client certificate key", &secret)
             : auth_secret(call, &o->client_secret,
                           is_vm ? "cannot read OAuth2 secret"
                                 : "unable to get oauth2 client secret",
                           &secret);
-    if (verdict != AUTH_READY)
-        return verdict;
+    if (status != AUTH_READY)
+        return status;
     token_key(call, o, secret, key);
-    struct auth_fetch *f = auth_fetch_get(http_client_auth(call->client), key);
+    struct auth_fetch *f = auth_fetch_get(call->client->auth, key);
     if (auth_fetch_is_good(f, call)) {
         if (f->err.code == ERR_NONE) {
             *ret = arena_str(&call->mem, buf_str(&f->value));

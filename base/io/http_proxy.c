@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which proxy a call goes through, by the rules of Go's httpproxy package.
-//
-// Without an exclusion list a configured proxy takes everything; with a list, or from the
-// environment, this machine itself is never asked through a proxy.
 #define BANNED_ALLOW_IMPURE // the environment is read here, once per client
+#include "base/io/http_proxy.h"
+
 #include "base/core/alloc.h"
-#include "base/io/http_auth.h"
+#include "base/io/http_client_internal.h"
 #include "base/text/url.h"
 
 #define SOCKS_PORT 1080
@@ -155,28 +153,30 @@ static bool parse_proxy(struct http_call *call, str text)
     return true;
 }
 
-bool http_proxy_choose(struct http_call *call, bool is_https)
+bool http_proxy_choose(struct http_call *call)
 {
     call->proxy = (struct call_proxy){0};
     if (!call->conf)
         return true;
     const struct httpconf_proxy *conf = &call->conf->proxy;
     if (conf->from_environment) {
-        const struct http_proxy_env *e = http_client_auth(call->client)->proxy_env;
-        str url = str_c(is_https ? e->https : e->http);
-        if (url.n == 0 || http_proxy_is_excluded(str_c(e->none), call->hostname, call->port))
+        const struct http_proxy_env *e = call->client->auth->proxy_env;
+        str url = str_c(call->request.url.is_https ? e->https : e->http);
+        if (url.n == 0 ||
+            http_proxy_is_excluded(str_c(e->none), call->request.url.host, call->request.url.port))
             return true;
         return parse_proxy(call, url);
     }
     if (conf->url.n == 0 ||
-        (conf->no_proxy.n && http_proxy_is_excluded(conf->no_proxy, call->hostname, call->port)))
+        (conf->no_proxy.n &&
+         http_proxy_is_excluded(conf->no_proxy, call->request.url.host, call->request.url.port)))
         return true;
     return parse_proxy(call, conf->url);
 }
 
 void http_proxy_setup(struct http_call *call)
 {
-    CURL *easy = call->easy;
+    CURL *easy = call->transfer.easy;
     const struct call_proxy *p = &call->proxy;
     if (!p->is_used) {
         curl_easy_setopt(easy, CURLOPT_PROXY, ""); // the environment is not curl's to read
@@ -194,14 +194,16 @@ void http_proxy_setup(struct http_call *call)
         curl_easy_setopt(easy, CURLOPT_PROXYUSERNAME, p->user.p);
         curl_easy_setopt(easy, CURLOPT_PROXYPASSWORD, p->password.p);
     }
-    http_list_add(&call->proxy_list, "Proxy-Connection:"); // curl's own, which Go does not send
-    for (size_t i = 0; call->is_https && i < call->conf->proxy.connect_header_count; i++) {
+    http_list_add(&call->transfer.proxy_list,
+                  "Proxy-Connection:"); // curl's own, which Go does not send
+    for (size_t i = 0; call->request.url.is_https && i < call->conf->proxy.connect_header_count;
+         i++) {
         const struct httpconf_header *h = &call->conf->proxy.connect_headers[i];
-        if (http_header_is_fine(h->name, h->value.text, NULL))
+        if (http_header_validate(h->name, h->value.text, NULL))
             http_list_add(
-                &call->proxy_list,
+                &call->transfer.proxy_list,
                 arena_printf(&call->mem, "%.*s: %.*s", STR(h->name), STR(h->value.text)).p);
     }
     curl_easy_setopt(easy, CURLOPT_HEADEROPT, (long)CURLHEADER_SEPARATE);
-    curl_easy_setopt(easy, CURLOPT_PROXYHEADER, call->proxy_list);
+    curl_easy_setopt(easy, CURLOPT_PROXYHEADER, call->transfer.proxy_list);
 }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Certificates: what is trusted, what is shown, and what it means when they do not fit. The texts
 // are those of Go's crypto/tls and crypto/x509.
+#include "base/io/http_tls.h"
+
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
 #include "base/core/alloc.h"
-#include "base/io/http_auth.h"
+#include "base/io/http_client_internal.h"
 #include "base/io/tls_trust.h"
 
 #define VERIFY_NOT_ASKED 1 // curl's result where the chain was fine and the name was not
@@ -25,8 +27,8 @@ static bool load(struct http_call *call, size_t which, const struct httpconf_sec
                                            "cannot load TLS certificate: cannot read `key_file`"};
     if (s->file.n == 0)
         return true;
-    struct http_file *file = http_file_get(&http_client_auth(call->client)->files, s->file);
-    call->tls_files[which] = file;
+    struct http_file *file = http_file_get(&call->client->auth->files, s->file);
+    call->tls.files[which] = file;
     if (file->err.code == ERR_NONE)
         return true;
     call->err = file->err;
@@ -47,11 +49,17 @@ bool http_tls_load(struct http_call *call)
            load(call, FILE_KEY, &tls->key);
 }
 
+void http_tls_unload(struct http_call *call)
+{
+    for (size_t i = 0; i < ARRAY_LEN(call->tls.files); i++)
+        http_file_unref(take(&call->tls.files[i]));
+}
+
 // ---- what curl is told -------------------------------------------------------------------------
 
 static str material(const struct http_call *call, size_t which, const struct httpconf_secret *s)
 {
-    return call->tls_files[which] ? buf_str(&call->tls_files[which]->content) : s->text;
+    return call->tls.files[which] ? buf_str(&call->tls.files[which]->content) : s->text;
 }
 
 // curl compares blobs by their bytes when it looks for a connection to reuse: a rotated certificate
@@ -90,19 +98,20 @@ static void set_server_name(struct http_call *call, str name)
     bool is_ipv6 = str_find(name, ':') != STR_NONE;
     str expected =
         arena_printf(&call->mem, is_ipv6 ? "[%.*s]" : "%.*s", STR(name)); // as a URL has it
-    if (u && curl_url_set(u, CURLUPART_URL, call->url, CURLU_PATH_AS_IS) == CURLUE_OK &&
+    if (u &&
+        curl_url_set(u, CURLUPART_URL, call->request.url.text, CURLU_PATH_AS_IS) == CURLUE_OK &&
         curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
         curl_url_set(u, CURLUPART_HOST, expected.p, 0) == CURLUE_OK &&
         curl_url_get(u, CURLUPART_URL, &url, 0) == CURLUE_OK) {
         bool has_port = curl_url_get(u, CURLUPART_PORT, &port, 0) == CURLUE_OK;
-        curl_easy_setopt(call->easy, CURLOPT_URL, url);
-        str to = arena_printf(&call->mem, "::%s:%u", host, call->port);
-        http_list_add(&call->connect_list, to.p);
-        curl_easy_setopt(call->easy, CURLOPT_CONNECT_TO, call->connect_list);
-        if (!http_header_find(call->headers, call->header_count, S("Host")).n)
-            call->host_line = arena_printf(&call->mem, "Host: %s%s%s", host, has_port ? ":" : "",
-                                           has_port ? port : "")
-                                  .p;
+        curl_easy_setopt(call->transfer.easy, CURLOPT_URL, url);
+        str to = arena_printf(&call->mem, "::%s:%u", host, call->request.url.port);
+        http_list_add(&call->transfer.connect_list, to.p);
+        curl_easy_setopt(call->transfer.easy, CURLOPT_CONNECT_TO, call->transfer.connect_list);
+        if (!http_header_find(call->request.headers, call->request.header_count, S("Host")).n)
+            call->transfer.host_line = arena_printf(&call->mem, "Host: %s%s%s", host,
+                                                    has_port ? ":" : "", has_port ? port : "")
+                                           .p;
     }
     curl_free(url);
     curl_free(host);
@@ -118,8 +127,8 @@ static void on_handshake_step(const SSL *ssl, int where, UNUSED int result)
     if (!call || !(where & SSL_CB_HANDSHAKE_DONE))
         return;
     SSL_CTX_set_app_data(context, NULL); // the connection outlives the call
-    X509_free(call->certificate);
-    call->certificate = SSL_get_peer_certificate(ssl);
+    X509_free(call->tls.certificate);
+    call->tls.certificate = SSL_get_peer_certificate(ssl);
 }
 
 // Without a call this is a renegotiation, which has to do with the CAs that are parsed.
@@ -128,7 +137,7 @@ static int on_chain(X509_STORE_CTX *verification, void *context)
     const struct http_call *call = SSL_CTX_get_app_data((SSL_CTX *)context);
     STACK_OF(X509) *chain = X509_STORE_CTX_get0_untrusted(verification); // with the leaf
     for (int i = 0; call && i < sk_X509_num(chain); i++)
-        tls_anchors_prepare(tls_trust_openssl(call->trust), sk_X509_value(chain, i));
+        tls_anchors_prepare(tls_trust_openssl(call->tls.trust), sk_X509_value(chain, i));
     ERR_set_mark(); // curl would report a wrong signature as a broken handshake
     int result = X509_verify_cert(verification);
     ERR_pop_to_mark();
@@ -139,7 +148,7 @@ static int on_chain(X509_STORE_CTX *verification, void *context)
 static CURLcode on_tls_context(UNUSED CURL *easy, void *context, void *owner)
 {
     struct http_call *call = owner;
-    const struct tls_anchors *anchors = tls_trust_openssl(call->trust);
+    const struct tls_anchors *anchors = tls_trust_openssl(call->tls.trust);
     if (anchors->count == 0 && call->conf && httpconf_is_given(&call->conf->tls.ca))
         return CURLE_SSL_CACERT_BADFILE;
     SSL_CTX_set_app_data(context, call);
@@ -153,7 +162,7 @@ static CURLcode on_tls_context(UNUSED CURL *easy, void *context, void *owner)
 // gets a directory that is named after the CAs and cannot exist.
 static void set_trust(struct http_call *call, const struct httpconf_tls *tls)
 {
-    CURL *easy = call->easy;
+    CURL *easy = call->transfer.easy;
     curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
     curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, NULL);
     if (tls->insecure_skip_verify) {
@@ -163,10 +172,10 @@ static void set_trust(struct http_call *call, const struct httpconf_tls *tls)
         curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYHOST, 0L);
         return;
     }
-    call->trust = httpconf_is_given(&tls->ca)
-                      ? tls_trust_of_pem(call->env, material(call, FILE_CA, &tls->ca))
-                      : tls_trust_of_system(call->env);
-    str directory = arena_printf(&call->mem, "/dev/null/%s", tls_trust_id(call->trust));
+    call->tls.trust = httpconf_is_given(&tls->ca)
+                          ? tls_trust_of_pem(call->env, material(call, FILE_CA, &tls->ca))
+                          : tls_trust_of_system(call->env);
+    str directory = arena_printf(&call->mem, "/dev/null/%s", tls_trust_id(call->tls.trust));
     curl_easy_setopt(easy, CURLOPT_CAPATH, directory.p);
     curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, directory.p);
     curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context);
@@ -176,7 +185,7 @@ static void set_trust(struct http_call *call, const struct httpconf_tls *tls)
 void http_tls_setup(struct http_call *call)
 {
     static const struct httpconf_tls DEFAULT = {0};
-    CURL *easy = call->easy;
+    CURL *easy = call->transfer.easy;
     const struct httpconf_tls *tls = call->conf ? &call->conf->tls : &DEFAULT;
     set_versions(easy, tls);
     set_trust(call, tls);
@@ -188,14 +197,14 @@ void http_tls_setup(struct http_call *call)
              material(call, FILE_KEY, &tls->key));
     curl_easy_setopt(easy, CURLOPT_KEYPASSWD, ""); // an encrypted key fails; nobody is asked
     curl_easy_setopt(easy, CURLOPT_PROXY_KEYPASSWD, "");
-    if (tls->server_name.n && call->is_https)
+    if (tls->server_name.n && call->request.url.is_https)
         set_server_name(call, tls->server_name);
 }
 
 void http_tls_clear(struct http_call *call)
 {
-    tls_trust_unref(take(&call->trust));
-    X509_free(take(&call->certificate));
+    tls_trust_unref(take(&call->tls.trust));
+    X509_free(take(&call->tls.certificate));
 }
 
 // ---- what went wrong ---------------------------------------------------------------------------
@@ -203,7 +212,7 @@ void http_tls_clear(struct http_call *call)
 static str expected_name(const struct http_call *call)
 {
     bool is_other = call->conf && call->conf->tls.server_name.n;
-    return is_other ? call->conf->tls.server_name : call->hostname;
+    return is_other ? call->conf->tls.server_name : call->request.url.host;
 }
 
 static void put_name(struct buf *b, const GENERAL_NAME *name)
@@ -242,7 +251,7 @@ static void explain_name(struct http_call *call, const char *begin)
     str wanted = expected_name(call);
     bool is_ip = addr_parse_ip(wanted, &ip);
     struct buf list = {.max = 1024};
-    size_t count = put_names(&list, call->certificate, is_ip ? GEN_IPADD : GEN_DNS);
+    size_t count = put_names(&list, call->tls.certificate, is_ip ? GEN_IPADD : GEN_DNS);
     if (count)
         err_set(&call->err, ERR_NETWORK, "%s certificate is valid for %.*s, not %.*s", begin,
                 STR(buf_str(&list)), STR(wanted));
@@ -261,9 +270,9 @@ static void explain_verdict(struct http_call *call)
 {
     static const char BEGIN[] = "tls: failed to verify certificate: x509:";
     long verdict = 0;
-    curl_easy_getinfo(call->easy, CURLINFO_SSL_VERIFYRESULT, &verdict);
+    curl_easy_getinfo(call->transfer.easy, CURLINFO_SSL_VERIFYRESULT, &verdict);
     if (verdict == X509_V_OK)
-        curl_easy_getinfo(call->easy, CURLINFO_PROXY_SSL_VERIFYRESULT, &verdict);
+        curl_easy_getinfo(call->transfer.easy, CURLINFO_PROXY_SSL_VERIFYRESULT, &verdict);
     switch (verdict) {
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
@@ -301,10 +310,10 @@ static str source(struct http_call *call, const struct httpconf_secret *s)
 void http_tls_explain(struct http_call *call)
 {
     const struct httpconf_tls *tls = call->conf ? &call->conf->tls : NULL;
-    if (call->result == CURLE_SSL_CACERT_BADFILE && tls && httpconf_is_given(&tls->ca))
+    if (call->transfer.result == CURLE_SSL_CACERT_BADFILE && tls && httpconf_is_given(&tls->ca))
         err_set(&call->err, ERR_INVALID, "unable to use specified CA cert %.*s",
                 STR(source(call, &tls->ca)));
-    else if (call->result == CURLE_SSL_CERTPROBLEM && tls)
+    else if (call->transfer.result == CURLE_SSL_CERTPROBLEM && tls)
         err_set(&call->err, ERR_INVALID,
                 "unable to use specified client cert (%.*s) & key (%.*s): tls: they are not a "
                 "certificate and its private key in PEM",
@@ -326,11 +335,11 @@ bool http_tls_explain_alert(struct http_call *call)
         {"certificate unknown", "unknown certificate"},
         {"inappropriate fallback", "inappropriate fallback"},
     };
-    str text = str_c(call->error_text);
+    str text = str_c(call->transfer.error_text);
     if (str_find_str(text, S("wrong version number")) != STR_NONE ||
         str_find_str(text, S("packet length too long")) != STR_NONE) {
         err_set(&call->err, ERR_NETWORK,
-                *http_client_has_plain_answer(call->client)
+                call->client->saw_plain_response
                     ? "http: server gave HTTP response to HTTPS client"
                     : "tls: first record does not look like a TLS handshake");
         return true;

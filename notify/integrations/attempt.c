@@ -146,7 +146,7 @@ static void on_response(void *owner, const struct http_response *response, const
     a->call = NULL;
     span_http_end(take(&a->span), response, why);
     a->is_unanswered =
-        a->has_left && (!response || response->status == 502 || response->status == 504);
+        a->is_request_started && (!response || response->status == 502 || response->status == 504);
     a->status = response ? response->status : 0;
     if (response) {
         notify_witness_answer(a->message.witness, (unsigned)response->status, response->body);
@@ -165,19 +165,19 @@ static void on_response(void *owner, const struct http_response *response, const
         err_set(&a->err, ERR_TIMEOUT, "%.*s: configured %s timeout reached (%.*s)",
                 STR(err_str(&inner)), a->timeout.name, STR(buf_str(&text)));
     }
-    if (a->on_silence)
-        a->on_silence(a);
+    if (a->on_no_response)
+        a->on_no_response(a);
     else
         attempt_fail(a, FAIL_AND_RETRY, FAILURE_OTHER);
 }
 
 // What an attempt has begun it ends, with all its requests.
-static bool may_leave(void *owner)
+static bool may_send(void *owner)
 {
     struct notify_attempt *a = owner;
     const struct notify_message *m = &a->message;
-    a->has_left = a->has_left || !m->is_wanted || m->is_wanted(m->wanted_owner);
-    return a->has_left;
+    a->is_request_started = a->has_left || !m->is_wanted || m->is_wanted(m->wanted_owner);
+    return a->is_request_started;
 }
 
 #define OWN_HEADERS 3 // Content-Type, User-Agent, Traceparent
@@ -208,7 +208,7 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
     a->url = url_without_password(r->url, a->mem);
     a->prefix = arena_str(a->mem, r->prefix);
     a->on_answer = on_answer;
-    a->on_silence = r->on_silence;
+    a->on_no_response = r->on_no_response;
     struct http_request request = {
         .method = a->method,
         .url = r->url,
@@ -221,7 +221,7 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
         .conf = r->http ? r->http : conf->http,
         .requester = a->integration,
         .is_paced = true, // slots.h
-        .may_leave = may_leave,
+        .may_send = may_send,
     };
     a->call = env_http(env, &request, on_response, a);
 }

@@ -55,19 +55,19 @@ struct notify_attempt {
     struct http_call *call;
     struct span *span; // of the call
     attempt_answer_fn *on_answer;
-    attempt_fn *on_silence, *on_waited;
+    attempt_fn *on_no_response, *on_waited;
     struct attempt_timeout {
         const char *name; // "webhook"; NULL: an error does not speak of it
         dur_ns after;     // 0: none that ends before the attempt's deadline
     } timeout;
     str method, url, prefix;
     bool is_url_shown;
-    dur_ns retry_after; // as the last answer wished
-    bool is_begun;      // begin() has returned
-    bool has_left;      // the first request, or nobody minds
-    bool is_unanswered; // the last one; a gateway's word about a server's silence is no answer
-    int status;         // of the response to the last one; 0: none
-    struct timer timer; // of an end inside of it, or of attempt_wait
+    dur_ns retry_after;      // as the last answer wished
+    bool is_begun;           // begin() has returned
+    bool is_request_started; // the first one
+    bool is_unanswered;      // the last one; a gateway's word about a server's silence is no answer
+    int status;              // of the response to the last one; 0: none
+    struct timer timer;      // of an end inside of it, or of attempt_wait
     struct notify_result result;
 };
 
@@ -125,7 +125,7 @@ struct attempt_request {
     str user_agent;                  // empty: the context's
     bool is_url_shown;               // in errors, without a password; otherwise "<redacted>"
     str prefix;                      // put in front of the error where there is no answer
-    attempt_fn *on_silence;          // instead of failing then; a->err says why
+    attempt_fn *on_no_response;      // instead of failing then; a->err says why
 };
 
 // Where there is no answer the attempt fails and is tried again: `Post "<redacted>": <cause>`.

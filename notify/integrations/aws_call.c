@@ -77,7 +77,7 @@ static void on_answer(struct notify_attempt *a, const struct http_response *resp
         caller_of(a)->call.on_answer(a, response);
 }
 
-static void on_silence(struct notify_attempt *a)
+static void on_no_response(struct notify_attempt *a)
 {
     struct aws_caller *c = caller_of(a);
     if (wait_for_next_try(a))
@@ -142,7 +142,7 @@ static void send(struct notify_attempt *a)
                      .timeout = {.after = call->timeout},
                      .http = call->http,
                      .is_url_shown = true,
-                     .on_silence = on_silence,
+                     .on_no_response = on_no_response,
                  },
                  on_answer);
 }

@@ -183,7 +183,7 @@ static str encode(struct notify_attempt *a, struct event *e, put_event_fn *put)
 
 // ---- sending -----------------------------------------------------------------------------------
 
-static void on_silence(struct notify_attempt *a)
+static void on_no_response(struct notify_attempt *a)
 {
     attempt_fail(a, FAIL_AND_RETRY,
                  a->err.code == ERR_TIMEOUT ? FAILURE_DEADLINE : FAILURE_REQUEST);
@@ -206,7 +206,7 @@ static void send(struct notify_attempt *a, str url, str body, const char *failur
                      .timeout = {"pagerduty", conf->base.timeout},
                      .is_url_shown = true,
                      .prefix = str_c(failure),
-                     .on_silence = on_silence,
+                     .on_no_response = on_no_response,
                  },
                  on_answer);
 }

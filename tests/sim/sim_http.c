@@ -13,7 +13,7 @@ struct http_call {
     uint16_t port;
     struct sim_message *request; // until it is sent
     size_t response_bytes_max;
-    bool (*may_leave)(void *owner);
+    bool (*may_send)(void *owner);
     bool (*on_piece)(void *owner, str piece);
     http_done_fn *on_done;
     void *owner;
@@ -122,7 +122,7 @@ static void on_open(void *owner)
 {
     struct http_call *call = owner;
     sim_event_cancel(&call->connect_deadline);
-    if (call->may_leave && !call->may_leave(call->owner)) {
+    if (call->may_send && !call->may_send(call->owner)) {
         call_fail(call, ERR_CANCELED, "the request is not wanted any more");
         return;
     }
@@ -289,7 +289,7 @@ struct http_call *sim_http(struct env *e, const struct http_request *request, ht
     struct http_call *call = mem_new(struct http_call);
     call->on_done = on_done;
     call->owner = owner;
-    call->may_leave = request->may_leave;
+    call->may_send = request->may_send;
     call->on_piece = request->on_piece;
     call->response_bytes_max =
         request->response_bytes_max ? request->response_bytes_max : HTTP_RESPONSE_BYTES_MAX;

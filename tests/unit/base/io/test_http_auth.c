@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #define BANNED_ALLOW_IMPURE // files and variables are written for the client to read
-#include "base/io/http_auth.h"
+#include "base/io/http_client_internal.h"
 
 #include <gnutls/abstract.h>
 
@@ -172,14 +172,14 @@ static void write_file(const char *path, const char *text)
 // What was read or fetched is old now.
 static void pass_a_second(struct auth_rig *r)
 {
-    struct http_auth *auth = http_client_auth(env_uv_of(r->l.env)->http);
+    struct http_auth *auth = env_uv_of(r->l.env)->http->auth;
     map_each (struct http_file, file, &auth->files.map)
         file->read_at -= HTTP_FILE_AGE_MAX;
 }
 
 static void pass_time_for_tokens(struct auth_rig *r, dur_ns time)
 {
-    struct http_auth *auth = http_client_auth(env_uv_of(r->l.env)->http);
+    struct http_auth *auth = env_uv_of(r->l.env)->http->auth;
     list_each (node, &auth->fetches) {
         struct auth_fetch *f = list_item(node, struct auth_fetch, link);
         f->good_until = sub_saturated(f->good_until, time);

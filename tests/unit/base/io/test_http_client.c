@@ -208,7 +208,7 @@ static void connections_are_kept_and_many_calls_share_them(void **state)
 {
     (void)state;
     struct loop l;
-    loop_init_with(&l, &(struct env_uv_options){.http_per_line_max = 4});
+    loop_init_with(&l, &(struct env_uv_options){.http_per_queue_max = 4});
     struct web w;
     web_init(&w, &l);
     enum { COUNT = 300 };
@@ -228,7 +228,7 @@ static void timeouts_count_from_the_call_on(void **state)
 {
     (void)state;
     struct loop l;
-    loop_init_with(&l, &(struct env_uv_options){.http_per_line_max = 1});
+    loop_init_with(&l, &(struct env_uv_options){.http_per_queue_max = 1});
     struct web w;
     web_init(&w, &l);
     struct answer first = {0}, queued = {0};
@@ -257,7 +257,7 @@ static void timeouts_count_from_the_call_on(void **state)
     loop_done(&l);
 }
 
-static bool may_leave_if_asked_twice(void *owner)
+static bool may_send_if_asked_twice(void *owner)
 {
     struct answer *a = owner;
     return a->status++ > 0; // until the answer it counts the questions
@@ -272,7 +272,7 @@ static void a_request_is_asked_for_once_more_before_it_leaves(void **state)
     struct script s;
     script_init(&s, &l, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi");
     struct answer a = {0};
-    struct http_request request = {.method = S("POST"), .may_leave = may_leave_if_asked_twice};
+    struct http_request request = {.method = S("POST"), .may_send = may_send_if_asked_twice};
     script_call(&s, request, &a);
     assert_int_equal(a.err.code, ERR_CANCELED);
     assert_int_equal(s.requests, 0);
@@ -293,7 +293,7 @@ static void slow_answers_delay_only_whoever_asked(void **state)
 {
     (void)state;
     struct loop l;
-    loop_init_with(&l, &(struct env_uv_options){.http_per_line_max = 2, .http_in_flight_max = 8});
+    loop_init_with(&l, &(struct env_uv_options){.http_per_queue_max = 2, .http_in_flight_max = 8});
     struct web w;
     web_init(&w, &l);
     struct answer slow[3] = {0}, quick = {0};
@@ -325,7 +325,7 @@ static void a_cancelled_call_is_never_heard_of(void **state)
 {
     (void)state;
     struct loop l;
-    loop_init_with(&l, &(struct env_uv_options){.http_per_line_max = 2});
+    loop_init_with(&l, &(struct env_uv_options){.http_per_queue_max = 2});
     struct web w;
     web_init(&w, &l);
     struct answer a = {0}, after = {0};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #define BANNED_ALLOW_IMPURE // files are written for the client to read
 // Trust: whose servers are believed, by which name, and who the client says it is.
-#include "base/io/http_auth.h"
+#include "base/io/http_client_internal.h"
 #include "tests/unit/base/io/secure_server.h"
 #include "tests/unit/base/io/web.h"
 
@@ -109,7 +109,7 @@ static void authorities_are_given_inline_or_by_file(void **state)
     FILE *f = fopen(path, "w");
     fputs(r.ca.cert, f);
     fclose(f);
-    map_each (struct http_file, file, &http_client_auth(env_uv_of(r.l.env)->http)->files.map)
+    map_each (struct http_file, file, &env_uv_of(r.l.env)->http->auth->files.map)
         file->read_at -= HTTP_FILE_AGE_MAX; // a second later
     ask(&r, "127.0.0.1", &by_file);
     check_line(&r, "name=- client=-");

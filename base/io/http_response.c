@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/io/http_response.h"
+
+#include "base/io/http_client_internal.h"
+
+static void header_add(struct http_call *call, str name, str value)
+{
+    struct call_response *r = &call->response;
+    if (r->header_count == r->header_cap) {
+        size_t cap = MAX(16, r->header_cap * 2);
+        struct http_header *more = arena_array(&call->mem, struct http_header, cap);
+        if (r->header_count)
+            memcpy(more, r->headers, r->header_count * sizeof(*more));
+        r->headers = more;
+        r->header_cap = cap;
+    }
+    r->headers[r->header_count++] =
+        (struct http_header){arena_str(&call->mem, name), arena_str(&call->mem, value)};
+}
+
+static size_t on_header(char *data, size_t size, size_t count, void *owner)
+{
+    struct http_call *call = owner;
+    str line = str_from(data, size * count);
+    call->response.header_bytes += line.n;
+    if (call->response.header_bytes > HTTP_HEADER_BYTES_MAX) {
+        err_set(&call->err, ERR_LIMIT, "net/http: server response headers exceeded %zu bytes",
+                HTTP_HEADER_BYTES_MAX);
+        return 0;
+    }
+    str name, value;
+    if (str_starts(line, S("HTTP/"))) { // also after "100 Continue": the last response counts
+        call->response.header_count = 0;
+        str_cut(line, ' ', &name, &value);
+        str_cut(value, ' ', &name, &value);
+        call->response.reason = arena_str(&call->mem, str_trim(value));
+    } else if (str_cut(line, ':', &name, &value))
+        header_add(call, str_trim(name), str_trim(value));
+    return size * count;
+}
+
+static bool comes_in_pieces(const struct http_call *call)
+{
+    long status = 0;
+    if (call->response.on_piece)
+        curl_easy_getinfo(call->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
+    return status == 200;
+}
+
+static bool give_piece(struct http_call *call, str piece)
+{
+    call->response.has_given_piece = true;
+    return call->response.on_piece(call->owner, piece) ||
+           err_set(&call->err, ERR_CANCELED, "the answer is not wanted any more");
+}
+
+// A buffer that grows may be copied, so that it is in memory twice for a moment.
+static bool has_memory_for(struct http_call *call, size_t more)
+{
+    const struct buf *body = &call->response.body;
+    size_t bytes = body->n + more;
+    return bytes <= HTTP_RESPONSE_SMALL_BYTES ||
+           budget_take_leaving(call->env->env.budget, BUDGET_WORK, more,
+                               bytes > body->cap ? body->n : 0) ||
+           err_set(&call->err, ERR_LIMIT,
+                   "response body of more than %zu bytes does not fit the memory budget", body->n);
+}
+
+static size_t on_body(char *data, size_t size, size_t count, void *owner)
+{
+    struct http_call *call = owner;
+    if (comes_in_pieces(call))
+        return give_piece(call, str_from(data, size * count)) ? size * count : 0;
+    if (!has_memory_for(call, size * count))
+        return 0;
+    buf_put(&call->response.body, str_from(data, size * count));
+    if (!call->response.body.is_full)
+        return size * count;
+    err_set(&call->err, ERR_LIMIT, "response body is larger than %zu bytes",
+            call->response.body.max);
+    return 0;
+}
+
+void http_response_setup(struct http_call *call)
+{
+    CURL *easy = call->transfer.easy;
+    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
+    curl_easy_setopt(easy, CURLOPT_HEADERDATA, call);
+    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
+    curl_easy_setopt(easy, CURLOPT_WRITEDATA, call);
+}
+
+// As in Go, a decoded body loses the headers that describe its encoded form.
+void http_response_complete(struct http_call *call)
+{
+    long status = 0;
+    curl_easy_getinfo(call->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
+    struct call_response *r = &call->response;
+    r->status = (int)status;
+    str encoding = http_response_header(r, S("Content-Encoding"));
+    if (!call->transfer.is_decoding || !str_eq_nocase(encoding, S("gzip")))
+        return;
+    struct http_header *headers = r->headers;
+    size_t kept = 0;
+    for (size_t i = 0; i < r->header_count; i++) {
+        if (!str_eq_nocase(headers[i].name, S("Content-Encoding")) &&
+            !str_eq_nocase(headers[i].name, S("Content-Length")))
+            headers[kept++] = headers[i];
+    }
+    r->header_count = kept;
+}
+
+void http_response_clear(struct call_response *r)
+{
+    buf_done(&r->body);
+    *r = (struct call_response){.body = r->body, .on_piece = r->on_piece};
+}
+
+str http_response_header(const struct call_response *r, str name)
+{
+    return http_header_find(r->headers, r->header_count, name);
+}
