@@ -176,7 +176,7 @@ static bool may_send(void *owner)
 {
     struct notify_attempt *a = owner;
     const struct notify_message *m = &a->message;
-    a->is_request_started = a->has_left || !m->is_wanted || m->is_wanted(m->wanted_owner);
+    a->is_request_started = a->is_request_started || !m->is_wanted || m->is_wanted(m->wanted_owner);
     return a->is_request_started;
 }
 
