@@ -44,7 +44,7 @@ void slot_acquire(struct env_uv *e, struct client_slot *slot, int fd)
 }
 
 // The descriptor is closed by the time the timers run.
-void slot_release(struct env_uv *e, struct client_slot *slot)
+void client_slot_release(struct env_uv *e, struct client_slot *slot)
 {
     slot_mark_busy(e, slot);
     e->slot_count--;

@@ -26,7 +26,8 @@ struct client_slot {
 
 // `e` is the core's in all four.
 void slot_acquire(struct env_uv *e, struct client_slot *slot, int fd);
-void slot_release(struct env_uv *e, struct client_slot *slot); // does not close the descriptor
+void client_slot_release(struct env_uv *e,
+                         struct client_slot *slot); // does not close the descriptor
 // From any thread. Idle: we wait for the client. Busy: the client waits for us, or is being closed.
 void slot_mark_idle(struct env_uv *e, struct client_slot *slot);
 void slot_mark_busy(struct env_uv *e, struct client_slot *slot);

@@ -27,7 +27,7 @@ static int pending_release(struct pending_connection *p)
 {
     int fd = p->slot.fd;
     poll_drop(p->server->env, fd);
-    slot_release(p->server->env, &p->slot);
+    client_slot_release(p->server->env, &p->slot);
     timer_queue_cancel(&p->server->env->timers, &p->timer);
     list_remove(&p->link);
     mem_free(p);

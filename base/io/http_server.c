@@ -54,7 +54,7 @@ void http_server_on_closed(void *connection)
     struct http_server *s = c->daemon->server;
     s->connection_counts[c->loop]--;
     s->opt.counts->open--;
-    slot_release(s->env, &c->slot);
+    client_slot_release(s->env, &c->slot);
     web_tls_free(c->tls);
     mem_free(c);
 }
