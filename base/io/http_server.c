@@ -40,7 +40,7 @@ void http_server_add_connection(struct http_server *s, int fd, const struct addr
     c->daemon = s->daemons[c->loop];
     c->peer = *peer;
     c->opened_at = (mono_ns)uv_hrtime();
-    c->tls = s->has_tls ? web_tls_new(s->access, peer) : NULL;
+    c->tls = s->has_tls ? web_tls_new(s->access) : NULL;
     slot_acquire(s->env, &c->slot, fd);
     s->connection_counts[c->loop]++;
     s->opt.counts->accepted++;

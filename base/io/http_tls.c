@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Certificates: what is trusted, what is shown, and what it means when they do not fit. The texts
-// are those of Go's crypto/tls and crypto/x509.
+// curl does the handshake, and tls_policy.h judges the server's certificate. The error texts are
+// those of Go's crypto/tls.
 #include "base/io/http_tls.h"
 
-#include <openssl/err.h>
 #include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 
 #include "base/core/alloc.h"
 #include "base/io/http_client_internal.h"
+#include "base/io/tls_policy.h"
 #include "base/io/tls_trust.h"
-
-#define VERIFY_NOT_ASKED 1 // curl's result where the chain was fine and the name was not
 
 // ---- what is loaded ----------------------------------------------------------------------------
 
@@ -55,6 +52,101 @@ void http_tls_unload(struct http_call *call)
         http_file_unref(take(&call->tls.files[i]));
 }
 
+// ---- verification ------------------------------------------------------------------------------
+
+static str server_name(const struct http_call *call)
+{
+    bool is_other = call->conf && call->conf->tls.server_name.n;
+    return is_other ? call->conf->tls.server_name : call->request.url.host;
+}
+
+static bool has_two_handshakes(const struct http_call *call)
+{
+    return call->request.url.is_https && call->proxy.is_https;
+}
+
+// True for whatever curl may take for an address, such as "0x7f.1".
+static bool may_be_address(str host)
+{
+    str domain, label;
+    host = str_trim_right(host, '.');
+    if (!str_cut_last(host, '.', &domain, &label))
+        label = host;
+    return str_find(host, ':') != STR_NONE || (label.n && char_is_digit(label.p[0]));
+}
+
+// curl does not say whether a handshake is with the proxy or with the server behind it. SNI does,
+// unless both are addresses; only then curl checks the names, and the policy the rest.
+static bool does_curl_check_names(const struct http_call *call)
+{
+    return has_two_handshakes(call) && may_be_address(call->proxy.host) &&
+           may_be_address(call->tls.host);
+}
+
+static str expected_name(const struct http_call *call, const SSL *ssl)
+{
+    if (!has_two_handshakes(call))
+        return call->proxy.is_https ? call->proxy.host : server_name(call);
+    str sni = str_c(SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name));
+    if (sni.n || does_curl_check_names(call))
+        return sni;
+    return may_be_address(call->proxy.host) ? call->proxy.host : call->tls.host;
+}
+
+// A connection outlives its call, so it keeps the accepted leaf in a store of its own. A server
+// that renegotiates must present that leaf again.
+static int on_chain(X509_STORE_CTX *verification, void *context)
+{
+    struct http_call *call = SSL_CTX_get_app_data((SSL_CTX *)context);
+    X509_STORE *accepted = X509_STORE_CTX_get0_store(verification);
+    X509 *leaf = X509_STORE_CTX_get0_cert(verification);
+    SSL_CTX_set_app_data(context, NULL);
+    X509_STORE_CTX_set_error(verification, X509_V_ERR_CERT_REJECTED);
+    if (call) {
+        const SSL *ssl =
+            X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx());
+        const struct tls_policy policy = {
+            .trust = call->tls.trust, .name = expected_name(call, ssl), .accepts_legacy = true};
+        assert(policy.name.n || does_curl_check_names(call));
+        if (!tls_policy_check(&policy, X509_STORE_CTX_get0_untrusted(verification), &call->err)) {
+            call->err.code = ERR_NETWORK;
+            return false;
+        }
+        X509_STORE_add_cert(accepted, leaf);
+    }
+    const X509_OBJECT *first = sk_X509_OBJECT_value(X509_STORE_get0_objects(accepted), 0);
+    if (!first || X509_cmp(X509_OBJECT_get0_X509(first), leaf) != 0)
+        return false;
+    X509_STORE_CTX_set_error(verification, X509_V_OK);
+    return true;
+}
+
+// As in Go, a server without RFC 5746 is accepted, but may not renegotiate.
+static void on_handshake_step(const SSL *constant, int where, UNUSED int result)
+{
+    SSL *ssl = (SSL *)(uintptr_t)constant;
+    if ((where & SSL_CB_HANDSHAKE_DONE) && !SSL_get_secure_renegotiation_support(ssl))
+        SSL_set_options(ssl, SSL_OP_NO_RENEGOTIATION);
+}
+
+// For each new connection, to a proxy too.
+static CURLcode on_tls_context(UNUSED CURL *easy, void *context, void *owner)
+{
+    struct http_call *call = owner;
+    SSL_CTX_set_options(context, SSL_OP_LEGACY_SERVER_CONNECT);
+    SSL_CTX_set_info_callback(context, on_handshake_step);
+    if (!call->tls.trust)
+        return CURLE_OK;
+    if (tls_trust_anchors(call->tls.trust)->count == 0 && call->conf &&
+        httpconf_is_given(&call->conf->tls.ca))
+        return CURLE_SSL_CACERT_BADFILE;
+    SSL_CTX_set_app_data(context, call);
+    SSL_CTX_set_cert_verify_callback(context, on_chain, context);
+    X509_STORE *accepted = X509_STORE_new();
+    return accepted && SSL_CTX_set0_verify_cert_store(context, accepted) ? CURLE_OK
+                                                                         : CURLE_OUT_OF_MEMORY;
+}
+
 // ---- what curl is told -------------------------------------------------------------------------
 
 static str material(const struct http_call *call, size_t which, const struct httpconf_secret *s)
@@ -89,20 +181,22 @@ static void set_versions(CURL *easy, const struct httpconf_tls *tls)
         curl_easy_setopt(easy, CURLOPT_SSL_CIPHER_LIST, "DEFAULT:@SECLEVEL=0");
 }
 
-// The name in the certificate is not the host's: curl takes it from the URL, so the URL names the
-// expected one, and the connection goes to the host all the same.
-static void set_server_name(struct http_call *call, str name)
+// curl takes SNI from the URL, so the URL gets the name, and the connection goes to the host all
+// the same. False: no URL can have that name.
+static bool set_server_name(struct http_call *call, str name)
 {
     CURLU *u = curl_url();
     char *url = NULL, *host = NULL, *port = NULL;
     bool is_ipv6 = str_find(name, ':') != STR_NONE;
     str expected =
         arena_printf(&call->mem, is_ipv6 ? "[%.*s]" : "%.*s", STR(name)); // as a URL has it
-    if (u &&
+    bool ok =
+        u &&
         curl_url_set(u, CURLUPART_URL, call->request.url.text, CURLU_PATH_AS_IS) == CURLUE_OK &&
         curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
         curl_url_set(u, CURLUPART_HOST, expected.p, 0) == CURLUE_OK &&
-        curl_url_get(u, CURLUPART_URL, &url, 0) == CURLUE_OK) {
+        curl_url_get(u, CURLUPART_URL, &url, 0) == CURLUE_OK;
+    if (ok) {
         bool has_port = curl_url_get(u, CURLUPART_PORT, &port, 0) == CURLUE_OK;
         curl_easy_setopt(call->transfer.easy, CURLOPT_URL, url);
         str to = arena_printf(&call->mem, "::%s:%u", host, call->request.url.port);
@@ -117,69 +211,35 @@ static void set_server_name(struct http_call *call, str name)
     curl_free(host);
     curl_free(port);
     curl_url_cleanup(u);
+    return ok;
 }
 
-// curl compares the names afterwards, and does not say which ones the certificate has.
-static void on_handshake_step(const SSL *ssl, int where, UNUSED int result)
-{
-    SSL_CTX *context = SSL_get_SSL_CTX(ssl);
-    struct http_call *call = SSL_CTX_get_app_data(context);
-    if (!call || !(where & SSL_CB_HANDSHAKE_DONE))
-        return;
-    SSL_CTX_set_app_data(context, NULL); // the connection outlives the call
-    X509_free(call->tls.certificate);
-    call->tls.certificate = SSL_get_peer_certificate(ssl);
-}
-
-// Without a call this is a renegotiation, which has to do with the CAs that are parsed.
-static int on_chain(X509_STORE_CTX *verification, void *context)
-{
-    const struct http_call *call = SSL_CTX_get_app_data((SSL_CTX *)context);
-    STACK_OF(X509) *chain = X509_STORE_CTX_get0_untrusted(verification); // with the leaf
-    for (int i = 0; call && i < sk_X509_num(chain); i++)
-        tls_anchors_prepare(tls_trust_openssl(call->tls.trust), sk_X509_value(chain, i));
-    ERR_set_mark(); // curl would report a wrong signature as a broken handshake
-    int result = X509_verify_cert(verification);
-    ERR_pop_to_mark();
-    return result > 0;
-}
-
-// For each new connection, to a proxy too.
-static CURLcode on_tls_context(UNUSED CURL *easy, void *context, void *owner)
-{
-    struct http_call *call = owner;
-    const struct tls_anchors *anchors = tls_trust_openssl(call->tls.trust);
-    if (anchors->count == 0 && call->conf && httpconf_is_given(&call->conf->tls.ca))
-        return CURLE_SSL_CACERT_BADFILE;
-    SSL_CTX_set_app_data(context, call);
-    SSL_CTX_set_info_callback(context, on_handshake_step);
-    SSL_CTX_set_cert_verify_callback(context, on_chain, context);
-    return SSL_CTX_set1_verify_cert_store(context, anchors->store) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
-}
-
-// curl would parse the CAs for each connection, so it gets none. But it must not reuse a connection
-// or resume a session that other CAs have verified, and it compares CA directories for that. So it
-// gets a directory that is named after the CAs and cannot exist.
+// curl gets no CAs. But it must not reuse a connection that was verified with other CAs or for
+// another server_name, and it compares CA directories for that. So it gets a directory that is
+// named after both and cannot exist.
 static void set_trust(struct http_call *call, const struct httpconf_tls *tls)
 {
     CURL *easy = call->transfer.easy;
+    long checks_names = !tls->insecure_skip_verify && does_curl_check_names(call) ? 2 : 0;
     curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
     curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, NULL);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, checks_names);
+    curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYHOST, checks_names);
+    curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context);
+    curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, call);
+    curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L); // a resumed session skips the policy
     if (tls->insecure_skip_verify) {
         curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
-        curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
         curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYPEER, 0L);
-        curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYHOST, 0L);
         return;
     }
     call->tls.trust = httpconf_is_given(&tls->ca)
                           ? tls_trust_of_pem(call->env, material(call, FILE_CA, &tls->ca))
                           : tls_trust_of_system(call->env);
-    str directory = arena_printf(&call->mem, "/dev/null/%s", tls_trust_id(call->tls.trust));
+    str directory = arena_printf(&call->mem, "/dev/null/%s/%.*s", tls_trust_id(call->tls.trust),
+                                 STR(tls->server_name));
     curl_easy_setopt(easy, CURLOPT_CAPATH, directory.p);
     curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, directory.p);
-    curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context);
-    curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, call);
 }
 
 void http_tls_setup(struct http_call *call)
@@ -187,6 +247,9 @@ void http_tls_setup(struct http_call *call)
     static const struct httpconf_tls DEFAULT = {0};
     CURL *easy = call->transfer.easy;
     const struct httpconf_tls *tls = call->conf ? &call->conf->tls : &DEFAULT;
+    bool is_renamed =
+        tls->server_name.n && call->request.url.is_https && set_server_name(call, tls->server_name);
+    call->tls.host = is_renamed ? tls->server_name : call->request.url.host;
     set_versions(easy, tls);
     set_trust(call, tls);
     if (!call->conf)
@@ -197,109 +260,14 @@ void http_tls_setup(struct http_call *call)
              material(call, FILE_KEY, &tls->key));
     curl_easy_setopt(easy, CURLOPT_KEYPASSWD, ""); // an encrypted key fails; nobody is asked
     curl_easy_setopt(easy, CURLOPT_PROXY_KEYPASSWD, "");
-    if (tls->server_name.n && call->request.url.is_https)
-        set_server_name(call, tls->server_name);
 }
 
 void http_tls_clear(struct http_call *call)
 {
     tls_trust_unref(take(&call->tls.trust));
-    X509_free(take(&call->tls.certificate));
 }
 
 // ---- what went wrong ---------------------------------------------------------------------------
-
-static str expected_name(const struct http_call *call)
-{
-    bool is_other = call->conf && call->conf->tls.server_name.n;
-    return is_other ? call->conf->tls.server_name : call->request.url.host;
-}
-
-static void put_name(struct buf *b, const GENERAL_NAME *name)
-{
-    const ASN1_STRING *value = name->type == GEN_DNS ? name->d.dNSName : name->d.iPAddress;
-    str bytes = str_from(ASN1_STRING_get0_data(value), (size_t)ASN1_STRING_length(value));
-    if (name->type == GEN_DNS) {
-        buf_put(b, bytes);
-    } else if (bytes.n == 4 || bytes.n == 16) {
-        struct addr ip = {.ip_bytes = (uint8_t)bytes.n};
-        memcpy(ip.ip, bytes.p, bytes.n);
-        buf_put_ip(b, &ip);
-    }
-}
-
-// The certificate's names of one type, "a, b"; returns their number.
-static size_t put_names(struct buf *b, const X509 *certificate, int type)
-{
-    size_t count = 0;
-    GENERAL_NAMES *names =
-        certificate ? X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL) : NULL;
-    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
-        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
-        if (name->type != type)
-            continue;
-        buf_put(b, count++ ? S(", ") : S(""));
-        put_name(b, name);
-    }
-    GENERAL_NAMES_free(names);
-    return count;
-}
-
-static void explain_name(struct http_call *call, const char *begin)
-{
-    struct addr ip;
-    str wanted = expected_name(call);
-    bool is_ip = addr_parse_ip(wanted, &ip);
-    struct buf list = {.max = 1024};
-    size_t count = put_names(&list, call->tls.certificate, is_ip ? GEN_IPADD : GEN_DNS);
-    if (count)
-        err_set(&call->err, ERR_NETWORK, "%s certificate is valid for %.*s, not %.*s", begin,
-                STR(buf_str(&list)), STR(wanted));
-    else if (is_ip)
-        err_set(&call->err, ERR_NETWORK,
-                "%s cannot validate certificate for %.*s because it doesn't contain any IP SANs",
-                begin, STR(wanted));
-    else
-        err_set(&call->err, ERR_NETWORK,
-                "%s certificate is not valid for any names, but wanted to match %.*s", begin,
-                STR(wanted));
-    buf_done(&list);
-}
-
-static void explain_verdict(struct http_call *call)
-{
-    static const char BEGIN[] = "tls: failed to verify certificate: x509:";
-    long verdict = 0;
-    curl_easy_getinfo(call->transfer.easy, CURLINFO_SSL_VERIFYRESULT, &verdict);
-    if (verdict == X509_V_OK)
-        curl_easy_getinfo(call->transfer.easy, CURLINFO_PROXY_SSL_VERIFYRESULT, &verdict);
-    switch (verdict) {
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
-    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-        err_set(&call->err, ERR_NETWORK, "%s certificate signed by unknown authority", BEGIN);
-        return;
-    case X509_V_ERR_CERT_NOT_YET_VALID:
-    case X509_V_ERR_CERT_HAS_EXPIRED:
-        err_set(&call->err, ERR_NETWORK, "%s certificate has expired or is not yet valid", BEGIN);
-        return;
-    case X509_V_ERR_INVALID_PURPOSE:
-        err_set(&call->err, ERR_NETWORK, "%s certificate specifies an incompatible key usage",
-                BEGIN);
-        return;
-    case X509_V_OK:
-    case VERIFY_NOT_ASKED:
-    case X509_V_ERR_HOSTNAME_MISMATCH:
-    case X509_V_ERR_IP_ADDRESS_MISMATCH:
-        explain_name(call, BEGIN);
-        return;
-    default:
-        err_set(&call->err, ERR_NETWORK, "%s verification error %ld", BEGIN, verdict);
-        return;
-    }
-}
 
 // "file /etc/ca.pem", "inline"
 static str source(struct http_call *call, const struct httpconf_secret *s)
@@ -319,7 +287,8 @@ void http_tls_explain(struct http_call *call)
                 "certificate and its private key in PEM",
                 STR(source(call, &tls->cert)), STR(source(call, &tls->key)));
     else
-        explain_verdict(call);
+        err_set(&call->err, ERR_NETWORK, "tls: failed to verify certificate: %s",
+                call->transfer.error_text);
 }
 
 // OpenSSL's "…::tlsv13 alert certificate required, errno 0" in curl's own words.

@@ -5,12 +5,11 @@
 
 struct http_file;
 struct tls_trust;
-struct x509_st;
 
-struct call_tls {                // holds a reference to each
-    struct http_file *files[3];  // CA, certificate, key; NULL: not from a file
-    struct tls_trust *trust;     // NULL: no TLS, or no verification
-    struct x509_st *certificate; // the server's, from the last handshake; NULL: none
+struct call_tls {
+    struct http_file *files[3]; // references: CA, certificate, key; NULL: not from a file
+    struct tls_trust *trust;    // a reference; NULL: no TLS, or no verification
+    str host;                   // in the URL that curl has: the request's, or server_name
 };
 
 bool http_tls_load(struct http_call *call);   // reads the files of call->conf; false: call->err

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Records for a topic of Kafka. librdkafka keeps and sends them on threads of its own; what became
-// of them is fetched by a timer, so its callbacks come on the core thread.
+// of them is fetched by a timer, so its callbacks come on the core thread. It speaks
+// plaintext; TLS is ours (tls_tunnel.h), so renewed files need no new producer.
 #include "base/io/io.h"
 #include "base/io/outlets.h"
 
@@ -9,6 +10,8 @@
 #include <librdkafka/rdkafka.h>
 
 #include "base/core/alloc.h"
+#include "base/io/tls_tunnel.h"
+#include "base/model/tlsconf.h"
 
 #define LIBRARY       "librdkafka.so.1"
 #define POLL_INTERVAL DUR_MS(10) // while records wait
@@ -17,7 +20,8 @@
 // clang-format off
 #define FUNCTIONS(X)                                                                               \
     X(conf_new) X(conf_destroy) X(conf_set) X(conf_set_opaque) X(conf_set_log_cb)                  \
-    X(conf_set_error_cb) X(conf_set_dr_msg_cb) X(new) X(destroy) X(producev) X(poll) X(err2str)
+    X(conf_set_error_cb) X(conf_set_dr_msg_cb) X(conf_set_connect_cb) X(new) X(destroy)            \
+    X(producev) X(poll) X(err2str)
 // clang-format on
 
 struct library {
@@ -32,6 +36,7 @@ struct kafka {
     struct outlet_owner owner;
     struct library rd;
     rd_kafka_t *producer;
+    struct tls_tunnel *tunnel; // NULL: no TLS
     struct arena mem;
     str topic, key; // in mem
     size_t waiting;
@@ -62,7 +67,9 @@ static void report(struct kafka *k, size_t lost, rd_kafka_resp_err_t code, const
 
 static void on_error(UNUSED rd_kafka_t *producer, int code, const char *text, void *owner)
 {
-    report(owner, 0, code, text);
+    struct kafka *k = owner;
+    if (!k->tunnel || code != RD_KAFKA_RESP_ERR__TRANSPORT) // the tunnel knows the cause
+        report(k, 0, code, text);
 }
 
 static void on_outcome(UNUSED rd_kafka_t *producer, const rd_kafka_message_t *m, void *owner)
@@ -102,12 +109,46 @@ static size_t kafka_waiting(const struct outlet *o)
     return container_of(o, const struct kafka, outlet)->waiting;
 }
 
+// ---- TLS ---------------------------------------------------------------------------------------
+
+// On a thread of the library.
+static int on_connect(int fd, const struct sockaddr *to, UNUSED int to_bytes, const char *broker,
+                      void *owner)
+{
+    const struct kafka *k = owner;
+    str host, port;
+    str_cut_last(str_c(broker), ':', &host, &port);
+    return tls_tunnel_connect(k->tunnel, fd, to, host);
+}
+
+static void on_tunnel_error(void *owner, const struct err *why)
+{
+    struct kafka *k = owner;
+    k->owner.on_trouble(k->owner.owner, 0, why);
+}
+
+static bool open_tunnel(struct kafka *k, const struct httpconf_tls *tls, struct err *err)
+{
+    const struct tlsconf conf = {
+        .ca = tls->ca,
+        .cert = tls->cert,
+        .key = tls->key,
+        .min_version = tls->min_version,
+        .max_version = tls->max_version,
+        .server_name = tls->server_name,
+        .insecure_skip_verify = tls->insecure_skip_verify,
+        .accepts_legacy = true,
+    };
+    if (tlsconf_check_client(&conf, err))
+        k->tunnel = tls_tunnel_new(k->env, &conf, on_tunnel_error, k, err);
+    return k->tunnel || err_wrap(err, "tls_config");
+}
+
 // ---- settings ----------------------------------------------------------------------------------
 
 static bool set_all(struct kafka *k, const struct outlet_kafka *c, rd_kafka_conf_t *to,
                     struct err *err)
 {
-    const struct httpconf_tls tls = c->tls ? *c->tls : (struct httpconf_tls){0};
     bool waits_for_all = str_eq(c->acks, S("all"));
     const struct {
         const char *name;
@@ -123,22 +164,7 @@ static bool set_all(struct kafka *k, const struct outlet_kafka *c, rd_kafka_conf
         {"queue.buffering.max.messages", arena_printf(&k->mem, "%u", c->waiting_max)},
         {"queue.buffering.max.kbytes",
          arena_printf(&k->mem, "%zu", OUTLET_WAITING_BYTES_MAX >> 10)},
-        {"security.protocol", c->tls ? S("ssl") : S("")},
-        {"enable.ssl.certificate.verification", tls.insecure_skip_verify ? S("false") : S("")},
-        {"ssl.endpoint.identification.algorithm",
-         !c->tls ? S("") : str_c(tls.insecure_skip_verify ? "none" : "https")},
-        {"ssl.ca.pem", tls.ca.text},
-        {"ssl.ca.location", tls.ca.file},
-        {"ssl.certificate.pem", tls.cert.text},
-        {"ssl.certificate.location", tls.cert.file},
-        {"ssl.key.pem", tls.key.text},
-        {"ssl.key.location", tls.key.file},
     };
-    if (tls.server_name.n || tls.min_version == HTTPCONF_TLS13 ||
-        (tls.max_version && tls.max_version != HTTPCONF_TLS13))
-        return err_set(err, ERR_UNSUPPORTED,
-                       "tls_config: librdkafka can be given no server_name, and no choice between "
-                       "TLS 1.2 and 1.3");
     char why[ERROR_BYTES];
     for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
         const char *value = arena_c(&k->mem, settings[i].value);
@@ -156,6 +182,8 @@ static bool start(struct kafka *k, const struct outlet_kafka *c, struct err *err
     k->rd.conf_set_log_cb(conf, NULL);
     k->rd.conf_set_error_cb(conf, on_error);
     k->rd.conf_set_dr_msg_cb(conf, on_outcome);
+    if (k->tunnel)
+        k->rd.conf_set_connect_cb(conf, on_connect);
     if (set_all(k, c, conf, err)) {
         char why[ERROR_BYTES];
         k->producer = k->rd.new(RD_KAFKA_PRODUCER, conf, why, sizeof(why));
@@ -172,6 +200,7 @@ static bool start(struct kafka *k, const struct outlet_kafka *c, struct err *err
 static void kafka_free(void *job)
 {
     struct kafka *k = job;
+    tls_tunnel_free(k->tunnel);
     arena_done(&k->mem);
     mem_free(k);
 }
@@ -186,6 +215,7 @@ static void kafka_close(struct outlet *o)
 {
     struct kafka *k = container_of(o, struct kafka, outlet);
     env_timer_cancel(k->env, &k->timer);
+    tls_tunnel_close(k->tunnel);
     io_work(k->env, WORK_BULK, end_threads, kafka_free, k);
 }
 
@@ -198,7 +228,8 @@ struct outlet *outlet_kafka_open(struct env *env, const struct outlet_kafka *con
     k->owner = owner;
     k->topic = arena_str(&k->mem, conf->topic);
     k->key = arena_str(&k->mem, conf->key);
-    if (!load(&k->rd, err) || !start(k, conf, err)) {
+    if (!load(&k->rd, err) || (conf->tls && !open_tunnel(k, conf->tls, err)) ||
+        !start(k, conf, err)) {
         kafka_free(k);
         return NULL;
     }

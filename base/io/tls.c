@@ -98,7 +98,8 @@ static void put_curves(struct buf *out, const struct tlsconf *c)
 static bool make_priority(struct tls *t, struct err *err)
 {
     defer(buf_done) struct buf text = {0};
-    buf_put(&text, S("NORMAL"));
+    // As in Go, our own certificate signs handshakes whatever its key usage says.
+    buf_put(&text, S("NORMAL:%DEBUG_ALLOW_KEY_USAGE_VIOLATIONS"));
     put_versions(&text, &t->conf);
     put_suites(&text, &t->conf);
     put_curves(&text, &t->conf);

@@ -48,6 +48,8 @@ struct tls_session;
 // peer: whom we talk to; a client without server_name looks for this address in the certificate.
 struct tls_session *tls_session_new(struct tls *t, const struct addr *peer);
 void tls_session_free(struct tls_session *s);
+// A client's server_name for this session; before the handshake.
+void tls_session_set_server_name(struct tls_session *s, str name);
 
 enum tls_step {
     TLS_MORE,   // nothing to do before more bytes come
@@ -75,6 +77,7 @@ struct buf *tls_session_out(struct tls_session *s);
 struct tls_creds *tls_creds_current(struct tls *t);
 bool tls_creds_load(struct tls *t, struct err *err);
 gnutls_certificate_credentials_t tls_creds_handle(struct tls_creds *c);
+struct tls_trust *tls_creds_trust(const struct tls_creds *c); // borrowed; NULL: none is needed
 // What a client has to show for itself; borrowed, no chain where it has none.
 void tls_creds_pair(const struct tls_creds *c, gnutls_pcert_st **ret_chain, unsigned *ret_count,
                     gnutls_privkey_t *ret_key);
@@ -83,8 +86,9 @@ void tls_creds_unref(struct tls_creds *c);
 
 struct tls_stamp tls_stamp_of(str path);
 
-// tls_verify.c: what a server asks of its clients; is the other side's certificate what we insist
-// on? Sets err.
+// tls_verify.c: what a server asks of its clients, and the verdict on a peer's certificate. A
+// server passes no server_name. Thread: any.
 gnutls_certificate_request_t tls_certificate_request(const struct tlsconf *conf);
-bool tls_verify(const struct tls *t, gnutls_session_t session, const struct addr *peer,
-                struct err *err);
+void tls_ignore_key_usage(gnutls_session_t session); // of the peer's leaf; before the handshake
+bool tls_verify(const struct tlsconf *conf, const struct tls_creds *creds, gnutls_session_t session,
+                str server_name, struct err *err);

@@ -11,6 +11,7 @@ struct anchor {
     X509_NAME *subject;
     unsigned char *der; // NULL: it has been parsed
     long der_bytes;
+    X509 *certificate; // NULL: not parsed yet, or damaged
 };
 
 static struct anchor *anchor_at(const struct tls_anchors *all, size_t i)
@@ -20,11 +21,9 @@ static struct anchor *anchor_at(const struct tls_anchors *all, size_t i)
 
 void tls_anchors_init(struct tls_anchors *all)
 {
-    *all = (struct tls_anchors){.store = X509_STORE_new()};
-    if (!all->store)
-        panic("out of memory for a trust store");
-    // As in Go, any certificate of the set ends a chain, not only a root.
-    X509_STORE_set_flags(all->store, X509_V_FLAG_TRUSTED_FIRST | X509_V_FLAG_PARTIAL_CHAIN);
+    *all = (struct tls_anchors){0};
+    if (uv_mutex_init(&all->lock) != 0)
+        panic("cannot make a lock for a trust store");
 }
 
 void tls_anchors_done(struct tls_anchors *all)
@@ -32,9 +31,10 @@ void tls_anchors_done(struct tls_anchors *all)
     for (size_t i = 0; i < all->count; i++) {
         X509_NAME_free(anchor_at(all, i)->subject);
         OPENSSL_free(anchor_at(all, i)->der);
+        X509_free(anchor_at(all, i)->certificate);
     }
     buf_done(&all->items);
-    X509_STORE_free(all->store);
+    uv_mutex_destroy(&all->lock);
 }
 
 // RFC 5280 §4.1: { { [0] version, serial, algorithm, issuer, validity, subject, … } … }, where the
@@ -74,25 +74,25 @@ void tls_anchors_add(struct tls_anchors *all, str pem_block)
     ERR_pop_to_mark();
 }
 
-static void parse(struct tls_anchors *all, struct anchor *a)
+static X509 *parse(struct tls_anchors *all, struct anchor *a)
 {
-    unsigned char *der = take(&a->der);
-    const unsigned char *at = der;
-    ERR_set_mark();
-    X509 *certificate = d2i_X509_AUX(NULL, &at, a->der_bytes);
-    if (certificate && X509_STORE_add_cert(all->store, certificate))
-        tls_anchors_prepare(all, certificate);
-    X509_free(certificate);
-    OPENSSL_free(der);
-    ERR_pop_to_mark();
+    uv_mutex_lock(&all->lock);
+    if (a->der) {
+        const unsigned char *at = a->der;
+        a->certificate = d2i_X509_AUX(NULL, &at, a->der_bytes);
+        OPENSSL_free(take(&a->der));
+        all->parsed_count++;
+    }
+    uv_mutex_unlock(&all->lock);
+    return a->certificate;
 }
 
-void tls_anchors_prepare(struct tls_anchors *all, const X509 *certificate)
+X509 *tls_anchors_next(struct tls_anchors *all, const X509_NAME *subject, size_t *cursor)
 {
-    for (size_t i = 0; i < all->count; i++) {
-        struct anchor *a = anchor_at(all, i);
-        if (a->der && (X509_NAME_cmp(a->subject, X509_get_issuer_name(certificate)) == 0 ||
-                       X509_NAME_cmp(a->subject, X509_get_subject_name(certificate)) == 0))
-            parse(all, a);
+    while (*cursor < all->count) {
+        struct anchor *a = anchor_at(all, (*cursor)++);
+        if (X509_NAME_cmp(a->subject, subject) == 0 && parse(all, a))
+            return a->certificate;
     }
+    return NULL;
 }

@@ -10,8 +10,7 @@
 struct tls_creds {
     uint32_t refs; // the side's, and one per session
     gnutls_certificate_credentials_t handle;
-    struct tls_trust *trust;                 // NULL: no chain is verified
-    gnutls_certificate_credentials_t shared; // a client's sessions use the trust store's; or NULL
+    struct tls_trust *trust; // NULL: no chain is verified
 
     // A client's own certificate, as tls_creds_pair() gives it; none: no chain.
     gnutls_pcert_st *chain;
@@ -21,7 +20,12 @@ struct tls_creds {
 
 gnutls_certificate_credentials_t tls_creds_handle(struct tls_creds *c)
 {
-    return c->shared ? c->shared : c->handle;
+    return c->handle;
+}
+
+struct tls_trust *tls_creds_trust(const struct tls_creds *c)
+{
+    return c->trust;
 }
 
 struct tls_creds *tls_creds_ref(struct tls_creds *c)
@@ -181,12 +185,10 @@ static bool uses_system_trust(const struct tlsconf *c)
 // Returns the number of CAs.
 static size_t use_trust(struct tls *t, struct tls_creds *c, struct tls_trust *trust /* takes */)
 {
-    size_t count;
     c->trust = trust;
     if (t->conf.is_server)
-        return tls_trust_add_to(trust, c->handle);
-    c->shared = tls_trust_gnutls(trust, &count);
-    return count;
+        tls_trust_add_to(trust, c->handle);
+    return tls_trust_anchors(trust)->count;
 }
 
 static bool load_authorities(struct tls *t, struct tls_creds *to, struct err *err)

@@ -11,7 +11,7 @@ struct tls_session {
     struct tls *tls;
     struct tls_creds *creds;
     gnutls_session_t g;
-    struct addr peer;
+    struct buf server_name; // a client expects it in the certificate
     str in; // ciphertext that GnuTLS has not taken yet; borrowed from tls_session_feed
     struct buf out;
     struct err refusal; // of the certificate
@@ -51,7 +51,8 @@ static int wire_poll(gnutls_transport_ptr_t owner, unsigned timeout_ms)
 static int on_certificate(gnutls_session_t g)
 {
     struct tls_session *s = gnutls_session_get_ptr(g);
-    return tls_verify(s->tls, g, &s->peer, &s->refusal) ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
+    bool ok = tls_verify(&s->tls->conf, s->creds, g, buf_str(&s->server_name), &s->refusal);
+    return ok ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
 
 static int on_certificate_wanted(gnutls_session_t g, const struct gnutls_cert_retr_st *wish,
@@ -74,30 +75,42 @@ struct tls_session *tls_session_new(struct tls *t, const struct addr *peer)
 {
     struct tls_session *s = mem_new(struct tls_session);
     unsigned side = t->conf.is_server ? GNUTLS_SERVER : GNUTLS_CLIENT;
-    struct addr ip;
     s->tls = t;
     t->refs++;
     s->creds = tls_creds_ref(tls_creds_current(t));
-    s->peer = *peer;
     if (gnutls_init(&s->g, side | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | GNUTLS_NO_TICKETS) != 0)
         panic("out of memory for a TLS session");
     gnutls_session_set_ptr(s->g, s);
     gnutls_priority_set(s->g, t->priority);
     gnutls_credentials_set(s->g, GNUTLS_CRD_CERTIFICATE, tls_creds_handle(s->creds));
     gnutls_session_set_verify_function(s->g, on_certificate);
+    tls_ignore_key_usage(s->g);
     gnutls_transport_set_ptr(s->g, s);
     gnutls_transport_set_pull_function(s->g, wire_pull);
     gnutls_transport_set_push_function(s->g, wire_push);
     gnutls_transport_set_pull_timeout_function(s->g, wire_poll);
     gnutls_handshake_set_timeout(s->g, GNUTLS_INDEFINITE_TIMEOUT); // the stream has a deadline
-    if (t->conf.is_server)
+    if (t->conf.is_server) {
         gnutls_certificate_server_set_request(s->g, tls_certificate_request(&t->conf));
-    else
-        gnutls_certificate_set_retrieve_function3(tls_creds_handle(s->creds),
-                                                  on_certificate_wanted);
-    if (!t->conf.is_server && t->conf.server_name.n && !addr_parse_ip(t->conf.server_name, &ip))
-        gnutls_server_name_set(s->g, GNUTLS_NAME_DNS, t->conf.server_name.p, t->conf.server_name.n);
+        return s;
+    }
+    gnutls_certificate_set_retrieve_function3(tls_creds_handle(s->creds), on_certificate_wanted);
+    buf_put_ip(&s->server_name, peer);
+    tls_session_set_server_name(s, t->conf.server_name);
     return s;
+}
+
+void tls_session_set_server_name(struct tls_session *s, str name)
+{
+    if (name.n == 0)
+        return;
+    if (str_starts(name, S("[")) && str_ends(name, S("]")) && name.n > 2)
+        name = str_slice(name, 1, name.n - 1);
+    buf_clear(&s->server_name);
+    buf_put(&s->server_name, name);
+    // RFC 6066 §3: no address, and no final dot.
+    if (str_find(name, ':') == STR_NONE && !addr_parse_ip(name, &(struct addr){0}))
+        gnutls_server_name_set(s->g, GNUTLS_NAME_DNS, name.p, str_trim_right(name, '.').n);
 }
 
 void tls_session_free(struct tls_session *s)
@@ -107,6 +120,7 @@ void tls_session_free(struct tls_session *s)
     gnutls_deinit(s->g);
     tls_creds_unref(s->creds);
     tls_free(s->tls);
+    buf_done(&s->server_name);
     buf_done(&s->out);
     mem_free(s);
 }

@@ -11,9 +11,7 @@ struct tls_trust {
     uint64_t hash;
     mono_ns used_at;
     char id[2 * SHA256_BYTES + 1];
-    struct tls_anchors openssl;
-    gnutls_certificate_credentials_t gnutls; // NULL: not parsed yet
-    size_t gnutls_count;
+    struct tls_anchors anchors;
     str pem; // in `text`
     char text[];
 };
@@ -30,6 +28,9 @@ static struct tls_trust *trust_new(str pem, uint64_t hash)
     sha256(t->pem, digest);
     struct buf id = {.p = t->id, .cap = sizeof(t->id), .max = sizeof(t->id)};
     buf_put_hex(&id, str_from(digest, sizeof(digest)));
+    tls_anchors_init(&t->anchors);
+    for (str rest = t->pem, block; tls_trust_next_certificate(&rest, &block);)
+        tls_anchors_add(&t->anchors, block);
     return t;
 }
 
@@ -43,9 +44,7 @@ void tls_trust_unref(struct tls_trust *t)
 {
     if (!t || --t->refs)
         return;
-    tls_anchors_done(&t->openssl);
-    if (t->gnutls)
-        gnutls_certificate_free_credentials(t->gnutls);
+    tls_anchors_done(&t->anchors);
     mem_free(t);
 }
 
@@ -124,33 +123,15 @@ bool tls_trust_next_certificate(str *pem, str *ret_block)
     return false;
 }
 
-struct tls_anchors *tls_trust_openssl(struct tls_trust *t)
+struct tls_anchors *tls_trust_anchors(struct tls_trust *t)
 {
-    if (!t->openssl.store) {
-        tls_anchors_init(&t->openssl);
-        for (str rest = t->pem, block; tls_trust_next_certificate(&rest, &block);)
-            tls_anchors_add(&t->openssl, block);
-    }
-    return &t->openssl;
+    return &t->anchors;
 }
 
-size_t tls_trust_add_to(const struct tls_trust *t, gnutls_certificate_credentials_t to)
+void tls_trust_add_to(const struct tls_trust *t, gnutls_certificate_credentials_t to)
 {
-    size_t count = 0;
     for (str rest = t->pem, block; tls_trust_next_certificate(&rest, &block);) {
         const gnutls_datum_t datum = {(unsigned char *)(uintptr_t)block.p, (unsigned)block.n};
-        count += gnutls_certificate_set_x509_trust_mem(to, &datum, GNUTLS_X509_FMT_PEM) > 0;
+        gnutls_certificate_set_x509_trust_mem(to, &datum, GNUTLS_X509_FMT_PEM);
     }
-    return count;
-}
-
-gnutls_certificate_credentials_t tls_trust_gnutls(struct tls_trust *t, size_t *ret_count)
-{
-    if (!t->gnutls) {
-        if (gnutls_certificate_allocate_credentials(&t->gnutls) != 0)
-            panic("out of memory for a trust store");
-        t->gnutls_count = tls_trust_add_to(t, t->gnutls);
-    }
-    *ret_count = t->gnutls_count;
-    return t->gnutls;
 }

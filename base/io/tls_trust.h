@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // tls_trust.h: the trust store: the CAs that peers' certificates are verified against.
 //
-// HTTP clients (OpenSSL, under libcurl) and TLS streams (GnuTLS) share it. Parsing the system's
-// bundle takes tens of milliseconds, so equal sets of CAs are one object, and each library parses
-// it at most once, when a handshake needs it.
+// Every protocol uses it, through tls_policy.h. Parsing the system's bundle takes tens of
+// milliseconds, so equal sets of CAs are one object, and a CA is parsed when a handshake needs it.
 //
 // The system's CAs are those that Go reads: the file SSL_CERT_FILE, or the first of the usual
 // bundles, and every file in the directories of SSL_CERT_DIR, or in the usual ones. Unlike in Go,
 // a change counts without a restart.
 //
-// Thread: core.
+// Thread: core; tls_trust_anchors on any thread, while a reference is held.
 #pragma once
 #include <gnutls/gnutls.h>
 
@@ -40,11 +39,9 @@ void tls_trust_unref(struct tls_trust *t); // NULL is fine
 
 const char *tls_trust_id(const struct tls_trust *t); // equal only for equal CAs; hexadecimal
 
-struct tls_anchors *tls_trust_openssl(struct tls_trust *t); // borrowed
-// Borrowed. *ret_count: how many of the certificates GnuTLS could parse.
-gnutls_certificate_credentials_t tls_trust_gnutls(struct tls_trust *t, size_t *ret_count);
-// For a server, whose credentials also hold its certificate. Parses again; returns the count.
-size_t tls_trust_add_to(const struct tls_trust *t, gnutls_certificate_credentials_t to);
+struct tls_anchors *tls_trust_anchors(struct tls_trust *t); // borrowed
+// For a server, which names the CAs when it asks for a client's certificate.
+void tls_trust_add_to(const struct tls_trust *t, gnutls_certificate_credentials_t to);
 
 // ---- between the files ---------------------------------------------------------------------
 

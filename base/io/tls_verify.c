@@ -1,144 +1,80 @@
 // SPDX-License-Identifier: Apache-2.0
-// The other side's certificate: its chain, and the names in it, judged as Go's crypto/tls does.
-#include <arpa/inet.h>
-#include <gnutls/x509.h>
+// Applies a configuration and the certificate policy to the peer of a GnuTLS session.
+#include <openssl/err.h>
 
-#include "base/core/alloc.h"
 #include "base/io/tls.h"
+#include "base/io/tls_names.h"
+#include "base/io/tls_policy.h"
 
-#define SANS_MAX      256 // names looked at in one certificate
-#define SAN_BYTES_MAX 1024
+#define SENT_MAX 32 // certificates of a peer; further ones are ignored
 
-static void crt_free(gnutls_x509_crt_t *crt)
+// Only GnuTLS' compatibility mode skips that check. It starts after the hellos, in which it would
+// withhold the extended master secret and encrypt-then-MAC.
+static int on_certificate_message(gnutls_session_t session, UNUSED unsigned type,
+                                  UNUSED unsigned when, unsigned is_incoming,
+                                  UNUSED const gnutls_datum_t *message)
 {
-    if (*crt)
-        gnutls_x509_crt_deinit(*crt);
+    if (is_incoming)
+        gnutls_session_enable_compatibility_mode(session);
+    return 0;
 }
 
-static bool chain_is_good(const struct tls *t, gnutls_session_t session, struct err *err)
+void tls_ignore_key_usage(gnutls_session_t session)
 {
-    const char *purpose = t->conf.is_server ? GNUTLS_KP_TLS_WWW_CLIENT : GNUTLS_KP_TLS_WWW_SERVER;
-    gnutls_typed_vdata_st data = {.type = GNUTLS_DT_KEY_PURPOSE_OID,
-                                  .data = (unsigned char *)(uintptr_t)purpose};
-    unsigned status;
-    int rc = gnutls_certificate_verify_peers(session, &data, 1, &status);
-    if (rc < 0)
-        return err_set(err, ERR_INVALID, "tls: failed to verify certificate: %s",
-                       gnutls_strerror(rc));
-    if (status == 0)
-        return true;
-    gnutls_datum_t text = {0};
-    gnutls_certificate_verification_status_print(status, GNUTLS_CRT_X509, &text, 0);
-    str why = str_trim(str_from(text.data, text.size));
-    if (why.n && why.p[why.n - 1] == '\0')
-        why = str_trim(str_slice(why, 0, why.n - 1));
-    err_set(err, ERR_INVALID, "tls: failed to verify certificate: x509: %.*s", STR(why));
-    gnutls_free(text.data);
-    return false;
+    gnutls_handshake_set_hook_function(session, GNUTLS_HANDSHAKE_CERTIFICATE_PKT, GNUTLS_HOOK_POST,
+                                       on_certificate_message);
 }
 
-// ---- names ---------------------------------------------------------------------------------
-
-struct san {
-    unsigned type; // gnutls_x509_subject_alt_name_t
-    str text;      // an address as text
-};
-
-// The i-th name. False: there is none.
-static bool san_read(gnutls_x509_crt_t crt, unsigned i, char text[static SAN_BYTES_MAX],
-                     struct san *ret)
+static void chain_free(STACK_OF(X509) * *chain)
 {
-    uint8_t raw[SAN_BYTES_MAX];
-    size_t n = sizeof(raw);
-    int type = gnutls_x509_crt_get_subject_alt_name(crt, i, raw, &n, NULL);
-    *ret = (struct san){.type = GNUTLS_SAN_OTHERNAME};
-    if (type == GNUTLS_E_REQUESTED_DATA_NOT_AVAILABLE)
-        return false;
-    if (type < 0)
-        return true; // too long, or of an unknown kind: it matches nothing
-    ret->type = (unsigned)type;
-    if (type == GNUTLS_SAN_IPADDRESS) {
-        int family = n == 4 ? AF_INET : n == 16 ? AF_INET6 : AF_UNSPEC;
-        if (family != AF_UNSPEC && inet_ntop(family, raw, text, SAN_BYTES_MAX))
-            ret->text = str_c(text);
-        return true;
+    sk_X509_pop_free(*chain, X509_free);
+}
+
+static bool parse_chain(const gnutls_datum_t *sent, unsigned count, STACK_OF(X509) * chain)
+{
+    bool ok = true;
+    ERR_set_mark(); // libcurl reads the same thread's queue
+    for (unsigned i = 0; ok && i < MIN(count, SENT_MAX); i++) {
+        const unsigned char *der = sent[i].data;
+        X509 *certificate = d2i_X509(NULL, &der, sent[i].size);
+        ok = certificate && sk_X509_push(chain, certificate) > 0;
+        if (!ok)
+            X509_free(certificate);
     }
-    memcpy(text, raw, n);
-    ret->text = str_from(text, n);
-    return true;
+    ERR_pop_to_mark();
+    return ok;
 }
 
-static bool has_allowed_san(const struct tls *t, gnutls_x509_crt_t crt)
+bool tls_verify(const struct tlsconf *conf, const struct tls_creds *creds, gnutls_session_t session,
+                str server_name, struct err *err)
 {
-    char text[SAN_BYTES_MAX];
-    struct san san;
-    for (unsigned i = 0; i < SANS_MAX && san_read(crt, i, text, &san); i++) {
-        bool counts = san.type == GNUTLS_SAN_DNSNAME || san.type == GNUTLS_SAN_RFC822NAME ||
-                      san.type == GNUTLS_SAN_IPADDRESS || san.type == GNUTLS_SAN_URI;
-        for (size_t k = 0; counts && san.text.n && k < t->conf.client_sans.count; k++) {
-            if (str_eq(t->conf.client_sans.items[k], san.text))
-                return true;
-        }
-    }
-    return false;
-}
-
-// An address must be there as an address, a name as a DNS name; the common name does not count.
-static bool has_name(gnutls_x509_crt_t crt, str name)
-{
-    char text[SAN_BYTES_MAX];
-    struct san san;
-    struct addr wanted, given;
-    bool is_ip = addr_parse_ip(name, &wanted);
-    for (unsigned i = 0; i < SANS_MAX && san_read(crt, i, text, &san); i++) {
-        if (is_ip && san.type == GNUTLS_SAN_IPADDRESS && addr_parse_ip(san.text, &given) &&
-            addr_eq(&wanted, &given))
-            return true;
-        if (!is_ip && san.type == GNUTLS_SAN_DNSNAME && tlsconf_name_matches(san.text, name))
-            return true;
-    }
-    return false;
-}
-
-static bool names_are_good(const struct tls *t, gnutls_x509_crt_t crt, const struct addr *peer,
-                           struct err *err)
-{
-    if (t->conf.is_server)
-        return t->conf.client_sans.count == 0 || has_allowed_san(t, crt) ||
-               err_set(err, ERR_INVALID,
-                       "could not find allowed SANs in client cert, found none of %zu",
-                       t->conf.client_sans.count);
-    if (t->conf.insecure_skip_verify)
-        return true;
-    defer(buf_done) struct buf ip = {0};
-    struct addr plain = *peer;
-    plain.port = 0;
-    buf_put_ip(&ip, &plain);
-    str name = t->conf.server_name.n ? t->conf.server_name : buf_str(&ip);
-    return has_name(crt, name) ||
-           err_set(err, ERR_INVALID,
-                   "tls: failed to verify certificate: x509: certificate is not valid for %.*s",
-                   STR(name));
-}
-
-bool tls_verify(const struct tls *t, gnutls_session_t session, const struct addr *peer,
-                struct err *err)
-{
-    defer(crt_free) gnutls_x509_crt_t crt = NULL;
+    assert(conf->is_server || server_name.n);
     unsigned count = 0;
-    const gnutls_datum_t *certs = gnutls_certificate_get_peers(session, &count);
+    const gnutls_datum_t *sent = gnutls_certificate_get_peers(session, &count);
     if (count == 0)
-        return (t->conf.is_server && t->conf.client_auth != TLS_REQUIRE_ANY_CERT &&
-                t->conf.client_auth != TLS_REQUIRE_AND_VERIFY) ||
+        return (conf->is_server && tls_certificate_request(conf) != GNUTLS_CERT_REQUIRE) ||
                err_set(err, ERR_INVALID, "tls: the other side didn't provide a certificate");
-    bool needs_chain = t->conf.is_server ? t->conf.client_auth >= TLS_VERIFY_IF_GIVEN
-                                         : !t->conf.insecure_skip_verify;
-    if (needs_chain && !chain_is_good(t, session, err))
-        return false;
-    if (gnutls_x509_crt_init(&crt) != 0 ||
-        gnutls_x509_crt_import(crt, &certs[0], GNUTLS_X509_FMT_DER) != 0)
+    bool needs_chain =
+        conf->is_server ? conf->client_auth >= TLS_VERIFY_IF_GIVEN : !conf->insecure_skip_verify;
+    const struct str_list *allowed = &conf->client_sans;
+    if (!needs_chain && allowed->count == 0)
+        return true;
+
+    defer(chain_free) STACK_OF(X509) *chain = sk_X509_new_null();
+    if (!parse_chain(sent, count, chain))
         return err_set(err, ERR_INVALID, "tls: failed to parse certificate");
-    return names_are_good(t, crt, peer, err);
+    const struct tls_policy policy = {
+        .trust = tls_creds_trust(creds),
+        .is_peer_client = conf->is_server,
+        .name = server_name,
+        .accepts_legacy = conf->accepts_legacy,
+    };
+    if (needs_chain && !tls_policy_check(&policy, chain, err))
+        return false;
+    return allowed->count == 0 ||
+           tls_names_has_any(sk_X509_value(chain, 0), allowed->items, allowed->count) ||
+           err_set(err, ERR_INVALID,
+                   "could not find allowed SANs in client cert, found none of %zu", allowed->count);
 }
 
 gnutls_certificate_request_t tls_certificate_request(const struct tlsconf *conf)

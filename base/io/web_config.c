@@ -363,20 +363,20 @@ void web_access_check(struct web_access *a, struct exchange *x,
 struct web_tls {
     struct tls *tls;
     struct tls_creds *creds;
-    struct addr peer;
 };
 
 static int on_certificate(gnutls_session_t session)
 {
     const struct web_tls *t = gnutls_session_get_ptr(session);
-    return tls_verify(t->tls, session, &t->peer, NULL) ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
+    return tls_verify(&t->tls->conf, t->creds, session, S(""), NULL) ? 0
+                                                                     : GNUTLS_E_CERTIFICATE_ERROR;
 }
 
-struct web_tls *web_tls_new(struct web_access *a, const struct addr *peer)
+struct web_tls *web_tls_new(struct web_access *a)
 {
     access_reload_if_changed(a);
     struct web_tls *t = mem_new(struct web_tls);
-    *t = (struct web_tls){.tls = a->tls, .peer = *peer};
+    *t = (struct web_tls){.tls = a->tls};
     t->tls->refs++;
     t->creds = tls_creds_ref(tls_creds_current(t->tls));
     return t;
@@ -398,6 +398,7 @@ void web_tls_apply(struct web_tls *t, gnutls_session_t session)
     gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, tls_creds_handle(t->creds));
     gnutls_certificate_server_set_request(session, tls_certificate_request(&t->tls->conf));
     gnutls_session_set_verify_function(session, on_certificate);
+    tls_ignore_key_usage(session);
 }
 
 // ---- the end -------------------------------------------------------------------------------

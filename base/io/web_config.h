@@ -31,6 +31,6 @@ void web_access_check(struct web_access *a, struct exchange *x,
                       void (*on_allowed)(struct exchange *x));
 
 // Certificate and demands for one TLS connection, as they are now. It must outlive the session.
-struct web_tls *web_tls_new(struct web_access *a, const struct addr *peer);
+struct web_tls *web_tls_new(struct web_access *a);
 void web_tls_free(struct web_tls *t);                            // NULL is fine
 void web_tls_apply(struct web_tls *t, gnutls_session_t session); // on the session's thread

@@ -121,6 +121,16 @@ static void authorities_are_given_inline_or_by_file(void **state)
     rig_done(&r);
 }
 
+static void a_server_without_secure_renegotiation_is_accepted(UNUSED void **state)
+{
+    struct rig r;
+    rig_init_with(&r, (struct pem_options){.has_loopback_ip = true}, NULL,
+                  "NORMAL:-VERS-TLS1.3:%DISABLE_SAFE_RENEGOTIATION");
+    ask(&r, "127.0.0.1", &(struct httpconf){.tls.ca.text = str_c(r.ca.cert)});
+    check_line(&r, "name=- client=-");
+    rig_done(&r);
+}
+
 static void names_must_fit(void **state)
 {
     (void)state;
@@ -135,6 +145,9 @@ static void names_must_fit(void **state)
     conf.tls.server_name = S("c.example");
     ask(&r, "127.0.0.1", &conf);
     check_refused(&r, TLS_REFUSED "certificate is valid for a.example, b.example, not c.example");
+    conf.tls.server_name = S("*.other"); // no URL can have it
+    ask(&r, "127.0.0.1", &conf);
+    check_refused(&r, TLS_REFUSED "certificate is valid for a.example, b.example, not *.other");
     conf.tls.server_name = S("b.example"); // sent, checked, and not what is asked for
     ask(&r, "127.0.0.1", &conf);
     check_line(&r, "name=b.example client=-");
@@ -293,6 +306,7 @@ int test_http_tls(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(unknown_authorities_are_refused),
         cmocka_unit_test(authorities_are_given_inline_or_by_file),
+        cmocka_unit_test(a_server_without_secure_renegotiation_is_accepted),
         cmocka_unit_test(names_must_fit),
         cmocka_unit_test(a_certificate_without_names_fits_none),
         cmocka_unit_test(expired_certificates_are_refused),

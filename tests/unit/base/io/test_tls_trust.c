@@ -232,7 +232,7 @@ static void chains_end_at_a_root_an_intermediate_or_a_pinned_leaf(UNUSED void **
     serve_chain(&r, arena_printf(&r.mem, "%s%s", leaf.cert, middle.cert), str_c(leaf.key));
     assert_int_equal(passing_clients(&r, str_c(r.ca.cert)), 3);
     assert_int_equal(passing_clients(&r, str_c(middle.cert)), 3);
-    assert_true(https_passes(&r, str_c(leaf.cert)));
+    assert_int_equal(passing_clients(&r, str_c(leaf.cert)), 3);
     struct pem namesake = pem_make(&(struct pem_options){.name = "CA"});
     assert_int_equal(passing_clients(&r, str_c(namesake.cert)), 0);
     assert_int_equal(passing_clients(&r, arena_printf(&r.mem, "%s%s", namesake.cert, r.ca.cert)),
@@ -265,10 +265,10 @@ static void cas_are_parsed_once_and_damage_costs_one_certificate(UNUSED void **s
     str pem = arena_printf(&r.mem, "%.200s\n%s-----BEGIN CERTIFICATE-----\n!\n%s\n%s%s", r.ca.cert,
                            r.ca.key, "-----END CERTIFICATE-----", r.other_ca.cert, r.ca.cert);
     struct tls_trust *before = tls_trust_of_pem(e, pem);
-    const struct tls_anchors *anchors = tls_trust_openssl(before);
+    const struct tls_anchors *anchors = tls_trust_anchors(before);
     assert_int_equal(anchors->count, 2);
     assert_int_equal(passing_clients(&r, pem), 3);
-    assert_int_equal(sk_X509_OBJECT_num(X509_STORE_get0_objects(anchors->store)), 1);
+    assert_int_equal(anchors->parsed_count, 1);
     struct tls_trust *after = tls_trust_of_pem(e, arena_str(&r.mem, pem));
     assert_ptr_equal(after, before);
     assert_int_equal(e->trusts->by_pem.count, 1);

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+// tls_names.h: the names in a certificate; a part of tls_policy.h. Thread: any.
+#pragma once
+#include <openssl/x509v3.h>
+
+#include "base/core/err.h"
+
+enum tls_name_match { TLS_NAME_NONE, TLS_NAME_SAN, TLS_NAME_COMMON };
+
+// Where the certificate has `name`, a DNS name or an IP address. With TLS_NAME_NONE, err lists the
+// names that it has.
+enum tls_name_match tls_names_match(const X509 *certificate, str name, bool accepts_legacy,
+                                    struct err *err);
+
+// Do a CA's constraints allow the name that matched? Checking the SANs alone would let a wildcard,
+// a trailing dot or a common name reach a forbidden host.
+bool tls_names_is_permitted(const NAME_CONSTRAINTS *constraints, str name,
+                            enum tls_name_match match);
+
+// Is a DNS, IP, e-mail or URI SAN exactly one of `allowed`?
+bool tls_names_has_any(const X509 *certificate, const str *allowed, size_t count);

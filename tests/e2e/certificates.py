@@ -1,0 +1,363 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Odd certificates, and servers that present them.
+
+The certificates are encoded here, since the openssl command refuses to make some; it only makes keys and signatures.
+"""
+
+import base64
+import contextlib
+import dataclasses
+import functools
+import ipaddress
+import itertools
+import os
+import socket
+import ssl
+import subprocess
+import tempfile
+import threading
+import time
+import warnings
+
+warnings.filterwarnings("ignore", r"ssl\.TLSVersion", DeprecationWarning)
+FOLDER = tempfile.TemporaryDirectory(prefix="certificates-")
+NUMBERS = itertools.count(1)
+HOST = "a.example.test"
+
+# ---- DER -------------------------------------------------------------------------------------------------------------
+
+
+def der(tag, *parts):
+    body = b"".join(parts)
+    return bytes([tag]) + (bytes([len(body)]) if len(body) < 128 else b"\x81" + bytes([len(body)]) if len(body) < 256
+                           else b"\x82" + len(body).to_bytes(2, "big")) + body
+
+
+def sequence(*parts):
+    return der(0x30, *parts)
+
+
+def integer(n, tag=2):
+    return der(tag, n.to_bytes(n.bit_length() // 8 + 1, "big"))
+
+
+def oid(text):
+    first, second, *rest = map(int, text.split("."))
+    return der(6, *(bytes([0x80 * (shift > 0) | n >> shift & 0x7f]) for n in (40 * first + second, *rest)
+                    for shift in range(7 * (max(n.bit_length() - 1, 0) // 7), -1, -7)))
+
+
+TRUE, NULL = der(1, b"\xff"), der(5)
+
+
+def extension(number, value, critical=False):
+    return sequence(oid(number), TRUE if critical else b"", der(4, value))
+
+
+def general_name(text):
+    """"a.example", "IP:10.0.0.1", "NET:10.0.0.0/8" or "URI:…\""""
+    kind, _, rest = text.partition(":")
+    if kind == "NET":
+        return der(0x87, ipaddress.ip_network(rest).network_address.packed, ipaddress.ip_network(rest).netmask.packed)
+    if kind == "IP":
+        return der(0x87, ipaddress.ip_address(rest).packed)
+    return der(0x86, rest.encode()) if kind == "URI" else der(0x82, text.encode())
+
+
+SERVER, CLIENT, CODE, ANY = "1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2", "1.3.6.1.5.5.7.3.3", "2.5.29.37.0"
+SIGNATURE, ENCIPHERMENT, CERT_SIGN = 0x80, 0x20, 0x04
+
+
+def is_ca(yes=True, path_length=None):
+    return extension("2.5.29.19", sequence(TRUE if yes else b"", b"" if path_length is None else integer(path_length)), True)
+
+
+def key_usage(bits):
+    return extension("2.5.29.15", der(3, bytes([(bits & -bits).bit_length() - 1, bits])), True)
+
+
+def purposes(*numbers):
+    return extension("2.5.29.37", sequence(*map(oid, numbers)))
+
+
+def name_constraints(permitted=(), excluded=()):
+    return extension("2.5.29.30", sequence(*(der(tag, *(sequence(general_name(name)) for name in names))
+                                             for tag, names in ((0xa0, permitted), (0xa1, excluded)) if names)), True)
+
+
+def key_id(text):
+    return extension("2.5.29.14", der(4, text.encode()))
+
+
+def issuer_key_id(text):
+    return extension("2.5.29.35", sequence(der(0x80, text.encode())))
+
+
+POLICY = extension("2.5.29.32", sequence(sequence(oid("1.3.6.1.4.1.32473.1"))))
+POLICY_REQUIRED = extension("2.5.29.36", sequence(integer(0, 0x80)))
+
+# ---- keys and certificates -------------------------------------------------------------------------------------------
+
+
+def openssl(*args, given=b""):
+    return subprocess.run(["openssl", *args], input=given, check=True, capture_output=True).stdout
+
+
+def write(text):
+    path = os.path.join(FOLDER.name, f"{next(NUMBERS)}.pem")
+    with open(path, "w", encoding="ascii") as file:
+        file.write(text)
+    return path
+
+
+@functools.cache
+def key_file(name):
+    """The name may be a kind of key; any other name is a key of its own on P-256."""
+    kinds = {"rsa": ["RSA"], "rsa-1024": ["RSA", "-pkeyopt", "rsa_keygen_bits:1024"], "ed25519": ["ED25519"],
+             "rsa-512": ["RSA", "-pkeyopt", "rsa_keygen_bits:512"], "p-521": ["EC", "-pkeyopt", "ec_paramgen_curve:P-521"]}
+    return write(openssl("genpkey", "-algorithm", *kinds.get(name, ["EC", "-pkeyopt", "ec_paramgen_curve:P-256"])).decode())
+
+
+@functools.cache
+def public_key(name):
+    return openssl("pkey", "-in", key_file(name), "-pubout", "-outform", "DER")
+
+
+ALGORITHMS = {(False, "sha256"): sequence(oid("1.2.840.10045.4.3.2")), (False, "sha1"): sequence(oid("1.2.840.10045.4.1")),
+              (True, "sha256"): sequence(oid("1.2.840.113549.1.1.11"), NULL),
+              (True, "md5"): sequence(oid("1.2.840.113549.1.1.4"), NULL)}
+VALID, EXPIRED, FUTURE = (-2, 2), (-2, -1), (1, 2)  # days from now
+
+
+@dataclasses.dataclass(frozen=True)
+class Certificate:
+    name: str
+    issuer: "Certificate | None"  # None: self-signed
+    extensions: tuple  # none: version 1
+    key: str
+    days: tuple = VALID
+    digest: str = "sha256"
+
+    def distinguished_name(self):
+        return sequence(der(0x31, sequence(oid("2.5.4.3"), der(0x0c, self.name.encode()))))
+
+    @functools.cached_property
+    def pem(self):
+        issuer = self.issuer or self
+        algorithm = ALGORITHMS[issuer.key.startswith("rsa"), self.digest]
+        times = (der(0x17, time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + 86400 * n)).encode()) for n in self.days)
+        signed = sequence(der(0xa0, integer(2)) if self.extensions else b"", integer(next(NUMBERS)), algorithm,
+                          issuer.distinguished_name(), sequence(*times), self.distinguished_name(), public_key(self.key),
+                          der(0xa3, sequence(*self.extensions)) if self.extensions else b"")
+        signature = openssl("dgst", "-" + self.digest, "-sign", key_file(issuer.key), given=signed)
+        text = base64.encodebytes(sequence(signed, algorithm, der(3, b"\0", signature))).decode()
+        return f"-----BEGIN CERTIFICATE-----\n{text}-----END CERTIFICATE-----\n"
+
+
+def pem_file(*certificates):
+    return write("".join(c.pem for c in certificates))
+
+
+def ca(name, issuer=None, *extensions, key="", **options):
+    return Certificate(name, issuer, (is_ca(), *extensions), key or name, **options)
+
+
+ROOT, OTHER = ca("root"), ca("other")
+MIDDLE = ca("middle", ROOT)
+
+
+def leaf(issuer=ROOT, *extensions, sans=(HOST,), name="leaf", key="leaf", **options):
+    names = [extension("2.5.29.17", sequence(*map(general_name, sans)))] if sans else []
+    return Certificate(name, issuer, (is_ca(False), *names, *extensions), key, **options)
+
+
+GOOD = leaf()
+
+# ---- the cases -------------------------------------------------------------------------------------------------------
+
+
+@dataclasses.dataclass(frozen=True)
+class Case:
+    sent: tuple  # the leaf first
+    error: str = ""  # a part of it; empty: accepted
+    trusted: tuple = (ROOT,)
+    host: str = HOST
+    is_legacy: bool = False  # HTTP and Kafka accept it in spite of the error
+    is_for_servers: bool = False  # it says nothing about a client's certificate
+
+
+def named(sans, host, error="", issuer=ROOT, is_legacy=False, **options):
+    return Case((leaf(issuer, sans=sans, **options),), error, (issuer,), host, is_legacy, is_for_servers=True)
+
+
+def below(issuer, error="", *extensions, **options):
+    """A leaf, and its issuer, which ROOT has signed."""
+    return Case((leaf(issuer, *extensions, **options), issuer), error)
+
+
+def anchored_at(anchor, error="", **options):
+    return Case((leaf(anchor),), error, (anchor,), **options)
+
+
+def middle(*extensions, **options):
+    return ca("middle", ROOT, *extensions, **options)
+
+
+UNKNOWN, OUTDATED, MISMATCH = "signed by unknown authority", "has expired or is not yet valid", "certificate is valid for"
+USAGE, NO_CA, CONSTRAINED = "incompatible key usage", "not authorized to sign other", "not authorized to sign for this name"
+LOWER = ca("lower", MIDDLE)
+UNDER_MIDDLE, SELF_SIGNED, OLD_SELF_SIGNED = leaf(MIDDLE), leaf(None), leaf(None, days=EXPIRED)
+INSIDE = ca("root", None, name_constraints(permitted=["example.test", "NET:10.0.0.0/8"]))
+WITHOUT_A = ca("root", None, name_constraints(excluded=[HOST]))
+
+CASES = {
+    "plain": Case((GOOD,)),
+    # Names.
+    "wildcard": named(["*.example.test"], HOST),
+    "wildcard-over-one-label": named(["*.operated"], "am-0.operated"),
+    "upper-case": named(["A.Example.TEST"], "a.EXAMPLE.test"),
+    "absolute-host": named([HOST], HOST + "."),
+    "underscore": named(["*.a_b.test"], "c_d.a_b.test"),
+    "last-of-many-names": named([*(f"n{i}.test" for i in range(300)), HOST], HOST),
+    "ipv4": named(["IP:127.0.0.1"], "127.0.0.1"),
+    "ipv6": named(["IP:fd00::1"], "fd00:0::1"),
+    "wrong-name": named(["b.example.test"], HOST, MISMATCH),
+    "name-with-nul": named([HOST + "\0.other.test"], HOST, MISMATCH),
+    "wildcard-for-two-labels": named(["*.test"], HOST, MISMATCH),
+    "wildcard-for-no-label": named(["*." + HOST], HOST, MISMATCH),
+    "wildcard-in-a-label": named(["a*.example.test"], "ab.example.test", MISMATCH),
+    "wildcard-alone": named(["*"], "host", MISMATCH),
+    "wrong-address": named(["IP:127.0.0.2"], "127.0.0.1", MISMATCH),
+    "address-as-dns-name": named(["127.0.0.1"], "127.0.0.1", "doesn't contain any IP SANs"),
+    "common-name-beside-san": named(["b.example.test"], HOST, MISMATCH, name=HOST),
+    "wrong-common-name": named([], HOST, "not valid for any names", name="b.example.test"),
+    "common-name-only": named([], HOST, "legacy Common Name", is_legacy=True, name=HOST),
+    "absolute-san": named([HOST + "."], HOST, MISMATCH, is_legacy=True),
+    # Time.
+    "expired": Case((leaf(days=EXPIRED),), OUTDATED),
+    "not-yet-valid": Case((leaf(days=FUTURE),), OUTDATED),
+    "expired-intermediate": below(middle(days=EXPIRED), OUTDATED),
+    "expired-root": anchored_at(ca("root", days=EXPIRED), OUTDATED),
+    "expired-pinned-leaf": Case((OLD_SELF_SIGNED,), OUTDATED, (OLD_SELF_SIGNED,)),
+    # Anchors.
+    "pinned-self-signed-leaf": Case((SELF_SIGNED,), trusted=(SELF_SIGNED,)),
+    "pinned-leaf": Case((UNDER_MIDDLE, MIDDLE), trusted=(UNDER_MIDDLE,)),
+    "intermediate-as-ca": anchored_at(MIDDLE),
+    "version-1-root": anchored_at(Certificate("root", None, (), "root")),
+    "renewed-root-behind-expired": Case((GOOD,), trusted=(ca("root", days=EXPIRED), ROOT)),
+    "root-behind-namesake": Case((GOOD,), trusted=(ca("root", key="other"), ROOT)),
+    "other-key-id": Case((leaf(ROOT, issuer_key_id("old")),), trusted=(ca("root", None, key_id("new")),)),
+    "unknown-ca": Case((leaf(OTHER), OTHER), UNKNOWN),
+    "self-signed": Case((SELF_SIGNED,), UNKNOWN),
+    "namesake-of-root": Case((leaf(ca("root", key="other")), ca("root", key="other")), UNKNOWN),
+    "namesake-of-pinned-leaf": Case((leaf(None, key="other"),), UNKNOWN, (SELF_SIGNED,)),
+    "forged-below-intermediate": Case((leaf(ca("middle", key="other")), MIDDLE), UNKNOWN),
+    "root-without-basic-constraints": anchored_at(Certificate("root", None, (key_usage(CERT_SIGN),), "root"), NO_CA,
+                                                  is_legacy=True),
+    # Chains.
+    "out-of-order": Case((leaf(LOWER), ROOT, MIDDLE, LOWER)),
+    "duplicates-and-strangers": Case((UNDER_MIDDLE, UNDER_MIDDLE, OTHER, MIDDLE, MIDDLE)),
+    "expired-extra": Case((UNDER_MIDDLE, middle(days=EXPIRED), MIDDLE)),
+    "cross-signed-by-unknown-first": Case((UNDER_MIDDLE, ca("middle", OTHER), OTHER, MIDDLE)),
+    "expired-cross-signed-root": Case((GOOD, ca("root", OTHER, days=EXPIRED))),
+    "missing-intermediate": Case((UNDER_MIDDLE,), UNKNOWN),
+    "maze": Case((leaf(OTHER), *(ca("other") for _ in range(12))), UNKNOWN),
+    "leaf-as-ca": below(leaf(name="middle", key="middle"), NO_CA),
+    "pinned-leaf-as-ca": anchored_at(leaf(None, name="root", key="root"), NO_CA),
+    "version-1-intermediate": below(Certificate("middle", ROOT, (), "middle"), NO_CA),
+    "intermediate-without-basic-constraints": below(Certificate("middle", ROOT, (key_usage(CERT_SIGN),), "middle"), NO_CA),
+    "ca-without-cert-sign": below(middle(key_usage(SIGNATURE)), NO_CA),
+    "path-length-reached": Case((UNDER_MIDDLE, MIDDLE), trusted=(Certificate("root", None, (is_ca(True, 1),), "root"),)),
+    "path-length-exceeded": Case((UNDER_MIDDLE, MIDDLE), "too many intermediates",
+                                 (Certificate("root", None, (is_ca(True, 0),), "root"),)),
+    # Purposes.
+    "encipherment-only": Case((leaf(ROOT, key_usage(ENCIPHERMENT), key="rsa"),), is_for_servers=True),
+    "cert-sign-only": Case((leaf(ROOT, key_usage(CERT_SIGN), key="rsa"),), is_for_servers=True),
+    "any-purpose": below(middle(purposes(ANY)), "", purposes(ANY)),
+    "both-purposes": Case((leaf(ROOT, purposes(SERVER, CLIENT)),)),
+    "for-clients-only": Case((leaf(ROOT, purposes(CLIENT)),), USAGE, is_for_servers=True),
+    "for-code-only": Case((leaf(ROOT, purposes(CODE)),), USAGE),
+    "intermediate-for-code-only": below(middle(purposes(CODE)), USAGE),
+    "root-for-code-only": anchored_at(ca("root", None, purposes(CODE)), USAGE),
+    # Constraints.
+    "permitted-name": anchored_at(INSIDE),
+    "permitted-address": named(["IP:10.0.0.1"], "10.0.0.1", issuer=INSIDE),
+    "name-not-permitted": below(middle(name_constraints(permitted=["ample.test"])), CONSTRAINED),
+    "other-san-not-permitted": Case((leaf(INSIDE, sans=[HOST, "other.test"]),), CONSTRAINED, (INSIDE,)),
+    "address-not-permitted": named(["IP:127.0.0.1"], "127.0.0.1", CONSTRAINED, INSIDE),
+    "excluded-name": anchored_at(WITHOUT_A, CONSTRAINED),
+    "wildcard-over-excluded-name": named(["*.example.test"], HOST, CONSTRAINED, WITHOUT_A),
+    "excluded-absolute-name": named([HOST + "."], HOST + ".", CONSTRAINED, WITHOUT_A),
+    "common-name-not-permitted": named([], "host", "x509: ", INSIDE, name="host"),
+    "common-address-not-permitted": named([], "127.0.0.1", "x509: ", INSIDE, name="127.0.0.1"),
+    "required-policy": below(middle(POLICY, POLICY_REQUIRED), "", POLICY),
+    "required-policy-missing": below(middle(POLICY, POLICY_REQUIRED), "invalid policies"),
+    "unknown-critical-extension": Case((leaf(ROOT, extension("1.3.6.1.4.1.32473.2", NULL, True)),), "unhandled critical"),
+    # Algorithms.
+    "rsa-1024": Case((leaf(key="rsa-1024"),)),
+    "rsa-1024-root": anchored_at(ca("root", key="rsa-1024")),
+    "ed25519": Case((leaf(key="ed25519"),)),
+    "p-521": Case((leaf(key="p-521"),)),
+    "sha1-root": anchored_at(ca("root", digest="sha1")),
+    "sha1": Case((leaf(digest="sha1"),), "insecure algorithm"),
+    "md5": Case((leaf(ca("root", key="rsa"), digest="md5"),), "insecure algorithm", (ca("root", key="rsa"),)),
+    "rsa-512-root": anchored_at(ca("root", key="rsa-512"), "insecure key"),
+}
+
+# ---- servers ---------------------------------------------------------------------------------------------------------
+
+
+def context(sent, protocol=ssl.PROTOCOL_TLS_SERVER, ciphers="ALL", **attributes):
+    tls = ssl.SSLContext(protocol)
+    tls.set_ciphers(ciphers + ":@SECLEVEL=0")
+    tls.load_cert_chain(pem_file(*sent), key_file(sent[0].key))
+    for name, value in attributes.items():
+        setattr(tls, name, value)
+    return tls
+
+
+def tls_config(case):
+    return {"ca_file": pem_file(*case.trusted), "server_name": case.host}
+
+
+class TlsServer:
+    """Calls talk(connection) on a thread of its own after each handshake. `tls` may change while it runs."""
+
+    def __init__(self, tls, talk):
+        self.tls, self.talk, self.handshakes = tls, talk, 0
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.port = self.listener.getsockname()[1]
+        self.address = f"127.0.0.1:{self.port}"
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        with contextlib.suppress(OSError):  # the listener is closed
+            while True:
+                threading.Thread(target=self.serve, args=[self.listener.accept()[0]], daemon=True).start()
+
+    def serve(self, plain):
+        try:
+            connection = self.tls.wrap_socket(plain, server_side=True)
+        except OSError:
+            return
+        self.handshakes += 1
+        with connection, contextlib.suppress(OSError):
+            self.talk(connection)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.listener.close()
+
+
+def answer_http(connection):
+    with connection.makefile("rb") as file:
+        length = 0
+        for line in iter(file.readline, b""):
+            if line.lower().startswith(b"content-length:"):
+                length = int(line.split(b":")[1])
+            if line == b"\r\n":
+                file.read(length)
+                connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
