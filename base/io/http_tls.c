@@ -26,7 +26,7 @@ static bool load(struct http_call *call, size_t which, const struct httpconf_sec
         return true;
     struct http_file *file = http_file_get(&call->client->auth->files, s->file);
     call->tls.files[which] = file;
-    if (file->err.code == ERR_NONE)
+    if (file->err.code == ERR_NONE || (which == FILE_CA && s->text.n)) // see find_trust
         return true;
     call->err = file->err;
     if (call->conf->dialect == HTTPCONF_VM)
@@ -214,6 +214,18 @@ static bool set_server_name(struct http_call *call, str name)
     return ok;
 }
 
+// A CA that has both a file and a text falls back on the text (client_auth_read_ca).
+static struct tls_trust *find_trust(struct http_call *call, const struct httpconf_secret *ca)
+{
+    if (!httpconf_is_given(ca))
+        return tls_trust_of_system(call->env);
+    struct tls_trust *trust = tls_trust_of_pem(call->env, material(call, FILE_CA, ca));
+    if (tls_trust_anchors(trust)->count || ca->text.n == 0)
+        return trust;
+    tls_trust_unref(trust);
+    return tls_trust_of_pem(call->env, ca->text);
+}
+
 // curl gets no CAs. But it must not reuse a connection that was verified with other CAs or for
 // another server_name, and it compares CA directories for that. So it gets a directory that is
 // named after both and cannot exist.
@@ -233,9 +245,7 @@ static void set_trust(struct http_call *call, const struct httpconf_tls *tls)
         curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYPEER, 0L);
         return;
     }
-    call->tls.trust = httpconf_is_given(&tls->ca)
-                          ? tls_trust_of_pem(call->env, material(call, FILE_CA, &tls->ca))
-                          : tls_trust_of_system(call->env);
+    call->tls.trust = find_trust(call, &tls->ca);
     str directory = arena_printf(&call->mem, "/dev/null/%s/%.*s", tls_trust_id(call->tls.trust),
                                  STR(tls->server_name));
     curl_easy_setopt(easy, CURLOPT_CAPATH, directory.p);

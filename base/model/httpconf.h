@@ -55,7 +55,8 @@ enum httpconf_tls_version { // 0: the default
 };
 
 struct httpconf_tls {
-    struct httpconf_secret ca;        // PEM; not set: the system's authorities
+    // PEM; not set: the system's authorities. A text beside a file is the file's fallback.
+    struct httpconf_secret ca;
     struct httpconf_secret cert, key; // PEM; both or none
     str server_name;                  // expected in the certificate, sent as SNI; empty: the host
     bool insecure_skip_verify;

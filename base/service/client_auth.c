@@ -121,7 +121,7 @@ bool client_auth_read_ca(struct env *env, struct httpconf *conf, struct arena *m
     bool ok = env_file_read(env, ca->file, CLIENT_CA_BYTES_MAX, &text, err) ||
               err_wrap(err, "cannot load root CAs: cannot read `ca_file`");
     if (ok)
-        *ca = (struct httpconf_secret){.text = arena_str(mem, buf_str(&text))};
+        ca->text = arena_str(mem, buf_str(&text));
     buf_done(&text);
     return ok;
 }

@@ -56,7 +56,8 @@ bool client_auth_build(const struct client_auth *a, struct arena *mem, struct ht
 bool client_oauth2_build(const struct client_oauth2 *o, struct arena *mem,
                          struct httpconf_oauth2 *ret, struct err *err);
 
-// Puts the content of the file in the place of its name: authorities are read once, at the start.
+// Requests follow changes of the CA file. This keeps its present content as their fallback, for
+// times when the file is missing or holds no certificate.
 bool client_auth_read_ca(struct env *env, struct httpconf *conf, struct arena *mem,
                          struct err *err);
 

@@ -19,7 +19,6 @@ import threading
 import time
 import warnings
 
-warnings.filterwarnings("ignore", r"ssl\.TLSVersion", DeprecationWarning)
 FOLDER = tempfile.TemporaryDirectory(prefix="certificates-")
 NUMBERS = itertools.count(1)
 HOST = "a.example.test"
@@ -311,8 +310,9 @@ def context(sent, protocol=ssl.PROTOCOL_TLS_SERVER, ciphers="ALL", **attributes)
     tls = ssl.SSLContext(protocol)
     tls.set_ciphers(ciphers + ":@SECLEVEL=0")
     tls.load_cert_chain(pem_file(*sent), key_file(sent[0].key))
-    for name, value in attributes.items():
-        setattr(tls, name, value)
+    with warnings.catch_warnings(action="ignore", category=DeprecationWarning):  # old versions of TLS
+        for name, value in attributes.items():
+            setattr(tls, name, value)
     return tls
 
 

@@ -12,13 +12,17 @@ import struct
 import unittest
 
 import certificates
-from certificates import CASES, CLIENT, GOOD, HOST, OTHER, ROOT, SERVER, Case, TlsServer, key_file, leaf, pem_file, purposes
+from certificates import CLIENT, GOOD, HOST, OTHER, ROOT, SERVER, Case, TlsServer, key_file, leaf, pem_file, purposes
 from harness import World, alert, wait_for
 from kafka_mock import Broker
 from mail_server import MailServer
 
 FLAGS = ["--log.level=debug", "--log.format=json", "--enable-feature=event-recorder"]
 ACCEPTED = "accepted"
+# One of each kind, and all in the nightly run. The comparison with upstream always has all.
+CASES = certificates.CASES if os.environ.get("TOCSIN_NIGHTLY") == "1" else {name: certificates.CASES[name] for name in [
+    "plain", "wildcard-over-one-label", "ipv6", "wrong-name", "common-name-only", "expired", "not-yet-valid", "unknown-ca",
+    "pinned-leaf", "expired-extra", "leaf-as-ca", "encipherment-only", "for-clients-only", "for-code-only", "name-not-permitted"]}
 
 
 def read_to_the_end(connection):
@@ -165,6 +169,24 @@ class Certificates(unittest.TestCase):
         wait_for("every verdict", lambda: len(verdicts(am.log())) == len(receivers), alive=[am])
         self.assertEqual({name: verdict == ACCEPTED for name, verdict in verdicts(am.log()).items()}, expected)
         am.kill()
+
+    def test_vmalert_follows_its_ca_file(self):
+        server = self.enterContext(TlsServer(certificates.context([GOOD]), certificates.answer_http))
+        path = self.install("ca.pem", OTHER.pem)
+        rules = "groups: [{name: g, interval: 100ms, rules: [{alert: A, expr: up}]}]"
+        vmalert = self.world.vmalert("vmalert", rules, server.address, [], [
+            "-datasource.url=https://" + server.address, "-datasource.tlsServerName=" + HOST, "-datasource.tlsCAFile=" + path,
+            "-notifier.blackhole"]).start()
+
+        def wait_error(part):
+            wait_for(part, lambda: part in vmalert.get("/api/v1/rules").text, alive=[vmalert])
+
+        wait_error(certificates.UNKNOWN)
+        self.install("ca.pem", ROOT.pem)
+        wait_error("failed to parse response")
+        os.remove(path)  # what it held at the start counts again
+        wait_error(certificates.UNKNOWN)
+        self.world.stop_all()
 
     def test_kafka_follows_renewed_files_and_keeps_its_events(self):
         broker = self.enterContext(Broker("t"))

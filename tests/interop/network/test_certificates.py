@@ -15,7 +15,7 @@ EITHER = (DELIVERED, FAILED)
 RSA = leaf(key="rsa")
 LEGACY = "Earlier releases accepted it over HTTPS, and it is no vulnerability."
 OLDER_GO = "Older versions of Go accept it."
-BY_VERSION = dict.fromkeys(["wildcard-over-excluded-name", "required-policy-missing", "rsa-512-root"], OLDER_GO)
+BY_VERSION = dict.fromkeys(["wildcard-alone", "wildcard-over-excluded-name", "required-policy-missing", "rsa-512-root"], OLDER_GO)
 
 
 def server(sent=(GOOD,), **options):
@@ -93,7 +93,10 @@ def setups(is_https):
             yield Setup(name, given, FAILED if case.error else DELIVERED, EITHER if reason else (), reason)
     for name, make, more, outcome, reason in SERVERS:
         given = make, certificates.tls_config(CASES["plain"]) | more
-        yield Setup(name.replace(".", "_"), given, outcome, EITHER if reason else (), reason)
+        if name == "client-rsa-1024" and is_https:
+            yield Setup(name, given, FAILED, (DELIVERED,), "libcurl loads our own key at OpenSSL's default security level.")
+        else:
+            yield Setup(name.replace(".", "_"), given, outcome, EITHER if reason else (), reason)
 
 
 def observe_https(side, rows):

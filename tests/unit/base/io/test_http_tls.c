@@ -181,7 +181,9 @@ static void expired_certificates_are_refused(void **state)
     rig_init(&r, (struct pem_options){.has_loopback_ip = true, .is_expired = true});
     const struct httpconf conf = {.tls = {.ca.text = str_c(r.ca.cert)}};
     ask(&r, "127.0.0.1", &conf);
-    check_refused(&r, TLS_REFUSED "certificate has expired or is not yet valid");
+    assert_true(
+        str_starts(err_str(&r.a.err),
+                   S(TLS_REFUSED "certificate has expired or is not yet valid: current time ")));
     rig_done(&r);
 }
 
