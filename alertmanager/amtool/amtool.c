@@ -6,6 +6,7 @@
 #include "alertmanager/amtool/typo.h"
 #include "alertmanager/options.h"
 #include "alertmanager/version.h"
+#include "base/core/controls.h"
 #include "base/env.h"
 #include "base/text/terminal.h"
 
@@ -19,13 +20,25 @@ enum matcher_mode amtool_matcher_mode(const struct amtool *t)
     return am_matcher_mode(&(struct am_options){.features = t->features});
 }
 
+static void put_for_terminal(struct buf *to, const struct amtool *t)
+{
+    defer(buf_done) struct buf plain = {0};
+    if (t->has_table) {
+        terminal_put_painted(to, buf_str(&t->out));
+        return;
+    }
+    bool is_painted = t->is_report && t->world->has_colours;
+    buf_put_without_controls(is_painted ? &plain : to, buf_str(&t->out), CONTROLS_KEEP_LINES);
+    terminal_put_report(to, buf_str(&plain));
+}
+
 void amtool_flush(struct amtool *t)
 {
-    defer(buf_done) struct buf painted = {0};
-    if (t->is_report && t->world->has_colours)
-        terminal_put_report(&painted, buf_str(&t->out));
+    defer(buf_done) struct buf shown = {0};
+    if (t->world->is_terminal)
+        put_for_terminal(&shown, t);
     if (t->out.n)
-        t->world->write(t->world->owner, false, buf_str(painted.n ? &painted : &t->out));
+        t->world->write(t->world->owner, false, buf_str(shown.n ? &shown : &t->out));
     if (t->notes.n)
         t->world->write(t->world->owner, true, buf_str(&t->notes));
     buf_clear(&t->out);

@@ -36,6 +36,7 @@ struct amtool_world {
     const char *user;          // the user's name; "": unknown
     const char *home, *tz;     // variables; NULL: not set
     bool is_stdin_interactive; // a terminal or another device: nothing to read from
+    bool is_terminal;          // stdout is one, so control codes are shown as text
     bool has_colours;          // stdout shows them
 };
 
@@ -51,6 +52,7 @@ struct amtool {
     struct env *env;  // the world's
     struct arena mem; // lives as long as the process
     struct buf out, notes;
+    bool has_table;       // `out` has colours already, and only escaped data
     bool is_report;       // `out` has verdicts, which get their colours when it is written
     bool has_plain_error; // no empty line behind it: upstream has one behind most
 

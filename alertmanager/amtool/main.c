@@ -30,7 +30,9 @@ static void write_all(void *owner, bool is_error, str text)
     FILE *to = is_error ? stderr : stdout;
     int *failure = owner; // errno of the first write that failed
     errno = 0;
-    bool ok = fwrite(text.p, 1, text.n, to) == text.n && fflush(to) == 0;
+    // amtool_flush has prepared stdout, whose colours must stay.
+    bool ok = (is_error ? console_write(to, text) : fwrite(text.p, 1, text.n, to) == text.n) &&
+              fflush(to) == 0;
     if (!ok && *failure == 0)
         *failure = errno;
 }
@@ -50,8 +52,9 @@ static void complain(const struct err *err, bool has_empty_line)
     defer(buf_done) struct buf head = {0};
     buf_put(&head, S("amtool: error:"));
     terminal_paint(&head, 0, console_has_colours(STDERR_FILENO) ? PAINT_RED : PAINT_NONE);
-    fprintf(stderr, "%.*s %.*s\n%s", STR(buf_str(&head)), STR(err_str(err)),
-            has_empty_line ? "\n" : "");
+    fprintf(stderr, "%.*s ", STR(buf_str(&head)));
+    console_write(stderr, err_str(err));
+    fputs(has_empty_line ? "\n\n" : "\n", stderr);
 }
 
 int main(int argc, char **argv)
@@ -79,6 +82,7 @@ int main(int argc, char **argv)
         .home = getenv("HOME"),
         .tz = getenv("TZ"),
         .is_stdin_interactive = fstat(0, &st) != 0 || S_ISCHR(st.st_mode),
+        .is_terminal = console_is_terminal(STDOUT_FILENO),
         .has_colours = console_has_colours(STDOUT_FILENO),
     };
     struct amtool t = {.world = &world, .env = env};

@@ -3,16 +3,18 @@
 
 #include "alertmanager/amtool/table.h"
 #include "alertmanager/severity.h"
+#include "base/core/controls.h"
 #include "base/env.h"
 #include "base/model/matcher.h"
 #include "base/text/terminal.h"
 
-struct output output_of(const struct amtool *t)
+struct output output_of(struct amtool *t)
 {
     enum output_kind kind = str_eq(t->output, S("json"))       ? OUTPUT_JSON
                             : str_eq(t->output, S("extended")) ? OUTPUT_EXTENDED
                                                                : OUTPUT_SIMPLE;
-    return (struct output){kind, t->date_format, t->world->has_colours};
+    t->has_table = kind != OUTPUT_JSON;
+    return (struct output){kind, t->date_format, t->world->has_colours, t->world->is_terminal};
 }
 
 struct json_list json_list_of(const json *array, struct arena *mem)
@@ -65,9 +67,18 @@ static void sort_by_time(struct json_list *list, const char *name)
 
 // ---- cells -------------------------------------------------------------------------------------
 
-static void put_cell(struct buf *text, str cell)
+// What the server sent. At a terminal it can neither start a row nor a column.
+static void put_data(struct buf *text, const struct output *o, str data)
 {
-    buf_put(text, cell);
+    if (o->is_terminal)
+        buf_put_without_controls(text, data, CONTROLS_ONE_LINE);
+    else
+        buf_put(text, data);
+}
+
+static void put_cell(struct buf *text, const struct output *o, str cell)
+{
+    put_data(text, o, cell);
     buf_put_c(text, '\t');
 }
 
@@ -79,7 +90,7 @@ static void put_time_cell(struct buf *text, const struct output *o, const json *
 }
 
 // name="value" …, sorted by these texts; values as they are.
-static void put_labels_cell(struct buf *text, const json *labels)
+static void put_labels_cell(struct buf *text, const struct output *o, const json *labels)
 {
     struct arena mem = {0};
     size_t count = 0;
@@ -98,7 +109,7 @@ static void put_labels_cell(struct buf *text, const json *labels)
         qsort(items, count, sizeof(*items), str_cmp_items);
     for (size_t i = 0; i < count; i++) {
         buf_put(text, i ? S(" ") : S(""));
-        buf_put(text, items[i]);
+        put_data(text, o, items[i]);
     }
     buf_put_c(text, '\t');
     arena_done(&mem);
@@ -117,7 +128,9 @@ static void put_matchers_cell(struct buf *text, const struct output *o, const js
         if (!is_first)
             buf_put_c(text, is_set ? ',' : ' ');
         is_first = false;
-        buf_put_matcher(text, &m);
+        defer(buf_done) struct buf matcher = {0};
+        buf_put_matcher(&matcher, &m);
+        put_data(text, o, buf_str(&matcher));
     }
     buf_put(text, is_set ? S("}\t") : S("\t"));
 }
@@ -170,17 +183,17 @@ static void put_alert_row(struct buf *text, const struct output *o, const json *
 {
     size_t from = text->n;
     if (o->kind == OUTPUT_EXTENDED) {
-        put_labels_cell(text, member(v, "labels"));
-        put_labels_cell(text, member(v, "annotations"));
+        put_labels_cell(text, o, member(v, "labels"));
+        put_labels_cell(text, o, member(v, "annotations"));
         put_time_cell(text, o, v, "startsAt");
         put_time_cell(text, o, v, "endsAt");
-        put_cell(text, text_of(v, "generatorURL"));
+        put_cell(text, o, text_of(v, "generatorURL"));
     } else {
-        put_cell(text, json_str(json_get(member(v, "labels"), S("alertname"))));
+        put_cell(text, o, json_str(json_get(member(v, "labels"), S("alertname"))));
         put_time_cell(text, o, v, "startsAt");
-        put_cell(text, json_str(json_get(member(v, "annotations"), S("summary"))));
+        put_cell(text, o, json_str(json_get(member(v, "annotations"), S("summary"))));
     }
-    put_cell(text, text_of(member(v, "status"), "state"));
+    put_cell(text, o, text_of(member(v, "status"), "state"));
     paint(text, o, from, paint_of_alert(v));
     buf_put_c(text, '\n');
 }
@@ -205,15 +218,15 @@ void output_alerts(struct buf *out, const struct output *o, struct json_list *al
 
 static void put_silence_row(struct buf *text, const struct output *o, const json *v)
 {
-    put_cell(text, text_of(v, "id"));
+    put_cell(text, o, text_of(v, "id"));
     put_matchers_cell(text, o, member(v, "matchers"));
     if (o->kind == OUTPUT_EXTENDED)
         put_time_cell(text, o, v, "startsAt");
     put_time_cell(text, o, v, "endsAt");
     if (o->kind == OUTPUT_EXTENDED)
         put_time_cell(text, o, v, "updatedAt");
-    put_cell(text, text_of(v, "createdBy"));
-    put_cell(text, text_of(v, "comment"));
+    put_cell(text, o, text_of(v, "createdBy"));
+    put_cell(text, o, text_of(v, "comment"));
     buf_put_c(text, '\n');
 }
 
@@ -243,14 +256,14 @@ static void put_decision_row(struct buf *text, const struct output *o, const jso
     put_time_cell(text, o, v, "at");
     if (o->kind == OUTPUT_EXTENDED) {
         put_time_cell(text, o, v, "since");
-        put_cell(text, text_of(v, "member"));
-        put_cell(text, text_of(group, "integration"));
+        put_cell(text, o, text_of(v, "member"));
+        put_cell(text, o, text_of(group, "integration"));
     }
-    put_cell(text, text_of(group, "receiver"));
-    put_labels_cell(text, member(group, "labels"));
-    buf_put(text, text_of(v, "meaning"));
-    if (error.n)
-        buf_printf(text, " %.*s", STR(error));
+    put_cell(text, o, text_of(group, "receiver"));
+    put_labels_cell(text, o, member(group, "labels"));
+    put_data(text, o, text_of(v, "meaning"));
+    buf_put(text, error.n ? S(" ") : S(""));
+    put_data(text, o, error);
     if (times > 1)
         buf_printf(text, " (%.0f times)", times);
     buf_put(text, S("\t\n"));
@@ -280,14 +293,17 @@ static void put_trial_row(struct buf *text, const struct output *o, const json *
     str answer = text_of(v, "answer"), error = text_of(v, "error"),
         left_out = text_of(v, "leftOut");
     bool is_delivered = json_bool(member(v, "delivered"));
-    put_cell(text, text_of(v, "integration"));
-    put_cell(text, text_of(v, "status"));
+    put_cell(text, o, text_of(v, "integration"));
+    put_cell(text, o, text_of(v, "status"));
     size_t from = text->n;
-    put_cell(text, is_delivered ? S("delivered") : S("FAILED"));
+    put_cell(text, o, is_delivered ? S("delivered") : S("FAILED"));
     paint(text, o, from, is_delivered ? PAINT_GREEN : PAINT_RED);
-    buf_printf(text, "%.*s", STR(is_delivered ? answer : error));
-    if (left_out.n)
-        buf_printf(text, " (without %.*s)", STR(left_out));
+    put_data(text, o, is_delivered ? answer : error);
+    if (left_out.n) {
+        buf_put(text, S(" (without "));
+        put_data(text, o, left_out);
+        buf_put_c(text, ')');
+    }
     buf_put_c(text, '\n');
 }
 
@@ -370,7 +386,7 @@ static int compare_peers(const void *a, const void *b)
     return order ? order : x->index < y->index ? -1 : 1;
 }
 
-static void put_peers(struct buf *text, const json *list)
+static void put_peers(struct buf *text, const struct output *o, const json *list)
 {
     struct arena mem = {0};
     size_t count = 0;
@@ -382,8 +398,8 @@ static void put_peers(struct buf *text, const json *list)
     if (count)
         qsort(peers, count, sizeof(*peers), compare_peers);
     for (size_t i = 0; i < count; i++) {
-        put_cell(text, peers[i].address);
-        put_cell(text, peers[i].name);
+        put_cell(text, o, peers[i].address);
+        put_cell(text, o, peers[i].name);
         buf_put_c(text, '\n');
     }
     arena_done(&mem);
@@ -397,13 +413,13 @@ void output_cluster(struct buf *out, const struct output *o, const json *cluster
     }
     defer(buf_done) struct buf text = {0};
     buf_put(&text, S("Cluster Status:\t"));
-    buf_put(&text, text_of(cluster, "status"));
+    put_data(&text, o, text_of(cluster, "status"));
     buf_put(&text, S("\nNode Name:\t"));
-    buf_put(&text, text_of(cluster, "name"));
+    put_data(&text, o, text_of(cluster, "name"));
     buf_put_c(&text, '\n');
     if (o->kind == OUTPUT_EXTENDED) {
         buf_put(&text, S("\nAddress\tName\n"));
-        put_peers(&text, member(cluster, "peers"));
+        put_peers(&text, o, member(cluster, "peers"));
     }
     table_put(out, buf_str(&text));
 }

@@ -10,9 +10,10 @@ struct output {
     enum output_kind kind;
     str date_format; // Go's time layout
     bool has_colours;
+    bool is_terminal; // control codes in cells are shown as text
 };
 
-struct output output_of(const struct amtool *t); // as --output and --date.format say
+struct output output_of(struct amtool *t); // as --output and --date.format say
 
 // Alerts and silences to print; tables sort the list in place, JSON keeps its order.
 struct json_list {

@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 
+#include "base/core/controls.h"
 #include "base/core/quote.h"
 #include "base/core/utf8.h"
 
@@ -197,7 +198,9 @@ static void put_vm_default(struct buf *b, const struct log *log, enum log_level 
         buf_put_c(b, '\t');
     }
     buf_printf(b, "%s\t%s\t", LEVEL_LOWER[level], where);
-    put_vm_message(b, log, front, msg, attrs);
+    defer(buf_done) struct buf message = {.max = LINE_BYTES_MAX};
+    put_vm_message(&message, log, front, msg, attrs);
+    buf_put_without_controls(b, buf_str(&message), CONTROLS_INDENT);
 }
 
 static void put_vm_key(struct buf *b, const struct log_sink *sink, size_t i)

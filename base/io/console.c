@@ -4,18 +4,40 @@
 
 #include <unistd.h>
 
+#include "base/core/controls.h"
 #include "base/text/terminal.h"
 
 #define CLEAR_TO_END "\033[K"
 
-static bool is_terminal(int fd)
+// The result is `text` itself, or in `room`.
+static str as_shown(int fd, str text, struct buf *room)
+{
+    if (!console_is_terminal(fd))
+        return text;
+    buf_put_without_controls(room, text, CONTROLS_KEEP_LINES);
+    return buf_str(room);
+}
+
+bool console_write(FILE *to, str text)
+{
+    defer(buf_done) struct buf room = {0};
+    text = as_shown(fileno(to), text, &room);
+    return text.n == 0 || fwrite(text.p, 1, text.n, to) == text.n;
+}
+
+bool console_is_terminal(int fd)
+{
+    return isatty(fd);
+}
+
+static bool has_cursor(int fd)
 {
     return isatty(fd) && !str_eq(str_c(getenv("TERM")), S("dumb"));
 }
 
 bool console_has_colours(int fd)
 {
-    return is_terminal(fd) && str_c(getenv("NO_COLOR")).n == 0;
+    return has_cursor(fd) && str_c(getenv("NO_COLOR")).n == 0;
 }
 
 static void write_log_line(void *owner, enum log_level level, str line)
@@ -27,7 +49,7 @@ static void write_log_line(void *owner, enum log_level level, str line)
 
 void console_want_bar(struct console *c, struct log_sink *sink, mono_ns now)
 {
-    c->has_bar = is_terminal(STDERR_FILENO);
+    c->has_bar = has_cursor(STDERR_FILENO);
     c->began_at = now;
     if (c->has_bar)
         sink->write = write_log_line;
@@ -64,9 +86,10 @@ void console_end_bar(struct console *c)
 
 void console_print(struct console *c, str report)
 {
-    defer(buf_done) struct buf painted = {0};
+    defer(buf_done) struct buf shown = {0}, painted = {0};
     if (report.n == 0)
         return;
+    report = as_shown(STDOUT_FILENO, report, &shown);
     if (console_has_colours(STDOUT_FILENO)) {
         terminal_put_report(&painted, report);
         report = buf_str(&painted);

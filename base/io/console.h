@@ -2,8 +2,14 @@
 // console.h: this process' standard streams, where a person looks at them. In a pipe or a file
 // there are neither colours nor a bar.
 #pragma once
+#include <stdio.h>
+
 #include "base/core/log.h"
 
+// Writes text that may hold data. At a terminal its control codes are shown as text.
+bool console_write(FILE *to, str text);
+
+bool console_is_terminal(int fd);
 bool console_has_colours(int fd); // a terminal that is not dumb, and NO_COLOR is not set
 
 // A progress bar in the last line of standard error. Zeroed there is none, and all below works.

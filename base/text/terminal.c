@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text/terminal.h"
 
+#include "base/core/controls.h"
 #include "base/core/utf8.h"
 
+#define CODE_BYTES   5 // of "\033[00m"
 #define BAR_CELLS    20
 #define LEFT_SECONDS 3.6e6 // more is not said: it is too early to know
 
@@ -32,13 +34,36 @@ void terminal_put_report(struct buf *b, str text)
     }
 }
 
+static bool starts_with_paint(str text)
+{
+    static const char *const CODES[] = {"\033[00m", "\033[01m", "\033[02m",
+                                        "\033[31m", "\033[32m", "\033[33m"};
+    for (size_t i = 0; i < ARRAY_LEN(CODES); i++) {
+        if (str_starts(text, str_c(CODES[i])))
+            return true;
+    }
+    return false;
+}
+
+void terminal_put_painted(struct buf *b, str text)
+{
+    while (text.n) {
+        size_t escape = str_find(str_skip(text, 1), '\033');
+        str piece = escape == STR_NONE ? text : str_slice(text, 0, escape + 1);
+        size_t code_bytes = starts_with_paint(piece) ? CODE_BYTES : 0;
+        buf_put(b, str_slice(piece, 0, code_bytes));
+        buf_put_without_controls(b, str_skip(piece, code_bytes), CONTROLS_KEEP_LINES);
+        text = str_skip(text, piece.n);
+    }
+}
+
 size_t terminal_width(str text)
 {
     size_t width = utf8_count(text);
     while (str_cut(text, '\033', &(str){0}, &text)) {
         if (text.n >= 4 && text.p[0] == '[' && char_is_digit(text.p[1]) &&
             char_is_digit(text.p[2]) && text.p[3] == 'm')
-            width -= strlen("\033[00m");
+            width -= CODE_BYTES;
     }
     return width;
 }

@@ -11,6 +11,8 @@ enum paint { PAINT_NONE, PAINT_BOLD = 1, PAINT_DIM = 2, PAINT_RED = 31, PAINT_GR
 void terminal_paint(struct buf *b, size_t from, enum paint paint);
 // Appends a report, with the words SUCCESS, WARNING and FAILED in their colours.
 void terminal_put_report(struct buf *b, str text);
+// Appends a text in which only terminal_paint's codes stay control codes (base/core/controls.h).
+void terminal_put_painted(struct buf *b, str text);
 size_t terminal_width(str text); // in code points, without its colours
 
 // "[=====>              ]  25%  3m0s left", for a share of the work from 0 to 1.

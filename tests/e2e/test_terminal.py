@@ -2,6 +2,7 @@
 """The command lines at a terminal and in a pipe: colours, progress, help, and help with mistakes."""
 
 import contextlib
+import json
 import os
 import pty
 import re
@@ -62,6 +63,26 @@ class Terminal(unittest.TestCase):
                             "alert Down": None, "silence query ad": None}.items():
             self.assertEqual(re.findall('did you mean "amtool (.*)"', self.piped("amtool", url, *line.split())),
                              [meant] if meant else [], line)
+
+    def test_control_codes_in_data_are_shown_as_text(self):
+        data, shown = "a\033[31m\033]0;b\a\r\x9b\u202e\nforged", r"a\x1b[31m\x1b]0;b\x07\r\u009b\u202e"
+        am = self.world.alertmanager("am", "route: {receiver: a}\nreceivers: [{name: a}]", cluster=False).start()
+        am.post_alerts([{**alert("A", line=data), "annotations": {"summary": data}}])
+        url = "--alertmanager.url=http://" + am.address
+        self.piped("amtool", url, "silence", "add", "--author=a", "--comment=" + data, "x=y")
+        template = self.world.write("t.tmpl", "")
+        for args, expected in [([url, "alert"], shown + r"\nforged"), ([url, "alert", "-o", "extended"], shown + r"\nforged"),
+                               ([url, "silence"], shown + r"\nforged"), ([url, "alert", "-o", "json"], r"\u009b\u202e"),
+                               (["template", "render", "--template.glob=" + template, "--template.text=" + data], shown),
+                               (["check-config", data], shown)]:
+            for variables in {}, {"TERM": "dumb"}:
+                seen = self.seen("amtool", *args, **variables)
+                self.assertIn(expected, seen)
+                self.assertNotRegex(COLOUR.sub("", seen), "[\033\a\r\x9b\u202e]")
+        self.assertIn(data, self.output(os.pipe(), "amtool", [url, "alert"], {}))
+        seen = self.seen("vmalert-tool", "unittest", "--files=" + self.world.write("test.yml", json.dumps({data: 1})))
+        self.assertIn(shown, seen)
+        self.assertNotRegex(seen, "[\a\x9b\u202e]")
 
     def test_help_of_vmalert(self):
         text = self.piped("vmalert", "-help")

@@ -119,7 +119,9 @@ static void complain(str text)
     localtime_r(&now, &tm);
     strftime(stamp, sizeof(stamp), "%Y/%m/%d %H:%M:%S", &tm);
     fflush(stdout);
-    fprintf(stderr, "%s %.*s\n", stamp, STR(text));
+    fprintf(stderr, "%s ", stamp);
+    console_write(stderr, text);
+    fputc('\n', stderr);
 }
 
 static void complain_of_success(struct program *p, mono_ns began)

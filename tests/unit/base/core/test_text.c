@@ -282,6 +282,10 @@ static void log_lines_have_upstreams_form(void **state)
     sink.format = LOG_VM_DEFAULT;
     log_printf(&root, LOG_ERROR, "x.c:3", "cannot read %s\n", "f");
     check_str(buf_str(&out), S("2023-11-14T22:13:20.007Z\terror\tx.c:3\tcannot read f\n"));
+    buf_clear(&out);
+    log_printf(&root, LOG_ERROR, "x.c:4", "body %s", "a\nforged\n  b\033[2J\rc\xff");
+    check_str(buf_str(&out), S("2023-11-14T22:13:20.007Z\terror\tx.c:4\t"
+                               "body a\n\tforged\n  b\\x1b[2J\\rc\\xff\n"));
     assert_int_equal(sink.lines_by_level[LOG_DEBUG], 1);
 }
 
