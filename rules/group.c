@@ -174,6 +174,14 @@ struct group *group_new_resting(const struct rules_shared *shared, const struct 
     return g;
 }
 
+void group_add_file_suffix(struct group *g, str suffix)
+{
+    defer(buf_done) struct buf text = {0};
+    buf_printf(&text, "%.*s%.*s", STR(g->file), STR(suffix));
+    mem_free((char *)g->file.p);
+    g->file = str_from(mem_dup(buf_str(&text)), text.n);
+}
+
 void group_wake(struct group *g)
 {
     if (!g->is_resting)

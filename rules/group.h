@@ -86,6 +86,8 @@ void group_free(struct group *g); // ends what is under way, silently
 struct group *group_new_resting(const struct rules_shared *shared, const struct group_hooks *hooks,
                                 struct rule_files *files, const struct group_conf *conf,
                                 bool strip_path);
+// For a g->file that another file would share. Before the group is woken.
+void group_add_file_suffix(struct group *g, str suffix);
 void group_wake(struct group *g); // creates the rules of a resting group
 void group_rest(struct group *g); // forgets its alerts, silently
 

@@ -4,10 +4,9 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/map.h"
+#include "base/text/shown_url.h"
 #include "base/text/unicode.h"
 #include "rules/err_list.h"
-
-#define HEADER_NAME_SHOWN_MAX 20
 
 // ---- what a file binds to ----------------------------------------------------------------------
 
@@ -416,28 +415,6 @@ static bool check_group(struct reader *r, const struct group_conf *g, const stru
 
 // ---- from bound to usable ----------------------------------------------------------------------
 
-static bool is_name_byte(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-';
-}
-
-// Without a colon, the value may be anywhere after the first word. That word is shown only if it
-// looks like a header's name, and not like a token.
-static bool refuse_header(str header, struct err *err)
-{
-    size_t n = 0;
-    while (n < header.n && (is_name_byte(header.p[n])))
-        n++;
-    bool is_name =
-        n <= HEADER_NAME_SHOWN_MAX && (n == header.n || header.p[n] == ' ' || header.p[n] == '=');
-    str name = str_slice(header, 0, is_name ? n + 1 : 0);
-    defer(buf_done) struct buf shown = {0};
-    buf_printf(&shown, "%.*s%s", STR(name), name.n < header.n ? "<secret>" : "");
-    return err_set(err, ERR_SYNTAX,
-                   "missing ':' in header \"%.*s\"; expecting \"key: value\" format",
-                   STR(buf_str(&shown)));
-}
-
 static bool take_headers(struct arena *mem, const struct str_list *list, struct http_header **ret,
                          size_t *ret_count, struct err *err)
 {
@@ -446,7 +423,7 @@ static bool take_headers(struct arena *mem, const struct str_list *list, struct 
     for (size_t i = 0; i < list->count; i++) {
         str name, value;
         if (list->items[i].n && !str_cut(list->items[i], ':', &name, &value))
-            return refuse_header(list->items[i], err);
+            return err_malformed_header(err, list->items[i]);
         if (list->items[i].n)
             (*ret)[i] = (struct http_header){str_trim(name), str_trim(value)};
     }
@@ -580,13 +557,15 @@ static void read_file(struct reader *r, const struct rule_file_text *file)
     struct rule_files *out = r->out;
     struct file_docs docs = {0};
     struct err err = ERR_INIT;
+    defer(buf_done) struct buf shown = {0};
+    buf_put_shown_url(&shown, file->name);
+    str name = buf_str(&shown);
     arena_clear(&r->tree);
     if (!bind_file(r, file, &docs, &err)) {
-        err_wrap(&err, "failed to parse file \"%.*s\"", STR(file->name));
+        err_wrap(&err, "failed to parse file \"%.*s\"", STR(name));
         err_list_add(&r->problems, err_str(&err));
         return;
     }
-    str name = file->name;
     size_t added = 0;
     for (size_t d = 0; d < docs.count; d++)
         added += docs.docs[d].groups.count;
@@ -597,7 +576,7 @@ static void read_file(struct reader *r, const struct rule_file_text *file)
         const struct group_raw *raw = docs.docs[d].groups.items;
         for (size_t i = 0; i < docs.docs[d].groups.count; i++, raw++) {
             struct group_conf *g = &out->groups[out->group_count];
-            if (!take_group(r, name, raw, g, &err)) {
+            if (!take_group(r, file->name, raw, g, &err)) {
                 err_wrap(&err, "failed to parse file \"%.*s\"", STR(name));
                 err_list_add(&r->problems, err_str(&err));
                 return;

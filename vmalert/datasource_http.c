@@ -2,6 +2,7 @@
 #include "vmalert/datasource_http.h"
 
 #include "base/core/alloc.h"
+#include "base/model/httpconf_secrets.h"
 #include "base/service/client_auth.h"
 #include "base/text/shown_url.h"
 #include "vmalert/query_body.h"
@@ -365,6 +366,17 @@ static void read_body(void *job)
         q->result.skipped_count = q->body.series_count;
 }
 
+// For an error inside a response with status 200; the HTTP client masks all other responses.
+static void mask_problem(struct query *q)
+{
+    struct secrets secrets = {.items.mem = &q->mem};
+    secrets_add_credentials(&secrets, q->url);
+    secrets_add_httpconf(&secrets, q->datasource->opt.conf, NULL, NULL);
+    for (size_t i = 0; i < q->header_count; i++)
+        secrets_add_header(&secrets, q->headers[i].name, q->headers[i].value);
+    secrets_mask_err(&secrets, &q->problem);
+}
+
 static void on_read(void *job)
 {
     struct query *q = job;
@@ -379,6 +391,7 @@ static void on_read(void *job)
     }
     struct buf url = {0};
     put_url(&url, q->url, q->datasource->opt.show_url);
+    mask_problem(q);
     err_wrap(&q->problem, "failed to parse response");
     err_wrap(&q->problem, "error parsing response from \"%.*s\"", STR(buf_str(&url)));
     buf_done(&url);
@@ -545,6 +558,11 @@ static void query_put_curl(void *owner, const struct query_request *request, str
     const struct http_datasource_options *opt = &q.datasource->opt;
     take_url(&q, request);
     take_headers(&q, request);
+    for (size_t i = 0; !opt->show_url && i < opt->header_count; i++) { // the flag is a secret
+        const struct http_header *h = &opt->headers[i];
+        if (str_eq(http_header_find(q.headers, q.header_count, h->name), h->value))
+            headers_set(q.headers, &q.header_count, h->name, S("<secret>"));
+    }
     bool has_own = http_header_find(q.headers, q.header_count, S("Authorization")).n > 0;
     if (opt->conf && opt->conf->auth != HTTPCONF_NO_AUTH && !has_own)
         q.headers[q.header_count++] = (struct http_header){S("Authorization"), S("<secret>")};

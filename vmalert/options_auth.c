@@ -31,7 +31,7 @@ static const struct client_flag {
     F("oauth2.clientSecret", oauth2_client_secret, true, "OAuth2 client secret"),
     F("oauth2.clientSecretFile", oauth2_client_secret_file, true,
       "File with the OAuth2 client secret; read again every second"),
-    F("oauth2.endpointParams", oauth2_endpoint_params, false,
+    F("oauth2.endpointParams", oauth2_endpoint_params, true,
       "Parameters of the OAuth2 token request, as a JSON object of strings"),
     F("oauth2.tokenUrl", oauth2_token_url, true, "URL of the OAuth2 token endpoint"),
     F("oauth2.scopes", oauth2_scopes, false, "OAuth2 scopes, separated by ';'"),

@@ -28,7 +28,7 @@ static const struct push_flag {
     F("pushmetrics.extraLabel", FLAG_STRS, extra_labels, NULL,
       "Label 'name=\"value\"' added to every metric that is pushed; repeatable"),
     F("pushmetrics.header", FLAG_STRS, headers, NULL,
-      "HTTP header 'name: value' of every push; repeatable"),
+      "HTTP header 'name: value' of every push; repeatable", .is_secret = true),
     F("pushmetrics.interval", FLAG_DUR, interval, "10s",
       "How often metrics are pushed to -pushmetrics.url"),
     F("pushmetrics.url", FLAG_STRS, urls, NULL,

@@ -27,3 +27,5 @@ bool rule_urls_text(const struct rule_urls *u, str url, str *ret, struct err *er
 
 // An item of -rule as it may be shown (shown_url.h).
 void buf_put_rule_url(struct buf *b, str source);
+// "#2" for the second of the items of -rule that differ only in their secrets, and so on.
+void buf_put_rule_url_number(struct buf *b, const struct flag_strs *rule, str source);

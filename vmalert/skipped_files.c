@@ -17,7 +17,7 @@ static str replace_all(str text, str old, str new, struct arena *mem)
 }
 
 void skipped_files_set(struct skipped_files *s, const struct rule_files *files,
-                       const struct log *log)
+                       const struct flag_strs *rule, const struct log *log)
 {
     skipped_files_done(s);
     s->count = files->invalid_count;
@@ -26,6 +26,7 @@ void skipped_files_set(struct skipped_files *s, const struct rule_files *files,
         const struct invalid_file *file = &files->invalid[i];
         struct buf name = {.mem = &s->mem};
         buf_put_rule_url(&name, file->name);
+        buf_put_rule_url_number(&name, rule, file->name);
         s->items[i] = (struct invalid_file){
             buf_str(&name), replace_all(file->error, file->name, buf_str(&name), &s->mem),
             file->is_unreadable};

@@ -2,6 +2,7 @@
 // skipped_files.h: the rule files that -rule.skipInvalidFiles has skipped at the last start or
 // reload, as the log, the metrics and the web UI report them.
 #pragma once
+#include "base/core/flags.h"
 #include "base/core/log.h"
 #include "base/core/metrics.h"
 #include "rules/rule_file.h"
@@ -15,7 +16,7 @@ struct skipped_files {
 
 // Replaces the list by the invalid ones of `files`, and logs each.
 void skipped_files_set(struct skipped_files *s, const struct rule_files *files,
-                       const struct log *log);
+                       const struct flag_strs *rule, const struct log *log);
 void skipped_files_done(struct skipped_files *s);
 
 void skipped_files_expose(struct skipped_files *s, struct metrics *metrics);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whom vmalert tells: the notifiers of flags, or those of -notifier.config (spec: vmalert notifier
 // §1).
+#include "base/text/shown_url.h"
 #include "vmalert/notifiers/notifier_search.h"
 #include "vmalert/vmalert.h"
 
@@ -53,11 +54,14 @@ static bool add_url(struct vmalert *v, size_t i, struct err *err)
         };
         return add_search(v, &search, err) || err_wrap(err, "-notifier.url");
     }
-    if (!notifiers_add(v->notifiers, &options, o->notifier_show_url, err))
+    if (!notifiers_add(v->notifiers, &options, o->notifier_show_url, err)) {
+        defer(buf_done) struct buf shown = {0};
+        buf_put_shown_url(&shown, options.url);
         return err_wrap(err,
                         "failed to create notifier from flag values: invalid notifier.url "
                         "\"%.*s\"",
-                        STR(options.url));
+                        STR(buf_str(&shown)));
+    }
     vmalert_metrics_notifier(v, notifiers_at(v->notifiers, notifiers_count(v->notifiers) - 1));
     return true;
 }

@@ -5,6 +5,7 @@
 #include "base/core/map.h"
 #include "rules/orphans.h"
 #include "vmalert/cluster/shares.h"
+#include "vmalert/rule_urls.h"
 #include "vmalert/vmalert.h"
 
 // A folder whose rules are all gone may be one that is being replaced: it gets that long.
@@ -39,7 +40,7 @@ bool vmalert_load_groups(struct vmalert *v, struct err *err)
         return err_wrap(err, "cannot parse configuration file");
     if (!check_groups(v, v->first_files, err))
         return err_wrap(err, "failed to start");
-    skipped_files_set(&v->skipped_files, v->first_files, &v->env->log);
+    skipped_files_set(&v->skipped_files, v->first_files, &v->opt->rule, &v->env->log);
     v->reloaded_at = env_now(v->env);
     return true;
 }
@@ -63,6 +64,10 @@ static struct group *add_group(struct vmalert *v, const struct group_conf *conf)
     defer(rule_files_unref_p) struct rule_files *own = rule_files_of_group(conf);
     struct group *g =
         group_new_resting(&v->shared, &v->hooks, own, own->groups, v->opt->rule_strip_file_path);
+    defer(buf_done) struct buf number = {0};
+    buf_put_rule_url_number(&number, &v->opt->rule, conf->file);
+    if (number.n && !v->opt->rule_strip_file_path)
+        group_add_file_suffix(g, buf_str(&number));
     if (!v->shares) {
         group_wake(g);
         group_start(g);
@@ -215,7 +220,7 @@ static void use_templates(struct vmalert *v, struct tpl_set *templates)
 
 static void put_in_force(struct vmalert *v, struct rule_files *files, bool templates_changed)
 {
-    skipped_files_set(&v->skipped_files, files, &v->env->log);
+    skipped_files_set(&v->skipped_files, files, &v->opt->rule, &v->env->log);
     apply_files(v, files, templates_changed);
     if (v->skipped_files.count) {
         v->reload_errors++;

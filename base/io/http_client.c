@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/io/dns.h"
 #include "base/io/http_client_internal.h"
+#include "base/io/http_secrets.h"
 
 #define CALLS_PER_TURN 32 // that start: curl handles all new ones at once, 25 µs each
 // The limit while responses are waiting. Starting more calls than end would open thousands of
@@ -114,6 +115,7 @@ static void call_end(struct http_call *call)
     call_withdraw(call);
     timer_queue_cancel(&c->env->timers, &call->deadline);
     client_pump(c);
+    http_secrets_mask(call);
     struct call_response *r = &call->response;
     const struct http_response response = {r->status, r->headers, r->header_count,
                                            buf_str(&r->body), &r->body};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/service/client_auth.h"
 
+#include "base/text/shown_url.h"
 #include "base/text/unicode.h"
 #include "base/text/url.h"
 
@@ -37,11 +38,10 @@ bool client_headers_parse(const struct str_list *lines, struct arena *mem, struc
     *ret_count = 0;
     for (size_t i = 0; i < lines->count; i++) {
         str name, value;
-        if (!str_cut(lines->items[i], ':', &name, &value))
-            return err_set(err, ERR_SYNTAX,
-                           "cannot parse headers: missing ':' in header \"%.*s\"; expecting "
-                           "\"key: value\" format",
-                           STR(lines->items[i]));
+        if (!str_cut(lines->items[i], ':', &name, &value)) {
+            err_malformed_header(err, lines->items[i]);
+            return err_wrap(err, "cannot parse headers");
+        }
         (*ret)[(*ret_count)++] =
             (struct http_header){httpconf_canonical_name(str_trim(name), mem), str_trim(value)};
     }

@@ -3,6 +3,8 @@
 
 #include "base/text/url.h"
 
+#define HEADER_NAME_SHOWN_MAX 20
+
 bool is_secret_name(str name)
 {
     static const char *const WORDS[] = {"auth", "pass", "key", "secret", "token"};
@@ -42,8 +44,41 @@ void buf_put_shown_url(struct buf *b, str text)
     bool has_secret = is_url && hide_params(url.raw_query, &query);
     if (has_secret)
         url.raw_query = buf_str(&query);
+    size_t scheme = str_find_str(text, S("://")), at = str_find_last(text, '@');
     if (has_secret || (is_url && url.has_password))
         buf_put_url_redacted(b, &url);
+    else if (!is_url && at != STR_NONE && scheme < at)
+        buf_printf(b, "%.*s://xxxxx%.*s", STR(str_slice(text, 0, scheme)), STR(str_skip(text, at)));
     else
         buf_put(b, text);
+}
+
+str shown_target(str text, struct arena *mem)
+{
+    str scheme = str_find_str(text, S("://")) == STR_NONE ? S("http://") : S("");
+    struct buf shown = {.mem = mem};
+    buf_put_shown_url(&shown, arena_printf(mem, "%.*s%.*s", STR(scheme), STR(text)));
+    return str_skip(buf_str(&shown), scheme.n);
+}
+
+static bool is_name_byte(char c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-';
+}
+
+// Without a colon, the value may be anywhere after the first word. That word is shown only if it
+// looks like a header's name, and not like a token.
+bool err_malformed_header(struct err *err, str line)
+{
+    size_t n = 0;
+    while (n < line.n && is_name_byte(line.p[n]))
+        n++;
+    bool is_name =
+        n <= HEADER_NAME_SHOWN_MAX && (n == line.n || line.p[n] == ' ' || line.p[n] == '=');
+    str name = str_slice(line, 0, is_name ? n + 1 : 0);
+    defer(buf_done) struct buf shown = {0};
+    buf_printf(&shown, "%.*s%s", STR(name), name.n < line.n ? "<secret>" : "");
+    return err_set(err, ERR_SYNTAX,
+                   "missing ':' in header \"%.*s\"; expecting \"key: value\" format",
+                   STR(buf_str(&shown)));
 }

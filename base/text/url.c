@@ -184,10 +184,23 @@ static bool parse_without_fragment(str s, struct arena *mem, struct url *u, stru
 }
 
 // Go: parse "text": why
-static bool parse_fail(str text, struct err *err)
+// A password with an unescaped '/', '#' or '%' is a common reason, and the cause would quote it. So
+// everything between the user's name and the last '@' is left out, and then the cause as well.
+static bool parse_fail(str whole, str shown, struct arena *mem, struct err *err)
 {
+    size_t scheme = str_find_str(whole, S("://"));
+    size_t start = scheme == STR_NONE ? 0 : scheme + 3;
+    str info, rest, user, password;
+    if (str_cut_last(str_skip(whole, start), '@', &info, &rest) &&
+        str_cut(info, ':', &user, &password) && password.n && str_find(user, '/') == STR_NONE) {
+        shown = arena_printf(mem, "%.*s:xxxxx@%.*s", STR(str_slice(whole, 0, start + user.n)),
+                             STR(rest));
+        struct url unused;
+        if (parse_without_fragment(shown, mem, &unused, err))
+            err_set(err, ERR_SYNTAX, "net/url: invalid userinfo");
+    }
     defer(buf_done) struct buf quoted = {0};
-    buf_put_quoted(&quoted, text);
+    buf_put_quoted(&quoted, shown);
     return err_wrap(err, "parse %.*s", STR(buf_str(&quoted)));
 }
 
@@ -200,9 +213,9 @@ bool url_parse(str text, struct arena *mem, struct url *ret, struct err *err)
     str before, fragment;
     str_cut(text, '#', &before, &fragment);
     if (!parse_without_fragment(before, mem, &u, err))
-        return parse_fail(before, err);
+        return parse_fail(text, before, mem, err);
     if (!decode_part(fragment, URL_PART_FRAGMENT, mem, &u.fragment, &u.raw_fragment, err))
-        return parse_fail(text, err);
+        return parse_fail(text, text, mem, err);
     *ret = u;
     return true;
 }

@@ -2,6 +2,7 @@
 #include "notify/integrations/attempt.h"
 
 #include "base/core/alloc.h"
+#include "base/model/httpconf_secrets.h"
 #include "base/text/digest.h"
 #include "base/text/unicode.h"
 #include "base/text/url.h"
@@ -41,6 +42,7 @@ struct notify_attempt *attempt_start(const struct integration *integration,
         .mem = m->mem,
         .err = ERR_INIT,
         .body = {.mem = m->mem},
+        .secrets.items.mem = m->mem,
         .memos = m->memos,
         .memo_count = m->memo_count,
         .on_done = on_done,
@@ -77,10 +79,12 @@ str attempt_render(struct notify_attempt *a, str text)
     if (attempt_failed(a) ||
         !notify_render(a->integration, &a->message, a->data, text, &ret, &a->err))
         return S("");
+    if (!str_eq(ret, text) && secrets_has(&a->secrets, text))
+        secrets_add(&a->secrets, ret);
     return ret;
 }
 
-str attempt_secret(struct notify_attempt *a, str value, str file, const char *usage)
+str attempt_read(struct notify_attempt *a, str value, str file, const char *usage)
 {
     if (attempt_failed(a) || file.n == 0)
         return attempt_failed(a) ? S("") : value;
@@ -94,6 +98,13 @@ str attempt_secret(struct notify_attempt *a, str value, str file, const char *us
     if (usage)
         err_wrap(&a->err, "%s", usage);
     return S("");
+}
+
+str attempt_secret(struct notify_attempt *a, str value, str file, const char *usage)
+{
+    str secret = attempt_read(a, value, file, usage);
+    secrets_add(&a->secrets, secret);
+    return secret;
 }
 
 str attempt_truncate(struct notify_attempt *a, str text, size_t runes_max, const char *what)
@@ -130,6 +141,33 @@ str attempt_body(struct notify_attempt *a)
     return buf_str(&a->body);
 }
 
+// ---- masking -----------------------------------------------------------------------------------
+
+static void add_secrets_of(struct notify_attempt *a, const struct attempt_request *r)
+{
+    (r->is_url_shown ? secrets_add_credentials : secrets_add)(&a->secrets,
+                                                              arena_str(a->mem, r->url));
+    for (size_t i = 0; i < r->header_count; i++)
+        secrets_add_header(&a->secrets, arena_str(a->mem, r->headers[i].name),
+                           arena_str(a->mem, r->headers[i].value));
+}
+
+static str read_if_possible(void *owner, str file)
+{
+    struct notify_attempt *a = owner;
+    struct buf content = {.mem = a->mem};
+    env_file_read(attempt_env(a), file, ATTEMPT_FILE_BYTES_MAX, &content, NULL);
+    return str_trim_unicode(buf_str(&content));
+}
+
+// The HTTP client has masked its credentials in every response but a successful one.
+static const struct secrets *all_secrets(struct notify_attempt *a)
+{
+    if (a->status / 100 == 2)
+        secrets_add_httpconf(&a->secrets, take(&a->http), read_if_possible, a);
+    return &a->secrets;
+}
+
 // ---- sending -----------------------------------------------------------------------------------
 
 // As Go's client names the method: "Post".
@@ -149,7 +187,9 @@ static void on_response(void *owner, const struct http_response *response, const
         a->is_request_started && (!response || response->status == 502 || response->status == 504);
     a->status = response ? response->status : 0;
     if (response) {
-        notify_witness_answer(a->message.witness, (unsigned)response->status, response->body);
+        if (a->message.witness)
+            notify_witness_answer(a->message.witness, (unsigned)response->status,
+                                  secrets_mask(all_secrets(a), response->body));
         a->retry_after = notify_retry_after(response, env_now(attempt_env(a)));
         a->on_answer(a, response);
         return;
@@ -207,6 +247,8 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
     a->is_url_shown = r->is_url_shown;
     a->url = url_without_password(r->url, a->mem);
     a->prefix = arena_str(a->mem, r->prefix);
+    a->http = r->http ? r->http : conf->http;
+    add_secrets_of(a, r);
     a->on_answer = on_answer;
     a->on_no_response = r->on_no_response;
     struct http_request request = {
@@ -218,7 +260,7 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
         .long_body = r->long_body,
         .timeout = a->timeout.after,
         .response_bytes_max = ATTEMPT_RESPONSE_BYTES_MAX,
-        .conf = r->http ? r->http : conf->http,
+        .conf = a->http,
         .requester = a->integration,
         .is_paced = true, // slots.h
         .may_send = may_send,
@@ -257,6 +299,7 @@ static bool may_be_about_content(int status)
 
 void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum notify_failure why)
 {
+    secrets_mask_err(all_secrets(a), &a->err);
     a->result = (struct notify_result){.may_retry = verdict == FAIL_AND_RETRY,
                                        .is_unanswered = a->is_unanswered,
                                        .is_rejected = verdict != FAIL_AND_RETRY ||

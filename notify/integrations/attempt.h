@@ -22,6 +22,7 @@
 //   }
 #pragma once
 #include "base/text/json_writer.h"
+#include "base/text/secrets.h"
 #include "notify/integrations/integrations.h"
 #include "notify/retrier.h"
 #include "notify/texts.h"
@@ -60,6 +61,8 @@ struct notify_attempt {
         const char *name; // "webhook"; NULL: an error does not speak of it
         dur_ns after;     // 0: none that ends before the attempt's deadline
     } timeout;
+    struct secrets secrets;      // that it has read or sent; no error or witness shows them
+    const struct httpconf *http; // of the last request; its secrets are added when they are needed
     str method, url, prefix;
     bool is_url_shown;
     dur_ns retry_after;      // as the last answer wished
@@ -92,8 +95,11 @@ static inline bool attempt_failed(const struct notify_attempt *a)
 // What the message says is rendered by texts.h. Empty after a failure. The result lives in a->mem.
 str attempt_render(struct notify_attempt *a, str text);
 
-// A value or, where `file` is given, the trimmed content of that file. The error of reading is
-// wrapped in `usage`: "read url_file: open x: no such file or directory"; NULL: it stands alone.
+// A value or, where `file` is given, the trimmed content of that file. The error of
+// reading is wrapped in `usage`: "read url_file: open x: no such file or directory"; NULL: it
+// stands alone.
+str attempt_read(struct notify_attempt *a, str value, str file, const char *usage);
+// The same for a secret, which is then masked in the error of the attempt.
 str attempt_secret(struct notify_attempt *a, str value, str file, const char *usage);
 
 // A text cut for the service; a cut is logged ("Truncated <what>").

@@ -6,6 +6,7 @@
 #include "base/text/digest.h"
 #include "base/text/encode.h"
 #include "base/text/gotime.h"
+#include "base/text/secrets.h"
 #include "base/text/unicode.h"
 #include "notify/integrations/mail_address.h"
 #include "notify/integrations/mime.h"
@@ -26,6 +27,7 @@ struct notify_attempt {
     void *owner;
     struct http_call *call; // for a token, before the mail server is dialled
     str token;
+    struct secrets secrets; // that the server was sent, and may repeat
     struct smtp *smtp;
 };
 
@@ -262,9 +264,8 @@ static bool read_file(struct notify_attempt *a, str file, str *ret, struct err *
     return true;
 }
 
-static bool find_secret(void *owner, enum smtp_secret which, str *ret, struct err *err)
+static bool find_secret(struct notify_attempt *a, enum smtp_secret which, str *ret, struct err *err)
 {
-    struct notify_attempt *a = owner;
     const struct email_conf *c = conf_of(a);
     bool is_password = which == SMTP_PASSWORD;
     if (which == SMTP_TOKEN || c->oauth2) { // one or the other
@@ -278,12 +279,22 @@ static bool find_secret(void *owner, enum smtp_secret which, str *ret, struct er
     return read_file(a, file, ret, err);
 }
 
+static bool give_secret(void *owner, enum smtp_secret which, str *ret, struct err *err)
+{
+    struct notify_attempt *a = owner;
+    if (!find_secret(a, which, ret, err))
+        return false;
+    secrets_add(&a->secrets, *ret);
+    return true;
+}
+
 // ---- life ---------------------------------------------------------------------------------------
 
 static void on_taken(void *owner, unsigned code, str text)
 {
     const struct notify_attempt *a = owner;
-    notify_witness_answer(a->message.witness, code, text);
+    if (a->message.witness)
+        notify_witness_answer(a->message.witness, code, secrets_mask(&a->secrets, text));
 }
 
 static void on_sent(void *owner, const struct smtp_result *sent)
@@ -291,7 +302,8 @@ static void on_sent(void *owner, const struct smtp_result *sent)
     struct notify_attempt *a = owner;
     if (sent->is_delivered && sent->refusal->code != ERR_NONE)
         log_warn(&env_of(a)->log, "The mail server refuses a recipient; the others got the mail",
-                 LOG_STR("receiver", a->integration->receiver), LOG_ERR(sent->refusal));
+                 LOG_STR("receiver", a->integration->receiver),
+                 LOG_STR("err", secrets_mask(&a->secrets, err_str(sent->refusal))));
     struct notify_result result = {
         .is_delivered = sent->is_delivered,
         .may_retry = sent->may_retry,
@@ -301,6 +313,7 @@ static void on_sent(void *owner, const struct smtp_result *sent)
         .memos = a->message.memos,
         .memo_count = a->message.memo_count,
     };
+    secrets_mask_err(&a->secrets, &result.err);
     a->on_done(a->owner, &result);
     mem_free(a);
 }
@@ -318,7 +331,7 @@ static void send_mail(struct notify_attempt *a)
                                                         : str_eq(c->smarthost.port, S("465")),
         .requires_tls = c->require_tls.value,
         .tls = c->tls,
-        .login = {c->auth_username, c->auth_identity, find_secret, a},
+        .login = {c->auth_username, c->auth_identity, give_secret, a},
         .timeout = sub_saturated(a->message.deadline, env_mono(env)),
         .compose = compose,
         .on_taken = on_taken,
@@ -354,6 +367,7 @@ static struct notify_attempt *email_start(const struct integration *integration,
     *a = (struct notify_attempt){.integration = integration,
                                  .message = *m,
                                  .mem = m->mem,
+                                 .secrets.items.mem = m->mem,
                                  .on_done = on_done,
                                  .owner = owner};
     struct http_header agent = {S("User-Agent"), integration->context->user_agent};

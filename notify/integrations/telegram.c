@@ -39,10 +39,9 @@ static str render_message(struct notify_attempt *a)
                          is_html(conf->parse_mode) ? &HTML : &TEXT);
 }
 
-static str read_file(struct notify_attempt *a, str value, str file)
+static const char *cannot_read(struct notify_attempt *a, str file)
 {
-    str usage = arena_printf(a->mem, "could not read %.*s", STR(file));
-    return attempt_secret(a, value, file, usage.p);
+    return arena_printf(a->mem, "could not read %.*s", STR(file)).p;
 }
 
 static str read_chat_id(struct notify_attempt *a)
@@ -50,7 +49,7 @@ static str read_chat_id(struct notify_attempt *a)
     const struct telegram_conf *conf = a->integration->conf;
     int64_t id = conf->chat_id;
     if (conf->chat_id_file.n) {
-        str text = read_file(a, S(""), conf->chat_id_file);
+        str text = attempt_read(a, S(""), conf->chat_id_file, cannot_read(a, conf->chat_id_file));
         if (!attempt_failed(a) && !str_to_i64(text, &id))
             err_set(&a->err, ERR_SYNTAX,
                     "could not parse chat_id from %.*s: \"%.*s\" is not a whole number",
@@ -188,7 +187,8 @@ static void telegram_begin(struct notify_attempt *a)
 {
     const struct telegram_conf *conf = a->integration->conf;
     struct telegram_message *m = arena_new(a->mem, struct telegram_message);
-    m->token = read_file(a, conf->bot_token, conf->bot_token_file);
+    m->token = attempt_secret(a, conf->bot_token, conf->bot_token_file,
+                              cannot_read(a, conf->bot_token_file));
     m->chat_id = read_chat_id(a);
     m->text = render_message(a);
     m->parse_mode = conf->parse_mode;

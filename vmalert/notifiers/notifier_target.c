@@ -2,6 +2,7 @@
 #include "vmalert/notifiers/notifier_target.h"
 
 #include "base/model/target_url.h"
+#include "base/text/shown_url.h"
 #include "base/text/url.h"
 
 #define ALERTS_PATH "api/v2/alerts"
@@ -63,12 +64,16 @@ bool notifier_target_make(const struct notifier_target_rules *rules, str target,
     str url = arena_printf(mem, "%.*s://%.*s%s%.*s", STR(scheme),
                            STR(target_with_port(address, str_eq(scheme, S("https")), mem)),
                            str_starts(path, S("/")) ? "" : "/", STR(path));
+    address = shown_target(address, mem); // from here on the labels are only shown
+    path = shown_target(path, mem);
+    label_list_set_given(labels, S("__address__"), address);
+    label_list_set_given(labels, S("__alerts_path__"), path);
     if (!url_parse(url, mem, &parsed, err))
         return err_wrap(err,
                         "invalid url \"%.*s\" for scheme=\"%.*s\" (\"%.*s\"), target=\"%.*s\", "
                         "metrics_path=\"%.*s\" (\"%.*s\")",
-                        STR(url), STR(rules->scheme), STR(scheme), STR(target), STR(address),
-                        STR(path));
+                        STR(shown_target(url, mem)), STR(rules->scheme), STR(scheme),
+                        STR(shown_target(target, mem)), STR(address), STR(path));
     ret->url = url;
     return true;
 }

@@ -2,6 +2,7 @@
 #include "vmalert/notifiers/notifier_watch.h"
 
 #include "base/core/alloc.h"
+#include "base/text/shown_url.h"
 #include "vmalert/notifiers/notifier.h"
 
 // One reading of the file, with its discovery and its notifiers.
@@ -71,7 +72,8 @@ static void log_duplicate(const struct builder *b, const struct notifier_target 
                "skipping duplicate target with identical address \"%.*s\"; make sure service "
                "discovery and relabeling is set up properly; original labels: %.*s; resulting "
                "labels: %.*s",
-               STR(target->url), STR(buf_str(&before)), STR(buf_str(&after)));
+               STR(shown_target(target->url, target->labels.mem)), STR(buf_str(&before)),
+               STR(buf_str(&after)));
 }
 
 static bool has_room(struct builder *b)
@@ -177,6 +179,7 @@ static bool add_static(struct builder *b, struct err *err)
 {
     const struct notifier_config *c = b->g->config;
     const struct yaml_list *confs = &c->sd[SD_STATIC];
+    defer(arena_done) struct arena mem = {0};
     begin_kind(b, SD_STATIC);
     for (size_t i = 0; i < confs->count; i++) {
         const struct static_sd_conf *s = YAML_LIST_AT(confs, struct static_sd_conf, i);
@@ -184,7 +187,7 @@ static bool add_static(struct builder *b, struct err *err)
             if (!add_target(b, s->targets.items[j], NULL, &c->static_clients[i],
                             s->base.alert_relabel, err))
                 return err_wrap(err, "failed to parse labels for target \"%.*s\"",
-                                STR(s->targets.items[j]));
+                                STR(shown_target(s->targets.items[j], &mem)));
         }
     }
     return true;

@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "base/text/gofmt.h"
+#include "base/text/shown_url.h"
 
 // ---- values ------------------------------------------------------------------------------------
 
@@ -60,8 +61,10 @@ static void put_headers(struct api *a, const char *key, const struct http_header
         return;
     json_put_key(&a->w, str_c(key));
     json_array_begin(&a->w);
-    for (size_t i = 0; i < count; i++)
-        json_put_str(&a->w, arena_printf(a->x->mem, "%.*s: %.*s", STR(h[i].name), STR(h[i].value)));
+    for (size_t i = 0; i < count; i++) {
+        str value = is_secret_name(h[i].name) ? S("<secret>") : h[i].value;
+        json_put_str(&a->w, arena_printf(a->x->mem, "%.*s: %.*s", STR(h[i].name), STR(value)));
+    }
     json_array_end(&a->w);
 }
 
@@ -289,9 +292,11 @@ void api_put_group_head(struct api *a, const struct group *g)
     if (g->conf->params.count) {
         json_put_key(w, S("params"));
         json_array_begin(w);
-        for (size_t i = 0; i < g->conf->params.count; i++)
-            json_put_str(w, arena_printf(a->x->mem, "%.*s=%.*s", STR(g->conf->params.items[i].name),
-                                         STR(g->conf->params.items[i].value)));
+        for (size_t i = 0; i < g->conf->params.count; i++) {
+            const struct url_param *p = &g->conf->params.items[i];
+            str value = is_secret_name(p->name) ? S("secret") : p->value;
+            json_put_str(w, arena_printf(a->x->mem, "%.*s=%.*s", STR(p->name), STR(value)));
+        }
         json_array_end(w);
     }
     put_headers(a, "headers", g->conf->headers, g->conf->header_count);

@@ -62,7 +62,7 @@ static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(sns_conf),
     HTTP_CONFIG(sns_conf),
-    TEXT(api_url),
+    FIELD(api_url, YAML_T_STR, OMIT, TEMPLATE, .print = yaml_print_url_text),
     FIELD(sigv4, YAML_T_STRUCT, .sub = &SIGV4_YAML),
     TEXT(topic_arn),
     TEXT(phone_number),

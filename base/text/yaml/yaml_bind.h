@@ -90,7 +90,7 @@ struct yaml_field {
     // For printing back.
     bool is_omitted_when_empty;
     bool is_flow;                                           // [a, b] instead of lines
-    void (*print)(struct yaml_printer *, const void *from); // CUSTOM: puts exactly one value
+    void (*print)(struct yaml_printer *, const void *from); // CUSTOM, STR: puts exactly one value
     bool (*is_empty)(const void *from);                     // CUSTOM: NULL: all bytes are zero
 };
 

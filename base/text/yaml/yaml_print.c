@@ -259,7 +259,10 @@ static void put_field(struct yaml_printer *p, const struct yaml_field *f, const 
 {
     switch (f->type) {
     case YAML_T_STR:
-        yaml_put_str(p, *(const str *)from);
+        if (f->print)
+            f->print(p, from);
+        else
+            yaml_put_str(p, *(const str *)from);
         return;
     case YAML_T_SECRET:
         yaml_put_secret(p, *(const str *)from);

@@ -2,6 +2,8 @@
 #include "base/text/yaml/yaml_types.h"
 
 #include "base/text/regex.h"
+#include "base/text/secrets.h"
+#include "base/text/shown_url.h"
 #include "base/text/url.h"
 #include "base/text/yaml/yaml_print.h"
 
@@ -112,31 +114,29 @@ bool yaml_bind_secret_url(struct yaml_binder *b, const struct yaml_node *node, v
         *(struct yaml_url *)to = (struct yaml_url){S(""), true};
         return true;
     }
-    return bind_url(b, node, false, to);
+    if (bind_url(b, node, false, to))
+        return true;
+    struct secrets secrets = {.items.mem = b->mem};
+    if (yaml_to_str(node, &text))
+        secrets_add(&secrets, text);
+    secrets_mask_err(&secrets, &b->error);
+    return false;
 }
 
 void yaml_print_url(struct yaml_printer *p, const void *from)
 {
     const struct yaml_url *u = from;
     if (u->is_set)
-        yaml_put_str(p, u->text);
+        yaml_print_url_text(p, &u->text);
     else
         yaml_put_null(p);
 }
 
-void yaml_print_url_redacted(struct yaml_printer *p, const void *from)
+void yaml_print_url_text(struct yaml_printer *p, const void *from)
 {
-    const struct yaml_url *from_url = from;
-    struct arena mem = {0};
-    struct url u;
-    defer(buf_done) struct buf text = {.max = URL_BYTES_MAX};
-    if (from_url->is_set && url_parse(from_url->text, &mem, &u, NULL)) {
-        buf_put_url_redacted(&text, &u);
-        yaml_put_str(p, buf_str(&text));
-    } else {
-        yaml_put_null(p);
-    }
-    arena_done(&mem);
+    defer(buf_done) struct buf shown = {0};
+    buf_put_shown_url(&shown, *(const str *)from);
+    yaml_put_str(p, buf_str(&shown));
 }
 
 void yaml_print_secret_url(struct yaml_printer *p, const void *from)

@@ -31,14 +31,13 @@ struct yaml_url {
 yaml_bind_fn yaml_bind_url;
 yaml_bind_fn yaml_bind_url_any_scheme; // proxy_url: only the syntax counts
 yaml_bind_fn yaml_bind_secret_url;     // "<secret>" is an empty URL: a printed config reads back
-void yaml_print_url(struct yaml_printer *p, const void *from);
-void yaml_print_url_redacted(struct yaml_printer *p, const void *from); // the password as xxxxx
+void yaml_print_url(struct yaml_printer *p, const void *from);      // as in shown_url.h
+void yaml_print_url_text(struct yaml_printer *p, const void *from); // the same for a YAML_T_STR
 void yaml_print_secret_url(struct yaml_printer *p, const void *from);
 bool yaml_url_is_empty(const void *from);
 #define YAML_URL .bind = yaml_bind_url, .print = yaml_print_url, .is_empty = yaml_url_is_empty
 #define YAML_URL_ANY_SCHEME                                                                        \
-    .bind = yaml_bind_url_any_scheme, .print = yaml_print_url_redacted,                            \
-    .is_empty = yaml_url_is_empty
+    .bind = yaml_bind_url_any_scheme, .print = yaml_print_url, .is_empty = yaml_url_is_empty
 #define YAML_SECRET_URL                                                                            \
     .bind = yaml_bind_secret_url, .print = yaml_print_secret_url, .is_empty = yaml_url_is_empty
 
