@@ -86,6 +86,7 @@ need(MODULE MHD libmicrohttpd libmicrohttpd-dev)
 need(MODULE CURL libcurl libcurl4-openssl-dev)
 need(MODULE OPENSSL openssl libssl-dev)
 need(MODULE CARES libcares libc-ares-dev)
+need(MODULE IDN2 libidn2 libidn2-dev)
 need(MODULE CJSON libcjson libcjson-dev)
 need(MODULE YAML yaml-0.1 libyaml-dev)
 need(MODULE SODIUM libsodium libsodium-dev)
@@ -163,7 +164,7 @@ tocsin_library(base_model base/model LINK base_text)
 tocsin_library(base_trace base/trace LINK base_env base_model)
 tocsin_library(base_service base/service LINK base_env base_model)
 tocsin_library(base_io base/io LINK base_env base_model PkgConfig::UV PkgConfig::MHD
-  PkgConfig::CURL PkgConfig::OPENSSL PkgConfig::CARES PkgConfig::GNUTLS ${CRYPT_LIBRARY} Threads::Threads)
+  PkgConfig::CURL PkgConfig::OPENSSL PkgConfig::CARES PkgConfig::IDN2 PkgConfig::GNUTLS ${CRYPT_LIBRARY} Threads::Threads)
 find_path(RDKAFKA_INCLUDE librdkafka/rdkafka.h)
 if(TOCSIN_KAFKA AND RDKAFKA_INCLUDE) # not linked: it is loaded when a configuration needs it
   set_source_files_properties(base/io/outlet_kafka.c PROPERTIES COMPILE_DEFINITIONS TOCSIN_KAFKA

@@ -100,6 +100,7 @@ bool am_reload(struct am *am, struct err *err)
         return err_set(err, ERR_CANCELED, "shutting down");
     log_info(&log, "Loading configuration file", LOG_STR("file", am->opt.config_file));
     if (load_and_apply(am, &why)) {
+        am->env->reload_count++;
         log_info(&log, "Completed loading of configuration file",
                  LOG_STR("file", am->opt.config_file));
         return true;

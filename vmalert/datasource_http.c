@@ -462,6 +462,7 @@ static void query_send(struct query *q)
         .timeout = MAX(1, sub_saturated(q->deadline, env_mono(q->datasource->env))),
         .conf = q->datasource->opt.conf,
         .requester = q->requester,
+        .redirect_policy = HTTP_REDIRECT_QUERY,
         .on_piece = on_piece,
     };
     q->call = env_http(q->datasource->env, &request, on_response, q);

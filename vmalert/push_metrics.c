@@ -258,6 +258,7 @@ static void push(struct push_metrics *p, dur_ns timeout)
                                        .header_count = p->header_count,
                                        .body = buf_str(&body),
                                        .timeout = timeout,
+                                       .is_body_optional = true,
                                        .conf = &p->conf};
         t->began = env_mono(p->env);
         metric_inc(t->pushes);

@@ -412,6 +412,7 @@ void vmalert_reload(struct vmalert *v, bool is_asked)
         return;
     if (is_asked) {
         v->reloads++;
+        v->env->reload_count++;
         v->reload_is_asked = true;
         log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "SIGHUP received. Going to reload rules ...");
     }

@@ -94,6 +94,8 @@ static void attempt(void *owner)
         .response_bytes_max = ANSWER_BYTES_MAX,
         .conf = w->http,
         .requester = w,
+        .redirect_policy = HTTP_REDIRECT_TO_RESULT,
+        .is_body_optional = true,
     };
     p->call = env_http(w->env, &request, on_answer, p);
 }

@@ -4,7 +4,6 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/io/http_client_internal.h"
-#include "base/text/encode.h"
 #include "base/text/unicode.h"
 
 // ---- what is fetched ---------------------------------------------------------------------------
@@ -64,12 +63,16 @@ struct auth_fetch *auth_fetch_get(struct http_auth *a, const uint8_t key[SHA256_
     return f;
 }
 
-// A result that arrived after the call asked is valid for that call, however short its lifetime.
-bool auth_fetch_is_good(const struct auth_fetch *f, const struct http_call *call)
+// A value that arrived after the call asked is valid for that call, however short its lifetime.
+bool auth_fetch_has_value(const struct auth_fetch *f, const struct http_call *call)
 {
-    return !f->call && f->fetched_at &&
-           (f->fetched_at >= call->credentials.wanted_since ||
-            (mono_ns)uv_hrtime() < f->good_until);
+    return f->fetched_at >= call->credentials.wanted_since || (mono_ns)uv_hrtime() < f->good_until;
+}
+
+bool auth_fetch_has_failed(const struct auth_fetch *f, const struct http_call *call)
+{
+    return !f->call && f->err.code != ERR_NONE &&
+           (f->failed_at >= call->credentials.wanted_since || (mono_ns)uv_hrtime() < f->retry_at);
 }
 
 enum auth_status auth_fetch_wait(struct auth_fetch *f, struct http_call *call)
@@ -79,10 +82,8 @@ enum auth_status auth_fetch_wait(struct auth_fetch *f, struct http_call *call)
     return AUTH_WAITING;
 }
 
-void auth_fetch_end(struct auth_fetch *f, dur_ns good_for)
+static void fetch_end(struct auth_fetch *f)
 {
-    f->fetched_at = (mono_ns)uv_hrtime();
-    f->good_until = add_saturated(f->fetched_at, good_for);
     fetch_clear_request(f);
     struct list resumed; // a resumed call may wait on this fetch again
     list_init(&resumed);
@@ -93,6 +94,20 @@ void auth_fetch_end(struct auth_fetch *f, dur_ns good_for)
         call->credentials.fetch = NULL;
         http_call_resume(call);
     }
+}
+
+void auth_fetch_succeed(struct auth_fetch *f, dur_ns good_for)
+{
+    f->fetched_at = (mono_ns)uv_hrtime();
+    f->good_until = add_saturated(f->fetched_at, good_for);
+    fetch_end(f);
+}
+
+void auth_fetch_fail(struct auth_fetch *f, dur_ns retry_after)
+{
+    f->failed_at = (mono_ns)uv_hrtime();
+    f->retry_at = f->failed_at + retry_after;
+    fetch_end(f);
 }
 
 void http_auth_leave(struct http_call *call)
@@ -113,16 +128,19 @@ static void on_secret(void *owner, const struct http_response *response, const s
     struct auth_fetch *f = owner;
     f->call = NULL;
     f->err = *err;
-    buf_clear(&f->value);
     if (response && response->status != 200)
         err_set(&f->err, ERR_INVALID,
                 "unexpected status code when fetching the secret: %d; "
                 "expecting 200",
                 response->status);
-    else if (response)
-        buf_put(&f->value, response->body);
+    if (!response || response->status != 200) {
+        auth_fetch_fail(f, HTTP_SECRET_AGE_MAX);
+        return;
+    }
+    buf_clear(&f->value);
+    buf_put(&f->value, response->body);
     buf_make_utf8(&f->value); // as if it came from a file
-    auth_fetch_end(f, HTTP_SECRET_AGE_MAX);
+    auth_fetch_succeed(f, HTTP_SECRET_AGE_MAX);
 }
 
 static enum auth_status fetch_secret(struct http_call *call, str url, const char *what, str *ret)
@@ -132,14 +150,14 @@ static enum auth_status fetch_secret(struct http_call *call, str url, const char
     str name = arena_printf(&call->mem, "secret %.*s", STR(url));
     sha256(name, key);
     struct auth_fetch *f = auth_fetch_get(a, key);
-    if (auth_fetch_is_good(f, call)) {
-        if (f->err.code != ERR_NONE) {
-            call->err = f->err;
-            err_wrap(&call->err, "%s", what);
-            return AUTH_FAILED;
-        }
+    if (auth_fetch_has_value(f, call)) {
         *ret = arena_str(&call->mem, buf_str(&f->value));
         return AUTH_READY;
+    }
+    if (auth_fetch_has_failed(f, call)) {
+        call->err = f->err;
+        err_wrap(&call->err, "%s", what);
+        return AUTH_FAILED;
     }
     if (!f->call) {
         f->conf = (struct httpconf){.dialect = HTTPCONF_VM, .proxy = {.from_environment = true}};
@@ -204,16 +222,9 @@ static enum auth_status basic_header(struct http_call *call, str *ret)
                              reading(call, "unable to read basic auth password",
                                      "password from `password_file`", &conf->password),
                              &password);
-    if (status != AUTH_READY)
-        return status;
-    struct buf pair = {.mem = &call->mem}, text = {.mem = &call->mem};
-    buf_put(&pair, username);
-    buf_put_c(&pair, ':');
-    buf_put(&pair, password);
-    buf_put(&text, S("Basic "));
-    buf_put_base64(&text, buf_str(&pair));
-    *ret = buf_str(&text);
-    return AUTH_READY;
+    if (status == AUTH_READY)
+        *ret = http_basic_authorization(username, password, &call->mem);
+    return status;
 }
 
 static enum auth_status credentials_header(struct http_call *call, str *ret)
@@ -235,21 +246,7 @@ static enum auth_status credentials_header(struct http_call *call, str *ret)
     return AUTH_READY;
 }
 
-// User info in the URL is a credential of its own. Prometheus' client lets it win.
-static bool url_has_user(const struct http_call *call)
-{
-    str text = str_c(call->request.url.text);
-    size_t start = str_find_str(text, S("://"));
-    if (start == STR_NONE)
-        return false;
-    text = str_skip(text, start + 3);
-    for (size_t i = 0; i < text.n && !strchr("/?#", text.p[i]); i++) {
-        if (text.p[i] == '@')
-            return true;
-    }
-    return false;
-}
-
+// Prometheus' client prefers the URL's user info to everything but OAuth2.
 static enum auth_status authorization(struct http_call *call, str *ret)
 {
     enum auth_status status = AUTH_READY;
@@ -257,7 +254,7 @@ static enum auth_status authorization(struct http_call *call, str *ret)
     bool has_own =
         http_header_find(call->request.headers, call->request.header_count, S("Authorization")).n >
             0 ||
-        (!is_vm && url_has_user(call));
+        (!is_vm && call->request.url.authorization.n);
     if (has_own && (is_vm || call->conf->auth != HTTPCONF_OAUTH2))
         return AUTH_READY;
     switch (call->conf->auth) {
@@ -297,21 +294,18 @@ static bool header_value(struct http_call *call, const struct httpconf_header *h
     return ok;
 }
 
-static bool add_headers(struct http_call *call, str authorization_value)
+static bool add_headers(struct http_call *call)
 {
     const struct httpconf *conf = call->conf;
-    struct http_header *all = arena_array(&call->mem, struct http_header,
-                                          call->request.header_count + conf->header_count + 1);
-    size_t count = 0;
-    for (size_t i = 0; i < call->request.header_count; i++) {
-        bool is_replaced = authorization_value.n &&
-                           str_eq_nocase(call->request.headers[i].name, S("Authorization"));
-        if (!is_replaced)
-            all[count++] = call->request.headers[i];
-    }
+    struct call_request *r = &call->request;
+    if (conf->header_count == 0)
+        return true;
+    struct http_header *all =
+        arena_array(&call->mem, struct http_header, r->header_count + conf->header_count);
+    size_t count = r->header_count;
+    memcpy(all, r->headers, count * sizeof(*all));
     for (size_t i = 0; i < conf->header_count; i++) {
-        if (conf->dialect == HTTPCONF_VM &&
-            http_request_has_header(&call->request, conf->headers[i].name))
+        if (conf->dialect == HTTPCONF_VM && http_request_has_header(r, conf->headers[i].name))
             continue;
         struct http_header *h = &all[count++];
         h->name = conf->headers[i].name;
@@ -319,13 +313,8 @@ static bool add_headers(struct http_call *call, str authorization_value)
             !http_header_validate(h->name, h->value, &call->err))
             return false;
     }
-    if (authorization_value.n) {
-        all[count++] = (struct http_header){S("Authorization"), authorization_value};
-        if (!http_header_validate(S("Authorization"), authorization_value, &call->err))
-            return false;
-    }
-    call->request.headers = all;
-    call->request.header_count = count;
+    r->headers = all;
+    r->header_count = count;
     return true;
 }
 
@@ -339,7 +328,13 @@ enum auth_status http_auth_begin(struct http_call *call)
     enum auth_status status = authorization(call, &value);
     if (status != AUTH_READY)
         return status;
-    return add_headers(call, value) && http_tls_load(call) ? AUTH_READY : AUTH_FAILED;
+    if (!call->credentials.is_applied && !(add_headers(call) && http_tls_load(call)))
+        return AUTH_FAILED;
+    call->credentials.is_applied = true;
+    if (value.n == 0)
+        return AUTH_READY;
+    http_request_set_header(&call->request, &call->mem, S("Authorization"), value);
+    return http_header_validate(S("Authorization"), value, &call->err) ? AUTH_READY : AUTH_FAILED;
 }
 
 // ---- life --------------------------------------------------------------------------------------

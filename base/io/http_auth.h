@@ -14,7 +14,10 @@
 #define HTTP_FETCH_TIMEOUT   DUR_SECONDS(60)
 #define HTTP_TOKEN_EARLY     DUR_SECONDS(10) // a token is replaced this long before it expires
 #define HTTP_TOKEN_BYTES_MAX ((size_t)1 << 20)
-#define HTTP_SECRET_AGE_MAX  DUR_SECONDS(1)
+// A server that rejects every token causes so many replacements at once, then one per interval.
+#define HTTP_TOKEN_REPLACE_BURST    3
+#define HTTP_TOKEN_REPLACE_INTERVAL DUR_MINUTES(1)
+#define HTTP_SECRET_AGE_MAX         DUR_SECONDS(1)
 
 enum auth_status {
     AUTH_READY,
@@ -26,7 +29,11 @@ enum token_style { TOKEN_STYLE_UNKNOWN, TOKEN_STYLE_HEADER, TOKEN_STYLE_BODY };
 
 struct call_credentials {
     struct auth_fetch *fetch; // the one that the call waits for; NULL: none
-    mono_ns wanted_since;
+    mono_ns wanted_since;     // a value or an error that is newer is the result for this call
+    str token;                // the Authorization header, if it holds an OAuth2 token
+    uint8_t token_key[SHA256_BYTES]; // of that token's fetch
+    str rejected;                    // the token that a server has rejected; empty: none
+    bool is_applied;                 // the configuration's headers and certificates are in the call
 };
 
 // A value that is fetched over HTTP before other calls can start: a token, or a secret behind a
@@ -48,11 +55,18 @@ struct auth_fetch {
     bool is_probing; // the second style is still to be tried
     enum httpconf_dialect dialect;
 
-    // The result.
-    enum token_style style;
-    struct err err;
+    // The last value, which a failed request does not remove.
     struct buf value; // the token with its type, or the secret
     mono_ns fetched_at, good_until;
+    enum token_style style;
+
+    // The last failure.
+    struct err err;
+    mono_ns failed_at, retry_at;
+
+    // Replacing a token that has not expired.
+    uint32_t reload_count; // env.reload_count when it was fetched
+    mono_ns burst_full_at; // when HTTP_TOKEN_REPLACE_BURST replacements are allowed again
 };
 
 struct http_auth {
@@ -69,6 +83,9 @@ void http_auth_free(struct http_auth *a);  // after the calls are dropped
 
 // Adds headers and loads certificates. After AUTH_WAITING it runs again when the fetch has ended.
 enum auth_status http_auth_begin(struct http_call *call);
+// Looks at the call's response. True: the server has rejected a token that can be replaced, and the
+// call must be authorized and sent again. At most once for a call.
+bool oauth2_take_rejection(struct http_call *call);
 void http_auth_leave(struct http_call *call); // the call stops waiting
 
 // ---- shared by http_auth.c, http_oauth2.c and http_jwt.c ---------------------------------------
@@ -77,10 +94,12 @@ void http_auth_leave(struct http_call *call); // the call stops waiting
 enum auth_status auth_secret(struct http_call *call, const struct httpconf_secret *secret,
                              const char *what, str *ret);
 struct auth_fetch *auth_fetch_get(struct http_auth *a, const uint8_t key[SHA256_BYTES]);
-bool auth_fetch_is_good(const struct auth_fetch *f, const struct http_call *call); // its result
+bool auth_fetch_has_value(const struct auth_fetch *f, const struct http_call *call);
+bool auth_fetch_has_failed(const struct auth_fetch *f, const struct http_call *call);
 enum auth_status auth_fetch_wait(struct auth_fetch *f, struct http_call *call);
-// Resumes the waiters; f->err and f->value are set. The result is valid for good_for from now.
-void auth_fetch_end(struct auth_fetch *f, dur_ns good_for);
+// Both resume the waiters. The caller has set f->value or f->err.
+void auth_fetch_succeed(struct auth_fetch *f, dur_ns good_for);
+void auth_fetch_fail(struct auth_fetch *f, dur_ns retry_after);
 
 // "<type> <token>" in call->mem.
 enum auth_status oauth2_header(struct http_call *call, const struct httpconf_oauth2 *o, str *ret);

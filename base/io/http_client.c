@@ -12,6 +12,8 @@
 
 static struct http_client *client_new(struct env_uv *e);
 static void client_pump(struct http_client *c);
+static void call_authorize(struct http_call *call);
+static void call_take_response(struct http_call *call);
 
 // ---- sockets -------------------------------------------------------------------------------
 
@@ -68,6 +70,8 @@ static void call_stop_transfer(struct http_call *call)
 {
     struct http_client *c = call->client;
     timer_queue_cancel(&c->env->timers, &call->dial.share_timer);
+    timer_queue_cancel(&c->env->timers, &call->dial.watch_timer);
+    timer_queue_cancel(&c->env->timers, &call->transfer.body_timer);
     if (!call->transfer.easy)
         return;
     if (call->state == CALL_TRANSFERRING) // the deadline has passed, or the owner cancels
@@ -127,9 +131,20 @@ static void call_end_later(struct http_call *call)
     timer_queue_set(&call->client->env->timers, &call->deadline, (mono_ns)uv_hrtime());
 }
 
+// A server may send a success before it has read the request, which must still arrive whole.
+static bool is_success_premature(const struct http_call *call)
+{
+    return call->response.status / 100 == 2 && http_transfer_is_uploading(call);
+}
+
 static void on_deadline(void *owner)
 {
     struct http_call *call = owner;
+    if (http_response_suffices(call) && !is_success_premature(call)) {
+        env_timer_after(&call->env->env, &call->deadline, 0); // for a further request
+        call_take_response(call);
+        return;
+    }
     if (call->state != CALL_ENDING) {
         err_set(&call->err, ERR_TIMEOUT, "context deadline exceeded");
         dns_forget(&call->env->env, http_dial_host(call));
@@ -225,35 +240,56 @@ static void on_pump_timer(void *owner)
 static void call_enqueue(struct http_call *call)
 {
     struct http_client *c = call->client;
-    if (!http_url_split(&call->request.url, &call->err) || !http_proxy_choose(call)) {
+    if (!http_proxy_choose(call)) {
         call_end_later(call);
         return;
     }
-    if (call->redirects.first_host.n == 0)
-        call->redirects.first_host = call->request.url.host;
     http_queues_join(&c->queues, call);
     client_pump(c);
 }
 
 // ---- curl ----------------------------------------------------------------------------------
 
+// The response ends the call, unless it is a redirect to follow or rejects a replaceable token.
+static void call_take_response(struct http_call *call)
+{
+    struct http_client *c = call->client;
+    call->state = CALL_FINISHED;
+    err_clear(&call->err); // about a body that is not needed
+    bool is_redirect = http_redirect_is_due(call);
+    if (!(is_redirect ? http_redirect_follow(call) : oauth2_take_rejection(call))) {
+        call_end(call);
+        return;
+    }
+    call_withdraw(call);
+    http_transfer_clear(call);
+    if (is_redirect)
+        call_enqueue(call);
+    else
+        call_authorize(call);
+    client_pump(c);
+}
+
+static void on_body_overdue(void *owner)
+{
+    struct http_call *call = owner;
+    if (is_success_premature(call))
+        env_timer_after(&call->env->env, &call->transfer.body_timer, HTTP_BODY_GRACE);
+    else
+        call_take_response(call);
+}
+
 // Runs after curl has returned, because the owner's callback may start and cancel calls.
 static void call_finish(struct http_call *call)
 {
     struct http_client *c = call->client;
-    call->state = CALL_FINISHED;
-    if (call->transfer.result == CURLE_OK && call->err.code == ERR_NONE) {
-        http_response_complete(call);
-        if (!http_redirect_follow(call)) {
-            call_end(call);
-            return;
-        }
-        call_withdraw(call);
-        http_transfer_clear(call);
-        call_enqueue(call);
-        client_pump(c);
+    bool is_whole =
+        call->transfer.result == CURLE_OK && call->err.code == ERR_NONE && call->response.status;
+    if (is_whole || http_response_suffices(call)) {
+        call_take_response(call);
         return;
     }
+    call->state = CALL_FINISHED;
     http_dial_note_failure(call);
     dns_forget(&call->env->env, http_dial_host(call));
     if (http_transfer_may_retry(call)) {
@@ -408,6 +444,8 @@ struct http_call *http_client_start(struct env *env, const struct http_request *
     call->owner = owner;
     timer_init(&call->deadline, on_deadline, call);
     timer_init(&call->dial.share_timer, on_share_over, call);
+    timer_init(&call->dial.watch_timer, http_dial_on_watch, call);
+    timer_init(&call->transfer.body_timer, on_body_overdue, call);
     list_append(&c->calls, &call->in_client);
     c->call_count++;
     c->env->counts.http_requests++;

@@ -11,7 +11,8 @@
 //
 // A connection ends when the peer's kernel acknowledges nothing for HTTP_ACK_TIMEOUT. If a name has
 // several addresses, each gets HTTP_DIAL_SHARE to connect, and an unresponsive address is tried
-// last for HTTP_UNRESPONSIVE_FOR. Only the deadline detects a process that hangs on a live node.
+// last for HTTP_UNRESPONSIVE_FOR. Only the deadline ends a call to a process that hangs, or does
+// not read, on a live node.
 #pragma once
 #include "base/io/io.h"
 
@@ -26,6 +27,7 @@
 #define HTTP_CONNECT_TIMEOUT  DUR_SECONDS(30) // all addresses of a name, TLS, a proxy's response
 #define HTTP_DIAL_SHARE       DUR_SECONDS(4)  // three SYNs
 #define HTTP_ACK_TIMEOUT      DUR_SECONDS(10)
+#define HTTP_BODY_GRACE       DUR_SECONDS(1) // the wait for a response body that is not needed
 #define HTTP_UNRESPONSIVE_FOR DUR_MINUTES(1)
 #define HTTP_UNRESPONSIVE_MAX 64 // addresses; the oldest is forgotten
 

@@ -2,7 +2,9 @@
 #include "base/io/http_dial.h"
 
 #include <errno.h>
+#include <linux/sockios.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/io/http_client_internal.h"
@@ -150,6 +152,45 @@ static void set_option(int fd, int level, int name, int value)
     setsockopt(fd, level, name, &value, sizeof(value));
 }
 
+static void set_ack_timeout(int fd, dur_ns timeout) // 0: none
+{
+    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)(timeout / DUR_MS(1)));
+}
+
+bool http_dial_has_unacked_data(const struct http_call *call)
+{
+    int bytes = 0;
+    return call->dial.fd >= 0 && ioctl(call->dial.fd, SIOCOUTQ, &bytes) == 0 && bytes > 0;
+}
+
+// Data is waiting, but the peer's kernel replies to each window probe and retransmission. The reply
+// to the latest probe may still be on its way.
+static bool is_peer_busy(const struct http_call *call)
+{
+    struct tcp_info info;
+    socklen_t bytes = sizeof(info);
+    if (!http_dial_has_unacked_data(call) ||
+        getsockopt(call->dial.fd, IPPROTO_TCP, TCP_INFO, &info, &bytes) != 0)
+        return false;
+    return info.tcpi_unacked ? info.tcpi_last_ack_recv <= info.tcpi_last_data_sent
+                             : info.tcpi_probes < 2;
+}
+
+void http_dial_watch(struct http_call *call)
+{
+    env_timer_after(&call->env->env, &call->dial.watch_timer, HTTP_ACK_TIMEOUT / 4);
+}
+
+// TCP_USER_TIMEOUT also ends a connection whose window stays closed for that long, so it is off
+// while the peer is busy. If a call ends meanwhile, the next call on the connection turns it on.
+void http_dial_on_watch(void *owner)
+{
+    struct http_call *call = owner;
+    if (call->dial.fd >= 0)
+        set_ack_timeout(call->dial.fd, is_peer_busy(call) ? 0 : HTTP_ACK_TIMEOUT);
+    http_dial_watch(call);
+}
+
 static int on_new_socket(void *owner, curl_socket_t fd, curlsocktype purpose)
 {
     (void)purpose;
@@ -163,10 +204,11 @@ static int on_new_socket(void *owner, curl_socket_t fd, curlsocktype purpose)
         return CURL_SOCKOPT_ERROR;
     }
     int timeout_s = (int)(HTTP_ACK_TIMEOUT / DUR_SECONDS(1));
-    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, timeout_s * 1000);
+    set_ack_timeout(fd, HTTP_ACK_TIMEOUT);
     set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
     set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, timeout_s / 2);
     set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, timeout_s / 2);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, 2); // applies only while the timeout is off
     return CURL_SOCKOPT_OK;
 }
 

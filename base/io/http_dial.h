@@ -24,6 +24,7 @@ struct call_dial {
     size_t attempts;          // since connect_by was set
     mono_ns connect_by;       // 0: not dialled yet
     struct timer share_timer; // ends the share of the first address
+    struct timer watch_timer; // while the request is in flight
     int fd;                   // as curl last reported it; -1: none
 };
 
@@ -31,5 +32,10 @@ str http_dial_host(const struct http_call *call); // the proxy's, or else the UR
 void http_dial_setup(struct http_call *call, const struct dns_record *records, size_t count);
 // When share_timer fires. False: the call is connected. True: the call must dial again.
 bool http_dial_give_up_addr(struct http_call *call);
+// From the start of the request: keeps HTTP_ACK_TIMEOUT from ending the connection to a server that
+// is alive but does not read.
+void http_dial_watch(struct http_call *call);
+void http_dial_on_watch(void *owner);                          // watch_timer's callback
+bool http_dial_has_unacked_data(const struct http_call *call); // in the socket's send buffer
 // After a failure: remembers the peer's address if its node has stopped responding.
 void http_dial_note_failure(struct http_call *call);

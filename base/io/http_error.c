@@ -86,6 +86,7 @@ static void explain_result(struct http_call *call)
     case CURLE_GOT_NOTHING:
         err_set(&call->err, ERR_NETWORK, "EOF");
         return;
+    case CURLE_OK: // the connection ended within the headers
     case CURLE_PARTIAL_FILE:
         err_set(&call->err, ERR_NETWORK, "unexpected EOF");
         return;

@@ -2,9 +2,12 @@
 // OAuth2 tokens (RFC 6749 §4.4, RFC 7523), with the requests and error texts of Go's oauth2
 // library. The client's credentials go in an Authorization header first, and in the body if that
 // request fails for any reason. The style that worked is remembered.
+//
+// A 401 replaces the token, within a rate limit, and the call is sent once more. After a reload a
+// 401 or 403 replaces it whatever the limit. Other calls use the old token until there is a new
+// one.
 #include "base/core/alloc.h"
 #include "base/io/http_client_internal.h"
-#include "base/text/encode.h"
 #include "base/text/json.h"
 #include "base/text/unicode.h"
 #include "base/text/url.h"
@@ -191,7 +194,7 @@ static void token_failed(struct auth_fetch *f)
     f->style = TOKEN_STYLE_UNKNOWN;
     if (f->dialect == HTTPCONF_VM)
         err_wrap(&f->err, "cannot get OAuth2 token");
-    auth_fetch_end(f, f->dialect == HTTPCONF_VM ? TOKEN_ERROR_TTL_VM : 0);
+    auth_fetch_fail(f, f->dialect == HTTPCONF_VM ? TOKEN_ERROR_TTL_VM : 0);
 }
 
 static void on_token(void *owner, const struct http_response *response, const struct err *err)
@@ -199,7 +202,6 @@ static void on_token(void *owner, const struct http_response *response, const st
     struct auth_fetch *f = owner;
     struct token_response token = {0};
     str reason = arena_str(&f->mem, take(&f->call)->response.reason);
-    buf_clear(&f->value);
     if (!response) {
         struct url url;
         struct buf shown = {0};
@@ -216,12 +218,19 @@ static void on_token(void *owner, const struct http_response *response, const st
         token_failed(f);
         return;
     }
+    mono_ns now = (mono_ns)uv_hrtime();
+    if (f->reload_count != f->auth->env->env.reload_count)
+        f->burst_full_at = now;
+    else if (now < f->good_until)
+        f->burst_full_at = MAX(now, f->burst_full_at) + HTTP_TOKEN_REPLACE_INTERVAL;
+    f->reload_count = f->auth->env->env.reload_count;
+    buf_clear(&f->value);
     buf_put(&f->value, type_name(token.token_type));
     buf_put_c(&f->value, ' ');
     buf_put(&f->value, token.access_token);
     dur_ns good_for =
         token.expires_in ? DUR_SECONDS(token.expires_in) - HTTP_TOKEN_EARLY : MONO_NEVER;
-    auth_fetch_end(f, good_for);
+    auth_fetch_succeed(f, good_for);
 }
 
 // ---- the request -------------------------------------------------------------------------------
@@ -248,16 +257,10 @@ static void put_form(struct auth_fetch *f, struct buf *body)
 
 static str basic_value(struct auth_fetch *f)
 {
-    struct buf pair = {0}, text = {0};
-    buf_put_query_escaped(&pair, f->client_id);
-    buf_put_c(&pair, ':');
-    buf_put_query_escaped(&pair, f->client_secret);
-    buf_put(&text, S("Basic "));
-    buf_put_base64(&text, buf_str(&pair));
-    str value = arena_str(&f->mem, buf_str(&text));
-    buf_done(&pair);
-    buf_done(&text);
-    return value;
+    struct buf id = {.mem = &f->mem}, secret = {.mem = &f->mem};
+    buf_put_query_escaped(&id, f->client_id);
+    buf_put_query_escaped(&secret, f->client_secret);
+    return http_basic_authorization(buf_str(&id), buf_str(&secret), &f->mem);
 }
 
 static void token_request(struct auth_fetch *f)
@@ -279,6 +282,8 @@ static void token_request(struct auth_fetch *f)
         .timeout = HTTP_FETCH_TIMEOUT,
         .response_bytes_max = HTTP_TOKEN_BYTES_MAX,
         .conf = &f->conf,
+        .redirect_policy = HTTP_REDIRECT_TO_RESULT,
+        .is_body_secret = true,
     };
     f->call = http_client_start(&f->auth->env->env, &request, on_token, f);
     buf_done(&body);
@@ -368,11 +373,47 @@ static bool token_start(struct auth_fetch *f, const struct http_call *call,
     return true;
 }
 
+// ---- using a token -----------------------------------------------------------------------------
+
+static bool predates_reload(const struct auth_fetch *f)
+{
+    return f->reload_count != f->auth->env->env.reload_count;
+}
+
+static bool may_replace(const struct auth_fetch *f)
+{
+    dur_ns used = f->burst_full_at - (mono_ns)uv_hrtime();
+    return f->call || predates_reload(f) ||
+           used <= (HTTP_TOKEN_REPLACE_BURST - 1) * HTTP_TOKEN_REPLACE_INTERVAL;
+}
+
+// A token endpoint may issue the same token again; the call then tries that one.
+static bool is_rejected_by(const struct auth_fetch *f, const struct http_call *call)
+{
+    return f->fetched_at < call->credentials.wanted_since &&
+           str_eq(call->credentials.rejected, buf_str(&f->value));
+}
+
+bool oauth2_take_rejection(struct http_call *call)
+{
+    struct call_credentials *c = &call->credentials;
+    int status = call->response.status;
+    if (c->token.n == 0 || call->redirects.is_off_host || (status != 401 && status != 403))
+        return false;
+    struct auth_fetch *f = auth_fetch_get(call->client->auth, c->token_key);
+    bool is_current = str_eq(c->token, buf_str(&f->value));
+    if (c->rejected.n || (is_current && !(status == 401 ? may_replace(f) : predates_reload(f))))
+        return false;
+    c->rejected = c->token;
+    c->wanted_since = (mono_ns)uv_hrtime();
+    http_request_drop_header(&call->request, S("Authorization"));
+    return true;
+}
+
 enum auth_status oauth2_header(struct http_call *call, const struct httpconf_oauth2 *o, str *ret)
 {
     bool is_vm = call->conf->dialect == HTTPCONF_VM;
     str secret;
-    uint8_t key[SHA256_BYTES];
     enum auth_status status =
         o->is_jwt
             ? auth_secret(call, &o->key, "unable to get oauth2 client certificate key", &secret)
@@ -382,13 +423,13 @@ enum auth_status oauth2_header(struct http_call *call, const struct httpconf_oau
                           &secret);
     if (status != AUTH_READY)
         return status;
-    token_key(call, o, secret, key);
-    struct auth_fetch *f = auth_fetch_get(call->client->auth, key);
-    if (auth_fetch_is_good(f, call)) {
-        if (f->err.code == ERR_NONE) {
-            *ret = arena_str(&call->mem, buf_str(&f->value));
-            return AUTH_READY;
-        }
+    token_key(call, o, secret, call->credentials.token_key);
+    struct auth_fetch *f = auth_fetch_get(call->client->auth, call->credentials.token_key);
+    if (auth_fetch_has_value(f, call) && !(is_rejected_by(f, call) && may_replace(f))) {
+        *ret = call->credentials.token = arena_str(&call->mem, buf_str(&f->value));
+        return AUTH_READY;
+    }
+    if (auth_fetch_has_failed(f, call)) {
         call->err = f->err;
         return AUTH_FAILED;
     }

@@ -8,6 +8,12 @@
 
 #define SOCKS_PORT 1080
 
+static str with_scheme(str url, struct arena *mem)
+{
+    bool has_scheme = str_find_str(url, S("://")) != STR_NONE;
+    return has_scheme ? url : arena_printf(mem, "http://%.*s", STR(url));
+}
+
 // ---- the environment ---------------------------------------------------------------------------
 
 struct http_proxy_env {
@@ -22,11 +28,22 @@ static char *env_dup(const char *upper, const char *lower)
     return mem_dup(str_c(value));
 }
 
+// As in Go, a variable that is no URL is ignored.
+static char *env_dup_url(const char *upper, const char *lower)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct url url;
+    char *text = env_dup(upper, lower);
+    if (!url_parse(with_scheme(str_c(text), &mem), &mem, &url, NULL))
+        text[0] = '\0';
+    return text;
+}
+
 struct http_proxy_env *http_proxy_env_new(void)
 {
     struct http_proxy_env *e = mem_new(struct http_proxy_env);
-    e->http = env_dup("HTTP_PROXY", "http_proxy");
-    e->https = env_dup("HTTPS_PROXY", "https_proxy");
+    e->http = env_dup_url("HTTP_PROXY", "http_proxy");
+    e->https = env_dup_url("HTTPS_PROXY", "https_proxy");
     e->none = env_dup("NO_PROXY", "no_proxy");
     return e;
 }
@@ -83,6 +100,7 @@ static bool ends_nocase(str s, str suffix)
 
 static bool matches(str rule, str host, const struct addr *ip, uint16_t port)
 {
+    defer(arena_done) struct arena mem = {0};
     struct addr rule_ip;
     uint64_t number;
     str port_text;
@@ -99,10 +117,10 @@ static bool matches(str rule, str host, const struct addr *ip, uint16_t port)
         name = str_skip(name, 1);
     if (name.n == 0)
         return false;
-    if (name.p[0] == '.') // sub-domains only
-        return ends_nocase(host, name);
+    bool is_subdomains_only = name.p[0] == '.';
+    name = http_host_to_ascii(str_skip(name, is_subdomains_only), &mem);
     if (str_eq_nocase(host, name))
-        return true;
+        return !is_subdomains_only;
     return host.n > name.n && host.p[host.n - name.n - 1] == '.' && ends_nocase(host, name);
 }
 
@@ -125,31 +143,40 @@ bool http_proxy_is_excluded(str no_proxy, str host, uint16_t port)
 
 // ---- the choice --------------------------------------------------------------------------------
 
+// curl decodes the user and the password, however it gets them.
+static str escape_user_info(const struct url *url, struct arena *mem)
+{
+    struct buf b = {.mem = mem};
+    const str parts[] = {url->user, url->password};
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        for (size_t j = 0; j < parts[i].n; j++)
+            buf_printf(&b, "%%%02X", (unsigned)(uint8_t)parts[i].p[j]);
+        buf_put_c(&b, i == 0 ? ':' : '@');
+    }
+    return buf_str(&b);
+}
+
 static bool parse_proxy(struct http_call *call, str text)
 {
     struct call_proxy *p = &call->proxy;
     struct url url;
-    uint64_t port = 80;
-    if (str_find_str(text, S("://")) == STR_NONE)
-        text = arena_printf(&call->mem, "http://%.*s", STR(text));
     // Errors do not show the URL: a password may be in it.
-    if (!url_parse(arena_str(&call->mem, text), &call->mem, &url, NULL) || url.host.n == 0)
+    if (!url_parse(with_scheme(text, &call->mem), &call->mem, &url, NULL) || url.host.n == 0)
         return err_set(&call->err, ERR_INVALID, "invalid proxy address");
     p->is_socks = str_eq(url.scheme, S("socks5")) || str_eq(url.scheme, S("socks5h"));
     p->is_https = str_eq(url.scheme, S("https"));
     if (!p->is_socks && !p->is_https && !str_eq(url.scheme, S("http")))
         return err_set(&call->err, ERR_INVALID, "unsupported proxy scheme \"%.*s\"",
                        STR(url.scheme));
-    port = p->is_socks ? SOCKS_PORT : p->is_https ? 443 : 80;
+    uint64_t port = p->is_socks ? SOCKS_PORT : p->is_https ? 443 : 80;
     str port_text = url_port(&url);
     if (port_text.n && (!str_to_u64(port_text, &port) || port > UINT16_MAX))
         return err_set(&call->err, ERR_INVALID, "invalid proxy address");
     p->is_used = true;
-    p->host = arena_str(&call->mem, url_hostname(&url));
+    p->host = http_host_to_ascii(url_hostname(&url), &call->mem);
     p->port = (uint16_t)port;
-    p->has_user = url.has_user;
-    p->user = arena_str(&call->mem, url.user);
-    p->password = arena_str(&call->mem, url.password);
+    if (url.has_user)
+        p->user_info = escape_user_info(&url, &call->mem);
     return true;
 }
 
@@ -183,17 +210,14 @@ void http_proxy_setup(struct http_call *call)
         return;
     }
     bool is_ipv6 = str_find(p->host, ':') != STR_NONE;
-    str url = arena_printf(&call->mem, "%s://%s%.*s%s:%u",
+    str url = arena_printf(&call->mem, "%s://%.*s%s%.*s%s:%u",
                            p->is_socks   ? "socks5h"
                            : p->is_https ? "https"
                                          : "http",
-                           is_ipv6 ? "[" : "", STR(p->host), is_ipv6 ? "]" : "", p->port);
+                           STR(p->user_info), is_ipv6 ? "[" : "", STR(p->host), is_ipv6 ? "]" : "",
+                           p->port);
     curl_easy_setopt(easy, CURLOPT_PROXY, url.p);
     curl_easy_setopt(easy, CURLOPT_NOPROXY, "");
-    if (p->has_user) {
-        curl_easy_setopt(easy, CURLOPT_PROXYUSERNAME, p->user.p);
-        curl_easy_setopt(easy, CURLOPT_PROXYPASSWORD, p->password.p);
-    }
     http_list_add(&call->transfer.proxy_list,
                   "Proxy-Connection:"); // curl's own, which Go does not send
     for (size_t i = 0; call->request.url.is_https && i < call->conf->proxy.connect_header_count;

@@ -11,8 +11,7 @@ struct call_proxy { // for the current URL
     bool is_https; // the connection to the proxy itself
     str host;      // without brackets
     uint16_t port;
-    bool has_user;
-    str user, password;
+    str user_info; // "user:password@", escaped; empty: none
 };
 
 struct http_proxy_env *http_proxy_env_new(void); // reads the environment

@@ -3,99 +3,207 @@
 
 #include "base/io/http_client_internal.h"
 
-// Resolves the Location against the call's URL; NULL: malformed.
-static char *resolve_location(struct http_call *call, str location)
+#define APPS_SCRIPT_RESULT_HOST S("script.googleusercontent.com")
+
+bool http_redirect_is_due(const struct http_call *call)
 {
+    int status = call->response.status;
+    return ((status >= 301 && status <= 303) || status == 307 || status == 308) &&
+           !call->redirects.is_disabled && http_response_header(&call->response, S("Location")).n;
+}
+
+// ---- where to ----------------------------------------------------------------------------------
+
+// Errors do not show the Location, which often repeats a secret path.
+static bool resolve_location(struct http_call *call, struct http_url *ret)
+{
+    const struct http_url *from = &call->request.url;
+    str location = http_response_header(&call->response, S("Location"));
     CURLU *u = curl_url();
     char *absolute = NULL;
-    char *copy = NULL;
-    if (u &&
-        curl_url_set(u, CURLUPART_URL, call->request.url.text, CURLU_PATH_AS_IS) == CURLUE_OK &&
-        curl_url_set(u, CURLUPART_URL, arena_c(&call->mem, location),
-                     CURLU_URLENCODE | CURLU_NON_SUPPORT_SCHEME) == CURLUE_OK &&
-        curl_url_get(u, CURLUPART_URL, &absolute, 0) == CURLUE_OK)
-        copy = arena_c(&call->mem, str_c(absolute));
+    bool ok = u && curl_url_set(u, CURLUPART_URL, from->text, CURLU_PATH_AS_IS) == CURLUE_OK &&
+              curl_url_set(u, CURLUPART_URL, arena_c(&call->mem, location),
+                           CURLU_ALLOW_SPACE | CURLU_NON_SUPPORT_SCHEME) == CURLUE_OK &&
+              curl_url_get(u, CURLUPART_URL, &absolute, 0) == CURLUE_OK;
+    if (!ok)
+        err_set(&call->err, ERR_INVALID, "failed to parse Location header");
+    ok = ok && http_url_parse(str_c(absolute), &call->mem, ret, &call->err);
     curl_free(absolute);
     curl_url_cleanup(u);
-    return copy;
+    return ok;
 }
 
-static bool is_same_or_below(str host, str domain)
+static bool names_origin(str location) // "https://a/b" or "//a/b"
 {
-    struct addr ip;
-    if (str_eq_nocase(host, domain))
+    size_t slash = str_find(location, '/');
+    return slash != STR_NONE && str_starts(str_skip(location, slash), S("//")) &&
+           (slash == 0 || (location.p[slash - 1] == ':' && str_find(location, '?') > slash));
+}
+
+static bool leaves_host(const struct http_call *call, const struct http_url *to)
+{
+    return call->redirects.is_off_host || !str_eq_nocase(to->host, call->redirects.first_host);
+}
+
+// ---- the decision ------------------------------------------------------------------------------
+
+enum redirect_step {
+    STEP_REPEAT, // the same method and body
+    STEP_GET,    // a GET without a body
+    STEP_PROCESSED,
+    STEP_LOSES_BODY,
+    STEP_LOSES_QUERY,
+    STEP_LEAKS_BODY,
+};
+
+static enum redirect_step choose_step(const struct http_call *call, const struct http_url *to)
+{
+    const struct call_request *r = &call->request;
+    enum http_redirect_policy policy = call->redirects.policy;
+    int status = call->response.status;
+    bool has_body = http_request_has_body(r);
+    if (policy == HTTP_REDIRECT_QUERY && status != 303 && strchr(r->url.target, '?') &&
+        !strchr(to->target, '?'))
+        return STEP_LOSES_QUERY;
+    if (status >= 307)
+        return r->is_body_secret && has_body && leaves_host(call, to) ? STEP_LEAKS_BODY
+                                                                      : STEP_REPEAT;
+    if (!has_body && (http_request_is(r, "GET") || http_request_is(r, "HEAD")))
+        return STEP_REPEAT;
+    switch (policy) {
+    case HTTP_REDIRECT_INTACT:
+        break;
+    case HTTP_REDIRECT_TO_RESULT:
+        if (status == 303 || (status == 302 && str_eq_nocase(to->host, APPS_SCRIPT_RESULT_HOST)))
+            return call->response.is_body_optional ? STEP_PROCESSED : STEP_GET;
+        break;
+    case HTTP_REDIRECT_AS_GET:
+        return STEP_GET;
+    case HTTP_REDIRECT_QUERY:
+        return has_body && status != 303 ? STEP_REPEAT : STEP_GET;
+    }
+    return STEP_LOSES_BODY;
+}
+
+// Only the name of another host is shown: the rest of either URL may be a secret.
+static bool refuse(struct http_call *call, const struct http_url *to, const char *consequence)
+{
+    const struct http_url *from = &call->request.url;
+    str where = !str_eq_nocase(to->host, from->host)
+                    ? arena_printf(&call->mem, "host %.*s", STR(to->host))
+                : to->is_https && !from->is_https ? S("https on the same host")
+                                                  : S("another URL on the same host");
+    return err_set(
+        &call->err, ERR_REDIRECT,
+        "redirect %d to %.*s not followed, because it would %s; configure the final URL, "
+        "or valid credentials if the redirect leads to a login page",
+        call->response.status, STR(where), consequence);
+}
+
+// ---- the next request --------------------------------------------------------------------------
+
+// Any configured header may be an API key, so this lists what stays. Without its tenant header a
+// query would succeed with the series of the default tenant.
+static bool is_public(str name)
+{
+    static const char *const NAMES[] = {"Accept",
+                                        "Accept-Encoding",
+                                        "Accept-Language",
+                                        "Content-Encoding",
+                                        "Content-Type",
+                                        "Idempotency-Key",
+                                        "Traceparent",
+                                        "User-Agent",
+                                        "TE",
+                                        "grpc-encoding",
+                                        "X-Prometheus-Remote-Write-Version",
+                                        "X-VictoriaMetrics-Remote-Write-Version",
+                                        "AccountID",
+                                        "ProjectID",
+                                        "THANOS-TENANT",
+                                        "X-Scope-OrgID"};
+    for (size_t i = 0; i < ARRAY_LEN(NAMES); i++) {
+        if (str_eq_nocase(name, str_c(NAMES[i])))
+            return true;
+    }
+    return false;
+}
+
+static bool drop_credentials(struct http_call *call)
+{
+    struct call_request *r = &call->request;
+    size_t kept = 0;
+    for (size_t i = 0; i < r->header_count; i++) {
+        if (is_public(r->headers[i].name))
+            r->headers[kept++] = r->headers[i];
+    }
+    r->header_count = kept;
+    if (!call->conf || !httpconf_is_given(&call->conf->tls.cert))
         return true;
-    return host.n > domain.n && host.p[host.n - domain.n - 1] == '.' &&
-           str_eq_nocase(str_skip(host, host.n - domain.n), domain) && !addr_parse_ip(domain, &ip);
+    struct httpconf *anonymous = arena_new(&call->mem, struct httpconf);
+    *anonymous = *call->conf;
+    anonymous->tls.cert = anonymous->tls.key = (struct httpconf_secret){0};
+    call->conf = anonymous;
+    http_tls_unload(call);
+    return http_tls_load(call);
 }
 
-static void drop_credentials(struct http_call *call)
+// As in Go: the previous URL, but not from https to http.
+static void set_referer(struct http_call *call, const struct http_url *to)
 {
-    static const char *const NAMES[] = {
-        "Authorization",       "Cookie",          "Cookie2", "Proxy-Authenticate",
-        "Proxy-Authorization", "WWW-Authenticate"};
-    for (size_t i = 0; i < ARRAY_LEN(NAMES); i++)
-        http_request_drop_header(&call->request, str_c(NAMES[i]));
+    struct call_request *r = &call->request;
+    if (r->url.is_https && !to->is_https)
+        http_request_drop_header(r, S("Referer"));
+    else if (!call->redirects.has_own_referer)
+        http_request_set_header(r, &call->mem, S("Referer"), str_c(r->url.text));
 }
 
-// The previous URL without its user info; none from https to http.
-static void set_referer(struct http_call *call, const char *from, bool is_to_https)
+static void become_get(struct http_call *call)
 {
-    if (call->redirects.has_own_referer)
-        return;
-    http_request_drop_header(&call->request, S("Referer"));
-    if (call->request.url.is_https && !is_to_https)
-        return;
-    str text = str_c(from);
-    size_t start = str_find_str(text, S("://")) + 3;
-    size_t end = start;
-    while (end < text.n && !strchr("/?#", text.p[end]))
-        end++;
-    size_t at = str_find_last(str_slice(text, 0, end), '@');
-    str value = at == STR_NONE || at < start
-                    ? text
-                    : arena_printf(&call->mem, "%.*s%.*s", STR(str_slice(text, 0, start)),
-                                   STR(str_skip(text, at + 1)));
-    struct http_header *more =
-        arena_array(&call->mem, struct http_header, call->request.header_count + 1);
-    if (call->request.header_count)
-        memcpy(more, call->request.headers, call->request.header_count * sizeof(*more));
-    more[call->request.header_count++] = (struct http_header){S("Referer"), value};
-    call->request.headers = more;
+    struct call_request *r = &call->request;
+    r->method = arena_c(&call->mem, S("GET"));
+    buf_done(&r->body);
+    r->long_body = (struct http_long_body){0};
+    http_request_drop_header(r, S("Content-Type"));
+    http_request_drop_header(r, S("Content-Encoding"));
+}
+
+static bool move_to(struct http_call *call, struct http_url to)
+{
+    struct call_request *r = &call->request;
+    call->redirects.is_off_host = leaves_host(call, &to);
+    if (names_origin(http_response_header(&call->response, S("Location"))))
+        http_request_drop_header(r, S("Host")); // the requester's was for the first server
+    else if (str_eq_nocase(to.host, r->url.host))
+        to.authorization = r->url.authorization;
+    set_referer(call, &to);
+    r->url = to;
+    return !call->redirects.is_off_host || drop_credentials(call);
 }
 
 bool http_redirect_follow(struct http_call *call)
 {
-    const struct call_response *r = &call->response;
-    int status = r->status;
-    bool keeps_method = status == 307 || status == 308;
-    if (call->redirects.is_disabled || !(keeps_method || (status >= 301 && status <= 303)))
-        return false;
-    str location = http_response_header(r, S("Location"));
-    if (location.n == 0)
-        return false;
+    struct http_url to;
     if (call->redirects.count++ >= HTTP_REDIRECTS_MAX)
         return err_set(&call->err, ERR_LIMIT, "stopped after %d redirects", HTTP_REDIRECTS_MAX);
-    struct http_url url = {.text = resolve_location(call, location)};
-    if (!url.text)
-        return err_set(&call->err, ERR_INVALID, "failed to parse Location header \"%.*s\"",
-                       STR(location));
-    if (!http_url_split(&url, &call->err))
+    if (!resolve_location(call, &to))
         return false;
-    call->redirects.is_off_host |= !is_same_or_below(url.host, call->redirects.first_host);
-    if (call->redirects.is_off_host)
-        drop_credentials(call);
-    set_referer(call, call->request.url.text, url.is_https);
-    if (str_find_str(location, S("://")) != STR_NONE)
-        http_request_drop_header(&call->request,
-                                 S("Host")); // the requester's was for the first server
-    call->request.url = url;
-    if (!keeps_method && !http_request_is(&call->request, "HEAD")) {
-        call->request.method = arena_c(&call->mem, S("GET"));
-        buf_done(&call->request.body);
-        call->request.long_body = (struct http_long_body){0};
-        http_request_drop_header(&call->request, S("Content-Type"));
-        http_request_drop_header(&call->request, S("Content-Encoding"));
+    switch (choose_step(call, &to)) {
+    case STEP_REPEAT:
+        break;
+    case STEP_GET:
+        become_get(call);
+        break;
+    case STEP_PROCESSED:
+        http_response_clear(&call->response);
+        call->response.status = 200;
+        return false;
+    case STEP_LOSES_BODY:
+        return refuse(call, &to, "turn the request into a GET without a body");
+    case STEP_LOSES_QUERY:
+        return refuse(call, &to, "drop the query string");
+    case STEP_LEAKS_BODY:
+        return refuse(call, &to, "send the credentials in the body to another host");
     }
-    return true;
+    return move_to(call, to);
 }

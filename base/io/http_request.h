@@ -15,15 +15,17 @@ struct call_request { // in the call's arena, except for the body
     // As in struct http_request.
     const void *requester;
     bool (*may_send)(void *owner);
-    bool new_connection, credentials_only, is_paced, is_metered;
+    bool new_connection, credentials_only, is_paced, is_metered, is_body_secret;
 };
 
 // False: the request is invalid, and call->err says why.
 bool http_request_copy(struct http_call *call, const struct http_request *from);
 
 bool http_request_is(const struct call_request *r, const char *method);
+bool http_request_has_body(const struct call_request *r);
 bool http_request_has_header(const struct call_request *r, str name);
 void http_request_drop_header(struct call_request *r, str name);
+void http_request_set_header(struct call_request *r, struct arena *mem, str name, str value);
 
 // May this header be sent? Errors: ERR_INVALID, with Go's text.
 bool http_header_validate(str name, str value, struct err *err);

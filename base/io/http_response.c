@@ -18,6 +18,34 @@ static void header_add(struct http_call *call, str name, str value)
         (struct http_header){arena_str(&call->mem, name), arena_str(&call->mem, value)};
 }
 
+// As in Go, a decoded body loses the headers that describe its encoded form.
+static void drop_encoding_headers(struct call_response *r)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < r->header_count; i++) {
+        if (!str_eq_nocase(r->headers[i].name, S("Content-Encoding")) &&
+            !str_eq_nocase(r->headers[i].name, S("Content-Length")))
+            r->headers[kept++] = r->headers[i];
+    }
+    r->header_count = kept;
+}
+
+static void on_end_of_headers(struct http_call *call)
+{
+    struct call_response *r = &call->response;
+    long status = 0;
+    curl_easy_getinfo(call->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
+    bool is_interim = status < 200 && status != 101;
+    if (!call->transfer.is_request_started || is_interim || r->status)
+        return;
+    r->status = (int)status;
+    if (call->transfer.is_decoding &&
+        str_eq_nocase(http_response_header(r, S("Content-Encoding")), S("gzip")))
+        drop_encoding_headers(r);
+    if (http_response_suffices(call))
+        env_timer_after(&call->env->env, &call->transfer.body_timer, HTTP_BODY_GRACE);
+}
+
 static size_t on_header(char *data, size_t size, size_t count, void *owner)
 {
     struct http_call *call = owner;
@@ -34,17 +62,12 @@ static size_t on_header(char *data, size_t size, size_t count, void *owner)
         str_cut(line, ' ', &name, &value);
         str_cut(value, ' ', &name, &value);
         call->response.reason = arena_str(&call->mem, str_trim(value));
-    } else if (str_cut(line, ':', &name, &value))
+    } else if (str_cut(line, ':', &name, &value)) {
         header_add(call, str_trim(name), str_trim(value));
+    } else if (str_eq(line, S("\r\n")) || str_eq(line, S("\n"))) {
+        on_end_of_headers(call);
+    }
     return size * count;
-}
-
-static bool comes_in_pieces(const struct http_call *call)
-{
-    long status = 0;
-    if (call->response.on_piece)
-        curl_easy_getinfo(call->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
-    return status == 200;
 }
 
 static bool give_piece(struct http_call *call, str piece)
@@ -69,7 +92,7 @@ static bool has_memory_for(struct http_call *call, size_t more)
 static size_t on_body(char *data, size_t size, size_t count, void *owner)
 {
     struct http_call *call = owner;
-    if (comes_in_pieces(call))
+    if (call->response.on_piece && call->response.status == 200)
         return give_piece(call, str_from(data, size * count)) ? size * count : 0;
     if (!has_memory_for(call, size * count))
         return 0;
@@ -90,30 +113,16 @@ void http_response_setup(struct http_call *call)
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, call);
 }
 
-// As in Go, a decoded body loses the headers that describe its encoded form.
-void http_response_complete(struct http_call *call)
+bool http_response_suffices(const struct http_call *call)
 {
-    long status = 0;
-    curl_easy_getinfo(call->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
-    struct call_response *r = &call->response;
-    r->status = (int)status;
-    str encoding = http_response_header(r, S("Content-Encoding"));
-    if (!call->transfer.is_decoding || !str_eq_nocase(encoding, S("gzip")))
-        return;
-    struct http_header *headers = r->headers;
-    size_t kept = 0;
-    for (size_t i = 0; i < r->header_count; i++) {
-        if (!str_eq_nocase(headers[i].name, S("Content-Encoding")) &&
-            !str_eq_nocase(headers[i].name, S("Content-Length")))
-            headers[kept++] = headers[i];
-    }
-    r->header_count = kept;
+    return call->response.status && (call->response.is_body_optional || http_redirect_is_due(call));
 }
 
 void http_response_clear(struct call_response *r)
 {
     buf_done(&r->body);
-    *r = (struct call_response){.body = r->body, .on_piece = r->on_piece};
+    *r = (struct call_response){
+        .body = r->body, .on_piece = r->on_piece, .is_body_optional = r->is_body_optional};
 }
 
 str http_response_header(const struct call_response *r, str name)

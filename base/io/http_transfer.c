@@ -4,36 +4,29 @@
 #include "base/core/alloc.h"
 #include "base/io/http_client_internal.h"
 
-// curl parses and prints a URL twice, byte by byte, which is a quarter of the cost of a query. A
-// path and query that need no escaping bypass that.
+// curl sends the target as it is. An HTTP proxy needs the whole URL there, unless it is tunnelling.
 static void set_url(struct http_call *call)
 {
-    const char *behind_host = call->request.url.host.p + call->request.url.host.n;
-    const char *target = behind_host + strcspn(behind_host, "/?#"), *end = target;
-    while (*end > ' ' && *end < 0x7f && *end != '#')
-        end++;
-    if (*target != '/' || *end || call->proxy.is_used) {
-        curl_easy_setopt(call->transfer.easy, CURLOPT_URL, call->request.url.text);
-        return;
-    }
-    str origin = str_from(call->request.url.text, (size_t)(target - call->request.url.text));
-    curl_easy_setopt(call->transfer.easy, CURLOPT_URL, arena_c(&call->mem, origin));
-    curl_easy_setopt(call->transfer.easy, CURLOPT_REQUEST_TARGET, target);
+    const struct http_url *url = &call->request.url;
+    bool is_absolute = call->proxy.is_used && !call->proxy.is_socks && !url->is_https;
+    curl_easy_setopt(call->transfer.easy, CURLOPT_URL, arena_c(&call->mem, http_url_origin(url)));
+    curl_easy_setopt(call->transfer.easy, CURLOPT_REQUEST_TARGET,
+                     is_absolute ? url->text : url->target);
 }
 
 static size_t on_read(char *to, size_t size, size_t count, void *owner)
 {
     struct http_call *call = owner;
-    while (call->transfer.piece_sent == call->request.body.n &&
-           call->transfer.next_piece < call->request.long_body.piece_count) {
-        call->transfer.piece_sent = call->request.body.n = 0;
-        call->request.long_body.put_piece(call->owner, call->transfer.next_piece++,
-                                          &call->request.body);
+    struct call_request *r = &call->request;
+    struct call_transfer *t = &call->transfer;
+    while (t->piece_sent == r->body.n && t->next_piece < r->long_body.piece_count) {
+        t->piece_sent = r->body.n = 0;
+        r->long_body.put_piece(call->owner, t->next_piece++, &r->body);
     }
-    size_t n = MIN(size * count, call->request.body.n - call->transfer.piece_sent);
+    size_t n = MIN(size * count, r->body.n - t->piece_sent);
     if (n > 0)
-        memcpy(to, call->request.body.p + call->transfer.piece_sent, n);
-    call->transfer.piece_sent += n;
+        memcpy(to, r->body.p + t->piece_sent, n);
+    t->piece_sent += n;
     return n;
 }
 
@@ -68,18 +61,17 @@ static void set_body(struct http_call *call)
 static void set_method(struct http_call *call)
 {
     CURL *easy = call->transfer.easy;
-    bool is_post = http_request_is(&call->request, "POST");
-    bool has_body = call->request.body.n > 0 || call->request.long_body.bytes > 0 || is_post ||
-                    http_request_is(&call->request, "PUT") ||
-                    http_request_is(&call->request, "PATCH");
-    if (http_request_is(&call->request, "HEAD")) {
+    const struct call_request *r = &call->request;
+    if (http_request_is(r, "HEAD")) {
         curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
         return;
     }
-    if (has_body)
+    bool has_length = http_request_has_body(r) || http_request_is(r, "POST") ||
+                      http_request_is(r, "PUT") || http_request_is(r, "PATCH");
+    if (has_length)
         set_body(call);
-    if (has_body ? !is_post : !http_request_is(&call->request, "GET"))
-        curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, call->request.method);
+    if (!http_request_is(r, has_length ? "POST" : "GET"))
+        curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, r->method);
 }
 
 void http_list_add(struct curl_slist **list, const char *line)
@@ -100,30 +92,36 @@ static void add_header(struct http_call *call, str name, str separator, str valu
     http_list_add(&call->transfer.header_list, line.p);
 }
 
-// Removes the default headers of curl that Go's client does not send.
+// Replaces curl's default headers by those of Go's client.
 static void set_headers(struct http_call *call)
 {
     static const char *const UNWANTED[] = {"Accept", "Content-Type", "Expect"};
+    const struct call_request *r = &call->request;
     struct arena_mark mark = arena_mark(&call->mem);
+    if (r->url.authorization.n && !http_request_has_header(r, S("Authorization")))
+        add_header(call, S("Authorization"), S(": "), r->url.authorization);
     for (size_t i = 0; i < ARRAY_LEN(UNWANTED); i++) {
-        if (!http_request_has_header(&call->request, str_c(UNWANTED[i])))
+        if (!http_request_has_header(r, str_c(UNWANTED[i])))
             add_header(call, str_c(UNWANTED[i]), S(":"), S(""));
     }
-    for (size_t i = 0; i < call->request.header_count; i++) {
-        const struct http_header *h = &call->request.headers[i];
+    for (size_t i = 0; i < r->header_count; i++) {
+        const struct http_header *h = &r->headers[i];
         if (str_eq_nocase(h->name, S("Content-Length")))
             continue; // curl sets it
         add_header(call, h->name, h->value.n ? S(": ") : S(";"), h->value);
     }
     arena_rewind(&call->mem, mark);
+    // Firewalls reject requests without a User-Agent. curl also puts this one into a CONNECT.
+    if (call->proxy.is_used || !http_request_has_header(r, S("User-Agent")))
+        curl_easy_setopt(call->transfer.easy, CURLOPT_USERAGENT, "Go-http-client/1.1");
     if (call->transfer.host_line)
         http_list_add(&call->transfer.header_list, call->transfer.host_line);
     curl_easy_setopt(call->transfer.easy, CURLOPT_HTTPHEADER, call->transfer.header_list);
-    bool is_head = http_request_is(&call->request, "HEAD");
+    bool is_head = http_request_is(r, "HEAD");
     bool wants_plain = call->conf && call->conf->dialect == HTTPCONF_PROMETHEUS;
     call->transfer.is_decoding = !is_head && !wants_plain &&
-                                 !http_request_has_header(&call->request, S("Accept-Encoding")) &&
-                                 !http_request_has_header(&call->request, S("Range"));
+                                 !http_request_has_header(r, S("Accept-Encoding")) &&
+                                 !http_request_has_header(r, S("Range"));
     if (call->transfer.is_decoding)
         curl_easy_setopt(call->transfer.easy, CURLOPT_ACCEPT_ENCODING, "gzip");
 }
@@ -159,10 +157,13 @@ static int on_connected(void *owner, char *peer_ip, char *local_ip, int peer_por
         call->transfer.was_cut_off = true; // the retry gets a new connection
         return CURL_PREREQFUNC_ABORT;
     }
-    if (!call->request.may_send || call->request.may_send(call->owner))
-        return CURL_PREREQFUNC_OK;
-    err_set(&call->err, ERR_CANCELED, "the request is not wanted any more");
-    return CURL_PREREQFUNC_ABORT;
+    if (call->request.may_send && !call->request.may_send(call->owner)) {
+        err_set(&call->err, ERR_CANCELED, "the request is not wanted any more");
+        return CURL_PREREQFUNC_ABORT;
+    }
+    call->transfer.is_request_started = true;
+    http_dial_watch(call);
+    return CURL_PREREQFUNC_OK;
 }
 
 void http_transfer_setup(struct http_call *call, const struct dns_record *records, size_t count)
@@ -173,7 +174,6 @@ void http_transfer_setup(struct http_call *call, const struct dns_record *record
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
-    curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, call->transfer.error_text);
     http_response_setup(call);
     curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
@@ -196,8 +196,17 @@ void http_transfer_clear(struct http_call *call)
     http_tls_clear(call);
     call->transfer.host_line = NULL;
     call->transfer.error_text[0] = '\0';
-    call->transfer.was_cut_off = false;
+    call->transfer.was_cut_off = call->transfer.is_request_started = false;
     http_response_clear(&call->response);
+}
+
+bool http_transfer_is_uploading(const struct http_call *call)
+{
+    const struct call_request *r = &call->request;
+    curl_off_t sent = 0;
+    curl_easy_getinfo(call->transfer.easy, CURLINFO_SIZE_UPLOAD_T, &sent);
+    return (size_t)sent < (r->long_body.bytes ? r->long_body.bytes : r->body.n) ||
+           http_dial_has_unacked_data(call);
 }
 
 // A kept connection may end just as it is reused. If no byte of the response arrived, any request

@@ -1,14 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-// http_url.h: the URL of a call, split into what the client needs.
+// http_url.h: the URL of a call, in the form in which it is sent.
+//
+// curl rejects or rewrites URLs that Go's client sends, so curl gets only the origin to parse.
 #pragma once
+#include "base/core/arena.h"
 #include "base/core/err.h"
 
 struct http_url {
-    char *text;
-    str host; // without brackets
+    const char *text;   // origin and target: no user info, no fragment
+    const char *target; // the end of `text`: "/a%20b?c"
+    str host;           // ASCII, without brackets
     uint16_t port;
     bool is_https;
+    str authorization; // "Basic …", from the user info; empty: there is none
 };
 
-// Sets the other fields from url->text. Errors: ERR_INVALID, with Go's text.
-bool http_url_split(struct http_url *url, struct err *err);
+// The result lives in mem. Errors: ERR_INVALID, with Go's text but without the URL.
+bool http_url_parse(str text, struct arena *mem, struct http_url *ret, struct err *err);
+
+str http_url_origin(const struct http_url *url); // "https://name:8443"
+
+// An international name as Punycode, in mem. Any other text is returned as it is, and so is an
+// invalid name, for which the lookup then fails.
+str http_host_to_ascii(str host, struct arena *mem);
+
+str http_basic_authorization(str user, str password, struct arena *mem); // "Basic …"

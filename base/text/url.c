@@ -332,6 +332,17 @@ void buf_put_query_escaped(struct buf *b, str s)
     buf_put_url_escaped(b, s, URL_PART_QUERY);
 }
 
+void buf_put_request_path(struct buf *b, str written)
+{
+    defer(buf_done) struct buf path = {0};
+    bool has_escapes = str_find(written, '%') != STR_NONE;
+    bool is_text = has_escapes && !url_unescape(written, URL_PART_PATH, &path, NULL);
+    if (!is_text && url_is_encoded(written, URL_PART_PATH))
+        buf_put(b, written);
+    else
+        buf_put_url_escaped(b, has_escapes && !is_text ? buf_str(&path) : written, URL_PART_PATH);
+}
+
 bool url_path_unescape(str s, struct buf *out)
 {
     return url_unescape(s, URL_PART_PATH_SEGMENT, out, NULL);

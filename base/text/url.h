@@ -32,7 +32,10 @@ str url_port(const struct url *u);                             // digits, or emp
 
 void buf_put_path_escaped(struct buf *b, str s);  // Go's url.PathEscape
 void buf_put_query_escaped(struct buf *b, str s); // Go's url.QueryEscape: space is +
-bool url_path_unescape(str s, struct buf *out);   // false: a bad %-sequence
+// A URL's path as Go's client sends it: as written if that is a valid encoding, else decoded and
+// encoded again. Go rejects a '%' that starts no escape; here such a path is encoded as plain text.
+void buf_put_request_path(struct buf *b, str written);
+bool url_path_unescape(str s, struct buf *out); // false: a bad %-sequence
 bool url_query_unescape(str s, struct buf *out);
 
 // ---- query parameters ---------------------------------------------------------------------------

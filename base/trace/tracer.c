@@ -195,6 +195,7 @@ static void send_batch(void *owner)
         .response_bytes_max = RESPONSE_BYTES_MAX,
         .conf = &t->http,
         .requester = t,
+        .is_body_optional = !t->is_grpc, // gRPC's status follows the body
     };
     t->call = env_http(t->env, &request, on_response, t);
 }

@@ -140,6 +140,17 @@ static void wrap_request(struct notify_attempt *a, str url)
     err_wrap(&a->err, "%c%.*s \"%.*s\"", a->method.p[0], STR(buf_str(&lower)), STR(url));
 }
 
+static void fail_redirected(struct notify_attempt *a)
+{
+    struct err cause = a->err;
+    err_set(&a->err, ERR_REDIRECT,
+            "%.*s; if the server processes a notification before it redirects, set "
+            "accept_redirects: true",
+            STR(err_str(&cause)));
+    a->is_unanswered = false;
+    attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+}
+
 static void on_response(void *owner, const struct http_response *response, const struct err *why)
 {
     struct notify_attempt *a = owner;
@@ -165,7 +176,9 @@ static void on_response(void *owner, const struct http_response *response, const
         err_set(&a->err, ERR_TIMEOUT, "%.*s: configured %s timeout reached (%.*s)",
                 STR(err_str(&inner)), a->timeout.name, STR(buf_str(&text)));
     }
-    if (a->on_no_response)
+    if (why->code == ERR_REDIRECT)
+        fail_redirected(a);
+    else if (a->on_no_response)
         a->on_no_response(a);
     else
         attempt_fail(a, FAIL_AND_RETRY, FAILURE_OTHER);
@@ -220,6 +233,8 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
         .response_bytes_max = ATTEMPT_RESPONSE_BYTES_MAX,
         .conf = r->http ? r->http : conf->http,
         .requester = a->integration,
+        .redirect_policy = conf->accept_redirects ? HTTP_REDIRECT_AS_GET : HTTP_REDIRECT_TO_RESULT,
+        .is_body_optional = !r->needs_body,
         .is_paced = true, // slots.h
         .may_send = may_send,
     };
@@ -257,10 +272,11 @@ static bool may_be_about_content(int status)
 
 void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum notify_failure why)
 {
+    bool is_rejected = a->err.code != ERR_REDIRECT &&
+                       (verdict != FAIL_AND_RETRY || may_be_about_content(a->status));
     a->result = (struct notify_result){.may_retry = verdict == FAIL_AND_RETRY,
                                        .is_unanswered = a->is_unanswered,
-                                       .is_rejected = verdict != FAIL_AND_RETRY ||
-                                                      may_be_about_content(a->status),
+                                       .is_rejected = is_rejected,
                                        .is_too_large = a->status == 413,
                                        .retry_after = a->retry_after,
                                        .failure = why,

@@ -123,12 +123,14 @@ struct attempt_request {
     struct attempt_timeout timeout;  // as configured; it does not prolong the attempt's deadline
     const struct httpconf *http;     // NULL: the integration's
     str user_agent;                  // empty: the context's
-    bool is_url_shown;               // in errors, without a password; otherwise "<redacted>"
-    str prefix;                      // put in front of the error where there is no answer
-    attempt_fn *on_no_response;      // instead of failing then; a->err says why
+    bool needs_body;   // the body of a 2xx decides the outcome, so a broken body is no response
+    bool is_url_shown; // in errors, without a password; otherwise "<redacted>"
+    str prefix;        // put in front of the error where there is no answer
+    attempt_fn *on_no_response; // instead of failing then; a->err says why
 };
 
 // Where there is no answer the attempt fails and is tried again: `Post "<redacted>": <cause>`.
+// A redirect that would drop the body fails it until the next flush.
 void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
                   attempt_answer_fn *on_answer);
 // Goes on after a pause, with no request under way.

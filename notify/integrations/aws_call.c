@@ -141,6 +141,7 @@ static void send(struct notify_attempt *a)
                      .body = call->body,
                      .timeout = {.after = call->timeout},
                      .http = call->http,
+                     .needs_body = !call->is_body_optional,
                      .is_url_shown = true,
                      .on_no_response = on_no_response,
                  },

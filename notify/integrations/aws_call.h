@@ -18,6 +18,7 @@ struct aws_call {
     const char *service;          // that it is signed for, as a POST; NULL: it is not
     const struct httpconf *http;  // how it is reached
     dur_ns timeout;               // of one try; 0: the attempt's deadline alone
+    bool is_body_optional;        // the status of the response is the outcome
     bool is_tried_once;           // what is wrong stays wrong
     attempt_answer_fn *on_answer; // of the last try, whatever its status
 };

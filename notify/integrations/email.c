@@ -24,8 +24,9 @@ struct notify_attempt {
     bool has_message_id; // among the configured headers
     notify_done_fn *on_done;
     void *owner;
-    struct http_call *call; // for a token, before the mail server is dialled
-    str token;
+    struct http_call *call;   // for a token, before the mail server is dialled
+    str authorization, token; // "Bearer <token>"
+    struct err *rejection;    // of the first token by the mail server; NULL: none
     struct smtp *smtp;
 };
 
@@ -286,9 +287,18 @@ static void on_taken(void *owner, unsigned code, str text)
     notify_witness_answer(a->message.witness, code, text);
 }
 
+static void request_token(struct notify_attempt *a);
+
 static void on_sent(void *owner, const struct smtp_result *sent)
 {
     struct notify_attempt *a = owner;
+    a->smtp = NULL;
+    if (sent->is_login_rejected && a->token.n && !a->rejection) {
+        a->rejection = arena_new(a->mem, struct err);
+        *a->rejection = *sent->err;
+        request_token(a);
+        return;
+    }
     if (sent->is_delivered && sent->refusal->code != ERR_NONE)
         log_warn(&env_of(a)->log, "The mail server refuses a recipient; the others got the mail",
                  LOG_STR("receiver", a->integration->receiver), LOG_ERR(sent->refusal));
@@ -337,11 +347,30 @@ static void on_token(void *owner, const struct http_response *response, const st
         on_sent(a, &(struct smtp_result){.may_retry = true, .err = &why});
         return;
     }
-    str type, token;
-    str_cut(http_header_find(response->headers, response->header_count, S("Authorization")), ' ',
-            &type, &token);
-    a->token = arena_str(a->mem, token);
+    str type,
+        value = http_header_find(response->headers, response->header_count, S("Authorization"));
+    if (a->rejection && str_eq(value, a->authorization)) {
+        on_sent(a, &(struct smtp_result){.may_retry = true, .err = a->rejection});
+        return;
+    }
+    a->authorization = arena_str(a->mem, value);
+    str_cut(a->authorization, ' ', &type, &a->token);
     send_mail(a);
+}
+
+static void request_token(struct notify_attempt *a)
+{
+    struct env *env = env_of(a);
+    const struct http_header agent = {S("User-Agent"), a->integration->context->user_agent};
+    const struct http_request request = {
+        .headers = &agent,
+        .header_count = 1,
+        .conf = conf_of(a)->oauth2,
+        .timeout = MAX(1, sub_saturated(a->message.deadline, env_mono(env))),
+        .credentials_only = true,
+        .rejected_authorization = a->authorization,
+    };
+    a->call = env_http(env, &request, on_token, a);
 }
 
 static struct notify_attempt *email_start(const struct integration *integration,
@@ -349,21 +378,14 @@ static struct notify_attempt *email_start(const struct integration *integration,
                                           void *owner)
 {
     const struct email_conf *c = integration->conf;
-    struct env *env = integration->context->env;
     struct notify_attempt *a = mem_alloc(sizeof(*a));
     *a = (struct notify_attempt){.integration = integration,
                                  .message = *m,
                                  .mem = m->mem,
                                  .on_done = on_done,
                                  .owner = owner};
-    struct http_header agent = {S("User-Agent"), integration->context->user_agent};
-    struct http_request request = {.headers = &agent,
-                                   .header_count = 1,
-                                   .conf = c->oauth2,
-                                   .timeout = sub_saturated(m->deadline, env_mono(env)),
-                                   .credentials_only = true};
     if (c->oauth2)
-        a->call = env_http(env, &request, on_token, a);
+        request_token(a);
     else
         send_mail(a);
     return a;

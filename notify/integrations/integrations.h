@@ -15,6 +15,7 @@ struct yaml_node;
 struct integration_conf {
     bool send_resolved;
     bool send_resolved_when_muted;  // ours
+    bool accept_redirects;          // ours: follow any 301 or 302 with a GET, as upstream does
     struct http_conf *written_http; // the file's, or the global one; alertmanager's business
     const struct httpconf *http;    // what that means; NULL: defaults
     dur_ns timeout; // of one request, where a service has that setting; 0: see integration.timeout

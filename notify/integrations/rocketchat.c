@@ -135,6 +135,7 @@ static void rocketchat_begin(struct notify_attempt *a)
                      .headers = headers,
                      .header_count = ARRAY_LEN(headers),
                      .body = attempt_body(a),
+                     .needs_body = true,
                  },
                  on_answer);
 }

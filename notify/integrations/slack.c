@@ -272,6 +272,7 @@ static void deliver(struct notify_attempt *a, const struct slack_message *m)
                      .headers = &authorization,
                      .header_count = has_token(conf),
                      .body = attempt_body(a),
+                     .needs_body = true,
                      .timeout = {"slack", conf->base.timeout},
                  },
                  on_answer);

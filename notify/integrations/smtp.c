@@ -30,7 +30,8 @@ static void turn_over(struct smtp *c)
     if (c->state != SMTP_OVER)
         return;
     struct err err = c->err, refusal = c->refusal;
-    struct smtp_result result = {c->is_delivered, c->may_retry, &err, c->is_unanswered, &refusal};
+    struct smtp_result result = {c->is_delivered,  c->may_retry, &err,
+                                 c->is_unanswered, &refusal,     c->is_login_rejected};
     void (*on_done)(void *, const struct smtp_result *) = c->opt.on_done;
     void *owner = c->opt.owner;
     release(c);

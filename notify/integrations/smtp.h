@@ -30,6 +30,7 @@ struct smtp_result {
     const struct err *err;
     bool is_unanswered;        // the mail was sent, and the server did not say what became of it
     const struct err *refusal; // of an address that gets no mail, while others do; else ERR_NONE
+    bool is_login_rejected;
 };
 
 struct smtp_options {

@@ -42,7 +42,7 @@ struct smtp {
     struct err refusal; // the last one, of an address
     struct timer timer;
 
-    bool is_delivered, may_retry, is_unanswered;
+    bool is_delivered, may_retry, is_unanswered, is_login_rejected;
     struct err err;
 };
 

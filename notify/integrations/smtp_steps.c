@@ -194,6 +194,7 @@ static void on_auth_reply(struct smtp *c, const struct smtp_reply *reply)
         begin_mail(c);
     } else if (reply->code != 334) {
         smtp_reply_error(reply, &c->err);
+        c->is_login_rejected = reply->code / 100 == 5;
         auth_failed(c);
     } else if (c->auth_rounds++ >= AUTH_ROUNDS_MAX) {
         err_set(&c->err, ERR_LIMIT, "more than %d challenges", AUTH_ROUNDS_MAX);

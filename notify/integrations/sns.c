@@ -215,6 +215,7 @@ static void publish(struct notify_attempt *a)
                                    .body = buf_str(&body),
                                    .service = "sns",
                                    .http = s->http,
+                                   .is_body_optional = true,
                                    .on_answer = on_published});
 }
 

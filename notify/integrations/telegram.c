@@ -90,6 +90,7 @@ static void post(struct notify_attempt *a)
                                          STR(conf->api_url.text), STR(m->token)),
                      .user_agent = S("Go-http-client/1.1"),
                      .body = attempt_body(a),
+                     .needs_body = true,
                      .timeout = {"telegram", conf->base.timeout},
                      .prefix = S("telebot"),
                  },

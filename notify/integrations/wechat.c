@@ -113,7 +113,9 @@ static void ask_for_token(struct notify_attempt *a)
     if (attempt_failed(a))
         fail_template(a);
     else
-        attempt_send(a, &(struct attempt_request){.method = S("GET"), .url = url}, on_token);
+        attempt_send(a,
+                     &(struct attempt_request){.method = S("GET"), .url = url, .needs_body = true},
+                     on_token);
 }
 
 // ---- the message -------------------------------------------------------------------------------
@@ -197,7 +199,9 @@ static void send_message(struct notify_attempt *a, str token)
     a->state = used;
     str url = endpoint_append_with(conf->api_url.text, S("message/send"), S("access_token"), token,
                                    a->mem);
-    attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)}, on_answer);
+    attempt_send(a,
+                 &(struct attempt_request){.url = url, .body = attempt_body(a), .needs_body = true},
+                 on_answer);
 }
 
 static void wechat_begin(struct notify_attempt *a)

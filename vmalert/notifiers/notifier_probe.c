@@ -82,6 +82,7 @@ static void attempt_start(struct notifier_probe *p, struct notifier *to,
         .timeout = p->opt.timeout,
         .conf = to->opt.conf,
         .requester = p,
+        .is_body_optional = true,
         .new_connection = !p->last_up,
     };
     *a = (struct attempt){.probe = p, .to = notifier_ref(to)};

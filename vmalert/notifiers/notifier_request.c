@@ -119,6 +119,7 @@ void notifier_request_start(struct notifier_request *r, void (*on_done)(struct n
         .timeout = r->notifier->opt.timeout,
         .conf = r->notifier->opt.conf,
         .requester = d,
+        .is_body_optional = true,
         .new_connection = d->health == DESTINATION_FAILING,
     };
     r->started = env_mono(env);

@@ -334,6 +334,7 @@ static void post(struct sender *s, enum batch_encoding encoding, str body, bool 
         .timeout = w->opt.send_timeout,
         .conf = w->opt.conf,
         .requester = w,
+        .is_body_optional = true,
         .is_metered = true,
         .new_connection = is_retry,
     };

@@ -95,7 +95,8 @@ uint64_t receiver_destination(enum receiver_kind_id kind, str name, const void *
     YAML_FIELD(struct conf, base.timeout, "timeout", YAML_T_CUSTOM, YAML_DUR_GO)
 #define HTTP_CONFIG(conf)                                                                          \
     YAML_FIELD(struct conf, base.written_http, "http_config", YAML_T_PTR, .sub = &HTTP_CONF_YAML,  \
-               OMIT)
+               OMIT),                                                                              \
+        YAML_FIELD(struct conf, base.accept_redirects, "accept_redirects", YAML_T_BOOL, OMIT)
 
 // set_defaults of kinds whose only default is that send_resolved is true.
 yaml_default_fn receiver_defaults;

@@ -234,14 +234,14 @@ static void a_refused_recipient_is_logged(void **state)
 
 // ---- a token instead of a password -------------------------------------------------------------
 
-static void give_token(struct desk *d, const char *authorization)
+static void give_token(struct desk *d, const char *authorization, int connections_before)
 {
     struct http_call *call = attempt_rig_call(&d->r);
     struct http_header header = {S("Authorization"), str_c(authorization)};
     struct http_response response = {.headers = &header, .header_count = 1};
     assert_ptr_equal(call->conf, d->conf.oauth2);
     assert_true(call->credentials_only);
-    assert_int_equal(d->smtp.connections, 0);
+    assert_int_equal(d->smtp.connections, connections_before);
     call->is_open = false;
     call->on_done(call->owner, &response, NULL);
     for (int i = 0; i < 1000 && !d->r.is_done; i++)
@@ -261,9 +261,19 @@ static void a_token_is_got_before_the_server_is_dialled(void **state)
     d.conf.oauth2 = &OAUTH2;
     d.conf.smarthost.host = S("localhost");
     attempt_rig_start(&d.r);
-    give_token(&d, "Bearer tok");
+    give_token(&d, "Bearer tok", 0);
     check_delivered(&d.r);
     check_str(d.smtp.auth_initial, S("user=am@example.com\1auth=Bearer tok\1\1"));
+
+    attempt_rig_start(&d.r); // a rejected token is replaced within the attempt
+    give_token(&d, "Bearer revoked", 1);
+    give_token(&d, "Bearer tok", 2);
+    check_delivered(&d.r);
+    attempt_rig_start(&d.r); // the same token is not tried twice
+    give_token(&d, "Bearer revoked", 3);
+    give_token(&d, "Bearer revoked", 4);
+    assert_true(d.r.is_done && d.r.result.may_retry);
+    assert_int_equal(d.smtp.connections, 4);
 
     attempt_rig_start(&d.r);
     attempt_rig_break(&d.r, ERR_INVALID, "oauth2: \"invalid_client\"");

@@ -30,6 +30,8 @@ struct auth_rig {
     struct http_exchange *held; // a token request that is to wait
     bool holds;
     int held_count;
+    int tokens_rejected; // the first so many, by the other paths
+    int rejection_status;
 };
 
 static void answer_token(struct auth_rig *r, struct http_exchange *x)
@@ -83,8 +85,15 @@ static void rig_handle(void *owner, struct http_exchange *x)
         x->reply(x, &(struct http_reply){.status = 302, .headers = &location, .header_count = 1});
         return;
     }
+    str value = http_header_find(x->headers, x->header_count, S("Authorization"));
+    int64_t number;
+    bool is_rejected = str_starts(value, S("Bearer t")) &&
+                       str_to_i64(str_skip(value, S("Bearer t").n), &number) &&
+                       number <= r->tokens_rejected;
     put_head(&head, x);
-    x->reply(x, &(struct http_reply){.status = 200, .body = buf_str(&head)});
+    buf_put(&head, x->body);
+    x->reply(x, &(struct http_reply){.status = is_rejected ? r->rejection_status : 200,
+                                     .body = buf_str(&head)});
     buf_done(&head);
 }
 
@@ -101,6 +110,7 @@ static void auth_rig_init(struct auth_rig *r)
     snprintf(r->path, sizeof(r->path), "%s/secret", r->folder.path);
     snprintf(r->token_url, sizeof(r->token_url), "http://127.0.0.1:%u/token", r->addr.port);
     r->expires_in = 3600;
+    r->rejection_status = 401;
 }
 
 static void on_rig_stopped(void *owner)
@@ -184,6 +194,9 @@ static void pass_time_for_tokens(struct auth_rig *r, dur_ns time)
         struct auth_fetch *f = list_item(node, struct auth_fetch, link);
         f->good_until = sub_saturated(f->good_until, time);
         f->fetched_at = sub_saturated(f->fetched_at, time);
+        f->failed_at = sub_saturated(f->failed_at, time);
+        f->retry_at = sub_saturated(f->retry_at, time);
+        f->burst_full_at = sub_saturated(f->burst_full_at, time);
     }
 }
 
@@ -420,7 +433,7 @@ static void credentials_do_not_follow_to_another_host(void **state)
     struct auth_rig r;
     char path[512];
     auth_rig_init(&r);
-    const struct httpconf_header headers[] = {{S("X-Kept"), {.text = S("yes")}}};
+    const struct httpconf_header headers[] = {{S("X-Key"), {.text = S("yes")}}};
     struct httpconf conf = {.auth = HTTPCONF_BASIC,
                             .username.text = S("user"),
                             .password.text = S("password"),
@@ -432,8 +445,8 @@ static void credentials_do_not_follow_to_another_host(void **state)
 
     snprintf(path, sizeof(path), "/to?%s", rig_url(&r, "localhost", "/x").p);
     ask_with(&r, (struct http_request){.url = rig_url(&r, "127.0.0.1", path), .conf = &conf});
-    check_saw(&r, "X-Kept: yes");
-    assert_false(saw(&r, "Authorization"));
+    check_saw(&r, "GET /x\n");
+    assert_false(saw(&r, "Authorization") || saw(&r, "X-Key") || saw(&r, "Referer"));
 
     // And they do not come back when the chain does.
     snprintf(path, sizeof(path), "/to?%s%s", rig_url(&r, "localhost", "/to?").p,
@@ -557,6 +570,94 @@ static void a_token_can_be_had_alone(void **state)
     env_http(r.l.env, &request, on_credentials, &c);
     loop_wait(&r.l, &c.count, 3);
     assert_int_equal(c.status, -1);
+    auth_rig_done(&r);
+}
+
+static void a_rejected_token_is_replaced_once_for_all_calls(UNUSED void **state)
+{
+    struct auth_rig r;
+    struct credentials c = {0};
+    auth_rig_init(&r);
+    const struct httpconf_oauth2 o = client(&r);
+    const struct httpconf_header header = {S("X-Once"), {.text = S("1")}};
+    const struct httpconf conf = {
+        .auth = HTTPCONF_OAUTH2, .oauth2 = &o, .headers = &header, .header_count = 1};
+    struct answer answers[10] = {0};
+    ask(&r, &conf);
+    r.tokens_rejected = 1;
+    struct http_request request = {.method = S("POST"),
+                                   .url = rig_url(&r, "127.0.0.1", "/x"),
+                                   .body = S("page"),
+                                   .conf = &conf};
+    for (size_t i = 0; i < ARRAY_LEN(answers); i++)
+        env_http(r.l.env, &request, on_answer, &answers[i]);
+    for (size_t i = 0; i < ARRAY_LEN(answers); i++) {
+        loop_wait(&r.l, &answers[i].count, 1);
+        str seen = buf_str(&answers[i].body);
+        assert_int_equal(answers[i].status, 200);
+        check_str(str_skip(seen, str_find_str(seen, S("X-Once"))),
+                  S("X-Once: 1\nAuthorization: Bearer t2\nContent-Length: 4\npage"));
+        answer_done(&answers[i]);
+    }
+    assert_int_equal(r.tokens, 2);
+
+    request = (struct http_request){
+        .conf = &conf, .credentials_only = true, .rejected_authorization = S("Bearer t2")};
+    for (int i = 1; i <= 2; i++) {
+        env_http(r.l.env, &request, on_credentials, &c);
+        loop_wait(&r.l, &c.count, i);
+        check_str(str_c(c.authorization), S("Bearer t3"));
+    }
+    auth_rig_done(&r);
+}
+
+static void replacements_are_limited_until_a_reload(UNUSED void **state)
+{
+    struct auth_rig r;
+    auth_rig_init(&r);
+    const struct httpconf_oauth2 o = client(&r);
+    const struct httpconf conf = {.auth = HTTPCONF_OAUTH2, .oauth2 = &o};
+    r.tokens_rejected = 1000;
+    for (int i = 0; i < 10; i++) {
+        ask(&r, &conf);
+        assert_int_equal(r.a.status, 401);
+    }
+    assert_int_equal(r.tokens, 1 + HTTP_TOKEN_REPLACE_BURST);
+    pass_time_for_tokens(&r, HTTP_TOKEN_REPLACE_INTERVAL);
+    ask(&r, &conf);
+    ask(&r, &conf);
+    assert_int_equal(r.tokens, 2 + HTTP_TOKEN_REPLACE_BURST);
+    r.tokens_rejected = r.tokens;
+    r.l.env->reload_count++;
+    ask(&r, &conf);
+    assert_int_equal(r.a.status, 200);
+
+    r.tokens_rejected = r.tokens;
+    r.rejection_status = 403; // says that the token is valid, but a new one may have more rights
+    ask(&r, &conf);
+    assert_int_equal(r.a.status, 403);
+    r.l.env->reload_count++;
+    ask(&r, &conf);
+    assert_int_equal(r.a.status, 200);
+    auth_rig_done(&r);
+}
+
+// Another server may still accept it.
+static void a_failed_replacement_keeps_the_old_token(UNUSED void **state)
+{
+    struct auth_rig r;
+    auth_rig_init(&r);
+    const struct httpconf_oauth2 o = client(&r);
+    const struct httpconf conf = {.auth = HTTPCONF_OAUTH2, .oauth2 = &o};
+    ask(&r, &conf);
+    r.tokens_rejected = 1;
+    r.token_status = 503;
+    ask(&r, &conf);
+    assert_true(str_starts(err_str(&r.a.err), S("oauth2: cannot fetch token: 503")));
+    r.tokens_rejected = 0;
+    r.l.env->reload_count++;
+    ask(&r, &conf);
+    check_saw(&r, "Authorization: Bearer t1\n");
     auth_rig_done(&r);
 }
 
@@ -1071,6 +1172,9 @@ int test_http_auth(void)
         cmocka_unit_test(a_referer_shows_no_user),
         cmocka_unit_test(tokens_are_fetched_once),
         cmocka_unit_test(a_token_can_be_had_alone),
+        cmocka_unit_test(a_rejected_token_is_replaced_once_for_all_calls),
+        cmocka_unit_test(replacements_are_limited_until_a_reload),
+        cmocka_unit_test(a_failed_replacement_keeps_the_old_token),
         cmocka_unit_test(a_short_lived_token_is_used_once),
         cmocka_unit_test(the_clients_way_is_probed_and_kept),
         cmocka_unit_test(token_errors_are_told),

@@ -3,6 +3,7 @@
 
 #include <poll.h>
 
+#include "base/io/http_url.h"
 #include "tests/support/test_budget.h"
 #include "tests/unit/base/io/web.h"
 
@@ -609,10 +610,6 @@ static void redirects_are_followed_as_in_go(void **state)
     call_and_wait(&w, &post, &a);
     check_str(buf_str(&a.body), S("payload"));
     check_str(buf_str(&w.last_method), S("POST"));
-    post.url = web_url(&w, "/redirect/302?/echo");
-    call_and_wait(&w, &post, &a);
-    assert_int_equal(a.body.n, 0);
-    check_str(buf_str(&w.last_method), S("GET"));
     post.no_redirects = true;
     post.url = web_url(&w, "/redirect/302?/echo");
     call_and_wait(&w, &post, &a);
@@ -653,26 +650,148 @@ static void endless_redirects_stop_after_ten(void **state)
     loop_done(&l);
 }
 
-static void credentials_stay_with_their_domain(void **state)
+static void the_policy_decides_what_a_redirect_does_to_a_body(UNUSED void **state)
 {
-    (void)state;
+    static const int STATUSES[] = {301, 302, 303, 307, 308};
+    static const struct {
+        struct http_request request;
+        const char *want; // for each status: R is repeated, G a GET, P processed, - refused
+    } CASES[] = {
+        {{.method = {"POST", 4}, .body = {"b", 1}}, "---RR"},
+        {{.method = {"GET", 3}, .body = {"b", 1}}, "---RR"},
+        {{.method = {"DELETE", 6}}, "---RR"},
+        {{.method = {"GET", 3}}, "RRRRR"},
+        {{.method = {"PUT", 3}, .body = {"b", 1}, .redirect_policy = HTTP_REDIRECT_TO_RESULT},
+         "--GRR"},
+        {{.method = {"PUT", 3},
+          .body = {"b", 1},
+          .redirect_policy = HTTP_REDIRECT_TO_RESULT,
+          .is_body_optional = true},
+         "--PRR"},
+        {{.method = {"POST", 4}, .body = {"b", 1}, .redirect_policy = HTTP_REDIRECT_AS_GET},
+         "GGGRR"},
+        {{.method = {"POST", 4}, .body = {"b", 1}, .redirect_policy = HTTP_REDIRECT_QUERY},
+         "RRGRR"},
+        {{.method = {"POST", 4}, .redirect_policy = HTTP_REDIRECT_QUERY}, "GGGRR"},
+    };
     struct loop l;
-    loop_init(&l);
     struct web w;
+    struct answer a = {0};
+    loop_init(&l);
     web_init(&w, &l);
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        char got[ARRAY_LEN(STATUSES)], path[64];
+        for (size_t j = 0; j < ARRAY_LEN(STATUSES); j++) {
+            struct http_request request = CASES[i].request;
+            snprintf(path, sizeof(path), "/redirect/%d?/echo?q", STATUSES[j]);
+            request.url = web_url(&w, path);
+            w.handled = 0;
+            call_and_wait(&w, &request, &a);
+            assert_true(a.status == 200 || a.err.code == ERR_REDIRECT);
+            bool is_same = str_eq(buf_str(&w.last_method), request.method) &&
+                           str_eq(buf_str(&a.body), request.body);
+            got[j] = *(a.status == 0 ? "-" : w.handled == 1 ? "P" : is_same ? "R" : "G");
+        }
+        check_str(str_from(got, sizeof(got)), str_c(CASES[i].want));
+    }
+    struct http_request query = {.url = web_url(&w, "/redirect/308?/echo"),
+                                 .redirect_policy = HTTP_REDIRECT_QUERY};
+    call_and_wait(&w, &query, &a);
+    check_err(&a.err, "redirect 308 to another URL on the same host not followed, because it would "
+                      "drop the query "
+                      "string; configure the final URL, or valid credentials if the redirect leads "
+                      "to a login page");
+    answer_done(&a);
+    web_done(&w);
+    loop_done(&l);
+}
+
+static void only_public_headers_follow_to_another_host(UNUSED void **state)
+{
+    struct loop l;
+    struct web w;
     struct answer a = {0};
     char path[128];
-    snprintf(path, sizeof(path), "/redirect/302?http://localhost:%u/headers", w.addr.port);
-    struct http_header headers[] = {{S("Authorization"), S("Bearer x")}, {S("X-Other"), S("y")}};
+    loop_init(&l);
+    web_init(&w, &l);
+    snprintf(path, sizeof(path), "/redirect/307?http://localhost:%u/headers", w.addr.port);
+    const struct http_header headers[] = {{S("Authorization"), S("Bearer secret")},
+                                          {S("X-Api-Key"), S("secret")},
+                                          {S("x-scope-orgid"), S("7")}};
     struct http_request request = {
         .url = web_url(&w, path), .headers = headers, .header_count = ARRAY_LEN(headers)};
     call_and_wait(&w, &request, &a);
     assert_int_equal(a.status, 200);
-    assert_true(str_find_str(buf_str(&a.body), S("X-Other: y")) != STR_NONE);
-    assert_true(str_find_str(buf_str(&a.body), S("Authorization")) == STR_NONE);
+    assert_true(str_find_str(buf_str(&a.body), S("x-scope-orgid: 7")) != STR_NONE);
+    assert_true(str_find_str(buf_str(&a.body), S("secret")) == STR_NONE);
+    assert_true(str_find_str(buf_str(&a.body), S("Referer")) == STR_NONE);
+
+    request.body = S("client_secret=secret");
+    request.is_body_secret = true;
+    w.handled = 0;
+    call_and_wait(&w, &request, &a);
+    assert_int_equal(a.err.code, ERR_REDIRECT);
+    assert_int_equal(w.handled, 1);
     answer_done(&a);
     web_done(&w);
     loop_done(&l);
+}
+
+static void a_broken_body_fails_only_a_request_that_needs_it(UNUSED void **state)
+{
+    static const struct {
+        const char *response;
+        bool closes;
+        int status;
+        const char *body;
+    } CASES[] = {
+        {"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nok", true, 200, "ok"},
+        {"HTTP/1.1 400 No\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nno\r\n", true, 400, "no"},
+        {"HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\nContent-Length: 5\r\n\r\nplain", true, 200,
+         ""},
+        {"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\ntoo large", true, 200, NULL},
+        {"HTTP/1.1 202 OK\r\n\r\nok", false, 202, "ok"}, // never ends
+        {"HTTP/1.1 200 OK\r\nX-A: 1\r\n", true, 0, ""},
+    };
+    struct loop l;
+    struct script s;
+    struct answer a = {0};
+    loop_init(&l);
+    script_init(&s, &l, NULL);
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        s.answer = CASES[i].response;
+        s.closes = CASES[i].closes;
+        script_call(&s, (struct http_request){.response_bytes_max = 8, .timeout = DUR_MS(300)}, &a);
+        assert_int_equal(a.status, 0);
+        script_call(&s, (struct http_request){.response_bytes_max = 8, .is_body_optional = true},
+                    &a);
+        assert_int_equal(a.status, CASES[i].status);
+        if (CASES[i].body)
+            check_str(buf_str(&a.body), str_c(CASES[i].body));
+    }
+    answer_done(&a);
+    script_done(&s);
+    loop_done(&l);
+}
+
+static void urls_take_the_form_that_is_sent(UNUSED void **state)
+{
+    static const char *const CASES[][2] = {
+        {"HTTPS://me:pw@B\u00fccher.test:08443?a b#c", "https://xn--bcher-kva.test:08443/?a%20b"},
+        {"http://b%C3%BCcher.test:/a%2Fb", "http://xn--bcher-kva.test/a%2Fb"},
+        {"http://[::1]/Disk 95% full", "http://[::1]/Disk%2095%25%20full"},
+        {"http://a/b\n", "net/url: invalid control character in URL"},
+        {"http://a%2Fb/", "invalid character in host name"},
+        {"http://me:secret/x@a/", "invalid port after host"},
+        {"/a?to=http://b/", "unsupported protocol scheme \"\""},
+    };
+    defer(arena_done) struct arena mem = {0};
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        struct http_url url;
+        struct err err = ERR_INIT;
+        bool ok = http_url_parse(str_c(CASES[i][0]), &mem, &url, &err);
+        check_str(ok ? str_c(url.text) : err_str(&err), str_c(CASES[i][1]));
+    }
 }
 
 // The server answers one request per connection and closes it as the second one comes.
@@ -753,7 +872,10 @@ int test_http_client(void)
         cmocka_unit_test(response_headers_have_a_limit),
         cmocka_unit_test(redirects_are_followed_as_in_go),
         cmocka_unit_test(endless_redirects_stop_after_ten),
-        cmocka_unit_test(credentials_stay_with_their_domain),
+        cmocka_unit_test(the_policy_decides_what_a_redirect_does_to_a_body),
+        cmocka_unit_test(only_public_headers_follow_to_another_host),
+        cmocka_unit_test(a_broken_body_fails_only_a_request_that_needs_it),
+        cmocka_unit_test(urls_take_the_form_that_is_sent),
         cmocka_unit_test(a_stale_connection_costs_nothing),
         cmocka_unit_test(interim_answers_are_skipped_and_gzip_is_decoded),
     };
