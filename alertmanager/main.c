@@ -191,6 +191,7 @@ static void run(struct program *p, const struct am_options *opt)
     struct process_metrics *process = process_metrics_new(registry, PROCESS_METRICS_CLIENT_GOLANG);
     p->turns = process_metrics_turns(registry);
     process_budget_expose(p->budget, registry);
+    env_uv_expose_dns(p->env, registry);
     env_uv_on_signal(p->env, SIGHUP, on_signal, p);
     env_uv_on_signal(p->env, SIGTERM, on_signal, p);
     env_uv_on_signal(p->env, SIGINT, on_signal, p);

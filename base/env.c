@@ -82,6 +82,16 @@ bool addr_is_unspecified(const struct addr *a)
     return memcmp(a->ip, ZERO, a->ip_bytes) == 0;
 }
 
+struct addr addr_normal(struct addr a)
+{
+    static const uint8_t MAPPED[12] = {[10] = 0xff, [11] = 0xff}; // RFC 4291 §2.5.5.2
+    if (a.ip_bytes != 16 || memcmp(a.ip, MAPPED, sizeof(MAPPED)) != 0)
+        return a;
+    struct addr v4 = {.ip_bytes = 4, .port = a.port};
+    memcpy(v4.ip, a.ip + sizeof(MAPPED), 4);
+    return v4;
+}
+
 bool addr_is_loopback(const struct addr *a)
 {
     static const uint8_t LOOPBACK6[16] = {[15] = 1};

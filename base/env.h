@@ -38,6 +38,7 @@ void buf_put_ip(struct buf *b, const struct addr *a);
 void buf_put_addr(struct buf *b, const struct addr *a); // an IPv6 address in brackets
 bool addr_is_unspecified(const struct addr *a);
 bool addr_is_loopback(const struct addr *a);
+struct addr addr_normal(struct addr a); // ::ffff:10.0.0.1 becomes 10.0.0.1
 
 // ---- datagrams -----------------------------------------------------------------------------
 
@@ -63,7 +64,17 @@ struct tlsconf; // base/model/tlsconf.h
 
 // ---- DNS -----------------------------------------------------------------------------------
 
-enum dns_kind { DNS_ADDR /* A and AAAA */, DNS_A, DNS_AAAA, DNS_SRV, DNS_MX };
+enum dns_kind {
+    // The addresses to connect to. While lookups fail, these are the last good ones.
+    // ERR_NOT_FOUND may come with the name's former addresses: they are for open connections only.
+    DNS_HOST,
+    // For discovery, which must see every failure.
+    DNS_ADDR, // A and AAAA
+    DNS_A,
+    DNS_AAAA,
+    DNS_SRV,
+    DNS_MX,
+};
 
 struct dns_record {
     struct addr addr; // A, AAAA; port 0
@@ -215,6 +226,7 @@ struct http_server_counts {
 
 struct http_server_options {
     str listen;            // "host:port", ":port"; port 0 picks one
+    str unix_path;         // of a Unix socket, in place of `listen`; "@name" is an abstract one
     int socket;            // one that listens already, in place of `listen`; 0: none
     size_t body_bytes_max; // a longer body is answered with 413 and not read
     // Work on a request that needs no state, on the thread that has read it, which may be any. It

@@ -259,6 +259,7 @@ static int run(struct program *p, struct vmalert_options *opt)
     struct process_metrics *process = process_metrics_new(p->app->metrics, PROCESS_METRICS_VM);
     p->turns = process_metrics_turns(p->app->metrics);
     process_budget_expose(p->budget, p->app->metrics);
+    env_uv_expose_dns(p->env, p->app->metrics);
     env_uv_on_signal(p->env, SIGHUP, on_signal, p);
     env_uv_on_signal(p->env, SIGTERM, on_signal, p);
     env_uv_on_signal(p->env, SIGINT, on_signal, p);

@@ -1,68 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
-// dns.h: names to addresses and service records, by c-ares.
+// dns.h: the cache in front of DNS lookups, which keeps addresses through an outage (RFC 8767).
 //
-// Equal questions share one lookup. Addresses are remembered for their TTL (cut to
-// [DNS_TTL_MIN, DNS_TTL_MAX]), an unknown name for DNS_TTL_UNKNOWN; SRV and MX records are not
-// remembered. /etc/hosts and the search domains of resolv.conf count as they do in libc. A changed
-// resolv.conf is noticed within DNS_CONF_CHECK, as in Go. Where c-ares finds no answer for
-// another reason than an unknown name, libc is asked as a last resort: it knows mDNS and the
-// modules of nsswitch.conf. That blocks, on threads that nobody else uses: libuv's own.
+// Equal queries share one lookup (dns_lookup.h). Addresses are cached for their TTL, cut to
+// [DNS_TTL_MIN, DNS_TTL_MAX], and their errors for DNS_TTL_MIN; SRV and MX are not cached.
+//
+// Discovery gets each lookup's result. What a DNS_HOST query gets depends on the name's state:
+//
+//   state     last lookup              the query gets
+//   unknown   none has succeeded       the error
+//   fresh     succeeded                the addresses
+//   stale     failed or timed out      the last good addresses, however old
+//   gone      NXDOMAIN or no records   ERR_NOT_FOUND, with the addresses for open connections
+//
+// Once a name has had addresses, a DNS_HOST query waits only briefly for a lookup, and not at all
+// if the last one was slow to fail. Such a name is also refreshed while nobody asks for it.
 #pragma once
 #include "base/io/io.h"
 
-#define DNS_TTL_MIN         DUR_SECONDS(1)
-#define DNS_TTL_MAX         DUR_SECONDS(30) // Docker says ten minutes, and gives addresses to others
-#define DNS_TTL_UNKNOWN     DUR_SECONDS(1)
-#define DNS_TTL_LIBC        DUR_SECONDS(5) // libc does not tell
-#define DNS_CONF_CHECK      DUR_SECONDS(5)
-#define DNS_OUTSTANDING_MAX 128  // questions on the network; ares_timeout is linear in them
-#define DNS_LIBC_MAX        2    // questions to libc; each blocks a thread
-#define DNS_LOOKUPS_MAX     4096 // remembered and waiting ones
-#define DNS_NAME_BYTES_MAX  254
-#define DNS_RECORDS_MAX     1024 // per answer; more are dropped
+#define DNS_TTL_MIN DUR_SECONDS(1)
+#define DNS_TTL_MAX DUR_SECONDS(30) // Docker says ten minutes, and gives addresses to others
+
+#define DNS_WAIT_MIN DUR_MS(500)    // for a lookup, plus the time that the last one took
+#define DNS_WAIT_MAX DUR_SECONDS(2) // RFC 8767 §5 suggests 1.8 s
+
+#define DNS_REFRESH       DUR_MINUTES(5)
+#define DNS_REFRESH_STALE DUR_SECONDS(30)
+#define DNS_KEEP_HOST     DUR_DAYS(30) // a name with addresses, after its last DNS_HOST query
+#define DNS_KEEP_OTHER    DUR_HOURS(1)
+
+// Go keeps an idle connection for up to 5 minutes, the HTTP client for 55 s. After a pause between
+// the two, a gone name may be dialled in place of the connection that Go would still have: until a
+// request fails, and for DNS_REDIAL_FOR at most, since the address may be reassigned.
+#define DNS_REDIAL_IDLE_MIN DUR_SECONDS(55)
+#define DNS_REDIAL_IDLE_MAX DUR_MINUTES(5)
+#define DNS_REDIAL_WINDOW   DUR_SECONDS(10) // for requests that start together
+#define DNS_REDIAL_FOR      DUR_HOURS(1)
+
+#define DNS_LOOKUPS_MAX 64   // running; each has up to two c-ares channels
+#define DNS_ENTRIES_MAX 4096 // names with addresses to connect to are evicted last
 
 struct dns *dns_new(struct env_uv *e);
 void dns_free(struct dns *dns);          // queries are dropped without callbacks
-bool dns_is_busy(const struct dns *dns); // libc is at work: it cannot be freed yet
+bool dns_is_busy(const struct dns *dns); // getaddrinfo is running: dns_free has to wait
 
 struct dns_query *dns_resolve(struct env *env, str name, enum dns_kind kind, dur_ns timeout,
                               dns_fn *fn, void *owner);
 void dns_cancel(struct dns_query *query);
-// Next time the network is asked for the addresses of this name: nobody answered at the known ones.
-void dns_forget(struct env *env, str name);
-
-// ---- between dns.c and dns_ares.c ----------------------------------------------------------
-
-// One question and, later, its answer. Lives while a query, the table or c-ares refers to it.
-struct lookup {
-    struct dns *dns;
-    char *name;
-    enum dns_kind kind;
-    uint64_t hash;
-    uint32_t refs;
-    bool is_done;
-    bool is_in_table;
-    bool is_on_network;  // counts towards DNS_OUTSTANDING_MAX
-    struct list link;    // dns.waiting: not yet on the network
-    struct list queries; // struct dns_query
-    uv_getaddrinfo_t libc_request;
-    struct arena mem;
-    struct dns_record *records; // in mem
-    size_t count;
-    enum err_code code;
-    char text[384];
-    mono_ns expires;
-};
-
-// Asks the network; lookup_answered or lookup_failed follows, perhaps before it returns.
-struct resolver;
-struct resolver *resolver_new(struct env_uv *e);
-void resolver_free(struct resolver *r);
-void resolver_ask(struct resolver *r, struct lookup *l);
-// "10.0.0.2:53", the first server; empty: unknown. Valid until the next resolver_ call.
-const char *resolver_server(const struct resolver *r);
-
-struct dns_record *lookup_add(struct lookup *l, size_t count_max); // NULL: enough records
-void lookup_answered(struct lookup *l, dur_ns ttl);
-// is_final: there is no point in asking libc as well.
-void lookup_failed(struct lookup *l, enum err_code code, const char *why, bool is_final);
+// A request to this name's addresses has failed: the next query starts a lookup.
+void dns_expire(struct env *env, str name);

@@ -17,11 +17,13 @@
 
 #define HTTP_LOOPS_MAX 8
 
+struct metrics;
+
 struct env_uv_options {
     uint32_t http_loops;         // that serve HTTP, this one included; 0: 1
     uint32_t http_per_queue_max; // requests of one requester to one host under way; 0: 64
     uint32_t http_in_flight_max; // of all; 0: 4096
-    const char *resolv_conf;     // NULL: /etc/resolv.conf, with libc as a last resort
+    const char *resolv_conf;     // with hosts and nsswitch.conf beside it; NULL: /etc's
     uint16_t dns_port;           // of the servers that resolv_conf names; 0: 53
     // Called once per turn of the loop with the time spent outside of waiting; NULL: not measured.
     void (*on_turn)(void *owner, dur_ns busy);
@@ -48,12 +50,14 @@ void env_uv_on_signal(struct env *env, int signum, void (*on_signal)(void *owner
 // and zone (UTC) are the caller's to change. Makes it the sink of env->log. Must outlive env.
 void env_uv_log_sink_init(struct log_sink *sink, struct env *env);
 
+// Registers tocsin_dns_*. The environment must outlive the registry's last exposition.
+void env_uv_expose_dns(struct env *env, struct metrics *m);
+
 // What happened since the start; for metrics.
 struct env_uv_counts {
     uint64_t udp_sent;
     uint64_t udp_dropped; // the socket's buffer was full, or there was no route
     uint64_t udp_received;
-    uint64_t dns_queries; // names asked for on the network (cache misses)
     uint64_t http_requests;
     uint64_t http_retries; // after a kept-alive connection turned out to be closed
 };

@@ -132,7 +132,7 @@ static void on_deadline(void *owner)
     struct http_call *call = owner;
     if (call->state != CALL_ENDING) {
         err_set(&call->err, ERR_TIMEOUT, "context deadline exceeded");
-        dns_forget(&call->env->env, http_dial_host(call));
+        dns_expire(&call->env->env, http_dial_host(call));
     }
     call_end(call);
 }
@@ -153,18 +153,13 @@ static void on_resolved(void *owner, const struct dns_record *records, size_t co
 {
     struct http_call *call = owner;
     call->dial.query = NULL;
-    if (err->code == ERR_NONE && count > 0) {
+    if (err->code != ERR_NONE)
+        call->dial.lookup_error = arena_str(&call->mem, err_str(err));
+    if (count > 0) {
         call_transfer(call, records, count);
         return;
     }
-    call->err.code = err->code == ERR_NONE ? ERR_NOT_FOUND : err->code;
-    if (err->code == ERR_NONE)
-        err_set(&call->err, ERR_NOT_FOUND, "dial tcp: lookup %.*s: no such host",
-                STR(http_dial_host(call)));
-    else
-        err_set(&call->err, err->code, "dial tcp: %.*s", STR(err_str(err)));
-    if (call->proxy.is_used)
-        err_wrap(&call->err, "proxyconnect tcp");
+    http_dial_explain_lookup(call, err->code);
     call_end(call);
 }
 
@@ -172,12 +167,13 @@ static void call_dial(struct http_call *call)
 {
     struct http_client *c = call->client;
     struct dns_record literal = {0};
+    call->dial.lookup_error = (str){0};
     if (addr_parse_ip(http_dial_host(call), &literal.addr)) {
         call_transfer(call, &literal, 1);
         return;
     }
     call->state = CALL_RESOLVING;
-    call->dial.query = dns_resolve(&c->env->env, http_dial_host(call), DNS_ADDR,
+    call->dial.query = dns_resolve(&c->env->env, http_dial_host(call), DNS_HOST,
                                    HTTP_CONNECT_TIMEOUT, on_resolved, call);
 }
 
@@ -255,7 +251,7 @@ static void call_finish(struct http_call *call)
         return;
     }
     http_dial_note_failure(call);
-    dns_forget(&call->env->env, http_dial_host(call));
+    dns_expire(&call->env->env, http_dial_host(call));
     if (http_transfer_may_retry(call)) {
         call->transfer.is_retry = true;
         c->env->counts.http_retries++;

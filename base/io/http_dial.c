@@ -42,6 +42,13 @@ str http_dial_host(const struct http_call *call)
     return call->proxy.is_used ? call->proxy.host : call->request.url.host;
 }
 
+void http_dial_explain_lookup(struct http_call *call, enum err_code code)
+{
+    err_set(&call->err, code, "dial tcp: %.*s", STR(call->dial.lookup_error));
+    if (call->proxy.is_used)
+        err_wrap(&call->err, "proxyconnect tcp");
+}
+
 // Unresponsive addresses go last, the most recently tried at the very end.
 static void take_addresses(struct http_call *call, const struct dns_record *records, size_t count)
 {
@@ -155,6 +162,10 @@ static int on_new_socket(void *owner, curl_socket_t fd, curlsocktype purpose)
     (void)purpose;
     struct http_call *call = owner;
     struct addr peer;
+    if (call->dial.lookup_error.n) {
+        http_dial_explain_lookup(call, ERR_NOT_FOUND);
+        return CURL_SOCKOPT_ERROR;
+    }
     // A kept connection ended during the request, and curl is about to retry with the same address
     // first. The client retries instead, with the addresses in a new order.
     if (find_peer(call, &peer)) {
@@ -189,8 +200,8 @@ void http_dial_setup(struct http_call *call, const struct dns_record *records, s
 {
     CURL *easy = call->transfer.easy;
     curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, (long)HTTP_CONNECTION_AGE_S);
-    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT,
-                     (long)(call->transfer.is_retry || call->request.new_connection));
+    bool wants_new = call->request.new_connection && call->dial.lookup_error.n == 0;
+    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, (long)(call->transfer.is_retry || wants_new));
     curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, on_new_socket);
     curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, call);
     curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, on_close_socket);

@@ -19,6 +19,7 @@ struct unresponsive_addrs {
 
 struct call_dial {
     struct dns_query *query;
+    str lookup_error;   // with addresses: the name is gone, and only open connections may be used
     struct addr *addrs; // of the host or the proxy, in the order to try; in the call's arena
     size_t addr_count;
     size_t attempts;          // since connect_by was set
@@ -28,6 +29,7 @@ struct call_dial {
 };
 
 str http_dial_host(const struct http_call *call); // the proxy's, or else the URL's
+void http_dial_explain_lookup(struct http_call *call, enum err_code code); // sets call->err
 void http_dial_setup(struct http_call *call, const struct dns_record *records, size_t count);
 // When share_timer fires. False: the call is connected. True: the call must dial again.
 bool http_dial_give_up_addr(struct http_call *call);

@@ -138,6 +138,10 @@ socklen_t addr_to_os(const struct addr *a, struct sockaddr_storage *ret);
 bool addr_from_os(const struct sockaddr *sa, struct addr *ret);
 // The same address for a socket that speaks only IPv6.
 struct addr addr_mapped(const struct addr *a);
+// What to bind for listening at `a`. As in Go, 0.0.0.0 and [::] both stand for every address of
+// both families: that is [::] without IPV6_V6ONLY, or 0.0.0.0 on a host without IPv6.
+struct addr addr_to_bind(const struct addr *a);
+bool socket_allow_ipv4(int fd); // on an IPv6 socket, whatever net.ipv6.bindv6only says
 
 #define ADDR_TEXT_BYTES 64
 const char *addr_text(const struct addr *a, char text[static ADDR_TEXT_BYTES]);

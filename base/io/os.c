@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdarg.h>
+#include <unistd.h>
 
 #include "base/io/io.h"
 
@@ -47,8 +48,6 @@ socklen_t addr_to_os(const struct addr *a, struct sockaddr_storage *ret)
     return sizeof(*in);
 }
 
-static const uint8_t MAPPED_PREFIX[12] = {[10] = 0xff, [11] = 0xff}; // ::ffff:0:0/96
-
 bool addr_from_os(const struct sockaddr *sa, struct addr *ret)
 {
     struct addr a = {0};
@@ -59,15 +58,13 @@ bool addr_from_os(const struct sockaddr *sa, struct addr *ret)
         memcpy(a.ip, &in->sin_addr, 4);
     } else if (sa->sa_family == AF_INET6) {
         const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)(const void *)sa;
-        const uint8_t *ip = in6->sin6_addr.s6_addr;
-        bool is_mapped = memcmp(ip, MAPPED_PREFIX, sizeof(MAPPED_PREFIX)) == 0;
-        a.ip_bytes = is_mapped ? 4 : 16;
+        a.ip_bytes = 16;
         a.port = ntohs(in6->sin6_port);
-        memcpy(a.ip, is_mapped ? ip + 12 : ip, a.ip_bytes);
+        memcpy(a.ip, &in6->sin6_addr, 16);
     } else {
         return false;
     }
-    *ret = a;
+    *ret = addr_normal(a);
     return true;
 }
 
@@ -75,10 +72,33 @@ struct addr addr_mapped(const struct addr *a)
 {
     if (a->ip_bytes != 4)
         return *a;
-    struct addr mapped = {.ip_bytes = 16, .port = a->port};
-    memcpy(mapped.ip, MAPPED_PREFIX, sizeof(MAPPED_PREFIX));
+    struct addr mapped = {.ip = {[10] = 0xff, [11] = 0xff}, .ip_bytes = 16, .port = a->port};
     memcpy(mapped.ip + 12, a->ip, 4);
     return mapped;
+}
+
+bool socket_allow_ipv4(int fd)
+{
+    int no = 0;
+    return setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof(no)) == 0;
+}
+
+static bool has_dual_stack(void)
+{
+    const struct sockaddr_in6 any = {.sin6_family = AF_INET6};
+    int fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return false;
+    bool has = socket_allow_ipv4(fd) && bind(fd, (const struct sockaddr *)&any, sizeof(any)) == 0;
+    close(fd);
+    return has;
+}
+
+struct addr addr_to_bind(const struct addr *a)
+{
+    if (!addr_is_unspecified(a))
+        return addr_normal(*a);
+    return (struct addr){.ip_bytes = has_dual_stack() ? 16 : 4, .port = a->port};
 }
 
 const char *addr_text(const struct addr *a, char text[static ADDR_TEXT_BYTES])

@@ -152,16 +152,6 @@ void member_set_meta(struct member *m, str meta)
     m->meta = str_from(copy, meta.n);
 }
 
-struct addr addr_normal(struct addr a)
-{
-    static const uint8_t MAPPED[12] = {[10] = 0xff, [11] = 0xff}; // RFC 4291 §2.5.5.2
-    if (a.ip_bytes != 16 || memcmp(a.ip, MAPPED, sizeof(MAPPED)) != 0)
-        return a;
-    struct addr v4 = {.ip_bytes = 4, .port = a.port};
-    memcpy(v4.ip, a.ip + sizeof(MAPPED), 4);
-    return v4;
-}
-
 bool addr_from_bytes(str bytes, uint16_t port, struct addr *ret)
 {
     if (bytes.n != 4 && bytes.n != 16)

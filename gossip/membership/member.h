@@ -90,7 +90,5 @@ static inline size_t members_live_count(const struct members *m)
 
 void member_set_meta(struct member *m, str meta); // copies
 
-// The address to send to: an IPv4 address in its 16-byte form becomes one of 4 bytes.
-struct addr addr_normal(struct addr a);
 bool addr_from_bytes(str bytes, uint16_t port, struct addr *ret); // 4 or 16 bytes
 str addr_bytes(const struct addr *a);                             // borrowed from a

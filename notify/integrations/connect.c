@@ -147,6 +147,6 @@ void connecting_start(struct connecting *c, str host, str port)
         env_timer_after(c->env, &c->timer, 0);
         return;
     }
-    c->query = env_resolve(c->env, host.n ? host : S("127.0.0.1"), DNS_ADDR,
+    c->query = env_resolve(c->env, host.n ? host : S("127.0.0.1"), DNS_HOST,
                            sub_saturated(c->give_up_at, env_mono(c->env)), on_resolved, c);
 }

@@ -28,7 +28,7 @@ struct dns_query {
 
 static enum dns_kind table_kind(enum dns_kind kind)
 {
-    return kind == DNS_A || kind == DNS_AAAA ? DNS_ADDR : kind;
+    return kind == DNS_HOST || kind == DNS_A || kind == DNS_AAAA ? DNS_ADDR : kind;
 }
 
 static struct sim_dns_name *find_name(struct sim_world *w, str name, enum dns_kind kind)
@@ -121,6 +121,7 @@ static bool is_wanted(enum dns_kind kind, const struct dns_record *r)
         return r->addr.ip_bytes == 4;
     case DNS_AAAA:
         return r->addr.ip_bytes == 16;
+    case DNS_HOST:
     case DNS_ADDR:
     case DNS_SRV:
     case DNS_MX:

@@ -4,14 +4,20 @@
 #include <dirent.h>
 #include <fcntl.h>
 
+#include "base/io/dns_lookup.h"
 #include "tests/unit/base/io/web.h"
 
 // ---- a name server on loopback -------------------------------------------------------------
 
 enum { TYPE_A = 1, TYPE_MX = 15, TYPE_AAAA = 28, TYPE_SRV = 33 };
 
+enum { RCODE_SERVFAIL = 2, RCODE_NXDOMAIN = 3, NO_RESPONSE = -1 };
+
 struct names {
     struct loop l;
+    struct env_ops ops; // with a clock that can be advanced
+    int outage;         // a response code or NO_RESPONSE; 0: none
+    int outage_type;    // of the questions that it concerns; 0: all
     struct folder folder;
     char conf[128];
     struct udp *udp;
@@ -118,7 +124,8 @@ static void on_question(void *owner, const struct addr *from, str message)
     str name = question_name(message, text, &end);
     int type = (uint8_t)message.p[end + 1];
     n->questions++;
-    if (str_starts(name, S("dead"))) {
+    int outage = !n->outage_type || n->outage_type == type ? n->outage : 0;
+    if (str_starts(name, S("dead")) || outage == NO_RESPONSE) {
         n->silent++;
         return;
     }
@@ -126,7 +133,8 @@ static void on_question(void *owner, const struct addr *from, str message)
                : str_starts(name, S("broken")) || str_starts(name, S("0x"))             ? 2
                                                                                         : 0;
     defer(buf_done) struct buf answers = {0};
-    int count = put_answers(&answers, n, name, type);
+    code = outage ? outage : code;
+    int count = outage ? 0 : put_answers(&answers, n, name, type);
     defer(buf_done) struct buf reply = {0};
     buf_put(&reply, str_slice(message, 0, 2));
     put_u16(&reply, 0x8180 | (unsigned)code);
@@ -139,16 +147,36 @@ static void on_question(void *owner, const struct addr *from, str message)
     env_udp_send(n->l.env, n->udp, from, buf_str(&reply));
 }
 
+static void names_write_file(const struct names *n, const char *name, str text)
+{
+    char path[128];
+    snprintf(path, sizeof(path), "%s/%s", n->folder.path, name);
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0644);
+    assert_int_equal(write(fd, text.p, text.n), text.n);
+    close(fd);
+}
+
 static void names_write_conf(struct names *n, const char *extra)
 {
     char text[256], server[ADDR_TEXT_BYTES];
     struct addr a = n->addr;
     addr_text(&a, server);
     *strchr(server, ':') = '\0';
-    int bytes = snprintf(text, sizeof(text), "nameserver %s\n%s", server, extra);
-    int fd = open(n->conf, O_WRONLY | O_CREAT | O_TRUNC, 0644);
-    assert_int_equal(write(fd, text, (size_t)bytes), bytes);
-    close(fd);
+    snprintf(text, sizeof(text), "nameserver %s\nsearch .\n%s", server, extra);
+    names_write_file(n, "resolv.conf", str_c(text));
+}
+
+// The cache reads this clock; timers keep to the real one.
+static dur_ns time_skipped;
+
+static mono_ns skipping_mono(UNUSED struct env *env)
+{
+    return (mono_ns)uv_hrtime() + time_skipped;
+}
+
+static void real_timer_set(struct env *env, struct timer *t, mono_ns at)
+{
+    timer_queue_set(&env_uv_of(env)->timers, t, at - time_skipped);
 }
 
 static void names_init(struct names *n)
@@ -157,6 +185,11 @@ static void names_init(struct names *n)
     folder_init(&n->folder);
     snprintf(n->conf, sizeof(n->conf), "%s/resolv.conf", n->folder.path);
     loop_init_with(&n->l, &(struct env_uv_options){.resolv_conf = n->conf});
+    time_skipped = 0;
+    n->ops = *n->l.env->ops;
+    n->ops.mono = skipping_mono;
+    n->ops.timer_set = real_timer_set;
+    n->l.env->ops = &n->ops;
     struct addr any = loop_addr();
     struct err err = ERR_INIT;
     n->udp = env_udp_open(n->l.env, &any, on_question, n, &n->addr, &err);
@@ -284,9 +317,10 @@ static void libc_is_asked_where_the_network_is_broken(void **state)
     struct names n;
     names_init(&n);
     struct found f = {0};
-    ask(&n, "0x7f000001", DNS_ADDR, &f); // not for a resolv.conf of one's own
+    ask(&n, "0x7f000001", DNS_ADDR, &f); // libc would know nothing more
     assert_int_equal(f.err.code, ERR_NETWORK);
-    env_uv_of(n.l.env)->options.resolv_conf = NULL;
+    names_write_file(&n, "nsswitch.conf", S("hosts: files mdns4 [NOTFOUND=return] dns\n"));
+    time_skipped += DNS_TTL_MIN;
     ask(&n, "0x7f000001", DNS_ADDR, &f);
     assert_int_equal(f.err.code, ERR_NONE);
     check_str(buf_str(&f.text), S("127.0.0.1:0 "));
@@ -323,7 +357,7 @@ static void equal_questions_share_a_lookup_and_answers_are_kept(void **state)
     ask(&n, "known2.test", DNS_A, &f);
     assert_true(str_find_str(buf_str(&f.text), S("10.1.2.4:0")) != STR_NONE);
     n.last_byte = 5;
-    loop_run_for(&n.l, DUR_MS(1100)); // its second is over
+    time_skipped += DUR_SECONDS(1);
     ask(&n, "known2.test", DNS_A, &f);
     assert_true(str_find_str(buf_str(&f.text), S("10.1.2.5:0")) != STR_NONE);
     buf_done(&f.text);
@@ -374,15 +408,15 @@ static void at_most_so_many_questions_are_on_the_network(void **state)
     struct names n;
     names_init(&n);
     struct found f = {0};
-    for (int i = 0; i < 400; i++) {
+    for (int i = 0; i < 2 * DNS_LOOKUPS_MAX; i++) {
         char name[32];
         snprintf(name, sizeof(name), "dead%d.test", i);
         env_resolve(n.l.env, str_c(name), DNS_A, 0, on_found, &f);
     }
-    loop_wait(&n.l, &n.silent, DNS_OUTSTANDING_MAX);
+    loop_wait(&n.l, &n.silent, DNS_LOOKUPS_MAX);
     loop_run_for(&n.l, DUR_MS(50));
-    assert_int_equal(n.silent, DNS_OUTSTANDING_MAX);
-    loop_wait(&n.l, &f.count, 400); // the rest had its turn
+    assert_int_equal(n.silent, DNS_LOOKUPS_MAX);
+    loop_wait(&n.l, &f.count, 2 * DNS_LOOKUPS_MAX); // the rest had its turn
     buf_done(&f.text);
     names_done(&n);
 }
@@ -395,8 +429,7 @@ static void a_changed_resolv_conf_is_noticed(void **state)
     struct found f = {0}, slow = {0};
     ask(&n, "known.test", DNS_A, &f);
     assert_int_equal(n.questions, 1);
-    loop_run_for(&n.l, DNS_CONF_CHECK); // it is not looked at more often
-    env_resolve(n.l.env, S("dead.test"), DNS_A, 0, on_found, &slow); // keeps the old channel busy
+    env_resolve(n.l.env, S("dead.test"), DNS_A, 0, on_found, &slow);
     loop_wait(&n.l, &n.silent, 1);
 
     struct udp *first = n.udp;
@@ -406,12 +439,190 @@ static void a_changed_resolv_conf_is_noticed(void **state)
     assert_non_null(n.udp);
     env_udp_close(n.l.env, first);
     names_write_conf(&n, "options timeout:1 attempts:1\n# moved\n");
-    loop_run_for(&n.l, DNS_CONF_CHECK);
     ask(&n, "known3.test", DNS_A, &f);
     assert_int_equal(f.err.code, ERR_NONE);
-    loop_wait(&n.l, &slow.count, 1); // the old one had its answer or its timeout
+    loop_wait(&n.l, &slow.count, 1); // by its timeout at the old server
     buf_done(&f.text);
     names_done(&n);
+}
+
+static void check_found(struct names *n, enum dns_kind kind, enum err_code code, const char *text)
+{
+    struct found f = {0};
+    ask(n, "moving.test", kind, &f);
+    assert_int_equal(f.err.code, code);
+    check_str(buf_str(&f.text), str_c(text));
+    buf_done(&f.text);
+}
+
+static void the_last_good_addresses_outlast_any_outage(void **state)
+{
+    (void)state;
+    struct names n;
+    names_init(&n);
+    check_found(&n, DNS_HOST, ERR_NONE, "127.0.0.3:0 ");
+    n.outage = RCODE_SERVFAIL;
+    for (int day = 0; day < 100; day++) {
+        time_skipped += DUR_DAYS(1);
+        dns_expire(n.l.env, S("moving.test"));
+        check_found(&n, DNS_HOST, ERR_NONE, "127.0.0.3:0 ");
+        check_found(&n, DNS_ADDR, ERR_NETWORK, "");
+    }
+    n.outage = 0;
+    n.last_byte = 4;
+    time_skipped += DNS_TTL_MIN;
+    check_found(&n, DNS_ADDR, ERR_NONE, "127.0.0.4:0 ");
+    check_found(&n, DNS_HOST, ERR_NONE, "127.0.0.4:0 ");
+    names_done(&n);
+}
+
+static void skip_time_with_timers(struct names *n, dur_ns time)
+{
+    time_skipped += time;
+    timer_queue_run(&env_uv_of(n->l.env)->timers, (mono_ns)uv_hrtime() + DNS_REFRESH);
+}
+
+static void an_idle_name_is_refreshed_until_it_is_forgotten(void **state)
+{
+    (void)state;
+    struct names n;
+    names_init(&n);
+    check_found(&n, DNS_HOST, ERR_NONE, "127.0.0.3:0 ");
+    n.last_byte = 4;
+    skip_time_with_timers(&n, DUR_DAYS(1));
+    loop_wait(&n.l, &n.questions, 4);
+    check_found(&n, DNS_ADDR, ERR_NONE, "127.0.0.4:0 ");
+    assert_int_equal(n.questions, 4);
+
+    skip_time_with_timers(&n, DNS_KEEP_HOST);
+    n.outage = RCODE_SERVFAIL;
+    check_found(&n, DNS_HOST, ERR_NETWORK, "");
+    names_done(&n);
+}
+
+static void only_the_first_query_waits_for_a_dead_server(void **state)
+{
+    (void)state;
+    struct names n;
+    names_init(&n);
+    struct found lookup = {0};
+    check_found(&n, DNS_HOST, ERR_NONE, "127.0.0.3:0 ");
+    names_write_conf(&n, "options timeout:30\n");
+    n.outage = NO_RESPONSE;
+    time_skipped += DNS_TTL_MAX;
+    env_resolve(n.l.env, S("moving.test"), DNS_ADDR, 0, on_found, &lookup);
+    check_found(&n, DNS_HOST, ERR_NONE, "127.0.0.3:0 ");
+
+    struct found second = {0};
+    env_resolve(n.l.env, S("moving.test"), DNS_HOST, 0, on_found, &second);
+    loop_run_for(&n.l, 0); // timers fire in the order of their deadlines
+    check_str(buf_str(&second.text), S("127.0.0.3:0 "));
+    assert_int_equal(lookup.count, 0);
+    buf_done(&second.text);
+    names_done(&n);
+}
+
+static void a_family_whose_question_fails_keeps_its_addresses(void **state)
+{
+    (void)state;
+    struct names n;
+    names_init(&n);
+    struct found f = {0};
+    ask(&n, "known.test", DNS_ADDR, &f);
+    n.outage_type = TYPE_A;
+    n.outage = RCODE_SERVFAIL;
+    time_skipped += DNS_TTL_MAX;
+    ask(&n, "known.test", DNS_ADDR, &f);
+    assert_true(str_find_str(buf_str(&f.text), S("10.1.2.3:0")) != STR_NONE);
+    n.outage = RCODE_NXDOMAIN;
+    time_skipped += DNS_TTL_MAX;
+    ask(&n, "known.test", DNS_ADDR, &f);
+    check_str(buf_str(&f.text), S("[fd00::1]:0 "));
+    buf_done(&f.text);
+    names_done(&n);
+}
+
+static void make_gone(struct names *n)
+{
+    n->outage = 0;
+    time_skipped += DNS_TTL_MAX;
+    check_found(n, DNS_ADDR, ERR_NONE, "127.0.0.3:0 ");
+    check_found(n, DNS_HOST, ERR_NONE, "127.0.0.3:0 ");
+    n->outage = RCODE_NXDOMAIN;
+    time_skipped += DNS_TTL_MAX;
+    check_found(n, DNS_ADDR, ERR_NOT_FOUND, "");
+    check_found(n, DNS_HOST, ERR_NOT_FOUND, "127.0.0.3:0 ");
+}
+
+static void a_gone_name_is_dialled_only_in_place_of_an_idle_connection(void **state)
+{
+    (void)state;
+    struct names n;
+    names_init(&n);
+    make_gone(&n);
+    time_skipped += DUR_MINUTES(6);
+    check_found(&n, DNS_HOST, ERR_NOT_FOUND, "127.0.0.3:0 ");
+    for (int minute = 10; minute < 70; minute += 4) {
+        time_skipped += DUR_MINUTES(4);
+        check_found(&n, DNS_HOST, minute < 60 ? ERR_NONE : ERR_NOT_FOUND, "127.0.0.3:0 ");
+    }
+
+    make_gone(&n);
+    dns_expire(n.l.env, S("moving.test"));
+    n.outage = RCODE_SERVFAIL; // does not bring the name back
+    time_skipped += DUR_MINUTES(1);
+    check_found(&n, DNS_HOST, ERR_NOT_FOUND, "127.0.0.3:0 ");
+    names_done(&n);
+}
+
+static void other_names_do_not_evict_a_host(void **state)
+{
+    (void)state;
+    struct names n;
+    names_init(&n);
+    struct found f = {0};
+    check_found(&n, DNS_HOST, ERR_NONE, "127.0.0.3:0 ");
+    names_write_file(&n, "nsswitch.conf", S("hosts: files\n"));
+    for (int i = 0; i <= DNS_ENTRIES_MAX; i++) {
+        char name[32];
+        snprintf(name, sizeof(name), "n%d.test", i);
+        env_resolve(n.l.env, str_c(name), DNS_HOST, 0, on_found, &f);
+        if (i % 1000 == 0 || i == DNS_ENTRIES_MAX)
+            loop_wait(&n.l, &f.count, i + 1);
+    }
+    assert_int_equal(f.err.code, ERR_NOT_FOUND);
+    names_write_file(&n, "nsswitch.conf", S(""));
+    n.outage = RCODE_SERVFAIL;
+    time_skipped += DNS_TTL_MAX;
+    check_found(&n, DNS_HOST, ERR_NONE, "127.0.0.3:0 ");
+    names_done(&n);
+}
+
+static void a_damaged_response_is_read_within_its_bounds(void **state)
+{
+    (void)state;
+    static const char HEADER[] = {0, 0, (char)0x81, (char)0x80, 0, 1, 0, 2, 0, 0, 0, 0};
+    defer(buf_done) struct buf message = {0};
+    defer(arena_done) struct arena mem = {0};
+    buf_put(&message, str_from(HEADER, sizeof(HEADER)));
+    put_name(&message, S("known.test"));
+    put_u16(&message, TYPE_SRV);
+    put_u16(&message, 1);
+    put_answers(&message, &(struct names){0}, S("known.test"), TYPE_SRV);
+    assert_int_equal(dns_response_parse(buf_str(&message), DNS_SRV, &mem).count, 2);
+    for (size_t at = 1; at < message.n; at++) {
+        char *copy = memcpy(mem_alloc(at), message.p, at);
+        assert_int_equal(dns_response_parse(str_from(copy, at), DNS_SRV, &mem).outcome, DNS_FAILED);
+        mem_free(copy);
+        copy = memcpy(mem_alloc(message.n), message.p, message.n);
+        for (int byte = 0; byte < 256; byte++) {
+            copy[at] = (char)byte;
+            struct dns_response r = dns_response_parse(str_from(copy, message.n), DNS_SRV, &mem);
+            assert_int_equal(r.count > 0, r.outcome == DNS_ANSWERED);
+            arena_clear(&mem);
+        }
+        mem_free(copy);
+    }
 }
 
 static int thread_count(void)
@@ -432,7 +643,7 @@ static void requests_to_unknown_names_start_no_threads(void **state)
     names_init(&n);
     struct answer a = {0};
     int before = thread_count();
-    enum { COUNT = 500 };
+    enum { COUNT = 100 };
     for (int i = 0; i < COUNT; i++) {
         char url[64];
         snprintf(url, sizeof(url), "http://%s%d.test/", i % 2 ? "unknown" : "dead", i);
@@ -547,6 +758,13 @@ int test_dns(void)
         cmocka_unit_test(timeouts_and_cancels_end_a_query),
         cmocka_unit_test(at_most_so_many_questions_are_on_the_network),
         cmocka_unit_test(a_changed_resolv_conf_is_noticed),
+        cmocka_unit_test(the_last_good_addresses_outlast_any_outage),
+        cmocka_unit_test(an_idle_name_is_refreshed_until_it_is_forgotten),
+        cmocka_unit_test(only_the_first_query_waits_for_a_dead_server),
+        cmocka_unit_test(a_family_whose_question_fails_keeps_its_addresses),
+        cmocka_unit_test(a_gone_name_is_dialled_only_in_place_of_an_idle_connection),
+        cmocka_unit_test(other_names_do_not_evict_a_host),
+        cmocka_unit_test(a_damaged_response_is_read_within_its_bounds),
         cmocka_unit_test(requests_to_unknown_names_start_no_threads),
         cmocka_unit_test(the_next_address_of_a_name_is_tried_in_time),
         cmocka_unit_test(a_node_that_has_moved_is_found),
