@@ -19,9 +19,12 @@ static bool init_external_url(struct vmalert *v, struct err *err)
 {
     struct rule_template_env *te = &v->shared.templates;
     struct external_url url;
-    if (!external_url_init(v->opt->external_url, server_flags_address(&v->opt->server, 0),
-                           server_flags_has_tls(&v->opt->server, 0), v->opt->hostname, &v->mem,
-                           &url, err))
+    const struct server_flags *server = &v->opt->server;
+    size_t tcp = server_flags_first_tcp(server);
+    str listen =
+        tcp < server_flags_address_count(server) ? server_flags_address(server, tcp) : S("");
+    if (!external_url_init(v->opt->external_url, listen, server_flags_has_tls(server, tcp),
+                           v->opt->hostname, &v->mem, &url, err))
         return false;
     te->external_url = v->opt->external_url;
     te->external_url_full = url.text;

@@ -50,7 +50,8 @@ static const struct server_flag {
     F("httpAuth.username", FLAG_STR, auth_username, "",
       "User name of HTTP Basic authentication; empty: everybody is let in"),
     F("httpListenAddr", FLAG_STRS, http_listen_addr, NULL,
-      "Addresses to serve HTTP on; default " SERVER_FLAGS_LISTEN),
+      "Addresses to serve HTTP on: HOST:PORT, or unix:PATH for a Unix socket; "
+      "default " SERVER_FLAGS_LISTEN),
     F("httpListenAddr.useProxyProtocol", FLAG_BOOLS, use_proxy_protocol, NULL,
       "Whether connections to the corresponding -httpListenAddr begin with the header of the PROXY "
       "protocol, version 2"),
@@ -110,7 +111,38 @@ str server_flags_address(const struct server_flags *f, size_t index)
     return f->http_listen_addr.count ? f->http_listen_addr.items[index] : S(SERVER_FLAGS_LISTEN);
 }
 
+bool server_flags_is_unix(const struct server_flags *f, size_t index, str *ret_path)
+{
+    str scheme;
+    return str_cut(server_flags_address(f, index), ':', &scheme, ret_path) &&
+           str_eq(scheme, S("unix"));
+}
+
+size_t server_flags_first_tcp(const struct server_flags *f)
+{
+    size_t index = 0;
+    str path;
+    while (index < server_flags_address_count(f) && server_flags_is_unix(f, index, &path))
+        index++;
+    return index;
+}
+
 // ---- checks ------------------------------------------------------------------------------------
+
+static bool check_unix(const struct server_flags *f, size_t index, struct err *err)
+{
+    str address = server_flags_address(f, index), path;
+    if (!server_flags_is_unix(f, index, &path))
+        return true;
+    if (path.n == 0)
+        return err_set(err, ERR_INVALID, "-httpListenAddr=unix: needs the path of a socket");
+    if (flag_bools_at(&f->tls, index) || flag_bools_at(&f->use_proxy_protocol, index))
+        return err_set(err, ERR_INVALID,
+                       "-httpListenAddr=%.*s cannot be combined with -tls or "
+                       "-httpListenAddr.useProxyProtocol",
+                       STR(address));
+    return true;
+}
 
 bool server_flags_check(const struct server_flags *f, struct err *err)
 {
@@ -120,6 +152,8 @@ bool server_flags_check(const struct server_flags *f, struct err *err)
                        "supported; get certificates in another way and name them by -tlsCertFile "
                        "and -tlsKeyFile");
     for (size_t i = 0; i < server_flags_address_count(f); i++) {
+        if (!check_unix(f, i, err))
+            return false;
         if (flag_bools_at(&f->mtls, i) && !flag_bools_at(&f->tls, i))
             return err_set(err, ERR_INVALID, "-mtls needs -tls for -httpListenAddr=%.*s",
                            STR(server_flags_address(f, i)));

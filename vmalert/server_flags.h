@@ -33,6 +33,9 @@ void server_flags_put(struct flag *to, struct server_flags *f);
 // The addresses: that of the flag, or the default.
 size_t server_flags_address_count(const struct server_flags *f);
 str server_flags_address(const struct server_flags *f, size_t index);
+bool server_flags_is_unix(const struct server_flags *f, size_t index, str *ret_path); // unix:PATH
+// The address under which other hosts reach this process; the count of addresses: there is none.
+size_t server_flags_first_tcp(const struct server_flags *f);
 
 // What this program cannot do. Errors: ERR_UNSUPPORTED.
 bool server_flags_check(const struct server_flags *f, struct err *err);

@@ -4,8 +4,9 @@
 #include "vmalert/notifiers/notifier_probe.h"
 #include "vmalert/vmalert.h"
 
-#define TIMEOUT_MIN DUR_MS(500)
-#define TIMEOUT_MAX DUR_SECONDS(20) // two polls have to fit into SHARES_LEAVE_MAX
+#define PORT_DEFAULT 8880
+#define TIMEOUT_MIN  DUR_MS(500)
+#define TIMEOUT_MAX  DUR_SECONDS(20) // two polls have to fit into SHARES_LEAVE_MAX
 
 // ---- metrics -----------------------------------------------------------------------------------
 
@@ -132,13 +133,20 @@ static uint64_t sum_labels(const struct rule_template_env *t)
     return alert_id(t->external_labels, t->external_label_count);
 }
 
-// The others serve as we do.
+// The others serve as this member does at its first TCP address. Without one, a proxy stands in
+// front of them, at the port named "http" or at the default one.
 static bool add_selector(struct vmalert *v, struct roster *roster, struct err *err)
 {
     const struct server_flags *server = &v->opt->server;
-    const struct sd_finder_options finder = {
-        .selector = v->opt->cluster_selector, .port_name = S("http"), .port = v->addrs[0].port};
-    struct sd_url url = {.before = v->listeners[0].has_tls ? S("https://") : S("http://"),
+    size_t tcp = 0;
+    while (tcp < v->server_count && v->addrs[tcp].ip_bytes == 0)
+        tcp++;
+    bool has_tcp = tcp < v->server_count;
+    const struct sd_finder_options finder = {.selector = v->opt->cluster_selector,
+                                             .port_name = S("http"),
+                                             .port = has_tcp ? v->addrs[tcp].port : PORT_DEFAULT};
+    struct sd_url url = {.before =
+                             has_tcp && v->listeners[tcp].has_tls ? S("https://") : S("http://"),
                          .behind = server->path_prefix};
     if (url.behind.n && !str_starts(url.behind, S("/")))
         url.behind = arena_printf(&v->mem, "/%.*s", STR(url.behind));

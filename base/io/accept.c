@@ -2,11 +2,9 @@
 #include "base/io/accept.h"
 
 #include <errno.h>
-#include <netinet/in.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define LISTEN_BACKLOG   4096
 #define ACCEPTS_PER_TURN 64
 #define RETRY_PAUSE      DUR_MS(100) // unless a slot is released earlier
 #define LOG_INTERVAL     DUR_MINUTES(1)
@@ -44,7 +42,7 @@ void slot_acquire(struct env_uv *e, struct client_slot *slot, int fd)
 }
 
 // The descriptor is closed by the time the timers run.
-void slot_release(struct env_uv *e, struct client_slot *slot)
+void client_slot_release(struct env_uv *e, struct client_slot *slot)
 {
     slot_mark_busy(e, slot);
     e->slot_count--;
@@ -204,10 +202,9 @@ int socket_listen(const struct addr *a, struct addr *ret_bound)
     if (fd < 0)
         return -1;
     int yes = 1;
-    int no = 0;
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof(yes));
-    if (a->ip_bytes == 16) // [::] means IPv4 as well
-        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof(no));
+    if (a->ip_bytes == 16)
+        socket_allow_ipv4(fd);
     if (bind(fd, (struct sockaddr *)&sa, sa_bytes) == 0 && listen(fd, LISTEN_BACKLOG) == 0) {
         sa_bytes = sizeof(sa);
         if (ret_bound && getsockname(fd, (struct sockaddr *)&sa, &sa_bytes) == 0)

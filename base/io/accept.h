@@ -13,6 +13,7 @@
 #pragma once
 #include "base/io/io.h"
 
+#define LISTEN_BACKLOG    4096
 #define CLIENT_SLOTS_MAX  8192 // or half of the descriptors, if that is less
 #define CLIENT_SLOT_BYTES ((size_t)128 << 10)
 #define CLIENT_IDLE_MIN   DUR_SECONDS(1) // before a client may be evicted
@@ -26,7 +27,8 @@ struct client_slot {
 
 // `e` is the core's in all four.
 void slot_acquire(struct env_uv *e, struct client_slot *slot, int fd);
-void slot_release(struct env_uv *e, struct client_slot *slot); // does not close the descriptor
+void client_slot_release(struct env_uv *e,
+                         struct client_slot *slot); // does not close the descriptor
 // From any thread. Idle: we wait for the client. Busy: the client waits for us, or is being closed.
 void slot_mark_idle(struct env_uv *e, struct client_slot *slot);
 void slot_mark_busy(struct env_uv *e, struct client_slot *slot);

@@ -27,7 +27,7 @@ static int pending_release(struct pending_connection *p)
 {
     int fd = p->slot.fd;
     poll_drop(p->server->env, fd);
-    slot_release(p->server->env, &p->slot);
+    client_slot_release(p->server->env, &p->slot);
     timer_queue_cancel(&p->server->env->timers, &p->timer);
     list_remove(&p->link);
     mem_free(p);
@@ -189,7 +189,7 @@ void http_accept_stop(struct http_server *s)
     if (listen_fd < 0)
         return;
     acceptor_stop(&s->acceptor);
-    close(listen_fd);
+    http_close_socket(listen_fd, &s->opt);
     while (!list_is_empty(&s->pending))
         pending_reject(list_item(s->pending.next, struct pending_connection, link), NULL);
 }

@@ -3,17 +3,26 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
 
 #include "base/io/accept.h"
 #include "base/io/http_server.h"
 
+#define UNIX_SOCKET_MODE 0660
+
+// ---- TCP -----------------------------------------------------------------------------------
+
 // A name is looked up by libc: this happens at start-up only.
 static bool resolve_host(str host, bool is_ipv4_only, struct addr *ret, struct err *err)
 {
-    if (addr_parse_ip(host, ret))
-        return !is_ipv4_only || ret->ip_bytes == 4 ||
+    if (addr_parse_ip(host, ret)) {
+        *ret = addr_normal(*ret);
+        return !is_ipv4_only || ret->ip_bytes == 4 || addr_is_unspecified(ret) ||
                err_set(err, ERR_INVALID, "listen tcp4: address %.*s: no suitable address found",
                        STR(host));
+    }
     char name[256];
     if (host.n >= sizeof(name))
         return err_set(err, ERR_NOT_FOUND, "listen tcp: lookup %.*s: no such host", STR(host));
@@ -64,8 +73,7 @@ static bool parse_port(str text, uint64_t *ret, struct err *err)
            err_set(err, ERR_INVALID, "listen tcp: lookup tcp/%.*s: unknown port", STR(text));
 }
 
-static bool listen_parse(str listen, bool is_ipv4_only, struct addr *ret, bool *ret_is_any,
-                         struct err *err)
+static bool listen_parse(str listen, bool is_ipv4_only, struct addr *ret, struct err *err)
 {
     str host, port_text;
     uint64_t port = 0;
@@ -81,8 +89,7 @@ static bool listen_parse(str listen, bool is_ipv4_only, struct addr *ret, bool *
     else if (str_find(host, ':') != STR_NONE)
         return err_set(err, ERR_INVALID, "listen tcp: address %.*s: too many colons in address",
                        STR(listen));
-    *ret_is_any = host.n == 0;
-    *ret = (struct addr){.ip_bytes = is_ipv4_only ? 4 : 16};
+    *ret = (struct addr){0};
     if (host.n && !resolve_host(host, is_ipv4_only, ret, err))
         return false;
     ret->port = (uint16_t)port;
@@ -92,14 +99,13 @@ static bool listen_parse(str listen, bool is_ipv4_only, struct addr *ret, bool *
 int http_listen_socket(str listen, bool is_ipv4_only, struct addr *ret_bound, struct err *err)
 {
     struct addr a = {0};
-    bool is_any = false;
-    if (!listen_parse(listen, is_ipv4_only, &a, &is_any, err))
+    if (!listen_parse(listen, is_ipv4_only, &a, err))
         return -1;
+    if (is_ipv4_only)
+        a.ip_bytes = 4; // [::] becomes 0.0.0.0
+    else
+        a = addr_to_bind(&a);
     int fd = socket_listen(&a, ret_bound);
-    if (fd < 0 && is_any && errno == EAFNOSUPPORT) { // a kernel without IPv6
-        a = (struct addr){.ip_bytes = 4, .port = a.port};
-        fd = socket_listen(&a, ret_bound);
-    }
     if (fd < 0) {
         err_os(err, ERR_NETWORK, errno, "listen %s %.*s: bind", is_ipv4_only ? "tcp4" : "tcp",
                STR(listen));
@@ -107,6 +113,66 @@ int http_listen_socket(str listen, bool is_ipv4_only, struct addr *ret_bound, st
     }
     return fd;
 }
+
+// ---- Unix sockets --------------------------------------------------------------------------
+
+// What a killed process has left: a socket file that refuses connections.
+static bool is_stale_socket(const struct sockaddr_un *sa)
+{
+    struct stat st;
+    if (lstat(sa->sun_path, &st) != 0 || !S_ISSOCK(st.st_mode))
+        return false;
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return false;
+    bool is_stale =
+        connect(fd, (const struct sockaddr *)sa, sizeof(*sa)) != 0 && errno == ECONNREFUSED;
+    close(fd);
+    return is_stale;
+}
+
+// Nobody can connect before listen(), so the file's first mode does no harm.
+static bool bind_unix(int fd, str path)
+{
+    struct sockaddr_un sa = {.sun_family = AF_UNIX};
+    if (path.n >= sizeof(sa.sun_path)) {
+        errno = ENAMETOOLONG;
+        return false;
+    }
+    memcpy(sa.sun_path, path.p, path.n);
+    socklen_t sa_bytes = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + path.n);
+    bool is_abstract = path.p[0] == '@';
+    if (is_abstract)
+        sa.sun_path[0] = '\0';
+    else if (is_stale_socket(&sa))
+        unlink(sa.sun_path);
+    return bind(fd, (struct sockaddr *)&sa, sa_bytes) == 0 &&
+           (is_abstract || chmod(sa.sun_path, UNIX_SOCKET_MODE) == 0);
+}
+
+int http_listen_unix(str path, struct err *err)
+{
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd >= 0 && bind_unix(fd, path) && listen(fd, LISTEN_BACKLOG) == 0)
+        return fd;
+    err_os(err, ERR_NETWORK, errno, "listen unix %.*s: bind", STR(path));
+    if (fd >= 0)
+        close(fd);
+    return -1;
+}
+
+// The file goes first: while the socket listens, no successor can have replaced it.
+void http_close_socket(int fd, const struct http_server_options *options)
+{
+    struct sockaddr_un sa = {0};
+    socklen_t sa_bytes = sizeof(sa);
+    if (options->unix_path.n && getsockname(fd, (struct sockaddr *)&sa, &sa_bytes) == 0 &&
+        sa.sun_path[0])
+        unlink(sa.sun_path);
+    close(fd);
+}
+
+// ---- inherited sockets ---------------------------------------------------------------------
 
 bool http_adopt_socket(int fd, struct addr *ret_bound, struct err *err)
 {

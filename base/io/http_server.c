@@ -2,8 +2,6 @@
 // The core thread's part: connections are shared out among the loops, requests come back.
 #include "base/io/http_server.h"
 
-#include <unistd.h>
-
 #include "base/core/alloc.h"
 #include "base/io/http_exchange.h"
 
@@ -54,7 +52,7 @@ void http_server_on_closed(void *connection)
     struct http_server *s = c->daemon->server;
     s->connection_counts[c->loop]--;
     s->opt.counts->open--;
-    slot_release(s->env, &c->slot);
+    client_slot_release(s->env, &c->slot);
     web_tls_free(c->tls);
     mem_free(c);
 }
@@ -146,6 +144,10 @@ void http_servers_drop(struct env_uv *e)
 static int listening_socket(const struct http_server_options *options, struct addr *ret_bound,
                             struct err *err)
 {
+    if (options->unix_path.n) {
+        *ret_bound = (struct addr){0};
+        return http_listen_unix(options->unix_path, err);
+    }
     if (options->socket == 0)
         return http_listen_socket(options->listen, options->is_ipv4_only, ret_bound, err);
     return http_adopt_socket(options->socket, ret_bound, err) ? options->socket : -1;
@@ -173,7 +175,7 @@ struct http_server *http_server_new(struct env *env, const struct http_server_op
     timer_init(&s->stop_timer, on_stop_timer, s);
     if (!start_daemon(s, 0)) {
         err_set(err, ERR_IO, "cannot start the HTTP server");
-        close(fd);
+        http_close_socket(fd, options);
         web_access_free(access);
         mem_free(s);
         return NULL;

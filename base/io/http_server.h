@@ -43,6 +43,9 @@ void http_orphans_drop(struct env_uv *e); // exchanges that were never replied t
 
 // "host:port", ":port" (a number or a service's name): a listening socket, or -1 with Go's text.
 int http_listen_socket(str listen, bool is_ipv4_only, struct addr *ret_bound, struct err *err);
+// The same at a path, with mode 0660. A socket file at which nobody listens is replaced.
+int http_listen_unix(str path, struct err *err);
+void http_close_socket(int fd, const struct http_server_options *options); // and removes its file
 // Makes a descriptor that came with the process ready for the loop. False: nobody can connect to
 // it.
 bool http_adopt_socket(int fd, struct addr *ret_bound, struct err *err);

@@ -52,7 +52,8 @@ struct listener *net_listen_tls(struct env *env, const struct addr *bind, struct
                                 accept_fn *fn, void *owner, struct addr *ret_bound, struct err *err)
 {
     struct env_uv *e = env_uv_of(env);
-    int fd = socket_listen(bind, ret_bound);
+    struct addr local = addr_to_bind(bind);
+    int fd = socket_listen(&local, ret_bound);
     if (fd < 0) {
         char text[ADDR_TEXT_BYTES];
         err_os(err, ERR_NETWORK, errno, "listen tcp %s: bind", addr_text(bind, text));

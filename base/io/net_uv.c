@@ -51,7 +51,10 @@ static void udp_widen(struct udp *u)
 static int udp_start(struct udp *u, const struct addr *bind, struct addr *ret_bound)
 {
     struct sockaddr_storage sa;
+    uv_os_fd_t fd;
     addr_to_os(bind, &sa);
+    if (u->is_ipv6 && uv_fileno((uv_handle_t *)&u->handle, &fd) == 0)
+        socket_allow_ipv4(fd);
     int rc = uv_udp_bind(&u->handle, (struct sockaddr *)&sa, 0);
     int sa_bytes = sizeof(sa);
     if (rc == 0)
@@ -71,11 +74,13 @@ struct udp *net_udp_open(struct env *env, const struct addr *bind, udp_fn *fn, v
     u->env = e;
     u->fn = fn;
     u->owner = owner;
-    u->is_ipv6 = bind->ip_bytes == 16;
+    struct addr local = addr_to_bind(bind);
+    u->is_ipv6 = local.ip_bytes == 16;
+    if (uv_udp_init_ex(&e->loop, &u->handle, u->is_ipv6 ? AF_INET6 : AF_INET) != 0)
+        uv_udp_init(&e->loop, &u->handle); // without a socket: the bind reports why
     u->handle.data = u;
-    uv_udp_init(&e->loop, &u->handle);
     list_append(&e->udps, &u->link);
-    int rc = udp_start(u, bind, ret_bound);
+    int rc = udp_start(u, &local, ret_bound);
     if (rc == 0) {
         udp_widen(u);
         return u;

@@ -62,15 +62,16 @@ static bool plain_open(struct plain *p, const struct addr *bind, struct err *err
     p->listener = env_listen(p->env, bind, plain_on_accept, p, &bound, err);
     if (!p->listener)
         return listener_failed("TCP", bind, err);
-    struct addr udp_bound;
-    p->udp = env_udp_open(p->env, &bound, plain_on_datagram, p, &udp_bound, err);
+    struct addr udp_bind = *bind, udp_bound;
+    udp_bind.port = bound.port;
+    p->udp = env_udp_open(p->env, &udp_bind, plain_on_datagram, p, &udp_bound, err);
     if (p->udp) {
         p->transport.bound = bound;
         return true;
     }
     env_listener_close(p->env, p->listener);
     p->listener = NULL;
-    return listener_failed("UDP", &bound, err);
+    return listener_failed("UDP", &udp_bind, err);
 }
 
 struct transport *transport_plain_open(struct env *env, const struct addr *bind,

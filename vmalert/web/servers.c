@@ -29,13 +29,25 @@ static void init_passwords(struct vmalert *v)
         password_init(&v->passwords[ALL[i].access], v->env, ALL[i].flag, ALL[i].source);
 }
 
-static void note_start(const struct vmalert *v, const struct addr *bound, bool has_tls)
+// With the port that was chosen for port 0.
+static void put_address(struct buf *b, const struct vmalert *v, size_t server)
 {
-    struct buf addr = {0};
-    buf_put_addr(&addr, bound);
-    log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "started server at %s://%.*s/",
-               has_tls ? "https" : "http", STR(buf_str(&addr)));
-    buf_done(&addr);
+    if (v->addrs[server].ip_bytes)
+        buf_put_addr(b, &v->addrs[server]);
+    else
+        buf_put(b, v->listeners[server].address);
+}
+
+static void note_start(const struct vmalert *v, size_t server)
+{
+    defer(buf_done) struct buf addr = {0};
+    put_address(&addr, v, server);
+    if (v->addrs[server].ip_bytes)
+        log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "started server at %s://%.*s/",
+                   v->listeners[server].has_tls ? "https" : "http", STR(buf_str(&addr)));
+    else
+        log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "started server at %.*s",
+                   STR(buf_str(&addr)));
 }
 
 static bool start_server(struct vmalert *v, size_t i, struct err *err)
@@ -60,7 +72,10 @@ static bool start_server(struct vmalert *v, size_t i, struct err *err)
             return server_flags_wrap_tls(f, i, err);
         options.web_config = &config;
     }
-    if (!f->enable_tcp6 && net_is_ipv6_addr(listen))
+    str path;
+    if (server_flags_is_unix(f, i, &path))
+        options.unix_path = path;
+    else if (!f->enable_tcp6 && net_is_ipv6_addr(listen))
         log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
                    "%.*s looks like an IPv6 address, which is served with -enableTCP6 only",
                    STR(listen));
@@ -74,7 +89,7 @@ static bool start_server(struct vmalert *v, size_t i, struct err *err)
     v->listeners[v->server_count].has_tls = has_tls;
     v->servers[v->server_count++] = server;
     v->listener_count = v->server_count;
-    note_start(v, bound, has_tls);
+    note_start(v, v->server_count - 1);
     return true;
 }
 
@@ -98,10 +113,10 @@ bool vmalert_servers_start(struct vmalert *v, struct err *err)
 
 // ---- stop --------------------------------------------------------------------------------------
 
-static void note_step(const struct vmalert *v, const struct addr *bound, dur_ns delay)
+static void note_step(const struct vmalert *v, size_t server, dur_ns delay)
 {
     struct buf addr = {0};
-    buf_put_addr(&addr, bound);
+    put_address(&addr, v, server);
     if (delay > 0)
         log_printf(&v->env->log, LOG_INFO, LOG_WHERE,
                    "Waiting for %.3fs before shutdown of http server \"%.*s\", so load balancers "
@@ -129,7 +144,7 @@ static void stop_all(void *owner)
     web_cluster_stop(v);
     for (size_t i = 0; i < count; i++) {
         if (v->opt->server.shutdown_delay > 0)
-            note_step(v, &v->addrs[i], 0);
+            note_step(v, i, 0);
         env_http_server_stop(v->env, v->servers[i], v->opt->server.max_graceful_shutdown_duration,
                              on_server_stopped, v);
     }
@@ -142,7 +157,7 @@ void vmalert_servers_stop(struct vmalert *v, void (*on_stopped)(void *owner))
     v->on_servers_stopped = on_stopped;
     v->stop_at = add_saturated(env_mono(v->env), delay);
     for (size_t i = 0; i < v->server_count && delay > 0; i++)
-        note_step(v, &v->addrs[i], delay);
+        note_step(v, i, delay);
     timer_init(&v->stop_timer, stop_all, v);
     env_timer_set(v->env, &v->stop_timer, v->stop_at);
 }
