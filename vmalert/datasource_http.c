@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/service/client_auth.h"
 #include "base/text/shown_url.h"
+#include "vmalert/balancer.h"
 #include "vmalert/query_body.h"
 
 struct http_datasource {
@@ -11,6 +12,7 @@ struct http_datasource {
     struct http_datasource_options opt; // texts in mem
     struct url base;
     struct url_params base_params;
+    struct balancer *balancer; // NULL: the URL names one host
     struct arena mem;
 };
 
@@ -32,7 +34,7 @@ struct query {
     str form; // the body: the expression, if it is too long for the URL
     struct http_header *headers;
     size_t header_count;
-    struct http_call *call;
+    struct balancer_call call;
     struct timer timer; // instead of a call: fails with `problem`
     mono_ns started, deadline;
 
@@ -64,6 +66,10 @@ http_datasource_new(struct env *env, const struct http_datasource_options *opt, 
         d->base.path = str_trim_right(d->base.path, '/');
         d->base.raw_path = (str){0};
         url_params_parse(d->base.raw_query, &d->mem, &d->base_params);
+        d->balancer =
+            balancer_new(env, &(struct balancer_options){&d->base, opt->conf, opt->uses_ipv6});
+        if (d->balancer)
+            d->base.host = balancer_host(d->balancer);
         return d;
     }
     http_datasource_free(d);
@@ -74,6 +80,7 @@ void http_datasource_free(struct http_datasource *d)
 {
     if (!d)
         return;
+    balancer_free(d->balancer);
     arena_done(&d->mem);
     mem_free(d);
 }
@@ -401,7 +408,7 @@ static void query_send(struct query *q);
 static void on_response(void *owner, const struct http_response *response, const struct err *why)
 {
     struct query *q = owner;
-    q->call = NULL;
+    q->call = (struct balancer_call){0};
     if (q->body.state == QUERY_BODY_TOO_LARGE) {
         query_body_explain_size(&q->body, &q->problem);
         query_end(q, NULL, &q->problem);
@@ -464,7 +471,7 @@ static void query_send(struct query *q)
         .requester = q->requester,
         .on_piece = on_piece,
     };
-    q->call = env_http(q->datasource->env, &request, on_response, q);
+    q->call = balancer_http(q->datasource->env, q->datasource->balancer, &request, on_response, q);
 }
 
 // A query that cannot even be asked fails in the next turn, as every failure does.
@@ -534,7 +541,7 @@ static void query_cancel(struct query *q)
         return;
     }
     env_timer_cancel(q->datasource->env, &q->timer);
-    env_http_cancel(q->datasource->env, q->call);
+    balancer_cancel(q->datasource->env, &q->call);
     query_free(q);
 }
 

@@ -25,6 +25,7 @@ struct http_datasource_options {
     dur_ns query_timeout;    // both tries together; 0: by the group's interval, see above
     int64_t round_digits;    // 0: not sent
     bool no_cache;           // replay: nocache=1
+    bool uses_ipv6;          // balancer_options.uses_ipv6
     const struct http_header *headers;
     size_t header_count;
     const struct httpconf *conf;

@@ -60,7 +60,8 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "Whether to show -datasource.url in logs, metrics and pages"),
         F("datasource.url", FLAG_STR, datasource_url, "",
           "URL of a datasource that serves Prometheus' /api/v1/query: VictoriaMetrics, Prometheus "
-          "and others. Required"),
+          "and others. Required. The host dns+NAME or srv+NAME spreads queries over all servers "
+          "behind NAME; the same goes for -remoteRead.url and -remoteWrite.url"),
         F("disableAlertgroupLabel", FLAG_BOOL, disable_alertgroup_label, "false",
           "Whether to leave out the label 'alertgroup' of alerts and their series"),
         F("dryRun", FLAG_BOOL, dry_run, "false",

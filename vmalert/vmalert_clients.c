@@ -41,6 +41,7 @@ bool vmalert_datasource_init(struct vmalert *v, struct err *err)
         .query_step = o->datasource_query_step,
         .query_timeout = o->datasource_query_timeout,
         .round_digits = o->datasource_round_digits,
+        .uses_ipv6 = o->server.enable_tcp6,
         .no_cache = o->replay_from.n > 0,
     };
     if (!vmalert_read_client(v, o->datasource_headers, &o->datasource_auth, "datasource",

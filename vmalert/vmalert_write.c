@@ -2,6 +2,7 @@
 // The targets of remote write: what their flags say, and what is done to all of them.
 #include "base/service/spool.h"
 #include "base/text/shown_url.h"
+#include "vmalert/balancer.h"
 #include "vmalert/vmalert.h"
 
 #define TARGETS_MAX 64
@@ -42,7 +43,7 @@ static bool pair_flags(struct vmalert *v, size_t index, size_t count, struct vma
 
 // <url>/api/v1/write, with doubled slashes removed.
 static bool take_url(struct write_target *t, const struct vmalert_options *o, struct arena *mem,
-                     struct err *err)
+                     struct url *ret, struct err *err)
 {
     struct buf text = {.mem = mem}, shown = {.mem = mem};
     struct url url;
@@ -57,6 +58,7 @@ static bool take_url(struct write_target *t, const struct vmalert_options *o, st
     t->id = xxh64(buf_str(&shown));
     t->opt.url = buf_str(&text);
     t->opt.shown_url = buf_str(o->remote_write_show_url ? &text : &shown);
+    *ret = url;
     return true;
 }
 
@@ -97,17 +99,22 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
         .retry_min_interval = o->remote_write_retry_min_interval,
         .retry_max_time = o->remote_write_retry_max_time,
     };
+    struct url url;
     t->backlog_max = t->opt.queue_max / 2;
-    if (!take_url(t, o, &v->mem, err) || !take_folder(v, t, o, err) ||
+    if (!take_url(t, o, &v->mem, &url, err) || !take_folder(v, t, o, err) ||
         !vmalert_read_client(v, o->remote_write_headers, &o->remote_write_auth, "remoteWrite",
                              &t->opt.headers, &t->opt.header_count, &t->opt.conf, err))
         return false;
     t->name = arena_printf(&v->mem, "%zu:%.*s", number,
                            STR(o->remote_write_show_url ? t->opt.url : S("secret-url")));
     vmalert_metrics_write_histograms(v, &t->opt);
+    t->opt.balancer =
+        balancer_new(v->env, &(struct balancer_options){&url, t->opt.conf, o->server.enable_tcp6});
     t->writer = remote_write_new(v->env, &t->opt, err);
-    if (!t->writer)
+    if (!t->writer) {
+        balancer_free(t->opt.balancer);
         return err_wrap(err, "cannot use -remoteWrite.tmpDataPath");
+    }
     v->target_count++;
     if (t->opt.folder.n)
         log_printf(&v->env->log, LOG_INFO, LOG_WHERE,
@@ -179,8 +186,10 @@ bool vmalert_write_init(struct vmalert *v, struct err *err)
 
 void vmalert_write_free(struct vmalert *v)
 {
-    for (size_t i = 0; i < v->target_count; i++)
+    for (size_t i = 0; i < v->target_count; i++) {
         remote_write_free(v->targets[i].writer);
+        balancer_free(v->targets[i].opt.balancer);
+    }
 }
 
 size_t vmalert_write_drain(struct vmalert *v, void (*on_drained)(void *owner), void *owner)

@@ -24,6 +24,7 @@
 #include "base/env.h"
 #include "rules/result.h"
 
+struct balancer;
 struct remote_write;
 
 #define REMOTE_WRITE_DRAIN_MAX       DUR_SECONDS(30) // for what is in memory at shutdown
@@ -40,8 +41,9 @@ struct remote_write_options {
     const struct http_header *headers; // texts are borrowed
     size_t header_count;
     const struct httpconf *conf;
-    str folder;              // empty: none
-    uint64_t disk_bytes_max; // spool_options.bytes_max
+    struct balancer *balancer; // borrowed; NULL: the URL names one host
+    str folder;                // empty: none
+    uint64_t disk_bytes_max;   // spool_options.bytes_max
     // What is observed, or NULL: of an accepted batch series, compressed bytes and seconds with
     // retries; series in memory at each flush.
     struct vmrange *sent_rows, *sent_bytes, *flush_duration, *queue_size;

@@ -3,6 +3,7 @@
 // (remote_write_send.c).
 #pragma once
 #include "base/service/spool.h"
+#include "vmalert/balancer.h"
 #include "vmalert/write/lanes.h"
 #include "vmalert/write/rejections.h"
 #include "vmalert/write/remote_write.h"
@@ -33,7 +34,7 @@ struct sender {
     } part;
     struct err failure; // of the last request with samples
 
-    struct http_call *call;
+    struct balancer_call call;
     struct timer timer;
 };
 

@@ -37,7 +37,7 @@ void sender_start(struct sender *s, struct batch *takes)
 void sender_cancel(struct sender *s)
 {
     struct remote_write *w = s->writer;
-    env_http_cancel(w->env, take(&s->call));
+    balancer_cancel(w->env, &s->call);
     env_timer_cancel(w->env, &s->timer);
     batch_free(take(&s->batch));
     w->busy--;
@@ -289,7 +289,7 @@ static void on_response(void *owner, const struct http_response *response, const
     struct sender *s = owner;
     struct remote_write *w = s->writer;
     bool is_accepted = response && response->status / 100 == 2;
-    s->call = NULL;
+    s->call = (struct balancer_call){0};
     if (response && (response->status == 429 || response->status >= 500))
         note_retry_after(w, response);
     if (s->part.request != REQUEST_SAMPLES) {
@@ -337,7 +337,7 @@ static void post(struct sender *s, enum batch_encoding encoding, str body, bool 
         .is_metered = true,
         .new_connection = is_retry,
     };
-    s->call = env_http(w->env, &request, on_response, s);
+    s->call = balancer_http(w->env, w->opt.balancer, &request, on_response, s);
     mem_free(headers);
 }
 
