@@ -5,6 +5,7 @@
 #include "base/core/metrics.h"
 #include "vmalert/datasource_http.h"
 #include "vmalert/notifiers/notifier.h"
+#include "vmalert/notifiers/notifier_names.h"
 #include "vmalert/notifiers/notifier_watch.h"
 #include "vmalert/options.h"
 #include "vmalert/password.h"
@@ -56,6 +57,7 @@ struct vmalert {
     struct datasource remote_read_interface;
     struct notifiers *notifiers;  // NULL: none configured
     struct notifier_watch *watch; // of -notifier.config; NULL: not given
+    struct notifier_names notifier_names;
     struct write_target *targets; // of remote write
     size_t target_count;
 

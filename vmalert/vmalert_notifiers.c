@@ -59,6 +59,7 @@ static bool add_url(struct vmalert *v, size_t i, struct err *err)
                         "\"%.*s\"",
                         STR(options.url));
     vmalert_metrics_notifier(v, notifiers_at(v->notifiers, notifiers_count(v->notifiers) - 1));
+    notifier_names_add(&v->notifier_names, options.url);
     return true;
 }
 
@@ -95,6 +96,7 @@ static void on_notifier_come(void *owner, struct notifier *n)
 {
     struct vmalert *v = owner;
     vmalert_metrics_notifier(v, n);
+    notifier_names_add(&v->notifier_names, n->url);
     for (size_t i = 0; i < v->group_count; i++) {
         const struct group *g = v->groups[i];
         for (size_t j = 0; j < g->rule_count; j++) {
@@ -106,7 +108,9 @@ static void on_notifier_come(void *owner, struct notifier *n)
 
 static void on_notifier_gone(void *owner, struct notifier *n)
 {
-    vmalert_metrics_notifier_gone(owner, n);
+    struct vmalert *v = owner;
+    vmalert_metrics_notifier_gone(v, n);
+    notifier_names_remove(&v->notifier_names, n->url);
 }
 
 static bool watch_notifiers(struct vmalert *v, struct err *err)
@@ -159,6 +163,7 @@ bool vmalert_notifiers_init(struct vmalert *v, struct err *err)
         o->notifier_selector.n == 0)
         return true;
     v->notifiers = notifiers_new(v->env, vmalert_alert_link, v);
+    v->notifier_names.env = v->env;
     v->searches = arena_array(&v->mem, struct notifier_search *, o->notifier_url.count + 1);
     notifiers_on_change(v->notifiers, on_notifier_come, on_notifier_gone, v);
     if (o->notifier_selector.n && !add_selector(v, err))
@@ -181,4 +186,5 @@ void vmalert_notifiers_free(struct vmalert *v)
         notifier_search_free(v->searches[i]);
     notifier_watch_free(v->watch);
     notifiers_free(v->notifiers);
+    notifier_names_done(&v->notifier_names);
 }

@@ -42,6 +42,10 @@ static struct notifier *notifier_at(const struct notifier_search *s, str address
 static void on_found(void *owner, const str *addresses, size_t count)
 {
     struct notifier_search *s = owner;
+    // A name server that has lost its data denies every name. The last SRV targets are names, too:
+    // they get no new connections while they do not exist, and their open ones stay in use.
+    if (count == 0 && s->count > 0 && s->opt.finder.srv_name.n)
+        return;
     if (count > NOTIFIER_TARGETS_MAX) {
         count = NOTIFIER_TARGETS_MAX;
         log_printf(&s->env->log, LOG_ERROR, LOG_WHERE,
