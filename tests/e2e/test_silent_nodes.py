@@ -8,18 +8,17 @@ node loses its power.
 
 import http.server
 import json
-import os
 import subprocess
-import sys
 import threading
 import time
 import unittest
 
+import private_network
 from harness import World, alert, am_config, wait_for
+from private_network import ip
 
 LIMIT_SECONDS = 20
 HOME = "10.9.0.100"
-INSIDE = "TOCSIN_IN_NAMESPACE"
 
 RULES = """\
 groups:
@@ -34,10 +33,6 @@ ANSWERS = {
         {"metric": {"host": "a"}, "value": [1, "1"]}]}}),
     "notifier": "", "storage": "", "webhook": "",
 }
-
-
-def ip(*args):
-    subprocess.run(["ip", *args], check=True)
 
 
 def bind(world, path, text):
@@ -93,7 +88,6 @@ class Service:
 class SilentNodes(unittest.TestCase):
     def setUp(self):
         self.world = self.enterContext(World())
-        ip("link", "set", "lo", "up")
         ip("address", "add", HOME, "dev", "lo")
         ip("link", "add", "hole", "type", "veth", "peer", "pit")
         for end in ("hole", "pit"):
@@ -127,21 +121,5 @@ class SilentNodes(unittest.TestCase):
         self.world.stop_all()
 
 
-def enter_namespaces():
-    """Runs this file again as root of new namespaces; returns where the system does not let us."""
-    for namespaces in (["unshare", "--net", "--mount"], ["unshare", "--map-root-user", "--net", "--mount"]):
-        try:
-            if subprocess.run([*namespaces, "ip", "link", "add", "hole", "type", "veth"],
-                              capture_output=True, check=False).returncode == 0:
-                os.environ[INSIDE] = "1"
-                os.execvp(namespaces[0], [*namespaces, sys.executable, "-B", *sys.argv])
-        except FileNotFoundError:
-            return
-
-
 if __name__ == "__main__":
-    if INSIDE not in os.environ:
-        enter_namespaces()
-        print("SKIPPED: needs iproute2, and root or user namespaces")
-        sys.exit(77)
-    unittest.main()
+    private_network.main()

@@ -1,0 +1,193 @@
+# SPDX-License-Identifier: Apache-2.0
+"""DNS outages, dns+ and srv+ URLs, and notifiers whose name has several addresses."""
+
+import json
+import pathlib
+import unittest
+
+import private_network
+from harness import World, alert, holds, request, wait_for
+from mail_server import MailServer, make_certificate
+from private_network import NXDOMAIN, REFUSED, SERVFAIL, NameServer, Nodes, Response, address, service, with_files
+
+RULES = """\
+groups:
+- name: g
+  interval: 200ms
+  rules:
+  - {alert: Fires, expr: up > 0}
+"""
+QUICK = ["-remoteWrite.flushInterval=100ms", "-rule.evalDelay=0"]
+RESOLV_CONF = "nameserver 127.0.0.1\nsearch cluster.test\noptions timeout:1 attempts:1\n"
+HERE = Response([address("127.0.0.1")])
+STALE, RECOVERED = "using the last good addresses", "DNS lookup succeeded again"
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.world = self.enterContext(World())
+        self.respond = lambda question: HERE
+        self.name_server = self.enterContext(NameServer(lambda question: self.respond(question)))
+
+    def start(self, program):
+        program.argv[:0] = with_files(self.world, RESOLV_CONF)
+        return program.start()
+
+    def vmalert(self, *flags, name="v"):
+        return self.start(self.world.vmalert(name, RULES, "127.0.0.1:1", [], [*QUICK, *flags]))
+
+    def await_requests(self, nodes, wanted, key=lambda r: r.host.partition(":")[0]):
+        since = len(nodes.requests)
+        wait_for(f"requests for {wanted}", lambda: {key(r) for r in nodes.requests[since:]} >= set(wanted),
+                 alive=self.world.running)
+
+
+class Outage(Case):
+    def test_new_connections_go_to_the_last_good_addresses(self):
+        nodes, mail = self.enterContext(Nodes(keeps_alive=False)), self.enterContext(MailServer())
+        url = {name: f"http://{name}:{nodes.port}" for name in ("source", "storage", "am", "hook", "proxy", "login")}
+        v = self.vmalert(f"-datasource.url={url['source']}", f"-remoteWrite.url={url['storage']}",
+                         f"-notifier.url={url['am']}")
+        a = self.start(self.world.alertmanager("a", json.dumps({
+            "route": {"receiver": "r", "group_by": ["alertname"], "group_wait": "0s"},
+            "receivers": [{"name": "r", "webhook_configs": [
+                {"url": url["hook"], "http_config": {"oauth2": {
+                    "client_id": "c", "client_secret": "s", "token_url": url["login"]}}},
+                {"url": "http://behind-the-proxy/", "http_config": {"proxy_url": url["proxy"]}},
+            ], "email_configs": [{"to": "a@b.test", "from": "c@b.test", "require_tls": False,
+                                  "smarthost": mail.address.replace("127.0.0.1", "mail"),
+                                  "headers": {"Subject": "{{ .GroupLabels.alertname }}"}}]}],
+        }), cluster=False))
+
+        def check_everything_works(name):
+            nodes.requests.clear()
+            a.post_alerts([alert(name)])
+            hosts = {"source", "storage", "am", "hook", "behind-the-proxy"}
+            wait_for(f"{name}: every request", lambda: {r.host.partition(":")[0] for r in nodes.requests} >= hosts,
+                     alive=[a, v])
+            mail.wait(name, alive=[a])
+
+        def await_failures():
+            count = v.metric("tocsin_dns_lookup_failures_total") + 3
+            wait_for("failed lookups", lambda: v.metric("tocsin_dns_lookup_failures_total") >= count, alive=[v])
+
+        check_everything_works("before")
+        outages = {
+            "servfail": lambda q: Response(code=SERVFAIL if q.name.endswith(".test") else NXDOMAIN),
+            "refused": lambda q: Response(code=REFUSED),
+            "timeout": lambda q: None,
+        }
+        for name, self.respond in outages.items():
+            await_failures()
+            self.assertEqual(request("POST", a.address, "/-/reload").status, 200)
+            check_everything_works(name)
+        self.name_server.__exit__()
+        await_failures()
+        check_everything_works("unreachable")
+        self.assertEqual((v.metric("tocsin_dns_stale_names"), v.log().count(STALE)), (3, 3))
+        self.assertEqual((a.metric("tocsin_dns_stale_names"), a.log().count(STALE)), (4, 4))
+        self.assertGreater(a.metric("tocsin_dns_stale_answers_total"), 0)
+        self.assertEqual(v.metric("vmalert_execution_errors_total"), 0)
+
+        self.enterContext(NameServer(lambda q: Response([address("127.0.0.9")])))
+        self.await_requests(nodes, [("127.0.0.9", f"{h}:{nodes.port}") for h in ("source", "storage", "am")],
+                            lambda r: (r.node, r.host))
+        self.assertEqual((v.metric("tocsin_dns_stale_names"), v.log().count(RECOVERED)), (0, 3))
+        self.world.stop_all()
+
+    def test_a_name_that_is_gone_keeps_only_its_open_connections(self):
+        kept, closed = self.enterContext(Nodes()), self.enterContext(Nodes(keeps_alive=False))
+        v = self.vmalert(f"-datasource.url=http://source:{kept.port}", f"-notifier.url=http://am:{closed.port}")
+        self.await_requests(closed, ["am"])
+        self.respond = lambda q: Response(code=NXDOMAIN)
+        wait_for("both names to be gone", lambda: v.log().count("no longer exists") == 2, alive=[v])
+        wait_for("the notifier's error", lambda: "dial tcp: lookup am on 127.0.0.1:53: no such host" in v.log())
+        count = len(closed.requests)
+        self.await_requests(kept, ["source"])
+        holds("no new connection", lambda: len(closed.requests) == count, 0.5)
+        self.world.stop_all()
+
+    def test_discovery_counts_failures_and_keeps_its_targets(self):
+        nodes = self.enterContext(Nodes(keeps_alive=False))
+        self.respond = lambda q: Response([service("am.test", nodes.port), *HERE.records])
+        v = self.vmalert(f"-datasource.url=http://127.0.0.1:{nodes.port}", "-notifier.url=http://srv+peers",
+                         "-promscrape.dnsSDCheckInterval=200ms")
+        self.await_requests(nodes, ["am.test"])
+        self.respond = lambda q: Response(code=SERVFAIL if q.name.endswith(".test") else NXDOMAIN)
+        wait_for("failures", lambda: STALE in v.log() and v.log().count("skipping SRV lookup") > 1, alive=[v])
+        self.await_requests(nodes, ["am.test"])
+        self.world.stop_all()
+
+    def test_an_srv_notifier_keeps_its_connection_when_every_name_is_denied(self):
+        nodes = self.enterContext(Nodes())
+        self.respond = lambda q: Response([service("am.test", nodes.port), *HERE.records])
+        v = self.vmalert(f"-datasource.url=http://127.0.0.1:{nodes.port}", "-notifier.url=http://srv+peers",
+                         "-promscrape.dnsSDCheckInterval=200ms")
+        self.await_requests(nodes, ["am.test"])
+        self.respond = lambda q: Response(code=NXDOMAIN)
+        wait_for("both denials", lambda: "no longer exists" in v.log() and "skipping SRV lookup" in v.log(), alive=[v])
+        self.await_requests(nodes, ["am.test"])
+        self.world.stop_all()
+
+
+class Balancing(Case):
+    def test_every_server_gets_requests_and_a_dead_one_costs_none(self):
+        nodes = self.enterContext(Nodes("0.0.0.0"))
+        names = {
+            "select.test": Response([address("127.0.0.2"), address("127.0.0.3"), address("::1")]),
+            "insert.test": Response([service("one.test", nodes.port), service("two.test", 0),
+                                     service("one.test", 1), service("unknown.test", nodes.port)]),
+            "one.test": Response([address("127.0.0.4")]), "two.test": Response([address("127.0.0.5")]),
+        }
+        self.respond = lambda q: names.get(q.name, Response(code=NXDOMAIN))
+        v = self.vmalert(f"-datasource.url=http://user:pass@dns+select.test:{nodes.port}/a", "-notifier.blackhole",
+                         f"-remoteRead.url=http://dns+select.test:{nodes.port}/b",
+                         f"-remoteWrite.url=http://srv+insert.test:{nodes.port}")
+        wanted = [(f"127.0.0.{i}", f"select.test:{nodes.port}", "/a/api/v1/query") for i in (2, 3)]
+        wanted += [(f"127.0.0.{i}", f"insert.test:{nodes.port}", "/api/v1/write") for i in (4, 5)]
+        self.await_requests(nodes, wanted, lambda r: (r.node, r.host, r.path))
+        self.assertEqual(v.metric("vmalert_execution_errors_total") + v.metric("vmalert_remotewrite_errors_total"), 0)
+        self.world.stop_all()
+
+    def test_a_name_without_servers_is_an_error_until_it_has_some(self):
+        nodes = self.enterContext(Nodes())
+        self.respond = lambda q: Response(code=NXDOMAIN)
+        v = self.vmalert(f"-datasource.url=http://dns+late.test:{nodes.port}", "-notifier.blackhole")
+        wait_for("failed queries", lambda: v.metric("vmalert_execution_errors_total"), alive=[v])
+        self.assertIn("lookup late.test on 127.0.0.1:53: no such host", v.log())
+        self.respond = lambda q: Response([address("::1")])
+        self.await_requests(nodes, ["::1"], lambda r: r.node)
+        self.world.stop_all()
+
+    def test_a_certificate_may_be_for_the_name_or_for_the_server(self):
+        sans = {"name": "DNS:vm.test", "server": "IP:127.0.0.1,DNS:pod.test", "other": "DNS:other.test"}
+        nodes = {kind: self.enterContext(Nodes(tls=make_certificate(self.world, kind, san))) for kind, san in sans.items()}
+        cas = self.world.write("cas.crt", "".join(
+            pathlib.Path(self.world.folder, f"{kind}-ca.crt").read_text(encoding="ascii") for kind in sans))
+        self.respond = lambda q: Response([service("pod.test", 0), *HERE.records])
+        source = self.enterContext(Nodes())
+        v = self.vmalert(f"-datasource.url=http://127.0.0.1:{source.port}", "-notifier.blackhole",
+                         f"-remoteWrite.tlsCAFile={cas}", "-remoteWrite.retryMaxTime=1ms",
+                         *(f"-remoteWrite.url=https://{host}:{n.port}"
+                           for n in nodes.values() for host in ("dns+vm.test", "srv+_https._tcp.vm.test")))
+        for kind in ("name", "server"):
+            self.await_requests(nodes[kind], ["vm.test", "_https._tcp.vm.test"])
+        wait_for("rejections", lambda: "x509: certificate is valid for other.test" in v.log(), alive=[v])
+        self.assertEqual(nodes["other"].requests, [])
+        v.kill()
+
+
+class NotifierNames(Case):
+    def test_several_addresses_get_one_warning(self):
+        nodes = self.enterContext(Nodes())
+        self.respond = lambda q: Response([*HERE.records, address("127.0.0.2" if q.name == "all.test" else "::1")])
+        v = self.vmalert(f"-datasource.url=http://127.0.0.1:{nodes.port}", *(
+            f"-notifier.url=http://{host}:{nodes.port}/{i}" for i, host in enumerate(["all.test", "all.test", "dual.test"])))
+        self.await_requests(nodes, ["all.test", "dual.test"])
+        warning, = [line for line in v.log().splitlines() if "notifier host" in line]
+        self.assertRegex(warning, r'"all.test" has 2 addresses.*srv\+NAME.*dns_sd_configs')
+        self.world.stop_all()
+
+
+if __name__ == "__main__":
+    private_network.main()
