@@ -6,7 +6,7 @@
 #pragma once
 #include "base/io/io.h"
 
-#define DNS_SERVERS_MAX    3
+#define DNS_SERVERS_MAX    8    // Go and libc take three
 #define DNS_NAME_BYTES_MAX 254  // with the final dot
 #define DNS_RECORDS_MAX    1024 // of one response, or of one name in the hosts file
 

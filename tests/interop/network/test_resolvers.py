@@ -148,12 +148,13 @@ def configured(name, host, outcome=RIGHT, upstream=(), reason="", **files):
 ZONE = {
     "host.a.test": DECOY, "host.b.test": FOUND, "host": Response([address("127.0.0.8")]),
     "tcp.test": lambda q: FOUND if q.is_tcp else DECOY,
-    "fourth.test": lambda q: DECOY if q.server == FOUR else error(REFUSED),
+    "fourth.test": lambda q: FOUND if q.server == FOUR else error(REFUSED),
 }
 FILE_SETUPS = [
     configured("no-server", "host.b.test", resolv_conf=""),
     configured("ipv6-server-after-a-closed-port", "host.b.test", resolv_conf="nameserver 127.0.1.9\nnameserver ::1\n"),
-    configured("three-servers-at-most", "fourth.test", FAILED, resolv_conf="".join(f"nameserver {s}\n" for s in SERVERS)),
+    configured("fourth-server", "fourth.test", RIGHT, (FAILED,), "Go takes three name servers, and we take eight.",
+               resolv_conf="".join(f"nameserver {server}\n" for server in SERVERS)),
     configured("last-search-line", "host", resolv_conf=(
         f"; comment\nnameserver dns.test\n nameserver\t{ONE} # comment\r\ndomain a.test\nsearch a.test\nsearch . b.test.")),
     configured("domain-after-search", "host", resolv_conf="search a.test\ndomain b.test a.test\n"),
