@@ -2,9 +2,9 @@
 #include "vmalert/datasource_http.h"
 
 #include "base/core/alloc.h"
+#include "base/service/balancer.h"
 #include "base/service/client_auth.h"
 #include "base/text/shown_url.h"
-#include "vmalert/balancer.h"
 #include "vmalert/query_body.h"
 
 struct http_datasource {

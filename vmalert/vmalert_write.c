@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The targets of remote write: what their flags say, and what is done to all of them.
+#include "base/service/balancer.h"
 #include "base/service/spool.h"
 #include "base/text/shown_url.h"
-#include "vmalert/balancer.h"
 #include "vmalert/vmalert.h"
 
 #define TARGETS_MAX 64

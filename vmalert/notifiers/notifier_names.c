@@ -63,9 +63,8 @@ static str host_name(str url, struct arena *mem)
 {
     struct url parsed;
     struct addr ip;
-    if (!url_parse(url, mem, &parsed, NULL) || addr_parse_ip(url_hostname(&parsed), &ip))
-        return S("");
-    return url_hostname(&parsed);
+    str host = url_parse(url, mem, &parsed, NULL) ? url_hostname(&parsed) : S("");
+    return host.n == 0 || addr_parse_ip(host, &ip) ? S("") : host;
 }
 
 void notifier_names_add(struct notifier_names *all, str url)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vmalert/balancer.h"
+#include "base/service/balancer.h"
 
 #include "base/core/alloc.h"
 #include "base/core/list.h"
