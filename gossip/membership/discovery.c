@@ -377,7 +377,7 @@ static void host_seek(struct peer_host *h, bool is_first)
     h->is_awaited |= is_first;
     h->cluster->discovery.joins_pending += is_first;
     if (!h->query)
-        h->query = env_resolve(h->cluster->env, h->host, DNS_ADDR,
+        h->query = env_resolve(h->cluster->env, h->host, DNS_HOST,
                                h->cluster->options.peers_resolve_timeout, host_answered, h);
 }
 
