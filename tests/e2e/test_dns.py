@@ -159,6 +159,18 @@ class Balancing(Case):
         self.await_requests(nodes, ["::1"], lambda r: r.node)
         self.world.stop_all()
 
+    def test_the_servers_follow_the_records_and_outlast_an_outage(self):
+        nodes = self.enterContext(Nodes())
+        self.respond = lambda q: Response([address("127.0.0.2")])
+        v = self.vmalert(f"-datasource.url=http://dns+moves.test:{nodes.port}", "-notifier.blackhole",
+                         f"-remoteWrite.url=http://dns+fails.test:{nodes.port}")
+        self.await_requests(nodes, ["moves.test", "fails.test"])
+        self.respond = lambda q: Response([address("127.0.0.3")]) if q.name == "moves.test" else Response(code=SERVFAIL)
+        wait_for("the next lookup", lambda: "keeping the 1 known before" in v.log(), alive=[v])
+        self.await_requests(nodes, [("127.0.0.3", "/api/v1/query"), ("127.0.0.2", "/api/v1/write")],
+                            lambda r: (r.node, r.path))
+        self.world.stop_all()
+
     def test_a_certificate_may_be_for_the_name_or_for_the_server(self):
         sans = {"name": "DNS:vm.test", "server": "IP:127.0.0.1,DNS:pod.test", "other": "DNS:other.test"}
         nodes = {kind: self.enterContext(Nodes(tls=make_certificate(self.world, kind, san))) for kind, san in sans.items()}

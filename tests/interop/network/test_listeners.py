@@ -129,7 +129,8 @@ class Ipv6OnlyPods(unittest.TestCase):
         folder = os.path.join(world.folder, f"data{number}")
         argv = [program, f"--storage.path={folder}", f"--config.file={world.write('am.yml', CONFIG)}", *flags,
                 *(f"--cluster.peer=am-{i}.am-headless:9094" for i in range(3)), "--cluster.probe-interval=1s"]
-        script = (f"ip link set lo up && touch {folder}.new && until ip link show pod{number} >/dev/null 2>&1; do sleep 0.05; done && "
+        script = (f"ip link set lo up && touch {folder}.new && "
+                  f"until ip link show pod{number} >/dev/null 2>&1; do sleep 0.05; done && "
                   f"ip address add fd00:10::{number + 1}/64 dev pod{number} nodad && ip link set pod{number} up && "
                   'exec "$@"')
         pod = Process(world, f"am-{number}", ["unshare", "--net", "sh", "-c", script, "sh",
