@@ -13,6 +13,7 @@
 #pragma once
 #include "base/io/io.h"
 
+#define LISTEN_BACKLOG    4096
 #define CLIENT_SLOTS_MAX  8192 // or half of the descriptors, if that is less
 #define CLIENT_SLOT_BYTES ((size_t)128 << 10)
 #define CLIENT_IDLE_MIN   DUR_SECONDS(1) // before a client may be evicted

@@ -2,6 +2,7 @@
 // remote_write_internal.h: between the queue (remote_write.c) and its senders
 // (remote_write_send.c).
 #pragma once
+#include "base/service/balancer.h"
 #include "base/service/spool.h"
 #include "vmalert/write/lanes.h"
 #include "vmalert/write/rejections.h"
@@ -33,7 +34,7 @@ struct sender {
     } part;
     struct err failure; // of the last request with samples
 
-    struct http_call *call;
+    struct balancer_call call;
     struct timer timer;
 };
 
