@@ -6,6 +6,7 @@
 #include <arpa/nameser.h>
 
 #include "base/core/alloc.h"
+#include "base/text/cursor.h"
 
 #define UDP_BYTES_MAX 1232 // offered by EDNS, as Go does
 
@@ -40,109 +41,82 @@ static struct dns_response without_records(enum dns_outcome outcome, const char 
 
 // ---- the message (RFC 1035 §4.1) -----------------------------------------------------------
 
-struct cursor {
-    str message;
-    size_t at;
-    bool is_malformed; // sticky
-};
-
-static str read_bytes(struct cursor *c, size_t n)
+// A name may point to any earlier part of the message. mem NULL: the name is skipped.
+static str read_name(struct cursor *c, str message, struct arena *mem)
 {
-    c->is_malformed |= n > c->message.n - c->at;
-    if (c->is_malformed)
-        return S("");
-    c->at += n;
-    return str_from(c->message.p + c->at - n, n);
-}
-
-static uint16_t read_u16(struct cursor *c)
-{
-    str bytes = read_bytes(c, 2);
-    return bytes.n ? (uint16_t)((uint8_t)bytes.p[0] << 8 | (uint8_t)bytes.p[1]) : 0;
-}
-
-static uint32_t read_u32(struct cursor *c)
-{
-    uint32_t high = read_u16(c);
-    return high << 16 | read_u16(c);
-}
-
-// mem NULL: the name is skipped.
-static str read_name(struct cursor *c, struct arena *mem)
-{
-    const unsigned char *message = (const unsigned char *)c->message.p;
     char *text = NULL;
     long bytes = 0;
-    c->is_malformed |=
-        c->at == c->message.n || ares_expand_name(message + c->at, message, (int)c->message.n,
-                                                  &text, &bytes) != ARES_SUCCESS;
-    read_bytes(c, (size_t)bytes);
+    if (cursor_has(c, 1) && ares_expand_name(c->p, (const unsigned char *)message.p, (int)message.n,
+                                             &text, &bytes) != ARES_SUCCESS)
+        cursor_fail(c);
+    cursor_bytes(c, (size_t)bytes);
     str name = mem ? arena_str(mem, str_c(text)) : S("");
     ares_free_string(text);
     return name;
 }
 
-static struct dns_record read_data(struct cursor *c, enum dns_kind kind, struct arena *mem)
+static struct dns_record read_data(struct cursor *c, str message, enum dns_kind kind,
+                                   struct arena *mem)
 {
     struct dns_record r = {0};
     if (kind == DNS_A || kind == DNS_AAAA) {
-        str ip = read_bytes(c, kind == DNS_A ? 4 : 16);
-        memcpy(r.addr.ip, ip.p, ip.n);
+        str ip = cursor_bytes(c, kind == DNS_A ? 4 : 16);
+        if (ip.n)
+            memcpy(r.addr.ip, ip.p, ip.n);
         r.addr.ip_bytes = (uint8_t)ip.n;
         r.addr = addr_normal(r.addr);
         return r;
     }
-    r.priority = read_u16(c);
+    r.priority = cursor_u16be(c);
     if (kind == DNS_SRV) {
-        r.weight = read_u16(c);
-        r.port = read_u16(c);
+        r.weight = cursor_u16be(c);
+        r.port = cursor_u16be(c);
     }
-    r.target = read_name(c, mem);
+    r.target = read_name(c, message, mem);
     return r;
 }
 
-static struct dns_response read_answers(struct cursor *c, size_t count, enum dns_kind kind,
-                                        struct arena *mem)
+static struct dns_response read_answers(struct cursor *c, str message, size_t count,
+                                        enum dns_kind kind, struct arena *mem)
 {
     struct dns_response r = {
         .records = arena_array(mem, struct dns_record, MIN(count, DNS_RECORDS_MAX)),
         .ttl = DUR_MAX,
     };
-    for (size_t i = 0; i < count && r.count < DNS_RECORDS_MAX && !c->is_malformed; i++) {
-        read_name(c, NULL);
-        int type = read_u16(c);
-        read_u16(c); // class
-        dur_ns ttl = DUR_SECONDS(read_u32(c));
-        uint16_t data_bytes = read_u16(c);
-        struct cursor data = *c;
-        read_bytes(c, data_bytes);
+    for (size_t i = 0; i < count && r.count < DNS_RECORDS_MAX && !c->failed; i++) {
+        read_name(c, message, NULL);
+        int type = cursor_u16be(c);
+        cursor_u16be(c); // class
+        dur_ns ttl = DUR_SECONDS(cursor_u32be(c));
+        struct cursor data = cursor_from(cursor_bytes(c, cursor_u16be(c)));
         r.ttl = MIN(r.ttl, ttl);
-        if (type == record_type(kind))
-            r.records[r.count++] = read_data(&data, kind, mem);
-        c->is_malformed |= data.is_malformed || data.at > c->at;
+        if (type == record_type(kind) && !c->failed)
+            r.records[r.count++] = read_data(&data, message, kind, mem);
+        if (data.failed)
+            cursor_fail(c);
     }
     return r;
 }
 
 struct dns_response dns_response_parse(str message, enum dns_kind kind, struct arena *mem)
 {
-    struct cursor c = {.message = message};
-    read_u16(&c); // id
-    uint16_t flags = read_u16(&c);
-    uint16_t question_count = read_u16(&c);
-    uint16_t answer_count = read_u16(&c);
-    read_u16(&c); // authorities
-    uint16_t additional_count = read_u16(&c);
+    struct cursor c = cursor_from(message);
+    cursor_u16be(&c); // id
+    uint16_t flags = cursor_u16be(&c);
+    uint16_t question_count = cursor_u16be(&c);
+    uint16_t answer_count = cursor_u16be(&c);
+    cursor_u16be(&c); // authorities
+    uint16_t additional_count = cursor_u16be(&c);
     if ((flags & RCODE_MASK) == ns_r_nxdomain)
         return without_records(DNS_NO_SUCH_NAME, "no such host");
     if ((flags & RCODE_MASK) != ns_r_noerror)
         return without_records(DNS_FAILED, "server misbehaving");
-    for (size_t i = 0; i < question_count && !c.is_malformed; i++) {
-        read_name(&c, NULL);
-        read_u32(&c); // type and class
+    for (size_t i = 0; i < question_count && !c.failed; i++) {
+        read_name(&c, message, NULL);
+        cursor_u32be(&c); // type and class
     }
-    struct dns_response r = read_answers(&c, answer_count, kind, mem);
-    if (c.is_malformed)
+    struct dns_response r = read_answers(&c, message, answer_count, kind, mem);
+    if (c.failed)
         return without_records(DNS_FAILED, "cannot unmarshal DNS message");
     if (!(flags & (FLAG_AUTHORITATIVE | FLAG_RECURSIVE)) && answer_count + additional_count == 0)
         return without_records(DNS_FAILED, "lame referral");
