@@ -45,6 +45,7 @@ struct am_runtime {
     struct muting muting;
     struct pipeline *pipeline;
     struct dispatcher *dispatcher;
+    struct receiver_hosts *hosts;
     struct list tests; // receiver_test.h
 };
 

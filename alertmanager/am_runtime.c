@@ -4,6 +4,7 @@
 #include "alertmanager/am_events.h"
 #include "alertmanager/am_traces.h"
 #include "alertmanager/metrics.h"
+#include "alertmanager/receiver_hosts.h"
 #include "alertmanager/receiver_test.h"
 #include "alertmanager/version.h"
 #include "base/core/alloc.h"
@@ -127,6 +128,7 @@ struct am_runtime *am_runtime_new(struct am *am, struct config *config, struct e
 
 void am_runtime_start(struct am *am, struct am_runtime *r)
 {
+    r->hosts = receiver_hosts_new(am->env, r->config);
     r->inhibitor = inhibitor_new(&(struct inhibitor_options){
         .env = am->env,
         .labels = &am->labels,
@@ -174,6 +176,7 @@ void am_runtime_free(struct am_runtime *r)
         return;
     list_remove(&r->node);
     receiver_tests_end(&r->tests);
+    receiver_hosts_free(r->hosts);
     dispatcher_free(r->dispatcher);
     pipeline_free(r->pipeline);
     inhibitor_free(r->inhibitor);

@@ -7,8 +7,6 @@
 #include "notify/integrations/attempt.h"
 #include "notify/truncate.h"
 
-#define API_URL "https://api.pushover.net/1/messages.json"
-
 #define TITLE_RUNES_MAX   250
 #define MESSAGE_RUNES_MAX 1024
 #define URL_RUNES_MAX     512
@@ -96,7 +94,7 @@ static void pushover_begin(struct notify_attempt *a)
     }
     attempt_send(a,
                  &(struct attempt_request){
-                     .url = arena_printf(a->mem, API_URL "?%.*s", STR(query)),
+                     .url = arena_printf(a->mem, PUSHOVER_URL "?%.*s", STR(query)),
                      .content_type = S("text/plain"),
                  },
                  attempt_judge_plain);

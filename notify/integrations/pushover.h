@@ -5,6 +5,8 @@
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/integrations.h"
 
+#define PUSHOVER_URL "https://api.pushover.net/1/messages.json"
+
 // upstream: config.PushoverConfig. One of each pair with a file is set.
 struct pushover_conf {
     struct integration_conf base;

@@ -43,6 +43,27 @@ class Case(unittest.TestCase):
 
 
 class Outage(Case):
+    def test_a_receiver_gets_its_first_notification_during_an_outage(self):
+        nodes, mail = self.enterContext(Nodes()), self.enterContext(MailServer())
+        asked = set()
+        self.respond = lambda question: (asked.add(question.name.partition(".")[0]), HERE)[1]
+        a = self.start(self.world.alertmanager("a", json.dumps({
+            "route": {"receiver": "r", "group_wait": "0s", "routes": [{"receiver": "last", "matchers": ["a=b"]}]},
+            "receivers": [{"name": "unused", "webhook_configs": [{"url": "http://unused/"}]}, {"name": "r", "webhook_configs": [
+                {"url": f"http://hook:{nodes.port}/{{{{ .Status }}}}"},
+                {"url_file": self.world.write("url", f"http://filed:{nodes.port}/\n")},
+                {"url": "http://hidden/", "http_config": {"proxy_url": f"http://proxy:{nodes.port}"}},
+            ], "email_configs": [{"to": "a@b.test", "from": "c@b.test", "require_tls": False, "headers": {"Subject": "s"},
+                                  "smarthost": mail.address.replace("127.0.0.1", "mail")}]},
+                {"name": "last", "webhook_configs": [{"url": "http://last/"}]}],
+        }), cluster=False))
+        wait_for("the lookups", lambda: "last" in asked, alive=[a])
+        self.assertEqual(asked, {"hook", "filed", "proxy", "mail", "last"})
+        self.respond = lambda question: Response(code=SERVFAIL)
+        a.post_alerts([alert("A")])
+        wait_for("every request", lambda: len(nodes.requests) == 3, alive=[a])
+        mail.wait("s", alive=[a])
+
     def test_new_connections_go_to_the_last_good_addresses(self):
         nodes, mail = self.enterContext(Nodes(keeps_alive=False)), self.enterContext(MailServer())
         url = {name: f"http://{name}:{nodes.port}" for name in ("source", "storage", "am", "hook", "proxy", "login")}

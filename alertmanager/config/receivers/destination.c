@@ -2,6 +2,7 @@
 // Which settings say where an integration delivers. Passwords and tokens do not, unless they also
 // choose the recipient. The hash is stored: a change here notifies every firing alert again.
 #include "alertmanager/config/receivers/kinds.h"
+#include "base/core/alloc.h"
 #include "base/text/cursor.h"
 #include "base/text/digest.h"
 #include "base/text/url.h"
@@ -95,3 +96,40 @@ uint64_t receiver_destination(enum receiver_kind_id kind, str name, const void *
     struct cursor c = cursor_from(str_from(digest, sizeof(digest)));
     return cursor_u64le(&c);
 }
+
+static bool slack_uses_app(const struct slack_conf *conf)
+{
+    return conf->app_token.n || conf->app_token_file.n;
+}
+
+// clang-format off
+#define AS(kind)              ((const struct kind##_conf *)conf)
+#define AT(kind, url)         (struct receiver_server){AS(kind)->url.text, {0}, {0}}
+#define AT_OR_FILE(kind, url) (struct receiver_server){AS(kind)->url.text, AS(kind)->url##_file, {0}}
+
+struct receiver_server receiver_server(enum receiver_kind_id kind, const void *conf)
+{
+    switch (kind) {
+    case KIND_WEBHOOK:    return AT_OR_FILE(webhook, url);
+    case KIND_EMAIL:      return (struct receiver_server){.host = AS(email)->smarthost.host};
+    case KIND_PAGERDUTY:  return AT(pagerduty, url);
+    case KIND_OPSGENIE:   return AT(opsgenie, api_url);
+    case KIND_WECHAT:     return AT(wechat, api_url);
+    case KIND_SLACK:      return slack_uses_app(conf) ? AT(slack, app_url) : AT_OR_FILE(slack, api_url);
+    case KIND_VICTOROPS:  return AT(victorops, api_url);
+    case KIND_PUSHOVER:   return (struct receiver_server){.url = S(PUSHOVER_URL)};
+    case KIND_SNS:        return (struct receiver_server){.url = AS(sns)->api_url};
+    case KIND_TELEGRAM:   return AT(telegram, api_url);
+    case KIND_DISCORD:    return AT_OR_FILE(discord, webhook_url);
+    case KIND_WEBEX:      return AT(webex, api_url);
+    case KIND_MSTEAMS:    return AT_OR_FILE(msteams, webhook_url);
+    case KIND_MSTEAMSV2:  return AT_OR_FILE(msteamsv2, webhook_url);
+    case KIND_JIRA:       return AT(jira, api_url);
+    case KIND_INCIDENTIO: return AT_OR_FILE(incidentio, url);
+    case KIND_ROCKETCHAT: return AT(rocketchat, api_url);
+    case KIND_MATTERMOST: return AT_OR_FILE(mattermost, webhook_url);
+    case RECEIVER_KIND_COUNT: break;
+    }
+    panic("unknown kind of receiver");
+}
+// clang-format on

@@ -81,6 +81,13 @@ RECEIVER_KIND(WECHAT)
 // destination.c: a hash of where an integration of this kind and name delivers.
 uint64_t receiver_destination(enum receiver_kind_id kind, str name, const void *conf);
 
+// The server that an integration connects to; at most one is set.
+struct receiver_server {
+    str url, url_file;
+    str host; // of SMTP
+};
+struct receiver_server receiver_server(enum receiver_kind_id kind, const void *conf);
+
 // ---- for the tables of fields ------------------------------------------------------------------
 
 #define OMIT          .is_omitted_when_empty = true

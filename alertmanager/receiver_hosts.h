@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+// receiver_hosts.h: looks up the hosts of all receivers ahead of their notifications.
+//
+// The DNS cache keeps a host's last good addresses through an outage. Without this, it would have
+// none for a pager that has not been notified since the start.
+#pragma once
+#include "alertmanager/config/config.h"
+
+#define RECEIVER_HOSTS_MAX      1024 // a quarter of the DNS cache
+#define RECEIVER_HOSTS_INTERVAL DUR_MINUTES(10)
+
+struct receiver_hosts;
+
+// Borrows the configuration. Hosts that a template or a region decides are left out.
+struct receiver_hosts *receiver_hosts_new(struct env *env, const struct config *config);
+void receiver_hosts_free(struct receiver_hosts *h); // NULL is fine
