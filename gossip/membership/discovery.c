@@ -341,6 +341,25 @@ static void host_dial_addrs(struct cluster *c, const struct peer_host *h, bool i
     }
 }
 
+static void addr_forget(struct cluster *c, const struct addr *a);
+
+// An address that the name no longer has is no missing peer: its pod has been replaced.
+static void host_set_addrs(struct peer_host *h, const struct dns_record *records, size_t count)
+{
+    struct addr *old = h->addrs;
+    size_t old_count = h->addr_count;
+    h->addrs = mem_array(struct addr, count);
+    h->addr_count = count;
+    for (size_t i = 0; i < count; i++) {
+        h->addrs[i] = addr_normal(records[i].addr);
+        h->addrs[i].port = h->port;
+    }
+    for (size_t i = 0; i < old_count; i++)
+        addr_forget(h->cluster, &old[i]);
+    mem_free(old);
+    dials_pump(h->cluster);
+}
+
 static void host_answered(void *owner, const struct dns_record *records, size_t count,
                           const struct err *err)
 {
@@ -353,15 +372,8 @@ static void host_answered(void *owner, const struct dns_record *records, size_t 
         join_failed(c, "resolve", h->text, err);
     else if (err->code != ERR_NONE)
         log_debug(&c->log, "cannot resolve peer", LOG_STR("peer", h->text), LOG_ERR(err));
-    count = MIN(count, PEER_ADDRS_MAX);
-    if (err->code == ERR_NONE && count > 0) { // otherwise the last good answer stays
-        h->addrs = mem_resize(h->addrs, count, sizeof(*h->addrs));
-        for (size_t i = 0; i < count; i++) {
-            h->addrs[i] = addr_normal(records[i].addr);
-            h->addrs[i].port = h->port;
-        }
-        h->addr_count = count;
-    }
+    if (err->code == ERR_NONE && count > 0) // otherwise the last good answer stays
+        host_set_addrs(h, records, MIN(count, PEER_ADDRS_MAX));
     h->is_looked_up = true;
     host_dial_addrs(c, h, is_first);
     if (is_first)

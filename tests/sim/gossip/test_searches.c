@@ -90,11 +90,38 @@ static void members_that_lose_their_label_stay_together(void **state)
     lab_free(lab);
 }
 
+// The name still has the old pod's address when the new pod starts.
+static void an_address_that_the_name_has_dropped_is_not_missed(void **state)
+{
+    (void)state;
+    size_t missed_count = 0;
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        struct lab *lab = lab_new(&(struct sim_options){.seed = seed}, 4);
+        lab->peers[lab->peer_count++] = S("peers.test:9094");
+        sim_dns_set_ips(lab->world, "peers.test", "10.0.0.1 10.0.0.2 10.0.0.3");
+        for (size_t i = 0; i < 3; i++)
+            node_start(&lab->nodes[i], lab->nodes[i].name);
+        wait_members(lab, 0, 3, 3, DUR_SECONDS(20));
+        if (seed & 1)
+            sim_partition(lab->world, "0 | 1 2 3");
+        node_crash(&lab->nodes[0]);
+        node_start(&lab->nodes[3], seed & 2 ? "0" : "3");
+        sim_run(lab->world, DUR_SECONDS((int64_t)(seed / 4) * 8 + 1));
+        missed_count += cluster_stats(lab->nodes[3].cluster)->failed_peers;
+        sim_dns_set_ips(lab->world, "peers.test", "10.0.0.2 10.0.0.3 10.0.0.4");
+        sim_run(lab->world, DUR_MINUTES(1));
+        check_replaced(lab);
+        lab_free(lab);
+    }
+    assert_true(missed_count >= SEEDS / 2);
+}
+
 int test_searches(void);
 int test_searches(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_replaced_pod_is_forgotten_within_a_second),
+        cmocka_unit_test(an_address_that_the_name_has_dropped_is_not_missed),
         cmocka_unit_test(members_that_lose_their_label_stay_together),
     };
     return run_group("searches", tests);
