@@ -63,6 +63,7 @@ struct vmalert {
     struct notifier_search **searches; // of -notifier.selector, and of URLs with srv+
     size_t search_count;
     size_t unanswered_count; // of these and the watch: groups start when it is known whom to tell
+    bool has_discovered_notifier; // ever
 
     struct group **groups; // sorted by file, then in the order of the file
     size_t group_count;
@@ -91,7 +92,8 @@ struct vmalert {
     struct rule_urls *reload_urls; // being asked for a reload, or read by it; NULL: none are
     struct reread *reread;         // the reload under way; NULL: none is, or it asks URLs
     bool reload_is_asked, reload_again;
-    char *reload_error; // heap; NULL: the last reload was fine
+    char *reload_error;             // heap; NULL: the last reload was fine
+    void (*on_reloaded)(str error); // when no reload is left to do; empty: all was loaded
     uint64_t reloads, reload_errors;
     time_ns reloaded_at;
     struct timer check_timer;
@@ -141,6 +143,8 @@ void vmalert_alert_link(void *owner, const struct group *g, const struct alertin
 
 bool vmalert_datasource_init(struct vmalert *v, struct err *err);
 bool vmalert_notifiers_init(struct vmalert *v, struct err *err);
+// Whether alerts would go nowhere because discovery has yet to find its first notifier.
+bool vmalert_awaits_notifiers(const struct vmalert *v);
 void vmalert_notifiers_free(struct vmalert *v);
 // The headers and the credentials of one client's flags. The scheme wins over an Authorization
 // among the headers.

@@ -94,6 +94,7 @@ static void send_alerts(void *owner, const struct group *g, const struct alertin
 static void on_notifier_come(void *owner, struct notifier *n)
 {
     struct vmalert *v = owner;
+    v->has_discovered_notifier = true;
     vmalert_metrics_notifier(v, n);
     for (size_t i = 0; i < v->group_count; i++) {
         const struct group *g = v->groups[i];
@@ -173,6 +174,25 @@ bool vmalert_notifiers_init(struct vmalert *v, struct err *err)
     }
     v->hooks.send = send_alerts;
     return o->notifier_config.n == 0 || watch_notifiers(v, err);
+}
+
+static bool has_alerting_rules(const struct vmalert *v)
+{
+    for (size_t i = 0; i < v->group_count; i++) {
+        const struct group_conf *conf = v->groups[i]->conf;
+        for (size_t j = 0; j < conf->rule_count; j++) {
+            if (!conf->rules[j].is_recording)
+                return true;
+        }
+    }
+    return false;
+}
+
+bool vmalert_awaits_notifiers(const struct vmalert *v)
+{
+    if (!v->notifiers || v->has_discovered_notifier || notifiers_count(v->notifiers) > 0)
+        return false;
+    return v->first_files || has_alerting_rules(v);
 }
 
 void vmalert_notifiers_free(struct vmalert *v)

@@ -25,8 +25,38 @@ static bool is_same_pod(const struct label_list *a, const struct label_list *b)
     return str_eq(POD(a, "name"), POD(b, "name")) && str_eq(POD(a, "ip"), POD(b, "ip"));
 }
 
+enum pod_filter { PODS_ALL, PODS_READY, PODS_RUNNING };
+
+static bool passes(enum pod_filter filter, const struct label_list *pod)
+{
+    switch (filter) {
+    case PODS_ALL:
+        return true;
+    case PODS_READY:
+        return str_eq(POD(pod, "ready"), S("true"));
+    case PODS_RUNNING:
+        return str_eq(POD(pod, "phase"), S("Running"));
+    }
+    return false;
+}
+
+// Kubernetes marks running pods as not ready when their node misses its heartbeats, as every node
+// does while the API server is down.
+static enum pod_filter choose_filter(const struct sd_finder_options *opt,
+                                     const struct sd_targets *t)
+{
+    if (opt->with_unready)
+        return PODS_ALL;
+    for (size_t i = 0; i < t->count; i++) {
+        if (passes(PODS_READY, &t->items[i]))
+            return PODS_READY;
+    }
+    return PODS_RUNNING;
+}
+
 // A pod has a target for each port, one after the other. Moves *at behind them. Empty: not wanted.
-static str next_pod(const struct sd_finder_options *opt, struct sd_targets *t, size_t *at)
+static str next_pod(const struct sd_finder_options *opt, enum pod_filter filter,
+                    struct sd_targets *t, size_t *at)
 {
     const struct label_list *pod = &t->items[*at];
     str address = sd_join_port(POD(pod, "ip"), opt->port, &t->mem);
@@ -34,7 +64,7 @@ static str next_pod(const struct sd_finder_options *opt, struct sd_targets *t, s
         if (opt->port_name.n && str_eq(POD(&t->items[*at], "container_port_name"), opt->port_name))
             address = label_list_get(&t->items[*at], S("__address__"));
     }
-    return opt->with_unready || str_eq(POD(pod, "ready"), S("true")) ? address : S("");
+    return passes(filter, pod) ? address : S("");
 }
 
 static void tell(void *owner)
@@ -44,10 +74,11 @@ static void tell(void *owner)
     defer(sd_targets_done) struct sd_targets t = {0};
     f->sd->kind->targets(f->sd, 0, &t);
     str *addresses = arena_array(&t.mem, str, t.count + 1);
+    enum pod_filter filter = choose_filter(&f->opt, &t);
     size_t found = 0, kept = 0;
     for (size_t at = 0; at < t.count; found++)
         addresses[found] = f->opt.srv_name.n ? label_list_get(&t.items[at++], S("__address__"))
-                                             : next_pod(&f->opt, &t, &at);
+                                             : next_pod(&f->opt, filter, &t, &at);
     qsort(addresses, found, sizeof(*addresses), str_cmp_items);
     uint64_t sum = 1;
     for (size_t i = 0; i < found; i++) {

@@ -17,8 +17,8 @@ struct sd_finder_options { // its texts are borrowed for the finder's life
     str selector;               // "usage=dedicated,tier in (a, b)"
     struct str_list namespaces; // none: our own
     str port_name;
-    uint16_t port; // of pods that have none of that name
-    bool with_unready;
+    uint16_t port;     // of pods that have none of that name
+    bool with_unready; // otherwise only while no pod is ready, and only running ones
 
     // Sorted, each once. First when there is an answer, a failure, or SD_FINDER_WAIT is over; then
     // whenever they have changed. Never inside sd_finder_new.

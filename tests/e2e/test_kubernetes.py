@@ -68,6 +68,40 @@ class Kubernetes(unittest.TestCase):
         self.wait_ports(v, [3])
         v.stop()
 
+    def test_running_pods_stay_while_none_is_ready(self):
+        api = Api(self.world)
+        api.put("pods", pod("a", OURS, {"web": 1}))
+        api.put("pods", pod("b", OURS, {"web": 2}, ready=False))
+        pending = pod("c", OURS, {"web": 3}, ready=False)
+        pending["status"]["phase"] = "Pending"
+        api.put("pods", pending)
+        v = api.admit(self.vmalert(SELECTOR)).start()
+        self.wait_ports(v, [1])
+        api.put("pods", pod("a", OURS, {"web": 1}, ready=False))
+        self.wait_ports(v, [1, 2])
+        api.put("pods", pod("b", OURS, {"web": 2}))
+        self.wait_ports(v, [2])
+        v.stop()
+
+    def test_vmalert_is_ready_once_it_has_found_a_notifier(self):
+        api = Api(self.world)
+        api.forbidden.add(("list", "pods"))
+        rules = "groups: [{name: g, rules: [{alert: A, expr: up}]}]"
+        v = api.admit(self.world.vmalert("vmalert", rules, f"127.0.0.1:{free_port()}", [], flags=[SELECTOR])).start()
+        wait_for("an error", lambda: "cannot list pods" in v.log(), alive=[v])
+        self.assertEqual((v.get("/health").status, v.get("/-/ready").status), (200, 503))
+        api.forbidden.clear()
+        wait_for("a watch", lambda: ("watch", "pods") in api.asked, alive=[v])
+        self.assertEqual(v.get("/-/ready").status, 503)
+        api.put("pods", pod("a", OURS, {"web": 1}))
+        self.wait_ports(v, [1])
+        api.delete("pods", "monitoring", "a")
+        self.wait_ports(v, [])
+        self.assertEqual(v.get("/-/ready").status, 200)
+        without_alerts = api.admit(self.world.vmalert("other", "groups: []", v.address, [], flags=[SELECTOR])).start()
+        wait_for("readiness", lambda: without_alerts.get("/-/ready").status == 200, alive=[without_alerts])
+        self.world.stop_all()
+
     def test_a_refusal_names_the_role_that_helps(self):
         api = Api(self.world)
         api.forbidden.add(("watch", "pods"))

@@ -229,9 +229,13 @@ static void serve_healthy(struct vmalert *v, struct http_exchange *x)
     web_respond_text(v, x, 200, S("VictoriaMetrics is Healthy.\n"));
 }
 
+// A rollout must not replace working replicas with ones that cannot send alerts.
 static void serve_ready(struct vmalert *v, struct http_exchange *x)
 {
-    web_respond_text(v, x, 200, S("VictoriaMetrics is Ready.\n"));
+    if (vmalert_awaits_notifiers(v))
+        web_respond_text(v, x, 503, S("Not ready: discovery has not found a notifier yet.\n"));
+    else
+        web_respond_text(v, x, 200, S("VictoriaMetrics is Ready.\n"));
 }
 
 static void serve_robots(struct vmalert *v, struct http_exchange *x)
