@@ -85,7 +85,8 @@ class Api(unittest.TestCase):
                          {"alerts": {"inactive": 3}, "records": {"": 3}})
         self.assertEqual({g["name"]: g["states"] for g in self.groups("?extended_states=1")},
                          {"alerts": {"nomatch": 2, "unhealthy": 1}, "records": {"nomatch": 2, "unhealthy": 1}})
-        for query, names in (("state=inactive", ["alerts"]), ("state=nomatch", []),
+        for query, names in (("state=inactive", ["alerts"]), ("state=nomatch", ["alerts", "records"]),
+                             ("filter=unhealthy", ["alerts", "records"]),
                              ("state=nomatch&extended_states=1", ["alerts", "records"])):
             self.assertEqual([g["name"] for g in self.groups("?" + query)], names, query)
 

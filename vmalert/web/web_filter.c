@@ -225,10 +225,10 @@ bool web_filter_takes_rule(const struct web_filter *f, const struct group *g,
         return false;
     if (!passes(f, "rule_name[]", r->conf->name) || !matches(f, rule_label, &r->labels))
         return false;
-    str state = web_filter_state(f, g, any);
+    str shown = web_filter_state(f, g, any), extended = rule_extended_state(g, any);
     bool has_state = f->state_count == 0;
     for (size_t i = 0; i < f->state_count; i++)
-        has_state |= str_eq(f->states[i], state);
+        has_state |= str_eq(f->states[i], shown) || str_eq(f->states[i], extended);
     return has_state;
 }
 
