@@ -62,6 +62,15 @@ static bool read_web_config(struct am *am, struct webconf *ret, struct err *err)
             webconf_parse(arena_str(&am->mem, buf_str(&text)), S(""), &am->mem, ret, err));
 }
 
+static void warn_of_empty_headers(const struct am *am, const struct webconf *web)
+{
+    for (size_t i = 0; i < web->headers.count; i++) {
+        if (web->headers.items[i].value.n == 0)
+            log_warn(&am->log, "A header of the web configuration is empty and has no effect",
+                     LOG_STR("header", web->headers.items[i].key));
+    }
+}
+
 static void log_listening(const struct am *am, const struct addr *addr, bool has_tls)
 {
     defer(buf_done) struct buf text = {0};
@@ -81,6 +90,7 @@ static bool start_servers(struct am *am, struct err *err)
     struct web_config *config = arena_new(&am->mem, struct web_config);
     if (!read_web_config(am, &web, err))
         return err_wrap(err, "alertmanager: HTTP listener failed");
+    warn_of_empty_headers(am, &web);
     config->path = am->opt.web_config_file;
     am->is_web_protected = web.has_tls || web.users.count > 0;
     bool is_activated = am->opt.web_systemd_socket;

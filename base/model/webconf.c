@@ -42,14 +42,16 @@ static const struct {
 static bool check_value(const char *const *values, const struct yaml_str_pair *h, struct err *err)
 {
     defer(buf_done) struct buf list = {0};
-    for (size_t i = 0; values && values[i]; i++) {
+    if (!values || h->value.n == 0)
+        return true;
+    for (size_t i = 0; values[i]; i++) {
         if (str_eq(h->value, str_c(values[i])))
             return true;
         buf_printf(&list, "%s\"%s\"", i ? " " : "", values[i]);
     }
-    return !values || err_set(err, ERR_INVALID,
-                              "invalid value for %.*s. Expected one of: [%.*s], but got: \"%.*s\"",
-                              STR(h->key), STR(buf_str(&list)), STR(h->value));
+    return err_set(err, ERR_INVALID,
+                   "invalid value for %.*s. Expected one of: [%.*s], but got: \"%.*s\"",
+                   STR(h->key), STR(buf_str(&list)), STR(h->value));
 }
 
 static bool check_header(const struct yaml_str_pair *h, struct err *err)

@@ -285,6 +285,8 @@ static void headers_are_on_every_reply_of_a_good_file(void **state)
     expect(&lab, NULL, 200, NULL);
     put_file(lab.path, "http_server_config: {headers: {Content-Security-Policy: ''}}\n");
     expect(&lab, NULL, 200, "Content-Security-Policy: \n"); // sent, and empty
+    put_file(lab.path, "http_server_config: {headers: {X-Frame-Options: }}\n");
+    expect(&lab, NULL, 200, NULL);
     lab_done(&lab);
 }
 
@@ -314,9 +316,6 @@ static void bad_files_are_refused_at_start(void **state)
         {"http_server_config: {headers: {X-Frame-Options: z}}\n",
          "invalid value for X-Frame-Options. Expected one of: [\"deny\" \"sameorigin\"], but got: "
          "\"z\""},
-        {"http_server_config: {headers: {X-Frame-Options: }}\n",
-         "invalid value for X-Frame-Options. Expected one of: [\"deny\" \"sameorigin\"], but got: "
-         "\"\""},
         {"basic_auth_users: {a: plain}\n", "the password of user \"a\" is not a bcrypt hash"},
     };
     struct lab lab;
