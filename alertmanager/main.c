@@ -13,6 +13,7 @@
 #include "base/io/outlets.h"
 #include "base/io/process_budget.h"
 #include "base/io/process_metrics.h"
+#include "base/io/service.h"
 #include "notify/integrations/aws_environment.h"
 
 #define FLAGS_FILE_MAX ((size_t)1 << 20)
@@ -26,6 +27,7 @@ struct program {
     struct env *env;
     struct process_budget *budget;
     struct am *am;
+    struct service service;
     struct histogram *turns; // NULL until there is an app
 };
 
@@ -128,21 +130,12 @@ static bool lock_storage(struct env *env, str path, struct err *err)
     return true;
 }
 
-// A container's first process ignores the signals that it does not handle.
-static void exit_at_once(UNUSED int signum)
-{
-    _exit(0);
-}
-
 // False: another process holds the directory. Whatever else is wrong with it, am_new reports.
 static bool await_storage(struct env *env, str path, struct err *err)
 {
     struct err why = ERR_INIT;
     if (!env_dir_make(env, path, NULL) || lock_storage(env, path, &why) || why.code != ERR_LIMIT)
         return true;
-    signal(SIGHUP, SIG_IGN); // the configuration is yet to be read
-    signal(SIGTERM, exit_at_once);
-    signal(SIGINT, exit_at_once);
     log_warn(&env->log, "Waiting for another process to release the data directory",
              LOG_STR("path", path), LOG_DUR("timeout", LOCK_WAIT_MAX));
     for (dur_ns waited = 0; waited < LOCK_WAIT_MAX; waited += LOCK_RETRY) {
@@ -165,10 +158,14 @@ static void on_stopped(void *owner)
 static void on_signal(void *owner, int signum)
 {
     struct program *p = owner;
-    if (signum == SIGHUP)
-        am_reload(p->am, NULL); // it is logged and counted
-    else if (!p->am->is_stopping)
+    struct err err = ERR_INIT;
+    if (signum == SIGHUP) {
+        am_reload(p->am, &err);
+        service_reloaded(err_str(&err));
+    } else if (!p->am->is_stopping) {
+        service_stopping(&p->service);
         am_stop(p->am, on_stopped, p);
+    }
 }
 
 static void on_turn(void *owner, dur_ns busy)
@@ -194,6 +191,7 @@ static void run(struct program *p, const struct am_options *opt)
     env_uv_on_signal(p->env, SIGHUP, on_signal, p);
     env_uv_on_signal(p->env, SIGTERM, on_signal, p);
     env_uv_on_signal(p->env, SIGINT, on_signal, p);
+    service_ready(&p->service, p->env);
     env_uv_run(p->env);
     if (p->am->is_disk_lost)
         _exit(1); // what follows would wait for it
@@ -252,6 +250,8 @@ int main(int argc, char **argv)
         arena_done(&mem);
         return status;
     }
+    if (!opt.storage_fold)
+        service_catch_signals();
     read_interfaces(&opt, &mem);
     p.env = env_uv_new(
         &(struct env_uv_options){.http_loops = (uint32_t)opt.cpus, .on_turn = on_turn, .owner = &p},

@@ -14,6 +14,7 @@
 #include "base/io/folder_lock.h"
 #include "base/io/process_budget.h"
 #include "base/io/process_metrics.h"
+#include "base/io/service.h"
 #include "base/text/unicode.h"
 #include "vmalert/app.h"
 #include "vmalert/help.h"
@@ -33,6 +34,7 @@ struct program {
     struct env *env;
     struct process_budget *budget;
     struct vmalert *app;
+    struct service service;
     struct log_sink sink;
     struct logging logging;
     struct console console;
@@ -87,6 +89,7 @@ static void on_signal(void *owner, int signum)
         return;
     log_printf(&p->env->log, LOG_INFO, LOG_WHERE, "service received signal %s",
                signum == SIGINT ? "interrupt" : "terminated");
+    service_stopping(&p->service);
     vmalert_stop(p->app, on_stopped, p);
 }
 
@@ -262,6 +265,8 @@ static int run(struct program *p, struct vmalert_options *opt)
     env_uv_on_signal(p->env, SIGHUP, on_signal, p);
     env_uv_on_signal(p->env, SIGTERM, on_signal, p);
     env_uv_on_signal(p->env, SIGINT, on_signal, p);
+    p->app->on_reloaded = service_reloaded;
+    service_ready(&p->service, p->env);
     env_uv_run(p->env);
     p->turns = NULL;
     free_app(p);
@@ -322,6 +327,8 @@ int main(int argc, char **argv)
     struct program p = {0};
     struct err err = ERR_INIT;
     if (status < 0) {
+        if (!opt.dry_run && opt.replay_from.n == 0)
+            service_catch_signals();
         p.env = env_uv_new(
             &(struct env_uv_options){.http_loops = env_uv_cpus(), .on_turn = on_turn, .owner = &p},
             &err);

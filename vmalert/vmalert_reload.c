@@ -346,6 +346,16 @@ static void schedule_check(struct vmalert *v)
 
 static void start_reload(struct vmalert *v);
 
+static void report_reload(const struct vmalert *v, const struct err *err)
+{
+    defer(buf_done) struct buf error = {0};
+    if (err->code != ERR_NONE)
+        buf_put(&error, err_str(err));
+    else if (v->skipped_files.count)
+        buf_put_skipped_files(&error, &v->skipped_files);
+    v->on_reloaded(buf_str(&error));
+}
+
 static void end_reload(struct vmalert *v, const struct err *err)
 {
     rule_urls_free(take(&v->reload_urls));
@@ -356,10 +366,12 @@ static void end_reload(struct vmalert *v, const struct err *err)
         log_printf(&v->env->log, LOG_ERROR, LOG_WHERE, "%.*s", STR(err_str(err)));
     }
     schedule_check(v);
-    if (!v->reload_again)
-        return;
-    v->reload_again = false;
-    start_reload(v);
+    if (v->reload_again) {
+        v->reload_again = false;
+        start_reload(v);
+    } else if (v->on_reloaded) {
+        report_reload(v, err);
+    }
 }
 
 static void on_reread(void *owner, const struct reread_result *result, const struct err *why)

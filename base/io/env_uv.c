@@ -169,6 +169,10 @@ void env_uv_on_signal(struct env *env, int signum, void (*on_signal)(void *owner
     int rc = uv_signal_start(&s->handle, on_uv_signal, signum);
     if (rc != 0)
         panic("cannot handle signal %d: %s", signum, uv_strerror(rc));
+    sigset_t one;
+    sigemptyset(&one);
+    sigaddset(&one, signum);
+    pthread_sigmask(SIG_UNBLOCK, &one, NULL);
 }
 
 static void on_signal_closed(uv_handle_t *handle)

@@ -40,7 +40,8 @@ void env_uv_free(struct env *env); // NULL is fine
 void env_uv_run(struct env *env);  // returns after env_uv_stop
 void env_uv_stop(struct env *env); // the current turn ends first
 
-// Several handlers of one signal are called in the order of their registration.
+// Several handlers of one signal are called in the order of their registration. A blocked signal is
+// unblocked, so one that is pending is handled now.
 void env_uv_on_signal(struct env *env, int signum, void (*on_signal)(void *owner, int signum),
                       void *owner);
 
