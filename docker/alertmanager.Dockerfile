@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # alertmanager and amtool, in the place of prom/alertmanager: docs/containers.md.
 #
-#   docker build -f docker/alertmanager.Dockerfile -t tocsin/alertmanager .
+#   docker build -f docker/alertmanager.Dockerfile -t localhost/tocsin/alertmanager .
 
 # The programs, one layer that all images share.
 ARG DEBIAN=debian:12-slim
 FROM $DEBIAN AS build
 WORKDIR /src
 COPY tests/tools/setup.sh tests/tools/
-RUN ["bash", "-ec", ". tests/tools/setup.sh; install_packages ${BUILD_PACKAGES[*]} ca-certificates tzdata"]
+RUN ["bash", "-ec", ". tests/tools/setup.sh; install_packages ${BUILD_PACKAGES[*]} busybox ca-certificates tzdata"]
 COPY . .
 RUN ["bash", "-ec", ". tests/tools/setup.sh; build_preset release alertmanager amtool vmalert vmalert-tool"]
 RUN docker/layout.sh /out build/release/bin/alertmanager=/bin/alertmanager build/release/bin/amtool=/bin/amtool /usr/lib/*/librdkafka.so.1 && install -d -m 2775 /data/alertmanager

@@ -27,7 +27,7 @@ x-vmagent: &vmagent
 
 x-vmalert: &vmalert
   <<: *common
-  image: tocsin/vmalert
+  image: localhost/tocsin/vmalert
   build: {context: .., dockerfile: docker/vmalert.Dockerfile}
   command:
   - -rule=/rules/*.yml
@@ -43,7 +43,7 @@ x-vmalert: &vmalert
 
 x-alertmanager: &alertmanager
   <<: *common
-  image: tocsin/alertmanager
+  image: localhost/tocsin/alertmanager
   build: {context: .., dockerfile: docker/alertmanager.Dockerfile}
   command:
   - --config.file=/etc/alertmanager/alertmanager.yml

@@ -4,15 +4,20 @@
 #
 #   docker/layout.sh <folder> <program>=<its path in the image>… [<library that one loads while it runs>…]
 #
-# There is no shell and no package manager in it. What a scanner looks for stands in /licenses: the
-# packages with their versions, and the licence of each.
+# BusyBox brings sh and wget, which health checks written for upstream's images call. There is no package
+# manager. /licenses has what a scanner looks for: the packages with their versions, and each licence.
 set -euo pipefail
 root=$1
 shift
-mkdir -p "$root"/{etc/ssl/certs,usr/share,licenses}
+mkdir -p "$root"/{bin,etc/ssl/certs,usr/share,licenses}
+install -d -m 1777 "$root/tmp"
+busybox=$(command -v busybox)
+for command in $(busybox --list); do
+    [ "$command" = busybox ] || ln -s busybox "$root/bin/$command"
+done
 
 declare -A libraries=()
-for pair in "$@"; do
+for pair in "$@" "$busybox=/bin/busybox"; do
     if [[ $pair == *=* ]]; then
         install -D -m 755 "${pair%%=*}" "$root${pair#*=}"
         strip "$root${pair#*=}"
@@ -36,8 +41,9 @@ cp -a /usr/share/zoneinfo "$root/usr/share/"
 rm -rf "$root"/usr/share/zoneinfo/{right,posix}
 
 cp LICENSE "$root/licenses/tocsin"
-for library in "${!libraries[@]}" /usr/share/zoneinfo /etc/ssl/certs; do
+for library in "${!libraries[@]}" "$busybox" /usr/share/zoneinfo /etc/ssl/certs; do
     case $library in
+    "$busybox") package=busybox ;;
     /usr/share/zoneinfo) package=tzdata ;;
     /etc/ssl/certs) package=ca-certificates ;;
     *) package=$(dpkg -S "$(realpath "$library")" 2>/dev/null || dpkg -S "${library/#\/usr/}") ;;

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # vmalert-tool, in the place of victoriametrics/vmalert-tool: docs/containers.md.
 #
-#   docker build -f docker/vmalert-tool.Dockerfile -t tocsin/vmalert-tool .
+#   docker build -f docker/vmalert-tool.Dockerfile -t localhost/tocsin/vmalert-tool .
 
 # The programs, one layer that all images share.
 ARG DEBIAN=debian:12-slim
 FROM $DEBIAN AS build
 WORKDIR /src
 COPY tests/tools/setup.sh tests/tools/
-RUN ["bash", "-ec", ". tests/tools/setup.sh; install_packages ${BUILD_PACKAGES[*]} ca-certificates tzdata"]
+RUN ["bash", "-ec", ". tests/tools/setup.sh; install_packages ${BUILD_PACKAGES[*]} busybox ca-certificates tzdata"]
 COPY . .
 RUN ["bash", "-ec", ". tests/tools/setup.sh; build_preset release alertmanager amtool vmalert vmalert-tool"]
 RUN docker/layout.sh /out build/release/bin/vmalert-tool=/vmalert-tool-prod

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # vmalert, in the place of victoriametrics/vmalert: docs/containers.md.
 #
-#   docker build -f docker/vmalert.Dockerfile -t tocsin/vmalert .
+#   docker build -f docker/vmalert.Dockerfile -t localhost/tocsin/vmalert .
 
 # The programs, one layer that all images share.
 ARG DEBIAN=debian:12-slim
 FROM $DEBIAN AS build
 WORKDIR /src
 COPY tests/tools/setup.sh tests/tools/
-RUN ["bash", "-ec", ". tests/tools/setup.sh; install_packages ${BUILD_PACKAGES[*]} ca-certificates tzdata"]
+RUN ["bash", "-ec", ". tests/tools/setup.sh; install_packages ${BUILD_PACKAGES[*]} busybox ca-certificates tzdata"]
 COPY . .
 RUN ["bash", "-ec", ". tests/tools/setup.sh; build_preset release alertmanager amtool vmalert vmalert-tool"]
 RUN docker/layout.sh /out build/release/bin/vmalert=/vmalert-prod && install -d -m 2775 /data/vmalert-data

@@ -1,6 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-# Members find each other by the name of the headless Service, also those that are not ready yet, so that
-# all can start at once, and one more needs no change but `replicas` and vmalert's list of notifiers.
+# Made by docker/render.sh from docker/chart. Change a copy, or patch it with kustomize.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: alertmanager}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: alertmanager}}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: alertmanager, labels: {app: alertmanager}}
+automountServiceAccountToken: false
+---
+# The peers find each other by this name, also before they are ready, so all can start at once.
 apiVersion: v1
 kind: Service
 metadata: {name: alertmanager, labels: {app: alertmanager}}
@@ -20,46 +32,62 @@ spec:
   serviceName: alertmanager
   replicas: 3
   podManagementPolicy: Parallel
-  # An update replaces one pod at a time. The next one waits until this one has found the others and has
-  # read what they told: readiness does not say that, or the first start of all would never end.
+  # Readiness does not wait for the peers, so a rollout gives each pod this time to join them.
   minReadySeconds: 30
   selector: {matchLabels: {app: alertmanager}}
   template:
-    metadata: {labels: {app: alertmanager}}
+    metadata:
+      labels:
+        app: alertmanager
+      annotations:
+        prometheus.io/port: "9093"
+        prometheus.io/scrape: "true"
     spec:
-      # At its end a member waits 8 s for receivers' answers, writes its state and says that it leaves.
+      serviceAccountName: alertmanager
+      # A stop waits for requests that are under way, and writes the state.
       terminationGracePeriodSeconds: 60
-      automountServiceAccountToken: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65534
-        runAsGroup: 65534
         fsGroup: 65534
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 65534
+        runAsNonRoot: true
+        runAsUser: 65534
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
-      - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: &pods {matchLabels: {app: alertmanager}}}
-      - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: *pods}
+      - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: alertmanager}}}
+      - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: alertmanager}}}
       containers:
       - name: alertmanager
-        image: tocsin/alertmanager
+        image: localhost/tocsin/alertmanager:0.2.0
+        imagePullPolicy: IfNotPresent
+        # Loading a large state may take minutes.
+        startupProbe: {httpGet: {path: /-/healthy, port: web}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 300}
+        readinessProbe: {httpGet: {path: /-/ready, port: web}, periodSeconds: 5, timeoutSeconds: 5}
+        livenessProbe: {httpGet: {path: /-/healthy, port: web}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+        resources:
+          limits:
+            memory: 256Mi
+          requests:
+            cpu: 50m
+            memory: 64Mi
+        securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+        env:
+        - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+        - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
         args:
         - --config.file=/etc/alertmanager/alertmanager.yml
         - --storage.path=/alertmanager
+        - "--web.external-url=http://alertmanager.$(NAMESPACE).svc:9093"
+        - --web.route-prefix=/
         - --cluster.listen-address=[$(POD_IP)]:9094
         - --cluster.peer=alertmanager:9094
-        env:
-        - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+        # Pod addresses are reused: the label keeps another cluster's peers out.
+        - --cluster.label=$(NAMESPACE)/alertmanager
         ports:
         - {name: web, containerPort: 9093}
         - {name: gossip-tcp, containerPort: 9094}
         - {name: gossip-udp, containerPort: 9094, protocol: UDP}
-        readinessProbe: {httpGet: {path: /-/ready, port: web}, periodSeconds: 5, timeoutSeconds: 5}
-        livenessProbe: {httpGet: {path: /-/healthy, port: web}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-        resources:
-          requests: {cpu: 50m, memory: 64Mi}
-          limits: {memory: 256Mi}
-        securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         volumeMounts:
         - {name: state, mountPath: /alertmanager}
         - {name: config, mountPath: /etc/alertmanager, readOnly: true}
@@ -67,11 +95,6 @@ spec:
       - {name: config, secret: {secretName: alertmanager}}
   volumeClaimTemplates:
   - metadata: {name: state}
-    spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: {name: alertmanager}
-spec:
-  maxUnavailable: 1
-  selector: {matchLabels: {app: alertmanager}}
+    spec:
+      accessModes: [ReadWriteOnce]
+      resources: {requests: {storage: 1Gi}}

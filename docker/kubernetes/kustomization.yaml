@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 # Three alertmanagers and two vmalerts: kubectl apply -k docker/kubernetes
-# What to change first: the images and the namespace here, the addresses in vmalert.yaml, the receivers in
+# What to change first: the images and the namespace here, DATASOURCE in vmalert.yaml, the receivers in
 # config/alertmanager.yml, the rules in config/rules.yml. docs/kubernetes.md says why it is as it is.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: monitoring
 resources: [alertmanager.yaml, vmalert.yaml, network.yaml, ../monitoring]
 images:
-- {name: tocsin/alertmanager, newTag: latest}
-- {name: tocsin/vmalert, newTag: latest}
+# Name the registry that you pushed them to. "localhost" pulls nothing from the internet.
+- {name: localhost/tocsin/alertmanager, newName: localhost/tocsin/alertmanager}
+- {name: localhost/tocsin/vmalert, newName: localhost/tocsin/vmalert}
 
 # A changed configuration gets a new name, so that the pods are replaced one by one; a wrong one stops
 # the first of them, and the others go on.

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Gossip is between alertmanagers only, pages and APIs are for this namespace. An ingress or a scraper in
-# another one needs a `namespaceSelector` beside `podSelector: {}`. What goes out is not limited:
-# receivers can be anywhere.
+# Made by docker/render.sh from docker/chart. Change a copy, or patch it with kustomize.
+# Outgoing connections are not limited: receivers and datasources can be anywhere.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: alertmanager}
@@ -11,9 +10,11 @@ spec:
   ingress:
   - from: [{podSelector: {matchLabels: {app: alertmanager}}}]
     ports: [{port: gossip-tcp}, {port: gossip-udp, protocol: UDP}]
-  - from: [{podSelector: {}}]
+  - from:
+    - podSelector: {}
     ports: [{port: web}]
 ---
+# Outgoing connections are not limited: receivers and datasources can be anywhere.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: vmalert}
@@ -21,5 +22,6 @@ spec:
   podSelector: {matchLabels: {app: vmalert}}
   policyTypes: [Ingress]
   ingress:
-  - from: [{podSelector: {}}]
+  - from:
+    - podSelector: {}
     ports: [{port: web}]

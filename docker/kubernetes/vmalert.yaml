@@ -1,6 +1,30 @@
 # SPDX-License-Identifier: Apache-2.0
-# Both evaluate everything and tell every alertmanager; the datasource keeps one sample of each pair
-# (-dedup.minScrapeInterval of VictoriaMetrics), the alertmanagers tell people once.
+# Made by docker/render.sh from docker/chart. Change a copy, or patch it with kustomize.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: vmalert}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: vmalert}}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: vmalert, labels: {app: vmalert}}
+automountServiceAccountToken: true
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: vmalert, labels: {app: vmalert}}
+rules:
+- {apiGroups: [""], resources: [pods], verbs: [list, watch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: vmalert, labels: {app: vmalert}}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: vmalert}
+subjects:
+- {kind: ServiceAccount, name: vmalert}
+---
 apiVersion: v1
 kind: Service
 metadata: {name: vmalert, labels: {app: vmalert}}
@@ -15,51 +39,63 @@ metadata: {name: vmalert, labels: {app: vmalert}}
 spec:
   replicas: 2
   strategy: {rollingUpdate: {maxUnavailable: 0, maxSurge: 1}}
-  # Long enough for the first evaluation of a new pod, before an old one goes.
+  # Long enough for the first evaluation of a new pod, before the next old one stops.
   minReadySeconds: 60
   selector: {matchLabels: {app: vmalert}}
   template:
-    metadata: {labels: {app: vmalert}}
+    metadata:
+      labels:
+        app: vmalert
+      annotations:
+        prometheus.io/port: "8880"
+        prometheus.io/scrape: "true"
     spec:
-      # At its end it sends what waits for notifiers and for remote write.
+      serviceAccountName: vmalert
+      # A stop waits for requests that are under way, and writes the state.
       terminationGracePeriodSeconds: 60
-      automountServiceAccountToken: false
       securityContext:
+        fsGroup: 65534
+        runAsGroup: 65534
         runAsNonRoot: true
         runAsUser: 65534
-        runAsGroup: 65534
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
-      - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: &pods {matchLabels: {app: vmalert}}}
-      - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: *pods}
+      - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: vmalert}}}
+      - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: vmalert}}}
       containers:
       - name: vmalert
-        image: tocsin/vmalert
+        image: localhost/tocsin/vmalert:0.2.0
+        imagePullPolicy: IfNotPresent
+        # Loading a large state may take minutes.
+        startupProbe: {httpGet: {path: /health, port: web}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 300}
+        readinessProbe: {httpGet: {path: /-/ready, port: web}, periodSeconds: 5, timeoutSeconds: 5}
+        livenessProbe: {httpGet: {path: /health, port: web}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+        resources:
+          limits:
+            memory: 500Mi
+          requests:
+            cpu: 50m
+            memory: 64Mi
+        securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         env:
+        - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
         - {name: DATASOURCE, value: "http://victoria-metrics:8428"}
         args:
+        - -enableTCP6
         - -rule=/rules/*.yml
+        - -rule=/rules/*.yaml
         - -rule.skipInvalidFiles
         - -configCheckInterval=30s
-        # A restarted container gets its alerts from here, a new pod by remote read.
         - -storageDataPath=/vmalert-data
         - -datasource.url=$(DATASOURCE)
         - -remoteRead.url=$(DATASOURCE)
         - -remoteWrite.url=$(DATASOURCE)
-        # Every pod by its own name: a Service in between would tell one of them only.
-        - -notifier.url=http://alertmanager-0.alertmanager:9093
-        - -notifier.url=http://alertmanager-1.alertmanager:9093
-        - -notifier.url=http://alertmanager-2.alertmanager:9093
-        # Where people find the pages; the same for both, or alerts would change with each sender.
-        - -external.url=http://vmalert.monitoring.svc:8880
+        - -notifier.selector=app=alertmanager
+        # The same for all replicas, so that they send equal alerts.
+        - "-external.url=http://vmalert.$(NAMESPACE).svc:8880"
         ports:
         - {name: web, containerPort: 8880}
-        readinessProbe: {httpGet: {path: /health, port: web}, periodSeconds: 5, timeoutSeconds: 5}
-        livenessProbe: {httpGet: {path: /health, port: web}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-        resources:
-          requests: {cpu: 50m, memory: 64Mi}
-          limits: {memory: 500Mi}
-        securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         volumeMounts:
         - {name: rules, mountPath: /rules, readOnly: true}
         - {name: data, mountPath: /vmalert-data}
@@ -70,10 +106,3 @@ spec:
           sources:
           - configMap: {name: vmalert-rules}
           - configMap: {name: tocsin-alerts}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: {name: vmalert}
-spec:
-  maxUnavailable: 1
-  selector: {matchLabels: {app: vmalert}}

@@ -91,6 +91,20 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: "{{ $labels.instance }} cannot tell {{ $labels.addr }} about alerts"
+  - alert: DiscoveryFails
+    expr: sum by (job, instance) (increase(tocsin_discovery_errors_total[5m])) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} cannot discover Alertmanagers or peers"
+      description: "It keeps the known ones and misses new ones. The log has the error."
+  - alert: DiscoveryFindsNothing
+    expr: tocsin_discovery_targets == 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.instance }} finds no {{ $labels.sought }}"
+      description: "A vmalert without a notifier sends no alerts, including this one: let a dead man's switch watch it."
   - alert: VmalertSamplesDropped
     expr: sum by (job, instance) (increase(vmalert_remotewrite_dropped_rows_total[5m])) > 0
     labels: {severity: warning}

@@ -82,3 +82,15 @@ tests:
     exp_alerts:
     - exp_labels: {instance: v, url: "2:secret-url", severity: warning}
       exp_annotations: {summary: "v cannot write to 2:secret-url, or to the disk of its queue"}
+- name: discovery is forbidden
+  interval: 1m
+  input_series:
+  - {series: 'tocsin_discovery_errors_total{job="vmalert", instance="v"}', values: 0+4x20}
+  - {series: 'tocsin_discovery_targets{instance="v", sought="pods with app=am in a"}', values: 0x20}
+  - {series: 'tocsin_discovery_targets{instance="w", sought="pods with app=am in a"}', values: 0 0 0 2x17}
+  metricsql_expr_test:
+  - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+    eval_time: 15m
+    exp_samples:
+    - {labels: '{alertname="DiscoveryFails", instance="v"}', value: 1}
+    - {labels: '{alertname="DiscoveryFindsNothing", instance="v"}', value: 1}

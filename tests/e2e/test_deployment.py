@@ -11,6 +11,7 @@ import yaml
 
 import metrics_page
 from harness import Process, World, free_port, request, wait_for
+from kubernetes_api import Api
 
 DOCKER = os.path.join(os.path.dirname(__file__), "..", "..", "docker")
 
@@ -58,7 +59,7 @@ class Deployment(unittest.TestCase):
             if name not in flags:
                 given.append(name + equals + re.sub(r"http://[^,]+", "http://127.0.0.1:1", value))
         argv = [self.world.program(program), *given, *(f"{k}={v}" for k, v in flags.items())]
-        process = Process(self.world, web, argv, ours=True).start()
+        process = Api(self.world).admit(Process(self.world, web, argv, ours=True)).start()
         path = {"alertmanager": "/-/ready", "vmalert": "/health"}[program]
         wait_for(" ".join(arguments), lambda: request("GET", web, path).status == 200, alive=[process])
         process.stop()
@@ -66,7 +67,7 @@ class Deployment(unittest.TestCase):
     def test_arguments_are_accepted(self):
         seen = set()
         for where, image, arguments in containers():
-            program = image.partition("tocsin/")[2]
+            program = image.partition("tocsin/")[2].partition(":")[0]
             if program and (program, *arguments) not in seen:
                 seen.add((program, *arguments))
                 with self.subTest(where):

@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: Apache-2.0
+# Alerts about alertmanager and vmalert themselves, from what their /metrics say. Each is tested in
+# alerts_test.yml: vmalert-tool unittest --files=docker/monitoring/alerts_test.yml
+# All members of a cluster have to have one value of the label `job`.
+groups:
+- name: alertmanager
+  rules:
+  - alert: AlertmanagerReceiverFails
+    expr: time() - tocsin_trouble_since_timestamp_seconds{kind="receiver"} > 300
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.name }} takes no notifications of {{ $labels.instance }}"
+      description: "Since {{ $value | humanizeDuration }}. The last error is on the status page and in `amtool why`. Make sure that this alert goes to another receiver."
+  - alert: AlertmanagerStateNotSaved
+    expr: time() - tocsin_trouble_since_timestamp_seconds{kind="state"} > 300
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.instance }} cannot write {{ $labels.name }} to its disk"
+      description: "Alerts are told, silences are refused. A restart would forget what was told meanwhile: mend the disk first."
+  - alert: AlertmanagerRejectsAlerts
+    expr: max by (job, name) (tocsin_shed_name_alerts)
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.job }} rejects new alerts named {{ $labels.name }}"
+      description: "Memory is short, and {{ $value | humanize }} alerts of this name are stored. Correct the rule that makes them, or raise the memory limit."
+  - alert: AlertmanagerStateNotLoaded
+    expr: tocsin_state_records_not_loaded > 0
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} had no memory for {{ $value | humanize }} stored records when it started"
+      description: "They are set aside in its data directory. Raise the memory limit and restart it."
+  - alert: AlertmanagerPeerMissing
+    expr: time() - tocsin_trouble_since_timestamp_seconds{kind="peer"} > 900
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} does not reach its peer {{ $labels.name }}"
+      description: "Both may tell the same. Port 9094 has to be open between members for TCP and UDP."
+  - alert: AlertmanagerClusterIncomplete
+    expr: alertmanager_cluster_members < on (job) group_left () count by (job) (alertmanager_cluster_members)
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} knows {{ $value }} members of its cluster only"
+      description: "Members that do not know each other tell the same."
+  - alert: AlertmanagerConfigurationRefused
+    expr: alertmanager_config_last_reload_successful == 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} goes on with its old configuration"
+      description: "The new one is wrong: `amtool check-config` says where."
+  - alert: AlertmanagerConfigurationsDiffer
+    expr: min by (job) (alertmanager_config_hash) != max by (job) (alertmanager_config_hash)
+    for: 20m
+    labels: {severity: warning}
+    annotations:
+      summary: "The members of {{ $labels.job }} have different configurations"
+      description: "One of them has not been reloaded. They group alerts in other ways, and tell the same twice."
+  - alert: AlertmanagerToldTwice
+    expr: sum by (job) (increase(tocsin_notifications_suspected_duplicates_total[1h])) > 0
+    labels: {severity: info}
+    annotations:
+      summary: "{{ $labels.job }} seems to have told {{ $value | humanize }} notifications twice within an hour"
+  - alert: AlertmanagerTemplateFails
+    expr: sum by (job, receiver, template) (increase(tocsin_notification_template_failures_total[15m])) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: "Messages to {{ $labels.receiver }} lack the text of the template {{ $labels.template }}"
+
+- name: vmalert
+  rules:
+  - alert: VmalertRuleFails
+    expr: >-
+      sum by (job, instance, group) (increase(vmalert_alerting_rules_errors_total[5m])
+      or increase(vmalert_recording_rules_errors_total[5m])) > 0
+    for: 10m # longer than the window, or the restart of a peer would be enough
+    labels: {severity: critical}
+    annotations:
+      summary: "Rules of {{ $labels.group }} cannot be evaluated by {{ $labels.instance }}"
+      description: "The page of the group says which ones, and why. What fired before goes on; nothing new is noticed."
+  - alert: VmalertEvaluationsMissed
+    expr: sum by (job, instance, group) (increase(vmalert_iteration_missed_total[5m])) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.group }} takes longer than its interval in {{ $labels.instance }}"
+      description: "Give it a longer interval, a higher `concurrency`, or less to do."
+  - alert: VmalertNotifierFails
+    expr: sum by (job, instance, addr) (increase(vmalert_alerts_send_errors_total[5m])) > 0
+    for: 10m # longer than the window, or the restart of a peer would be enough
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} cannot tell {{ $labels.addr }} about alerts"
+  - alert: DiscoveryFails
+    expr: sum by (job, instance) (increase(tocsin_discovery_errors_total[5m])) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} cannot discover Alertmanagers or peers"
+      description: "It keeps the known ones and misses new ones. The log has the error."
+  - alert: DiscoveryFindsNothing
+    expr: tocsin_discovery_targets == 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.instance }} finds no {{ $labels.sought }}"
+      description: "A vmalert without a notifier sends no alerts, including this one: let a dead man's switch watch it."
+  - alert: VmalertSamplesDropped
+    expr: sum by (job, instance) (increase(vmalert_remotewrite_dropped_rows_total[5m])) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} could not write {{ $value | humanize }} samples"
+      description: "Recording rules have gaps, and a restart may forget how long alerts have been pending."
+  - alert: VmalertSamplesWaiting
+    expr: tocsin_remotewrite_failing == 1 or tocsin_remotewrite_disk_failing == 1
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} cannot write to {{ $labels.url }}, or to the disk of its queue"
+  - alert: VmalertConfigurationRefused
+    expr: vmalert_config_last_reload_successful == 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} goes on with its old rules"
+      description: "The new ones are wrong: `vmalert -dryRun -rule=…` says where."
+  - alert: VmalertStateNotSaved
+    expr: tocsin_state_unsaved_seconds > 300
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} cannot write to -storageDataPath"
+      description: "A restart may resolve alerts and start their `for` again. The log has the error."
+  - alert: VmalertRuleTooLarge
+    expr: tocsin_rule_memory_exceeded > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: "The rule {{ $labels.rule }} of group {{ $labels.group }} does not fit into the memory of {{ $labels.instance }}"
+      description: "Its alerts neither start nor resolve. Aggregate its expression, or give vmalert more memory."

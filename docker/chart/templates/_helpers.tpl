@@ -1,0 +1,102 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+
+{{/* Helpers for one program take (dict "root" $ "program" "vmalert"). */}}
+
+{{- define "tocsin.name" -}}
+{{ if kindIs "string" .root.Values.namePrefix }}{{ .root.Values.namePrefix }}{{ else }}{{ .root.Release.Name }}-{{ end }}{{ .program }}
+{{- end }}
+
+{{- define "tocsin.port" -}}
+{{ get (dict "alertmanager" 9093 "vmalert" 8880) .program }}
+{{- end }}
+
+{{- define "tocsin.externalURL" -}}
+{{ (get .root.Values .program).externalURL | default (printf "http://%s.$(NAMESPACE).svc:%s" (include "tocsin.name" .) (include "tocsin.port" .)) }}
+{{- end }}
+
+{{/* A file's content, given as text or as a mapping. */}}
+{{- define "tocsin.text" -}}
+{{ if kindIs "string" . }}{{ . }}{{ else }}{{ toYaml . }}{{ end }}
+{{- end }}
+
+{{/* Also takes "annotations". */}}
+{{- define "tocsin.podMetadata" -}}
+{{- $values := get .root.Values .program -}}
+{{- $annotations := merge (dict) (.annotations | default dict) $values.podAnnotations -}}
+{{- if eq .root.Values.monitoring.scrape "annotations" -}}
+{{- $annotations = merge $annotations (dict "prometheus.io/scrape" "true" "prometheus.io/port" (include "tocsin.port" .)) -}}
+{{- end -}}
+labels:
+  {{- merge (dict "app" (include "tocsin.name" .)) $values.podLabels | toYaml | nindent 2 }}
+{{- with $annotations }}
+annotations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{- define "tocsin.podSpec" -}}
+{{- $values := get .root.Values .program -}}
+{{- $name := include "tocsin.name" . -}}
+serviceAccountName: {{ $name }}
+# A stop waits for requests that are under way, and writes the state.
+terminationGracePeriodSeconds: 60
+securityContext:
+  {{- toYaml $values.podSecurityContext | nindent 2 }}
+{{- with .root.Values.image.pullSecrets }}
+imagePullSecrets:
+{{- range . }}
+- {name: {{ quote . }}}
+{{- end }}
+{{- end }}
+{{- if not (hasKey $values.podSpec "topologySpreadConstraints") }}
+topologySpreadConstraints:
+{{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+- {maxSkew: 1, topologyKey: {{ . }}, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: {{ $name }}}}}
+{{- end }}
+{{- end }}
+{{- with $values.podSpec }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/* Also takes "health", the path of the liveness probe. Ends inside the list `env`. */}}
+{{- define "tocsin.container" -}}
+{{- $values := get .root.Values .program -}}
+{{- $image := .root.Values.image -}}
+name: {{ .program }}
+image: {{ $image.registry }}/{{ .program }}:{{ $image.tag | default .root.Chart.AppVersion }}
+imagePullPolicy: {{ $image.pullPolicy }}
+# Loading a large state may take minutes.
+startupProbe: {httpGet: {path: {{ .health }}, port: web}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 300}
+readinessProbe: {httpGet: {path: /-/ready, port: web}, periodSeconds: 5, timeoutSeconds: 5}
+livenessProbe: {httpGet: {path: {{ .health }}, port: web}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+resources:
+  {{- toYaml $values.resources | nindent 2 }}
+securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+env:
+- {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+{{- with $values.extraEnv }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/* Takes a program's `persistence`, and "name". */}}
+{{- define "tocsin.volumeClaim" -}}
+volumeClaimTemplates:
+- metadata: {name: {{ .name }}}
+  spec:
+    accessModes: [ReadWriteOnce]
+    resources: {requests: {storage: {{ .size }}}}
+    {{- with .storageClass }}
+    storageClassName: {{ quote . }}
+    {{- end }}
+{{- end }}
+
+{{- define "tocsin.disruptionBudget" -}}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: {{ include "tocsin.name" . }}}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: {{ include "tocsin.name" . }}}}
+{{- end }}

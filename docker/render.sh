@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Updates what is derived in this folder: the chart's version and its copy of our alerts, and the plain
+# manifests, which are the chart with plain-values.yaml. Needs helm.
+set -euo pipefail
+cd "$(dirname "$0")"
+
+version=$(sed -n 's/^#define TOCSIN_VERSION "\(.*\)".*/\1/p' ../base/core/version.h)
+sed -i -E "s/^(version|appVersion): .*/\1: $version/" chart/Chart.yaml
+cp monitoring/alerts.yml chart/files/alerts.yml
+
+for file in alertmanager vmalert network; do
+    {
+        echo "# SPDX-License-Identifier: Apache-2.0"
+        echo "# Made by docker/render.sh from docker/chart. Change a copy, or patch it with kustomize."
+        helm template chart --values plain-values.yaml --show-only "templates/$file.yaml" |
+            sed '1d; /^# Source: /d; /^$/d'
+    } >"kubernetes/$file.yaml"
+done
