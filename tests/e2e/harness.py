@@ -432,7 +432,7 @@ class Sink:
     `on_message` is called before the answer is sent, `on_answered` after it.
     """
 
-    def __init__(self, on_message=None, on_answered=None):
+    def __init__(self, on_message=None, on_answered=None, host="127.0.0.1"):
         self.messages, self.attempts, self.answers = [], [], {}
         self.lock, self.closing = threading.Lock(), threading.Event()
         sink = self
@@ -465,6 +465,7 @@ class Sink:
                 pass
 
         class Server(http.server.ThreadingHTTPServer):
+            address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
             daemon_threads = True
             block_on_close = False
             request_queue_size = 256
@@ -472,8 +473,8 @@ class Sink:
             def handle_error(self, *_):
                 pass  # a sender that was killed in the middle of a request
 
-        self.server = Server(("127.0.0.1", 0), Handler)
-        self.address = "127.0.0.1:%d" % self.server.server_address[1]
+        self.server = Server((host, 0), Handler)
+        self.address = ("[%s]:%d" if ":" in host else "%s:%d") % self.server.server_address[:2]
         threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
 
     def url(self, peer):

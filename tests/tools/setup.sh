@@ -16,6 +16,8 @@ TEST_PACKAGES=(
 )
 # Other packages bring the same file, and dpkg would refuse a second one.
 command -v kubectl >/dev/null || TEST_PACKAGES+=(kubernetes-client)
+NIGHTLY_PACKAGES=(busybox debootstrap dpkg-dev file iptables systemd-container)
+NIGHTLY_CONDA_PACKAGES=(kubernetes-server=1.34 kubernetes-client=1.34 etcd coredns)
 DEMO_PACKAGES=(python3 curl procps victoria-metrics)
 
 step() {
@@ -65,6 +67,28 @@ install_npm_tools() {
     run_logged build/npm.log timeout 180 npm ci --prefix $folder --prefer-offline --ignore-scripts --no-audit --no-fund ||
         { head -n 5 build/npm.log >&2; echo "going on without linters for the pages' scripts (build/npm.log)" >&2; }
 }
+
+# From conda-forge into build/conda. Without micromamba or the registry, the tests that need them are skipped.
+install_conda_packages() {
+    local verb=create
+    mkdir -p build
+    [ "$(cat build/conda/installed 2>/dev/null)" != "$*" ] || return 0
+    [ ! -d build/conda/conda-meta ] || verb=install
+    if command -v micromamba >/dev/null &&
+        run_logged build/conda.log timeout 900 micromamba $verb -y -p "$PWD/build/conda" -c conda-forge "$@"; then
+        echo "$*" >build/conda/installed
+    else
+        echo "going on without $* (they need micromamba; see build/conda.log)" >&2
+    fi
+}
+
+# Unpacked into build/containerd, so that the machine's own container runtime stays as it is.
+unpack_containerd() (
+    mkdir -p build/containerd
+    cd build/containerd || return
+    [ -e usr/bin/containerd ] || apt-get download containerd runc containernetworking-plugins || return 0
+    find . -maxdepth 1 -name '*.deb' -exec dpkg -x {} . \; -delete
+)
 
 # In a subshell: what it sets up is undone when it ends, also by Ctrl-C.
 apt_install() {

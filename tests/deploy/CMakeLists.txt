@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: Apache-2.0
+# What docker/ and the packages deploy. The chart is checked always. The tests in a real Kubernetes and
+# under a real systemd are nightly, use release builds, and are skipped where they cannot run.
+tocsin_end_to_end_test(e2e_chart deploy ${CMAKE_CURRENT_SOURCE_DIR}/test_chart.py)
+
+function(tocsin_deploy_test name)
+  add_test(NAME ${name} COMMAND ${PYTHON3} -B ${CMAKE_SOURCE_DIR}/tests/e2e/run_test.py ${ARGN}
+    CONFIGURATIONS nightly WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES LABELS deploy RUN_SERIAL ON
+    ENVIRONMENT "PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/e2e")
+endfunction()
+
+tocsin_deploy_test(e2e_statefulset_ipv4 test_statefulset.py -k ipv4)
+tocsin_deploy_test(e2e_statefulset_ipv6 test_statefulset.py -k ipv6)
+tocsin_deploy_test(e2e_systemd test_systemd.py)
