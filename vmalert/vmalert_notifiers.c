@@ -63,6 +63,7 @@ static bool add_url(struct vmalert *v, size_t i, struct err *err)
                         STR(buf_str(&shown)));
     }
     vmalert_metrics_notifier(v, notifiers_at(v->notifiers, notifiers_count(v->notifiers) - 1));
+    notifier_names_add(&v->notifier_names, options.url);
     return true;
 }
 
@@ -98,7 +99,9 @@ static void send_alerts(void *owner, const struct group *g, const struct alertin
 static void on_notifier_come(void *owner, struct notifier *n)
 {
     struct vmalert *v = owner;
+    v->has_discovered_notifier = true;
     vmalert_metrics_notifier(v, n);
+    notifier_names_add(&v->notifier_names, n->url);
     for (size_t i = 0; i < v->group_count; i++) {
         const struct group *g = v->groups[i];
         for (size_t j = 0; j < g->rule_count; j++) {
@@ -110,7 +113,9 @@ static void on_notifier_come(void *owner, struct notifier *n)
 
 static void on_notifier_gone(void *owner, struct notifier *n)
 {
-    vmalert_metrics_notifier_gone(owner, n);
+    struct vmalert *v = owner;
+    vmalert_metrics_notifier_gone(v, n);
+    notifier_names_remove(&v->notifier_names, n->url);
 }
 
 static bool watch_notifiers(struct vmalert *v, struct err *err)
@@ -163,6 +168,7 @@ bool vmalert_notifiers_init(struct vmalert *v, struct err *err)
         o->notifier_selector.n == 0)
         return true;
     v->notifiers = notifiers_new(v->env, vmalert_alert_link, v);
+    v->notifier_names.env = v->env;
     v->searches = arena_array(&v->mem, struct notifier_search *, o->notifier_url.count + 1);
     notifiers_on_change(v->notifiers, on_notifier_come, on_notifier_gone, v);
     if (o->notifier_selector.n && !add_selector(v, err))
@@ -179,10 +185,30 @@ bool vmalert_notifiers_init(struct vmalert *v, struct err *err)
     return o->notifier_config.n == 0 || watch_notifiers(v, err);
 }
 
+static bool has_alerting_rules(const struct vmalert *v)
+{
+    for (size_t i = 0; i < v->group_count; i++) {
+        const struct group_conf *conf = v->groups[i]->conf;
+        for (size_t j = 0; j < conf->rule_count; j++) {
+            if (!conf->rules[j].is_recording)
+                return true;
+        }
+    }
+    return false;
+}
+
+bool vmalert_awaits_notifiers(const struct vmalert *v)
+{
+    if (!v->notifiers || v->has_discovered_notifier || notifiers_count(v->notifiers) > 0)
+        return false;
+    return v->first_files || has_alerting_rules(v);
+}
+
 void vmalert_notifiers_free(struct vmalert *v)
 {
     for (size_t i = 0; i < v->search_count; i++)
         notifier_search_free(v->searches[i]);
     notifier_watch_free(v->watch);
     notifiers_free(v->notifiers);
+    notifier_names_done(&v->notifier_names);
 }

@@ -189,7 +189,7 @@ void http_accept_stop(struct http_server *s)
     if (listen_fd < 0)
         return;
     acceptor_stop(&s->acceptor);
-    close(listen_fd);
+    http_close_socket(listen_fd, &s->opt);
     while (!list_is_empty(&s->pending))
         pending_reject(list_item(s->pending.next, struct pending_connection, link), NULL);
 }

@@ -13,6 +13,8 @@
 
 static struct http_client *client_new(struct env_uv *e);
 static void client_pump(struct http_client *c);
+static void call_authorize(struct http_call *call);
+static void call_take_response(struct http_call *call);
 
 // ---- sockets -------------------------------------------------------------------------------
 
@@ -69,6 +71,8 @@ static void call_stop_transfer(struct http_call *call)
 {
     struct http_client *c = call->client;
     timer_queue_cancel(&c->env->timers, &call->dial.share_timer);
+    timer_queue_cancel(&c->env->timers, &call->dial.watch_timer);
+    timer_queue_cancel(&c->env->timers, &call->transfer.body_timer);
     if (!call->transfer.easy)
         return;
     if (call->state == CALL_TRANSFERRING) // the deadline has passed, or the owner cancels
@@ -129,12 +133,23 @@ static void call_end_later(struct http_call *call)
     timer_queue_set(&call->client->env->timers, &call->deadline, (mono_ns)uv_hrtime());
 }
 
+// A server may send a success before it has read the request, which must still arrive whole.
+static bool is_success_premature(const struct http_call *call)
+{
+    return call->response.status / 100 == 2 && http_transfer_is_uploading(call);
+}
+
 static void on_deadline(void *owner)
 {
     struct http_call *call = owner;
+    if (http_response_suffices(call) && !is_success_premature(call)) {
+        env_timer_after(&call->env->env, &call->deadline, 0); // for a further request
+        call_take_response(call);
+        return;
+    }
     if (call->state != CALL_ENDING) {
         err_set(&call->err, ERR_TIMEOUT, "context deadline exceeded");
-        dns_forget(&call->env->env, http_dial_host(call));
+        dns_expire(&call->env->env, http_dial_host(call));
     }
     call_end(call);
 }
@@ -155,18 +170,13 @@ static void on_resolved(void *owner, const struct dns_record *records, size_t co
 {
     struct http_call *call = owner;
     call->dial.query = NULL;
-    if (err->code == ERR_NONE && count > 0) {
+    if (err->code != ERR_NONE)
+        call->dial.lookup_error = arena_str(&call->mem, err_str(err));
+    if (count > 0) {
         call_transfer(call, records, count);
         return;
     }
-    call->err.code = err->code == ERR_NONE ? ERR_NOT_FOUND : err->code;
-    if (err->code == ERR_NONE)
-        err_set(&call->err, ERR_NOT_FOUND, "dial tcp: lookup %.*s: no such host",
-                STR(http_dial_host(call)));
-    else
-        err_set(&call->err, err->code, "dial tcp: %.*s", STR(err_str(err)));
-    if (call->proxy.is_used)
-        err_wrap(&call->err, "proxyconnect tcp");
+    http_dial_explain_lookup(call, err->code);
     call_end(call);
 }
 
@@ -174,12 +184,13 @@ static void call_dial(struct http_call *call)
 {
     struct http_client *c = call->client;
     struct dns_record literal = {0};
+    call->dial.lookup_error = (str){0};
     if (addr_parse_ip(http_dial_host(call), &literal.addr)) {
         call_transfer(call, &literal, 1);
         return;
     }
     call->state = CALL_RESOLVING;
-    call->dial.query = dns_resolve(&c->env->env, http_dial_host(call), DNS_ADDR,
+    call->dial.query = dns_resolve(&c->env->env, http_dial_host(call), DNS_HOST,
                                    HTTP_CONNECT_TIMEOUT, on_resolved, call);
 }
 
@@ -227,37 +238,58 @@ static void on_pump_timer(void *owner)
 static void call_enqueue(struct http_call *call)
 {
     struct http_client *c = call->client;
-    if (!http_url_split(&call->request.url, &call->err) || !http_proxy_choose(call)) {
+    if (!http_proxy_choose(call)) {
         call_end_later(call);
         return;
     }
-    if (call->redirects.first_host.n == 0)
-        call->redirects.first_host = call->request.url.host;
     http_queues_join(&c->queues, call);
     client_pump(c);
 }
 
 // ---- curl ----------------------------------------------------------------------------------
 
+// The response ends the call, unless it is a redirect to follow or rejects a replaceable token.
+static void call_take_response(struct http_call *call)
+{
+    struct http_client *c = call->client;
+    call->state = CALL_FINISHED;
+    err_clear(&call->err); // about a body that is not needed
+    bool is_redirect = http_redirect_is_due(call);
+    if (!(is_redirect ? http_redirect_follow(call) : oauth2_take_rejection(call))) {
+        call_end(call);
+        return;
+    }
+    call_withdraw(call);
+    http_transfer_clear(call);
+    if (is_redirect)
+        call_enqueue(call);
+    else
+        call_authorize(call);
+    client_pump(c);
+}
+
+static void on_body_overdue(void *owner)
+{
+    struct http_call *call = owner;
+    if (is_success_premature(call))
+        env_timer_after(&call->env->env, &call->transfer.body_timer, HTTP_BODY_GRACE);
+    else
+        call_take_response(call);
+}
+
 // Runs after curl has returned, because the owner's callback may start and cancel calls.
 static void call_finish(struct http_call *call)
 {
     struct http_client *c = call->client;
-    call->state = CALL_FINISHED;
-    if (call->transfer.result == CURLE_OK && call->err.code == ERR_NONE) {
-        http_response_complete(call);
-        if (!http_redirect_follow(call)) {
-            call_end(call);
-            return;
-        }
-        call_withdraw(call);
-        http_transfer_clear(call);
-        call_enqueue(call);
-        client_pump(c);
+    bool is_whole =
+        call->transfer.result == CURLE_OK && call->err.code == ERR_NONE && call->response.status;
+    if (is_whole || http_response_suffices(call)) {
+        call_take_response(call);
         return;
     }
+    call->state = CALL_FINISHED;
     http_dial_note_failure(call);
-    dns_forget(&call->env->env, http_dial_host(call));
+    dns_expire(&call->env->env, http_dial_host(call));
     if (http_transfer_may_retry(call)) {
         call->transfer.is_retry = true;
         c->env->counts.http_retries++;
@@ -410,6 +442,8 @@ struct http_call *http_client_start(struct env *env, const struct http_request *
     call->owner = owner;
     timer_init(&call->deadline, on_deadline, call);
     timer_init(&call->dial.share_timer, on_share_over, call);
+    timer_init(&call->dial.watch_timer, http_dial_on_watch, call);
+    timer_init(&call->transfer.body_timer, on_body_overdue, call);
     list_append(&c->calls, &call->in_client);
     c->call_count++;
     c->env->counts.http_requests++;

@@ -2,7 +2,9 @@
 #include "base/io/http_dial.h"
 
 #include <errno.h>
+#include <linux/sockios.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/io/http_client_internal.h"
@@ -40,6 +42,13 @@ static mono_ns unresponsive_since(struct http_call *call, const struct addr *a)
 str http_dial_host(const struct http_call *call)
 {
     return call->proxy.is_used ? call->proxy.host : call->request.url.host;
+}
+
+void http_dial_explain_lookup(struct http_call *call, enum err_code code)
+{
+    err_set(&call->err, code, "dial tcp: %.*s", STR(call->dial.lookup_error));
+    if (call->proxy.is_used)
+        err_wrap(&call->err, "proxyconnect tcp");
 }
 
 // Unresponsive addresses go last, the most recently tried at the very end.
@@ -150,11 +159,54 @@ static void set_option(int fd, int level, int name, int value)
     setsockopt(fd, level, name, &value, sizeof(value));
 }
 
+static void set_ack_timeout(int fd, dur_ns timeout) // 0: none
+{
+    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)(timeout / DUR_MS(1)));
+}
+
+bool http_dial_has_unacked_data(const struct http_call *call)
+{
+    int bytes = 0;
+    return call->dial.fd >= 0 && ioctl(call->dial.fd, SIOCOUTQ, &bytes) == 0 && bytes > 0;
+}
+
+// Data is waiting, but the peer's kernel replies to each window probe and retransmission. The reply
+// to the latest probe may still be on its way.
+static bool is_peer_busy(const struct http_call *call)
+{
+    struct tcp_info info;
+    socklen_t bytes = sizeof(info);
+    if (!http_dial_has_unacked_data(call) ||
+        getsockopt(call->dial.fd, IPPROTO_TCP, TCP_INFO, &info, &bytes) != 0)
+        return false;
+    return info.tcpi_unacked ? info.tcpi_last_ack_recv <= info.tcpi_last_data_sent
+                             : info.tcpi_probes < 2;
+}
+
+void http_dial_watch(struct http_call *call)
+{
+    env_timer_after(&call->env->env, &call->dial.watch_timer, HTTP_ACK_TIMEOUT / 4);
+}
+
+// TCP_USER_TIMEOUT also ends a connection whose window stays closed for that long, so it is off
+// while the peer is busy. If a call ends meanwhile, the next call on the connection turns it on.
+void http_dial_on_watch(void *owner)
+{
+    struct http_call *call = owner;
+    if (call->dial.fd >= 0)
+        set_ack_timeout(call->dial.fd, is_peer_busy(call) ? 0 : HTTP_ACK_TIMEOUT);
+    http_dial_watch(call);
+}
+
 static int on_new_socket(void *owner, curl_socket_t fd, curlsocktype purpose)
 {
     (void)purpose;
     struct http_call *call = owner;
     struct addr peer;
+    if (call->dial.lookup_error.n) {
+        http_dial_explain_lookup(call, ERR_NOT_FOUND);
+        return CURL_SOCKOPT_ERROR;
+    }
     // A kept connection ended during the request, and curl is about to retry with the same address
     // first. The client retries instead, with the addresses in a new order.
     if (find_peer(call, &peer)) {
@@ -163,10 +215,11 @@ static int on_new_socket(void *owner, curl_socket_t fd, curlsocktype purpose)
         return CURL_SOCKOPT_ERROR;
     }
     int timeout_s = (int)(HTTP_ACK_TIMEOUT / DUR_SECONDS(1));
-    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, timeout_s * 1000);
+    set_ack_timeout(fd, HTTP_ACK_TIMEOUT);
     set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
     set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, timeout_s / 2);
     set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, timeout_s / 2);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, 2); // applies only while the timeout is off
     return CURL_SOCKOPT_OK;
 }
 
@@ -189,8 +242,8 @@ void http_dial_setup(struct http_call *call, const struct dns_record *records, s
 {
     CURL *easy = call->transfer.easy;
     curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, (long)HTTP_CONNECTION_AGE_S);
-    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT,
-                     (long)(call->transfer.is_retry || call->request.new_connection));
+    bool wants_new = call->request.new_connection && call->dial.lookup_error.n == 0;
+    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, (long)(call->transfer.is_retry || wants_new));
     curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, on_new_socket);
     curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, call);
     curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, on_close_socket);

@@ -18,7 +18,8 @@ static void collect(struct http_call *call, struct secrets *secrets)
     const struct call_request *r = &call->request;
     secrets_add_httpconf(secrets, call->conf, read_cached, call);
     secrets_add_credentials(secrets, str_c(r->url.text));
-    secrets_add(secrets, call->proxy.password);
+    secrets_add_credentials(secrets,
+                            arena_printf(&call->mem, "//%.*sproxy", STR(call->proxy.user_info)));
     for (size_t i = 0; i < r->header_count; i++)
         secrets_add_header(secrets, r->headers[i].name, r->headers[i].value);
     if (str_starts(http_header_find(r->headers, r->header_count, S("Content-Type")),
