@@ -203,8 +203,9 @@ class Certificates(unittest.TestCase):
 
         front = self.enterContext(TlsServer(tls, lambda client: relay(client, port, advertise)))
         client = install(leaf(key="other", days=certificates.EXPIRED))
-        am = self.start({}, event_recorder={"kafka_outputs": [{"name": "k", "brokers": [front.address], "topic": "t", "tls_config": {
-            "ca_file": self.install("ca.pem", OTHER.pem), "cert_file": client, "key_file": client}}]})
+        files = {"ca_file": self.install("ca.pem", OTHER.pem), "cert_file": client, "key_file": client}
+        output = {"name": "k", "brokers": [front.address], "topic": "t", "tls_config": files}
+        am = self.start({}, event_recorder={"kafka_outputs": [output]})
         for i in range(4):  # more than the tunnel buffers
             am.post_alerts([{**alert(f"Queued{i}"), "annotations": {"text": "x" * 300_000}}])
         wait_for("the unknown CA", lambda: certificates.UNKNOWN in am.log(), alive=[am])

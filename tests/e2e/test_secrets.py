@@ -80,8 +80,10 @@ class Echo(http.server.BaseHTTPRequestHandler):
             status, text = 200, '{"status":"success","data":{"resultType":"vector","result":[{"metric":{},"value":[1,"1"]}]}}'
         elif mode == "ok":
             status, text = 200, json.dumps({"status": "error", "ok": False, "error": text, "errmsg": text, "description": text})
-        elif mode in ("moved", "bad-location"):
-            status, headers = (301, {"Location": "/good" + self.path}) if mode == "moved" else (307, {"Location": "http://[" + self.path})
+        elif mode == "moved":
+            status, headers = 301, {"Location": "/good" + self.path}
+        elif mode == "bad-location":
+            status, headers = 307, {"Location": "http://[" + self.path}
         else:
             text = {"plain": text, "json": json.dumps({"message": text}).replace("/", "\\/").replace("<", "\\u003c"),
                     "percent": urllib.parse.quote(text, safe=""), "html": html.escape(text),
@@ -114,9 +116,9 @@ RULES = json.dumps({"groups": [{"name": "g", "interval": "1s", "params": {"authK
 # What an integration needs besides its secrets, and the setting that says where it sends.
 KINDS = {"webhook": ({}, "url"), "discord": ({}, "webhook_url"), "mattermost": ({}, "webhook_url"),
          "msteams": ({}, "webhook_url"), "msteamsv2": ({}, "webhook_url"), "slack": ({"channel": "c"}, "app_url"),
-         "incidentio": ({}, "url"), "opsgenie": ({}, "api_url"), "pagerduty": ({}, "url"), "victorops": ({"routing_key": "r"}, "api_url"),
+         "incidentio": ({}, "url"), "opsgenie": ({}, "api_url"), "pagerduty": ({}, "url"),
          "rocketchat": ({}, "api_url"), "telegram": ({"chat_id": 1}, "api_url"), "wechat": ({"corp_id": "c"}, "api_url"),
-         "jira": ({"project": "p", "issue_type": "t"}, "api_url")}
+         "jira": ({"project": "p", "issue_type": "t"}, "api_url"), "victorops": ({"routing_key": "r"}, "api_url")}
 
 
 class Secrets(unittest.TestCase):
@@ -159,10 +161,12 @@ class Secrets(unittest.TestCase):
             {"basic_auth": {"username": "user", "password_file": self.world.write("password", secret("file"))}},
             {"authorization": {"type": "Token", "credentials": secret("credentials")}},
             {"bearer_token": secret("bearer"), "tls_config": {"cert": certificates.GOOD.pem, "key": self.key}},
-            {"http_headers": {"X-A": {"secrets": [secret("header")]}, "X-B": {"files": [self.world.write("header", secret("b"))]}}},
+            {"http_headers": {"X-A": {"secrets": [secret("header")]},
+                              "X-B": {"files": [self.world.write("header", secret("b"))]}}},
             oauth2(self.url(mode, "/token"), client_secret=secret("client")),
             oauth2(self.url(mode, "/refuses"), client_secret=secret("client")),
-            oauth2(self.url(mode, "/token"), grant_type="urn:ietf:params:oauth:grant-type:jwt-bearer", client_certificate_key=rsa),
+            oauth2(self.url(mode, "/token"), grant_type="urn:ietf:params:oauth:grant-type:jwt-bearer",
+                   client_certificate_key=rsa),
             {"proxy_url": self.url(mode, ""), "proxy_connect_header": {"X-Proxy": [secret("connect")]}},
         ]
 
@@ -188,7 +192,7 @@ class Secrets(unittest.TestCase):
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         threading.Thread(target=echo_smtp, args=[listener], daemon=True).start()
         proxied = {"http_config": {"proxy_url": self.url("plain", "")}}  # which refuses to connect to the real service
-        modes = MODES if os.environ.get("TOCSIN_NIGHTLY") == "1" else ["json", "ok", "bad-location"]
+        modes = MODES if os.environ.get("TOCSIN_NIGHTLY") == "1" else ["json", "ok", "moved", "bad-location"]
         pairs = [pair for mode in modes for pair in self.integrations(mode, fields)] + [
             ("pagerduty", {"service_key": secret("service"), **proxied}),
             ("pushover", {"user_key": secret("user"), "token": secret("token"), **proxied}),
@@ -202,7 +206,8 @@ class Secrets(unittest.TestCase):
         events = self.world.write("events", "")
         echo = self.echoes["plain"]
         config = {
-            "route": {"receiver": "r0", "group_wait": "0s", "routes": [{"receiver": r["name"], "continue": True} for r in receivers]},
+            "route": {"receiver": "r0", "group_wait": "0s",
+                      "routes": [{"receiver": r["name"], "continue": True} for r in receivers]},
             "receivers": receivers,
             "tracing": {"client_type": "http", "endpoint": echo.address, "insecure": True, "sampling_fraction": 1,
                         "headers": {"X-Trace": {"secrets": [secret("trace")]}}},
@@ -278,7 +283,8 @@ class Secrets(unittest.TestCase):
                 "consul_sd_configs": [{"server": address, "token": secret("consul")},
                                       {"server": address, "username": "user", "password": secret("consul")}],
                 "http_sd_configs": [{"url": self.url(mode), **client}, {"url": "http://" + address, "bearer_token": secret("sd")},
-                                    {"url": "http://" + address, "proxy_url": self.url(mode, ""), "proxy_bearer_token": secret("p")}]}
+                                    {"url": "http://" + address, "proxy_url": self.url(mode, ""),
+                                     "proxy_bearer_token": secret("p")}]}
 
     def test_vmalert(self):
         names = self.secret_flags()
@@ -301,7 +307,8 @@ class Secrets(unittest.TestCase):
             if len(programs) % 2:  # so that there are alerts and samples to send
                 flags["datasource.url"] = self.url(mode, "/good")
             if mode == "plain":
-                flags |= {"notifier.url": None, "notifier.config": self.world.write("n.yml", json.dumps(self.notifier_config(mode)))}
+                flags |= {"notifier.url": None,
+                          "notifier.config": self.world.write("n.yml", json.dumps(self.notifier_config(mode)))}
             rules = [("rule", self.url(mode, "/rules")), ("rule", self.url(mode, "/rules").replace("user:", "user:other"))]
             programs.append(self.start_vmalert([*rules, *((name, value) for name, value in flags.items() if value)]))
         self.assertEqual(planted, set(names))
@@ -319,7 +326,8 @@ class Secrets(unittest.TestCase):
 
             groups = wait_for("an evaluation", evaluated, alive=[program])
             wait_for("a second evaluation, which follows the outputs of the first",
-                     lambda get=get, first=groups: evaluated(get)[0]["lastEvaluation"] != first[0]["lastEvaluation"], alive=[program])
+                     lambda get=get, first=groups: evaluated(get)[0]["lastEvaluation"] != first[0]["lastEvaluation"],
+                     alive=[program])
             self.assertEqual(len({group["file"] for group in groups}), 2)
             paths = [path for path in routes("vmalert/web/web.c", r'\{"(/[^"]+)"') if path != "/-/reload"]
             paths += routes("vmalert/cluster/*.h", r'_PATH +"(/[^"]+)"')
@@ -337,7 +345,8 @@ class Secrets(unittest.TestCase):
         base = ["-datasource.url=http://127.0.0.1:1", "-httpListenAddr=127.0.0.1:0",
                 "-rule=" + self.world.write("empty.yml", "groups: []")]
         targets = self.world.write("bad.yml", json.dumps({"static_configs": [{"targets": [f"u:{CORE} {CORE}@127.0.0.1:1"]}]}))
-        for i, wrong in enumerate([f"-datasource.headers=Authorization Bearer {CORE}", f"-datasource.url=http://u:{CORE}/{CORE}@host",
+        for i, wrong in enumerate([f"-datasource.headers=Authorization Bearer {CORE}",
+                                   f"-datasource.url=http://u:{CORE}/{CORE}@host",
                                    f"-remoteWrite.url=http://u:{CORE}%{CORE}@host", f"-rule=http://u:{CORE} {CORE}@127.0.0.1:1/",
                                    f"-notifier.url=http://u:{CORE}#{CORE}@host", "-notifier.config=" + targets,
                                    "-rule=" + self.url("plain"), "-rule=" + self.url("ok"), "-rule=" + self.url("bad-location")]):
