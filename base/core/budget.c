@@ -13,6 +13,12 @@ uint64_t budget_share(const struct budget *b, enum budget_class class)
     return b ? share_of(b, class) : UINT64_MAX;
 }
 
+uint64_t budget_available(struct budget *b, enum budget_class class)
+{
+    uint64_t share = budget_share(b, class), used = budget_measure(b);
+    return share - MIN(used, share);
+}
+
 uint64_t budget_measure(struct budget *b)
 {
     if (!b)

@@ -54,3 +54,4 @@ void budget_set_reserved(struct budget *b, uint64_t *held, uint64_t bytes);
 
 uint64_t budget_measure(struct budget *b); // the bytes in use or reserved; 0 for NULL
 uint64_t budget_share(const struct budget *b, enum budget_class class); // UINT64_MAX for NULL
+uint64_t budget_available(struct budget *b, enum budget_class class);   // of that share; measures

@@ -94,15 +94,6 @@ static bool parse_authority(str authority, struct arena *mem, struct http_url *u
 
 // ---- the whole URL -----------------------------------------------------------------------------
 
-static bool has_control_byte(str s)
-{
-    for (size_t i = 0; i < s.n; i++) {
-        if ((uint8_t)s.p[i] < ' ' || s.p[i] == 0x7f)
-            return true;
-    }
-    return false;
-}
-
 // Go sends a query as it is written, but a space would end the request line's target.
 static void put_query(struct buf *b, str query)
 {
@@ -117,7 +108,7 @@ static void put_query(struct buf *b, str query)
 bool http_url_parse(str text, struct arena *mem, struct http_url *ret, struct err *err)
 {
     text = str_slice(text, 0, MIN(text.n, str_find(text, '#')));
-    if (has_control_byte(text))
+    if (url_has_control_byte(text))
         return err_set(err, ERR_INVALID, "net/url: invalid control character in URL");
     str query = str_skip(text, MIN(text.n, str_find(text, '?')));
     text.n -= query.n;

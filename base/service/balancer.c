@@ -173,13 +173,9 @@ static void request_end(struct balanced_request *r, const struct http_response *
 // scheme://userinfo@host/rest with another host.
 static str url_at(str url, const char *address, struct arena *mem)
 {
-    size_t start = str_find_str(url, S("//")) + 2, end = start;
-    for (; end < url.n && !strchr("/?#", url.p[end]); end++) {
-        if (url.p[end] == '@')
-            start = end + 1;
-    }
-    return arena_printf(mem, "%.*s%s%.*s", STR(str_slice(url, 0, start)), address,
-                        STR(str_skip(url, end)));
+    struct url_pieces p = url_cut(url);
+    return arena_printf(mem, "%.*s%.*s%s%.*s", STR(p.scheme), STR(p.user_info), address,
+                        STR(p.rest));
 }
 
 static bool on_piece(void *owner, str piece)

@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/text/json_writer.h"
+#include "base/text/url.h"
 
 #define POD(target, name) label_list_get((target), S("__meta_kubernetes_pod_" name))
 
@@ -174,18 +175,12 @@ void sd_finder_free(struct sd_finder *f)
 
 bool sd_url_parse(str url, struct sd_url *ret)
 {
-    size_t scheme_bytes = str_find_str(url, S("://"));
-    size_t from = scheme_bytes == STR_NONE ? 0 : scheme_bytes + 3, to = from;
-    for (; to < url.n && url.p[to] != '/' && url.p[to] != '?'; to++) {
-        if (url.p[to] == '@')
-            from = to + 1;
-    }
-    str host, port;
-    str_cut(str_slice(url, from, to), ':', &host, &port);
+    struct url_pieces p = url_cut(url);
+    str host, port, before = str_slice(url, 0, p.scheme.n + p.user_info.n);
+    str_cut(p.host, ':', &host, &port);
     if (!str_starts(host, S("srv+")))
         return false;
-    *ret = (struct sd_url){from ? str_slice(url, 0, from) : S("http://"), str_skip(host, 4),
-                           str_skip(url, to)};
+    *ret = (struct sd_url){before.n ? before : S("http://"), str_skip(host, 4), p.rest};
     return true;
 }
 

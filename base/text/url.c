@@ -16,7 +16,7 @@ static bool decoded(str s, enum url_part part, struct arena *mem, str *ret, stru
     return true;
 }
 
-static bool has_control_byte(str s)
+bool url_has_control_byte(str s)
 {
     for (size_t i = 0; i < s.n; i++) {
         if ((uint8_t)s.p[i] < ' ' || s.p[i] == 0x7f)
@@ -168,7 +168,7 @@ static str lowered(str s, struct arena *mem)
 
 static bool parse_without_fragment(str s, struct arena *mem, struct url *u, struct err *err)
 {
-    if (has_control_byte(s))
+    if (url_has_control_byte(s))
         return err_set(err, ERR_SYNTAX, "net/url: invalid control character in URL");
     if (str_eq(s, S("*"))) {
         u->path = s;
@@ -366,19 +366,24 @@ bool url_query_unescape(str s, struct buf *out)
     return url_unescape(s, URL_PART_QUERY, out, NULL);
 }
 
-str url_without_password(str url, struct arena *mem)
+struct url_pieces url_cut(str url)
 {
     size_t scheme = str_find_str(url, S("://"));
-    str origin = scheme == STR_NONE ? S("") : str_slice(url, 0, scheme + 3), rest, user, password;
-    str authority = str_skip(url, origin.n);
-    for (size_t i = 0; i < authority.n; i++) {
-        char c = authority.p[i];
-        if (c == '/' || c == '?' || c == '#')
-            authority.n = i;
+    size_t authority = scheme == STR_NONE ? 0 : scheme + strlen("://"), host = authority, end;
+    for (end = authority; end < url.n && str_find(S("/?#"), url.p[end]) == STR_NONE; end++) {
+        if (url.p[end] == '@')
+            host = end + 1;
     }
-    rest = str_skip(url, origin.n + authority.n);
-    if (!str_cut_last(authority, '@', &user, &authority) || !str_cut(user, ':', &user, &password))
+    return (struct url_pieces){str_slice(url, 0, authority), str_slice(url, authority, host),
+                               str_slice(url, host, end), str_skip(url, end)};
+}
+
+str url_without_password(str url, struct arena *mem)
+{
+    struct url_pieces p = url_cut(url);
+    str user, password;
+    if (!str_cut(p.user_info, ':', &user, &password))
         return arena_str(mem, url);
-    return arena_printf(mem, "%.*s%.*s:***@%.*s%.*s", STR(origin), STR(user), STR(authority),
-                        STR(rest));
+    return arena_printf(mem, "%.*s%.*s:***@%.*s%.*s", STR(p.scheme), STR(user), STR(p.host),
+                        STR(p.rest));
 }

@@ -58,5 +58,17 @@ str url_param_last(const struct url_params *p, str name, bool *ret_has);
 // Go's Values.Encode: sorted by name, values of one name in their order.
 void buf_put_params(struct buf *b, const struct url_params *p);
 
-// As Go's client shows a URL: user:***@host. The text need not be a valid URL. In mem.
+// ---- text that need not be a valid URL ----------------------------------------------------------
+
+struct url_pieces {
+    str scheme;    // with "://"; empty: there is none
+    str user_info; // with "@"
+    str host;      // with the port
+    str rest;
+};
+struct url_pieces url_cut(str url);
+
+bool url_has_control_byte(str url); // which makes it invalid
+
+// As Go's client shows a URL: user:***@host. In mem.
 str url_without_password(str url, struct arena *mem);

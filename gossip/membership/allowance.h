@@ -11,8 +11,7 @@
 static inline size_t allowance(struct budget *b, unsigned divisor, size_t bytes_min,
                                size_t bytes_max)
 {
-    uint64_t share = budget_share(b, BUDGET_WORK), used = budget_measure(b);
-    uint64_t part = (share - MIN(used, share)) / divisor;
+    uint64_t part = budget_available(b, BUDGET_WORK) / divisor;
     return (size_t)MIN(MAX(part, bytes_min), bytes_max);
 }
 

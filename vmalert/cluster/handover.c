@@ -103,8 +103,8 @@ static void on_response(void *owner, const struct http_response *response, const
 // The response, and the alerts that are made of it, have to fit into memory together.
 static size_t wanted_bytes_max(struct budget *b)
 {
-    uint64_t share = budget_share(b, BUDGET_STATE), used = budget_measure(b);
-    return CLAMP((share - MIN(share, used)) / 2, RESPONSE_BYTES_SOFT, RESPONSE_BYTES_MAX);
+    uint64_t half = budget_available(b, BUDGET_STATE) / 2;
+    return CLAMP(half, RESPONSE_BYTES_SOFT, RESPONSE_BYTES_MAX);
 }
 
 static void fetch_send(struct fetch *f)
