@@ -108,8 +108,8 @@ struct http_long_body {
 // redirect that the policy does not allow ends the call with ERR_REDIRECT.
 enum http_redirect_policy {
     HTTP_REDIRECT_INTACT, // the request must arrive as it is
-    // A 303, or the 302 of Google Apps Script, means that the server has processed the request. The
-    // result is fetched with a GET, or if is_body_optional the call ends with status 200 at once.
+    // A 303, or the 302 of Google Apps Script, leads to the request's result, which a GET fetches.
+    // Another 302 is allowed only to a 5xx, such as a maintenance page.
     HTTP_REDIRECT_TO_RESULT,
     HTTP_REDIRECT_AS_GET, // as in Go
     // The request only reads. After a 301 or 302 a request with a body is sent again whole. No

@@ -4,6 +4,7 @@
 #include "base/io/http_client_internal.h"
 
 #define APPS_SCRIPT_RESULT_HOST S("script.googleusercontent.com")
+#define LOSES_BODY              "turn the request into a GET without a body"
 
 bool http_redirect_is_due(const struct http_call *call)
 {
@@ -50,11 +51,41 @@ static bool leaves_host(const struct http_call *call, const struct http_url *to)
 enum redirect_step {
     STEP_REPEAT, // the same method and body
     STEP_GET,    // a GET without a body
+    STEP_PROBE,  // such a GET, which can only fail: the server may be down for a moment
     STEP_PROCESSED,
     STEP_LOSES_BODY,
     STEP_LOSES_QUERY,
     STEP_LEAKS_BODY,
 };
+
+static str path_of(const struct http_url *url)
+{
+    str path, query;
+    str_cut(str_c(url->target), '?', &path, &query);
+    return path;
+}
+
+// A redirect to https or to a trailing slash leads to no result, whatever its status.
+static bool only_corrects_url(const struct http_url *from, const struct http_url *to)
+{
+    str a = path_of(from), b = path_of(to);
+    return str_eq_nocase(from->host, to->host) &&
+           str_eq(str_trim_right(a, '/'), str_trim_right(b, '/')) &&
+           (from->is_https != to->is_https || a.n != b.n);
+}
+
+static enum redirect_step choose_step_to_result(const struct http_call *call,
+                                                const struct http_url *to)
+{
+    int status = call->response.status;
+    if (status == 301 || only_corrects_url(&call->request.url, to))
+        return STEP_LOSES_BODY;
+    if (status == 303)
+        return STEP_GET;
+    if (str_eq_nocase(to->host, APPS_SCRIPT_RESULT_HOST))
+        return call->response.is_body_optional ? STEP_PROCESSED : STEP_GET;
+    return STEP_PROBE;
+}
 
 static enum redirect_step choose_step(const struct http_call *call, const struct http_url *to)
 {
@@ -74,9 +105,7 @@ static enum redirect_step choose_step(const struct http_call *call, const struct
     case HTTP_REDIRECT_INTACT:
         break;
     case HTTP_REDIRECT_TO_RESULT:
-        if (status == 303 || (status == 302 && str_eq_nocase(to->host, APPS_SCRIPT_RESULT_HOST)))
-            return call->response.is_body_optional ? STEP_PROCESSED : STEP_GET;
-        break;
+        return choose_step_to_result(call, to);
     case HTTP_REDIRECT_AS_GET:
         return STEP_GET;
     case HTTP_REDIRECT_QUERY:
@@ -95,7 +124,7 @@ static bool refuse(struct http_call *call, const struct http_url *to, const char
                                                   : S("another URL on the same host");
     return err_set(
         &call->err, ERR_REDIRECT,
-        "redirect %d to %.*s not followed, because it would %s; configure the final URL, "
+        "redirect %d to %.*s not accepted, because it would %s; configure the final URL, "
         "or valid credentials if the redirect leads to a login page",
         call->response.status, STR(where), consequence);
 }
@@ -194,16 +223,29 @@ bool http_redirect_follow(struct http_call *call)
     case STEP_GET:
         become_get(call);
         break;
+    case STEP_PROBE:
+        refuse(call, &to, LOSES_BODY);
+        call->redirects.refusal = arena_str(&call->mem, err_str(&call->err));
+        err_clear(&call->err);
+        become_get(call);
+        break;
     case STEP_PROCESSED:
         http_response_clear(&call->response);
         call->response.status = 200;
         return false;
     case STEP_LOSES_BODY:
-        return refuse(call, &to, "turn the request into a GET without a body");
+        return refuse(call, &to, LOSES_BODY);
     case STEP_LOSES_QUERY:
         return refuse(call, &to, "drop the query string");
     case STEP_LEAKS_BODY:
         return refuse(call, &to, "send the credentials in the body to another host");
     }
     return move_to(call, to);
+}
+
+void http_redirect_conclude(struct http_call *call)
+{
+    bool is_server_error = call->err.code == ERR_NONE && call->response.status >= 500;
+    if (call->redirects.refusal.n && !is_server_error)
+        err_set(&call->err, ERR_REDIRECT, "%.*s", STR(call->redirects.refusal));
 }

@@ -14,6 +14,7 @@ struct call_redirects {
     str first_host;
     bool is_off_host;     // a redirect has left first_host; stays set if a later one returns
     bool has_own_referer; // the requester's
+    str refusal;          // of a redirect that is followed only to see whether it leads to a 5xx
 };
 
 bool http_redirect_is_due(const struct http_call *call); // by the response's status and headers
@@ -21,3 +22,4 @@ bool http_redirect_is_due(const struct http_call *call); // by the response's st
 // For a redirect that is due. True: call->request is now the next request. False: the call has
 // ended, with call->err or with call->response.
 bool http_redirect_follow(struct http_call *call);
+void http_redirect_conclude(struct http_call *call); // when the call ends; may set call->err

@@ -44,10 +44,33 @@ class OddReceivers(unittest.TestCase):
         a = self.alertmanager("1s", webhook_configs=[{"url": f"http://{hook.address}/secret-path"}])
         a.post_alerts([alert("A")])
         wait_for("two flushes", lambda: a.log().count("Notify for alerts failed") >= 2, alive=[a])
-        self.assertEqual({r.method for r in hook.requests}, {"POST"})
         self.assertRegex(a.log(), "unrecoverable error after 1 attempts.*redirect 302.*accept_redirects")
         for text in ("will retry", "Notify success", "secret-path"):
             self.assertNotIn(text, a.log())
+
+    def test_a_redirect_to_a_maintenance_page_is_retried(self):
+        def down_at_first(status):
+            def respond(r):
+                if r.method == "GET":
+                    return response(503)
+                return response(status, Location="/down") if len(server.requests) == 1 else response(200)
+
+            server = self.server(respond)
+            return server
+
+        hooks = [down_at_first(302), down_at_first(303)]
+        a = self.alertmanager(webhook_configs=[{"url": f"http://{hook.address}/"} for hook in hooks])
+        a.post_alerts([alert("A")])
+        self.wait_successes(a, 2)
+        self.assertEqual([[r.method for r in hook.requests] for hook in hooks], [["POST", "GET", "POST"]] * 2)
+
+    def test_a_303_to_a_login_or_a_corrected_url_fails(self):
+        login = self.server(lambda r: response(303, Location="/login") if r.body else response(401))
+        slash = self.server(redirect(303, "/hook/"))
+        a = self.alertmanager(webhook_configs=[{"url": f"http://{hook.address}/hook"} for hook in (login, slash)])
+        a.post_alerts([alert("A")])
+        wait_for("both failures", lambda: "status code 401" in a.log() and "redirect 303" in a.log(), alive=[a])
+        self.assertNotIn("Notify success", a.log())
 
     def test_redirects_to_a_result_are_deliveries(self):
         accepted = self.server(redirect(302))

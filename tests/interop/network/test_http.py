@@ -99,9 +99,8 @@ LOSES_BODY = "Upstream follows with a GET without the notification, and counts t
 # Given: the status, the Location, and the user info of the first URL.
 REDIRECTS = [
     Setup("moved", (301, "/new", ""), FAILED, ("delivered GET 127.0.0.1/new",), LOSES_BODY),
-    Setup("found", (302, "/new", ""), FAILED, ("delivered GET 127.0.0.1/new",), LOSES_BODY),
-    Setup("see-other", (303, "/new", ""), DELIVERED, ("delivered GET 127.0.0.1/new",),
-          "The receiver has processed the notification, so its result is not fetched."),
+    Setup("found", (302, "/new", ""), "failed GET 127.0.0.1/new", ("delivered GET 127.0.0.1/new",), LOSES_BODY),
+    Setup("see-other", (303, "/new", ""), "delivered GET 127.0.0.1/new"),
     Setup("temporary", (307, "/new", ""), "delivered POST 127.0.0.1/new"),
     Setup("permanent", (308, "/new", ""), "delivered POST 127.0.0.1/new"),
     Setup("no-location", (307, "", ""), FAILED),

@@ -655,7 +655,7 @@ static void the_policy_decides_what_a_redirect_does_to_a_body(UNUSED void **stat
     static const int STATUSES[] = {301, 302, 303, 307, 308};
     static const struct {
         struct http_request request;
-        const char *want; // for each status: R is repeated, G a GET, P processed, - refused
+        const char *want; // for each status: R is repeated, G a GET, - refused
     } CASES[] = {
         {{.method = {"POST", 4}, .body = {"b", 1}}, "---RR"},
         {{.method = {"GET", 3}, .body = {"b", 1}}, "---RR"},
@@ -667,7 +667,7 @@ static void the_policy_decides_what_a_redirect_does_to_a_body(UNUSED void **stat
           .body = {"b", 1},
           .redirect_policy = HTTP_REDIRECT_TO_RESULT,
           .is_body_optional = true},
-         "--PRR"},
+         "--GRR"},
         {{.method = {"POST", 4}, .body = {"b", 1}, .redirect_policy = HTTP_REDIRECT_AS_GET},
          "GGGRR"},
         {{.method = {"POST", 4}, .body = {"b", 1}, .redirect_policy = HTTP_REDIRECT_QUERY},
@@ -685,19 +685,18 @@ static void the_policy_decides_what_a_redirect_does_to_a_body(UNUSED void **stat
             struct http_request request = CASES[i].request;
             snprintf(path, sizeof(path), "/redirect/%d?/echo?q", STATUSES[j]);
             request.url = web_url(&w, path);
-            w.handled = 0;
             call_and_wait(&w, &request, &a);
             assert_true(a.status == 200 || a.err.code == ERR_REDIRECT);
             bool is_same = str_eq(buf_str(&w.last_method), request.method) &&
                            str_eq(buf_str(&a.body), request.body);
-            got[j] = *(a.status == 0 ? "-" : w.handled == 1 ? "P" : is_same ? "R" : "G");
+            got[j] = *(a.status == 0 ? "-" : is_same ? "R" : "G");
         }
         check_str(str_from(got, sizeof(got)), str_c(CASES[i].want));
     }
     struct http_request query = {.url = web_url(&w, "/redirect/308?/echo"),
                                  .redirect_policy = HTTP_REDIRECT_QUERY};
     call_and_wait(&w, &query, &a);
-    check_err(&a.err, "redirect 308 to another URL on the same host not followed, because it would "
+    check_err(&a.err, "redirect 308 to another URL on the same host not accepted, because it would "
                       "drop the query "
                       "string; configure the final URL, or valid credentials if the redirect leads "
                       "to a login page");
