@@ -361,6 +361,9 @@ static void entry_refresh(struct entry *e)
     if (is_refreshing(e))
         return;
     e->asked_at = now_of(e->dns);
+    if (e->state == NAME_FRESH)
+        e->wait =
+            CLAMP((e->asked_at - e->expires_at) / DNS_WAIT_OLD_DIVISOR, e->wait, DNS_WAIT_OLD_MAX);
     list_append(&e->dns->waiting, &e->link);
     start_lookups(e->dns);
 }
@@ -470,7 +473,7 @@ void dns_expire(struct env *env, str name)
     struct entry *e = map_find(&dns->entries, key_hash(dns, &k), has_key, &k);
     if (!e)
         return;
-    e->expires_at = 0;
+    e->expires_at = MIN(e->expires_at, now_of(dns));
     e->has_failed_request = true;
 }
 

@@ -12,8 +12,9 @@
 //   stale     failed or timed out      the last good addresses, however old
 //   gone      NXDOMAIN or no records   ERR_NOT_FOUND, with the addresses for open connections
 //
-// Once a name has had addresses, a DNS_HOST query waits only briefly for a lookup, and not at all
-// if the last one was slow to fail. Such a name is also refreshed while nobody asks for it.
+// Once a name has had addresses, a DNS_HOST query waits for a lookup the longer, the longer ago
+// they expired, and not at all if the last one was slow to fail. Such a name is also refreshed
+// while nobody asks for it.
 #pragma once
 #include "base/io/io.h"
 
@@ -22,6 +23,9 @@
 
 #define DNS_WAIT_MIN DUR_MS(500)    // for a lookup, plus the time that the last one took
 #define DNS_WAIT_MAX DUR_SECONDS(2) // RFC 8767 §5 suggests 1.8 s
+// Old addresses may be another server's by now. This outlasts the timeout of a dead name server.
+#define DNS_WAIT_OLD_MAX     DUR_SECONDS(8)
+#define DNS_WAIT_OLD_DIVISOR 4 // of the time since they expired
 
 #define DNS_REFRESH       DUR_MINUTES(5)
 #define DNS_REFRESH_STALE DUR_SECONDS(30)

@@ -509,7 +509,7 @@ static void only_the_first_query_waits_for_a_dead_server(void **state)
     check_found(&n, DNS_HOST, ERR_NONE, "127.0.0.3:0 ");
     names_write_conf(&n, "options timeout:30\n");
     n.outage = NO_RESPONSE;
-    time_skipped += DNS_TTL_MAX;
+    dns_expire(n.l.env, S("moving.test"));
     env_resolve(n.l.env, S("moving.test"), DNS_ADDR, 0, on_found, &lookup);
     check_found(&n, DNS_HOST, ERR_NONE, "127.0.0.3:0 ");
 
@@ -519,6 +519,25 @@ static void only_the_first_query_waits_for_a_dead_server(void **state)
     check_str(buf_str(&second.text), S("127.0.0.3:0 "));
     assert_int_equal(lookup.count, 0);
     buf_done(&second.text);
+    names_done(&n);
+}
+
+static void long_expired_addresses_wait_for_a_slow_lookup(UNUSED void **state)
+{
+    struct names n;
+    struct found moved = {0};
+    names_init(&n);
+    names_write_conf(&n, "options timeout:1 attempts:2\n");
+    check_found(&n, DNS_HOST, ERR_NONE, "127.0.0.3:0 ");
+    time_skipped += DUR_MINUTES(2);
+    n.outage = NO_RESPONSE;
+    env_resolve(n.l.env, S("moving.test"), DNS_HOST, 0, on_found, &moved);
+    loop_wait(&n.l, &n.questions, 4);
+    n.outage = 0; // for the second attempt
+    n.last_byte = 4;
+    loop_wait(&n.l, &moved.count, 1);
+    check_str(buf_str(&moved.text), S("127.0.0.4:0 "));
+    buf_done(&moved.text);
     names_done(&n);
 }
 
@@ -761,6 +780,7 @@ int test_dns(void)
         cmocka_unit_test(the_last_good_addresses_outlast_any_outage),
         cmocka_unit_test(an_idle_name_is_refreshed_until_it_is_forgotten),
         cmocka_unit_test(only_the_first_query_waits_for_a_dead_server),
+        cmocka_unit_test(long_expired_addresses_wait_for_a_slow_lookup),
         cmocka_unit_test(a_family_whose_question_fails_keeps_its_addresses),
         cmocka_unit_test(a_gone_name_is_dialled_only_in_place_of_an_idle_connection),
         cmocka_unit_test(other_names_do_not_evict_a_host),
