@@ -21,7 +21,7 @@ enum err_code {
     ERR_CANCELED,
     ERR_UNSUPPORTED,
     ERR_BUDGET,   // the memory budget has no room at the moment
-    ERR_REDIRECT, // an HTTP redirect was not followed, because the request would not arrive intact
+    ERR_REDIRECT, // an HTTP redirect was not accepted, because the request would not arrive intact
 };
 
 #define ERR_TEXT_BYTES 2048

@@ -211,13 +211,19 @@ static bool looks_random(str text)
     return text.n > WORD_BYTES_MAX && !is_word;
 }
 
-static void put_params(struct buf *patterns, str query, bool is_all_secret)
+// Errors show the host, so a part of it is no secret elsewhere in the URL.
+static bool may_be_key(str text, str host)
+{
+    return looks_random(text) && str_find_str(host, text) == STR_NONE;
+}
+
+static void put_params(struct buf *patterns, str query, str host, bool is_all_secret)
 {
     struct url_params params;
     url_params_parse(query, patterns->mem, &params);
     for (size_t i = 0; i < params.count; i++) {
         const struct url_param *p = &params.items[i];
-        if (is_secret_name(p->name) || (is_all_secret && looks_random(p->value)))
+        if (is_secret_name(p->name) || (is_all_secret && may_be_key(p->value, host)))
             put_secret(patterns, p->value);
     }
     put_secret(patterns, is_all_secret ? query : S(""));
@@ -226,21 +232,21 @@ static void put_params(struct buf *patterns, str query, bool is_all_secret)
 static void put_url(struct buf *patterns, const struct url *url, bool is_all_secret)
 {
     put_secret(patterns, url->has_password ? url->password : url->user);
-    put_params(patterns, url->raw_query, is_all_secret);
+    put_params(patterns, url->raw_query, url->host, is_all_secret);
     if (!is_all_secret)
         return;
     put_secret(patterns, url->path);
     for (str rest = url->path, segment; rest.n;) {
         str_cut(rest, '/', &segment, &rest);
-        put_secret(patterns, looks_random(segment) ? segment : S(""));
+        put_secret(patterns, may_be_key(segment, url->host) ? segment : S(""));
     }
 }
 
 static bool is_standard_header(str name)
 {
-    static const char *const PREFIXES[] = {"Accept",     "Content-",     "Host",
-                                           "Referer",    "Traceparent",  "User-Agent",
-                                           "X-Amz-Date", "X-Prometheus-"};
+    static const char *const PREFIXES[] = {"Accept",     "Content-",      "Host",
+                                           "Referer",    "Traceparent",   "User-Agent",
+                                           "X-Amz-Date", "X-Prometheus-", "X-Scope-OrgID"};
     for (size_t i = 0; i < ARRAY_LEN(PREFIXES); i++) {
         if (str_eq_nocase(str_slice(name, 0, strlen(PREFIXES[i])), str_c(PREFIXES[i])))
             return true;
@@ -277,7 +283,7 @@ static void put_item(struct buf *patterns, const struct item *item)
             put_url(patterns, &url, false);
         return;
     case ITEM_FORM:
-        put_params(patterns, item->text, false);
+        put_params(patterns, item->text, S(""), false);
         return;
     case ITEM_HEADER:
         put_header(patterns, item->name, item->text);

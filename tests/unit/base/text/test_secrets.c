@@ -24,6 +24,7 @@ static void a_secret_is_masked_in_every_encoding(UNUSED void **state)
          "h.example: services <secret>"},
         {"https://h.example/topic?sig=Ab12Cd34&v=2", "POST /topic: 2 Ab12Cd34",
          "POST <secret>: 2 <secret>"},
+        {"http://chat-bridge:2000/chat-bridge", "lookup chat-bridge: no", "lookup chat-bridge: no"},
         {"", "Bearer eyJ0.eyJ1.c2ln. Basic authentication",
          "Bearer <secret>. Basic authentication"},
         {"word", "%4 \\u00 &#; &#x110000; \\", "%4 \\u00 &#; &#x110000; \\"},
