@@ -84,6 +84,8 @@ struct discovery {
     size_t search_count;
     struct list failed; // oldest first
     size_t failed_count;
+    struct addr unnamed[64]; // a ring: members that still responded when their name dropped them
+    size_t unnamed_count;
     struct list dials;
     size_t dial_count;
     size_t dials_under_way;

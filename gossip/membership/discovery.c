@@ -478,10 +478,22 @@ static void addr_forget(struct cluster *c, const struct addr *a)
     if (d)
         dial_free(d);
     failed_remove(c, a);
-    if (members_find_addr(&c->swim->members, a))
-        discovery_dial(c, a, DIAL_LAST_CALL);
-    else
+    if (!members_find_addr(&c->swim->members, a)) {
         swim_give_up(c->swim, a);
+        return;
+    }
+    c->discovery.unnamed[c->discovery.unnamed_count++ % ARRAY_LEN(c->discovery.unnamed)] = *a;
+    discovery_dial(c, a, DIAL_LAST_CALL);
+}
+
+// Such an address is still dialled, in case of a partition, but is not reported as missing.
+static bool failed_after_losing_name(const struct discovery *p, const struct addr *a)
+{
+    for (size_t i = 0; i < ARRAY_LEN(p->unnamed); i++) {
+        if (addr_eq(&p->unnamed[i], a))
+            return !is_named(p, a);
+    }
+    return false;
 }
 
 static void host_forget(struct cluster *c, size_t index)
@@ -565,6 +577,8 @@ const struct cluster_absent *cluster_absent_peers(const struct cluster *c, struc
     size_t count = 0;
     list_each (node, &p->failed) {
         const struct failed_peer *f = list_item(node, struct failed_peer, link);
+        if (failed_after_losing_name(p, &f->addr))
+            continue;
         defer(buf_done) struct buf addr = {0};
         buf_put_addr(&addr, &f->addr);
         absent[count++] = (struct cluster_absent){arena_str(mem, buf_str(&addr)), f->since};

@@ -116,12 +116,30 @@ static void an_address_that_the_name_has_dropped_is_not_missed(void **state)
     assert_true(missed_count >= SEEDS / 2);
 }
 
+static void a_pod_that_is_dropped_and_then_killed_is_not_missed(UNUSED void **state)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct lab *lab = three_of_four(1);
+    size_t absent_count;
+    tell_all(lab, 1, 2);
+    sim_run(lab->world, DUR_SECONDS(30));
+    node_crash(&lab->nodes[0]);
+    wait_members(lab, 1, 3, 2, DUR_MINUTES(1));
+    cluster_absent_peers(lab->nodes[1].cluster, &mem, &absent_count);
+    assert_int_equal(absent_count, 0);
+    tell_all(lab, 0, 3);
+    cluster_absent_peers(lab->nodes[1].cluster, &mem, &absent_count);
+    assert_int_equal(absent_count, 1);
+    lab_free(lab);
+}
+
 int test_searches(void);
 int test_searches(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_replaced_pod_is_forgotten_within_a_second),
         cmocka_unit_test(an_address_that_the_name_has_dropped_is_not_missed),
+        cmocka_unit_test(a_pod_that_is_dropped_and_then_killed_is_not_missed),
         cmocka_unit_test(members_that_lose_their_label_stay_together),
     };
     return run_group("searches", tests);
