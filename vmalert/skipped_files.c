@@ -19,7 +19,9 @@ static str replace_all(str text, str old, str new, struct arena *mem)
 void skipped_files_set(struct skipped_files *s, const struct rule_files *files,
                        const struct flag_strs *rule, const struct log *log)
 {
+    bool was_ever_empty = s->was_ever_empty || files->invalid_count == 0;
     skipped_files_done(s);
+    s->was_ever_empty = was_ever_empty;
     s->count = files->invalid_count;
     s->items = arena_array(&s->mem, struct invalid_file, s->count);
     for (size_t i = 0; i < s->count; i++) {

@@ -12,6 +12,7 @@ struct skipped_files {
     struct invalid_file *items; // without the passwords of URLs
     size_t count;
     bool has_unreadable;
+    bool was_ever_empty; // otherwise a file may never have been loaded
 };
 
 // Replaces the list by the invalid ones of `files`, and logs each.

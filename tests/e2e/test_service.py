@@ -54,6 +54,18 @@ class Service(unittest.TestCase):
                 self.assertRegex(results.read(4096), rb"\Areloaded\n\Z" if text == good else rb"\A.*nonsense.*\n\Z")
             program.stop()
 
+    def test_vmalert_is_ready_once_every_rule_file_was_valid(self):
+        vmalert, path, _ = self.programs()[1]
+        self.world.write(os.path.basename(path), "nonsense: 1")
+        vmalert.start()
+        self.assertEqual(vmalert.get("/-/ready").status, 503)
+        for text, is_valid in ((RULES, 1), ("nonsense: 1", 0)):
+            self.world.write(os.path.basename(path), text)
+            vmalert.get("/-/reload")
+            wait_for("the reload", lambda v=is_valid: vmalert.metric("vmalert_config_last_reload_successful") == v)
+            self.assertEqual(vmalert.get("/-/ready").status, 200)
+        vmalert.stop()
+
     def test_signals_during_the_start(self):
         """The start waits for the rule files or the data directory, so the signals come before its end."""
         holder, *_ = self.programs()[0]

@@ -229,11 +229,14 @@ static void serve_healthy(struct vmalert *v, struct http_exchange *x)
     web_respond_text(v, x, 200, S("VictoriaMetrics is Healthy.\n"));
 }
 
-// A rollout must not replace working replicas with ones that cannot send alerts.
+// A rollout must not replace working replicas with ones that lack rules or notifiers.
 static void serve_ready(struct vmalert *v, struct http_exchange *x)
 {
     if (vmalert_awaits_notifiers(v))
         web_respond_text(v, x, 503, S("Not ready: discovery has not found a notifier yet.\n"));
+    else if (!v->skipped_files.was_ever_empty)
+        web_respond_text(v, x, 503,
+                         S("Not ready: a rule file has been invalid since the start.\n"));
     else
         web_respond_text(v, x, 200, S("VictoriaMetrics is Ready.\n"));
 }
