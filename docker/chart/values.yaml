@@ -14,7 +14,8 @@ image:
 
 alertmanager:
   replicas: 3
-  # alertmanager.yml, as a mapping or as text. A change replaces the pods one by one.
+  # alertmanager.yml, as text or as a mapping. A change replaces the pods one by one.
+  # In a mapping, here and in vmalert.rules, Helm rewrites unquoted values such as no, 1.10 and 010.
   config: null
   # More files beside it in /etc/alertmanager, such as templates: name and text.
   files: {}
@@ -23,6 +24,7 @@ alertmanager:
   # An existing Secret whose entry "keys" encrypts gossip: one key in base64 per line.
   gossipKeySecret: ""
   # For links in notifications. Empty: the Service's address inside the cluster.
+  # Both programs serve at "/": an ingress must strip the path of an external URL.
   externalURL: ""
   persistence: {enabled: true, size: 1Gi, storageClass: ""}
   # A rollout waits this long after each pod, which has then joined its peers.
@@ -36,7 +38,7 @@ alertmanager:
   extraVolumeMounts: []
   podAnnotations: {}
   podLabels: {}
-  # More fields of the pod's spec: nodeSelector, tolerations, affinity, priorityClassName, …
+  # Fields that extend or replace those of the pod's spec: tolerations, affinity, serviceAccountName, …
   podSpec: {}
   # On OpenShift set runAsUser, runAsGroup and fsGroup to null.
   podSecurityContext:
@@ -50,14 +52,14 @@ alertmanager:
 vmalert:
   replicas: 2
   datasourceURL: ""
-  # null: the datasource. Empty: none.
+  # null: the datasource. Empty: none. Without remote write, a file with a recording rule is invalid.
   remoteReadURL: null
   remoteWriteURL: null
   # Rule files: name and content, as a mapping or as text. Changes need no restart.
   rules: {}
   # Existing ConfigMaps with more rule files, named *.yml or *.yaml.
   ruleConfigMaps: []
-  # An invalid rule file does not stop the start.
+  # A pod with an invalid rule file evaluates the other files, and does not become ready.
   skipInvalidFiles: true
   # How the Alertmanagers are found. labels: by Kubernetes' API, with a Role for pods.
   # names: by the DNS name of each pod.

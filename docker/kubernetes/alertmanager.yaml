@@ -43,9 +43,6 @@ spec:
         prometheus.io/port: "9093"
         prometheus.io/scrape: "true"
     spec:
-      serviceAccountName: alertmanager
-      # A stop waits for requests that are under way, and writes the state.
-      terminationGracePeriodSeconds: 60
       securityContext:
         fsGroup: 65534
         fsGroupChangePolicy: OnRootMismatch
@@ -54,9 +51,21 @@ spec:
         runAsUser: 65534
         seccompProfile:
           type: RuntimeDefault
+      serviceAccountName: alertmanager
+      terminationGracePeriodSeconds: 60
       topologySpreadConstraints:
-      - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: alertmanager}}}
-      - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: alertmanager}}}
+      - labelSelector:
+          matchLabels:
+            app: alertmanager
+        maxSkew: 1
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
+      - labelSelector:
+          matchLabels:
+            app: alertmanager
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
       containers:
       - name: alertmanager
         image: localhost/tocsin/alertmanager:0.2.0

@@ -50,9 +50,6 @@ spec:
         prometheus.io/port: "8880"
         prometheus.io/scrape: "true"
     spec:
-      serviceAccountName: vmalert
-      # A stop waits for requests that are under way, and writes the state.
-      terminationGracePeriodSeconds: 60
       securityContext:
         fsGroup: 65534
         runAsGroup: 65534
@@ -60,9 +57,21 @@ spec:
         runAsUser: 65534
         seccompProfile:
           type: RuntimeDefault
+      serviceAccountName: vmalert
+      terminationGracePeriodSeconds: 60
       topologySpreadConstraints:
-      - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: vmalert}}}
-      - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: vmalert}}}
+      - labelSelector:
+          matchLabels:
+            app: vmalert
+        maxSkew: 1
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
+      - labelSelector:
+          matchLabels:
+            app: vmalert
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
       containers:
       - name: vmalert
         image: localhost/tocsin/vmalert:0.2.0

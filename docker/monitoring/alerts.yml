@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Alerts about alertmanager and vmalert themselves, from what their /metrics say. Each is tested in
 # alerts_test.yml: vmalert-tool unittest --files=docker/monitoring/alerts_test.yml
-# All members of a cluster have to have one value of the label `job`.
+# The labels `job`, `namespace` and `app` together identify a cluster; the last two may be absent.
 groups:
 - name: alertmanager
   rules:
@@ -36,7 +36,9 @@ groups:
       summary: "{{ $labels.instance }} does not reach its peer {{ $labels.name }}"
       description: "Both may tell the same. Port 9094 has to be open between members for TCP and UDP."
   - alert: AlertmanagerClusterIncomplete
-    expr: alertmanager_cluster_members < on (job) group_left () count by (job) (alertmanager_cluster_members)
+    expr: >-
+      alertmanager_cluster_members < on (job, namespace, app) group_left ()
+      count by (job, namespace, app) (alertmanager_cluster_members)
     for: 10m
     labels: {severity: warning}
     annotations:
@@ -50,7 +52,7 @@ groups:
       summary: "{{ $labels.instance }} goes on with its old configuration"
       description: "The new one is wrong: `amtool check-config` says where."
   - alert: AlertmanagerConfigurationsDiffer
-    expr: min by (job) (alertmanager_config_hash) != max by (job) (alertmanager_config_hash)
+    expr: min by (job, namespace, app) (alertmanager_config_hash) != max by (job, namespace, app) (alertmanager_config_hash)
     for: 20m
     labels: {severity: warning}
     annotations:

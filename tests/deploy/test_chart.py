@@ -78,11 +78,20 @@ class Chart(unittest.TestCase):
             self.assertEqual(objects[kind, "r-vmalert"]["spec"]["selector"],
                              objects["Deployment", "r-vmalert"]["spec"]["selector"])
 
+    def test_the_pod_spec_can_be_overridden(self):
+        objects = render(*REQUIRED, "vmalert.podSpec.serviceAccountName=own", "vmalert.podSecurityContext.runAsUser=null")
+        spec = pod(objects["Deployment", "r-vmalert"])
+        self.assertEqual((spec["serviceAccountName"], spec["terminationGracePeriodSeconds"]), ("own", 60))
+        self.assertNotIn("runAsUser", spec["securityContext"])
+
     def test_bad_values_are_named(self):
         for settings, named in ((REQUIRED[:1], "datasourceURL"), (REQUIRED[1:], "configSecret"),
                                 (REQUIRED + ["alertmanager.config=x"], "either"),
                                 (REQUIRED + ["vmalert.replica=3"], "replica"),
                                 (REQUIRED + ["vmalert.discovery=dns"], "discovery"),
+                                (REQUIRED + ["vmalert.discovery=null"], "discovery"),
+                                (REQUIRED + ["namePrefix=1a"], "namePrefix"),
+                                (REQUIRED + ["vmalert.shardReplicationFactor=3"], "exceeds"),
                                 (REQUIRED + ["vmalert.rules.a=x"], "'a'|\"a\"")):
             with self.subTest(named), self.assertRaisesRegex(Failure, f"(?s)Error: .*({named})"):
                 render(*settings)

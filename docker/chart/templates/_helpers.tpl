@@ -3,7 +3,11 @@
 {{/* Helpers for one program take (dict "root" $ "program" "vmalert"). */}}
 
 {{- define "tocsin.name" -}}
-{{ if kindIs "string" .root.Values.namePrefix }}{{ .root.Values.namePrefix }}{{ else }}{{ .root.Release.Name }}-{{ end }}{{ .program }}
+{{- $prefix := ternary .root.Values.namePrefix (print .root.Release.Name "-") (kindIs "string" .root.Values.namePrefix) -}}
+{{- if not (regexMatch "^([a-z][a-z0-9-]{0,39})?$" $prefix) -}}
+{{- fail (printf "%q cannot begin the name of a Service and a StatefulSet: set namePrefix to a letter and up to 39 letters, digits and hyphens" $prefix) -}}
+{{- end -}}
+{{ $prefix }}{{ .program }}
 {{- end }}
 
 {{- define "tocsin.port" -}}
@@ -34,29 +38,28 @@ annotations:
 {{- end }}
 {{- end }}
 
-{{- define "tocsin.podSpec" -}}
-{{- $values := get .root.Values .program -}}
+{{/* A stop waits for requests that are under way and writes the state, hence the grace period. */}}
+{{- define "tocsin.defaultPodSpec" -}}
 {{- $name := include "tocsin.name" . -}}
 serviceAccountName: {{ $name }}
-# A stop waits for requests that are under way, and writes the state.
 terminationGracePeriodSeconds: 60
-securityContext:
-  {{- toYaml $values.podSecurityContext | nindent 2 }}
+securityContext: {{ toJson (get .root.Values .program).podSecurityContext }}
 {{- with .root.Values.image.pullSecrets }}
 imagePullSecrets:
 {{- range . }}
 - {name: {{ quote . }}}
 {{- end }}
 {{- end }}
-{{- if not (hasKey $values.podSpec "topologySpreadConstraints") }}
 topologySpreadConstraints:
 {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
 - {maxSkew: 1, topologyKey: {{ . }}, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: {{ $name }}}}}
 {{- end }}
 {{- end }}
-{{- with $values.podSpec }}
-{{ toYaml . }}
-{{- end }}
+
+{{- define "tocsin.podSpec" -}}
+{{- $spec := include "tocsin.defaultPodSpec" . | fromYaml -}}
+{{- range $key, $value := (get .root.Values .program).podSpec }}{{ $_ := set $spec $key $value }}{{ end -}}
+{{ toYaml $spec }}
 {{- end }}
 
 {{/* Also takes "health", the path of the liveness probe. Ends inside the list `env`. */}}

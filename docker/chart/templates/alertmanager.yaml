@@ -6,6 +6,9 @@
 {{- if eq (empty $values.config) (empty $values.configSecret) -}}
 {{- fail "set either alertmanager.config or alertmanager.configSecret" -}}
 {{- end -}}
+{{- if and $values.configSecret $values.files -}}
+{{- fail "alertmanager.files needs alertmanager.config; put them into your configSecret" -}}
+{{- end -}}
 {{- if $values.config }}
 {{- $files := merge (dict "alertmanager.yml" (include "tocsin.text" $values.config)) $values.files -}}
 {{- $_ := set $annotations "checksum/config" (toJson $files | sha256sum) -}}

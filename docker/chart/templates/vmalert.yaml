@@ -6,8 +6,12 @@
 {{- $hasShards := gt (int $values.shardReplicationFactor) 0 -}}
 {{- $listsPods := or $hasShards (eq $values.discovery "labels") -}}
 {{- $isStateful := or $hasShards $values.persistence.enabled -}}
+{{- if gt (int $values.shardReplicationFactor) (max 1 (int $values.replicas)) -}}
+{{- fail "vmalert.shardReplicationFactor exceeds vmalert.replicas" -}}
+{{- end -}}
 {{- $rules := merge (dict) $values.rules -}}
 {{- if .Values.monitoring.alerts -}}
+{{- if hasKey $rules "tocsin.yml" }}{{ fail "monitoring.alerts uses the file name tocsin.yml of vmalert.rules" }}{{ end -}}
 {{- $_ := set $rules "tocsin.yml" (.Files.Get "files/alerts.yml") -}}
 {{- end -}}
 {{- if $rules }}
