@@ -4,6 +4,10 @@
 # In front of the names of all objects. null: the release's name and "-".
 namePrefix: null
 
+# How both programs find the Alertmanagers. labels: by Kubernetes' API, with a Role for pods.
+# names: by DNS alone; peers that start together may then notify twice for up to a minute.
+discovery: labels
+
 image:
   # Where you pushed the images. "localhost" pulls nothing from the internet.
   registry: localhost/tocsin
@@ -61,9 +65,6 @@ vmalert:
   ruleConfigMaps: []
   # A pod with an invalid rule file evaluates the other files, and does not become ready.
   skipInvalidFiles: true
-  # How the Alertmanagers are found. labels: by Kubernetes' API, with a Role for pods.
-  # names: by the DNS name of each pod.
-  discovery: labels
   # Above 0, the replicas share the rule groups, and this many evaluate each group.
   shardReplicationFactor: 0
   # For links in alerts. Empty: the Service's address inside the cluster.

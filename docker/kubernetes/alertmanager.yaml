@@ -10,7 +10,20 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: alertmanager, labels: {app: alertmanager}}
-automountServiceAccountToken: false
+automountServiceAccountToken: true
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: alertmanager, labels: {app: alertmanager}}
+rules:
+- {apiGroups: [""], resources: [pods], verbs: [list, watch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: alertmanager, labels: {app: alertmanager}}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: alertmanager}
+subjects:
+- {kind: ServiceAccount, name: alertmanager}
 ---
 # The peers find each other by this name, also before they are ready, so all can start at once.
 apiVersion: v1
@@ -91,6 +104,8 @@ spec:
         - --web.route-prefix=/
         - --cluster.listen-address=[$(POD_IP)]:9094
         - --cluster.peer=alertmanager:9094
+        # DNS lags by up to 30 s, in which peers that start together would each notify.
+        - --cluster.peer=k8s+app=alertmanager
         # Pod addresses are reused: the label keeps another cluster's peers out.
         - --cluster.label=$(NAMESPACE)/alertmanager
         ports:

@@ -64,11 +64,11 @@ class Chart(unittest.TestCase):
                                       [volume["name"] for volume in pod(workload)["volumes"] + claims])
 
     def test_only_label_discovery_gets_a_role(self):
-        by_name = render(*REQUIRED, "vmalert.discovery=names", "alertmanager.replicas=2")
-        self.assertNotIn(("Role", "r-vmalert"), by_name)
+        by_name = render(*REQUIRED, "discovery=names", "alertmanager.replicas=2")
+        self.assertNotIn("Role", [kind for kind, _ in by_name])
         self.assertEqual([a for a in args(by_name["Deployment", "r-vmalert"]) if a.startswith("-notifier")],
                          [f"-notifier.url=http://r-alertmanager-{i}.r-alertmanager:9093" for i in range(2)])
-        shards = render(*REQUIRED, "vmalert.discovery=names", "vmalert.shardReplicationFactor=2", "vmalert.replicas=5")
+        shards = render(*REQUIRED, "discovery=names", "vmalert.shardReplicationFactor=2", "vmalert.replicas=5")
         self.assertIn(("Role", "r-vmalert"), shards)
         self.assertIn("-cluster.membersCount=5", args(shards["StatefulSet", "r-vmalert"]))
 
@@ -82,14 +82,15 @@ class Chart(unittest.TestCase):
         objects = render(*REQUIRED, "vmalert.podSpec.serviceAccountName=own", "vmalert.podSecurityContext.runAsUser=null")
         spec = pod(objects["Deployment", "r-vmalert"])
         self.assertEqual((spec["serviceAccountName"], spec["terminationGracePeriodSeconds"]), ("own", 60))
+        self.assertEqual(objects["RoleBinding", "r-vmalert"]["subjects"][0]["name"], "own")
         self.assertNotIn("runAsUser", spec["securityContext"])
 
     def test_bad_values_are_named(self):
         for settings, named in ((REQUIRED[:1], "datasourceURL"), (REQUIRED[1:], "configSecret"),
                                 (REQUIRED + ["alertmanager.config=x"], "either"),
                                 (REQUIRED + ["vmalert.replica=3"], "replica"),
-                                (REQUIRED + ["vmalert.discovery=dns"], "discovery"),
-                                (REQUIRED + ["vmalert.discovery=null"], "discovery"),
+                                (REQUIRED + ["discovery=dns"], "discovery"),
+                                (REQUIRED + ["discovery=null"], "discovery"),
                                 (REQUIRED + ["namePrefix=1a"], "namePrefix"),
                                 (REQUIRED + ["vmalert.shardReplicationFactor=3"], "exceeds"),
                                 (REQUIRED + ["vmalert.rules.a=x"], "'a'|\"a\"")):

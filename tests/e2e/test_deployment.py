@@ -54,7 +54,7 @@ class Deployment(unittest.TestCase):
         given = []
         for argument in arguments:
             name, equals, value = argument.partition("=")
-            if name == "--cluster.peer":
+            if name == "--cluster.peer" and not value.startswith("k8s+"):
                 value = f"127.0.0.1:{free_port()}"  # nobody is there, as at the first start
             if name not in flags:
                 given.append(name + equals + re.sub(r"http://[^,]+", "http://127.0.0.1:1", value))

@@ -95,6 +95,30 @@ volumeClaimTemplates:
     {{- end }}
 {{- end }}
 
+{{/* Also takes "listsPods". */}}
+{{- define "tocsin.serviceAccount" -}}
+{{- $name := include "tocsin.name" . -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
+automountServiceAccountToken: {{ .listsPods }}
+{{- if .listsPods }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
+rules:
+- {apiGroups: [""], resources: [pods], verbs: [list, watch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
+subjects:
+- {kind: ServiceAccount, name: {{ include "tocsin.podSpec" . | fromYaml | pluck "serviceAccountName" | first }}}
+{{- end }}
+{{- end }}
+
 {{- define "tocsin.disruptionBudget" -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget

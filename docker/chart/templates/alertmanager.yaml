@@ -21,10 +21,7 @@ data:
   {{- end }}
 ---
 {{- end }}
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
-automountServiceAccountToken: false
+{{ include "tocsin.serviceAccount" (merge (dict "listsPods" (eq .Values.discovery "labels")) $self) }}
 ---
 # The peers find each other by this name, also before they are ready, so all can start at once.
 apiVersion: v1
@@ -64,6 +61,10 @@ spec:
         - --web.route-prefix=/
         - --cluster.listen-address=[$(POD_IP)]:9094
         - --cluster.peer={{ $name }}:9094
+        {{- if eq .Values.discovery "labels" }}
+        # DNS lags by up to 30 s, in which peers that start together would each notify.
+        - --cluster.peer=k8s+app={{ $name }}
+        {{- end }}
         # Pod addresses are reused: the label keeps another cluster's peers out.
         - --cluster.label=$(NAMESPACE)/{{ $name }}
         {{- if $values.gossipKeySecret }}

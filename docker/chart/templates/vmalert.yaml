@@ -4,7 +4,7 @@
 {{- $alertmanager := include "tocsin.name" (dict "root" $ "program" "alertmanager") -}}
 {{- $values := .Values.vmalert -}}
 {{- $hasShards := gt (int $values.shardReplicationFactor) 0 -}}
-{{- $listsPods := or $hasShards (eq $values.discovery "labels") -}}
+{{- $listsPods := or $hasShards (eq .Values.discovery "labels") -}}
 {{- $isStateful := or $hasShards $values.persistence.enabled -}}
 {{- if gt (int $values.shardReplicationFactor) (max 1 (int $values.replicas)) -}}
 {{- fail "vmalert.shardReplicationFactor exceeds vmalert.replicas" -}}
@@ -24,26 +24,8 @@ data:
   {{- end }}
 ---
 {{- end }}
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
-automountServiceAccountToken: {{ $listsPods }}
+{{ include "tocsin.serviceAccount" (merge (dict "listsPods" $listsPods) $self) }}
 ---
-{{- if $listsPods }}
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
-rules:
-- {apiGroups: [""], resources: [pods], verbs: [list, watch]}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
-subjects:
-- {kind: ServiceAccount, name: {{ $name }}}
----
-{{- end }}
 apiVersion: v1
 kind: Service
 metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
@@ -96,7 +78,7 @@ spec:
         - {{ printf "-%s.url=%s" $flag $url | quote }}
         {{- end }}
         {{- end }}
-        {{- if eq $values.discovery "labels" }}
+        {{- if eq .Values.discovery "labels" }}
         - -notifier.selector=app={{ $alertmanager }}
         {{- else }}
         {{- range until (int .Values.alertmanager.replicas) }}
