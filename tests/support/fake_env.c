@@ -336,6 +336,14 @@ void fake_env_advance(struct fake_env *f, dur_ns d)
     fake_env_settle(f);
 }
 
+// No lookup ever ends.
+static struct dns_query *fake_resolve(UNUSED struct env *e, UNUSED str name,
+                                      UNUSED enum dns_kind kind, UNUSED dur_ns timeout,
+                                      UNUSED dns_fn *on_done, UNUSED void *owner)
+{
+    return NULL;
+}
+
 static const struct env_ops FAKE_OPS = {
     .now = fake_now,
     .mono = fake_mono,
@@ -343,6 +351,7 @@ static const struct env_ops FAKE_OPS = {
     .utc_offset_s = fake_utc_offset_s,
     .timer_set = fake_timer_set,
     .timer_cancel = fake_timer_cancel,
+    .resolve = fake_resolve,
     .file_read = fake_file_read,
     .file_read_at = fake_file_read_at,
     .replacement_open = fake_replacement_open,
