@@ -14,6 +14,12 @@
 
 #define RULE_FILE_BYTES_MAX ((size_t)64 << 20)
 
+// The lines of a rule or group in the file as it was saved, also inside a manifest. They count
+// from 1 and include the comment lines directly above.
+struct rule_lines {
+    uint32_t first, last;
+};
+
 struct rule_conf {
     bool is_recording;
     str name; // of the alert or the record
@@ -24,10 +30,13 @@ struct rule_conf {
     bool has_update_entries_limit;
     int64_t update_entries_limit;
     uint64_t id;
+    struct rule_lines lines;
+    str lint_disabled; // the checks that "# lint disable a, b" comments name: "a,b"
 };
 
 struct group_conf {
     str file, name;
+    struct rule_lines lines;
     str shard_key; // groups with the same one are evaluated by the same members; empty: none
     enum rule_type type;
     dur_ns interval; // after defaults

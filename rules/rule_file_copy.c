@@ -40,6 +40,7 @@ static struct rule_conf copy_rule(const struct rule_conf *r, struct arena *mem)
     struct rule_conf copy = *r;
     copy.name = arena_str(mem, r->name);
     copy.expr = arena_str(mem, r->expr);
+    copy.lint_disabled = arena_str(mem, r->lint_disabled);
     copy.labels = copy_map(&r->labels, mem);
     copy.annotations = copy_map(&r->annotations, mem);
     return copy;

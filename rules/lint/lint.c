@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+// Findings: their names, their list and their JSON.
+#include "rules/lint/lint.h"
+
+#include "base/text/json_writer.h"
+
+static const char *const CHECK_NAMES[LINT_CHECK_COUNT] = {
+    [LINT_TEMPLATE_LABEL] = "template-label",
+    [LINT_NEVER_MATCHES] = "never-matches",
+    [LINT_VALUE_IN_LABEL] = "value-in-label",
+    [LINT_EMPTY_QUERY] = "empty-query",
+    [LINT_DUPLICATE_RECORD] = "duplicate-record",
+    [LINT_RECORD_ORDER] = "record-order",
+    [LINT_DATASOURCE] = "datasource",
+    [LINT_NO_SERIES] = "no-series",
+    [LINT_MANY_TO_MANY] = "many-to-many",
+    [LINT_RATE_OF_GAUGE] = "rate-of-gauge",
+    [LINT_SHORT_RANGE] = "short-range",
+    [LINT_SLOW_RULE] = "slow-rule",
+    [LINT_FIRING_COUNT] = "firing-count",
+};
+
+static const char *const SEVERITY_NAMES[] = {
+    [LINT_INFO] = "info", [LINT_WARNING] = "warning", [LINT_ERROR] = "error"};
+
+static const char *const FIELD_NAMES[] = {[LINT_IN_EXPR] = "expr",
+                                          [LINT_IN_NAME] = "name",
+                                          [LINT_IN_LABEL] = "label",
+                                          [LINT_IN_ANNOTATION] = "annotation"};
+
+str lint_check_name(enum lint_check check)
+{
+    return str_c(CHECK_NAMES[check]);
+}
+
+bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check)
+{
+    str name, rest = rule->lint_disabled;
+    while (str_cut(rest, ',', &name, &rest)) {
+        if (str_eq(name, lint_check_name(check)))
+            return true;
+    }
+    return str_eq(rest, lint_check_name(check));
+}
+
+str lint_severity_name(enum lint_severity severity)
+{
+    return str_c(SEVERITY_NAMES[severity]);
+}
+
+void lint_findings_add(struct lint_findings *list, const struct lint_finding *finding)
+{
+    if (lint_check_is_disabled(finding->rule, finding->check))
+        return;
+    if (list->count == list->cap) {
+        list->cap = MAX(2 * list->cap, (size_t)8);
+        struct lint_finding *items = arena_array(&list->mem, struct lint_finding, list->cap);
+        if (list->count)
+            memcpy(items, list->items, list->count * sizeof(*items));
+        list->items = items;
+    }
+    struct lint_finding *copy = &list->items[list->count++];
+    *copy = *finding;
+    copy->span.key = arena_str(&list->mem, finding->span.key);
+    copy->message = arena_str(&list->mem, finding->message);
+    copy->advice = arena_str(&list->mem, finding->advice);
+}
+
+void lint_findings_done(struct lint_findings *list)
+{
+    arena_done(&list->mem);
+    *list = (struct lint_findings){0};
+}
+
+void lint_finding_put_json(struct json_writer *w, const struct lint_finding *finding)
+{
+    json_put_member(w, "check", lint_check_name(finding->check));
+    json_put_member(w, "severity", lint_severity_name(finding->severity));
+    json_put_member(w, "message", finding->message);
+    json_put_member_given(w, "advice", finding->advice);
+    json_put_member(w, "field", str_c(FIELD_NAMES[finding->span.field]));
+    json_put_member_given(w, "key", finding->span.key);
+    json_put_key(w, S("begin"));
+    json_put_u64(w, finding->span.begin);
+    json_put_key(w, S("end"));
+    json_put_u64(w, finding->span.end);
+}

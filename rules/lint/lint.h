@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+// lint.h: findings about rules that load, but cannot work as their authors intended.
+//
+// The offline checks follow labels through a rule's expression and need no datasource. The live
+// checks (lint_live.h) query one. Both add to a list of findings, which vmalert-tool prints and
+// vmalert's web UI shows.
+//
+// Thread: any; the rules must not change meanwhile.
+#pragma once
+#include "base/core/arena.h"
+#include "rules/rule_file.h"
+#include "rules/template.h"
+
+struct json_writer;
+
+enum lint_check {
+    LINT_TEMPLATE_LABEL, // a template uses a label that no result can have
+    LINT_NEVER_MATCHES,  // the sides of an operator can never match
+    LINT_VALUE_IN_LABEL,
+    LINT_EMPTY_QUERY, // a template fails when its query returns nothing
+    LINT_DUPLICATE_RECORD,
+    LINT_RECORD_ORDER, // a rule reads a series that a later rule records
+
+    LINT_DATASOURCE, // a live check could not query
+    LINT_NO_SERIES,
+    LINT_MANY_TO_MANY,
+    LINT_RATE_OF_GAUGE,
+    LINT_SHORT_RANGE,
+    LINT_SLOW_RULE,
+    LINT_FIRING_COUNT,
+    LINT_CHECK_COUNT
+};
+
+str lint_check_name(enum lint_check check); // "template-label", …, as comments name them
+bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check);
+
+enum lint_severity {
+    LINT_INFO,
+    LINT_WARNING, // probably a mistake
+    LINT_ERROR,   // certainly one
+};
+
+str lint_severity_name(enum lint_severity severity); // "info", "warning", "error"
+
+enum lint_field { LINT_IN_EXPR, LINT_IN_NAME, LINT_IN_LABEL, LINT_IN_ANNOTATION };
+
+// A part of one of a rule's texts.
+struct lint_span {
+    enum lint_field field;
+    str key;           // of the label or annotation
+    size_t begin, end; // bytes; equal: the whole text
+};
+
+struct lint_finding {
+    enum lint_check check;
+    enum lint_severity severity;
+    const struct group_conf *group;
+    const struct rule_conf *rule;
+    struct lint_span span;
+    str message; // what is wrong, in one sentence
+    str advice;  // what to do; may be empty
+};
+
+struct lint_findings { // zero-initialised: empty
+    struct arena mem;  // of the list and its texts
+    struct lint_finding *items;
+    size_t count, cap;
+};
+
+// Copies the texts. Drops a finding whose check the rule has disabled.
+void lint_findings_add(struct lint_findings *list, const struct lint_finding *finding);
+void lint_findings_done(struct lint_findings *list);
+
+// The members that describe a finding, into an object that the caller has opened.
+void lint_finding_put_json(struct json_writer *w, const struct lint_finding *finding);
+
+// Runs every offline check on these groups, which are compared with each other. Findings are added
+// in the order of groups and rules. Time is linear in the size of the rules.
+void lint_offline(const struct group_conf *const *groups, size_t count,
+                  const struct rule_template_env *templates, struct lint_findings *findings);

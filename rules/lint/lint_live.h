@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// lint_live.h: the checks of rules that query a datasource.
+//
+// Thread: core.
+#pragma once
+#include "rules/lint/lint.h"
+
+struct lint_live;
+
+struct lint_live_options {
+    struct env *env;
+    struct datasource datasource;
+    // All loaded groups: a series that one of their rules records may not exist yet.
+    const struct group_conf *const *groups;
+    size_t group_count;
+    const struct rule_conf *only_rule; // NULL: every rule of the groups
+    uint32_t concurrency;              // queries at once
+    struct lint_findings *findings;
+    void (*on_progress)(void *owner, double share); // may be NULL
+    void (*on_done)(void *owner);                   // may free the run
+    void *owner;
+};
+
+// Borrows what the options point to until the run is freed.
+struct lint_live *lint_live_start(const struct lint_live_options *opt);
+void lint_live_free(struct lint_live *run); // cancels its queries; NULL is fine
