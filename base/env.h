@@ -210,6 +210,7 @@ struct http_exchange {
     str body;
     bool has_body; // a Content-Length above 0, or chunked data came
     struct addr peer;
+    str user; // by basic authentication, or else by a verified client certificate; may be empty
     mono_ns connected_at; // when its connection was accepted; 0: not known
     struct arena *mem;    // lives as long as the exchange
     void *prepared;       // what the server's prepare() has made; NULL: nothing
@@ -260,8 +261,7 @@ enum work_class {
     // Seconds, and as many jobs as strangers like: whole states of peers, hashes of passwords.
     WORK_BULK,
     // Waits for a disk, for ever if that hangs: env_append, env_file_load and the like, one job for
-    // each
-    // file. Not for env_work.
+    // each file.
     WORK_DISK,
     WORK_CLASSES
 };

@@ -209,6 +209,7 @@ void *exchange_on_uri(void *cls, const char *uri, struct MHD_Connection *connect
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
     struct connection *c = info->socket_context;
     p->peer = c->peer;
+    p->user = arena_str(&x->mem, web_tls_client_name(c->tls));
     p->connected_at = c->opened_at;
     x->slot = &c->slot;
     note_progress(x);

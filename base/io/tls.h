@@ -92,3 +92,4 @@ gnutls_certificate_request_t tls_certificate_request(const struct tlsconf *conf)
 void tls_ignore_key_usage(gnutls_session_t session); // of the peer's leaf; before the handshake
 bool tls_verify(const struct tlsconf *conf, const struct tls_creds *creds, gnutls_session_t session,
                 str server_name, struct err *err);
+void tls_put_peer_name(gnutls_session_t session, struct buf *out); // see tls_names_put_holder

@@ -183,3 +183,21 @@ bool tls_names_has_any(const X509 *certificate, const str *allowed, size_t count
     }
     return false;
 }
+
+void tls_names_put_holder(const X509 *certificate, struct buf *out)
+{
+    const X509_NAME *subject = X509_get_subject_name(certificate);
+    int index = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    unsigned char *common = NULL;
+    int bytes = index < 0 ? 0
+                          : ASN1_STRING_to_UTF8(&common, X509_NAME_ENTRY_get_data(
+                                                             X509_NAME_get_entry(subject, index)));
+    size_t before = out->n;
+    if (bytes > 0)
+        buf_put(out, str_from(common, (size_t)bytes));
+    OPENSSL_free(common);
+    defer(sans_free) GENERAL_NAMES *sans =
+        X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    for (int i = 0; out->n == before && i < sk_GENERAL_NAME_num(sans); i++)
+        put_san(out, sk_GENERAL_NAME_value(sans, i));
+}

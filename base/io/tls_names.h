@@ -3,6 +3,7 @@
 #pragma once
 #include <openssl/x509v3.h>
 
+#include "base/core/buf.h"
 #include "base/core/err.h"
 
 enum tls_name_match { TLS_NAME_NONE, TLS_NAME_SAN, TLS_NAME_COMMON };
@@ -19,3 +20,6 @@ bool tls_names_is_permitted(const NAME_CONSTRAINTS *constraints, str name,
 
 // Is a DNS, IP, e-mail or URI SAN exactly one of `allowed`?
 bool tls_names_has_any(const X509 *certificate, const str *allowed, size_t count);
+
+// Appends the common name, or else the first SAN.
+void tls_names_put_holder(const X509 *certificate, struct buf *out);

@@ -91,3 +91,12 @@ gnutls_certificate_request_t tls_certificate_request(const struct tlsconf *conf)
     }
     return GNUTLS_CERT_REQUIRE;
 }
+
+void tls_put_peer_name(gnutls_session_t session, struct buf *out)
+{
+    unsigned count = 0;
+    const gnutls_datum_t *sent = gnutls_certificate_get_peers(session, &count);
+    defer(chain_free) STACK_OF(X509) *chain = sk_X509_new_null();
+    if (count > 0 && parse_chain(sent, 1, chain))
+        tls_names_put_holder(sk_X509_value(chain, 0), out);
+}

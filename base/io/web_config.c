@@ -328,6 +328,7 @@ static void authenticate(struct web_access *a, struct exchange *x,
     memcpy(l->password, password.p, password.n);
     memcpy(l->hash, l->is_known ? hash.p : NOBODY, l->is_known ? hash.n : sizeof(NOBODY) - 1);
     verdict_key(a, name, l, l->key);
+    x->public.user = arena_str(&x->mem, name); // without a good verdict no handler sees it
     list_append(&a->logins, &l->link);
     a->login_count++;
     const struct verdict *v = verdict_find(a, l->key);
@@ -363,13 +364,23 @@ void web_access_check(struct web_access *a, struct exchange *x,
 struct web_tls {
     struct tls *tls;
     struct tls_creds *creds;
+    struct buf client_name;
 };
 
 static int on_certificate(gnutls_session_t session)
 {
-    const struct web_tls *t = gnutls_session_get_ptr(session);
-    return tls_verify(&t->tls->conf, t->creds, session, S(""), NULL) ? 0
-                                                                     : GNUTLS_E_CERTIFICATE_ERROR;
+    struct web_tls *t = gnutls_session_get_ptr(session);
+    if (!tls_verify(&t->tls->conf, t->creds, session, S(""), NULL))
+        return GNUTLS_E_CERTIFICATE_ERROR;
+    buf_clear(&t->client_name);
+    if (t->tls->conf.client_auth >= TLS_VERIFY_IF_GIVEN)
+        tls_put_peer_name(session, &t->client_name);
+    return 0;
+}
+
+str web_tls_client_name(const struct web_tls *t)
+{
+    return t ? buf_str(&t->client_name) : S("");
 }
 
 struct web_tls *web_tls_new(struct web_access *a)
@@ -388,6 +399,7 @@ void web_tls_free(struct web_tls *t)
         return;
     tls_creds_unref(t->creds);
     tls_free(t->tls);
+    buf_done(&t->client_name);
     mem_free(t);
 }
 

@@ -34,3 +34,4 @@ void web_access_check(struct web_access *a, struct exchange *x,
 struct web_tls *web_tls_new(struct web_access *a);
 void web_tls_free(struct web_tls *t);                            // NULL is fine
 void web_tls_apply(struct web_tls *t, gnutls_session_t session); // on the session's thread
+str web_tls_client_name(const struct web_tls *t); // the same; of a verified certificate, or empty
