@@ -17,6 +17,7 @@
 //   CHANNEL_ALERTS    Tocsin peers that replicate alerts. Updates arrive in order and are never
 //                     passed on. Two peers exchange full states when one joins, restarts, returns
 //                     from the dead or falls too far behind, and on channel_resync
+//   CHANNEL_ACKS, CHANNEL_HISTORY   Tocsin peers that have these; they travel as the alerts do
 //
 // Thread: core. Callbacks come from the event loop, never from inside a channel_* call, and may
 // make such calls. Design: gossip/replication/replication.h. Wire: docs/wire/gossip.md.
@@ -29,19 +30,26 @@
 
 struct channel;
 
-#define CHANNEL_SMALL_BYTES_MAX  700                // half of a packet: two fit
-#define CHANNEL_UPDATE_BYTES_MAX ((size_t)4 << 20)  // what newer upstream peers read as one record
-#define CHANNEL_STATE_BYTES_MAX  ((size_t)20 << 20) // of all states in one push/pull
-#define CHANNEL_QUERY_BYTES_MAX  ((size_t)256 << 10)
-#define CHANNEL_QUERY_TIME_MAX   DUR_SECONDS(2)
-#define CHANNEL_KEY_BYTES_MAX    64
+#define CHANNEL_SMALL_BYTES_MAX   700                // half of a packet: two fit
+#define CHANNEL_UPDATE_BYTES_MAX  ((size_t)4 << 20)  // what newer upstream peers read as one record
+#define CHANNEL_STATE_BYTES_MAX   ((size_t)20 << 20) // of all states in one push/pull
+#define CHANNEL_QUERY_BYTES_MAX   ((size_t)256 << 10)
+#define CHANNEL_QUERY_TIME_MAX    DUR_SECONDS(2)
+#define CHANNEL_MESSAGE_BYTES_MAX ((size_t)64 << 10)
+#define CHANNEL_KEY_BYTES_MAX     64
 
 // A backlog of a higher priority is sent and merged first.
 enum channel_priority { CHANNEL_HIGH, CHANNEL_NORMAL, CHANNEL_LOW };
 
 // Bits in a member's meta data. A process advertises those of the channels that it has registered
 // before cluster_join.
-enum channel_capability { CHANNEL_ANY_PEER = 0, CHANNEL_CLAIMS = 1, CHANNEL_ALERTS = 2 };
+enum channel_capability {
+    CHANNEL_ANY_PEER = 0,
+    CHANNEL_CLAIMS = 1,
+    CHANNEL_ALERTS = 2,
+    CHANNEL_ACKS = 8,
+    CHANNEL_HISTORY = 16,
+};
 
 struct channel_record {
     str bytes;    // without a length; until the next call. Empty: nobody needs it any more
@@ -101,11 +109,13 @@ void channel_resync(struct channel *ch);
 // True: there is nobody to ask, and `w` is not woken. For CHANNEL_ALERTS only.
 bool channel_query(struct channel *ch, str records, struct waiter *w);
 
-size_t channel_peer_count(const struct channel *ch);  // live peers with the capability; O(1)
+size_t channel_peer_count(const struct channel *ch); // live peers with the capability; O(1)
+bool channel_has_peer(const struct channel *ch, str name);
 size_t channel_peers_ahead(const struct channel *ch); // of these, those at a lower position
 
 // Sends a short-lived message that is not part of a state to the capable peer of that name, or to
 // all of them if the name is empty; it goes to ops.merge there. It may be lost, late or duplicated,
 // and no peer passes it on. Up to 1100 bytes fit into a packet. Where packets may not arrive, it
-// also travels over TCP.
+// also travels over TCP. On a channel whose updates arrive in order it travels only over TCP, and
+// may have up to CHANNEL_MESSAGE_BYTES_MAX.
 void channel_send_datagram(struct channel *ch, str peer, str message);

@@ -172,24 +172,25 @@ void channel_resync(struct channel *ch)
 }
 
 // Nobody resends a datagram, so doubt about packets is enough.
-static bool needs_copy_on_link(const struct peer *p)
+static bool travels_on_link(const struct channel *ch, const struct peer *p)
 {
-    return p->member->packet_path != PACKETS_PASS && peer_is_linked(p) &&
-           link_pending_bytes(p->link) <= DATAGRAM_PENDING_BYTES_MAX;
+    return (channel_needs_link(ch) || p->member->packet_path != PACKETS_PASS) &&
+           peer_is_linked(p) && link_pending_bytes(p->link) <= DATAGRAM_PENDING_BYTES_MAX;
 }
 
 void channel_send_datagram(struct channel *ch, str peer, str message)
 {
     defer(buf_done) struct buf packet = {0};
-    assert(!channel_needs_link(ch));
+    assert(message.n <= CHANNEL_MESSAGE_BYTES_MAX);
     buf_put_c(&packet, MSG_USER);
     part_put(&packet, &(struct part){ch->key, message});
     list_each (node, &ch->cursors) {
         struct peer *p = cursor_at(node)->peer;
         if (peer.n > 0 && !str_eq(p->member->name, peer))
             continue;
-        swim_send_packet(ch->cluster->swim, &p->member->addr, buf_str(&packet), true);
-        if (needs_copy_on_link(p))
+        if (!channel_needs_link(ch))
+            swim_send_packet(ch->cluster->swim, &p->member->addr, buf_str(&packet), true);
+        if (travels_on_link(ch, p))
             link_send(p->link,
                       (struct frame){.type = FRAME_DATAGRAM, .key = ch->key, .body = message});
     }
@@ -200,6 +201,15 @@ void channel_send_datagram(struct channel *ch, str peer, str message)
 size_t channel_peer_count(const struct channel *ch)
 {
     return ch->cursor_count;
+}
+
+bool channel_has_peer(const struct channel *ch, str name)
+{
+    list_each (node, &ch->cursors) {
+        if (str_eq(cursor_at(node)->peer->member->name, name))
+            return true;
+    }
+    return false;
 }
 
 size_t channel_peers_ahead(const struct channel *ch)

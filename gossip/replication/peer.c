@@ -275,7 +275,7 @@ static bool on_channel_frame(struct peer_cursor *pc, const struct frame *f, stru
     case FRAME_RESPONSE:
         return query_on_response(pc, f, err);
     case FRAME_DATAGRAM:
-        if (f->body.n > PACKET_BYTES_READ_MAX)
+        if (f->body.n > CHANNEL_MESSAGE_BYTES_MAX)
             return err_set(err, ERR_LIMIT, "datagram of %zu bytes", f->body.n);
         merge_at_once(pc->channel, pc->peer, f->body);
         return true;

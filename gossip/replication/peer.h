@@ -14,7 +14,7 @@
 #include "gossip/replication/link.h"
 #include "gossip/replication/peer_cursor.h"
 
-#define FEATURE_LINKS 4 // the lower bits are enum channel_capability
+#define FEATURE_LINKS 4 // the other bits are enum channel_capability
 
 struct peer_meta {
     uint64_t features;

@@ -88,7 +88,7 @@ struct channel *channel_find(const struct cluster *c, str key); // or NULL
 // Does the channel use links alone? Other messages do not say when they were written.
 static inline bool channel_needs_link(const struct channel *ch)
 {
-    return ch->capability == CHANNEL_ALERTS;
+    return ch->capability >= CHANNEL_ALERTS;
 }
 
 // Queues a small update for memberlist's gossip. known_to: bits of the members that have it.
