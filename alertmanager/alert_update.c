@@ -2,9 +2,8 @@
 // What a sender's post makes of the known state.
 #include "alertmanager/alert_update.h"
 
-#define SAME_POST_WITHIN     DUR_MS(500) // one post reaches several peers, and each tells the others
-#define OVERTAKEN_BY_MAX     DUR_SECONDS(5) // between the posts of one evaluation, by two replicas
-#define EVALUATION_DELAY_MAX DUR_MINUTES(1) // vmalert's default is half of it
+#define SAME_POST_WITHIN DUR_MS(500)    // one post reaches several peers, and each tells the others
+#define OVERTAKEN_BY_MAX DUR_SECONDS(5) // between the posts of one evaluation, by two replicas
 
 static void advance(struct alert_history *h, time_ns at_least)
 {
@@ -285,7 +284,8 @@ static bool was_firing_after(const struct alert *known, time_ns end)
 {
     if (known->is_restored)
         return end < known->updated_at;
-    return !known->is_remembered && end < sub_saturated(known->updated_at, EVALUATION_DELAY_MAX);
+    return !known->is_remembered &&
+           end < sub_saturated(known->updated_at, ALERT_EVALUATION_DELAY_MAX);
 }
 
 // A post without startsAt takes its endsAt for it. Such a resolution ends whatever fires, and such

@@ -30,6 +30,8 @@ struct alerts {
 
     alerts_post_fn *on_post;
     void *post_owner;
+    alerts_episode_fn *on_episode;
+    void *episode_owner;
     time_ns expired_until;
     time_ns epoch; // env_epoch at the last alerts_follow_clock
     time_ns last_put_at;
@@ -92,6 +94,50 @@ void alerts_unsubscribe(struct alerts *s, struct alerts_subscriber *sub)
 {
     (void)s;
     list_remove(&sub->node);
+}
+
+// ---- episodes ----------------------------------------------------------------------------------
+
+void alerts_on_episode(struct alerts *s, alerts_episode_fn *on_episode, void *owner)
+{
+    s->on_episode = on_episode;
+    s->episode_owner = owner;
+}
+
+static void report_episode(struct alerts *s, struct alert *a, enum alert_outcome outcome,
+                           time_ns began_at, time_ns ended_at)
+{
+    if (s->on_episode)
+        s->on_episode(
+            s->episode_owner, a,
+            (struct alert_episode){outcome, began_at, ended_at ? MAX(began_at, ended_at) : 0});
+}
+
+// For an alert that is over. Its expiry is new until alerts_record_expiry has marked it.
+static void report_expiry(struct alerts *s, struct alert *a)
+{
+    if (a->ends_at.t > a->updated_at)
+        report_episode(s, a, OUTCOME_EXPIRED, alert_changed_at(a, TIME_MIN), alert_promised_end(a));
+}
+
+// A peer that gets a resolution late still knows from endsAt when the others got it.
+static void report_change(struct alerts *s, const struct alert_update *u)
+{
+    struct alert *a = u->next, *known = (struct alert *)u->known;
+    bool was_firing = alert_update_is_firing(u, known), is_firing = alert_update_is_firing(u, a);
+    if (was_firing && is_firing)
+        return;
+    if (known && !was_firing)
+        report_expiry(s, known);
+    time_ns changed_at = alert_changed_at(a, is_firing ? TIME_MIN : u->now);
+    time_ns ended_at = MIN(changed_at, add_saturated(a->ends_at.t, ALERT_EVALUATION_DELAY_MAX));
+    enum alert_outcome outcome = alert_is_resolution(a) ? OUTCOME_RESOLVED : OUTCOME_EXPIRED;
+    if (is_firing)
+        report_episode(s, a, OUTCOME_FIRING, changed_at, 0);
+    else if (was_firing)
+        report_episode(s, a, outcome, alert_changed_at(known, TIME_MIN), ended_at);
+    else if (!known || a->starts_at.t > known->ends_at.t)
+        report_episode(s, a, outcome, ended_at, ended_at);
 }
 
 // ---- storing -----------------------------------------------------------------------------------
@@ -285,6 +331,7 @@ static bool store_update(struct alerts *s, const struct alert_update *u)
     reserve_histories(s);
     if (s->opt.log && !a->is_restored && is_worth_keeping(known, a, u->now))
         alert_log_put(s->opt.log, a);
+    report_change(s, u);
     tell_stored(s, a, !known);
     alert_unref(known); // last: subscribers compare the two versions
     return true;
@@ -366,6 +413,7 @@ void alerts_record_expiry(struct alerts *s, struct alert *a)
 {
     if (a->ends_at.t <= a->updated_at || alerts_find(s, a->labels) != a)
         return;
+    report_expiry(s, a);
     a->updated_at = a->ends_at.t; // as if a sender had resolved it then
     a->age_ms = 0;
     a->has_expired = true;
@@ -526,6 +574,7 @@ const struct alert_shedding *alerts_shedding(const struct alerts *s)
 
 static void drop(struct alerts *s, struct alert *a)
 {
+    report_expiry(s, a);
     labels_map_set(&s->alerts, a->labels, NULL);
     alert_quota_remove(&s->quota, a);
     if (a->has_history)

@@ -87,6 +87,11 @@ bool alerts_are_durable(struct alerts *s, struct waiter *w);
 // The caller has seen this version resolved. If it merely expired, a restart must not extend it.
 void alerts_record_expiry(struct alerts *s, struct alert *a);
 
+// Called when an episode begins, and when it has resolved. An expiry is reported when a flush sees
+// it, and at the latest before the alert is replaced or dropped.
+typedef void alerts_episode_fn(void *owner, struct alert *a, struct alert_episode episode);
+void alerts_on_episode(struct alerts *s, alerts_episode_fn *on_episode, void *owner);
+
 // ---- peers -------------------------------------------------------------------------------------
 
 // Called after a post was stored; `known` is the version that it replaced, or NULL.

@@ -18,6 +18,7 @@
 #include "alertmanager/muting.h"
 #include "alertmanager/nflog_adapter.h"
 #include "alertmanager/options.h"
+#include "alertmanager/states/ack.h"
 #include "alertmanager/states/nflog.h"
 #include "alertmanager/states/silence.h"
 #include "base/core/metrics.h"
@@ -62,12 +63,14 @@ struct am {
     struct peer_searches *peer_searches;
     struct cluster_watch watch;
     struct channel *nflog_channel, *silence_channel, *claim_channel; // NULL: no cluster
+    struct channel *ack_channel;
     struct list settle_waiters;
     struct nflog *nflog;
     struct nflog_adapter nflog_adapter; // this and the ledger exist once nflog does
     struct ledger ledger;
     struct ledger_file *ledger_file; // NULL: it cannot be read; the ledger is in memory only
     struct silences *silences;
+    struct acks *acks;           // NULL: their files cannot be read
     struct alert_log *alert_log; // NULL: its files can't be read, alerts live in memory only
     struct alerts *alerts;
     struct alert_replication *replication; // NULL: alerts stay on this peer
@@ -80,6 +83,7 @@ struct am {
     struct decisions decisions; // about groups; the same
     struct am_events *events;   // am_events.h; NULL: none are recorded
     struct am_traces *traces;   // am_traces.h; NULL: none were asked for
+    struct am_history *history; // am_history.h; NULL: disabled
     struct timer maintenance_timer;
 
     struct http_server **servers;
@@ -104,6 +108,7 @@ struct am {
 
     bool is_stopping, are_states_closed;
     bool is_disk_lost;        // it did not answer at the end
+    bool is_history_stuck;    // its worker still waited for the disk at the end
     bool is_snapshot_missing; // a last fold has failed; the journals are complete
     bool is_answer_awaited;   // of receivers, by the runtime in force
     size_t stop_steps_open;
@@ -136,6 +141,14 @@ bool am_cluster_start(struct am *am, struct err *err);
 void am_cluster_join(struct am *am);
 void am_cluster_free(struct am *am);
 struct notify_cluster am_notify_cluster(struct am *am);
+// The names of the live peers that do not take part in a channel, which may be NULL.
+struct str_list am_peers_without(struct am *am, const struct channel *channel, struct arena *mem);
+// May alerts and their history travel by gossip? It must not be a way around the API's protection.
+bool am_may_gossip_alerts(const struct am *am);
+
+// am_acks.c: acknowledgements, and how they meet the alerts and the peers.
+struct acks_out am_acks_out(struct am *am);
+void am_acks_join(struct am *am); // before cluster_join
 
 // metrics.c
 void am_metrics_init(struct am *am);

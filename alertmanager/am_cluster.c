@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cluster as the pipeline sees it, and what the cluster carries: the two states, and claims.
 #include "alertmanager/am.h"
+#include "alertmanager/am_history.h"
 #include "alertmanager/peer_searches.h"
 #include "notify/delivery.h"
 #include "notify/ledger/ledger_log.h"
@@ -70,6 +71,7 @@ static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
     key.group_key = group_notify(g)->group_key;
     key.receiver = group_notify(g)->receiver;
     decisions_record(&am->decisions, &key, group_notify(g)->group_labels, &what, NULL);
+    am_history_log_entry(am, group_notify(g), &key, &entry);
 }
 
 // Those that still count go before those that have ended, of which the latest go first.
@@ -104,10 +106,10 @@ static void broadcast_silences(void *owner, str records)
 
 static void on_silence_changed(void *owner, const struct silence *silence)
 {
-    (void)silence;
     struct am *am = owner;
+    am_history_silence(am, silence, S(""));
     if (am->runtime)
-        dispatcher_silences_changed(am->runtime->dispatcher);
+        dispatcher_muting_changed(am->runtime->dispatcher);
 }
 
 // ---- claims ------------------------------------------------------------------------------------
@@ -190,6 +192,26 @@ bool am_cluster_start(struct am *am, struct err *err)
            err_wrap(err, "unable to initialize gossip mesh");
 }
 
+bool am_may_gossip_alerts(const struct am *am)
+{
+    const struct am_options *o = &am->opt;
+    bool is_encrypted = o->cluster_tls_config.n > 0 || o->cluster_key_file.n > 0;
+    return !am->is_web_protected || is_encrypted ||
+           (o->is_replicate_alerts_given && o->cluster_replicate_alerts);
+}
+
+struct str_list am_peers_without(struct am *am, const struct channel *channel, struct arena *mem)
+{
+    size_t count = 0;
+    const struct cluster_member *all = am->cluster ? cluster_members(am->cluster, &count) : NULL;
+    struct str_list names = {.items = arena_array(mem, str, count)};
+    for (size_t i = 0; i < count; i++) {
+        if (!all[i].is_self && !(channel && channel_has_peer(channel, all[i].name)))
+            names.items[names.count++] = arena_str(mem, all[i].name);
+    }
+    return names;
+}
+
 void am_cluster_free(struct am *am)
 {
     peer_searches_free(am->peer_searches);
@@ -231,6 +253,8 @@ void am_cluster_join(struct am *am)
                                                  .on_own_replaced = on_own_replaced,
                                                  .owner = am});
     join_claims(am);
+    am_acks_join(am);
+    am_history_join(am);
     am->watch = (struct cluster_watch){.on_ready = on_ready, .on_members = on_members, .owner = am};
     cluster_watch(am->cluster, &am->watch);
     cluster_join(am->cluster);

@@ -2,6 +2,7 @@
 // One configuration in force: its templates, inhibitor, pipeline and dispatcher.
 #include "alertmanager/am.h"
 #include "alertmanager/am_events.h"
+#include "alertmanager/am_history.h"
 #include "alertmanager/am_traces.h"
 #include "alertmanager/metrics.h"
 #include "alertmanager/receiver_hosts.h"
@@ -137,7 +138,12 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .rule_count = r->config->rule_count,
     });
     r->muting = (struct muting){
-        .env = am->env, .inhibitor = r->inhibitor, .silenced_for = silenced_for, .silences = am};
+        .env = am->env,
+        .inhibitor = r->inhibitor,
+        .silenced_for = silenced_for,
+        .on_muted = am->history ? am_history_muted : NULL,
+        .owner = am,
+    };
     r->pipeline = pipeline_new(&(struct pipeline_options){
         .env = am->env,
         .muters = muting_muters(&r->muting),
@@ -151,7 +157,8 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .egress = &am->egress,
         .claims = &am->claims,
         .trace = r->config->tracing ? am_traces_flush : NULL,
-        .trace_owner = am,
+        .on_attempt = am->history ? am_history_attempt : NULL,
+        .owner = am,
     });
     r->dispatcher = dispatcher_new(&(struct dispatcher_options){
         .env = am->env,
@@ -160,6 +167,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .labels = &am->labels,
         .pipeline = r->pipeline,
         .ledger = &am->ledger,
+        .acks = am->acks,
         .start_at = add_saturated(am->started_mono, am->opt.dispatch_start_delay),
         .stats = &am->dispatch_stats,
         .on_flush_failed = on_flush_failed,

@@ -2,6 +2,7 @@
 #include "alertmanager/app.h"
 
 #include "alertmanager/am_events.h"
+#include "alertmanager/am_history.h"
 #include "alertmanager/am_traces.h"
 #include "alertmanager/api/api.h"
 #include "alertmanager/dispatch_memory.h"
@@ -160,6 +161,8 @@ static void on_maintenance(void *owner)
     silences_maintain(am->silences, NULL, NULL);
     if (am->alert_log)
         alert_log_fold(am->alert_log);
+    if (am->acks)
+        acks_maintain(am->acks);
     ledger_gc(&am->ledger);
     if (am->ledger_file)
         ledger_file_compact(am->ledger_file);
@@ -246,6 +249,37 @@ static void open_ledger_file(struct am *am, struct task beside)
     report_set_aside(am, "ledger", "ledger.state", ledger_file_stats(am->ledger_file));
 }
 
+static void open_acks(struct am *am)
+{
+    struct journal_report report = {0};
+    struct err err = ERR_INIT;
+    str folder = str_trim_right(am->opt.storage_path, '/');
+    const struct acks_options options = {
+        .env = am->env,
+        .labels = &am->labels,
+        .path = arena_printf(&am->mem, "%.*s/acks.state", STR(folder)),
+        .out = am_acks_out(am),
+    };
+    am->acks = acks_new(&options, &report, &err);
+    if (!am->acks) {
+        log_error(&am->log, "Acknowledgements cannot be read; this peer will not honour any",
+                  LOG_ERR(&err));
+        return;
+    }
+    report_load(am, "acks", &report);
+    report_set_aside(am, "acks", "acks.state", acks_journal_stats(am->acks));
+}
+
+static void on_episode(void *owner, struct alert *a, struct alert_episode episode)
+{
+    struct am *am = owner;
+    if (am->are_states_closed)
+        return;
+    if (am->acks && episode.outcome != OUTCOME_FIRING)
+        acks_resolve(am->acks, a);
+    am_history_episode(am, a, episode);
+}
+
 struct alerts_start {
     struct am *am;
     const struct config *config;
@@ -263,6 +297,7 @@ static void start_alerts(void *job)
         .gc_interval = am->opt.alerts_gc_interval,
         .log = am->alert_log,
     });
+    alerts_on_episode(am->alerts, on_episode, am);
     struct dispatch_restore restore = {
         .budget = am->env->budget,
         .alerts = am->alerts,
@@ -276,14 +311,11 @@ static void start_alerts(void *job)
         report_set_aside(am, "alerts", "alerts.state", alert_log_journal_stats(am->alert_log));
 }
 
-// Gossip must not become a way around the API's protection.
 static void start_replication(struct am *am)
 {
-    const struct am_options *o = &am->opt;
-    bool is_gossip_clear = o->cluster_tls_config.n == 0 && o->cluster_key_file.n == 0;
-    if (!am->cluster || !o->cluster_replicate_alerts)
+    if (!am->cluster || !am->opt.cluster_replicate_alerts)
         return;
-    if (am->is_web_protected && is_gossip_clear && !o->is_replicate_alerts_given) {
+    if (!am_may_gossip_alerts(am)) {
         log_warn(&am->log, "Alerts are not replicated, because the API is protected and gossip is "
                            "in clear text; encrypt gossip, or pass --cluster.replicate-alerts");
         return;
@@ -352,6 +384,8 @@ static bool start(struct am *am, struct err *err)
         am_runtime_free(first);
         return false;
     }
+    open_acks(am);
+    am_history_start(am);
     open_ledger_file(am, (struct task){start_alerts, &(struct alerts_start){am, first->config}});
     start_replication(am);
     am_cluster_join(am);
@@ -433,6 +467,7 @@ static void on_stop_timer(void *owner)
     struct am *am = owner;
     am->is_disk_lost = nflog_journal_stats(am->nflog)->is_silent ||
                        silences_journal_stats(am->silences)->is_silent ||
+                       (am->acks && acks_journal_stats(am->acks)->is_silent) ||
                        (am->alert_log && alert_log_journal_stats(am->alert_log)->is_silent) ||
                        (am->ledger_file && ledger_file_stats(am->ledger_file)->is_silent);
     if (!am->is_disk_lost) {
@@ -448,9 +483,22 @@ static void on_drained(void *owner)
     on_state_closed(owner, NULL);
 }
 
+static void on_history_closed(void *owner, const struct err *err)
+{
+    struct am *am = owner;
+    am->is_history_stuck = err->code != ERR_NONE;
+    if (am->is_history_stuck)
+        log_warn(&am->log, "The last history events are lost", LOG_ERR(err));
+    on_drained(am);
+}
+
 // The last events and spans leave while the states are written.
 static void drain(struct am *am)
 {
+    if (am->history) {
+        am->stop_steps_open++;
+        history_close(am->history->store, on_history_closed, am);
+    }
     if (am->events) {
         am->stop_steps_open++;
         am_events_put(am, &(struct event){.kind = EVENT_SHUTDOWN});
@@ -470,7 +518,8 @@ static void close_states(struct am *am)
     am->runtime = NULL;
     env_timer_cancel(am->env, &am->maintenance_timer);
     am->are_states_closed = true;
-    am->stop_steps_open = 2 + (am->alert_log != NULL) + (am->ledger_file != NULL);
+    am->stop_steps_open =
+        2 + (am->alert_log != NULL) + (am->ledger_file != NULL) + (am->acks != NULL);
     drain(am);
     env_timer_cancel(am->env, &am->stop_timer);
     timer_init(&am->stop_timer, on_stop_timer, am);
@@ -479,6 +528,8 @@ static void close_states(struct am *am)
         alert_log_close(am->alert_log, on_state_closed, am);
     if (am->ledger_file)
         ledger_file_close(am->ledger_file, on_state_closed, am);
+    if (am->acks)
+        acks_close(am->acks, on_state_closed, am);
     nflog_close(am->nflog, on_state_closed, am);
     silences_close(am->silences, on_state_closed, am);
 }
@@ -567,6 +618,7 @@ void am_free(struct am *am)
     free_retired(am);
     am_runtime_free(am->runtime);
     am_events_free(am);
+    am_history_free(am);
     am_traces_free(am);
     egress_done(&am->egress);
     claims_done(&am->claims);
@@ -584,6 +636,7 @@ void am_free(struct am *am)
     }
     nflog_free(am->nflog);
     silences_free(am->silences);
+    acks_free(am->acks);
     am_metrics_free(am);
     label_store_done(&am->labels);
     mem_free(am->servers);

@@ -18,6 +18,7 @@
 #include "alertmanager/config/config.h"
 #include "alertmanager/config/route.h"
 #include "alertmanager/marker.h"
+#include "alertmanager/states/ack.h"
 #include "notify/pipeline.h"
 
 struct dispatcher;
@@ -39,6 +40,7 @@ struct dispatcher_options {
     struct label_store *labels;
     struct pipeline *pipeline; // outlives the dispatcher
     struct ledger *ledger;     // the pipeline's
+    const struct acks *acks;   // may be NULL
     mono_ns start_at;          // no flush begins before (--dispatch.start-delay)
     struct dispatch_stats *stats;
 
@@ -87,8 +89,8 @@ void dispatcher_move_waiters(struct dispatcher *from, struct dispatcher *to);
 // brings the group into the peer's phase. Returns the group that the entry is about, or NULL.
 struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_log_key *key,
                                      const struct notify_log_entry *entry);
-// A silence was created, changed or expired: groups whose alerts it no longer mutes are flushed.
-void dispatcher_silences_changed(struct dispatcher *d);
+// A silence or an acknowledgement has changed: groups whose alerts it no longer mutes are flushed.
+void dispatcher_muting_changed(struct dispatcher *d);
 
 // ---- looking at groups -------------------------------------------------------------------------
 

@@ -59,6 +59,7 @@ static void describe(struct group *g, struct labels *group_labels, str group_key
         .group_labels = group_labels,
         .route_id = r->id,
         .group_interval = r->group_interval,
+        .is_escalation = r->is_escalation,
         .repeat_interval = r->repeat_interval,
         .integrations = r->receiver->integrations,
         .integration_count = r->receiver->integration_count,

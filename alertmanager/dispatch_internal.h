@@ -115,7 +115,7 @@ struct dispatcher {
     struct timer flush_timer;
     struct timer silences_timer; // for silences_walk
     struct map_walk silences_walk;
-    bool have_silences_changed; // since that walk began
+    bool has_muting_changed; // since that walk began
 
     size_t flushes_open;
     struct timer drained_timer; // to report that these have ended

@@ -156,7 +156,7 @@ static void await_confirmation(struct group *g)
     }
 }
 
-// ---- the end of a silence or time interval -----------------------------------------------------
+// ---- the end of a silence, acknowledgement or time interval ------------------------------------
 
 void group_silenced_for(struct group *g, dur_ns left)
 {
@@ -168,6 +168,14 @@ void group_time_muted(struct group *g)
 {
     g->schedule.was_time_muted = true;
     group_silenced_for(g, DUR_MINUTES(1) - env_now(env_of(g)) % DUR_MINUTES(1));
+}
+
+static bool is_still_acknowledged(struct group *g, const struct alert *a, time_ns now)
+{
+    const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
+    if (ack)
+        group_silenced_for(g, ack->ends_at - now);
+    return ack || alert_is_resolved(a, now);
 }
 
 // The muters set the next TICK_UNMUTE for what they still mute.
@@ -182,6 +190,8 @@ static bool has_been_unmuted(struct group *g)
         const struct group_entry *entry = g->entries[i];
         if (entry->mark.was_silenced && !m->is_silenced(m->owner, &g->notify, entry->alert->labels))
             return true;
+        if (entry->mark.was_acknowledged && !is_still_acknowledged(g, entry->alert, now))
+            return true;
     }
     return false;
 }
@@ -190,12 +200,12 @@ static void on_silences_slice(void *owner)
 {
     struct dispatcher *d = owner;
     if (!d->silences_walk.map)
-        d->have_silences_changed = false;
+        d->has_muting_changed = false;
     for (struct slice slice = slice_begin(d->opt.env, SILENCES_SLICE); slice_goes_on(&slice);) {
         struct group *g = map_walk_next(&d->groups, &d->silences_walk);
         if (!g) {
-            if (d->have_silences_changed)
-                dispatcher_silences_changed(d);
+            if (d->has_muting_changed)
+                dispatcher_muting_changed(d);
             return;
         }
         if (g->schedule.due[TICK_UNMUTE] != MONO_NEVER)
@@ -204,9 +214,9 @@ static void on_silences_slice(void *owner)
     env_timer_after(d->opt.env, &d->silences_timer, 0);
 }
 
-void dispatcher_silences_changed(struct dispatcher *d)
+void dispatcher_muting_changed(struct dispatcher *d)
 {
-    d->have_silences_changed = true;
+    d->has_muting_changed = true;
     if (d->state == DISPATCHER_RUNNING && !timer_is_set(&d->silences_timer))
         env_timer_after(d->opt.env, &d->silences_timer, UNMUTE_DELAY);
 }
@@ -234,7 +244,7 @@ static void run_ticks(struct group *g)
         s->state = GROUP_ACTIVE;
     s->was_time_muted = false;
     for (size_t i = 0; was_muted && i < g->entry_count; i++)
-        g->entries[i]->mark.was_silenced = false;
+        g->entries[i]->mark.was_silenced = g->entries[i]->mark.was_acknowledged = false;
     await_confirmation(g);
     arm(g);
     if (!g->orphan || orphan_tick(g->orphan))

@@ -31,6 +31,19 @@ static enum notify_evidence evidence_of(const struct group *g, const struct aler
     return is_unconfirmed ? EVIDENCE_UNCONFIRMED : EVIDENCE_RESTORED;
 }
 
+// An escalation is flushed when the acknowledgement ends, as after a silence.
+static bool is_acknowledged(struct group *g, const struct alert *a, time_ns now)
+{
+    const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
+    struct alert_mark *mark =
+        ack && g->notify.is_escalation ? group_alert_mark(g, a->labels) : NULL;
+    if (mark) {
+        mark->was_acknowledged = true;
+        group_silenced_for(g, ack->ends_at - now);
+    }
+    return ack != NULL;
+}
+
 static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash, time_ns now)
 {
     struct alerts *alerts = g->dispatcher->opt.alerts;
@@ -51,6 +64,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .changed_at = alert_changed_at(a, is_resolved ? now : TIME_MIN),
         .is_resolved = is_resolved,
         .has_expired = is_resolved && !alert_is_resolution(a),
+        .is_acknowledged = !is_resolved && is_acknowledged(g, a, now),
         .evidence = wait ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
 }

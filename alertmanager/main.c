@@ -196,6 +196,8 @@ static void run(struct program *p, const struct am_options *opt)
     env_uv_run(p->env);
     if (p->am->is_disk_lost)
         _exit(1); // what follows would wait for it
+    if (p->am->is_history_stuck)
+        _exit(0); // the same; all states are on the disk
     p->turns = NULL;
     am_free(p->am);
     process_metrics_free(process);
@@ -243,6 +245,7 @@ int main(int argc, char **argv)
                              .tz = getenv("TZ"),
                              .cpus = env_uv_cpus(),
                              .outlets = &OUTLETS,
+                             .has_real_files = true,
                              .socket_count = passed_sockets(),
                              .env_find = find_variable_for,
                              .aws = &aws};

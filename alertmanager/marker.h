@@ -10,7 +10,8 @@ str alert_state_str(enum alert_state s); // "unprocessed", "active", "suppressed
 // What the pipeline last found out about one alert in one group.
 struct alert_mark {
     bool is_seen : 1, is_inhibited : 1, is_silenced : 1;
-    bool was_silenced : 1; // at any time since the last flush began
+    bool is_time_muted : 1;
+    bool was_silenced : 1, was_acknowledged : 1; // at any time since the last flush began
 };
 
 static inline enum alert_state alert_mark_state(const struct alert_mark *m)

@@ -334,6 +334,7 @@ static void collect(void *owner)
     am_metrics_collect_notifications(am);
     am_metrics_collect_states(am);
     am_metrics_collect_replication(am);
+    am_metrics_collect_history(am);
     collect_troubles(am);
     if (am->cluster)
         am_metrics_collect_cluster(am);
@@ -353,6 +354,7 @@ void am_metrics_init(struct am *am)
     am_metrics_register_notifications(m);
     am_metrics_register_states(m);
     am_metrics_register_replication(m);
+    am_metrics_register_history(m);
     register_troubles(m);
     if (am->opt.cluster_listen.n)
         am_metrics_register_cluster(m);

@@ -55,9 +55,13 @@ struct am_metrics {
     struct metric *silence_gc_errors, *compile_errors_index, *compile_errors_load;
     struct metric *silences_scanned, *silences_skipped;
     struct metric *silence_sizes[3];
-    struct metric *journal_bytes[4], *journal_errors[4], *journal_broken[4];
-    struct metric *left_out[4], *set_aside[4], *own_rejected[2], *peer_rejected[2];
+    struct metric *journal_bytes[5], *journal_errors[5], *journal_broken[5];
+    struct metric *left_out[5], *set_aside[5], *own_rejected[2], *peer_rejected[2];
     struct metric *unconfirmed, *not_durable;
+
+    // metrics_history.c
+    struct metric *history_written, *history_dropped, *history_errors;
+    struct metric *history_queued, *history_bytes, *history_bytes_max, *history_complete_since;
 
     struct metric *troubles[TROUBLE_KIND_COUNT];
     struct metric_family *trouble_since;
@@ -73,6 +77,9 @@ void am_metrics_free_notifications(struct am_metrics *m);
 
 void am_metrics_register_replication(struct am_metrics *m);
 void am_metrics_collect_replication(struct am *am);
+
+void am_metrics_register_history(struct am_metrics *m);
+void am_metrics_collect_history(struct am *am);
 
 void am_metrics_register_states(struct am_metrics *m);
 void am_metrics_collect_states(struct am *am);

@@ -69,7 +69,8 @@ static void register_silences(struct am_metrics *m)
 
 static void register_journals(struct am_metrics *m)
 {
-    static const str names[] = {{"nflog", 5}, {"silences", 8}, {"alerts", 6}, {"ledger", 6}};
+    static const str names[] = {
+        {"nflog", 5}, {"silences", 8}, {"alerts", 6}, {"ledger", 6}, {"acks", 4}};
     struct metric_family *bytes =
         metrics_family(m->registry, METRIC_GAUGE, "tocsin_journal_size_bytes",
                        "Bytes in the journals beside a snapshot.", "state", NULL, 0);
@@ -209,6 +210,8 @@ void am_metrics_collect_states(struct am *am)
         collect_alerts(am);
     if (am->ledger_file && !am->are_states_closed)
         set_own(am->metrics, 3, ledger_file_stats(am->ledger_file));
+    if (am->acks && !am->are_states_closed)
+        set_own(am->metrics, 4, acks_journal_stats(am->acks));
     if (am->nflog && !am->are_states_closed)
         collect_nflog(am);
     if (am->silences && !am->are_states_closed)

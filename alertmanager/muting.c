@@ -12,6 +12,8 @@ static bool is_inhibited(void *owner, struct notify_group *group, const struct l
     struct alert_mark *mark = group_alert_mark(group_from_notify(group), labels);
     if (mark) {
         mark->is_seen = true;
+        if (hit && !mark->is_inhibited && m->on_muted)
+            m->on_muted(m->owner, NULL, labels, SUPPRESSED_INHIBITION);
         mark->is_inhibited = hit;
     }
     return hit;
@@ -20,13 +22,15 @@ static bool is_inhibited(void *owner, struct notify_group *group, const struct l
 static bool is_silenced(void *owner, struct notify_group *group, const struct labels *labels)
 {
     const struct muting *m = owner;
-    dur_ns left = m->silenced_for ? m->silenced_for(m->silences, labels) : 0;
+    dur_ns left = m->silenced_for ? m->silenced_for(m->owner, labels) : 0;
     bool hit = left > 0;
     if (hit)
         group_silenced_for(group_from_notify(group), left);
     struct alert_mark *mark = group_alert_mark(group_from_notify(group), labels);
     if (mark) {
         mark->is_seen = true;
+        if (hit && !mark->is_silenced && m->on_muted)
+            m->on_muted(m->owner, NULL, labels, SUPPRESSED_SILENCE);
         mark->is_silenced = hit;
         mark->was_silenced |= hit;
     }
@@ -73,13 +77,31 @@ struct str_list muting_intervals(const struct route *r, struct env *env, time_ns
     return names;
 }
 
+static void mark_time_muted(const struct muting *m, struct group *g, bool is_muted,
+                            enum notify_suppression how)
+{
+    const struct route *r = group_route(g);
+    if (is_muted)
+        group_time_muted(g);
+    if (!m->on_muted || r->active_names.count + r->mute_names.count == 0)
+        return;
+    for (size_t i = 0; i < group_alert_count(g); i++) {
+        const struct labels *labels = group_alert_at(g, i).alert->labels;
+        struct alert_mark *mark = group_alert_mark(g, labels);
+        if (is_muted && !mark->is_time_muted)
+            m->on_muted(m->owner, r, labels, how);
+        mark->is_time_muted = is_muted;
+    }
+}
+
+// If the group is active, is_time_muted is asked next.
 static bool is_inactive(void *owner, struct notify_group *group, time_ns now)
 {
     const struct muting *m = owner;
     struct group *g = group_from_notify(group);
     bool is_muted = muting_is_inactive(group_route(g), m->env, now);
     if (is_muted)
-        group_time_muted(g);
+        mark_time_muted(m, g, true, SUPPRESSED_ACTIVE_INTERVAL);
     return is_muted;
 }
 
@@ -88,8 +110,7 @@ static bool is_time_muted(void *owner, struct notify_group *group, time_ns now)
     const struct muting *m = owner;
     const struct route *r = group_route(group_from_notify(group));
     bool is_muted = is_in_any(r->mute_intervals, r->mute_names.count, m->env, now);
-    if (is_muted)
-        group_time_muted(group_from_notify(group));
+    mark_time_muted(m, group_from_notify(group), is_muted, SUPPRESSED_MUTE_INTERVAL);
     return is_muted;
 }
 

@@ -20,7 +20,11 @@ struct muting {
     struct inhibitor *inhibitor; // NULL: none
     // For how much longer the alert is silenced; 0: it is not. NULL: never.
     dur_ns (*silenced_for)(void *owner, const struct labels *labels);
-    void *silences;
+    // An alert is muted in a way that it was not at its group's last flush. The route is NULL
+    // unless its time intervals are the cause. May be NULL.
+    void (*on_muted)(void *owner, const struct route *, const struct labels *,
+                     enum notify_suppression how);
+    void *owner;
 };
 
 // The pipeline's muters for groups of a dispatcher (dispatch.h). Borrows *m for as long as they are

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/options.h"
 
+#include "alertmanager/history/history_db.h"
 #include "base/core/alloc.h"
 #include "base/text/regex.h"
 
@@ -67,6 +68,10 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
           "delay."),
         F("dispatch.give-up-after", FLAG_DUR, dispatch_give_up_after, "1h",
           "How long after an alert has resolved its undelivered firing notification is retried."),
+        F("history.retention", FLAG_DUR, history_retention, "30d",
+          "How long events stay in the history. 0 disables the history."),
+        F("history.max-size", FLAG_BYTES, history_bytes_max, "256MiB",
+          "Maximum size of the history on disk. It also takes at most a tenth of the volume."),
         F("web.systemd-socket", FLAG_BOOL, web_systemd_socket, "false",
           "Take listeners from systemd's socket activation."),
         F("web.listen-address", FLAG_STRS, web_listen, ":9093",
@@ -80,6 +85,9 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
         F("web.cors.origin", FLAG_STR, web_cors_origin, "",
           "Regular expression for the whole origin of pages that may call the API from a browser. "
           "Empty: none may."),
+        F("web.user-header", FLAG_STR, web_user_header, "",
+          "Header in which a login proxy names the user, such as X-Forwarded-User. Set it only if "
+          "clients cannot bypass the proxy."),
         F("web.get-concurrency", FLAG_INT, web_get_concurrency, "0",
           "Most GET requests answered at the same time; below 1: the number of CPUs, at least 8."),
         F("web.timeout", FLAG_DUR, web_timeout, "0", "Timeout of HTTP requests; 0: none."),
@@ -272,6 +280,12 @@ bool am_options_check(struct am_options *o, struct err *err)
         return err_set(err, ERR_INVALID, OPTIONS_ERROR "%s must be positive%s", durations[i].field,
                        durations[i].is_cluster ? " when clustering is enabled" : "");
     }
+    if (o->history_retention < 0)
+        return err_set(err, ERR_INVALID, "--history.retention must not be negative");
+    if (o->history_bytes_max < (int64_t)HISTORY_DB_BYTES_MIN)
+        return err_set(
+            err, ERR_INVALID,
+            "--history.max-size must be at least 2MiB; --history.retention=0 disables the history");
     if (o->web_listen.count == 0 && !o->web_systemd_socket)
         return err_set(err, ERR_INVALID,
                        OPTIONS_ERROR "WebConfig must contain at least one listen address (or "

@@ -24,9 +24,13 @@ struct am_options {
     int64_t alerts_per_name_limit;
     dur_ns dispatch_maintenance_interval, dispatch_start_delay, dispatch_give_up_after;
 
+    dur_ns history_retention;
+    int64_t history_bytes_max;
+
     bool web_systemd_socket;
     struct flag_strs web_listen;
     str web_config_file, web_external_url, web_route_prefix, web_cors_origin, ignored_ui_path;
+    str web_user_header;
     int64_t web_get_concurrency;
     dur_ns web_timeout;
     bool web_enable_receiver_tests;
@@ -59,6 +63,7 @@ struct am_options {
     const struct aws_environment *aws; // what the environment says about AWS; NULL: nothing
     const char *(*env_find)(void *owner, const char *name); // the environment; NULL: none
     const struct outlets *outlets; // for events (base/outlet.h); NULL: none
+    bool has_real_files;           // SQLite needs them, so a simulation has no history
     struct log_sink *sink;         // NULL: none
 };
 

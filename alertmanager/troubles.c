@@ -82,6 +82,10 @@ static void add_states(const struct am *am, struct troubles *ret)
             ret, S("alerts"),
             S("Alerts are notified, but kept in memory only: after a restart they are unknown "
               "until they are sent again, and ends may go untold."));
+    if (!am->acks || acks_journal_stats(am->acks)->is_broken)
+        add_state(ret, S("acks"),
+                  S("Acknowledgements cannot be stored: this peer rejects new ones, and a restart "
+                    "may forget those of its peers."));
     if (!am->ledger_file || ledger_file_stats(am->ledger_file)->is_broken)
         add_state(ret, S("ledger"),
                   S("Delivery state is kept in memory only: a restart may lose notifications about "

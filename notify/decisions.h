@@ -42,6 +42,7 @@ struct decision {
     uint32_t attempts;         // TOLD: how many it took
     uint32_t turn;             // WAITS_FOR_TURN: members that go first
     uint32_t times;            // in a row
+    uint32_t acknowledged;     // alerts
     // Alerts that were left out of it.
     uint32_t muted[NOTIFY_SUPPRESSION_COUNT];
     time_ns since;   // when the flush that it is about began; of several the first one

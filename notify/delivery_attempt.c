@@ -275,7 +275,8 @@ void delivery_attempt_start(struct delivery *d)
         .wanted_owner = d,
     };
     assert(message.alert_count > 0);
-    message.key = plan_idempotency_key(d->opt.record, message.alerts, message.alert_count, &a->mem);
+    message.key = a->key =
+        plan_idempotency_key(d->opt.record, message.alerts, message.alert_count, &a->mem);
     if (message.reason != NOTIFY_FIRST)
         message.memo_count = ledger_memos(d->opt.record, &a->mem, &message.memos);
     shorten(d, &message);

@@ -56,6 +56,7 @@ struct delivery_attempt { // zeroed between two attempts
     struct plan plan;
     struct arena mem;
     struct notify_attempt *request;
+    str key;            // notify_message.key
     size_t alert_count; // of the request
     mono_ns started_at, respond_by;
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a delivery shows of itself: metrics, spans, log lines, decisions and receiver outages.
+#include "base/core/hash.h"
 #include "notify/delivery_internal.h"
 
 // Looked up each time: a reload may make new ones.
@@ -38,7 +39,8 @@ void delivery_report_nothing_due(const struct delivery_options *opt, const struc
 {
     const struct ledger_record *r = opt->record;
     struct decision what = {.kind = DECISION_NOTHING_NEW,
-                            .told_at = r->last.sent_at ? r->last.sent_at : TIME_UNSET};
+                            .told_at = r->last.sent_at ? r->last.sent_at : TIME_UNSET,
+                            .acknowledged = plan->acknowledged_count};
     memcpy(what.muted, alerts->muted_by, sizeof(what.muted));
     if (alerts->count == 0 && alerts->muted_count > 0) {
         what.kind = DECISION_MUTED;
@@ -146,6 +148,25 @@ static void report_delivered(struct delivery *d)
     d->report = (struct delivery_report){.step = s};
 }
 
+static void report_outcome(const struct delivery *d, const struct notify_result *result)
+{
+    const struct pipeline_options *p = &d->opt.pipeline->opt;
+    const struct ledger_record *r = d->opt.record;
+    if (!p->on_attempt)
+        return;
+    p->on_attempt(p->owner, &(struct attempt_report){
+                                .group = d->opt.group,
+                                .integration = d->opt.integration,
+                                .alerts = &d->attempt.alerts,
+                                .reason = d->attempt.plan.reason,
+                                .key = d->attempt.key,
+                                .notification_id =
+                                    hash_mix(notify_log_key_id(&r->key), (uint64_t)r->last.version),
+                                .number = d->retries.count,
+                                .result = result,
+                            });
+}
+
 void delivery_report_result(struct delivery *d, const struct notify_result *result)
 {
     struct notify_counters *c = counters_of(&d->opt);
@@ -158,6 +179,7 @@ void delivery_report_result(struct delivery *d, const struct notify_result *resu
     span_fail(d->report.step, err_str(&result->err));
     span_end(take(&d->report.step));
     log_result(d, result, took);
+    report_outcome(d, result);
     if (result->is_delivered) {
         report_delivered(d);
     } else if (!d->is_draining) { // else the next configuration reports its own attempt

@@ -58,7 +58,8 @@ struct notify_alert {
     // Not NULL: an edit has routed the alert elsewhere, and only this record still needs it.
     const struct ledger_record *only_for;
     bool is_resolved;
-    bool has_expired; // no sender has resolved it
+    bool has_expired;     // no sender has resolved it
+    bool is_acknowledged; // it fires, and a person has acknowledged this episode
     enum notify_evidence evidence : 8;
     enum notify_mute mute : 8; // set by mute_alerts
     enum notify_role role : 8; // set by plan_make
@@ -114,6 +115,7 @@ struct notify_group {
     const struct labels *group_labels;
     str route_id;
     dur_ns group_interval, repeat_interval;
+    bool is_escalation; // acknowledged alerts are not notified
     const struct integration *const *integrations;
     size_t integration_count;
     time_ns flush_phase; // when the last regular flush was due

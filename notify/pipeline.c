@@ -108,7 +108,7 @@ mono_ns pipeline_deadline(const struct pipeline *p, const struct notify_group *g
 
 static void begin_spans(struct flush *f)
 {
-    f->span = f->pipeline->opt.trace(f->pipeline->opt.trace_owner, f->group);
+    f->span = f->pipeline->opt.trace(f->pipeline->opt.owner, f->group);
     f->stages = span_child(f->span, SPAN_INTERNAL, "notify.RoutingStage.Exec");
     f->muting.parent = f->stages;
     span_set_text(f->span, "alerting.aggregation_group.key", f->group->group_key);

@@ -24,6 +24,18 @@ struct notify_counters {
     void *owner;
 };
 
+// An attempt that has ended; borrowed for the call.
+struct attempt_report {
+    const struct notify_group *group;
+    const struct integration *integration;
+    const struct notify_alerts *alerts; // with their roles
+    enum notify_reason reason;
+    str key;                  // notify_message.key
+    uint64_t notification_id; // the same on all peers, until the destination accepts a notification
+    uint32_t number;          // among the attempts of this delivery, from 1
+    const struct notify_result *result;
+};
+
 struct pipeline_options {
     struct env *env;
     struct notify_muters muters;
@@ -39,7 +51,8 @@ struct pipeline_options {
     struct claims *claims;       // of the whole process; NULL: there are no peers
     // Begins the span of a flush; NULL: none is traced.
     struct span *(*trace)(void *owner, const struct notify_group *);
-    void *trace_owner;
+    void (*on_attempt)(void *owner, const struct attempt_report *); // may be NULL
+    void *owner;                                                    // of these two
 };
 
 struct pipeline;

@@ -4,7 +4,7 @@
 // Files: api.c (operations, answers), api_media.c (media types of a request), api_decode.c and
 // api_values.c (bodies: Go's JSON rules and texts), api_query.c (parameters), api_json.c (objects),
 // api_post.c (alerts in), api_alerts.c and api_groups.c (alerts out), api_silences.c, api_status.c,
-// api_decisions.c, api_receiver_test.c.
+// api_decisions.c, api_receiver_test.c, api_acks.c, api_history.c.
 //
 // Nothing is kept per alert. Lists hold references to what they show and are made in pieces, as the
 // client takes them. Large bodies are decoded by a worker and stored slice by slice.
@@ -24,11 +24,14 @@
 #define API_ERRORS_BYTES_MAX    ((size_t)64 << 10)  // of the joined messages about invalid alerts
 #define API_MATCHERS_MAX        1000                // in the parameters of one request
 
+// Its requests have a limit of their own, so a slow history keeps no program from listing alerts.
+#define HISTORY_PATH "/api/v2/history"
+
 struct api {
     struct am *am;
     time_ns created_at;
     struct list requests; // of web.h
-    size_t get_slots;
+    size_t get_slots, history_query_count;
     struct pages *pages;        // pages/pages.h
     struct regex *cors_origins; // NULL: no page of another origin may call
     struct log log;             // component=api version=v2
@@ -128,6 +131,10 @@ bool api_param_bool(const struct url_params *p, str name, bool fallback);
 bool api_param_matchers(struct am *am, const struct url_params *p, str name, struct arena *mem,
                         struct matchers *ret, struct err *err);
 
+// The parameter `fingerprint`, in hexadecimal digits, if *ret_is_given. Error: ERR_SYNTAX.
+bool api_param_fingerprint(const struct url_params *p, bool *ret_is_given, uint64_t *ret,
+                           struct err *err);
+
 bool api_query_has_receiver(const struct api_query *q, const struct config_receiver *receiver);
 bool api_query_has_labels(const struct api_query *q, const struct labels *labels);
 bool api_receiver_matches(const struct matchers *m, const struct config_receiver *receiver);
@@ -140,6 +147,7 @@ struct api_alert_status {
     const struct alert *inhibited_by; // NULL: by none
     const str *muted_by;              // names of intervals, of the group it is shown in
     size_t muted_by_count;
+    const struct ack *ack; // NULL: it is not acknowledged
 };
 
 void api_alert_status(struct am *am, const struct alert *a, time_ns now,
@@ -151,7 +159,9 @@ void json_put_api_alert(struct json_writer *w, struct am *am, const struct alert
                         const struct config_receiver *const *receivers, size_t receiver_count,
                         const struct api_alert_status *status);
 void json_put_labels(struct json_writer *w, const struct labels *l);
-void json_put_time(struct json_writer *w, time_ns t, int32_t offset_s);
+void json_put_strs(struct json_writer *w, const str *items, size_t count);
+void json_put_fingerprint(struct json_writer *w, uint64_t fingerprint);
+void json_put_ack_members(struct json_writer *w, const struct ack *ack); // of an open object
 void json_put_silence(struct json_writer *w, const struct silence *s, time_ns now);
 void json_put_decided(struct json_writer *w, struct am *am, const struct decided *d);
 void json_put_str_map(struct json_writer *w, const struct yaml_str_map *map);
@@ -170,3 +180,8 @@ void api_get_silences(struct web_request *r, str id);
 void api_post_silences(struct web_request *r, str id);
 void api_get_silence(struct web_request *r, str id);
 void api_delete_silence(struct web_request *r, str id);
+void api_get_acks(struct web_request *r, str id);
+void api_post_acks(struct web_request *r, str id);
+void api_delete_ack(struct web_request *r, str id);
+void api_get_history(struct web_request *r, str id);
+void api_get_history_summary(struct web_request *r, str id);

@@ -8,17 +8,10 @@ void api_alert_status(struct am *am, const struct alert *a, time_ns now,
                       struct api_alert_status *ret)
 {
     struct inhibit_hit hit = {0};
-    *ret = (struct api_alert_status){0};
+    *ret = (struct api_alert_status){.ack = acks_covering(am->acks, a, now)};
     if (am->runtime && inhibitor_mutes(am->runtime->inhibitor, a->labels, now, &hit))
         ret->inhibited_by = hit.source;
     silences_mutes(am->silences, a->labels, &ret->silenced_by);
-}
-
-void json_put_time(struct json_writer *w, time_ns t, int32_t offset_s)
-{
-    json_put_raw(w, S("\""));
-    buf_put_time(w->out, t, offset_s, 3);
-    buf_put_c(w->out, '"');
 }
 
 void json_put_labels(struct json_writer *w, const struct labels *l)
@@ -41,7 +34,7 @@ void json_put_str_map(struct json_writer *w, const struct yaml_str_map *map)
     json_object_end(w);
 }
 
-static void put_strs(struct json_writer *w, const str *items, size_t count)
+void json_put_strs(struct json_writer *w, const str *items, size_t count)
 {
     json_array_begin(w);
     for (size_t i = 0; i < count; i++)
@@ -49,10 +42,10 @@ static void put_strs(struct json_writer *w, const str *items, size_t count)
     json_array_end(w);
 }
 
-static void put_fingerprint(struct json_writer *w, const struct labels *l)
+void json_put_fingerprint(struct json_writer *w, uint64_t fingerprint)
 {
     json_put_raw(w, S("\""));
-    buf_put_hex64(w->out, l->fingerprint);
+    buf_put_hex64(w->out, fingerprint);
     buf_put_c(w->out, '"');
 }
 
@@ -68,12 +61,12 @@ static void put_status(struct json_writer *w, const struct api_alert_status *s)
     json_put_key(w, S("inhibitedBy"));
     json_array_begin(w);
     if (s->inhibited_by)
-        put_fingerprint(w, s->inhibited_by->labels);
+        json_put_fingerprint(w, s->inhibited_by->labels->fingerprint);
     json_array_end(w);
     json_put_key(w, S("mutedBy"));
-    put_strs(w, s->muted_by, s->muted_by_count);
+    json_put_strs(w, s->muted_by, s->muted_by_count);
     json_put_key(w, S("silencedBy"));
-    put_strs(w, s->silenced_by.items, s->silenced_by.count);
+    json_put_strs(w, s->silenced_by.items, s->silenced_by.count);
     json_put_key(w, S("state"));
     json_put_str(w, S("suppressed"));
     json_object_end(w);
@@ -92,6 +85,18 @@ static void put_receivers(struct json_writer *w, const struct config_receiver *c
     json_array_end(w);
 }
 
+void json_put_ack_members(struct json_writer *w, const struct ack *ack)
+{
+    json_put_member(w, "id", ack->id);
+    json_put_member(w, "createdBy", ack->author.name);
+    json_put_member_given(w, "user", ack->author.user);
+    json_put_member(w, "comment", ack->comment);
+    json_put_key(w, S("createdAt"));
+    json_put_time(w, ack->version, 0);
+    json_put_key(w, S("endsAt"));
+    json_put_time(w, ack->ends_at, 0);
+}
+
 void json_put_api_alert(struct json_writer *w, struct am *am, const struct alert *a,
                         const struct config_receiver *const *receivers, size_t receiver_count,
                         const struct api_alert_status *status)
@@ -104,7 +109,7 @@ void json_put_api_alert(struct json_writer *w, struct am *am, const struct alert
     json_put_next_key(w, "endsAt");
     json_put_time(w, a->ends_at.t, a->ends_at.offset_s);
     json_put_next_key(w, "fingerprint");
-    put_fingerprint(w, a->labels);
+    json_put_fingerprint(w, a->labels->fingerprint);
     json_put_next_key(w, "receivers");
     put_receivers(w, receivers, receiver_count);
     json_put_next_key(w, "startsAt");
@@ -120,6 +125,12 @@ void json_put_api_alert(struct json_writer *w, struct am *am, const struct alert
     }
     json_put_next_key(w, "labels");
     json_put_labels(w, a->labels);
+    if (status->ack) {
+        json_put_next_key(w, "acknowledgement");
+        json_object_begin(w);
+        json_put_ack_members(w, status->ack);
+        json_object_end(w);
+    }
     json_object_end(w);
     w->escape = outside;
 }
@@ -155,6 +166,7 @@ void json_put_silence(struct json_writer *w, const struct silence *s, time_ns no
     json_put_str(w, s->comment);
     json_put_key(w, S("createdBy"));
     json_put_str(w, s->created_by);
+    json_put_member_given(w, "user", s->user);
     json_put_key(w, S("endsAt"));
     json_put_time(w, s->ends_at, 0);
     json_put_key(w, S("matchers"));

@@ -109,6 +109,18 @@ bool api_receiver_matches(const struct matchers *m, const struct config_receiver
     return true;
 }
 
+bool api_param_fingerprint(const struct url_params *p, bool *ret_is_given, uint64_t *ret,
+                           struct err *err)
+{
+    str text = url_param_first(p, S("fingerprint"), ret_is_given);
+    char digits[17] = "";
+    if (text.n == 16)
+        memcpy(digits, text.p, text.n);
+    *ret = strtoull(digits, NULL, 16);
+    return !*ret_is_given || strspn(digits, "0123456789abcdefABCDEF") == 16 ||
+           err_set(err, ERR_SYNTAX, "fingerprint must be 16 hexadecimal digits");
+}
+
 bool api_query_has_receiver(const struct api_query *q, const struct config_receiver *receiver)
 {
     return (!q->receiver || regex_matches(q->receiver, receiver->name)) &&

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Silences: list, create, look at, expire.
 #include "alertmanager/am_events.h"
+#include "alertmanager/am_history.h"
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
 #include "base/text/unicode.h"
@@ -154,6 +155,9 @@ static void log_silence(struct web_request *r, const char *what, const struct si
     buf_put_time(&starts, s->starts_at, 0, 0);
     buf_put_time(&ends, s->ends_at, 0, 0);
     struct log log = log_with(&r->am->log, LOG_STR("component", S("silences")));
+    str user = web_user(r);
+    if (user.n)
+        log = log_with(&log, LOG_STR("User", user));
     log_write(&log, LOG_INFO, LOG_WHERE, str_c(what),
               LOG_ATTRS(LOG_STR("Id", s->id), LOG_STR("CreatedBy", s->created_by),
                         LOG_STR("Comment", s->comment), LOG_STR("StartsAt", buf_str(&starts)),
@@ -177,6 +181,8 @@ static void on_durable(void *owner, const struct err *err)
         am_events_put(r->am, &(struct event){.kind = c->is_update ? EVENT_SILENCE_UPDATED
                                                                   : EVENT_SILENCE_CREATED,
                                              .silence = s});
+    if (s && c->is_expiry)
+        am_history_silence(r->am, s, web_user(r));
     if (c->is_expiry) {
         api_reply_empty(r, 200);
     } else {
@@ -214,9 +220,10 @@ static bool check_times(const struct silence_input *in, time_ns now, struct err 
     return true;
 }
 
-static void create(struct web_request *r, const struct silence_input *in)
+static void create(struct web_request *r, struct silence_input *in)
 {
     struct err err = ERR_INIT;
+    in->user = web_user(r);
     if (!check_times(in, env_now(r->am->env), &err)) {
         refuse_creation(r, &err);
         return;

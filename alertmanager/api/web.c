@@ -5,9 +5,12 @@
 
 #include "alertmanager/api/pages/pages.h"
 #include "base/core/alloc.h"
+#include "base/core/utf8.h"
 #include "base/text/encode.h"
+#include "notify/truncate.h"
 
 #define PATH_BYTES_MAX ((size_t)32 << 10)
+#define USER_BYTES_MAX 256
 
 const struct http_header WEB_TEXT_HEADERS[WEB_TEXT_HEADER_COUNT] = {
     {{"Content-Type", 12}, {"text/plain; charset=utf-8", 25}},
@@ -17,6 +20,16 @@ const struct http_header WEB_TEXT_HEADERS[WEB_TEXT_HEADER_COUNT] = {
 str web_header(const struct web_request *r, str name)
 {
     return http_header_find(r->x->headers, r->x->header_count, name);
+}
+
+str web_user(const struct web_request *r)
+{
+    str header = r->am->opt.web_user_header;
+    str named = header.n ? str_trim(web_header(r, header)) : S("");
+    struct buf user = {.mem = r->x->mem};
+    bool is_cut;
+    buf_put_repaired(&user, named.n ? named : r->x->user);
+    return truncate_bytes(buf_str(&user), USER_BYTES_MAX, &is_cut, r->x->mem);
 }
 
 // ---- answering ---------------------------------------------------------------------------------
@@ -212,8 +225,9 @@ static bool strip_prefix(struct web_request *r, str *path)
 static bool take_slot(struct web_request *r, str path)
 {
     struct api *api = r->am->api;
-    bool is_of_pages = str_starts(str_skip(path, r->am->route_prefix.n), S(PAGES_PATH));
-    if (!str_eq(r->x->method, S("GET")) || is_of_pages)
+    path = str_skip(path, r->am->route_prefix.n);
+    bool has_own_limit = str_starts(path, S(PAGES_PATH)) || str_starts(path, S(HISTORY_PATH));
+    if (!str_eq(r->x->method, S("GET")) || has_own_limit)
         return true;
     if (r->am->api_counts.gets_open >= api->get_slots) {
         r->am->api_counts.gets_refused++;

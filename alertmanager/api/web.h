@@ -59,6 +59,9 @@ static inline void web_on_cancel(struct web_request *r, void (*cancel)(void *own
 
 str web_header(const struct web_request *r, str name); // empty if it is not there
 
+// Who made the request, by --web.user-header or else by the server's authentication; may be empty.
+str web_user(const struct web_request *r);
+
 // The program ends first: cancels what is under way and answers with 503, or cuts a streamed reply.
 void web_abandon(struct web_request *r);
 

@@ -155,6 +155,7 @@ struct config_route {
     bool is_continue;
     struct yaml_list routes; // pointers to struct config_route
     struct opt_dur group_wait, group_interval, repeat_interval;
+    struct opt_bool is_escalation;
     struct yaml_str_map labels;
 
     // Worked out from the above.

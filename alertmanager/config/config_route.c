@@ -233,6 +233,8 @@ static const struct yaml_field ROUTE_FIELDS[] = {
     YAML_FIELD(struct config_route, group_wait, "group_wait", YAML_T_CUSTOM, OPT_DUR),
     YAML_FIELD(struct config_route, group_interval, "group_interval", YAML_T_CUSTOM, OPT_DUR),
     YAML_FIELD(struct config_route, repeat_interval, "repeat_interval", YAML_T_CUSTOM, OPT_DUR),
+    YAML_FIELD(struct config_route, is_escalation, "escalation", YAML_T_CUSTOM, YAML_OPT_BOOL,
+               OMIT),
     YAML_FIELD(struct config_route, labels, "labels", YAML_T_STR_MAP, .go_type = "model.LabelSet",
                .item_type = "model.LabelValue", OMIT, .mark = FIELD_TEMPLATE),
     {0},

@@ -34,6 +34,8 @@ static void inherit(struct route *r, const struct config_route *written, const s
         written->group_interval.is_set ? written->group_interval.value : from->group_interval;
     r->repeat_interval =
         written->repeat_interval.is_set ? written->repeat_interval.value : from->repeat_interval;
+    r->is_escalation =
+        written->is_escalation.is_set ? written->is_escalation.value : from->is_escalation;
 }
 
 // Both lists are sorted; of equal names the child's value counts.

@@ -33,6 +33,7 @@ struct route {                  // its matchers belong to the configuration
     struct str_list group_by; // sorted
     bool is_grouped_by_all;   // group_by: ['...']
     dur_ns group_wait, group_interval, repeat_interval;
+    bool is_escalation;         // an acknowledgement also stops the first notification
     struct yaml_str_map labels; // templates; the parents' included, sorted by name
 
     // Not inherited. The names and what they stand for go together.

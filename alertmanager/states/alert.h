@@ -31,6 +31,16 @@ struct alert {
 
 #define ALERT_AGE_MS_MAX ((1 << 30) - 1) // 12 days
 
+// By how much a sender's times may lie before its posts; vmalert's default is half of it.
+#define ALERT_EVALUATION_DELAY_MAX DUR_MINUTES(1)
+
+enum alert_outcome { OUTCOME_FIRING, OUTCOME_RESOLVED, OUTCOME_EXPIRED };
+
+struct alert_episode { // as this peer has seen it, by its own clock
+    enum alert_outcome outcome;
+    time_ns began_at, ended_at; // the second is 0 while it fires; equal: the start was not seen
+};
+
 // An alert that was known before a restart, until its sender confirms or ends it. A firing one is
 // held for one more lifetime, so that a sender that still repeats it is not contradicted; the end
 // that was really promised lies before ends_at then.

@@ -2,7 +2,6 @@
 #include "alertmanager/states/alert_wire.h"
 
 #include "base/core/utf8.h"
-#include "base/text/cursor.h"
 
 enum { FLAG_TIMEOUT = 1, FLAG_OVER = 2, FLAG_NOTED = 4, FLAG_END_NOTED = 8, FLAGS_KNOWN = 15 };
 
@@ -57,6 +56,13 @@ static char *put_labels(char *p, const struct labels *l)
     return p;
 }
 
+void alert_wire_put_labels(struct buf *out, const struct labels *l)
+{
+    char *begin = buf_reserve(out, labels_bytes_max(l));
+    if (begin)
+        out->n += (size_t)(put_labels(begin, l) - begin);
+}
+
 void alert_record_encode(const struct alert *a, uint64_t number, struct buf *out)
 {
     size_t bytes_max = HEAD_BYTES_MAX + labels_bytes_max(a->labels) +
@@ -91,7 +97,7 @@ static struct zoned_time take_time(struct cursor *c)
 }
 
 // Sorted, as they were written; anything else is no record of ours.
-static size_t take_labels(struct cursor *c, struct arena *mem, struct label **ret)
+size_t alert_wire_take_labels(struct cursor *c, struct arena *mem, struct label **ret)
 {
     uint64_t count = cursor_uvarint(c);
     if (count > ALERT_LABELS_MAX)
@@ -115,7 +121,7 @@ static void take_version(struct cursor *c, struct arena *mem, struct alert_recor
     r->draft.starts_at = take_time(c);
     r->draft.ends_at = take_time(c);
     r->updated_at = (time_ns)cursor_be(c, 8);
-    r->draft.annotation_count = take_labels(c, mem, &r->draft.annotations);
+    r->draft.annotation_count = alert_wire_take_labels(c, mem, &r->draft.annotations);
     r->draft.generator_url = take_text(c);
     if (r->draft.starts_at.t > r->draft.ends_at.t)
         cursor_fail(c);
@@ -132,7 +138,7 @@ bool alert_record_decode(str record, struct arena *mem, struct alert_record *ret
                                  .may_have_sent_resolved = flags & FLAG_END_NOTED};
     ret->draft.is_timeout = flags & FLAG_TIMEOUT;
     ret->number = cursor_uvarint(&c);
-    ret->draft.label_count = take_labels(&c, mem, &ret->draft.labels);
+    ret->draft.label_count = alert_wire_take_labels(&c, mem, &ret->draft.labels);
     if (!ret->is_removed)
         take_version(&c, mem, ret);
     if (c.failed || cursor_left(&c) > 0 || ret->draft.label_count == 0)

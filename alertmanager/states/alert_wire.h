@@ -7,6 +7,7 @@
 #include "alertmanager/states/alert.h"
 #include "base/core/arena.h"
 #include "base/core/err.h"
+#include "base/text/cursor.h"
 
 #define ALERT_RECORD_VERSION 1
 
@@ -25,3 +26,8 @@ void alert_record_encode(const struct alert *a, uint64_t number, struct buf *out
 
 // Errors: ERR_UNSUPPORTED (another version), ERR_SYNTAX.
 bool alert_record_decode(str record, struct arena *mem, struct alert_record *ret, struct err *err);
+
+// A label set as the record has it, for other records. The labels that are read lie in mem and
+// borrow their texts.
+void alert_wire_put_labels(struct buf *out, const struct labels *l);
+size_t alert_wire_take_labels(struct cursor *c, struct arena *mem, struct label **ret);

@@ -41,6 +41,7 @@ struct silence {
     time_ns starts_at, ends_at, updated_at;
     time_ns expires_at; // ends_at + retention: when garbage collection removes it; TIME_UNSET: none
     str created_by, comment;
+    str user; // as the web server authenticated it; may be empty
     const struct silence_annotation *annotations; // by key
     size_t annotation_count;
     bool is_inert;         // never evaluated
@@ -121,7 +122,7 @@ struct silence_input {
     size_t set_count;
     time_ns starts_at; // TIME_UNSET: now
     time_ns ends_at;   // TIME_UNSET: refused
-    str created_by, comment;
+    str created_by, comment, user;
     const struct silence_annotation *annotations; // keys unique
     size_t annotation_count;
 };

@@ -224,6 +224,7 @@ static struct silence_stored *stored_make(const Silencepb__MeshSilence *m, struc
     s->pub.id = text_in_record(s, pb_str(in->id));
     s->pub.created_by = text_in_record(s, pb_str(in->created_by));
     s->pub.comment = text_in_record(s, pb_str(in->comment));
+    s->pub.user = text_in_record(s, pb_str(in->user));
     s->pub.starts_at = timestamp_read(in->starts_at);
     s->pub.ends_at = timestamp_read(in->ends_at);
     s->pub.updated_at = timestamp_read(in->updated_at);
@@ -358,6 +359,7 @@ void silence_encode(const struct silence_input *in, str id, const struct silence
                     struct arena *scratch, struct buf *out)
 {
     Silencepb__MeshSilence *m = message_make(in, id, times, scratch);
+    m->silence->user = pb_bytes(in->user); // does not count towards the size limit
     modernise(m->silence, scratch);
     pb_pack(m, out);
 }

@@ -186,6 +186,13 @@ void json_put_u64(struct json_writer *w, uint64_t x)
     buf_put_u64(w->out, x);
 }
 
+void json_put_time(struct json_writer *w, time_ns t, int32_t offset_s)
+{
+    json_put_raw(w, S("\""));
+    buf_put_time(w->out, t, offset_s, 3);
+    buf_put_c(w->out, '"');
+}
+
 void json_put_null(struct json_writer *w)
 {
     json_put_raw(w, S("null"));

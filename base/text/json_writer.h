@@ -30,6 +30,7 @@ void json_put_bool(struct json_writer *w, bool b);
 void json_put_i64(struct json_writer *w, int64_t x);
 void json_put_u64(struct json_writer *w, uint64_t x);
 void json_put_f64(struct json_writer *w, double x); // as Go's encoding/json; NaN and Inf: null
+void json_put_time(struct json_writer *w, time_ns t, int32_t offset_s); // RFC 3339, in milliseconds
 void json_put_null(struct json_writer *w);
 void json_put_raw(struct json_writer *w, str text); // one value, ready made
 

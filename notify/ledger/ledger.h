@@ -47,6 +47,7 @@ struct ledger_record {
     // Not stored.
     bool is_last_own;        // this process sent `last`
     bool is_log_stale;       // the log entry shows an alert that has finished, or has moved
+    time_ns logged_at;       // when this process last wrote or renewed the log entry
     uint32_t refs;           // a record in use is not collected
     struct list unsaved;     // in ledger.unsaved
     struct list deliveries;  // under way, of any configuration; oldest first

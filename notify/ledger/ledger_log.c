@@ -285,6 +285,7 @@ static struct notify_log_write *write_entry(struct ledger_record *r,
     update->entry = make_entry(r, update->is_amendment, &mem);
     update->expiry = MAX(mul_saturated(group->repeat_interval, 2), ledger_finished_kept(r->ledger));
     r->is_log_stale = false;
+    r->logged_at = env_now(r->ledger->opt.env);
     ledger_changed(r);
     return log->write(log->owner, &r->key, update, &r->log_version);
 }

@@ -70,6 +70,27 @@ static void report_given_up(const struct plan_input *in, size_t count)
               LOG_STR("aggrGroup", in->group->group_key), LOG_INT("alerts", count));
 }
 
+// To an escalation that does not have it yet, an acknowledged alert is as good as silenced.
+static const struct notify_alert *as_seen_by(const struct plan_input *in,
+                                             const struct ledger_episode *e,
+                                             const struct notify_alert *a,
+                                             struct notify_alert *copy)
+{
+    if (!a->is_acknowledged || !in->group->is_escalation || e->state == EPISODE_SENT)
+        return a;
+    *copy = *a;
+    copy->mute = MUTE_SILENCED;
+    return copy;
+}
+
+// Without repeats the log entry would expire, and a new peer would send a first notification.
+static bool needs_renewed_entry(const struct plan_input *in, const struct plan *plan)
+{
+    return plan->reason == NOTIFY_NONE && plan->acknowledged_count > 0 &&
+           plan->counts[ROLE_FIRING] > 0 && plan_is_repeat_due(in) &&
+           sub_saturated(plan->made_at, in->record->logged_at) > in->group->repeat_interval / 2;
+}
+
 struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
 {
     struct ledger_record *r = in->record;
@@ -88,13 +109,17 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
         if (a->only_for && a->only_for != r)
             continue;
         struct ledger_episode *e = ledger_edit(&edit, a->hash), before = *e;
-        given_up += !episode_observe(e, a, &policy, plan.made_at);
+        struct notify_alert copy;
+        const struct notify_alert *seen = as_seen_by(in, e, a, &copy);
+        given_up += !episode_observe(e, seen, &policy, plan.made_at);
         e->seen_s = ledger_seconds(plan.made_at);
-        a->role = episode_role(e, a, &policy);
+        a->role = episode_role(e, seen, &policy);
         if (in->omits_backlog && (a->role == ROLE_LATE_FIRING || a->role == ROLE_RESOLVED))
             a->role = ROLE_OMITTED;
         plan.counts[a->role]++;
-        may_repeat |= a->role == ROLE_FIRING && a->evidence != EVIDENCE_UNCONFIRMED && !a->only_for;
+        may_repeat |= a->role == ROLE_FIRING && a->evidence != EVIDENCE_UNCONFIRMED &&
+                      !a->only_for && !a->is_acknowledged;
+        plan.acknowledged_count += a->is_acknowledged;
         if (e->state != before.state) {
             plan.has_changed = true;
             r->is_log_stale |= e->state == EPISODE_CLOSED || e->state == EPISODE_SUPPRESSED;
@@ -109,6 +134,7 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
     if (given_up > 0)
         report_given_up(in, given_up);
     plan.reason = find_reason(in, &plan, may_repeat);
+    r->is_log_stale |= needs_renewed_entry(in, &plan);
     return plan;
 }
 

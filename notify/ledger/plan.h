@@ -18,7 +18,8 @@ struct plan {
     time_ns made_at;
     time_ns sent_at; // made_at, until the caller knows when the request was written
     uint32_t counts[NOTIFY_ROLE_COUNT];
-    bool has_changed; // the record, by what this plan saw
+    uint32_t acknowledged_count; // alerts whose repeat or escalation is withheld
+    bool has_changed;            // the record, by what this plan saw
 };
 
 // Records what the alerts, muted ones included, mean for the destination, and sets their roles.

@@ -34,7 +34,8 @@ ALLOWED = {
     "vmalert": [*PROGRAM, "rules", "vmalert/cluster", "vmalert/notifiers", "vmalert/state", "vmalert/write"],
 }
 ALLOWED["alertmanager/events"] = [*PROGRAM, "notify", "alertmanager/states", "alertmanager/config"]
-ALLOWED["alertmanager"].append("alertmanager/events")
+ALLOWED["alertmanager/history"] = [*PROGRAM, "notify", "alertmanager/states"]
+ALLOWED["alertmanager"] += ["alertmanager/events", "alertmanager/history"]
 ALLOWED["alertmanager/api"] = [*ALLOWED["alertmanager"], "alertmanager"]
 ALLOWED["alertmanager/amtool"] = [*ALLOWED["alertmanager/api"], "alertmanager/api"]
 ALLOWED["alertmanager/app"] = ALLOWED["alertmanager/amtool"]
@@ -46,6 +47,7 @@ ALLOWED["vmalert/tool"] = ALLOWED["vmalert/web"]
 MAY_USE_IO = re.compile(r"^(alertmanager|vmalert)/(main|[a-z]+/main)\.c$")
 # Third-party headers that only one room may see.
 ONLY_IN = {
+    "alertmanager/history": ["sqlite3.h"],
     "base/io": ["uv.h", "curl/", "microhttpd.h", "ares.h", "gnutls/", "openssl/", "librdkafka/"],
     "base/text": ["cjson/", "yaml.h", "re2/", "zstd.h", "zlib.h", "snappy-c.h", "unistr.h", "unictype.h", "unicase.h"],
 }

@@ -7,7 +7,7 @@ BUILD_PACKAGES=(
     cmake ninja-build make gcc g++ pkg-config protobuf-c-compiler protobuf-compiler
     libuv1-dev libmicrohttpd-dev libcurl4-openssl-dev libc-ares-dev libcjson-dev libyaml-dev
     libsodium-dev libssl-dev libgnutls28-dev libre2-dev libprotobuf-c-dev libsnappy-dev libzstd-dev
-    libcrypt-dev libunistring-dev libidn2-dev zlib1g-dev librdkafka-dev
+    libcrypt-dev libunistring-dev libidn2-dev zlib1g-dev libsqlite3-dev librdkafka-dev
 )
 TEST_PACKAGES=(
     libcmocka-dev clang clang-tidy clang-format libclang-rt-dev shellcheck flake8 valgrind mold

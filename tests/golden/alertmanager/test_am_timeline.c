@@ -226,7 +226,7 @@ static void init(struct timeline *t)
     t->epoch = t->c.fake.now;
     t->alerts = alerts_new(&(struct alerts_options){
         .env = env, .labels = &t->c.labels, .gc_interval = DUR_MINUTES(30)});
-    t->muting = (struct muting){.env = env, .silenced_for = silenced_for, .silences = t};
+    t->muting = (struct muting){.env = env, .silenced_for = silenced_for, .owner = t};
     ledger_rig_init(&t->rig, env);
     t->pipeline = pipeline_new(&(struct pipeline_options){
         .env = env,

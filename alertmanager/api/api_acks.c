@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+// Acknowledgements: list, create, undo.
+#include "alertmanager/api/api.h"
+#include "base/core/alloc.h"
+#include "base/core/utf8.h"
+
+#define DURATION_DEFAULT DUR_HOURS(4)
+#define BODY_BYTES_MAX   ((size_t)4 << 20)
+
+static bool require_acks(struct web_request *r)
+{
+    if (!r->am->acks)
+        api_reply_text(r, 503, S("this peer cannot read its acknowledgements; see its log"));
+    return r->am->acks != NULL;
+}
+
+// The stored alert with these labels if it fires, or NULL.
+static const struct alert *find_firing(struct am *am, const struct labels *labels, time_ns now)
+{
+    const struct alert *a = labels ? alerts_find(am->alerts, labels) : NULL;
+    return a && !alerts_is_over(am->alerts, a, now) ? a : NULL;
+}
+
+// ---- list --------------------------------------------------------------------------------------
+
+struct ack_list {
+    struct am *am;
+    struct api_query query;
+    struct map_walk walk;
+    struct api_list response;
+};
+
+static void list_free(void *owner)
+{
+    struct ack_list *l = owner;
+    map_walk_end(&l->walk);
+    api_query_done(&l->query);
+    mem_free(l);
+}
+
+static bool put_acks(void *owner, struct json_writer *w, size_t full)
+{
+    struct ack_list *l = owner;
+    time_ns now = env_now(l->am->env);
+    while (w->out->n < full) {
+        const struct ack *ack = acks_walk(l->am->acks, &l->walk);
+        if (!ack)
+            return false;
+        const struct alert *a = find_firing(l->am, ack->labels, now);
+        if (!a || !acks_covering(l->am->acks, a, now) ||
+            !api_query_has_labels(&l->query, a->labels))
+            continue;
+        json_object_begin(w);
+        json_put_ack_members(w, ack);
+        json_put_key(w, S("fingerprint"));
+        json_put_fingerprint(w, a->labels->fingerprint);
+        json_put_key(w, S("labels"));
+        json_put_labels(w, a->labels);
+        json_put_key(w, S("startsAt"));
+        json_put_time(w, a->starts_at.t, a->starts_at.offset_s);
+        json_object_end(w);
+    }
+    return true;
+}
+
+void api_get_acks(struct web_request *r, UNUSED str id)
+{
+    struct api_query query;
+    if (!require_acks(r) || !api_query_read(r, &query))
+        return;
+    struct ack_list *l = mem_new(struct ack_list);
+    *l = (struct ack_list){
+        .am = r->am, .query = query, .response = {.put = put_acks, .free = list_free, .owner = l}};
+    api_reply_list(r, &l->response);
+}
+
+// ---- the body of a POST ------------------------------------------------------------------------
+
+struct ack_call {
+    struct web_request *r;
+    struct ack_request request;
+    size_t skipped_count; // alerts that have resolved, or fire in a later episode
+};
+
+static bool read_text(const json *object, const char *key, str *ret, struct err *err)
+{
+    const json *v = json_get(object, str_c(key));
+    *ret = json_str(v);
+    if (!json_is_null(v) && !json_is_string(v))
+        return err_set(err, ERR_INVALID, "%s must be a string", key);
+    return ret->n <= ACK_TEXT_BYTES_MAX ||
+           err_set(err, ERR_LIMIT, "%s is longer than %d bytes", key, ACK_TEXT_BYTES_MAX);
+}
+
+static bool read_time(const json *object, const char *key, time_ns *ret, struct err *err)
+{
+    struct zoned_time time;
+    if (!time_parse_rfc3339(json_str(json_get(object, str_c(key))), &time))
+        return err_set(err, ERR_INVALID, "%s must be a time in RFC 3339", key);
+    *ret = time.t;
+    return true;
+}
+
+static bool read_end(const json *body, time_ns now, time_ns *ret, struct err *err)
+{
+    str text;
+    dur_ns duration = DURATION_DEFAULT;
+    bool has_end = !json_is_null(json_get(body, S("endsAt")));
+    if (!read_text(body, "duration", &text, err))
+        return false;
+    if (text.n && has_end)
+        return err_set(err, ERR_INVALID, "give either duration or endsAt");
+    if (text.n && !dur_parse_prometheus(text, &duration, err))
+        return err_wrap(err, "invalid duration");
+    *ret = add_saturated(now, duration);
+    if (has_end && !read_time(body, "endsAt", ret, err))
+        return false;
+    if (*ret <= now || *ret > now + ACK_DURATION_MAX)
+        return err_set(err, ERR_INVALID, "an acknowledgement must end within the next %d days",
+                       (int)(ACK_DURATION_MAX / DUR_DAYS(1)));
+    return true;
+}
+
+// *ret is NULL if no stored alert can have these labels.
+static bool read_labels(struct web_request *r, const json *object, struct labels **ret,
+                        struct err *err)
+{
+    size_t count = 0;
+    if (!json_is_object(object) || json_count(object) == 0)
+        return err_set(err, ERR_INVALID, "labels must be an object with the alert's labels");
+    struct label *labels = arena_array(r->x->mem, struct label, json_count(object));
+    json_each (member, object) {
+        if (!json_is_string(member))
+            return err_set(err, ERR_INVALID, "the values of labels must be strings");
+        if (json_str(member).n > 0)
+            labels[count++] = (struct label){json_key(member), json_str(member)};
+    }
+    *ret = labels_find(&r->am->labels, labels, count);
+    return true;
+}
+
+// The API shows times in milliseconds.
+static bool read_alerts(struct ack_call *c, const json *list, time_ns now, struct err *err)
+{
+    size_t count = json_is_array(list) ? json_count(list) : 0, index = 0;
+    if (count == 0 || count > ACK_ALERTS_MAX)
+        return err_set(err, ERR_INVALID, "alerts must be a list of 1 to %d alerts", ACK_ALERTS_MAX);
+    const struct alert **alerts = arena_array(c->r->x->mem, const struct alert *, count);
+    defer(map_done) struct map seen = {0};
+    c->request.alerts = alerts;
+    json_each (item, list) {
+        struct labels *labels = NULL;
+        time_ns starts_at = 0;
+        if (!read_labels(c->r, json_get(item, S("labels")), &labels, err) ||
+            !read_time(item, "startsAt", &starts_at, err))
+            return err_wrap(err, "alerts[%zu]", index);
+        index++;
+        const struct alert *a = find_firing(c->r->am, labels, now);
+        if (!a || time_truncate(a->starts_at.t, DUR_MS(1)) > starts_at) {
+            c->skipped_count++;
+        } else if (!map_find(&seen, labels_hash(labels), map_eq_any, NULL)) {
+            map_insert(&seen, labels_hash(labels), labels);
+            alerts[c->request.alert_count++] = a;
+        }
+    }
+    return true;
+}
+
+static bool read_request(struct ack_call *c, struct err *err)
+{
+    struct web_request *r = c->r;
+    struct ack_request *request = &c->request;
+    time_ns now = env_now(r->am->env);
+    const json *body = json_parse(r->x->body, false, r->x->mem, err);
+    if (!body)
+        return err_wrap(err, "invalid JSON");
+    if (!json_is_object(body))
+        return err_set(err, ERR_INVALID, "the body must be an object");
+    if (!read_text(body, "createdBy", &request->author.name, err) ||
+        !read_text(body, "comment", &request->comment, err) ||
+        !read_end(body, now, &request->ends_at, err))
+        return false;
+    request->author.user = web_user(r);
+    if (request->author.name.n == 0)
+        request->author.name = request->author.user;
+    if (request->author.name.n == 0)
+        return err_set(err, ERR_INVALID, "createdBy is required");
+    return read_alerts(c, json_get(body, S("alerts")), now, err);
+}
+
+// ---- changes: the response follows when they are on the disk -----------------------------------
+
+static void cancel_call(void *owner)
+{
+    struct ack_call *c = owner;
+    acks_cancel(c->r->am->acks, c);
+}
+
+static void reply_created(const struct ack_call *c)
+{
+    struct web_request *r = c->r;
+    defer(buf_done) struct buf body = {0};
+    struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_GO};
+    json_object_begin(&w);
+    json_put_member(&w, "id", c->request.id);
+    json_put_key(&w, S("endsAt"));
+    json_put_time(&w, c->request.ends_at, 0);
+    json_put_key(&w, S("acknowledged"));
+    json_put_u64(&w, c->request.alert_count);
+    json_put_key(&w, S("skipped"));
+    json_put_u64(&w, c->skipped_count);
+    json_put_key(&w, S("unsupportedPeers"));
+    struct str_list peers = am_peers_without(r->am, r->am->ack_channel, r->x->mem);
+    json_put_strs(&w, peers.items, peers.count);
+    json_object_end(&w);
+    buf_put_c(&body, '\n');
+    api_reply_json(r, 200, buf_str(&body));
+}
+
+static void on_durable(void *owner, const struct err *err)
+{
+    const struct ack_call *c = owner;
+    if (err->code != ERR_NONE) {
+        log_error(&c->r->am->api->log, "Failed to store an acknowledgement", LOG_ERR(err));
+        api_reply_text(c->r, 500, err_str(err));
+    } else if (c->request.id.n > 0) {
+        reply_created(c);
+    } else {
+        api_reply_empty(c->r, 200);
+    }
+}
+
+static struct ack_call *call_new(struct web_request *r)
+{
+    struct ack_call *c = arena_new(r->x->mem, struct ack_call);
+    c->r = r;
+    web_on_cancel(r, cancel_call, c);
+    return c;
+}
+
+void api_post_acks(struct web_request *r, UNUSED str id)
+{
+    struct err err = ERR_INIT;
+    defer(api_decoding_end) struct api_decoding decoding = {.budget = r->am->env->budget};
+    if (!require_acks(r))
+        return;
+    struct ack_call *c = call_new(r);
+    c->request.id = env_uuid(r->am->env, arena_alloc(r->x->mem, UUID_BYTES));
+    if (r->x->body.n > BODY_BYTES_MAX)
+        api_reply_text(r, 413, S("the body is larger than 4 MiB; send fewer alerts at a time"));
+    else if (!api_decoding_begin(&decoding, DECODER_TREE, r->x->body))
+        api_reply_no_memory(r);
+    else if (!read_request(c, &err))
+        api_reply_text(r, 400, err_str(&err));
+    else if (c->request.alert_count == 0)
+        api_reply_text(r, 409, S("none of these episodes is firing on this peer"));
+    else if (!acks_add(r->am->acks, &c->request, on_durable, c, &err))
+        api_reply_text(r, err.code == ERR_BUDGET ? 503 : 400, err_str(&err));
+}
+
+void api_delete_ack(struct web_request *r, str id)
+{
+    struct err err = ERR_INIT;
+    struct url_params params;
+    bool has_fingerprint;
+    uint64_t fingerprint;
+    if (!require_acks(r))
+        return;
+    url_params_parse(r->x->query, r->x->mem, &params);
+    struct buf name = {.mem = r->x->mem};
+    buf_put_repaired(&name, url_param_first(&params, S("createdBy"), NULL));
+    const struct ack_author author = {buf_str(&name), web_user(r)};
+    if (name.n > ACK_TEXT_BYTES_MAX)
+        api_reply_text(r, 400, S("createdBy is too long"));
+    else if (!api_param_fingerprint(&params, &has_fingerprint, &fingerprint, &err))
+        api_reply_text(r, 400, err_str(&err));
+    else if (!acks_undo(r->am->acks, id, has_fingerprint ? &fingerprint : NULL, author, on_durable,
+                        call_new(r), &err))
+        api_reply_text(r, 404, err_str(&err));
+}

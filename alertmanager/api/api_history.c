@@ -1,0 +1,381 @@
+// SPDX-License-Identifier: Apache-2.0
+// The history: pages of events, and summaries.
+#include "alertmanager/am_history.h"
+#include "alertmanager/api/api.h"
+#include "alertmanager/history/history_query.h"
+#include "base/core/alloc.h"
+#include "base/text/cursor.h"
+#include "base/text/encode.h"
+
+#define QUERIES_MAX     32 // under way; further ones are rejected
+#define QUERY_TIME_MAX  DUR_SECONDS(30)
+#define LIMIT_DEFAULT   100
+#define BUCKETS_DEFAULT 48
+#define TOP_DEFAULT     10
+#define TOP_MAX         100
+#define CURSOR_BYTES    17
+
+struct history_call {
+    struct web_request *r;
+    struct history_query *query;
+    size_t top; // names in each list of a summary
+    struct timer timer;
+};
+
+// ---- parameters --------------------------------------------------------------------------------
+
+// RFC 3339, seconds since 1970, or a duration before now.
+static bool read_time(const struct url_params *p, const char *name, time_ns now, time_ns *ret,
+                      struct err *err)
+{
+    str text = url_param_first(p, str_c(name), NULL);
+    struct zoned_time time;
+    double seconds;
+    dur_ns ago;
+    if (time_parse_rfc3339(text, &time))
+        *ret = time.t;
+    else if (str_to_f64(text, &seconds) && seconds >= 0 && seconds < dur_to_seconds(TIME_MAX) - 1)
+        *ret = (time_ns)(seconds * 1e9);
+    else if (dur_parse_prometheus(text, &ago, NULL))
+        *ret = sub_saturated(now, ago);
+    else if (text.n > 0)
+        return err_set(
+            err, ERR_SYNTAX,
+            "%s must be a time in RFC 3339, seconds since 1970, or a duration before now", name);
+    return true;
+}
+
+static bool read_count(const struct url_params *p, const char *name, size_t max, size_t *ret,
+                       struct err *err)
+{
+    str text = url_param_first(p, str_c(name), NULL);
+    uint64_t count = *ret;
+    if (text.n > 0 && (!str_to_u64(text, &count) || count == 0 || count > max))
+        return err_set(err, ERR_SYNTAX, "%s must be a number from 1 to %zu", name, max);
+    *ret = count;
+    return true;
+}
+
+static bool read_kinds(const struct url_params *p, unsigned *ret, struct err *err)
+{
+    for (size_t i = 0; i < p->count; i++) {
+        str name, rest = str_eq(p->items[i].name, S("kind")) ? p->items[i].value : S("");
+        while (rest.n > 0) {
+            enum history_kind kind;
+            str_cut(rest, ',', &name, &rest);
+            if (!history_kind_parse(name, &kind))
+                return err_set(err, ERR_SYNTAX,
+                               "unknown kind \"%.*s\"; the kinds are firing, resolved, muted, "
+                               "acknowledgement, delivered, failed, silence and gap",
+                               STR(name));
+            *ret |= HISTORY_KIND_BIT(kind);
+        }
+    }
+    *ret = *ret ? *ret : HISTORY_KINDS_ALL;
+    return true;
+}
+
+static bool read_filter(struct am *am, const struct url_params *p, struct history_query *q,
+                        struct err *err)
+{
+    struct history_filter *f = &q->scan.filter;
+    time_ns now = env_now(am->env);
+    f->receiver = arena_str(&q->mem, url_param_first(p, S("receiver"), NULL));
+    if (!read_time(p, "from", now, &f->from, err) || !read_time(p, "to", now, &f->to, err))
+        return false;
+    if (f->from >= f->to)
+        return err_set(err, ERR_INVALID, "from must be before to");
+    return api_param_fingerprint(p, &f->has_fingerprint, &f->fingerprint, err) &&
+           api_param_matchers(am, p, S("filter"), &q->mem, &f->matchers, err);
+}
+
+static void put_cursor(struct json_writer *w, const struct history_position *at)
+{
+    defer(buf_done) struct buf bytes = {0}, text = {0};
+    buf_put_be(&bytes, (uint64_t)at->time, 8);
+    buf_put_be(&bytes, (uint64_t)at->subject, 8);
+    buf_put_c(&bytes, (char)at->kind);
+    buf_put_hex(&text, buf_str(&bytes));
+    json_put_member(w, "next", buf_str(&text));
+}
+
+static bool read_cursor(const struct url_params *p, struct history_position *ret, struct err *err)
+{
+    str text = url_param_first(p, S("cursor"), NULL);
+    defer(buf_done) struct buf bytes = {0};
+    if (text.n > 0 && (!hex_decode(text, &bytes) || bytes.n != CURSOR_BYTES))
+        return err_set(err, ERR_SYNTAX, "cursor must be the value of next in an earlier response");
+    struct cursor c = cursor_from(buf_str(&bytes));
+    ret->time = (time_ns)cursor_be(&c, 8);
+    ret->subject = (int64_t)cursor_be(&c, 8);
+    ret->kind = cursor_u8(&c);
+    return true;
+}
+
+// ---- responses ---------------------------------------------------------------------------------
+
+static void put_count(struct json_writer *w, const char *key, uint64_t count)
+{
+    json_put_key(w, str_c(key));
+    json_put_u64(w, count);
+}
+
+static void put_time(struct json_writer *w, const char *key, time_ns time)
+{
+    if (time == 0)
+        return;
+    json_put_key(w, str_c(key));
+    json_put_time(w, time, 0);
+}
+
+// An episode without an end may have lost it in a gap.
+static bool is_still_firing(struct am *am, const struct history_event *e, struct arena *mem)
+{
+    struct buf list = {.mem = mem};
+    str rest = e->labels;
+    for (struct label l; history_labels_next(&rest, &l);)
+        buf_put(&list, str_from(&l, sizeof(l)));
+    const struct labels *labels =
+        labels_find(&am->labels, (struct label *)list.p, list.n / sizeof(struct label));
+    const struct alert *a = labels ? alerts_find(am->alerts, labels) : NULL;
+    return a && !alerts_is_over(am->alerts, a, env_now(am->env)) &&
+           a->starts_at.t < add_saturated(e->time, HISTORY_MISSED_RESOLUTION);
+}
+
+static void put_members(struct json_writer *w, const struct history_item *item)
+{
+    str members = item->event.members;
+    struct history_member m;
+    json_put_key(w, S("alerts"));
+    json_array_begin(w);
+    for (size_t i = 0; i < HISTORY_MEMBERS_SHOWN && history_members_next(&members, &m); i++) {
+        json_object_begin(w);
+        json_put_key(w, S("fingerprint"));
+        json_put_fingerprint(w, m.fingerprint);
+        json_put_member(w, "status", m.is_resolved ? S("resolved") : S("firing"));
+        if (item->member_labels[i].n > 0) {
+            json_put_key(w, S("labels"));
+            history_labels_put_json(w, item->member_labels[i]);
+        }
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
+static void put_item(struct json_writer *w, struct web_request *r, const struct history_item *item)
+{
+    static const char *const OTHER_TIME_KEYS[HISTORY_KIND_END] = {
+        [HISTORY_FIRING] = "resolvedAt",
+        [HISTORY_RESOLVED] = "firedAt",
+        [HISTORY_FAILED] = "lastAttemptAt",
+        [HISTORY_GAP] = "since",
+    };
+    struct history_event e = item->event;
+    if (e.kind == HISTORY_FIRING && !e.other_time)
+        e.outcome = is_still_firing(r->am, &e, r->x->mem) ? S("firing") : S("unknown");
+    json_object_begin(w);
+    history_event_put_json(w, &e);
+    if (OTHER_TIME_KEYS[e.kind])
+        put_time(w, OTHER_TIME_KEYS[e.kind], e.other_time);
+    put_time(w, "deliveredAt", item->delivered_at);
+    if (history_kind_is_of_alert(e.kind)) {
+        json_put_key(w, S("fingerprint"));
+        json_put_fingerprint(w, e.subject);
+    }
+    if (e.members.n > 0)
+        put_members(w, item);
+    json_object_end(w);
+}
+
+static void put_page(struct json_writer *w, const struct history_call *c)
+{
+    const struct history_query *q = c->query;
+    json_put_key(w, S("events"));
+    json_array_begin(w);
+    for (size_t i = 0; i < q->count; i++)
+        put_item(w, c->r, &q->items[i]);
+    json_array_end(w);
+    if (q->scan.state == SCAN_STOPPED)
+        put_cursor(w, &q->scan.position);
+}
+
+static int compare_noise(const void *left, const void *right)
+{
+    const struct history_name *a = *(const struct history_name *const *)left;
+    const struct history_name *b = *(const struct history_name *const *)right;
+    uint64_t noise_a = a->counts.episodes + a->counts.delivered + a->counts.failed;
+    uint64_t noise_b = b->counts.episodes + b->counts.delivered + b->counts.failed;
+    return noise_a != noise_b ? (noise_a < noise_b ? 1 : -1) : str_cmp(a->name, b->name);
+}
+
+static void put_noisiest(struct json_writer *w, const struct history_call *c, const char *key,
+                         const struct map *names)
+{
+    size_t count = 0;
+    const struct history_name **order =
+        arena_array(c->r->x->mem, const struct history_name *, names->count + 1);
+    map_each (const struct history_name, name, names)
+        order[count++] = name;
+    qsort(order, count, sizeof(*order), compare_noise);
+    json_put_key(w, str_c(key));
+    json_array_begin(w);
+    for (size_t i = 0; i < MIN(count, c->top); i++) {
+        const struct history_counts *n = &order[i]->counts;
+        json_object_begin(w);
+        json_put_member(w, "name", order[i]->name);
+        if (names == &c->query->alert_names) {
+            put_count(w, "episodes", n->episodes);
+            put_count(w, "firingSeconds", (uint64_t)(MAX(n->firing_ns, 0) / DUR_SECONDS(1)));
+        }
+        put_count(w, "delivered", n->delivered);
+        put_count(w, "failed", n->failed);
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
+static void put_summary(struct json_writer *w, const struct history_call *c)
+{
+    const struct history_query *q = c->query;
+    put_time(w, "from", q->scan.filter.from);
+    put_time(w, "to", q->scan.filter.to);
+    json_put_key(w, S("buckets"));
+    json_array_begin(w);
+    for (size_t i = 0; i < q->bucket_count; i++) {
+        json_object_begin(w);
+        put_count(w, "episodes", q->buckets[i].episodes);
+        put_count(w, "wereFiring", (uint64_t)MAX(q->buckets[i].resolved, 0));
+        put_count(w, "delivered", q->buckets[i].delivered);
+        put_count(w, "failed", q->buckets[i].failed);
+        json_object_end(w);
+    }
+    json_array_end(w);
+    put_noisiest(w, c, "alerts", &q->alert_names);
+    put_noisiest(w, c, "receivers", &q->receivers);
+    put_count(w, "gaps", q->gap_count);
+}
+
+// Why the response may lack events, beside the gaps that are recorded.
+static void put_status(struct json_writer *w, struct web_request *r)
+{
+    struct am_history *h = r->am->history;
+    const struct history_stats *stats = history_stats(h->store);
+    json_put_key(w, S("status"));
+    json_object_begin(w);
+    put_time(w, "prunedUntil", stats->db.complete_since);
+    put_count(w, "queued", stats->queued);
+    put_count(w, "dropped", stats->dropped);
+    json_put_member_given(w, "writeError", err_str(&stats->error));
+    json_put_key(w, S("unsharedPeers"));
+    struct str_list peers = am_peers_without(r->am, h->channel, r->x->mem);
+    json_put_strs(w, peers.items, peers.count);
+    json_object_end(w);
+}
+
+// ---- requests ----------------------------------------------------------------------------------
+
+static void call_free(void *owner)
+{
+    struct history_call *c = owner;
+    c->r->am->api->history_query_count--;
+    env_timer_cancel(c->r->am->env, &c->timer);
+    history_query_free(c->query);
+    mem_free(c);
+}
+
+static void reject(struct history_call *c, int status, str why)
+{
+    struct web_request *r = c->r;
+    why = arena_str(r->x->mem, why);
+    call_free(c);
+    api_reply_text(r, status, why);
+}
+
+static void on_timeout(void *owner)
+{
+    reject(owner, 503, S("the history did not respond in time; its disk may be slow"));
+}
+
+static void on_done(void *owner, const struct err *err)
+{
+    struct history_call *c = owner;
+    struct web_request *r = c->r;
+    if (err->code != ERR_NONE) {
+        reject(c, 503, err_str(err));
+        return;
+    }
+    defer(buf_done) struct buf body = {0};
+    struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_GO};
+    json_object_begin(&w);
+    (c->query->limit > 0 ? put_page : put_summary)(&w, c);
+    put_status(&w, r);
+    json_object_end(&w);
+    buf_put_c(&body, '\n');
+    call_free(c);
+    api_reply_json(r, 200, buf_str(&body));
+}
+
+// NULL: the request has its response.
+static struct history_call *call_new(struct web_request *r, struct url_params *ret_params)
+{
+    struct am *am = r->am;
+    if (!am->history) {
+        api_reply_text(r, 404, S("the history is disabled by --history.retention=0"));
+        return NULL;
+    }
+    if (am->api->history_query_count == QUERIES_MAX) {
+        api_reply_text(r, 503, S("too many history queries are under way; try again later"));
+        return NULL;
+    }
+    struct history_call *c = mem_new(struct history_call);
+    *c = (struct history_call){
+        .r = r, .query = history_query_new(env_random(am->env)), .top = TOP_DEFAULT};
+    c->query->on_done = on_done;
+    c->query->owner = c;
+    am->api->history_query_count++;
+    timer_init(&c->timer, on_timeout, c);
+    env_timer_after(am->env, &c->timer, QUERY_TIME_MAX);
+    web_on_cancel(r, call_free, c);
+    url_params_parse(r->x->query, r->x->mem, ret_params);
+    return c;
+}
+
+static void start(struct history_call *c, const struct err *invalid)
+{
+    if (invalid->code != ERR_NONE)
+        reject(c, 400, err_str(invalid));
+    else if (!history_query_start(c->query, c->r->am->history->store))
+        reject(c, 503, S("shutting down"));
+}
+
+void api_get_history(struct web_request *r, UNUSED str id)
+{
+    struct err err = ERR_INIT;
+    struct url_params p;
+    struct history_call *c = call_new(r, &p);
+    if (!c)
+        return;
+    struct history_query *q = c->query;
+    q->limit = LIMIT_DEFAULT;
+    q->scan.filter.to = TIME_MAX;
+    if (read_filter(r->am, &p, q, &err) && read_kinds(&p, &q->scan.filter.kinds, &err) &&
+        read_count(&p, "limit", HISTORY_PAGE_EVENTS_MAX, &q->limit, &err))
+        read_cursor(&p, &q->scan.position, &err);
+    start(c, &err);
+}
+
+void api_get_history_summary(struct web_request *r, UNUSED str id)
+{
+    struct err err = ERR_INIT;
+    struct url_params p;
+    struct history_call *c = call_new(r, &p);
+    if (!c)
+        return;
+    struct history_query *q = c->query;
+    q->bucket_count = BUCKETS_DEFAULT;
+    q->scan.filter.to = env_now(r->am->env);
+    q->scan.filter.from = q->scan.filter.to - DUR_DAYS(1);
+    if (read_filter(r->am, &p, q, &err) && read_count(&p, "top", TOP_MAX, &c->top, &err))
+        read_count(&p, "buckets", HISTORY_BUCKETS_MAX, &q->bucket_count, &err);
+    start(c, &err);
+}

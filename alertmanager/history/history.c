@@ -1,0 +1,461 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/history/history.h"
+
+#include "base/core/alloc.h"
+#include "base/core/budget.h"
+#include "base/text/pb.h"
+
+#define WRITE_DELAY DUR_MS(100)
+#define RETRY_DELAY DUR_SECONDS(10)
+#define PRUNE_EVERY DUR_SECONDS(10) // also notices that the volume is filling up
+
+#define QUEUE_BUDGET_SHARE 32
+#define QUEUE_BYTES_MAX    ((uint64_t)64 << 20)
+#define EPISODE_BYTES      128 // an entry, and the version that it keeps alive
+#define BATCH_BYTES        ((size_t)512 << 10)
+#define BATCH_EPISODES     1024
+#define CHUNK_EPISODES     256
+
+enum history_state { HISTORY_OPEN, HISTORY_DRAINING, HISTORY_CLOSING, HISTORY_CLOSED };
+
+struct episode_entry {
+    struct alert *alert;
+    struct alert_episode episode;
+};
+
+struct episode_chunk {
+    struct list node;
+    size_t count;
+    struct episode_entry items[CHUNK_EPISODES];
+};
+
+struct event_chunk { // of about BATCH_BYTES
+    struct list node;
+    size_t count;
+    struct buf records;
+};
+
+struct history {
+    struct history_options opt;
+    struct log log;
+    enum history_state state;
+    struct history_stats stats;
+    struct arena scratch;
+    struct buf record;
+
+    struct list events, episodes; // chunks, oldest first
+    uint64_t event_bytes, episode_count;
+    struct history_event gap; // not yet queued, if lost_count > 0
+
+    struct list tasks;
+    struct timer write_timer, prune_timer, stop_timer;
+    file_done_fn *on_closed;
+    void *close_owner;
+
+    // The worker's, while a task that refers to them is under way.
+    struct history_db *db;
+    struct history_task *running;
+    time_ns now;
+    struct history_db_status status;
+    struct err error;
+    struct history_task write, prune, close;
+    struct event_chunk *batch; // stays until it is written
+    bool has_more_to_prune;
+};
+
+static void continue_closing(struct history *h);
+
+// ---- tasks -------------------------------------------------------------------------------------
+
+static void run_task(void *job)
+{
+    struct history *h = job;
+    err_clear(&h->error);
+    if (h->running == &h->close) {
+        history_db_close(h->db);
+        return;
+    }
+    history_db_begin(h->db, h->now);
+    h->running->run(h->running, h->db);
+    history_db_end(h->db, &h->status, &h->error);
+}
+
+static void on_task_done(void *job);
+
+static void start_next_task(struct history *h)
+{
+    if (h->running || list_is_empty(&h->tasks))
+        return;
+    h->running = list_item(list_take_first(&h->tasks), struct history_task, node);
+    h->now = env_now(h->opt.env);
+    env_work(h->opt.env, WORK_DISK, run_task, on_task_done, h);
+}
+
+static void on_task_done(void *job)
+{
+    struct history *h = job;
+    struct history_db_status before = h->stats.db;
+    struct err error = h->error;
+    h->stats.db = h->status;
+    h->stats.errors += error.code != ERR_NONE;
+    if (h->status.damaged_count > before.damaged_count)
+        log_error(&h->log, "The history is damaged; it was set aside, and a new one begins",
+                  LOG_ERR(&error));
+    struct history_task *task = take(&h->running);
+    task->on_done(task, &error);
+    if (h->opt.on_changed && h->state < HISTORY_CLOSING &&
+        (h->stats.db.id != before.id || h->stats.db.last_seq != before.last_seq))
+        h->opt.on_changed(h->opt.owner);
+    start_next_task(h);
+}
+
+static void enqueue(struct history *h, struct history_task *task)
+{
+    list_append(&h->tasks, &task->node);
+    start_next_task(h);
+}
+
+// ---- the queues --------------------------------------------------------------------------------
+
+static uint64_t queue_bytes_max(const struct history *h)
+{
+    return MIN(budget_share(h->opt.env->budget, BUDGET_STATE) / QUEUE_BUDGET_SHARE,
+               QUEUE_BYTES_MAX);
+}
+
+static void count_dropped(struct history *h, size_t count, const char *cause)
+{
+    time_ns now = env_now(h->opt.env);
+    if (h->gap.lost_count == 0) {
+        log_warn(&h->log, "Dropping history events", LOG_C("cause", cause));
+        h->gap.other_time = now;
+        h->gap.cause = str_c(cause);
+    }
+    h->gap.time = now;
+    h->gap.lost_count += count;
+    h->stats.dropped += count;
+}
+
+static bool has_room(struct history *h, uint64_t bytes, uint64_t bytes_max)
+{
+    if (h->state != HISTORY_OPEN)
+        return false;
+    if (bytes >= bytes_max)
+        count_dropped(h, 1, h->stats.error.code ? "write failures" : "queue full");
+    return bytes < bytes_max;
+}
+
+static void write_soon(struct history *h)
+{
+    h->stats.queued++;
+    if (!h->batch && !timer_is_set(&h->write_timer))
+        env_timer_after(h->opt.env, &h->write_timer, WRITE_DELAY);
+}
+
+static void chunk_add(struct history *h, struct event_chunk *chunk, const struct history_event *e)
+{
+    buf_clear(&h->record);
+    history_event_encode(e, &h->record);
+    pb_put_record(&chunk->records, buf_str(&h->record));
+    chunk->count++;
+}
+
+static void event_chunk_free(struct event_chunk *chunk)
+{
+    if (!chunk)
+        return;
+    buf_done(&chunk->records);
+    mem_free(chunk);
+}
+
+static void episode_chunk_free(struct history *h, struct episode_chunk *chunk)
+{
+    for (size_t i = 0; i < chunk->count; i++)
+        alert_unref(chunk->items[i].alert);
+    h->episode_count -= chunk->count;
+    list_remove(&chunk->node);
+    mem_free(chunk);
+}
+
+bool history_admits(struct history *h, enum history_kind kind)
+{
+    return has_room(h, h->event_bytes,
+                    queue_bytes_max(h) / (history_kind_is_of_alert(kind) ? 2 : 1));
+}
+
+void history_put(struct history *h, const struct history_event *e)
+{
+    struct event_chunk *chunk =
+        list_is_empty(&h->events) ? NULL : list_item(h->events.prev, struct event_chunk, node);
+    if (!chunk || chunk->records.n + HISTORY_EVENT_BYTES_MAX > BATCH_BYTES) {
+        chunk = mem_new(struct event_chunk);
+        list_append(&h->events, &chunk->node);
+    }
+    h->event_bytes -= chunk->records.n;
+    chunk_add(h, chunk, e);
+    h->event_bytes += chunk->records.n;
+    write_soon(h);
+}
+
+void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode)
+{
+    if (!has_room(h, h->episode_count * EPISODE_BYTES, queue_bytes_max(h)))
+        return;
+    struct episode_chunk *chunk = list_is_empty(&h->episodes)
+                                      ? NULL
+                                      : list_item(h->episodes.prev, struct episode_chunk, node);
+    if (!chunk || chunk->count == CHUNK_EPISODES) {
+        chunk = mem_new(struct episode_chunk);
+        list_append(&h->episodes, &chunk->node);
+    }
+    chunk->items[chunk->count++] = (struct episode_entry){alert_ref(a), episode};
+    h->episode_count++;
+    write_soon(h);
+}
+
+static void drop_queues(struct history *h)
+{
+    for (struct list *node; (node = list_take_first(&h->events)) != NULL;)
+        event_chunk_free(list_item(node, struct event_chunk, node));
+    list_each_safe (node, &h->episodes)
+        episode_chunk_free(h, list_item(node, struct episode_chunk, node));
+    h->event_bytes = 0;
+    h->stats.queued = h->batch ? h->batch->count : 0;
+}
+
+// ---- writing -----------------------------------------------------------------------------------
+
+static struct history_event event_of(const struct episode_entry *entry, struct arena *mem)
+{
+    const struct alert *a = entry->alert;
+    const struct alert_episode *episode = &entry->episode;
+    struct history_event e = {
+        .kind = HISTORY_FIRING,
+        .subject = a->labels->fingerprint,
+        .time = episode->began_at,
+        .labels = history_labels_of(a->labels, mem),
+        .starts_at = a->starts_at.t,
+        .annotations = history_labels_of(a->annotations, mem),
+        .generator_url = symbol_str(a->generator_url),
+    };
+    if (episode->outcome != OUTCOME_FIRING) {
+        e.other_time = episode->ended_at;
+        e.ends_at = a->ends_at.t;
+        e.outcome = episode->outcome == OUTCOME_EXPIRED ? S("expired") : S("resolved");
+    }
+    return e;
+}
+
+static struct event_chunk *take_batch(struct history *h)
+{
+    struct list *first = list_take_first(&h->events);
+    struct event_chunk *batch =
+        first ? list_item(first, struct event_chunk, node) : mem_new(struct event_chunk);
+    h->event_bytes -= batch->records.n;
+    for (size_t count = 0;
+         count < BATCH_EPISODES && batch->records.n < BATCH_BYTES && !list_is_empty(&h->episodes);
+         count += CHUNK_EPISODES) {
+        struct episode_chunk *chunk = list_item(h->episodes.next, struct episode_chunk, node);
+        for (size_t i = 0; i < chunk->count; i++) {
+            arena_clear(&h->scratch);
+            struct history_event e = event_of(&chunk->items[i], &h->scratch);
+            chunk_add(h, batch, &e);
+        }
+        episode_chunk_free(h, chunk);
+    }
+    return batch;
+}
+
+static void start_write(void *owner)
+{
+    struct history *h = owner;
+    env_timer_cancel(h->opt.env, &h->write_timer);
+    if (!h->batch)
+        h->batch = take_batch(h);
+    enqueue(h, &h->write);
+}
+
+static void run_write(struct history_task *task, struct history_db *db)
+{
+    history_db_write(db, buf_str(&container_of(task, struct history, write)->batch->records), 0);
+}
+
+// One gap stands for all that a storm or an outage of the disk has dropped.
+static void put_gap(struct history *h)
+{
+    if (h->gap.lost_count == 0 || h->stats.queued > BATCH_EPISODES)
+        return;
+    history_put(h, &h->gap);
+    h->gap.lost_count = 0;
+}
+
+static void on_written(struct history_task *task, const struct err *err)
+{
+    struct history *h = container_of(task, struct history, write);
+    if (err->code != ERR_NONE && h->stats.error.code == ERR_NONE)
+        log_warn(&h->log, "History write failed; keeping events in memory and retrying",
+                 LOG_ERR(err));
+    else if (err->code == ERR_NONE && h->stats.error.code != ERR_NONE)
+        log_info(&h->log, "History writes succeed again");
+    h->stats.error = *err;
+    if (err->code == ERR_NONE) {
+        h->stats.written += h->batch->count;
+        h->stats.queued -= h->batch->count;
+        event_chunk_free(take(&h->batch));
+        put_gap(h);
+    }
+    if (h->state != HISTORY_OPEN)
+        continue_closing(h);
+    else if (h->stats.queued > 0)
+        env_timer_after(h->opt.env, &h->write_timer,
+                        h->batch                           ? RETRY_DELAY
+                        : h->stats.queued < BATCH_EPISODES ? WRITE_DELAY
+                                                           : 0);
+}
+
+bool history_submit(struct history *h, struct history_task *task)
+{
+    if (h->state != HISTORY_OPEN)
+        return false;
+    if (!h->batch && h->stats.queued > 0)
+        start_write(h);
+    enqueue(h, task);
+    return true;
+}
+
+bool history_withdraw(struct history *h, struct history_task *task)
+{
+    list_remove(&task->node);
+    return h->running != task;
+}
+
+// ---- pruning -----------------------------------------------------------------------------------
+
+static void start_prune(void *owner)
+{
+    struct history *h = owner;
+    enqueue(h, &h->prune);
+}
+
+static void run_prune(struct history_task *task, struct history_db *db)
+{
+    container_of(task, struct history, prune)->has_more_to_prune = history_db_prune(db);
+}
+
+static void on_pruned(struct history_task *task, UNUSED const struct err *err)
+{
+    struct history *h = container_of(task, struct history, prune);
+    if (h->state == HISTORY_OPEN)
+        env_timer_after(h->opt.env, &h->prune_timer, h->has_more_to_prune ? 0 : PRUNE_EVERY);
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+static void end_closing(struct history *h, const struct err *err)
+{
+    env_timer_cancel(h->opt.env, &h->stop_timer);
+    if (h->on_closed)
+        take (&h->on_closed)(h->close_owner, err);
+}
+
+static void on_db_closed(struct history_task *task, const struct err *err)
+{
+    struct history *h = container_of(task, struct history, close);
+    h->state = HISTORY_CLOSED;
+    end_closing(h, err);
+}
+
+static void continue_closing(struct history *h)
+{
+    if (h->stats.queued > 0 && h->stats.error.code == ERR_NONE) {
+        start_write(h);
+        return;
+    }
+    h->state = HISTORY_CLOSING;
+    enqueue(h, &h->close);
+}
+
+static void on_disk_silent(void *owner)
+{
+    struct err err = ERR_INIT;
+    err_set(&err, ERR_TIMEOUT, "the history's disk does not respond");
+    end_closing(owner, &err);
+}
+
+// After half of the time the backlog becomes a gap.
+static void on_stop_timer(void *owner)
+{
+    struct history *h = owner;
+    size_t waiting = h->stats.queued - (h->batch ? h->batch->count : 0);
+    if (h->state == HISTORY_DRAINING && waiting > 0) {
+        count_dropped(h, waiting, "shutdown");
+        drop_queues(h);
+    }
+    timer_init(&h->stop_timer, on_disk_silent, h);
+    env_timer_after(h->opt.env, &h->stop_timer, HISTORY_STOP_MAX / 2);
+}
+
+struct history *history_new(const struct history_options *opt)
+{
+    struct history *h = mem_new(struct history);
+    *h = (struct history){
+        .opt = *opt,
+        .log = log_with(&opt->env->log, LOG_C("component", "history")),
+        .gap = {.kind = HISTORY_GAP, .subject = opt->db.seed, .peer = opt->db.peer},
+        .db = history_db_new(&opt->db),
+        .write = {.run = run_write, .on_done = on_written},
+        .prune = {.run = run_prune, .on_done = on_pruned},
+        .close = {.on_done = on_db_closed},
+    };
+    list_init(&h->events);
+    list_init(&h->episodes);
+    list_init(&h->tasks);
+    timer_init(&h->write_timer, start_write, h);
+    timer_init(&h->prune_timer, start_prune, h);
+    timer_init(&h->stop_timer, on_stop_timer, h);
+    env_timer_after(opt->env, &h->prune_timer, 0);
+    return h;
+}
+
+void history_close(struct history *h, file_done_fn *on_closed, void *owner)
+{
+    struct err canceled = ERR_INIT;
+    err_set(&canceled, ERR_CANCELED, "shutting down");
+    bool is_writing = h->batch && !timer_is_set(&h->write_timer);
+    h->state = HISTORY_DRAINING;
+    h->on_closed = on_closed;
+    h->close_owner = owner;
+    env_timer_cancel(h->opt.env, &h->write_timer);
+    env_timer_cancel(h->opt.env, &h->prune_timer);
+    env_timer_after(h->opt.env, &h->stop_timer, HISTORY_STOP_MAX / 2);
+    list_each_safe (node, &h->tasks) {
+        struct history_task *task = list_item(node, struct history_task, node);
+        if (task == &h->write)
+            continue;
+        list_remove(node);
+        task->on_done(task, &canceled);
+    }
+    if (!is_writing)
+        continue_closing(h);
+}
+
+void history_free(struct history *h)
+{
+    if (!h)
+        return;
+    assert(!h->running);
+    env_timer_cancel(h->opt.env, &h->write_timer);
+    env_timer_cancel(h->opt.env, &h->prune_timer);
+    drop_queues(h);
+    event_chunk_free(h->batch);
+    history_db_close(h->db);
+    history_db_free(h->db);
+    arena_done(&h->scratch);
+    buf_done(&h->record);
+    mem_free(h);
+}
+
+const struct history_stats *history_stats(const struct history *h)
+{
+    return &h->stats;
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// history.h: what has happened: episodes, mutings, notifications, silences, acknowledgements.
+//
+//   core:    history_put ─► queues ─► batch ─┐   history_query.h    history_sync.h ◄─► peers
+//                                            ▼        ▼                  ▼
+//   worker:                        one task at a time, on history_db.h
+//
+// Nothing on the core thread waits for the history. While its disk is slow or full, events wait in
+// bounded queues; beyond those they are dropped, counted, and recorded as a gap.
+//
+// Thread: core. Memory: at most a thirty-second of the budget for each of the two queues.
+#pragma once
+#include "alertmanager/history/history_db.h"
+#include "alertmanager/states/alert.h"
+#include "base/core/list.h"
+#include "base/env.h"
+
+#define HISTORY_STOP_MAX DUR_SECONDS(3)
+
+struct history;
+
+struct history_options {
+    struct env *env;
+    struct history_db_options db; // its texts are borrowed
+    // The database has new rows, or another ID. May be NULL.
+    void (*on_changed)(void *owner);
+    void *owner;
+};
+
+struct history_stats {
+    struct history_db_status db;
+    uint64_t written, dropped; // own events
+    uint64_t errors;           // tasks that failed
+    size_t queued;
+    struct err error; // of the last write, if that has failed
+};
+
+struct history *history_new(const struct history_options *opt);
+// Writes what is queued and closes the database. on_closed comes within HISTORY_STOP_MAX; with an
+// error the worker is still waiting for the disk, and history_free must not be called.
+void history_close(struct history *h, file_done_fn *on_closed, void *owner);
+void history_free(struct history *h); // NULL is fine
+const struct history_stats *history_stats(const struct history *h);
+
+// ---- recording ---------------------------------------------------------------------------------
+
+// Is there room for such an event? If not, it counts as dropped, and the caller need not make it.
+// Events about single alerts leave half of the room to the others.
+bool history_admits(struct history *h, enum history_kind kind);
+void history_put(struct history *h, const struct history_event *e); // copies it
+
+// An episode has begun, or has resolved. The queue keeps a reference, and the event is made later.
+void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode);
+
+// ---- tasks, for the other files of this directory ----------------------------------------------
+
+struct history_task {
+    struct list node;
+    void (*run)(struct history_task *, struct history_db *); // on the worker
+    // On the core thread; always comes, with ERR_CANCELED if the history is closed first.
+    void (*on_done)(struct history_task *, const struct err *);
+};
+
+// Tasks run in order, after the events that were put before them unless there is a backlog.
+// False: the history is closing, and no callback comes.
+bool history_submit(struct history *h, struct history_task *task);
+// Takes back a task that has not called back. False: it is running, and will.
+bool history_withdraw(struct history *h, struct history_task *task);

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: Apache-2.0
+// The history's file: its schema, its size, and what happens when it is damaged.
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "alertmanager/history/history_db_internal.h"
+#include "base/core/alloc.h"
+
+#define FORMAT     1 // PRAGMA user_version
+#define PAGE_BYTES 4096
+
+#define VOLUME_SHARE      10                    // the history takes at most this part of the volume
+#define RESERVE_BYTES_MAX ((uint64_t)128 << 20) // it does not grow into this much free space,
+#define RESERVE_SHARE     4                     // or this part of a small volume
+#define SHRINK_SHARE      8 // with less than this part of the reserve free, it gives space back
+#define WAL_BYTES_MAX     ((uint64_t)16 << 20) // counts towards the size
+#define WAL_SHARE         4
+
+#define PRUNE_ROWS       256 // in one transaction
+#define PRUNE_ROUNDS_MAX 32  // in one use
+
+static const char *const SETTINGS[] = {
+    "PRAGMA locking_mode = EXCLUSIVE", // needs no shared memory, so it works on any file system
+    "PRAGMA page_size = 4096",         "PRAGMA auto_vacuum = INCREMENTAL",
+    "PRAGMA journal_mode = WAL",
+    "PRAGMA synchronous = NORMAL", // only checkpoints compete with the journals' syncs
+    "PRAGMA temp_store = MEMORY",      "PRAGMA secure_delete = OFF",
+};
+
+static const char *const SCHEMA[] = {
+    "BEGIN",
+    "CREATE TABLE events (seq INTEGER PRIMARY KEY, kind INTEGER, subject INTEGER, time INTEGER,"
+    " other_time INTEGER, signature INTEGER, source INTEGER, details BLOB)",
+    "CREATE INDEX events_by_time ON events (time, subject, kind, signature, other_time)",
+    "CREATE INDEX events_by_subject ON events (subject, kind, time)",
+    "CREATE TABLE alerts (fingerprint INTEGER UNIQUE, labels BLOB)",
+    "CREATE TABLE cursors (source INTEGER PRIMARY KEY, seq INTEGER, time INTEGER)",
+    "CREATE TABLE state (id INTEGER, pruned_until INTEGER)",
+    "CREATE TRIGGER drop_alert AFTER DELETE ON events"
+    " WHEN NOT EXISTS (SELECT 1 FROM events WHERE subject = old.subject)"
+    " BEGIN DELETE FROM alerts WHERE fingerprint = old.subject; END",
+    "PRAGMA user_version = 1",
+};
+
+static void fail(struct history_db *db, int code, const char *why)
+{
+    if (db->error_code != SQLITE_OK)
+        return;
+    db->error_code = code;
+    err_set(&db->error, ERR_IO, "%s: %s", db->path, why);
+}
+
+static void run_all(struct history_db *db, const char *const *statements, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        history_sql_run(db, history_sql(db, statements[i]));
+}
+
+// A pragma takes no parameters.
+static void run_pragma(struct history_db *db, const char *name, int64_t value)
+{
+    char sql[64];
+    snprintf(sql, sizeof(sql), "PRAGMA %s = %lld", name, (long long)value);
+    int code = db->error_code ? SQLITE_OK : sqlite3_exec(db->sqlite, sql, NULL, NULL, NULL);
+    if (code != SQLITE_OK)
+        fail(db, code, sqlite3_errmsg(db->sqlite));
+}
+
+// ---- files -------------------------------------------------------------------------------------
+
+enum file { FILE_MAIN, FILE_WAL, FILE_DAMAGED };
+
+static const char *path_of(const struct history_db *db, enum file file, struct arena *mem)
+{
+    static const char *const SUFFIXES[] = {"", "-wal", ".corrupt"};
+    return arena_printf(mem, "%s%s", db->path, SUFFIXES[file]).p;
+}
+
+static uint64_t bytes_of(const struct history_db *db, enum file file)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct stat st;
+    return stat(path_of(db, file, &mem), &st) == 0 ? (uint64_t)st.st_size : 0;
+}
+
+static void remove_file(const struct history_db *db, enum file file)
+{
+    defer(arena_done) struct arena mem = {0};
+    unlink(path_of(db, file, &mem));
+}
+
+static void measure(struct history_db *db)
+{
+    struct history_db_status *s = &db->status;
+    struct statvfs v;
+    s->bytes = bytes_of(db, FILE_MAIN) + bytes_of(db, FILE_WAL);
+    s->bytes_max = db->opt.bytes_max;
+    if (statvfs(db->opt.directory, &v) == 0 && v.f_blocks > 0) {
+        uint64_t volume = (uint64_t)v.f_blocks * v.f_frsize;
+        uint64_t free = (uint64_t)v.f_bavail * v.f_frsize;
+        uint64_t reserve = MIN(volume / RESERVE_SHARE, RESERVE_BYTES_MAX);
+        uint64_t kept_free = CLAMP(free, reserve / SHRINK_SHARE, reserve);
+        uint64_t affordable = s->bytes + free - MIN(s->bytes + free, kept_free);
+        s->bytes_max = MIN(s->bytes_max, MIN(volume / VOLUME_SHARE, affordable));
+    }
+    uint64_t damaged_bytes = bytes_of(db, FILE_DAMAGED);
+    if (damaged_bytes > 0 && s->bytes + damaged_bytes + HISTORY_DB_BYTES_MIN > s->bytes_max)
+        remove_file(db, FILE_DAMAGED);
+}
+
+static void require_room(struct history_db *db)
+{
+    if (db->status.bytes_max < HISTORY_DB_BYTES_MIN)
+        fail(db, SQLITE_FULL, "the volume has too little space for the history");
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+struct history_db *history_db_new(const struct history_db_options *opt)
+{
+    struct history_db *db = mem_new(struct history_db);
+    db->opt = *opt;
+    db->path = arena_printf(&db->mem, "%s/history.db", opt->directory).p;
+    return db;
+}
+
+void history_db_close(struct history_db *db)
+{
+    map_each (sqlite3_stmt, s, &db->statements)
+        sqlite3_finalize(s);
+    map_clear(&db->statements);
+    sqlite3_close(take(&db->sqlite));
+    db->status.id = 0;
+}
+
+void history_db_free(struct history_db *db)
+{
+    assert(!db->sqlite);
+    map_done(&db->statements);
+    arena_done(&db->mem);
+    mem_free(db);
+}
+
+static void create_schema(struct history_db *db)
+{
+    run_all(db, SCHEMA, ARRAY_LEN(SCHEMA));
+    uint64_t id = hash_mix(db->opt.seed, db->status.damaged_count);
+    history_sql_run(db, history_sql(db, "INSERT INTO state VALUES (?, 0)", (int64_t)id));
+    history_sql_run(db, history_sql(db, "COMMIT"));
+}
+
+// Copies of one backup on several peers get different IDs. Sequence numbers continue from the
+// clock, because peers may have seen rows that a power loss or a restore has taken back.
+static void read_state(struct history_db *db)
+{
+    char host[256] = "";
+    gethostname(host, sizeof(host) - 1);
+    uint64_t place = xxh64(str_c(host)) ^ xxh64(str_c(sqlite3_db_filename(db->sqlite, "main")));
+    int64_t id = history_sql_number(db, history_sql(db, "SELECT id FROM state"));
+    int64_t seq = history_sql_number(db, history_sql(db, "SELECT max(seq) FROM events"));
+    db->pruned_until = history_sql_number(db, history_sql(db, "SELECT pruned_until FROM state"));
+    db->status.id = ((uint64_t)id ^ place) | 1;
+    db->status.last_seq = (uint64_t)MAX(seq, db->now / DUR_US(1));
+}
+
+static void open_db(struct history_db *db)
+{
+    bool has_crashed = bytes_of(db, FILE_WAL) > 0;
+    measure(db);
+    if (db->status.bytes == 0)
+        require_room(db);
+    if (db->error_code != SQLITE_OK)
+        return;
+    int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
+    int code = sqlite3_open_v2(db->path, &db->sqlite, flags, NULL);
+    if (code != SQLITE_OK)
+        fail(db, code, sqlite3_errstr(code));
+    run_all(db, SETTINGS, ARRAY_LEN(SETTINGS));
+    run_pragma(db, "cache_size", -HISTORY_DB_CACHE_KIB);
+    int64_t format = history_sql_number(db, history_sql(db, "PRAGMA user_version"));
+    if (format > FORMAT)
+        fail(db, SQLITE_CANTOPEN, "a later release has written it");
+    if (format == 0)
+        create_schema(db);
+    if (db->error_code == SQLITE_OK)
+        read_state(db);
+    if (db->error_code != SQLITE_OK) {
+        history_db_close(db);
+    } else if (db->has_lost_file) {
+        history_db_write_gap(db, db->now, S("damaged database"));
+        db->has_lost_file = false;
+    } else if (has_crashed) {
+        time_ns last = history_sql_number(db, history_sql(db, "SELECT max(time) FROM events"));
+        history_db_write_gap(db, last > 0 ? MIN(last, db->now) : db->now, S("unclean shutdown"));
+    }
+}
+
+void history_db_begin(struct history_db *db, time_ns now)
+{
+    db->now = now;
+    db->error_code = SQLITE_OK;
+    if (!db->sqlite)
+        open_db(db);
+}
+
+static void set_aside(struct history_db *db)
+{
+    defer(arena_done) struct arena mem = {0};
+    history_db_close(db);
+    if (rename(db->path, path_of(db, FILE_DAMAGED, &mem)) != 0)
+        return;
+    remove_file(db, FILE_WAL);
+    db->status.damaged_count++;
+    db->has_lost_file = true;
+}
+
+time_ns history_db_complete_since(const struct history_db *db)
+{
+    return MAX(MIN(db->pruned_until, db->now), sub_saturated(db->now, db->opt.retention));
+}
+
+bool history_db_end(struct history_db *db, struct history_db_status *ret, struct err *err)
+{
+    map_each (sqlite3_stmt, s, &db->statements)
+        sqlite3_reset(s);
+    if (db->sqlite && !sqlite3_get_autocommit(db->sqlite))
+        sqlite3_exec(db->sqlite, "ROLLBACK", NULL, NULL, NULL);
+    // Our statements are constant, so SQLITE_ERROR means that the schema is not ours.
+    int code = db->error_code;
+    if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR)
+        set_aside(db);
+    db->status.complete_since = history_db_complete_since(db);
+    *ret = db->status;
+    if (code != SQLITE_OK)
+        *err = db->error;
+    return code == SQLITE_OK;
+}
+
+// ---- pruning -----------------------------------------------------------------------------------
+
+// Drops the oldest events before `until`. False: there were none.
+static bool drop_oldest(struct history_db *db, time_ns until)
+{
+    time_ns newest = 0;
+    bool has_dropped = false;
+    sqlite3_stmt *s = history_sql(db,
+                                  "DELETE FROM events WHERE seq IN (SELECT seq FROM events"
+                                  " WHERE time < ? ORDER BY time LIMIT ?) RETURNING time",
+                                  until, PRUNE_ROWS);
+    for (; history_sql_next(db, s); has_dropped = true)
+        newest = MAX(newest, (time_ns)sqlite3_column_int64(s, 0));
+    if (has_dropped && until == TIME_MAX) {
+        db->pruned_until = newest;
+        history_sql_run(db, history_sql(db, "UPDATE state SET pruned_until = ?", newest));
+    }
+    return has_dropped;
+}
+
+static int64_t count_pages(struct history_db *db)
+{
+    return history_sql_number(db, history_sql(db, "PRAGMA page_count"));
+}
+
+static int64_t count_free_pages(struct history_db *db)
+{
+    return history_sql_number(db, history_sql(db, "PRAGMA freelist_count"));
+}
+
+// True: the file is still too large.
+static bool fit_size(struct history_db *db, size_t added_bytes)
+{
+    measure(db);
+    uint64_t bytes_max = MAX(db->status.bytes_max, HISTORY_DB_BYTES_MIN);
+    uint64_t wal_bytes = MIN(bytes_max / WAL_SHARE, WAL_BYTES_MAX);
+    int64_t pages_max = (int64_t)((bytes_max - wal_bytes) / PAGE_BYTES);
+    int64_t used_max = pages_max - (int64_t)(2 * added_bytes / PAGE_BYTES);
+    sqlite3_wal_autocheckpoint(db->sqlite, (int)(wal_bytes / 2 / PAGE_BYTES));
+    size_t rounds = 0;
+    while (rounds < PRUNE_ROUNDS_MAX && count_pages(db) - count_free_pages(db) > used_max &&
+           drop_oldest(db, TIME_MAX))
+        rounds++;
+    int64_t excess = MIN(count_pages(db) - pages_max, count_free_pages(db));
+    int64_t moved = MIN(excess, (int64_t)(wal_bytes / 4 / PAGE_BYTES));
+    if (moved > 0)
+        run_pragma(db, "incremental_vacuum", moved);
+    if (moved > 0 || bytes_of(db, FILE_WAL) > wal_bytes)
+        history_sql_run(db, history_sql(db, "PRAGMA wal_checkpoint(TRUNCATE)"));
+    return rounds == PRUNE_ROUNDS_MAX || moved < excess;
+}
+
+void history_db_make_room(struct history_db *db, size_t bytes)
+{
+    if (db->error_code != SQLITE_OK)
+        return;
+    fit_size(db, bytes);
+    require_room(db);
+}
+
+bool history_db_prune(struct history_db *db)
+{
+    if (db->error_code != SQLITE_OK)
+        return false;
+    time_ns until = sub_saturated(db->now, db->opt.retention);
+    size_t rounds = 0;
+    while (rounds < PRUNE_ROUNDS_MAX && drop_oldest(db, until))
+        rounds++;
+    history_sql_run(db, history_sql(db, "DELETE FROM cursors WHERE time < ?", until));
+    bool has_more = fit_size(db, 0) || rounds == PRUNE_ROUNDS_MAX;
+    return has_more && db->error_code == SQLITE_OK;
+}

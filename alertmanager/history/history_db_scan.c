@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reading the history. The index by time has the signature and the subject, so an event that does
+// not match costs no visit to the table.
+#include "alertmanager/history/history_db_internal.h"
+
+#define SLICE_STEPS       100000 // about 50 ms
+#define LOOKUP_STEPS      8      // an index entry is one
+#define ALERTS_CACHED_MAX 30000
+#define RETRIED_WITHIN    DUR_HOURS(1) // a delivery after a longer pause is about something else
+
+struct cached_alert {
+    bool matches;
+    str name; // as a label set
+};
+
+static str stored_labels(struct history_db *db, uint64_t fingerprint) // until the next call
+{
+    sqlite3_stmt *s =
+        history_sql(db, "SELECT labels FROM alerts WHERE fingerprint = ?", (int64_t)fingerprint);
+    return history_sql_next(db, s) ? history_sql_bytes(s, 0) : S("");
+}
+
+str history_db_labels(struct history_db *db, uint64_t fingerprint, struct arena *mem)
+{
+    return arena_str(mem, stored_labels(db, fingerprint));
+}
+
+time_ns history_db_delivered_at(struct history_db *db, const struct history_event *failed)
+{
+    return history_sql_number(
+        db, history_sql(db,
+                        "SELECT min(time) FROM events WHERE subject = ? AND kind = ?"
+                        " AND time BETWEEN ? AND ?",
+                        (int64_t)failed->subject, HISTORY_DELIVERED, failed->time,
+                        add_saturated(failed->other_time, RETRIED_WITHIN)));
+}
+
+// ---- matching ----------------------------------------------------------------------------------
+
+static bool labels_match(const struct matchers *matchers, str labels)
+{
+    for (size_t i = 0; i < matchers->count; i++) {
+        const struct matcher *m = &matchers->items[i];
+        if (!matcher_matches_value(m, history_labels_value(labels, m->name)))
+            return false;
+    }
+    return true;
+}
+
+static const struct cached_alert *find_alert(struct history_scan *scan, struct history_db *db,
+                                             uint64_t fingerprint)
+{
+    static const struct cached_alert MISMATCH;
+    if (scan->filter.has_fingerprint && fingerprint != scan->filter.fingerprint)
+        return &MISMATCH;
+    uint64_t key = hash_mix(fingerprint, db->opt.seed);
+    const struct cached_alert *known = map_find(&scan->alerts, key, map_eq_any, NULL);
+    if (known)
+        return known;
+    if (scan->alerts.count == ALERTS_CACHED_MAX) {
+        map_clear(&scan->alerts);
+        arena_clear(&scan->alerts_mem);
+    }
+    scan->steps += LOOKUP_STEPS;
+    str labels = stored_labels(db, fingerprint);
+    struct cached_alert *alert = arena_new(&scan->alerts_mem, struct cached_alert);
+    alert->matches = labels.n > 0 && labels_match(&scan->filter.matchers, labels);
+    if (alert->matches) {
+        struct history_labels_writer name = {.mem = &scan->row_mem};
+        history_labels_add(&name, S("alertname"), history_labels_value(labels, S("alertname")));
+        alert->name = arena_str(&scan->alerts_mem, buf_str(&name.out));
+    }
+    map_insert(&scan->alerts, key, alert);
+    return alert;
+}
+
+// A label that a notification's alerts do not share is not absent from them.
+static bool shared_labels_match(const struct history_filter *filter, str labels)
+{
+    for (size_t i = 0; i < filter->matchers.count; i++) {
+        if (history_labels_value(labels, filter->matchers.items[i].name).n == 0)
+            return false;
+    }
+    return !filter->has_fingerprint && labels_match(&filter->matchers, labels);
+}
+
+static bool notification_matches(struct history_scan *scan, struct history_db *db,
+                                 const struct history_event *e)
+{
+    if (scan->filter.receiver.n > 0 && !str_eq(e->receiver, scan->filter.receiver))
+        return false;
+    if (shared_labels_match(&scan->filter, e->labels))
+        return true;
+    str members = e->members;
+    for (struct history_member m; history_members_next(&members, &m); scan->steps++) {
+        if (find_alert(scan, db, m.fingerprint)->matches)
+            return true;
+    }
+    return false;
+}
+
+static void read_details(struct history_scan *scan, struct history_db *db, struct arena *mem,
+                         struct history_event *e)
+{
+    sqlite3_stmt *s =
+        history_sql(db, "SELECT " EVENT_COLUMNS " FROM events WHERE seq = ?", scan->seq);
+    scan->steps += LOOKUP_STEPS;
+    if (history_sql_next(db, s))
+        *e = history_db_row(s, mem);
+}
+
+static bool event_matches(struct history_scan *scan, struct history_db *db, struct history_event *e)
+{
+    if (history_kind_is_of_alert(e->kind)) {
+        const struct cached_alert *alert = find_alert(scan, db, e->subject);
+        e->labels = alert->name;
+        return alert->matches;
+    }
+    read_details(scan, db, &scan->row_mem, e);
+    if (e->kind == HISTORY_SILENCE)
+        return shared_labels_match(&scan->filter, e->labels);
+    return e->kind == HISTORY_GAP || notification_matches(scan, db, e);
+}
+
+// ---- scanning ----------------------------------------------------------------------------------
+
+static uint64_t required_signature(const struct history_filter *filter, struct history_db *db)
+{
+    uint64_t bits =
+        filter->has_fingerprint ? history_signature(stored_labels(db, filter->fingerprint)) : 0;
+    for (size_t i = 0; i < filter->matchers.count; i++) {
+        const struct matcher *m = &filter->matchers.items[i];
+        if (m->op == MATCH_EQ && m->value.n > 0)
+            bits |= history_label_signature(m->name, m->value);
+    }
+    return bits;
+}
+
+void history_scan_run(struct history_scan *scan, struct history_db *db)
+{
+    const struct history_filter *filter = &scan->filter;
+    struct history_position *at = &scan->position;
+    unsigned kinds = filter->kinds;
+    if (filter->receiver.n > 0)
+        kinds &= HISTORY_KINDS_NOTIFICATION | HISTORY_KIND_BIT(HISTORY_GAP);
+    if (at->kind == 0 || at->time >= filter->to)
+        *at = (struct history_position){filter->to, INT64_MIN, HISTORY_FIRING};
+    int64_t signature = (int64_t)required_signature(filter, db);
+    sqlite3_stmt *s = history_sql(
+        db,
+        "SELECT seq, kind, subject, time, other_time FROM events INDEXED BY events_by_time"
+        " WHERE signature & ?5 = ?5 AND ?6 >> kind & 1 AND (time, subject, kind) < (?1, ?2, ?3)"
+        " AND time >= ?4 ORDER BY time DESC, subject DESC, kind DESC",
+        at->time, at->subject, at->kind, filter->from, signature, kinds & HISTORY_KINDS_ALL);
+    for (scan->steps = 0; scan->steps < SLICE_STEPS; scan->steps++) {
+        if (!history_sql_next(db, s)) {
+            scan->state = SCAN_EXHAUSTED;
+            return;
+        }
+        struct history_position next = {sqlite3_column_int64(s, 3), sqlite3_column_int64(s, 2),
+                                        sqlite3_column_int(s, 1)};
+        struct history_event e = {.kind = next.kind,
+                                  .subject = (uint64_t)next.subject,
+                                  .time = next.time,
+                                  .other_time = sqlite3_column_int64(s, 4)};
+        scan->seq = sqlite3_column_int64(s, 0);
+        arena_clear(&scan->row_mem);
+        if (event_matches(scan, db, &e) && !scan->visit(scan, db, &e)) {
+            scan->state = SCAN_STOPPED;
+            return;
+        }
+        *at = next;
+    }
+}
+
+void history_scan_complete(struct history_scan *scan, struct history_db *db, struct arena *mem,
+                           struct history_event *e)
+{
+    read_details(scan, db, mem, e);
+    if (history_kind_is_of_alert(e->kind))
+        e->labels = history_db_labels(db, e->subject, mem);
+}
+
+void history_scan_done(struct history_scan *scan)
+{
+    matchers_done(&scan->filter.matchers);
+    map_done(&scan->alerts);
+    arena_done(&scan->alerts_mem);
+    arena_done(&scan->row_mem);
+}

@@ -1,0 +1,322 @@
+// SPDX-License-Identifier: Apache-2.0
+// Merging events into the history, and exporting them to peers.
+//
+// A merge only ever widens a row, and ignores differences of SAME_TIME_WITHIN. So a row that peers
+// pass to each other soon stops changing.
+#include "alertmanager/history/history_db_internal.h"
+#include "alertmanager/states/alert.h"
+#include "base/text/pb.h"
+
+#define SAME_TIME_WITHIN     DUR_SECONDS(2) // peers see an alert change at slightly different times
+#define FAILURE_UPDATE_EVERY DUR_SECONDS(10)
+#define CANDIDATES_MAX       64 // earlier rows of a subject that an event is compared with
+#define TRANSACTION_SHARE    64 // of the size limit, so that the write-ahead log stays small
+#define EXPORT_ROWS_MAX      20000
+
+struct writer {
+    struct history_db *db;
+    uint64_t source;
+    struct arena mem; // of one event
+    struct buf details;
+};
+
+struct stored {
+    int64_t seq;
+    struct history_event event;
+};
+
+// ---- rows --------------------------------------------------------------------------------------
+
+static str details_of(struct writer *w, struct history_event e)
+{
+    if (history_kind_is_of_alert(e.kind))
+        e.labels = S("");
+    e.subject = 0;
+    e.time = e.other_time = 0;
+    buf_clear(&w->details);
+    history_event_encode(&e, &w->details);
+    return buf_str(&w->details);
+}
+
+static void insert(struct writer *w, const struct history_event *e)
+{
+    struct history_db *db = w->db;
+    uint64_t signature =
+        e->kind == HISTORY_GAP ? UINT64_MAX : e->signature | history_signature(e->labels);
+    sqlite3_stmt *s = history_sql(db, "INSERT INTO events VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+                                  (int64_t)++db->status.last_seq, e->kind, (int64_t)e->subject,
+                                  e->time, e->other_time, (int64_t)signature, (int64_t)w->source);
+    history_sql_bind(s, 8, details_of(w, *e));
+    history_sql_run(db, s);
+    if (history_kind_is_of_alert(e->kind) && e->kind != HISTORY_RESOLVED) {
+        s = history_sql(db, "INSERT OR IGNORE INTO alerts VALUES (?, ?)", (int64_t)e->subject);
+        history_sql_bind(s, 2, e->labels);
+        history_sql_run(db, s);
+    }
+}
+
+static void remove_row(struct writer *w, int64_t seq)
+{
+    history_sql_run(w->db, history_sql(w->db, "DELETE FROM events WHERE seq = ?", seq));
+}
+
+// The rows of the event's subject and kind up to a time, newest first.
+static sqlite3_stmt *select_earlier(struct writer *w, const struct history_event *e, time_ns until)
+{
+    return history_sql(w->db,
+                       "SELECT " EVENT_COLUMNS " FROM events WHERE subject = ? AND kind = ?"
+                       " AND time <= ? ORDER BY time DESC LIMIT ?",
+                       (int64_t)e->subject, e->kind, until, CANDIDATES_MAX);
+}
+
+static bool next_stored(struct writer *w, sqlite3_stmt *s, struct stored *ret)
+{
+    if (!history_sql_next(w->db, s))
+        return false;
+    *ret = (struct stored){sqlite3_column_int64(s, 0), history_db_row(s, &w->mem)};
+    return true;
+}
+
+// ---- episodes ----------------------------------------------------------------------------------
+
+static bool is_start_unseen(const struct history_event *e)
+{
+    return e->time == e->other_time;
+}
+
+// An episode that is still open lasts until now, unless its resolution was missed: the other one
+// began much later, and its sender says so too.
+static bool is_same_episode(const struct history_event *a, const struct history_event *b)
+{
+    const struct history_event *first = a->time <= b->time ? a : b, *second = first == a ? b : a;
+    if (first->other_time && is_start_unseen(second) && second->starts_at <= first->ends_at)
+        return true;
+    if (first->other_time)
+        return second->time < first->other_time || second->time == first->time;
+    return MIN(second->time, second->starts_at) <
+           add_saturated(first->time, HISTORY_MISSED_RESOLUTION);
+}
+
+static bool widens(const struct history_event *e, const struct history_event *known)
+{
+    if (e->time < sub_saturated(known->time, SAME_TIME_WITHIN))
+        return true;
+    if (!e->other_time || !known->other_time)
+        return e->other_time != 0;
+    return !is_start_unseen(e) &&
+           e->other_time > add_saturated(known->other_time, SAME_TIME_WITHIN);
+}
+
+// The annotations are those of the episode's start.
+static void absorb(struct history_event *e, const struct history_event *known)
+{
+    if (known->time <= e->time) {
+        e->time = known->time;
+        e->annotations = known->annotations;
+    }
+    e->starts_at = MIN(e->starts_at, known->starts_at);
+    if (known->other_time > e->other_time) {
+        e->other_time = known->other_time;
+        e->ends_at = known->ends_at;
+        e->outcome = known->outcome;
+    }
+}
+
+static void remove_episode(struct writer *w, const struct stored *episode)
+{
+    const struct history_event *e = &episode->event;
+    if (e->other_time)
+        history_sql_run(
+            w->db,
+            history_sql(w->db, "DELETE FROM events WHERE subject = ? AND kind = ? AND time = ?",
+                        (int64_t)e->subject, HISTORY_RESOLVED, e->other_time));
+    remove_row(w, episode->seq);
+}
+
+// An open episode absorbs only the nearest of the later ones: that one has resolved it.
+static size_t find_same_episodes(struct writer *w, const struct history_event *e,
+                                 struct stored ret[CANDIDATES_MAX])
+{
+    size_t count = 0;
+    sqlite3_stmt *s = select_earlier(
+        w, e, e->other_time ? add_saturated(e->other_time, ALERT_EVALUATION_DELAY_MAX) : TIME_MAX);
+    for (struct stored row; next_stored(w, s, &row);) {
+        if (is_same_episode(e, &row.event)) {
+            count = e->other_time ? count : 0;
+            ret[count++] = row;
+        }
+        if (row.event.time <= e->time)
+            break;
+    }
+    sqlite3_reset(s);
+    return count;
+}
+
+static void write_episode(struct writer *w, struct history_event *e)
+{
+    struct stored same[CANDIDATES_MAX];
+    size_t count = find_same_episodes(w, e, same);
+    if (count == 1 && !widens(e, &same[0].event))
+        return;
+    for (size_t i = 0; i < count; i++) {
+        absorb(e, &same[i].event);
+        remove_episode(w, &same[i]);
+    }
+    insert(w, e);
+    if (e->other_time)
+        insert(w, &(struct history_event){.kind = HISTORY_RESOLVED,
+                                          .subject = e->subject,
+                                          .time = e->other_time,
+                                          .other_time = e->time,
+                                          .labels = e->labels,
+                                          .outcome = e->outcome});
+}
+
+// ---- other events ------------------------------------------------------------------------------
+
+// Every peer and every group finds an alert muted, and again after each reload.
+static bool is_same_muting(const struct history_event *a, const struct history_event *b)
+{
+    const struct history_event *first = a->time <= b->time ? a : b, *second = first == a ? b : a;
+    return second->other_time <= first->time && str_eq(a->cause, b->cause) &&
+           str_eq(a->id, b->id) && str_eq(a->inhibited_by, b->inhibited_by) &&
+           str_eq(a->receiver, b->receiver) && str_eq(a->intervals, b->intervals);
+}
+
+static bool is_duplicate(const struct history_event *e, const struct history_event *known)
+{
+    if (e->kind == HISTORY_MUTED)
+        return is_same_muting(e, known);
+    return e->kind == HISTORY_FAILED ? str_eq(e->id, known->id) : e->time == known->time;
+}
+
+// Merges `known` into its duplicate `e`. False: `e` has nothing new.
+static bool merge_duplicate(struct history_event *e, const struct history_event *known)
+{
+    bool is_earlier = e->time < sub_saturated(known->time, SAME_TIME_WITHIN);
+    if (e->kind != HISTORY_FAILED) // only the peer that had the request knows who expired a silence
+        return is_earlier || (e->user.n > 0 && known->user.n == 0);
+    bool is_later = e->other_time > add_saturated(known->other_time, FAILURE_UPDATE_EVERY);
+    time_ns first = MIN(e->time, known->time);
+    if (e->other_time < known->other_time)
+        *e = *known;
+    e->time = first;
+    return is_earlier || is_later;
+}
+
+static void write_event(struct writer *w, struct history_event *e)
+{
+    bool is_exact = e->kind != HISTORY_MUTED && e->kind != HISTORY_FAILED;
+    sqlite3_stmt *s = select_earlier(w, e, is_exact ? e->time : TIME_MAX);
+    struct stored known;
+    bool is_known = false;
+    while (!is_known && next_stored(w, s, &known)) {
+        is_known = is_duplicate(e, &known.event);
+        if (is_exact)
+            break;
+    }
+    sqlite3_reset(s);
+    if (is_known && !merge_duplicate(e, &known.event))
+        return;
+    insert(w, e);
+    if (is_known)
+        remove_row(w, known.seq);
+}
+
+// ---- batches -----------------------------------------------------------------------------------
+
+// A peer must not bring back what was pruned here, or the peers would pass it on for ever.
+static bool is_too_old(const struct writer *w, const struct history_event *e)
+{
+    return w->source && e->time <= history_db_complete_since(w->db);
+}
+
+static bool write_record(struct writer *w, str record)
+{
+    struct history_event e = {0};
+    if (!history_event_decode(record, &e) || e.kind == HISTORY_RESOLVED ||
+        (e.kind == HISTORY_FIRING && e.other_time && e.other_time < e.time))
+        return false;
+    if (is_too_old(w, &e))
+        return true;
+    arena_clear(&w->mem);
+    (e.kind == HISTORY_FIRING ? write_episode : write_event)(w, &e);
+    return true;
+}
+
+size_t history_db_write(struct history_db *db, str events, uint64_t source)
+{
+    struct writer w = {.db = db, .source = source};
+    size_t malformed = 0;
+    while (events.n > 0 && db->error_code == SQLITE_OK) {
+        size_t bytes = MIN(events.n, db->status.bytes_max / TRANSACTION_SHARE + 1);
+        size_t left_after = events.n - bytes;
+        history_db_make_room(db, bytes);
+        history_sql_run(db, history_sql(db, "BEGIN"));
+        for (str record; events.n > left_after && db->error_code == SQLITE_OK;) {
+            if (pb_take_record(&events, HISTORY_EVENT_BYTES_MAX, &record, NULL) != PB_RECORD)
+                record = events = S("");
+            malformed += !write_record(&w, record);
+        }
+        history_sql_run(db, history_sql(db, "COMMIT"));
+    }
+    arena_done(&w.mem);
+    buf_done(&w.details);
+    return malformed;
+}
+
+void history_db_write_gap(struct history_db *db, time_ns since, str cause)
+{
+    defer(buf_done) struct buf record = {0}, events = {0};
+    history_event_encode(&(struct history_event){.kind = HISTORY_GAP,
+                                                 .subject = db->opt.seed,
+                                                 .time = db->now,
+                                                 .other_time = since,
+                                                 .cause = cause,
+                                                 .peer = db->opt.peer},
+                         &record);
+    pb_put_record(&events, buf_str(&record));
+    history_db_write(db, buf_str(&events), 0);
+}
+
+// ---- peers -------------------------------------------------------------------------------------
+
+uint64_t history_db_cursor(struct history_db *db, uint64_t source)
+{
+    return (uint64_t)history_sql_number(
+        db, history_sql(db, "SELECT seq FROM cursors WHERE source = ?", (int64_t)source));
+}
+
+void history_db_set_cursor(struct history_db *db, uint64_t source, uint64_t seq)
+{
+    history_sql_run(db, history_sql(db, "REPLACE INTO cursors VALUES (?, ?, ?)", (int64_t)source,
+                                    (int64_t)seq, db->now));
+}
+
+uint64_t history_db_export(struct history_db *db, uint64_t after, uint64_t reader, struct buf *out)
+{
+    defer(arena_done) struct arena mem = {0};
+    defer(buf_done) struct buf record = {0};
+    size_t end = out->n + HISTORY_EVENT_BYTES_MAX;
+    sqlite3_stmt *s =
+        history_sql(db, "SELECT " EVENT_COLUMNS ", source FROM events WHERE seq > ? ORDER BY seq",
+                    (int64_t)after);
+    for (size_t rows = 0; history_sql_next(db, s); rows++) {
+        bool is_wanted = sqlite3_column_int(s, 1) != HISTORY_RESOLVED &&
+                         (uint64_t)sqlite3_column_int64(s, 6) != reader;
+        buf_clear(&record);
+        if (is_wanted) {
+            arena_clear(&mem);
+            struct history_event e = history_db_row(s, &mem);
+            if (history_kind_is_of_alert(e.kind))
+                e.labels = history_db_labels(db, e.subject, &mem);
+            history_event_encode(&e, &record);
+        }
+        if (rows == EXPORT_ROWS_MAX || (rows > 0 && out->n + record.n > end))
+            return after;
+        if (is_wanted && record.n <= HISTORY_EVENT_BYTES_MAX)
+            pb_put_record(out, buf_str(&record));
+        after = (uint64_t)sqlite3_column_int64(s, 0);
+    }
+    return MAX(after, db->status.last_seq);
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+// history_event.h: one event of the history, as it is queued, stored, sent to peers and shown.
+//
+// Thread: any. Wire: protobuf, docs/wire/history.md.
+#pragma once
+#include "base/core/time.h"
+#include "base/model/labels.h"
+#include "base/text/json_writer.h"
+
+// Longer parts are cut, so that every event fits into one message to a peer.
+#define HISTORY_EVENT_BYTES_MAX  56000
+#define HISTORY_LABELS_BYTES_MAX 6000 // of one set of labels or annotations
+#define HISTORY_TEXT_BYTES_MAX   1024
+#define HISTORY_MEMBERS_MAX      4000
+#define HISTORY_MEMBER_BYTES     9
+
+// The numbers are stored. Up to HISTORY_ACK, the subject is an alert's fingerprint.
+enum history_kind {
+    HISTORY_FIRING = 1,
+    HISTORY_RESOLVED, // derived from HISTORY_FIRING by each peer, and never sent
+    HISTORY_MUTED,
+    HISTORY_ACK,
+    // The subject is the same for all attempts that lead to one destination's next notification.
+    HISTORY_DELIVERED,
+    HISTORY_FAILED, // all attempts with one idempotency key
+    HISTORY_SILENCE,
+    HISTORY_GAP, // a peer has lost events
+    HISTORY_KIND_END
+};
+
+#define HISTORY_KIND_BIT(kind) (1U << (kind))
+#define HISTORY_KINDS_ALL      (HISTORY_KIND_BIT(HISTORY_KIND_END) - HISTORY_KIND_BIT(HISTORY_FIRING))
+#define HISTORY_KINDS_NOTIFICATION                                                                 \
+    (HISTORY_KIND_BIT(HISTORY_DELIVERED) | HISTORY_KIND_BIT(HISTORY_FAILED))
+
+str history_kind_name(enum history_kind kind); // "firing", …
+bool history_kind_parse(str name, enum history_kind *ret);
+
+static inline bool history_kind_is_of_alert(enum history_kind kind)
+{
+    return kind <= HISTORY_ACK;
+}
+
+// A member that is 0 or empty is absent. Texts are borrowed.
+struct history_event {
+    enum history_kind kind;
+    uint64_t subject;
+    time_ns time;
+    // FIRING: when it resolved. RESOLVED, MUTED: when the episode began. FAILED: the last attempt.
+    // GAP: its start.
+    time_ns other_time;
+    // Of the alert; those that a notification's alerts share; a silence's equality matchers.
+    str labels;
+    uint64_t signature; // history_signature of a notification's alerts
+
+    str outcome; // what became of an episode, an attempt, a silence or an acknowledgement
+    str cause;   // of a muting or a gap; a notification's reason
+    str id;      // of a silence or an acknowledgement; a notification's idempotency key
+    str peer;
+    time_ns starts_at, ends_at; // as the sender or the person gave them
+    str annotations, generator_url;
+    str receiver, integration, group_labels, error;
+    str members; // a notification's alerts, news first
+    uint64_t firing_count, resolved_count, attempts;
+    str inhibited_by; // labels
+    str intervals, matchers;
+    str created_by, user, comment;
+    uint64_t lost_count;
+};
+
+void history_event_encode(const struct history_event *e, struct buf *out);
+// Sets the members that the record has, borrowing from it. False: malformed.
+bool history_event_decode(str record, struct history_event *e);
+// Members of an open object: all but subject, other_time, signature and members.
+void history_event_put_json(struct json_writer *w, const struct history_event *e);
+
+// ---- label sets: names and values, each with its length in front -------------------------------
+
+struct history_labels_writer {
+    struct arena *mem;
+    struct buf out;
+};
+
+void history_labels_add(struct history_labels_writer *w, str name, str value);
+str history_labels_of(const struct labels *labels, struct arena *mem);
+bool history_labels_next(str *labels, struct label *ret);
+str history_labels_value(str labels, str name); // empty: absent
+void history_labels_put_json(struct json_writer *w, str labels);
+
+// Each label stands for four of 64 bits, so a scan skips most events without reading their labels.
+uint64_t history_label_signature(str name, str value);
+uint64_t history_signature(str labels);
+
+// ---- a notification's alerts -------------------------------------------------------------------
+
+struct history_member {
+    uint64_t fingerprint;
+    bool is_resolved;
+};
+
+void history_members_add(struct buf *members, struct history_member member);
+bool history_members_next(str *members, struct history_member *ret);

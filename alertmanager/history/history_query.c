@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/history/history_query.h"
+
+#include "base/core/alloc.h"
+
+static struct history_query *query_of(struct history_scan *scan)
+{
+    return container_of(scan, struct history_query, scan);
+}
+
+// ---- pages -------------------------------------------------------------------------------------
+
+static bool add_to_page(struct history_scan *scan, struct history_db *db, struct history_event *e)
+{
+    struct history_query *q = query_of(scan);
+    if (q->count == q->limit || q->page_bytes > HISTORY_PAGE_BYTES_MAX)
+        return false;
+    size_t used_before = q->mem.used_bytes;
+    struct history_item *item = &q->items[q->count++];
+    history_scan_complete(scan, db, &q->mem, e);
+    item->event = *e;
+    if (e->kind == HISTORY_FAILED)
+        item->delivered_at = history_db_delivered_at(db, e);
+    str members = e->members;
+    struct history_member m;
+    for (size_t i = 0; i < HISTORY_MEMBERS_SHOWN && history_members_next(&members, &m); i++)
+        item->member_labels[i] = history_db_labels(db, m.fingerprint, &q->mem);
+    q->page_bytes += q->mem.used_bytes - used_before;
+    return true;
+}
+
+// ---- summaries ---------------------------------------------------------------------------------
+
+static bool has_name(const void *item, const void *name)
+{
+    return str_eq(((const struct history_name *)item)->name, *(const str *)name);
+}
+
+// `spare` takes the counts of an empty name, and of those beyond the limit.
+static struct history_counts *counts_of(struct history_query *q, struct map *names, str name,
+                                        struct history_counts *spare)
+{
+    uint64_t hash = hash_seeded(q->seed, name);
+    struct history_name *item = map_find(names, hash, has_name, &name);
+    if (item)
+        return &item->counts;
+    if (name.n == 0 || names->count == HISTORY_NAMES_MAX)
+        return spare;
+    item = arena_new(&q->mem, struct history_name);
+    item->name = arena_str(&q->mem, name);
+    map_insert(names, hash, item);
+    return &item->counts;
+}
+
+static struct history_counts *bucket_at(struct history_query *q, time_ns time)
+{
+    const struct history_filter *f = &q->scan.filter;
+    dur_ns width = (sub_saturated(f->to, f->from) - 1) / (dur_ns)q->bucket_count + 1;
+    return &q->buckets[sub_saturated(CLAMP(time, f->from, f->to - 1), f->from) / width];
+}
+
+// `resolved` holds the difference to the bucket before, until finish_summary.
+static void add_episode(struct history_query *q, struct history_counts *name, time_ns began_at,
+                        time_ns ended_at)
+{
+    const struct history_filter *f = &q->scan.filter;
+    name->firing_ns =
+        add_saturated(name->firing_ns, sub_saturated(MIN(ended_at, f->to), MAX(began_at, f->from)));
+    bucket_at(q, began_at)->resolved++;
+    bucket_at(q, ended_at)[1].resolved--;
+}
+
+static bool add_to_summary(struct history_scan *scan, UNUSED struct history_db *db,
+                           struct history_event *e)
+{
+    struct history_query *q = query_of(scan);
+    struct history_counts spare = {0}, *bucket = bucket_at(q, e->time);
+    str alert_name = history_labels_value(e->labels, S("alertname"));
+    struct history_counts *name = counts_of(q, &q->alert_names, alert_name, &spare);
+    if (e->kind == HISTORY_FIRING) {
+        bucket->episodes++;
+        name->episodes++;
+        if (e->other_time >= scan->filter.to)
+            add_episode(q, name, e->time, e->other_time);
+    } else if (e->kind == HISTORY_RESOLVED) {
+        add_episode(q, name, e->other_time, e->time);
+    } else if (e->kind == HISTORY_GAP) {
+        q->gap_count++;
+    } else {
+        struct history_counts *all[] = {bucket, name,
+                                        counts_of(q, &q->receivers, e->receiver, &spare)};
+        for (size_t i = 0; i < ARRAY_LEN(all); i++)
+            ++*(e->kind == HISTORY_DELIVERED ? &all[i]->delivered : &all[i]->failed);
+    }
+    return true;
+}
+
+static void finish_summary(struct history_query *q)
+{
+    for (size_t i = 1; i < q->bucket_count; i++)
+        q->buckets[i].resolved += q->buckets[i - 1].resolved;
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+static void run_slice(struct history_task *task, struct history_db *db)
+{
+    history_scan_run(&container_of(task, struct history_query, task)->scan, db);
+}
+
+static void on_slice_done(struct history_task *task, const struct err *err)
+{
+    struct history_query *q = container_of(task, struct history_query, task);
+    struct err closing = ERR_INIT;
+    if (q->on_done && err->code == ERR_NONE && q->scan.state == SCAN_UNDER_WAY) {
+        if (history_submit(q->history, task))
+            return;
+        err_set(&closing, ERR_CANCELED, "shutting down");
+        err = &closing;
+    }
+    q->history = NULL;
+    finish_summary(q);
+    if (q->on_done)
+        q->on_done(q->owner, err);
+    else
+        history_query_free(q);
+}
+
+struct history_query *history_query_new(uint64_t seed)
+{
+    struct history_query *q = mem_new(struct history_query);
+    q->seed = seed;
+    q->task = (struct history_task){.run = run_slice, .on_done = on_slice_done};
+    return q;
+}
+
+bool history_query_start(struct history_query *q, struct history *h)
+{
+    struct history_filter *filter = &q->scan.filter;
+    assert(filter->from < filter->to && (q->limit > 0) != (q->bucket_count > 0));
+    if (q->limit > 0) {
+        q->items = arena_array(&q->mem, struct history_item, q->limit);
+        q->scan.visit = add_to_page;
+    } else {
+        q->buckets = arena_array(&q->mem, struct history_counts, q->bucket_count + 1);
+        q->scan.visit = add_to_summary;
+        filter->kinds = HISTORY_KIND_BIT(HISTORY_FIRING) | HISTORY_KIND_BIT(HISTORY_RESOLVED) |
+                        HISTORY_KINDS_NOTIFICATION | HISTORY_KIND_BIT(HISTORY_GAP);
+    }
+    q->history = history_submit(h, &q->task) ? h : NULL;
+    return q->history != NULL;
+}
+
+void history_query_free(struct history_query *q)
+{
+    if (q->history && !history_withdraw(q->history, &q->task)) {
+        q->on_done = NULL;
+        return;
+    }
+    history_scan_done(&q->scan);
+    map_done(&q->alert_names);
+    map_done(&q->receivers);
+    arena_done(&q->mem);
+    mem_free(q);
+}

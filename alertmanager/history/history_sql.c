@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+// Statements of the history's database, with sticky errors.
+#include "alertmanager/history/history_db_internal.h"
+
+static bool check(struct history_db *db, int code)
+{
+    if (code == SQLITE_OK || code == SQLITE_ROW || code == SQLITE_DONE)
+        return true;
+    db->error_code = code;
+    return err_set(&db->error, ERR_IO, "%s: %s", db->path, sqlite3_errmsg(db->sqlite));
+}
+
+sqlite3_stmt *history_sql_with(struct history_db *db, const char *sql, const int64_t *numbers,
+                               size_t count)
+{
+    if (db->error_code != SQLITE_OK)
+        return NULL;
+    uint64_t key = hash_mix((uintptr_t)sql, 0);
+    sqlite3_stmt *s = map_find(&db->statements, key, map_eq_any, NULL);
+    if (!s) {
+        if (!check(db,
+                   sqlite3_prepare_v3(db->sqlite, sql, -1, SQLITE_PREPARE_PERSISTENT, &s, NULL)))
+            return NULL;
+        map_insert(&db->statements, key, s);
+    }
+    sqlite3_reset(s);
+    for (size_t i = 0; i < count; i++)
+        sqlite3_bind_int64(s, (int)i + 1, numbers[i]);
+    return s;
+}
+
+void history_sql_bind(sqlite3_stmt *s, int index, str bytes)
+{
+    if (s)
+        sqlite3_bind_blob64(s, index, bytes.n ? bytes.p : "", bytes.n, SQLITE_STATIC);
+}
+
+bool history_sql_next(struct history_db *db, sqlite3_stmt *s)
+{
+    if (db->error_code != SQLITE_OK)
+        return false;
+    int code = sqlite3_step(s);
+    return check(db, code) && code == SQLITE_ROW;
+}
+
+void history_sql_run(struct history_db *db, sqlite3_stmt *s)
+{
+    while (history_sql_next(db, s))
+        continue;
+}
+
+int64_t history_sql_number(struct history_db *db, sqlite3_stmt *s)
+{
+    int64_t number = history_sql_next(db, s) ? sqlite3_column_int64(s, 0) : 0;
+    sqlite3_reset(s);
+    return number;
+}
+
+str history_sql_bytes(sqlite3_stmt *s, int column)
+{
+    const void *bytes = sqlite3_column_blob(s, column);
+    return bytes ? str_from(bytes, (size_t)sqlite3_column_bytes(s, column)) : S("");
+}
+
+// SQLite has no checksums, so a damaged row may have any content.
+struct history_event history_db_row(sqlite3_stmt *s, struct arena *mem)
+{
+    struct history_event e = {0};
+    history_event_decode(arena_str(mem, history_sql_bytes(s, 5)), &e);
+    e.kind = CLAMP(sqlite3_column_int(s, 1), HISTORY_FIRING, HISTORY_GAP);
+    e.subject = (uint64_t)sqlite3_column_int64(s, 2);
+    e.time = sqlite3_column_int64(s, 3);
+    e.other_time = sqlite3_column_int64(s, 4);
+    return e;
+}

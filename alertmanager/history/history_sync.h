@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// history_sync.h: every peer pulls the rows that are new in the other peers' histories.
+//
+//   peer ── HAVE: my database, its last sequence number ──► all peers
+//   peer ◄── WANT: the rows after my cursor ── a peer that is behind
+//   peer ── EVENTS: some of them ──►           imports them, moves its cursor, and wants more
+//
+// Rows that a peer has imported are offered too, so the cluster keeps the events of a peer that is
+// gone, and a new peer gets them all. One message per pair of peers is under way at a time.
+//
+// Thread: core. Wire: docs/wire/history.md.
+#pragma once
+#include "alertmanager/history/history.h"
+
+#define HISTORY_SYNC_PEERS_MAX 64
+
+struct history_sync;
+
+struct history_sync_options {
+    struct env *env;
+    struct history *history;
+    void (*broadcast)(void *owner, str records);      // reaches every live peer
+    void (*send)(void *owner, str peer, str records); // may be lost
+    void *owner;
+};
+
+struct history_sync *history_sync_new(const struct history_sync_options *opt);
+void history_sync_free(struct history_sync *s); // after the history has closed; NULL is fine
+
+void history_sync_announce(struct history_sync *s); // the database has changed
+str history_sync_have(struct history_sync *s);      // that record, for a new peer; may be empty
+
+// Length-prefixed records of a peer; any bytes may come. Error: ERR_SYNTAX.
+bool history_sync_hear(struct history_sync *s, str peer, str records, struct err *err);

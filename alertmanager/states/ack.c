@@ -1,0 +1,364 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/states/ack.h"
+
+#include "base/core/alloc.h"
+#include "base/core/budget.h"
+#include "base/text/pb.h"
+
+#define ACK_BYTES 200 // beside the record
+
+// A record in ACK_RESOLVED has the next version on every peer. A person's change skips that one.
+#define VERSION_STEP 2
+
+struct acks {
+    struct acks_options opt;
+    struct store store;
+    struct store_stats stats;
+    uint64_t seed, revision;
+    struct list changes;    // on their way to the disk
+    struct buf resolutions; // records that wait for `timer`, so that a storm makes one commit
+    struct timer timer;
+};
+
+struct change {
+    struct list node;
+    struct acks *acks;
+    struct buf records;
+    file_done_fn *on_done; // NULL: cancelled
+    void *owner;
+};
+
+// ---- acknowledgements as the store's items -----------------------------------------------------
+
+static bool has_labels(const void *ack, const void *labels)
+{
+    return ((const struct ack *)ack)->labels == labels;
+}
+
+static const struct ack *find(const struct acks *acks, const struct labels *labels)
+{
+    if (acks->store.items.count == 0)
+        return NULL;
+    return map_find(&acks->store.items, hash_mix(labels->fingerprint, acks->seed), has_labels,
+                    labels);
+}
+
+static void *decode(void *owner, str record, struct err *err)
+{
+    return ack_decode(record, ((struct acks *)owner)->opt.labels, err);
+}
+
+static void discard(void *item)
+{
+    ack_free(item);
+}
+
+static struct store_record record_of(const void *item)
+{
+    const struct ack *ack = item;
+    return (struct store_record){ack->record, ack->version, ack->expires_at};
+}
+
+static uint64_t hash_of(const void *owner, const void *item)
+{
+    return hash_mix(((const struct ack *)item)->labels->fingerprint,
+                    ((const struct acks *)owner)->seed);
+}
+
+static bool has_same_labels(const void *item, const void *other)
+{
+    return has_labels(item, ((const struct ack *)other)->labels);
+}
+
+static void *put(void *owner, void *old, void *item, UNUSED enum store_source from)
+{
+    ((struct acks *)owner)->revision++;
+    if (old)
+        ack_free(old);
+    return item;
+}
+
+static void on_changed(void *owner, const void *item)
+{
+    const struct acks_out *out = &((struct acks *)owner)->opt.out;
+    if (out->on_change)
+        out->on_change(out->owner, item);
+}
+
+static void remove_ack(UNUSED void *owner, void *item)
+{
+    ack_free(item);
+}
+
+static void broadcast(const struct acks *acks, str records)
+{
+    if (acks->opt.out.broadcast)
+        acks->opt.out.broadcast(acks->opt.out.owner, records);
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+static void commit_resolutions(void *owner)
+{
+    struct acks *acks = owner;
+    env_timer_cancel(acks->opt.env, &acks->timer);
+    if (acks->resolutions.n == 0)
+        return;
+    journal_commit(acks->store.journal, NULL, NULL);
+    broadcast(acks, buf_str(&acks->resolutions));
+    buf_done(&acks->resolutions);
+}
+
+struct acks *acks_new(const struct acks_options *opt, struct journal_report *report,
+                      struct err *err)
+{
+    static const struct store_ops OPS = {
+        .decode = decode,
+        .discard = discard,
+        .record = record_of,
+        .hash = hash_of,
+        .has_same_key = has_same_labels,
+        .put = put,
+        .on_merged = on_changed,
+        .remove = remove_ack,
+    };
+    struct acks *acks = mem_new(struct acks);
+    acks->opt = *opt;
+    acks->seed = opt->labels->symbols.seed;
+    list_init(&acks->changes);
+    timer_init(&acks->timer, commit_resolutions, acks);
+    const struct store_options store = {
+        .ops = &OPS,
+        .owner = acks,
+        .path = opt->path,
+        .kind = S("acks"),
+        .meanwhile = "no alert can be acknowledged on this peer",
+        .count_max = ACKS_STORED_MAX,
+        .item_bytes = ACK_BYTES,
+    };
+    if (store_open(&acks->store, opt->env, &store, &acks->stats, report, err))
+        return acks;
+    acks_free(acks);
+    return NULL;
+}
+
+void acks_maintain(struct acks *acks)
+{
+    store_gc(&acks->store);
+    journal_fold(acks->store.journal, NULL, NULL);
+}
+
+void acks_close(struct acks *acks, file_done_fn *on_done, void *owner)
+{
+    commit_resolutions(acks);
+    store_gc(&acks->store);
+    journal_close(acks->store.journal, on_done, owner);
+}
+
+static void change_free(struct change *c)
+{
+    list_remove(&c->node);
+    buf_done(&c->records);
+    mem_free(c);
+}
+
+void acks_free(struct acks *acks)
+{
+    if (!acks)
+        return;
+    env_timer_cancel(acks->opt.env, &acks->timer);
+    store_done(&acks->store);
+    list_each_safe (node, &acks->changes)
+        change_free(list_item(node, struct change, node));
+    buf_done(&acks->resolutions);
+    mem_free(acks);
+}
+
+// ---- a person's changes ------------------------------------------------------------------------
+
+// A peer's record may have overtaken the change while it was written.
+static void apply(struct acks *acks, str record)
+{
+    struct ack *ack = ack_decode(record, acks->opt.labels, NULL);
+    assert(ack);
+    const struct ack *old = find(acks, ack->labels);
+    if (old && old->version >= ack->version) {
+        ack_free(ack);
+        return;
+    }
+    store_write(&acks->store, ack);
+    on_changed(acks, ack);
+}
+
+static void on_durable(void *owner, const struct err *err)
+{
+    struct change *c = owner;
+    if (err->code == ERR_NONE) {
+        str record, rest = buf_str(&c->records);
+        while (pb_take_record(&rest, SIZE_MAX, &record, NULL) == PB_RECORD)
+            apply(c->acks, record);
+        broadcast(c->acks, buf_str(&c->records));
+    }
+    file_done_fn *on_done = c->on_done;
+    owner = c->owner;
+    change_free(c);
+    if (on_done)
+        on_done(owner, err);
+}
+
+static void commit(struct acks *acks, struct buf *records /* takes */, file_done_fn *on_done,
+                   void *owner)
+{
+    struct change *c = mem_new(struct change);
+    *c = (struct change){.acks = acks, .records = *records, .on_done = on_done, .owner = owner};
+    *records = (struct buf){0};
+    list_append(&acks->changes, &c->node);
+    str record, rest = buf_str(&c->records);
+    while (pb_take_record(&rest, SIZE_MAX, &record, NULL) == PB_RECORD)
+        journal_add(acks->store.journal, record);
+    journal_commit(acks->store.journal, on_durable, c);
+}
+
+// Gives `ack` a version that wins against the stored one, and appends it with its length.
+static size_t put_successor(const struct acks *acks, struct ack ack, struct buf *records)
+{
+    const struct ack *old = find(acks, ack.labels);
+    ack.version = env_now(acks->opt.env);
+    if (old) {
+        ack.version = MAX(ack.version, add_saturated(old->version, VERSION_STEP));
+        ack.expires_at = MAX(ack.expires_at, old->expires_at);
+    }
+    defer(buf_done) struct buf record = {0};
+    ack_encode(&ack, &record);
+    pb_put_record(records, buf_str(&record));
+    return record.n;
+}
+
+// The sender has evaluated the alert as firing shortly before its last post, so a later episode
+// starts after that.
+static time_ns latest_start(const struct alert *a)
+{
+    if (a->is_remembered || a->is_restored)
+        return a->starts_at.t;
+    return MAX(a->starts_at.t, sub_saturated(a->updated_at, ALERT_EVALUATION_DELAY_MAX));
+}
+
+bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn *on_done,
+              void *owner, struct err *err)
+{
+    assert(request->alert_count > 0 && request->alert_count <= ACK_ALERTS_MAX);
+    defer(buf_done) struct buf records = {0};
+    size_t count = acks->store.items.count;
+    for (size_t i = 0; i < request->alert_count; i++) {
+        const struct alert *a = request->alerts[i];
+        const struct ack *old = find(acks, a->labels);
+        const struct ack ack = {
+            .labels = a->labels,
+            .id = request->id,
+            .ends_at = request->ends_at,
+            .expires_at = request->ends_at,
+            .starts_at = a->starts_at.t,
+            .started_by = latest_start(a),
+            .author = request->author,
+            .comment = request->comment,
+        };
+        size_t bytes = put_successor(acks, ack, &records);
+        count += !old;
+        if (bytes > STORE_RECORD_BYTES_MAX)
+            return err_set(err, ERR_LIMIT, "the labels of an alert exceed %zu bytes",
+                           STORE_RECORD_BYTES_MAX);
+        if (count > ACKS_STORED_MAX)
+            return err_set(err, ERR_LIMIT, "at most %d alerts can be acknowledged at a time",
+                           ACKS_STORED_MAX);
+        if (!store_admits(&acks->store, old, bytes, err))
+            return false;
+    }
+    commit(acks, &records, on_done, owner);
+    return true;
+}
+
+bool acks_undo(struct acks *acks, str id, const uint64_t *fingerprint, struct ack_author author,
+               file_done_fn *on_done, void *owner, struct err *err)
+{
+    struct buf records = {0};
+    time_ns now = env_now(acks->opt.env);
+    map_each (struct ack, active, &acks->store.items) {
+        if (active->state != ACK_ACTIVE || active->ends_at <= now || !str_eq(active->id, id) ||
+            (fingerprint && active->labels->fingerprint != *fingerprint))
+            continue;
+        struct ack undone = *active;
+        undone.state = ACK_UNDONE;
+        undone.author = author;
+        undone.comment = S("");
+        put_successor(acks, undone, &records);
+    }
+    if (records.n == 0)
+        return err_set(err, ERR_NOT_FOUND, "no active acknowledgement has this ID");
+    commit(acks, &records, on_done, owner);
+    return true;
+}
+
+void acks_cancel(struct acks *acks, const void *owner)
+{
+    list_each (node, &acks->changes) {
+        struct change *c = list_item(node, struct change, node);
+        if (c->owner == owner)
+            c->on_done = NULL;
+    }
+}
+
+// ---- resolutions and peers ---------------------------------------------------------------------
+
+void acks_resolve(struct acks *acks, const struct alert *resolved)
+{
+    const struct ack *active = find(acks, resolved->labels);
+    if (!active || active->state != ACK_ACTIVE || resolved->ends_at.t < active->starts_at)
+        return;
+    struct ack ended = *active;
+    ended.state = ACK_RESOLVED;
+    ended.version = add_saturated(active->version, 1);
+    ended.author = (struct ack_author){0};
+    ended.comment = S("");
+    defer(buf_done) struct buf record = {0};
+    ack_encode(&ended, &record);
+    journal_add(acks->store.journal, buf_str(&record));
+    buf_put(&acks->resolutions,
+            store_write(&acks->store, ack_decode(buf_str(&record), acks->opt.labels, NULL)));
+    if (!timer_is_set(&acks->timer))
+        env_timer_after(acks->opt.env, &acks->timer, 0);
+}
+
+bool acks_merge(struct acks *acks, str records, size_t *ret_changed, struct err *err)
+{
+    return store_merge(&acks->store, records, ret_changed, err);
+}
+
+// ---- reading -----------------------------------------------------------------------------------
+
+const struct ack *acks_covering(const struct acks *acks, const struct alert *firing, time_ns now)
+{
+    const struct ack *ack = acks ? find(acks, firing->labels) : NULL;
+    bool covers = ack && ack->state == ACK_ACTIVE && now < ack->ends_at &&
+                  firing->starts_at.t <= ack->started_by;
+    return covers ? ack : NULL;
+}
+
+const struct ack *acks_walk(struct acks *acks, struct map_walk *walk)
+{
+    return map_walk_next(&acks->store.items, walk);
+}
+
+const struct store_stats *acks_stats(const struct acks *acks)
+{
+    return &acks->stats;
+}
+
+const struct journal_stats *acks_journal_stats(const struct acks *acks)
+{
+    return journal_stats(acks->store.journal);
+}
+
+uint64_t acks_revision(const struct acks *acks)
+{
+    return acks->revision;
+}

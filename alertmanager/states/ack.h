@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+// ack.h: acknowledgements: a person has seen an episode of an alert and is working on it.
+//
+//                 the episode resolves
+//   ACK_ACTIVE ──────────────────────► ACK_RESOLVED
+//        └───────────────────────────► ACK_UNDONE
+//
+// There is one record per label set, and the highest version wins, so replicas merge to the same
+// state in any order. A record that ends an acknowledgement is kept until that would have expired.
+// When it is in doubt whether an alert is still the episode that was acknowledged, it is not.
+//
+// Thread: core. Memory: about 200 bytes per alert, beside its record. Wire: docs/wire/acks.md.
+#pragma once
+#include "alertmanager/states/alert.h"
+#include "alertmanager/states/store.h"
+
+#define ACKS_STORED_MAX    200000 // alerts
+#define ACK_ALERTS_MAX     2000   // in one request
+#define ACK_TEXT_BYTES_MAX 1024   // of a name or a comment
+#define ACK_DURATION_MAX   DUR_DAYS(30)
+
+enum ack_state { ACK_ACTIVE, ACK_UNDONE, ACK_RESOLVED }; // the numbers are stored and gossiped
+
+struct ack_author {
+    str name; // as the client gave it
+    str user; // as the web server authenticated it; may be empty
+};
+
+struct ack {
+    struct labels *labels;
+    str id; // shared by the alerts of one request
+    enum ack_state state;
+    time_ns version;    // when it was made or undone, unless an earlier record had a later time
+    time_ns ends_at;    // when its time is up
+    time_ns expires_at; // when the record is dropped
+    // By the sender's clock: the episode's startsAt, and the latest one that another replica of the
+    // sender can have given it.
+    time_ns starts_at, started_by;
+    struct ack_author author; // of this version: ACK_UNDONE names who undid it
+    str comment;
+    str record;
+};
+
+struct acks;
+
+struct acks_out { // both may be NULL
+    void (*broadcast)(void *owner, str records);
+    // A record was stored, here or by a peer. The callback may call acks_resolve.
+    void (*on_change)(void *owner, const struct ack *ack);
+    void *owner;
+};
+
+struct acks_options {
+    struct env *env;
+    struct label_store *labels;
+    str path; // empty: nothing is kept on disk
+    struct acks_out out;
+};
+
+// Loads what was kept; report may be NULL. Error: ERR_IO.
+struct acks *acks_new(const struct acks_options *opt, struct journal_report *report,
+                      struct err *err);
+void acks_maintain(struct acks *acks); // drops expired records, and compacts the journal
+void acks_close(struct acks *acks, file_done_fn *on_done, void *owner);
+void acks_free(struct acks *acks); // after acks_close has called back; NULL is fine
+
+// ---- changes -----------------------------------------------------------------------------------
+
+struct ack_request {
+    const struct alert *const *alerts; // firing, at most ACK_ALERTS_MAX
+    size_t alert_count;
+    str id;
+    time_ns ends_at;
+    struct ack_author author;
+    str comment;
+};
+
+// on_done comes once: when the change is on the disk, active and broadcast; or with the error, and
+// then nothing has changed. False: no callback comes. Errors: ERR_LIMIT, ERR_BUDGET.
+bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn *on_done,
+              void *owner, struct err *err);
+// Undoes what is active of `id`; only for one alert if fingerprint is not NULL. The callback is as
+// above. Error: ERR_NOT_FOUND.
+bool acks_undo(struct acks *acks, str id, const uint64_t *fingerprint, struct ack_author author,
+               file_done_fn *on_done, void *owner, struct err *err);
+void acks_cancel(struct acks *acks, const void *owner); // the change is made without a callback
+
+// An episode of the alert has resolved. Ends its acknowledgement at once, unless that is about a
+// later episode.
+void acks_resolve(struct acks *acks, const struct alert *resolved);
+
+// A peer's records. Malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
+bool acks_merge(struct acks *acks, str records, size_t *ret_changed, struct err *err);
+
+// ---- reading: results are borrowed until the next change ---------------------------------------
+
+// The acknowledgement that covers a firing alert now, or NULL. `acks` may be NULL.
+const struct ack *acks_covering(const struct acks *acks, const struct alert *firing, time_ns now);
+const struct ack *acks_walk(struct acks *acks,
+                            struct map_walk *walk); // in any state; NULL: no more
+
+const struct store_stats *acks_stats(const struct acks *acks);
+const struct journal_stats *acks_journal_stats(const struct acks *acks);
+uint64_t acks_revision(const struct acks *acks); // grows with every change
+
+// ---- ack_wire.c --------------------------------------------------------------------------------
+
+void ack_encode(const struct ack *ack, struct buf *out);
+// One heap block with a copy of the record. Errors: ERR_UNSUPPORTED, ERR_SYNTAX.
+struct ack *ack_decode(str record, struct label_store *labels, struct err *err);
+void ack_free(struct ack *ack);
