@@ -46,6 +46,12 @@ ssize_t write(int fd, const void *data, size_t n)
     return REAL(write)(fd, data, n);
 }
 
+ssize_t pwrite64(int fd, const void *data, size_t n, off64_t offset)
+{
+    wait_for_fd(fd);
+    return REAL(pwrite64)(fd, data, n, offset);
+}
+
 int ftruncate(int fd, off_t bytes)
 {
     wait_for_fd(fd);

@@ -2,32 +2,15 @@
 """A disk that hangs: alerts are taken and told all the same, nothing is promised that is not so, and
 once the disk is back it has everything."""
 
-import contextlib
 import os
 import time
 import unittest
 
+from hanging_disk import HangingDisk
 from harness import World, alert, am_config, holds, request, rfc3339, under_load, wait_for
 
 ANSWER_MAX = 5  # seconds that the disk is given
 SOON = 2  # an answer that does not wait for it
-
-
-class HangingDisk:
-    """The folder of one alertmanager; see hanging_disk.c."""
-
-    def __init__(self, world, am):
-        self.flag = os.path.join(world.folder, "disk-hangs")
-        am.argv = ["env", f"LD_PRELOAD={world.program('hanging_disk.so')}", f"HANGING_FOLDER={am.data}",
-                   f"HANGING_WHILE={self.flag}", "ASAN_OPTIONS=verify_asan_link_order=0", *am.argv]
-
-    def hang(self):
-        with open(self.flag, "w", encoding="ascii"):
-            pass
-
-    def go_on(self):
-        with contextlib.suppress(FileNotFoundError):
-            os.remove(self.flag)
 
 
 def silence(am, name):

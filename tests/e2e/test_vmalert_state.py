@@ -10,8 +10,8 @@ import pathlib
 import shutil
 import unittest
 
+from hanging_disk import HangingDisk
 from harness import World, free_port, wait_for
-from test_disk import HangingDisk
 
 DATA = pathlib.Path(__file__).parent / "data"
 RULES = """\

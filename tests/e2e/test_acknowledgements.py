@@ -1,0 +1,171 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An acknowledgement stops the repeats and escalations of the episodes that a person has seen, and nothing else."""
+
+import base64
+import http.client
+import json
+import ssl
+import time
+import unittest
+
+import certificates
+from harness import Process, alert, holds, request, rfc3339, wait_for
+from on_call import FLAGS, OnCall, hosts
+
+USERS = "basic_auth_users: {me: '$2b$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW'}\n"  # secret
+LOGIN = {"Authorization": "Basic " + base64.b64encode(b"me:secret").decode()}
+SILENCE = {"matchers": [{"name": "host", "value": "x", "isRegex": False}], "createdBy": "anybody", "comment": "c",
+           "startsAt": rfc3339(), "endsAt": rfc3339(3600), "user": "forged"}
+
+
+class Acknowledgements(OnCall):
+    def expect_quiet(self, seconds):
+        """A notification that was under way may still arrive during the first second."""
+        since = time.time() + 1
+        holds("no notification", lambda: all(m.at < since for m in self.sink.messages), seconds, seen=lambda: self.sink.messages)
+
+    def test_it_outlives_its_peer_and_covers_only_what_was_seen(self):
+        a, b, c = peers = self.cluster("abc", self.config(escalate_after="6s"))
+        self.fire(a, "h1", "h2")
+        self.assertEqual(self.acknowledge(a, "h1", "h2")["unsupportedPeers"], [])
+        wait_for("all peers to have it", lambda: all(self.acknowledged(am) == ["h1", "h2"] for am in peers), alive=peers)
+        self.assertEqual(hosts(self.sink.wait(1, peer="team")[0]), {"h1": "firing", "h2": "firing"})
+        a.kill()
+        self.expect_quiet(9)
+        self.assertEqual(self.sink.find(peer="boss"), [])
+        self.assertEqual(c.alerts()[0]["acknowledgement"]["comment"], "on it")
+
+        self.fire(b, "h3")
+        self.assertEqual(hosts(self.sink.wait(1, peer="boss")[0]), {"h3": "firing"})
+        wait_for("the team to get h3", lambda: "h3" in hosts(self.sink.find(peer="team")[-1]))
+        self.resolve(b, "h1", "h2", "h3")
+        self.assertEqual(set(hosts(self.sink.wait(1, peer="team", status="resolved")[0])), {"h1", "h2", "h3"})
+        self.assertEqual(self.acknowledged(c), [])
+
+    def test_a_new_episode_is_notified_even_with_the_old_start(self):
+        am = self.single(self.config(escalate_after="1s"))
+        self.fire(am, "h1")
+        self.acknowledge(am, "h1")
+        self.sink.wait(1, peer="team")
+        self.resolve(am, "h1")
+        self.sink.wait(1, peer="team", status="resolved")
+        am.kill()
+        am.start().post_alerts([self.firing["h1"]])
+        self.sink.wait(1, peer="boss", status="firing")
+        self.assertEqual(self.acknowledged(am), [])
+
+    def test_an_expiry_ends_it(self):
+        am = self.single(self.config().replace('"1s"', '"1h"'))  # no flush sees it
+        self.firing["h1"] = alert("Down", 3600, host="h1")
+        am.post_alerts([{**self.firing["h1"], "endsAt": rfc3339(3)}])
+        self.acknowledge(am, "h1")
+        wait_for("the expiry", lambda: am.alerts() == [])
+        am.post_alerts([self.firing["h1"]])
+        self.assertEqual(self.acknowledged(am), [])
+
+    def test_it_survives_a_kill_and_a_reload_until_it_is_undone(self):
+        am = self.single(self.config(escalate_after="2s"))
+        self.fire(am, "h1", "h2")
+        made = self.acknowledge(am, "h1", "h2")
+        self.sink.wait(1, peer="team")
+        am.kill()
+        am.start().post_alerts(list(self.firing.values()))
+        self.assertEqual(request("POST", am.address, "/-/reload").status, 200)
+        self.expect_quiet(4)
+        one = next(a["fingerprint"] for a in am.alerts() if a["labels"]["host"] == "h2")
+        self.assertEqual(request("DELETE", am.address, f"/api/v2/acknowledgement/{made['id']}?fingerprint={one}").status, 200)
+        self.assertEqual(hosts(self.sink.wait(1, peer="boss")[0]), {"h2": "firing"})
+        self.assertEqual(self.acknowledged(am), ["h1"])
+        for status in 200, 404:
+            self.assertEqual(request("DELETE", am.address, f"/api/v2/acknowledgement/{made['id']}").status, status)
+
+    def test_the_escalation_follows_when_the_time_is_up_not_at_its_next_interval(self):
+        config = json.loads(self.config(escalate_after="2s"))
+        config["route"]["routes"][1]["group_interval"] = "1h"
+        am = self.single(json.dumps(config))
+        self.fire(am, "h1")
+        began = time.time()
+        self.acknowledge(am, "h1", duration="4s")
+        self.assertGreater(self.sink.wait(1, peer="boss")[0].at, began + 4)
+
+    def test_an_escalation_that_was_notified_gets_the_resolution(self):
+        am = self.single(self.config(escalate_after="0s"))
+        self.fire(am, "h1")
+        self.sink.wait(1, peer="boss")
+        self.acknowledge(am, "h1")
+        self.expect_quiet(4)
+        self.resolve(am, "h1")
+        self.sink.wait(1, peer="boss", status="resolved")
+
+    def test_requests_are_checked(self):
+        am = self.single()
+        self.fire(am, "h1", "h2")
+        earlier = {**self.firing["h1"], "startsAt": rfc3339(-60)}
+        self.assertIn("none of these", self.acknowledge(am, status=409, alerts=[earlier]))
+        made = self.acknowledge(am, alerts=[earlier, self.firing["h2"], self.firing["h2"]])
+        self.assertEqual((made["acknowledged"], made["skipped"]), (1, 1))
+        for fields, cause in [({"alerts": []}, "1 to 2000"), ({"alerts": [{"labels": {"a": "b"}}]}, "alerts[0]: startsAt"),
+                              ({"createdBy": ""}, "createdBy is required"), ({"comment": "x" * 1025}, "longer than 1024"),
+                              ({"duration": "soon"}, "invalid duration"), ({"duration": "31d"}, "30 days"),
+                              ({"endsAt": rfc3339(-1)}, "30 days"), ({"duration": "1h", "endsAt": rfc3339(9)}, "either")]:
+            self.assertIn(cause, self.acknowledge(am, "h1", status=400, **fields))
+        self.assertEqual(self.acknowledged(am), ["h2"])
+
+    def test_an_upstream_peer_is_named(self):
+        config = {"route": {"receiver": "team"}, "receivers": [{"name": "team"}]}
+        ours = self.world.alertmanager("a", json.dumps(config), flags=FLAGS).start()
+        theirs = self.world.alertmanager("b", json.dumps(config), [ours], packaged=True, flags=FLAGS).start()
+        self.settle([ours, theirs])
+        self.fire(ours, "h1")
+        self.assertEqual(self.acknowledge(ours, "h1")["unsupportedPeers"], [theirs.status()["cluster"]["name"]])
+
+
+class Users(OnCall):
+    def user_of_silence(self, am, headers):
+        made = request("POST", am.address, "/api/v2/silences", SILENCE, headers).json()
+        return am.get("/api/v2/silence/" + made["silenceID"], headers=headers).json().get("user")
+
+    def test_a_header_counts_only_if_the_flag_names_it(self):
+        header = {"X-Forwarded-User": "proxied"}
+        self.assertIsNone(self.user_of_silence(self.single(), header))
+        am = self.world.alertmanager("b", self.config(), cluster=False, flags=["--web.user-header=x-forwarded-user"]).start()
+        self.assertEqual(self.user_of_silence(am, header), "proxied")
+        self.fire(am, "h1")
+        self.acknowledge(am, "h1", headers=header, createdBy="")
+        self.assertEqual([(a["createdBy"], a["user"]) for a in am.get("/api/v2/acknowledgements").json()], [("proxied", "proxied")])
+
+    def protected(self, web_config, name="a"):
+        flag = "--web.config.file=" + self.world.write("web.yml", web_config)
+        am = Process.start(self.world.alertmanager(name, self.config(), cluster=False, flags=[flag]))
+        wait_for("the listener", lambda: "Listening on" in am.log(), alive=[am])
+        return am
+
+    def test_basic_authentication_guards_the_new_routes_and_names_the_user(self):
+        am = self.protected(USERS)
+        for method, path in [("GET", "acknowledgements"), ("POST", "acknowledgements"), ("DELETE", "acknowledgement/x"),
+                             ("GET", "history"), ("GET", "history/summary")]:
+            self.assertEqual(request(method, am.address, "/api/v2/" + path).status, 401)
+        self.assertEqual(self.user_of_silence(am, LOGIN), "me")
+        silence = am.get("/api/v2/silences", headers=LOGIN).json()[0]
+        request("DELETE", am.address, "/api/v2/silence/" + silence["id"], headers=LOGIN)
+        events = am.get("/api/v2/history", headers=LOGIN).json()["events"]
+        self.assertEqual([(e["outcome"], e["createdBy"], e["user"]) for e in events],
+                         [("expired", "anybody", "me"), ("saved", "anybody", "me")])
+
+    def test_only_a_verified_certificate_names_the_user(self):
+        server, client = certificates.leaf(), certificates.leaf(name="robot")
+        context = certificates.context([client], ssl.PROTOCOL_TLS_CLIENT, check_hostname=False, verify_mode=ssl.CERT_NONE)
+        for kind, user in ("RequireAndVerifyClientCert", "robot"), ("RequireAnyClientCert", None):
+            am = self.protected(json.dumps({"tls_server_config": {
+                "cert_file": certificates.pem_file(server), "key_file": certificates.key_file("leaf"),
+                "client_auth_type": kind, "client_ca_file": certificates.pem_file(certificates.ROOT)}}), kind)
+            connection = http.client.HTTPSConnection(am.address, context=context)
+            connection.request("POST", "/api/v2/silences", json.dumps(SILENCE), {"Content-Type": "application/json"})
+            connection.request("GET", "/api/v2/silence/" + json.load(connection.getresponse())["silenceID"])
+            self.assertEqual(json.load(connection.getresponse()).get("user"), user)
+            connection.close()
+            am.stop()
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,192 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The history says what fired, what was muted, who was notified and who acted; and it harms nothing."""
+
+import json
+import os
+import shutil
+import subprocess
+import time
+import unittest
+
+from hanging_disk import HangingDisk
+from harness import alert, request, rfc3339, wait_for
+from on_call import FLAGS, OnCall
+
+SQL = "x'); DROP TABLE events; -- <b>\"é"
+
+
+def kinds(events):
+    return [e["kind"] for e in events]
+
+
+class History(OnCall):
+    def quiet_config(self, **more):
+        return self.config(repeat="4h", escalate_after="1h", **more)
+
+    def expect_kinds(self, peers, expected, **query):
+        wait_for(f"the history to have {expected}",
+                 lambda: all(kinds(self.events(am, **query)) == expected for am in peers), alive=peers)
+
+    def test_every_peer_has_each_event_once_also_after_restarts_and_on_a_new_volume(self):
+        peers = a, b, c = self.cluster("abc", self.quiet_config())
+        for am in peers:  # as vmalert does
+            self.fire(am, "h1")
+        self.expect_kinds(peers, ["firing", "delivered"])
+        self.acknowledge(b, "h1", comment=SQL)
+        for am in peers:
+            self.resolve(am, "h1")
+        story = ["firing", "delivered", "acknowledgement", "resolved", "delivered"]
+        self.expect_kinds(peers, story)
+        fired, first, acknowledged, resolved, _ = self.events(c, limit=2)
+        self.assertEqual((fired["annotations"], fired["outcome"]), ({"summary": "h1 is down"}, "resolved"))
+        self.assertEqual((fired["resolvedAt"], resolved["firedAt"]), (resolved["time"], fired["time"]))
+        self.assertEqual((first["peer"], first["receiver"], first["integration"]), ("a", "team", "webhook[0]"))
+        self.assertEqual(first["alerts"], [{"fingerprint": fired["fingerprint"], "status": "firing", "labels": fired["labels"]}])
+        self.assertEqual(acknowledged["comment"], SQL)
+
+        for am in peers:
+            am.stop()
+        shutil.rmtree(c.data)
+        self.settle([b.start(), c.start()])
+        self.expect_kinds([b, c], story)
+
+    def test_failed_attempts_are_one_event_that_names_the_delivery(self):
+        am = self.single(self.quiet_config())
+        self.sink.answers["/hook/team"] = 503
+        self.fire(am, "h1")
+        wait_for("retries", lambda: len(self.sink.attempts) >= 3)
+        failed, = self.events(am, kind="failed")
+        self.assertIn("503", failed["error"])
+        self.assertNotIn("deliveredAt", failed)
+        self.sink.answers.clear()
+        self.expect_kinds([am], ["failed", "delivered"], receiver="team")
+        failed, delivered = self.events(am, kind="failed,delivered")
+        self.assertEqual(failed["deliveredAt"], delivered["time"])
+        summary = self.history(am, "/summary")
+        self.assertEqual(summary["receivers"], [{"name": "team", "delivered": 1, "failed": 1}])
+        self.assertEqual([(a["name"], a["episodes"]) for a in summary["alerts"]], [("Down", 1)])
+
+    def test_each_muting_is_recorded_once_with_its_cause(self):
+        am = self.single(self.quiet_config(
+            routes=[{"matchers": ["alertname=Night"], "mute_time_intervals": ["always"]}],
+            time_intervals=[{"name": "always", "time_intervals": [{"weekdays": ["sunday:saturday"]}]}],
+            inhibit_rules=[{"source_matchers": ["alertname=Night"], "target_matchers": ["alertname=Target"]}]))
+        request("POST", am.address, "/api/v2/silences", {
+            "matchers": [{"name": "host", "value": "h3", "isRegex": False}], "startsAt": rfc3339(), "endsAt": rfc3339(3600),
+            "createdBy": "on-call", "comment": "maintenance"})
+        for host, name in ("h1", "Night"), ("h2", "Target"), ("h3", "Other"):
+            self.fire(am, host, name=name)
+        self.expect_kinds([am], ["muted"] * 3, kind="muted")
+        request("POST", am.address, "/-/reload")
+        self.fire(am, "h4", name="Marker")
+        self.sink.wait(1, name="Marker")
+        muted = {e["labels"]["host"]: e for e in self.events(am, kind="muted")}
+        self.assertEqual(len(self.events(am, kind="muted")), 3)
+        self.assertEqual(muted["h1"]["timeIntervals"], "always")
+        self.assertEqual(muted["h2"]["inhibitedBy"], {"alertname": "Night", "host": "h1"})
+        self.assertEqual((muted["h3"]["createdBy"], muted["h3"]["comment"]), ("on-call", "maintenance"))
+        self.assertEqual(kinds(self.events(am, filter='host="h3"')), ["silence", "firing", "muted"])
+
+    def test_filters_and_bad_parameters(self):
+        am = self.single(self.quiet_config())
+        self.fire(am, "h1", "h2", SQL)
+        self.expect_kinds([am], ["firing"] * 3 + ["delivered"])
+        between = time.time()
+        am.post_alerts([alert("Short", ends_in=1.5, host="h9")])
+        self.expect_kinds([am], ["firing", "delivered", "resolved", "delivered"], **{"from": between})
+        self.assertEqual(self.events(am, kind="resolved")[0]["outcome"], "expired")
+        one = self.events(am, filter=["host=~h[1]", "alertname=Down"])
+        self.assertEqual((kinds(one), one[0]["outcome"]), (["firing", "delivered"], "firing"))
+        self.assertEqual(self.events(am, fingerprint=one[0]["fingerprint"]), one)
+        self.assertEqual(kinds(self.events(am, filter="host=" + json.dumps(SQL, ensure_ascii=False))), ["firing", "delivered"])
+        self.assertEqual(self.events(am, filter="host=nowhere"), [])
+        self.assertEqual(self.events(am, to="1h"), [])
+        for query in "from=yesterday", "from=1h&to=2h", "kind=told", "limit=1001", "cursor=zz", "fingerprint=1", "filter=a%3D~(":
+            self.assertEqual(am.get("/api/v2/history?" + query).status, 400, query)
+
+    def test_notifications_of_an_upstream_peer_come_from_the_notification_log(self):
+        config = json.dumps({"route": {"receiver": "team", "group_by": ["alertname"], "group_wait": "0s"},
+                             "receivers": [{"name": "team", "webhook_configs": [{"url": self.sink.url("team")}]}]})
+        flags = [*FLAGS[1:], "--cluster.peer-timeout=60s"]
+        ours = self.world.alertmanager("z", config, flags=flags).start()
+        theirs = self.world.alertmanager("b", config, [ours], packaged=True, flags=flags).start()
+        for am in self.settle([ours, theirs]):
+            self.fire(am, "h1")
+        self.expect_kinds([ours], ["firing", "delivered"], filter="alertname=Down")
+        self.assertEqual(len(self.history(ours)["status"]["unsharedPeers"]), 1)
+
+    def test_a_damaged_file_and_a_kill_are_gaps(self):
+        am = self.single(self.quiet_config())
+        self.fire(am, "h1")
+        self.expect_kinds([am], ["firing", "delivered"])
+        am.kill()
+        self.assertEqual([e["cause"] for e in self.events(am.start(), kind="gap")], ["unclean shutdown"])
+        am.stop()
+        path = os.path.join(am.data, "history.db")
+        with open(path, "r+b") as file:
+            file.seek(4096)
+            file.write(b"\xff" * (os.path.getsize(path) - 4096))
+        self.fire(am.start(), "h2")
+        self.sink.wait(2, peer="team")
+        wait_for("a new history", lambda: am.metric("tocsin_history_events_written_total") == 2)
+        self.assertEqual(sorted(kinds(self.events(am))), ["delivered", "firing", "gap"])
+        self.assertTrue(os.path.exists(path + ".corrupt"))
+
+    def test_a_hanging_history_delays_neither_notifications_nor_the_shutdown(self):
+        am = self.world.alertmanager("a", self.quiet_config(), cluster=False)
+        disk = HangingDisk(self.world, am, below="history.db")
+        self.addCleanup(disk.go_on)
+        am.start()
+        self.history(am)
+        disk.hang()
+        self.fire(am, "h1")
+        self.sink.wait(1, status="firing")
+        self.acknowledge(am, "h1")
+        self.resolve(am, "h1")
+        self.sink.wait(1, status="resolved")
+        self.assertEqual(am.metric("tocsin_history_events_written_total"), 0)
+        am.stop()
+        self.assertIn("The last history events are lost", am.log())
+
+    def test_the_size_limit_drops_the_oldest(self):
+        am = self.single(json.dumps({"route": {"receiver": "none"}, "receivers": [{"name": "none"}]}), ["--history.max-size=2MiB"])
+        for batch in range(8):
+            am.post_alerts([{**alert("Many", host=f"{batch}-{i}"), "annotations": {"text": "x" * 900}} for i in range(500)])
+            wait_for("the writes", lambda: am.metric("tocsin_history_events_queued") == 0)
+            self.assertLessEqual(sum(os.path.getsize(e) for e in os.scandir(am.data) if "history" in e.name), 2 << 20)
+        kept = [e["labels"]["host"] for e in self.events(am, limit=1000)]
+        self.assertIn("7-499", kept)
+        self.assertFalse(any(host.startswith("0-") for host in kept))
+        self.assertGreater(am.metric("tocsin_history_pruned_until_timestamp_seconds"), time.time() - 600)
+
+    def test_it_gives_space_back_when_the_volume_fills_up(self):
+        if subprocess.run(["unshare", "-rm", "true"], check=False, capture_output=True).returncode:
+            self.skipTest("no mount namespaces")
+        am = self.world.alertmanager("a", self.quiet_config(), cluster=False)
+        am.argv = ["unshare", "-rm", "sh", "-c", 'mkdir -p "$0" && mount -t tmpfs -o size=128m tmpfs "$0" && exec "$@"', am.data, *am.argv]
+        am.start()
+        volume = f"/proc/{am.pid}/root{am.data}"
+        am.post_alerts([{**alert("Many", host=str(i)), "annotations": {"text": "x" * 900}} for i in range(8000)])
+        self.sink.wait(1, name="Many")
+        wait_for("the writes", lambda: am.metric("tocsin_history_events_queued") == 0)
+        self.assertLessEqual(am.metric("tocsin_history_max_size_bytes"), 12.8 * 2**20)
+
+        def free():
+            return shutil.disk_usage(volume).free
+        with open(volume + "/filler", "wb") as file:
+            file.write(bytes(free() - (1 << 20)))
+        wait_for("the history to shrink", lambda: free() > 3 << 20, seconds=40)
+        self.fire(am, "h1")
+        self.acknowledge(am, "h1")
+        self.expect_kinds([am], ["acknowledgement"], kind="acknowledgement")
+
+    def test_it_can_be_disabled(self):
+        am = self.single(flags=["--history.retention=0"])
+        self.fire(am, "h1")
+        self.sink.wait(1)
+        self.assertEqual(am.get("/api/v2/history").status, 404)
+        self.assertFalse(os.path.exists(os.path.join(am.data, "history.db")))
+
+
+if __name__ == "__main__":
+    unittest.main()

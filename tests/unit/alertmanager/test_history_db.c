@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+// Databases that exchange their rows end with each event once, in whatever order they hear of it.
+#include <unistd.h>
+
+#include "alertmanager/history/history_db.h"
+#include "base/core/rand.h"
+#include "base/text/pb.h"
+#include "tests/support/check.h"
+
+#define NOW       DUR_DAYS(20000)
+#define PEERS     3
+#define EPISODES  12
+#define FOUND_MAX 64
+
+struct peer {
+    char directory[32];
+    struct history_db *db;
+    struct history_db_status status;
+};
+
+struct collector {
+    struct history_scan scan;
+    struct history_event found[FOUND_MAX]; // without texts
+    size_t count;
+};
+
+static void end_use(struct peer *p)
+{
+    struct err err = ERR_INIT;
+    if (!history_db_end(p->db, &p->status, &err))
+        fail_msg("%.*s", STR(err_str(&err)));
+}
+
+static void peer_init(struct peer *p, uint64_t seed)
+{
+    *p = (struct peer){.directory = "/tmp/tocsin-history-XXXXXX"};
+    assert_non_null(mkdtemp(p->directory));
+    p->db = history_db_new(&(struct history_db_options){
+        .directory = p->directory, .retention = DUR_DAYS(30), .bytes_max = 64 << 20, .seed = seed});
+    history_db_begin(p->db, NOW);
+    end_use(p);
+}
+
+static void peer_done(struct peer *p)
+{
+    defer(arena_done) struct arena mem = {0};
+    history_db_close(p->db);
+    history_db_free(p->db);
+    assert_int_equal(unlink(arena_printf(&mem, "%s/history.db", p->directory).p), 0);
+    assert_int_equal(rmdir(p->directory), 0);
+}
+
+static void put(struct peer *p, struct history_event e)
+{
+    defer(buf_done) struct buf record = {0};
+    defer(buf_done) struct buf events = {0};
+    e.labels = S("\x09"
+                 "alertname\x04"
+                 "Down");
+    history_event_encode(&e, &record);
+    pb_put_record(&events, buf_str(&record));
+    history_db_begin(p->db, NOW);
+    assert_int_equal(history_db_write(p->db, buf_str(&events), 0), 0);
+    end_use(p);
+}
+
+// Returns whether `to` has changed.
+static bool pull(struct peer *to, struct peer *from)
+{
+    defer(buf_done) struct buf events = {0};
+    uint64_t seq_before = to->status.last_seq;
+    history_db_begin(to->db, NOW);
+    history_db_begin(from->db, NOW);
+    uint64_t cursor = history_db_cursor(to->db, from->status.id);
+    cursor = history_db_export(from->db, cursor, to->status.id, &events);
+    assert_int_equal(history_db_write(to->db, buf_str(&events), from->status.id), 0);
+    history_db_set_cursor(to->db, from->status.id, cursor);
+    end_use(to);
+    end_use(from);
+    return to->status.last_seq != seq_before;
+}
+
+static bool collect(struct history_scan *scan, UNUSED struct history_db *db,
+                    struct history_event *e)
+{
+    struct collector *c = container_of(scan, struct collector, scan);
+    assert_true(c->count < FOUND_MAX);
+    c->found[c->count++] = *e;
+    return true;
+}
+
+// Newest first.
+static void find(struct peer *p, enum history_kind kind, struct collector *ret)
+{
+    *ret = (struct collector){
+        .scan = {.filter = {.to = TIME_MAX, .kinds = HISTORY_KIND_BIT(kind)}, .visit = collect}};
+    history_db_begin(p->db, NOW);
+    history_scan_run(&ret->scan, p->db);
+    end_use(p);
+    history_scan_done(&ret->scan);
+}
+
+static struct history_event episode(time_ns began_at, time_ns ended_at)
+{
+    return (struct history_event){.kind = HISTORY_FIRING,
+                                  .subject = 1,
+                                  .time = began_at,
+                                  .other_time = ended_at,
+                                  .starts_at = began_at,
+                                  .ends_at = ended_at};
+}
+
+static time_ns start_of(size_t index)
+{
+    return NOW - DUR_DAYS(1) + DUR_MINUTES(3) * (int64_t)index;
+}
+
+// Each peer sees an episode with some delay, or misses its start, or all of it.
+static void observe(struct peer *p, struct rand *rand, size_t index, bool sees_all)
+{
+    struct history_event whole = episode(start_of(index), start_of(index) + DUR_MINUTES(1));
+    uint64_t sight = sees_all ? 0 : rand_below(rand, 4);
+    whole.time += (dur_ns)rand_below(rand, DUR_SECONDS(5));
+    whole.other_time += (dur_ns)rand_below(rand, DUR_SECONDS(5));
+    if (sight < 2)
+        put(p, episode(whole.time, 0));
+    if (sight == 2)
+        whole.time = whole.other_time;
+    if (sight < 3)
+        put(p, whole);
+}
+
+static void peers_agree_on_each_episode_once(UNUSED void **state)
+{
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        struct rand rand;
+        struct peer peers[PEERS];
+        rand_seed(&rand, seed);
+        for (size_t i = 0; i < PEERS; i++)
+            peer_init(&peers[i], i);
+        for (size_t index = 0; index < EPISODES; index++) {
+            for (size_t i = 0; i < PEERS; i++) {
+                observe(&peers[i], &rand, index, i == index % PEERS);
+                pull(&peers[rand_below(&rand, 2) * 2], &peers[1]);
+            }
+        }
+        size_t rounds = 0;
+        for (bool has_changed = true; has_changed; assert_true(++rounds < 6)) {
+            has_changed = false;
+            for (size_t i = 0; i < (size_t)PEERS * PEERS; i++)
+                has_changed |= i / PEERS != i % PEERS && pull(&peers[i / PEERS], &peers[i % PEERS]);
+        }
+        for (size_t i = 0; i < PEERS; i++) {
+            struct collector fired, resolved;
+            find(&peers[i], HISTORY_FIRING, &fired);
+            find(&peers[i], HISTORY_RESOLVED, &resolved);
+            assert_int_equal(fired.count, EPISODES);
+            assert_int_equal(resolved.count, EPISODES);
+            for (size_t k = 0; k < EPISODES; k++) {
+                assert_in_range(fired.found[k].time - start_of(EPISODES - 1 - k), 0,
+                                DUR_SECONDS(5));
+                assert_int_equal(fired.found[k].other_time, resolved.found[k].time);
+            }
+            peer_done(&peers[i]);
+        }
+    }
+}
+
+static void a_missed_resolution_does_not_join_two_outages(UNUSED void **state)
+{
+    struct peer p;
+    struct collector fired;
+    peer_init(&p, 1);
+    put(&p, episode(NOW - DUR_HOURS(5), 0));
+    put(&p, episode(NOW - DUR_HOURS(2), 0));
+    struct history_event restored = episode(NOW - DUR_HOURS(1), NOW);
+    restored.starts_at = NOW - DUR_HOURS(2);
+    put(&p, restored);
+    find(&p, HISTORY_FIRING, &fired);
+    assert_int_equal(fired.count, 2);
+    assert_int_equal(fired.found[0].time, NOW - DUR_HOURS(2));
+    assert_int_equal(fired.found[0].other_time, NOW);
+    assert_int_equal(fired.found[1].other_time, 0);
+    peer_done(&p);
+}
+
+static void a_muting_counts_once_per_episode_and_cause(UNUSED void **state)
+{
+    const struct {
+        dur_ns ago, episode_ago;
+        const char *silence;
+    } seen[] = {{90, 100, "a"}, {50, 100, "a"}, {95, 99, "a"}, {40, 100, "b"}, {10, 20, "a"}};
+    struct peer p;
+    struct collector muted;
+    peer_init(&p, 1);
+    for (size_t i = 0; i < ARRAY_LEN(seen); i++)
+        put(&p, (struct history_event){.kind = HISTORY_MUTED,
+                                       .subject = 1,
+                                       .time = NOW - DUR_MINUTES(seen[i].ago),
+                                       .other_time = NOW - DUR_MINUTES(seen[i].episode_ago),
+                                       .id = str_c(seen[i].silence)});
+    find(&p, HISTORY_MUTED, &muted);
+    assert_int_equal(muted.count, 3);
+    assert_int_equal(muted.found[2].time, NOW - DUR_MINUTES(95));
+    peer_done(&p);
+}
+
+static void old_events_are_pruned_and_no_peer_brings_them_back(UNUSED void **state)
+{
+    struct peer a, b;
+    struct collector fired;
+    peer_init(&a, 1);
+    peer_init(&b, 2);
+    put(&a, episode(NOW - DUR_DAYS(32), NOW - DUR_DAYS(31)));
+    put(&a, episode(NOW - DUR_DAYS(29), NOW - DUR_DAYS(28)));
+    pull(&b, &a);
+    history_db_begin(a.db, NOW);
+    assert_false(history_db_prune(a.db));
+    end_use(&a);
+    for (size_t i = 0; i < 2; i++) {
+        find(i ? &a : &b, HISTORY_FIRING, &fired);
+        assert_int_equal(fired.count, 1);
+    }
+    peer_done(&a);
+    peer_done(&b);
+}
+
+int test_history_db(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(peers_agree_on_each_episode_once),
+        cmocka_unit_test(a_missed_resolution_does_not_join_two_outages),
+        cmocka_unit_test(a_muting_counts_once_per_episode_and_cause),
+        cmocka_unit_test(old_events_are_pruned_and_no_peer_brings_them_back),
+    };
+    return run_group("history_db", tests);
+}
