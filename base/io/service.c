@@ -29,16 +29,10 @@ void service_catch_signals(void)
     signal(SIGINT, exit_at_once);
 }
 
-static str variable(const char *name)
-{
-    const char *value = getenv(name);
-    return str_c(value ? value : "");
-}
-
 static void notify_manager(const struct service *s, str state)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
-    str path = variable("NOTIFY_SOCKET");
+    str path = str_c(getenv("NOTIFY_SOCKET"));
     if (path.n == 0 || path.n > sizeof(to.sun_path))
         return;
     memcpy(to.sun_path, path.p, path.n);
@@ -68,7 +62,7 @@ void service_ready(struct service *s, struct env *env)
     s->env = env;
     timer_init(&s->keep_alive, keep_alive, s);
     notify_manager(s, S("READY=1"));
-    if (!str_to_i64(variable("WATCHDOG_USEC"), &timeout_us) || timeout_us <= 0)
+    if (!str_to_i64(str_c(getenv("WATCHDOG_USEC")), &timeout_us) || timeout_us <= 0)
         return;
     s->keep_alive_interval = mul_saturated(timeout_us, DUR_US(1)) / KEEP_ALIVES_PER_TIMEOUT;
     keep_alive(s);
