@@ -154,6 +154,9 @@ struct mql_with {
 
 struct mql_expr {
     enum mql_kind kind;
+    // Bytes of the text, without parentheses around the node. A part of a WITH template is where
+    // it was written; a part of a built-in template is where that was called.
+    uint32_t begin, end;
     uint32_t height; // levels of nodes down to the lowest leaf; a leaf has 1
     union {
         struct mql_number number;

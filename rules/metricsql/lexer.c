@@ -93,9 +93,10 @@ static bool scan_literal(struct mql_lexer *l, str s, struct mql_token *t, size_t
 
 static bool lexer_scan(struct mql_lexer *l, struct mql_token *t)
 {
-    *t = (struct mql_token){MQL_TOKEN_END, MQL_OP_NONE, {0}};
+    *t = (struct mql_token){.kind = MQL_TOKEN_END, .previous_end = (uint32_t)l->at};
     if (!skip_blank(l) || l->at == l->input.n)
         return true;
+    t->begin = (uint32_t)l->at;
     str s = str_skip(l->input, l->at);
     size_t n = mql_ident_scan(s);
     if (n > 0) {
@@ -127,7 +128,7 @@ bool mql_lexer_next(struct mql_lexer *l, struct mql_token *ret, struct err *err)
 
 struct mql_token mql_token_of(str text)
 {
-    struct mql_token t = {MQL_TOKEN_SIGN, MQL_OP_NONE, text};
+    struct mql_token t = {.kind = MQL_TOKEN_SIGN, .text = text};
     if (text.n == 0)
         t.kind = MQL_TOKEN_END;
     else if (mql_ident_starts(text))

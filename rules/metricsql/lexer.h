@@ -20,6 +20,7 @@ struct mql_token {
     enum mql_token_kind kind;
     enum mql_op op; // of signs and names that are binary operators
     str text;
+    uint32_t begin, previous_end; // bytes of the input: of this token, and of the one before it
 };
 
 struct mql_lexer {

@@ -44,6 +44,15 @@ struct mql_expr *mql_node_metric(struct arena *mem, str name)
     return e;
 }
 
+struct mql_expr *mql_node_place(struct mql_expr *e, const struct mql_expr *source)
+{
+    if (e && e->end == 0) {
+        e->begin = source->begin;
+        e->end = source->end;
+    }
+    return e;
+}
+
 static uint32_t height_of(const struct mql_expr *e)
 {
     return e ? e->height : 0;

@@ -14,6 +14,9 @@ struct mql_expr *mql_node_number(struct arena *mem, double value);
 struct mql_expr *mql_node_string(struct arena *mem, str value);
 struct mql_expr *mql_node_metric(struct arena *mem, str name); // {__name__="name"}
 
+// Gives e, which may be NULL, the place of `source` in the text, unless it has one. Returns e.
+struct mql_expr *mql_node_place(struct mql_expr *e, const struct mql_expr *source);
+
 // Sets e->height from the children. False: the tree is too high (ERR_LIMIT).
 bool mql_node_measure(struct mql_expr *e, struct err *err);
 

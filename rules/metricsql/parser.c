@@ -100,6 +100,15 @@ struct mql_expr *mql_finish(struct mql_parser *p, struct mql_expr *e)
     return mql_node_measure(e, p->err) ? e : NULL;
 }
 
+struct mql_expr *mql_read_from(const struct mql_parser *p, uint32_t begin, struct mql_expr *e)
+{
+    if (e) {
+        e->begin = begin;
+        e->end = p->token.previous_end;
+    }
+    return e;
+}
+
 // ---- operators ---------------------------------------------------------------------------------
 
 static struct mql_expr *parse_single(struct mql_parser *p);
@@ -175,18 +184,23 @@ static bool parse_modifiers(struct mql_parser *p, struct mql_binary *b)
     return true;
 }
 
+static struct mql_expr *finish_operation(struct mql_parser *p, struct mql_expr *e)
+{
+    return mql_finish(p, mql_read_from(p, e->binary.left->begin, e));
+}
+
 // Hangs an operation below its left operand, if that is an operation that binds less tightly.
 static struct mql_expr *balance(struct mql_parser *p, struct mql_expr *e)
 {
     struct mql_expr *left = e->binary.left;
     if (left->kind != MQL_BINARY)
-        return mql_finish(p, e);
+        return finish_operation(p, e);
     int left_rank = mql_op_rank(left->binary.op), rank = mql_op_rank(e->binary.op);
     if (rank < left_rank || (rank == left_rank && !mql_op_is_right_associative(e->binary.op)))
-        return mql_finish(p, e);
+        return finish_operation(p, e);
     e->binary.left = left->binary.right;
     left->binary.right = balance(p, e);
-    return left->binary.right ? mql_finish(p, left) : NULL;
+    return left->binary.right ? finish_operation(p, left) : NULL;
 }
 
 struct mql_expr *mql_parse_expr(struct mql_parser *p)
@@ -223,10 +237,11 @@ static bool is_with(struct mql_parser *p) // "WITH (", not a metric of that name
 
 static struct mql_expr *parse_single_nested(struct mql_parser *p)
 {
+    uint32_t begin = p->token.begin;
     if (is_with(p))
-        return mql_parse_with(p);
+        return mql_read_from(p, begin, mql_parse_with(p));
     struct mql_expr *e = mql_parse_operand(p);
-    return e && mql_rollup_starts(p) ? mql_parse_rollup(p, e) : e;
+    return e && mql_rollup_starts(p) ? mql_read_from(p, begin, mql_parse_rollup(p, e)) : e;
 }
 
 static struct mql_expr *parse_single(struct mql_parser *p)
@@ -281,16 +296,17 @@ static struct mql_expr *parse_ident(struct mql_parser *p)
 
 static struct mql_expr *parse_minus(struct mql_parser *p) // 0 - x
 {
+    uint32_t begin = p->token.begin;
     if (!mql_next(p))
         return NULL;
     struct mql_expr *e = mql_node(p->mem, MQL_BINARY);
     e->binary.op = MQL_OP_SUB;
-    e->binary.left = mql_node_number(p->mem, 0);
+    e->binary.left = mql_read_from(p, begin, mql_node_number(p->mem, 0));
     e->binary.right = parse_single(p);
     return e->binary.right ? mql_finish(p, e) : NULL;
 }
 
-struct mql_expr *mql_parse_operand(struct mql_parser *p)
+static struct mql_expr *parse_operand(struct mql_parser *p)
 {
     switch (p->token.kind) {
     case MQL_TOKEN_DURATION:
@@ -314,4 +330,10 @@ struct mql_expr *mql_parse_operand(struct mql_parser *p)
     if (mql_is_sign(p, '+'))
         return mql_next(p) ? parse_single(p) : NULL;
     return mql_unexpected_null(p, "singleExpr", "\"(\", \"{\", \"-\", \"+\"");
+}
+
+struct mql_expr *mql_parse_operand(struct mql_parser *p)
+{
+    uint32_t begin = p->token.begin;
+    return mql_read_from(p, begin, parse_operand(p));
 }

@@ -31,6 +31,8 @@ bool mql_unexpected(struct mql_parser *p, const char *where, const char *want);
 void *mql_unexpected_null(struct mql_parser *p, const char *where, const char *want);
 // mql_node_measure for a finished node: e, or NULL.
 struct mql_expr *mql_finish(struct mql_parser *p, struct mql_expr *e);
+// Notes that e, which may be NULL, was read from `begin` up to p->token. Returns e.
+struct mql_expr *mql_read_from(const struct mql_parser *p, uint32_t begin, struct mql_expr *e);
 
 struct mql_expr *mql_parse_expr(struct mql_parser *p);    // operands and operators
 struct mql_expr *mql_parse_operand(struct mql_parser *p); // without a window or the like

@@ -58,13 +58,14 @@ struct mql_expr *mql_parse_duration(struct mql_parser *p)
 
 static struct mql_expr *parse_signed_duration(struct mql_parser *p)
 {
+    uint32_t begin = p->token.begin;
     bool is_negative = mql_is_sign(p, '-');
     if (is_negative && !mql_next(p))
         return NULL;
     struct mql_expr *e = mql_parse_duration(p);
     if (e && is_negative)
         e->duration.text = arena_printf(p->mem, "-%.*s", STR(e->duration.text));
-    return e;
+    return mql_read_from(p, begin, e);
 }
 
 // ---- rollups -----------------------------------------------------------------------------------
@@ -77,15 +78,17 @@ static bool starts_step(const struct mql_parser *p)
 // ":" and perhaps a duration. As a name may begin with a colon and hold digits, ":1m" is one token.
 static bool parse_step(struct mql_parser *p, struct mql_rollup *r)
 {
+    uint32_t begin = p->token.begin + 1;
     p->token = mql_token_of(str_skip(p->token.text, 1));
     if (p->token.kind == MQL_TOKEN_END) {
         if (!mql_next(p))
             return false;
+        begin = p->token.begin;
         r->inherits_step = mql_is_sign(p, ']');
     }
     if (mql_is_sign(p, ']'))
         return true;
-    r->step = mql_parse_duration(p);
+    r->step = mql_read_from(p, begin, mql_parse_duration(p));
     return r->step != NULL;
 }
 
@@ -97,7 +100,8 @@ static bool parse_window(struct mql_parser *p, struct mql_rollup *r)
         if (!mql_next(p)) // the same as no window: the engine chooses one
             return false;
     } else if (!starts_step(p)) {
-        r->window = mql_parse_duration(p);
+        uint32_t begin = p->token.begin;
+        r->window = mql_read_from(p, begin, mql_parse_duration(p));
         if (!r->window)
             return false;
     }

@@ -127,7 +127,7 @@ struct mql_expr *mql_simplify(struct arena *mem, struct mql_expr *e)
     case MQL_BINARY:
         e->binary.left = mql_simplify(mem, e->binary.left);
         e->binary.right = mql_simplify(mem, e->binary.right);
-        e = fold(mem, e);
+        e = mql_node_place(fold(mem, e), e);
         break;
     }
     mql_node_measure(e, NULL); // lower than before

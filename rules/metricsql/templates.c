@@ -33,6 +33,13 @@ static const struct builtin BUILTINS[MQL_BUILTIN_COUNT] = {
     BUILTIN("alias", "alias(q, name) = label_set(q, \"__name__\", name)"),
 };
 
+static void forget_place(UNUSED void *owner, const struct mql_expr *e,
+                         UNUSED const struct mql_modifier *m)
+{
+    if (e)
+        ((struct mql_expr *)e)->begin = ((struct mql_expr *)e)->end = 0;
+}
+
 static bool find_builtin(struct mql_expander *x, struct mql_scope scope, str name,
                          struct mql_found *ret)
 {
@@ -43,6 +50,7 @@ static bool find_builtin(struct mql_expander *x, struct mql_scope scope, str nam
             struct mql_expr *e = mql_parse_text(BUILTINS[i].text, x->mem, x->err);
             if (!e)
                 return false;
+            mql_visit(e, forget_place, NULL); // not a part of the user's text
             x->builtins[i] = &e->with.templates[0];
         }
         *ret = (struct mql_found){x->builtins[i], {NULL, i}};
@@ -168,7 +176,7 @@ static struct mql_expr *expand_duration(struct mql_expander *x, struct mql_scope
     if (!e || e->kind == MQL_DURATION)
         return e;
     if (e->kind == MQL_NUMBER)
-        return mql_duration_node(x->mem, e->number.text, x->err); // seconds
+        return mql_node_place(mql_duration_node(x->mem, e->number.text, x->err), e); // seconds
     struct buf text = {.mem = x->mem, .max = ERR_TEXT_BYTES};
     buf_put_mql(&text, e);
     err_set(x->err, ERR_INVALID, "unexpected value for WITH template %.*s; got %.*s; want duration",
@@ -296,7 +304,7 @@ static struct mql_expr *expand_binary(struct mql_expander *x, struct mql_scope s
             return NULL;
         return mql_node_string(x->mem, joined);
     }
-    return finish(x, copy) ? in_parens(x, copy) : NULL;
+    return finish(x, copy) ? in_parens(x, mql_node_place(copy, x->written)) : NULL;
 }
 
 static bool expand_durations(struct mql_expander *x, struct mql_scope scope, struct mql_rollup *r)
@@ -373,7 +381,11 @@ struct mql_expr *mql_expand_in(struct mql_expander *x, struct mql_scope scope,
                 EXPANSION_DEPTH_MAX);
         return NULL;
     }
-    struct mql_expr *expanded = expand_kind(x, scope, e);
+    const struct mql_expr *outer = x->written;
+    if (e->end > 0)
+        x->written = e;
+    struct mql_expr *expanded = mql_node_place(expand_kind(x, scope, e), x->written);
+    x->written = outer;
     x->depth--;
     return expanded;
 }
@@ -382,6 +394,6 @@ struct mql_expr *mql_expand(struct arena *mem, const struct mql_expr *e, struct 
 {
     struct err inner;
     err_clear(&inner);
-    struct mql_expander x = {.mem = mem, .err = err ? err : &inner};
+    struct mql_expander x = {.mem = mem, .err = err ? err : &inner, .written = e};
     return mql_expand_in(&x, (struct mql_scope){NULL, MQL_BUILTIN_COUNT}, e);
 }

@@ -26,7 +26,8 @@ struct mql_expander {
     size_t nodes; // made so far, filters of selectors included
     uint32_t depth;
     const struct mql_template *builtins[MQL_BUILTIN_COUNT]; // parsed when first used
-    struct err *err;                                        // never NULL
+    const struct mql_expr *written; // the innermost node being expanded that is in the text
+    struct err *err;                // never NULL
 };
 
 struct mql_found {

@@ -252,6 +252,8 @@ static struct mql_expr *replace_name(struct mql_expander *x, const struct mql_fo
         return NULL;
     }
     struct mql_expr *merged = merge(x, inner, s);
+    const struct mql_expr *named = body->kind == MQL_ROLLUP ? body->rollup.expr : body;
+    mql_node_place(merged, mql_selector_is_only_name(s) ? named : x->written);
     if (!merged || body->kind == MQL_SELECTOR)
         return merged;
     struct mql_expr *rollup = mql_node_copy(x->mem, body);

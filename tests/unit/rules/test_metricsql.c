@@ -253,6 +253,40 @@ static void large_trees_are_not_optimized(void **state)
     arena_done(&mem);
 }
 
+struct places {
+    str text;
+    struct buf list;
+};
+
+static void put_place(void *owner, const struct mql_expr *e, UNUSED const struct mql_modifier *m)
+{
+    struct places *places = owner;
+    if (e)
+        buf_printf(&places->list, "<%.*s>", STR(str_slice(places->text, e->begin, e->end)));
+}
+
+static void check_places(const char *text, const char *want)
+{
+    struct arena mem = {0};
+    struct places places = {.text = str_c(text), .list = {.mem = &mem}};
+    mql_visit(mql_parse(places.text, &mem, NULL), put_place, &places);
+    check_str(buf_str(&places.list), str_c(want));
+    arena_done(&mem);
+}
+
+static void nodes_know_their_place_in_the_text(void **state)
+{
+    (void)state;
+    check_places(" a + b * c # why", "<a><b><c><b * c><a + b * c>");
+    check_places("( a + b ) * -c", "<a><b><a + b><-><c><-c><( a + b ) * -c>");
+    check_places("a > 2 * 3", "<a><2 * 3><a > 2 * 3>");
+    check_places("sum(a{b=\"c\"}) by (d)", "<a{b=\"c\"}><sum(a{b=\"c\"}) by (d)>");
+    check_places("a[5m:1m] offset -1h", "<a><5m><1m><-1h><a[5m:1m] offset -1h>");
+    check_places("WITH (f(x) = abs(x)) f(a) / 2", "<a><abs(x)><2><f(a) / 2>");
+    check_places("WITH (m = a) m{b=\"c\"}", "<m{b=\"c\"}>");
+    check_places("alias(a, \"b\")", "<a><alias(a, \"b\")><\"b\"><alias(a, \"b\")>");
+}
+
 int test_metricsql(void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +300,7 @@ int test_metricsql(void)
         cmocka_unit_test(refusals_say_what_was_expected),
         cmocka_unit_test(sizes_are_bounded),
         cmocka_unit_test(trees_can_be_walked),
+        cmocka_unit_test(nodes_know_their_place_in_the_text),
         cmocka_unit_test(large_trees_are_not_optimized),
     };
     return run_group("metricsql", tests);
