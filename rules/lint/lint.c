@@ -11,6 +11,7 @@ static const char *const CHECK_NAMES[LINT_CHECK_COUNT] = {
     [LINT_EMPTY_QUERY] = "empty-query",
     [LINT_DUPLICATE_RECORD] = "duplicate-record",
     [LINT_RECORD_ORDER] = "record-order",
+    [LINT_COMMENT] = "comment",
     [LINT_DATASOURCE] = "datasource",
     [LINT_NO_SERIES] = "no-series",
     [LINT_MANY_TO_MANY] = "many-to-many",
@@ -33,6 +34,17 @@ str lint_check_name(enum lint_check check)
     return str_c(CHECK_NAMES[check]);
 }
 
+bool lint_check_find(str name, enum lint_check *ret)
+{
+    for (enum lint_check check = 0; check < LINT_CHECK_COUNT; check++) {
+        if (str_eq(name, lint_check_name(check))) {
+            *ret = check;
+            return true;
+        }
+    }
+    return false;
+}
+
 bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check)
 {
     str name, rest = rule->lint_disabled;
@@ -48,9 +60,15 @@ str lint_severity_name(enum lint_severity severity)
     return str_c(SEVERITY_NAMES[severity]);
 }
 
+bool lint_findings_wants(const struct lint_findings *list, const struct rule_conf *rule,
+                         enum lint_check check)
+{
+    return !list->is_disabled[check] && !lint_check_is_disabled(rule, check);
+}
+
 void lint_findings_add(struct lint_findings *list, const struct lint_finding *finding)
 {
-    if (lint_check_is_disabled(finding->rule, finding->check))
+    if (!lint_findings_wants(list, finding->rule, finding->check))
         return;
     if (list->count == list->cap) {
         list->cap = MAX(2 * list->cap, (size_t)8);

@@ -20,6 +20,7 @@ enum lint_check {
     LINT_EMPTY_QUERY, // a template fails when its query returns nothing
     LINT_DUPLICATE_RECORD,
     LINT_RECORD_ORDER, // a rule reads a series that a later rule records
+    LINT_COMMENT,      // a comment disables a check that does not exist
 
     LINT_DATASOURCE, // a live check could not query
     LINT_NO_SERIES,
@@ -32,6 +33,7 @@ enum lint_check {
 };
 
 str lint_check_name(enum lint_check check); // "template-label", …, as comments name them
+bool lint_check_find(str name, enum lint_check *ret);
 bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check);
 
 enum lint_severity {
@@ -65,9 +67,13 @@ struct lint_findings { // zero-initialised: empty
     struct arena mem;  // of the list and its texts
     struct lint_finding *items;
     size_t count, cap;
+    bool is_disabled[LINT_CHECK_COUNT]; // for all rules
 };
 
-// Copies the texts. Drops a finding whose check the rule has disabled.
+// Is the check enabled, both in this list and for this rule?
+bool lint_findings_wants(const struct lint_findings *list, const struct rule_conf *rule,
+                         enum lint_check check);
+// Copies the texts. Drops a finding that the list does not want.
 void lint_findings_add(struct lint_findings *list, const struct lint_finding *finding);
 void lint_findings_done(struct lint_findings *list);
 

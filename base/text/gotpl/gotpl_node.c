@@ -300,3 +300,36 @@ void node_locate(const struct node *n, uint32_t *ret_line, uint32_t *ret_column)
     }
     *ret_column = n->pos - (uint32_t)line_start + (*ret_line == 1 ? source->column : 0);
 }
+
+// As in Go, the position of a chain is that of its second part.
+uint32_t node_begin(const struct node *n)
+{
+    if (n->kind == NODE_CHAIN)
+        return node_begin(n->chain.base);
+    if ((n->kind == NODE_FIELD || n->kind == NODE_VARIABLE) && n->chain.name_count > 1)
+        return n->pos - (uint32_t)n->chain.names[0].n - (n->kind == NODE_FIELD);
+    return n->pos;
+}
+
+static uint32_t end_of_names(const struct node *n)
+{
+    uint32_t end = n->kind == NODE_CHAIN ? n->pos : node_begin(n);
+    for (uint32_t i = 0; i < n->chain.name_count; i++)
+        end += 1 + (uint32_t)n->chain.names[i].n;
+    return end - (n->kind == NODE_VARIABLE); // no dot stands in front of "$x"
+}
+
+uint32_t node_end(const struct node *n)
+{
+    if (n->kind == NODE_PIPE)
+        return node_end(n->pipe.commands[n->pipe.command_count - 1]);
+    if (n->kind == NODE_COMMAND)
+        return node_end(n->command.args[n->command.arg_count - 1]);
+    if (n->kind == NODE_FIELD || n->kind == NODE_VARIABLE || n->kind == NODE_CHAIN)
+        return end_of_names(n);
+    if (n->kind == NODE_IDENT || n->kind == NODE_STRING || n->kind == NODE_NUMBER)
+        return n->pos + (uint32_t)n->text.n;
+    if (n->kind == NODE_BOOL)
+        return n->pos + (uint32_t)strlen(n->is_true ? "true" : "false");
+    return n->pos + (uint32_t)strlen(n->kind == NODE_NIL ? "nil" : ".");
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// The walk, and the labels of selectors.
+#include "rules/lint/flow.h"
+
+#include "rules/metricsql/funcs.h"
+#include "rules/metricsql/node.h"
+#include "rules/metricsql/words.h"
+
+struct shapes flow_follow(struct flow *f, const struct mql_expr *e)
+{
+    f->bytes_max = f->mem->used_bytes + FLOW_BYTES_MAX;
+    return flow_expr(f, e);
+}
+
+bool flow_is_full(const struct flow *f)
+{
+    return f->mem->used_bytes > f->bytes_max;
+}
+
+bool flow_is_call_of(const struct mql_expr *e, str name)
+{
+    return e->kind == MQL_CALL && str_eq(e->call.func->name, name);
+}
+
+bool flow_is_absent(const struct mql_expr *e)
+{
+    return flow_is_call_of(e, S("absent")) || flow_is_call_of(e, S("absent_over_time"));
+}
+
+bool flow_op_selects(enum mql_op op)
+{
+    return mql_op_is_set(op) || op == MQL_OP_IF || op == MQL_OP_IFNOT || op == MQL_OP_DEFAULT;
+}
+
+// ---- selectors ---------------------------------------------------------------------------------
+
+static void apply_filter(struct flow *f, const struct mql_expr *e, const struct mql_filter *filter,
+                         struct shape *s)
+{
+    if (!filter->is_negative && !filter->is_regexp) {
+        shape_set(s, f->mem, filter->label, filter->value, e);
+        return;
+    }
+    struct label_fact fact = shape_get(s, filter->label);
+    if (fact.presence == LABEL_ABSENT || fact.value.n)
+        return;
+    fact.filter = filter;
+    if (!label_fact_admits(&fact, S("")))
+        fact.presence = LABEL_PRESENT;
+    shape_put(s, f->mem, fact);
+}
+
+// A filter on a label that the recording rules do not write shows that the author knows more.
+static bool filters_other_labels(const struct shape *recorded, const struct mql_filters *filters)
+{
+    for (size_t i = 0; i < filters->count; i++) {
+        if (shape_get(recorded, filters->items[i].label).presence == LABEL_ABSENT)
+            return true;
+    }
+    return false;
+}
+
+static struct shape shape_of_metric(struct flow *f, const struct mql_expr *e,
+                                    const struct mql_filters *filters)
+{
+    if (filters->count == 0 || !mql_filter_is_name(&filters->items[0]))
+        return SHAPE_UNKNOWN;
+    str metric = filters->items[0].value;
+    const struct shape *recorded = f->find_recorded ? f->find_recorded(f->owner, metric) : NULL;
+    if (!recorded)
+        return (struct shape){.is_scraped = str_find(metric, ':') == STR_NONE};
+    if (filters_other_labels(recorded, filters))
+        return SHAPE_UNKNOWN;
+    struct shape s = shape_detach(recorded, f->mem, e);
+    s.is_assumed = true;
+    return s;
+}
+
+static struct shapes flow_selector(struct flow *f, const struct mql_expr *e)
+{
+    struct shapes result = {0};
+    for (size_t i = 0; i < e->selector.count; i++) {
+        if (flow_is_full(f))
+            return shapes_of(f->mem, SHAPE_UNKNOWN);
+        const struct mql_filters *filters = &e->selector.alternatives[i];
+        struct shape s = shape_of_metric(f, e, filters);
+        for (size_t j = 0; j < filters->count && !flow_is_full(f); j++)
+            apply_filter(f, e, &filters->items[j], &s);
+        shapes_add(&result, f->mem, s);
+    }
+    return result.count ? result : shapes_of(f->mem, SHAPE_UNKNOWN);
+}
+
+// ---- nodes -------------------------------------------------------------------------------------
+
+struct shapes flow_expr(struct flow *f, const struct mql_expr *e)
+{
+    if (flow_is_full(f))
+        return shapes_of(f->mem, SHAPE_UNKNOWN);
+    switch (e->kind) {
+    case MQL_NUMBER:
+    case MQL_STRING:
+    case MQL_DURATION:
+        return shapes_of(f->mem, (struct shape){.closed_by = e});
+    case MQL_SELECTOR:
+        return flow_selector(f, e);
+    case MQL_ROLLUP:
+        return flow_expr(f, e->rollup.expr);
+    case MQL_CALL:
+    case MQL_AGGREGATE:
+        return flow_call(f, e);
+    case MQL_BINARY:
+        return flow_binary(f, e);
+    case MQL_PARENS:
+    case MQL_WITH:
+        break; // mql_parse leaves none
+    }
+    return shapes_of(f->mem, SHAPE_UNKNOWN);
+}
+
+// ---- empty results -----------------------------------------------------------------------------
+
+static bool operation_is_never_empty(const struct mql_binary *b)
+{
+    if (b->op == MQL_OP_OR || b->op == MQL_OP_DEFAULT)
+        return flow_is_never_empty(b->left) || flow_is_never_empty(b->right) ||
+               flow_is_absent(b->right);
+    bool filters = flow_op_selects(b->op) || (mql_op_is_comparison(b->op) && !b->is_bool);
+    return !filters && flow_is_never_empty(b->left) && flow_is_never_empty(b->right);
+}
+
+bool flow_is_never_empty(const struct mql_expr *e)
+{
+    if (e->kind == MQL_BINARY)
+        return operation_is_never_empty(&e->binary);
+    if (e->kind == MQL_ROLLUP)
+        return flow_is_never_empty(e->rollup.expr);
+    if (e->kind != MQL_CALL && e->kind != MQL_AGGREGATE)
+        return e->kind != MQL_SELECTOR;
+    if (flow_is_absent(e))
+        return false;
+    size_t at = mql_func_series_arg(e->call.func, e->call.count);
+    return at >= e->call.count || flow_is_never_empty(e->call.args[at]);
+}

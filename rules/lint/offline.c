@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+// The offline checks, in passes: the first two learn what the recording rules write, the last
+// checks each rule. Only one rule's expression is in memory at a time.
+#include "rules/lint/records.h"
+#include "rules/metricsql/words.h"
+
+// ---- sides that cannot match -------------------------------------------------------------------
+
+// The operator with its modifiers; the whole operation where a WITH template hides it.
+static struct lint_span operator_span(str text, const struct mql_expr *e)
+{
+    size_t begin = e->binary.left->end, end = e->binary.right->begin;
+    if (begin < e->begin || end > e->end || begin >= end)
+        return (struct lint_span){.begin = e->begin, .end = e->end};
+    while (begin < end && (char_is_space(text.p[begin]) || strchr(")#", text.p[begin]))) {
+        size_t comment = text.p[begin] == '#' ? str_find(str_slice(text, begin, end), '\n') : 0;
+        begin += comment == STR_NONE ? 1 : comment + 1;
+    }
+    while (begin < end && (char_is_space(text.p[end - 1]) || text.p[end - 1] == '('))
+        end--;
+    return (struct lint_span){.begin = begin, .end = end};
+}
+
+static str describe_side(const struct subject *s, const struct label_fact *fact)
+{
+    const struct mql_filter *f = fact->filter;
+    if (fact->value.n)
+        return subject_quote(s, fact->value);
+    assert(f);
+    const char *relation = f->is_regexp ? (f->is_negative ? "!~" : "=~") : "!=";
+    return arena_printf(s->mem, "%s%.*s", relation, STR(subject_quote(s, f->value)));
+}
+
+static void explain_mismatch(const struct subject *s, const struct mismatch *m, str *ret_reason,
+                             str *ret_advice)
+{
+    bool left_lacks = m->left.presence == LABEL_ABSENT;
+    bool has_on = m->operation->binary.group.kind == MQL_MODIFIER_ON;
+    str label = subject_quote(s, m->left.name);
+    *ret_advice = has_on ? S("remove the label from on(...), or give both sides the same label")
+                         : S("name the labels to match with on(...) or ignoring(...)");
+    if (!left_lacks && m->right.presence != LABEL_ABSENT) {
+        *ret_reason =
+            arena_printf(s->mem, "label %.*s is %.*s on the left and %.*s on the right", STR(label),
+                         STR(describe_side(s, &m->left)), STR(describe_side(s, &m->right)));
+        return;
+    }
+    const char *side = left_lacks ? "right" : "left";
+    str lacking = subject_describe(s, left_lacks ? m->left.cause : m->right.cause);
+    if (m->left.name.n) {
+        *ret_reason = arena_printf(s->mem, "the %s side has label %.*s, but %.*s does not", side,
+                                   STR(label), STR(lacking));
+    } else {
+        *ret_reason =
+            arena_printf(s->mem, "the %s side has labels, but %.*s has none", side, STR(lacking));
+        *ret_advice = S("add on() to match whatever the labels are");
+    }
+}
+
+static void report_mismatch(const struct subject *s, const struct mismatch *m)
+{
+    // An error only if no data can make the rule give a result.
+    bool is_error = m->is_certain && s->result.count == 0;
+    const char *effect = !is_error               ? ""
+                         : s->rule->is_recording ? ", so the rule records nothing"
+                                                 : ", so the alert never fires";
+    str reason, advice;
+    explain_mismatch(s, m, &reason, &advice);
+    struct lint_finding finding = {
+        .check = LINT_NEVER_MATCHES,
+        .severity = is_error ? LINT_ERROR : LINT_WARNING,
+        .group = s->group,
+        .rule = s->rule,
+        .span = operator_span(s->rule->expr, m->operation),
+        .message = arena_printf(s->mem, "the sides of \"%.*s\" never match%s: %.*s",
+                                STR(mql_op_text(m->operation->binary.op)), effect, STR(reason)),
+        .advice = advice,
+    };
+    lint_findings_add(s->findings, &finding);
+}
+
+// ---- comments ----------------------------------------------------------------------------------
+
+static str known_checks(struct arena *mem)
+{
+    struct buf names = {.mem = mem};
+    for (enum lint_check check = 0; check < LINT_CHECK_COUNT; check++)
+        buf_printf(&names, "%s%.*s", check ? ", " : "the checks are ", STR(lint_check_name(check)));
+    return buf_str(&names);
+}
+
+static void check_comments(const struct subject *s)
+{
+    for (str name, rest = s->rule->lint_disabled; rest.n;) {
+        if (!str_cut(rest, ',', &name, &rest)) {
+            name = rest;
+            rest = S("");
+        }
+        enum lint_check check;
+        if (!lint_check_find(name, &check))
+            subject_warn(s, LINT_COMMENT, (struct lint_span){.field = LINT_IN_NAME},
+                         arena_printf(s->mem, "a comment disables the unknown check %.*s",
+                                      STR(subject_quote(s, name))),
+                         known_checks(s->mem));
+    }
+}
+
+// ---- passes ------------------------------------------------------------------------------------
+
+typedef void pass_fn(struct records *records, struct subject *s, const struct group_conf *group,
+                     const struct rule_conf *rule);
+
+static void count_rule(struct records *records, UNUSED struct subject *s,
+                       UNUSED const struct group_conf *group, const struct rule_conf *rule)
+{
+    if (rule->is_recording)
+        records_expect(records, rule);
+}
+
+static void learn_rule(struct records *records, struct subject *s, const struct group_conf *group,
+                       const struct rule_conf *rule)
+{
+    if (!rule->is_recording)
+        return;
+    struct flow flow = {.mem = s->mem, .find_recorded = records_find_shape, .owner = records};
+    subject_init(s, group, rule, &flow);
+    records_add(records, s);
+}
+
+static void check_rule(struct records *records, struct subject *s, const struct group_conf *group,
+                       const struct rule_conf *rule)
+{
+    struct flow flow = {.mem = s->mem, .find_recorded = records_find_shape, .owner = records};
+    subject_init(s, group, rule, &flow);
+    check_comments(s);
+    if (rule->is_recording)
+        records_check_duplicate(records, s);
+    for (size_t i = 0; i < flow.mismatch_count; i++)
+        report_mismatch(s, &flow.mismatches[i]);
+    records_check_order(records, s);
+    if (!rule->is_recording) // the labels of a recording rule are not templates
+        lint_templates(s);
+}
+
+void lint_offline(const struct group_conf *const *groups, size_t count,
+                  const struct rule_template_env *templates, struct lint_findings *findings)
+{
+    static pass_fn *const PASSES[] = {count_rule, learn_rule, check_rule};
+    defer(records_done) struct records records = {0};
+    defer(arena_done) struct arena scratch = {0};
+    for (size_t pass = 0; pass < ARRAY_LEN(PASSES); pass++) {
+        struct subject s = {.templates = templates, .findings = findings, .mem = &scratch};
+        for (size_t i = 0; i < count; i++) {
+            for (size_t j = 0; j < groups[i]->rule_count; j++, s.index++) {
+                PASSES[pass](&records, &s, groups[i], &groups[i]->rules[j]);
+                arena_clear(&scratch);
+            }
+        }
+    }
+}

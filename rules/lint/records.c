@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/lint/records.h"
+
+#include "base/core/hash.h"
+#include "rules/metricsql/node.h"
+
+#define LATER_RULES_MAX 64 // of one name and group, that a selector is compared with
+
+struct recorder {
+    const struct group_conf *group;
+    const struct rule_conf *rule;
+    size_t index; // subject.index
+    struct shape shape;
+    const struct recorder *duplicate_of; // an earlier one, or NULL
+};
+
+struct recorded_metric {
+    str name;
+    struct recorder *recorders; // by index
+    size_t count, expected_count;
+    struct shape shape; // of all of them
+};
+
+// The cause in stored shapes. A selector that reads the metric takes its place.
+static const struct mql_expr STORED = {.kind = MQL_SELECTOR};
+
+void records_done(struct records *r)
+{
+    map_done(&r->metrics);
+    map_done(&r->writers);
+    arena_done(&r->mem);
+}
+
+static bool has_name(const void *metric, const void *name)
+{
+    return str_eq(((const struct recorded_metric *)metric)->name, *(const str *)name);
+}
+
+static struct recorded_metric *find_metric(const struct records *r, str name)
+{
+    return map_find(&r->metrics, xxh64(name), has_name, &name);
+}
+
+void records_expect(struct records *r, const struct rule_conf *rule)
+{
+    struct recorded_metric *metric = find_metric(r, rule->name);
+    if (!metric) {
+        metric = arena_new(&r->mem, struct recorded_metric);
+        metric->name = rule->name;
+        map_insert(&r->metrics, xxh64(rule->name), metric);
+    }
+    metric->expected_count++;
+}
+
+// As recording.c does it: a label of the series that is overwritten stays as exported_<name>.
+static struct shape written_shape(const struct subject *s)
+{
+    struct shape shape = shapes_merge(s->result, s->mem);
+    if (s->labels.count > SHAPE_FACTS_MAX)
+        return SHAPE_UNKNOWN;
+    for (size_t i = 0; i < s->labels.count; i++) {
+        str name = s->labels.items[i].key, value = s->labels.items[i].value;
+        struct label_fact old = shape_get(&shape, name);
+        if (value.n && old.presence != LABEL_ABSENT && !str_eq(old.value, value))
+            shape_forget(&shape, s->mem, arena_printf(s->mem, "exported_%.*s", STR(name)));
+        shape_set(&shape, s->mem, name, value, &STORED);
+    }
+    return shape;
+}
+
+static const struct recorder *find_writer(const struct records *r, uint64_t hash)
+{
+    return map_find(&r->writers, hash, map_eq_any, NULL);
+}
+
+static void add_writer(struct records *r, uint64_t hash, struct recorder *recorder)
+{
+    if (!find_writer(r, hash))
+        map_insert(&r->writers, hash, recorder);
+}
+
+// A rule is listed under its series, and under its series and subset together.
+static void find_duplicate(struct records *r, struct recorder *recorder, struct record_identity id)
+{
+    uint64_t of_subset = hash_mix(id.series, id.subset), of_all = hash_mix(id.series, 0);
+    recorder->duplicate_of = find_writer(r, id.subset ? of_subset : id.series);
+    if (!recorder->duplicate_of)
+        recorder->duplicate_of = find_writer(r, of_all);
+    add_writer(r, id.series, recorder);
+    add_writer(r, of_subset, recorder);
+}
+
+void records_add(struct records *r, const struct subject *s)
+{
+    struct recorded_metric *metric = find_metric(r, s->rule->name);
+    assert(metric && metric->count < metric->expected_count);
+    if (metric->count == 0)
+        metric->recorders = arena_array(&r->mem, struct recorder, metric->expected_count);
+    struct shape written = written_shape(s);
+    struct recorder *recorder = &metric->recorders[metric->count++];
+    *recorder = (struct recorder){.group = s->group,
+                                  .rule = s->rule,
+                                  .index = s->index,
+                                  .shape = shape_detach(&written, &r->mem, &STORED)};
+    find_duplicate(r, recorder, record_identity_of(s, &written));
+    if (metric->count < metric->expected_count)
+        return;
+    struct shape all = metric->recorders[0].shape;
+    for (size_t i = 1; i < metric->count; i++)
+        all = shape_merge(&all, &metric->recorders[i].shape, s->mem);
+    metric->shape = shape_detach(&all, &r->mem, &STORED);
+}
+
+const struct shape *records_find_shape(const void *records, str metric)
+{
+    const struct recorded_metric *found = find_metric(records, metric);
+    return found ? &found->shape : NULL;
+}
+
+// The position of the first recorder at or after the rule with that index.
+static size_t first_from(const struct recorded_metric *metric, size_t index)
+{
+    size_t low = 0, high = metric->count;
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (metric->recorders[middle].index < index)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static str place_of(const struct subject *s, const struct recorder *other)
+{
+    if (str_eq(other->group->file, s->group->file))
+        return arena_printf(s->mem, "line %u", other->rule->lines.first);
+    return arena_printf(s->mem, "%.*s:%u", STR(other->group->file), other->rule->lines.first);
+}
+
+void records_check_duplicate(const struct records *r, const struct subject *s)
+{
+    const struct recorded_metric *metric = find_metric(r, s->rule->name);
+    const struct recorder *other = metric->recorders[first_from(metric, s->index)].duplicate_of;
+    if (other)
+        subject_warn(s, LINT_DUPLICATE_RECORD, (struct lint_span){.field = LINT_IN_NAME},
+                     arena_printf(s->mem, "the rule at %.*s also records %.*s with the same labels",
+                                  STR(place_of(s, other)), STR(subject_quote(s, s->rule->name))),
+                     S("remove or rename one of the rules, or add a label that tells their series "
+                       "apart"));
+}
+
+// ---- order -------------------------------------------------------------------------------------
+
+static bool may_select(const struct mql_filters *filters, const struct shape *shape)
+{
+    for (size_t i = 0; i < MIN(filters->count, (size_t)SHAPE_FACTS_MAX); i++) {
+        struct label_fact written = shape_get(shape, filters->items[i].label);
+        struct label_fact wanted = {.presence = LABEL_POSSIBLE, .filter = &filters->items[i]};
+        bool is_known = written.presence == LABEL_ABSENT || written.value.n;
+        if (is_known && !label_fact_admits(&wanted, written.value))
+            return false;
+    }
+    return true;
+}
+
+static const struct recorder *find_later(const struct records *r, const struct subject *s,
+                                         const struct mql_filters *filters)
+{
+    if (filters->count == 0 || !mql_filter_is_name(&filters->items[0]))
+        return NULL;
+    const struct recorded_metric *metric = find_metric(r, filters->items[0].value);
+    if (!metric || (s->rule->is_recording && str_eq(metric->name, s->rule->name)))
+        return NULL; // a rule that reads its own metric wants the previous value
+    size_t first = first_from(metric, s->index), end = MIN(metric->count, first + LATER_RULES_MAX);
+    for (size_t i = first; i < end && metric->recorders[i].group == s->group; i++) {
+        if (may_select(filters, &metric->recorders[i].shape))
+            return &metric->recorders[i];
+    }
+    return NULL;
+}
+
+static bool check_selector(const struct records *r, const struct subject *s,
+                           const struct mql_expr *e)
+{
+    const struct recorder *later = NULL;
+    for (size_t i = 0; i < e->selector.count && !later; i++)
+        later = find_later(r, s, &e->selector.alternatives[i]);
+    if (later)
+        subject_warn(
+            s, LINT_RECORD_ORDER, (struct lint_span){.begin = e->begin, .end = e->end},
+            arena_printf(s->mem,
+                         "%.*s is recorded later in this group, so this rule reads the value of "
+                         "the previous evaluation",
+                         STR(subject_quote(s, later->rule->name))),
+            arena_printf(s->mem, "move the rule at %.*s above this one", STR(place_of(s, later))));
+    return later != NULL;
+}
+
+// True after the first finding. A range or an offset asks for past values, so order is no mistake.
+static bool check_order(const struct records *r, const struct subject *s, const struct mql_expr *e)
+{
+    if (e->kind == MQL_SELECTOR)
+        return check_selector(r, s, e);
+    if (e->kind == MQL_BINARY)
+        return check_order(r, s, e->binary.left) || check_order(r, s, e->binary.right);
+    for (size_t i = 0; (e->kind == MQL_CALL || e->kind == MQL_AGGREGATE) && i < e->call.count;
+         i++) {
+        if (check_order(r, s, e->call.args[i]))
+            return true;
+    }
+    return false;
+}
+
+void records_check_order(const struct records *r, const struct subject *s)
+{
+    if (s->expr)
+        check_order(r, s, s->expr);
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+// Which series a recording rule writes, as hashes: rules are compared by a look-up, not in pairs.
+#include "base/core/hash.h"
+#include "rules/lint/records.h"
+#include "rules/metricsql/metricsql.h"
+#include "rules/metricsql/node.h"
+#include "rules/metricsql/words.h"
+
+struct reading {
+    const struct shape *written;
+    bool has_own_labels; // the series differ in labels that come from the data
+    uint64_t exporters;  // a bit for the first word of each metric that is read
+    uint64_t filters;    // sum of the hashes of those that can keep series apart
+    bool is_selective;   // more than its filters decides which series the expression gives
+};
+
+static uint64_t hash_pair(uint64_t hash, str name, str value)
+{
+    return hash_seeded(hash_seeded(hash, name), value);
+}
+
+// Different targets have different pods, devices and so on, even where the label is not kept.
+static bool names_target(str label)
+{
+    const str names[] = {S("job"), S("instance"), S("namespace"), S("cluster")};
+    return mql_names_has(names, ARRAY_LEN(names), label);
+}
+
+static void read_filter(struct reading *r, const struct mql_filter *f)
+{
+    if (mql_filter_is_name(f)) {
+        r->exporters |= UINT64_C(1) << xxh64(str_slice(f->value, 0, str_find(f->value, '_'))) % 64;
+    } else if (shape_get(r->written, f->label).presence != LABEL_ABSENT ||
+               (r->has_own_labels && names_target(f->label))) {
+        r->filters += hash_pair(2U * f->is_negative + f->is_regexp, f->label, f->value);
+    }
+}
+
+static bool is_selective(const struct mql_expr *e)
+{
+    if (e->kind == MQL_BINARY) {
+        const struct mql_binary *b = &e->binary;
+        return flow_op_selects(b->op) || (mql_op_is_comparison(b->op) && !b->is_bool) ||
+               b->group.kind != MQL_MODIFIER_NONE;
+    }
+    if (e->kind != MQL_CALL && e->kind != MQL_AGGREGATE)
+        return e->kind == MQL_STRING; // an argument that names a label
+    str name = e->call.func->name;
+    return flow_is_absent(e) || str_starts(name, S("topk")) || str_starts(name, S("bottomk"));
+}
+
+static void read_node(void *owner, const struct mql_expr *e, UNUSED const struct mql_modifier *m)
+{
+    struct reading *r = owner;
+    if (!e)
+        return;
+    r->is_selective |= is_selective(e);
+    for (size_t i = 0; e->kind == MQL_SELECTOR && i < e->selector.count; i++) {
+        for (size_t j = 0; j < e->selector.alternatives[i].count; j++)
+            read_filter(r, &e->selector.alternatives[i].items[j]);
+    }
+}
+
+// Parameters such as extra_label, and headers, can make the same query read other series.
+static uint64_t hash_source(const struct group_conf *g)
+{
+    uint64_t hash = g->type;
+    for (size_t i = 0; i < g->params.count; i++)
+        hash = hash_pair(hash, g->params.items[i].name, g->params.items[i].value);
+    for (size_t i = 0; i < g->header_count; i++)
+        hash = hash_pair(hash, g->headers[i].name, g->headers[i].value);
+    return hash;
+}
+
+// The labels that the series can have or, if these are not known, those that they cannot have.
+static uint64_t hash_label_names(const struct shape *shape)
+{
+    uint64_t sum = shape->closed_by != NULL;
+    for (size_t i = 0; i < shape->count; i++) {
+        if ((shape->facts[i].presence == LABEL_ABSENT) == !shape->closed_by)
+            sum += xxh64(shape->facts[i].name);
+    }
+    return sum;
+}
+
+static bool has_own_labels(const struct shape *shape)
+{
+    for (size_t i = 0; i < shape->count; i++) {
+        if (shape->facts[i].presence != LABEL_ABSENT && shape->facts[i].value.n == 0)
+            return true;
+    }
+    return !shape->closed_by;
+}
+
+static uint64_t hash_expr(const struct subject *s)
+{
+    struct buf canonical = {.mem = s->mem};
+    if (s->expr)
+        buf_put_mql(&canonical, s->expr);
+    return xxh64(s->expr ? buf_str(&canonical) : str_trim(s->rule->expr));
+}
+
+struct record_identity record_identity_of(const struct subject *s, const struct shape *written)
+{
+    uint64_t series = hash_seeded(hash_source(s->group), s->rule->name);
+    for (size_t i = 0; i < s->labels.count; i++)
+        series = hash_pair(series, s->labels.items[i].key, s->labels.items[i].value);
+    struct reading r = {.written = written, .has_own_labels = has_own_labels(written)};
+    if (s->expr)
+        mql_visit(s->expr, read_node, &r);
+    if (!s->expr || r.is_selective) // only the same expression is sure to give the same series
+        return (struct record_identity){.series = hash_mix(series, hash_expr(s))};
+    series = hash_mix(series, hash_label_names(written));
+    // One name for the metrics of several exporters is usual, and their targets differ.
+    return (struct record_identity){hash_mix(series, r.has_own_labels ? r.exporters : 0),
+                                    r.filters};
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// shape.h: what is known about the labels of series without looking at any data.
+//
+// A shape describes series: for each label, whether they have it and with which value. The result
+// of an expression is a list of shapes, and each of its series fits at least one of them. Every
+// operation here may lose knowledge, but never claims too much.
+//
+// Labels that begin with "__" are not tracked: the datasources differ in where they keep __name__,
+// and __graphite__ is a filter but no label. Shapes are values; their facts are immutable and live
+// in an arena.
+#pragma once
+#include "base/core/arena.h"
+#include "rules/metricsql/ast.h"
+
+#define SHAPE_FACTS_MAX 48 // further labels are unknown
+#define SHAPES_MAX      8  // of one result; further ones are merged
+
+enum presence {
+    LABEL_ABSENT,
+    LABEL_POSSIBLE,
+    LABEL_EXPECTED, // possible, and the author counts on it: by(…) names it
+    LABEL_PRESENT,
+};
+
+struct label_fact {
+    str name;
+    enum presence presence;
+    str value;                       // of a present label; empty: unknown
+    const struct mql_filter *filter; // the value passes it; may be NULL
+    const struct mql_expr *cause;    // why an absent label is absent
+};
+
+struct shape {
+    const struct label_fact *facts;
+    size_t count;
+    // The node whose result has no labels besides those in `facts`. NULL: any other is possible.
+    const struct mql_expr *closed_by;
+    bool is_scraped; // read from a metric that looks as if an exporter wrote it
+    // Taken from a recording rule. That holds unless something else writes the metric, too, or
+    // adds labels on the way to the storage.
+    bool is_assumed;
+};
+
+#define SHAPE_UNKNOWN ((struct shape){0})
+
+struct label_fact shape_get(const struct shape *s, str name);
+// The highest presence of any label.
+enum presence shape_presence_max(const struct shape *s);
+// Can the label have this value? The empty one stands for no label.
+bool label_fact_admits(const struct label_fact *fact, str value);
+
+void shape_put(struct shape *s, struct arena *mem, struct label_fact fact);
+// The label has this value from now on. An empty one removes it.
+void shape_set(struct shape *s, struct arena *mem, str name, str value,
+               const struct mql_expr *cause);
+void shape_forget(struct shape *s, struct arena *mem, str name); // it may be anything
+void shape_remove(struct shape *s, struct arena *mem, const str *names, size_t count,
+                  const struct mql_expr *cause);
+void shape_keep_only(struct shape *s, struct arena *mem, const str *names, size_t count,
+                     const struct mql_expr *cause);
+// What holds for the series of both.
+struct shape shape_merge(const struct shape *a, const struct shape *b, struct arena *mem);
+// A copy in mem that does not point into the expression: `cause` replaces every node.
+struct shape shape_detach(const struct shape *s, struct arena *mem, const struct mql_expr *cause);
+
+struct shapes { // none: the result is always empty
+    struct shape *items;
+    size_t count;
+};
+
+void shapes_add(struct shapes *list, struct arena *mem, struct shape s);
+void shapes_add_all(struct shapes *list, struct arena *mem, struct shapes more);
+struct shapes shapes_of(struct arena *mem, struct shape s);
+struct shape shapes_merge(struct shapes list, struct arena *mem); // of none: unknown

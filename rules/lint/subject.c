@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/lint/subject.h"
+
+#include "base/text/unicode.h"
+#include "rules/metricsql/metricsql.h"
+#include "rules/metricsql/node.h"
+#include "rules/metricsql/words.h"
+
+#define EXCERPT_BYTES_MAX 120
+
+// Both are sorted by name; `over` wins.
+static struct yaml_str_map merge_labels(struct arena *mem, struct yaml_str_map under,
+                                        struct yaml_str_map over)
+{
+    struct yaml_str_map merged = {
+        .items = arena_array(mem, struct yaml_str_pair, under.count + over.count + 1)};
+    size_t i = 0, j = 0;
+    while (i < under.count || j < over.count) {
+        int order = i == under.count  ? 1
+                    : j == over.count ? -1
+                                      : str_cmp(under.items[i].key, over.items[j].key);
+        merged.items[merged.count++] = order < 0 ? under.items[i] : over.items[j++];
+        i += order <= 0;
+    }
+    return merged;
+}
+
+static struct yaml_str_map external_labels(const struct subject *s)
+{
+    const struct rule_template_env *te = s->templates;
+    struct yaml_str_map labels = {
+        .items = arena_array(s->mem, struct yaml_str_pair, te->external_label_count + 1),
+        .count = te->external_label_count};
+    for (size_t i = 0; i < labels.count; i++)
+        labels.items[i] =
+            (struct yaml_str_pair){te->external_labels[i].name, te->external_labels[i].value};
+    return labels;
+}
+
+void subject_init(struct subject *s, const struct group_conf *group, const struct rule_conf *rule,
+                  struct flow *flow)
+{
+    s->group = group;
+    s->rule = rule;
+    s->expr = group->type == RULE_PROMETHEUS ? mql_parse(rule->expr, s->mem, NULL) : NULL;
+    s->result = s->expr ? flow_follow(flow, s->expr) : shapes_of(s->mem, SHAPE_UNKNOWN);
+    s->labels =
+        merge_labels(s->mem, merge_labels(s->mem, external_labels(s), group->labels), rule->labels);
+}
+
+void subject_warn(const struct subject *s, enum lint_check check, struct lint_span span,
+                  str message, str advice)
+{
+    lint_findings_add(s->findings, &(struct lint_finding){check, LINT_WARNING, s->group, s->rule,
+                                                          span, message, advice});
+}
+
+static str cut(struct arena *mem, str text)
+{
+    if (text.n <= EXCERPT_BYTES_MAX)
+        return text;
+    size_t n = EXCERPT_BYTES_MAX;
+    while (n > 0 && (text.p[n] & 0xc0) == 0x80) // not inside a UTF-8 sequence
+        n--;
+    return arena_printf(mem, "%.*s...", STR(str_slice(text, 0, n)));
+}
+
+str subject_describe(const struct subject *s, const struct mql_expr *cause)
+{
+    struct buf b = {.mem = s->mem};
+    buf_put(&b, S("the result of "));
+    if (cause->kind == MQL_AGGREGATE && cause->call.modifier.kind != MQL_MODIFIER_NONE) {
+        buf_printf(&b, "%.*s ", STR(cause->call.name));
+        buf_put_mql_modifier(&b, &cause->call.modifier);
+    } else if (cause->kind == MQL_AGGREGATE || cause->kind == MQL_CALL) {
+        buf_printf(&b, "%.*s()", STR(cause->call.name));
+    } else if (cause->kind == MQL_BINARY) {
+        buf_printf(&b, "%.*s ", STR(mql_op_text(cause->binary.op)));
+        buf_put_mql_modifier(&b, &cause->binary.group);
+    } else {
+        buf_clear(&b);
+        buf_put_mql(&b, cause);
+    }
+    return cut(s->mem, buf_str(&b));
+}
+
+str subject_quote(const struct subject *s, str text)
+{
+    struct buf quoted = {.mem = s->mem};
+    buf_put_quoted(&quoted, cut(s->mem, text));
+    return buf_str(&quoted);
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+// subject.h: the rule that the offline checks are looking at. Private to rules/lint.
+#pragma once
+#include "rules/lint/flow.h"
+#include "rules/lint/lint.h"
+
+struct subject {
+    const struct rule_template_env *templates;
+    struct lint_findings *findings;
+    struct arena *mem; // cleared after the rule
+
+    const struct group_conf *group;
+    const struct rule_conf *rule;
+    size_t index;                // among the rules of all groups
+    const struct mql_expr *expr; // NULL: not MetricsQL
+    struct shapes result;        // of the expression
+    struct yaml_str_map labels;  // what vmalert adds: external labels, the group's, the rule's
+};
+
+// Parses the rule's expression and follows its labels with `flow`.
+void subject_init(struct subject *s, const struct group_conf *group, const struct rule_conf *rule,
+                  struct flow *flow);
+
+void subject_warn(const struct subject *s, enum lint_check check, struct lint_span span,
+                  str message, str advice);
+
+// What a label is missing from, for a message: "the result of sum by(job)".
+str subject_describe(const struct subject *s, const struct mql_expr *cause);
+// User's text in quotes, cut if it is long.
+str subject_quote(const struct subject *s, str text);
+
+// templates.c: the checks of an alerting rule's labels and annotations.
+void lint_templates(const struct subject *s);

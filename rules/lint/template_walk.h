@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+// template_walk.h: follows an alert's data through a template without running it: through
+// variables, pipelines, `with`, and the templates that it calls. Private to rules/lint.
+//
+// Cost: at most TEMPLATE_WALK_STEPS_MAX nodes; the rest of a larger template is not looked at.
+#pragma once
+#include "base/text/gotpl/gotpl.h"
+
+#define TEMPLATE_WALK_STEPS_MAX 20000
+
+enum template_event_kind {
+    TEMPLATE_USES_MISSING_LABEL, // without testing first whether it is there
+    TEMPLATE_PRINTS_VALUE,       // of the alert, or something computed from it
+    TEMPLATE_PRINTS_TIME,        // `now`
+    TEMPLATE_PRINTS_SAMPLE,      // the value or time of a result of `query`
+    TEMPLATE_NEEDS_RESULT,       // takes an element of a query's result without testing for one
+};
+
+struct template_event {
+    enum template_event_kind kind;
+    str text;          // the label; or the query, its format string, or empty if it is computed
+    size_t begin, end; // bytes of the text; for an event in a called template, of the call
+};
+
+struct template_visitor {
+    bool (*is_missing)(void *owner, str label);
+    void (*on_event)(void *owner, const struct template_event *event);
+    void *owner;
+};
+
+// Does nothing if the text cannot be parsed.
+void template_walk(const struct tpl_set *base, str text, const struct template_visitor *visitor);

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+// The checks of an alerting rule's labels and annotations.
+#include "rules/lint/subject.h"
+#include "rules/lint/template_walk.h"
+#include "rules/metricsql/metricsql.h"
+
+#define TEXT_FINDINGS_MAX 16
+
+// A label or an annotation.
+struct text {
+    const struct subject *subject;
+    enum lint_field field;
+    str key;
+    struct template_event reported[TEXT_FINDINGS_MAX];
+    size_t reported_count;
+};
+
+static int compare_key(const void *key, const void *pair)
+{
+    return str_cmp(*(const str *)key, ((const struct yaml_str_pair *)pair)->key);
+}
+
+static str find_value(const struct yaml_str_map *map, str key)
+{
+    const struct yaml_str_pair *pair =
+        map->count ? bsearch(&key, map->items, map->count, sizeof(*pair), compare_key) : NULL;
+    return pair ? pair->value : S("");
+}
+
+static bool is_added_by_vmalert(const struct subject *s, str label)
+{
+    return find_value(&s->labels, label).n || str_eq(label, S("alertname")) ||
+           str_eq(label, S("alertgroup"));
+}
+
+// Annotations also see the labels that vmalert adds; labels see only those of the series.
+static bool is_missing(void *owner, str label)
+{
+    const struct text *t = owner;
+    const struct subject *s = t->subject;
+    for (size_t i = 0; i < s->result.count; i++) {
+        if (shape_get(&s->result.items[i], label).presence != LABEL_ABSENT)
+            return false;
+    }
+    return s->result.count && (t->field == LINT_IN_LABEL || !is_added_by_vmalert(s, label));
+}
+
+// ---- findings ----------------------------------------------------------------------------------
+
+static str advice_for_missing(const struct subject *s, str label, const struct mql_expr *cause)
+{
+    if (is_added_by_vmalert(s, label))
+        return S("templates in labels see only the labels of the series; write the value itself, "
+                 "or use $externalLabels");
+    if (cause->kind == MQL_AGGREGATE && cause->call.modifier.kind == MQL_MODIFIER_WITHOUT)
+        return S("remove the label from without(...), or from the template");
+    if (cause->kind == MQL_AGGREGATE)
+        return S("add the label to by(...), or remove it from the template");
+    if (cause->kind == MQL_BINARY)
+        return S("add group_left to keep the labels of the left side, or remove the label from "
+                 "the template");
+    if (cause->kind == MQL_SELECTOR && s->result.items[0].is_assumed)
+        return S("keep the label in the rule that records this metric, or remove it from the "
+                 "template");
+    if (flow_is_absent(cause))
+        return S("only the label=\"value\" filters of a plain selector become labels here; remove "
+                 "the label from the template");
+    return S("keep the label in the expression, or remove it from the template");
+}
+
+static void report_missing(const struct subject *s, struct lint_span span, str label)
+{
+    const struct mql_expr *cause = shape_get(&s->result.items[0], label).cause;
+    subject_warn(s, LINT_TEMPLATE_LABEL, span,
+                 arena_printf(s->mem, "label %.*s is always empty here: %.*s does not have it",
+                              STR(subject_quote(s, label)), STR(subject_describe(s, cause))),
+                 advice_for_missing(s, label, cause));
+}
+
+// Such as `up == 0`.
+static bool has_constant_value(const struct mql_expr *e)
+{
+    if (e->kind != MQL_BINARY)
+        return flow_is_absent(e);
+    const struct mql_binary *b = &e->binary;
+    if (b->op == MQL_OP_AND || b->op == MQL_OP_UNLESS)
+        return has_constant_value(b->left);
+    return b->op == MQL_OP_EQ && !b->is_bool && b->right->kind == MQL_NUMBER;
+}
+
+static void report_changing(const struct subject *s, struct lint_span span, const char *what)
+{
+    const char *effect = s->rule->for_ns ? "starts `for` again, so the alert may never fire"
+                                         : "resolves the alert and fires a new one";
+    subject_warn(s, LINT_VALUE_IN_LABEL, span,
+                 arena_printf(s->mem, "label %.*s contains %s: each change %s",
+                              STR(subject_quote(s, span.key)), what, effect),
+                 S("move it to an annotation"));
+}
+
+static bool may_be_empty(const struct subject *s, str query)
+{
+    const struct mql_expr *e = mql_parse(query, s->mem, NULL);
+    // A format string need not be an expression.
+    return e ? !flow_is_never_empty(e) : str_find_str(query, S("vector(")) == STR_NONE;
+}
+
+// Each label is reported once in a text, and so is each query and each kind of changing value.
+static bool is_new(struct text *t, const struct template_event *event)
+{
+    for (size_t i = 0; i < t->reported_count; i++) {
+        if (t->reported[i].kind == event->kind && str_eq(t->reported[i].text, event->text))
+            return false;
+    }
+    if (t->reported_count == TEXT_FINDINGS_MAX)
+        return false;
+    t->reported[t->reported_count++] = *event;
+    return true;
+}
+
+static void on_event(void *owner, const struct template_event *event)
+{
+    struct text *t = owner;
+    const struct subject *s = t->subject;
+    struct lint_span span = {t->field, t->key, event->begin, event->end};
+    bool is_label = t->field == LINT_IN_LABEL;
+    if (!is_new(t, event))
+        return;
+    switch (event->kind) {
+    case TEMPLATE_USES_MISSING_LABEL:
+        report_missing(s, span, event->text);
+        break;
+    case TEMPLATE_PRINTS_VALUE:
+        if (is_label && !(s->expr && has_constant_value(s->expr)))
+            report_changing(s, span, "the alert's value");
+        break;
+    case TEMPLATE_PRINTS_TIME:
+        if (is_label)
+            report_changing(s, span, "the current time");
+        break;
+    case TEMPLATE_PRINTS_SAMPLE:
+        if (is_label)
+            report_changing(s, span, "the value of a query");
+        break;
+    case TEMPLATE_NEEDS_RESULT:
+        if (may_be_empty(s, event->text))
+            subject_warn(s, LINT_EMPTY_QUERY, span,
+                         S("the template fails when its query returns no series"),
+                         S("test the result first: {{ with query \"...\" }}{{ . | first | value "
+                           "}}{{ end }}"));
+        break;
+    }
+}
+
+static void check_texts(const struct subject *s, enum lint_field field,
+                        const struct yaml_str_map *texts)
+{
+    for (size_t i = 0; i < texts->count; i++) {
+        if (!rule_text_is_template(texts->items[i].value))
+            continue;
+        struct text t = {.subject = s, .field = field, .key = texts->items[i].key};
+        template_walk(s->templates->base, texts->items[i].value,
+                      &(struct template_visitor){is_missing, on_event, &t});
+    }
+}
+
+void lint_templates(const struct subject *s)
+{
+    check_texts(s, LINT_IN_LABEL, &s->labels);
+    check_texts(s, LINT_IN_ANNOTATION, &s->rule->annotations);
+}
