@@ -7,6 +7,7 @@
 #include "base/text/shown_url.h"
 #include "base/text/unicode.h"
 #include "rules/err_list.h"
+#include "rules/rule_layout.h"
 
 // ---- what a file binds to ----------------------------------------------------------------------
 
@@ -15,6 +16,7 @@ struct unknown_keys {
 };
 
 struct rule_raw {
+    const struct yaml_node *node; // NULL: an empty item
     str record, alert, expr;
     struct yaml_str_map labels, annotations;
     dur_ns for_ns, keep_firing_for_ns;
@@ -26,7 +28,8 @@ struct rule_raw {
 };
 
 struct group_raw {
-    str name, type, shard_key;
+    const struct yaml_node *node; // NULL: an empty item
+    str name, type, shard_key, tenant;
     dur_ns interval, eval_offset, eval_delay;
     bool has_eval_offset, has_eval_delay, has_eval_alignment, has_limit;
     bool eval_alignment;
@@ -95,6 +98,14 @@ static bool bind_params(struct yaml_binder *b, const struct yaml_node *node, voi
     return true;
 }
 
+// `to` begins with a pointer to its node.
+static bool keep_node(struct yaml_binder *b, const struct yaml_node *node, void *to)
+{
+    (void)b;
+    *(const struct yaml_node **)to = node;
+    return true;
+}
+
 static const struct yaml_field RULE_FIELDS[] = {
     YAML_FIELD(struct rule_raw, record, "record", YAML_T_STR),
     YAML_FIELD(struct rule_raw, alert, "alert", YAML_T_STR),
@@ -111,8 +122,10 @@ static const struct yaml_field RULE_FIELDS[] = {
     {0},
 };
 
-static const struct yaml_struct RULE_STRUCT = {
-    .type_name = "config.rule", .bytes = sizeof(struct rule_raw), .fields = RULE_FIELDS};
+static const struct yaml_struct RULE_STRUCT = {.type_name = "config.rule",
+                                               .bytes = sizeof(struct rule_raw),
+                                               .fields = RULE_FIELDS,
+                                               .check = keep_node};
 
 static void group_defaults(struct yaml_binder *b, void *to)
 {
@@ -134,6 +147,7 @@ static const struct yaml_field GROUP_FIELDS[] = {
     YAML_FIELD(struct group_raw, limit, "limit", YAML_T_INT,
                YAML_SEEN(struct group_raw, has_limit)),
     YAML_FIELD(struct group_raw, shard_key, "shard_key", YAML_T_STR),
+    YAML_FIELD(struct group_raw, tenant, "tenant", YAML_T_STR),
     YAML_FIELD(struct group_raw, concurrency, "concurrency", YAML_T_INT),
     YAML_FIELD(struct group_raw, labels, "labels", YAML_T_STR_MAP),
     YAML_FIELD(struct group_raw, params, "params", YAML_T_CUSTOM, .bind = bind_params),
@@ -151,7 +165,8 @@ static const struct yaml_field GROUP_FIELDS[] = {
 static const struct yaml_struct GROUP_STRUCT = {.type_name = "config.group",
                                                 .bytes = sizeof(struct group_raw),
                                                 .fields = GROUP_FIELDS,
-                                                .set_defaults = group_defaults};
+                                                .set_defaults = group_defaults,
+                                                .check = keep_node};
 
 static const struct yaml_field DOC_FIELDS[] = {
     YAML_FIELD(struct doc_raw, groups, "groups", YAML_T_LIST, .sub = &GROUP_STRUCT,
@@ -263,6 +278,8 @@ static uint64_t group_checksum(const struct group_conf *g)
     xxh64_init(&x);
     sum_str(&x, g->name);
     sum_str(&x, g->shard_key);
+    if (g->tenant.n) // members of an older release have the same sum for the same group
+        sum_str(&x, g->tenant);
     const int64_t numbers[] = {g->type,           g->interval,   g->has_eval_offset, g->eval_offset,
                                g->has_eval_delay, g->eval_delay, g->eval_alignment,  g->limit,
                                g->concurrency,    g->debug};
@@ -294,7 +311,8 @@ static uint64_t group_checksum(const struct group_conf *g)
 
 struct reader {
     struct rule_files *out;
-    struct arena tree; // of the file being read; what lasts is copied out of it
+    struct arena tree;                // of the file being read; what lasts is copied out of it
+    const struct rule_layout *layout; // in tree
     const struct rule_file_options *opt;
     struct err_list problems;
     size_t group_cap;
@@ -456,6 +474,7 @@ static bool take_group(struct reader *r, str file, const struct group_raw *raw,
         .file = file,
         .name = raw->name,
         .shard_key = raw->shard_key,
+        .tenant = raw->tenant,
         .type = opt->default_type,
         .interval = raw->interval ? raw->interval : opt->default_interval,
         .has_eval_offset = raw->has_eval_offset,
@@ -481,12 +500,24 @@ static bool take_group(struct reader *r, str file, const struct group_raw *raw,
         return false;
     struct rule_conf *rules = arena_array(mem, struct rule_conf, raw->rules.count + 1);
     const struct rule_raw *raw_rules = raw->rules.items;
-    for (size_t i = 0; i < raw->rules.count; i++)
+    str disabled = {0};
+    if (raw->node) {
+        ret->lines = rule_layout_lines(r->layout, raw->node);
+        disabled = rule_layout_group_disabled(r->layout, raw->node, mem);
+    }
+    for (size_t i = 0; i < raw->rules.count; i++) {
+        const struct yaml_node *node = raw_rules[i].node;
         take_rule(&raw_rules[i], raw->debug, &rules[i]);
+        if (!node)
+            continue;
+        rules[i].lines = rule_layout_lines(r->layout, node);
+        rules[i].lint_disabled = rule_layout_rule_disabled(r->layout, node, disabled, mem);
+    }
     ret->rules = rules;
     ret->rule_count = raw->rules.count;
     ret->id = group_id(file, ret->name, ret->type, ret->interval,
                        ret->has_eval_offset ? &ret->eval_offset : NULL);
+    ret->id = fnv1a64(ret->id, ret->tenant);
     ret->checksum = group_checksum(ret);
     *ret = group_conf_copy(ret, &r->out->mem);
     return true;
@@ -511,6 +542,7 @@ static bool bind_file(struct reader *r, const struct rule_file_text *file, struc
     if (!yaml_parse_all(file->text, &(struct yaml_options){.duplicates_are_fine = true}, mem,
                         &nodes, &ret->count, err))
         return false;
+    r->layout = rule_layout_new(file->text, nodes, ret->count, 0, NULL, mem);
     ret->docs = arena_array(mem, struct doc_raw, ret->count + 1);
     for (size_t i = 0; i < ret->count; i++) {
         struct yaml_binder binder = {

@@ -38,6 +38,7 @@ struct group_conf {
     str file, name;
     struct rule_lines lines;
     str shard_key; // groups with the same one are evaluated by the same members; empty: none
+    str tenant;    // as written; empty: none
     enum rule_type type;
     dur_ns interval; // after defaults
     bool has_eval_offset, has_eval_delay, has_eval_alignment, has_limit;
@@ -52,8 +53,8 @@ struct group_conf {
     bool debug;
     const struct rule_conf *rules;
     size_t rule_count;
-    uint64_t id;       // of file, name, type, interval and offset: survives a change of rules
-    uint64_t checksum; // of everything that matters
+    uint64_t id;       // of file, name, type, interval, offset, tenant: survives a change of rules
+    uint64_t checksum; // of everything that matters to its evaluation: not of lines and comments
 };
 
 struct invalid_file {
@@ -95,6 +96,9 @@ struct rule_files *rule_files_parse(const struct rule_file_text *files, size_t c
 // A copy of one group in a block of its exact size. A running group holds that, so it keeps no
 // other group's configuration in memory.
 struct rule_files *rule_files_of_group(const struct group_conf *g);
+// For such a copy: takes `lines` and `lint_disabled` from a group of the same checksum. They are
+// all that changes in a rule_files after it is shared.
+void rule_files_update_layout(struct rule_files *f, const struct group_conf *g);
 // Adds copies of groups, which are sorted by file, before `f` is shared.
 void rule_files_add_groups(struct rule_files *f, const struct group_conf *const *groups,
                            size_t count);

@@ -56,6 +56,7 @@ struct group_conf group_conf_copy(const struct group_conf *g, struct arena *mem)
     copy.file = arena_str(mem, g->file);
     copy.name = arena_str(mem, g->name);
     copy.shard_key = arena_str(mem, g->shard_key);
+    copy.tenant = arena_str(mem, g->tenant);
     copy.labels = copy_map(&g->labels, mem);
     copy.params = copy_params(&g->params, mem);
     copy.headers = copy_headers(g->headers, g->header_count, mem);
@@ -80,6 +81,20 @@ struct rule_files *rule_files_of_group(const struct group_conf *g)
     *f = (struct rule_files){.mem.block_bytes = measured.used_bytes, .refs = 1, .group_count = 1};
     f->groups = copy_whole(g, &f->mem);
     return f;
+}
+
+void rule_files_update_layout(struct rule_files *f, const struct group_conf *g)
+{
+    assert(f->group_count == 1);
+    if (f->groups->rule_count != g->rule_count)
+        return; // equal checksums by chance
+    struct rule_conf *rules = (struct rule_conf *)f->groups->rules;
+    f->groups->lines = g->lines;
+    for (size_t i = 0; i < g->rule_count; i++) {
+        rules[i].lines = g->rules[i].lines;
+        if (!str_eq(rules[i].lint_disabled, g->rules[i].lint_disabled))
+            rules[i].lint_disabled = arena_str(&f->mem, g->rules[i].lint_disabled);
+    }
 }
 
 void rule_files_add_groups(struct rule_files *f, const struct group_conf *const *groups,

@@ -97,6 +97,8 @@ static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
             groups[i] = add_group(v, conf);
         else if (templates_changed || groups[i]->conf->checksum != conf->checksum)
             update_group(groups[i], conf);
+        else
+            rule_files_update_layout(groups[i]->files, conf);
     }
     map_each (struct group, g, &gone) {
         vmalert_metrics_group_gone(v, g);
@@ -328,6 +330,8 @@ static bool use(struct vmalert *v, const struct reread_result *new, struct err *
         use_templates(v, new->templates);
         put_in_force(v, new->files, true);
     } else if (is_unchanged(v, new->files)) {
+        for (size_t i = 0; i < v->group_count; i++)
+            rule_files_update_layout(v->groups[i]->files, &new->files->groups[i]);
         rule_files_unref(new->files);
     } else {
         begin_update(v, new->files);

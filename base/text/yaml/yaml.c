@@ -40,6 +40,7 @@ struct builder {
     size_t pending_count, pending_cap;
     struct frame frames[YAML_DEPTH_MAX];
     size_t depth;
+    yaml_mark_t end;         // of the latest event that has characters
     size_t spent, spent_max; // nodes of all documents, aliases and merges expanded
     // The first scalar whose text contradicts its tag: an error of the document, but only if its
     // syntax holds to the end.
@@ -72,6 +73,7 @@ static bool parser_failed(struct builder *b)
         line = p->context_mark.line;
     const char *problem =
         p->problem && *p->problem ? p->problem : "unknown problem parsing YAML content";
+    line += b->opt->line_offset;
     if (line)
         return err_set(b->err, ERR_SYNTAX, "yaml: line %zu: %s", line, problem);
     return err_set(b->err, ERR_SYNTAX, "yaml: %s", problem);
@@ -161,11 +163,22 @@ static str short_tag(struct builder *b, const yaml_char_t *text)
     return arena_str(b->mem, tag);
 }
 
+static uint32_t line_of(const struct builder *b, yaml_mark_t mark)
+{
+    return b->opt->line_offset + (uint32_t)mark.line + 1;
+}
+
+static void node_end(const struct builder *b, struct yaml_node *node)
+{
+    node->end_line = line_of(b, b->end);
+    node->end_column = (uint32_t)b->end.column + 1;
+}
+
 static struct yaml_node *node_new(struct builder *b, enum yaml_kind kind, const yaml_event_t *event)
 {
     struct yaml_node *node = arena_new(b->mem, struct yaml_node);
     node->kind = kind;
-    node->line = (uint32_t)event->start_mark.line + 1;
+    node->line = line_of(b, event->start_mark);
     node->column = (uint32_t)event->start_mark.column + 1;
     return node;
 }
@@ -206,6 +219,11 @@ static bool add_scalar(struct builder *b, const yaml_event_t *event)
     node->text = arena_str(b->mem, str_from(event->data.scalar.value, event->data.scalar.length));
     node->tag = short_tag(b, event->data.scalar.tag);
     node->is_plain = event->data.scalar.plain_implicit;
+    if (event->data.scalar.style == YAML_LITERAL_SCALAR_STYLE)
+        node->style = YAML_STYLE_LITERAL;
+    if (event->data.scalar.style == YAML_FOLDED_SCALAR_STYLE)
+        node->style = YAML_STYLE_FOLDED;
+    node_end(b, node);
     if (is_null_text(node->text) &&
         (str_eq(node->tag, S("!!null")) || (node->tag.n == 0 && node->is_plain)))
         node->kind = YAML_NULL;
@@ -236,7 +254,7 @@ static bool add_alias(struct builder *b, const yaml_event_t *event)
         return err_set(b->err, ERR_SYNTAX, "yaml: unknown anchor '%.*s' referenced", STR(name));
     if (!a->node)
         return err_set(b->err, ERR_SYNTAX, "yaml: anchor '%.*s' value contains itself", STR(name));
-    size_t line = event->start_mark.line + 1;
+    size_t line = line_of(b, event->start_mark);
     if (b->depth + a->height > YAML_DEPTH_MAX)
         return too_deep(b, line);
     node_completed(b, a->node, a->weight, a->height);
@@ -264,6 +282,7 @@ static void close_container(struct builder *b)
 {
     struct frame *f = &b->frames[--b->depth];
     b->pending_count = f->first_pending;
+    node_end(b, f->node);
     // An inner node may have taken the name over: then this one is out of reach already.
     if (f->anchor && !f->anchor->node)
         *f->anchor = (struct anchor){f->anchor->name, f->node, f->weight, f->height};
@@ -437,6 +456,8 @@ static bool close_mapping(struct builder *b)
 
 static bool handle_event(struct builder *b, const yaml_event_t *event)
 {
+    if (event->end_mark.index > event->start_mark.index)
+        b->end = event->end_mark;
     switch (event->type) {
     case YAML_SCALAR_EVENT:
         return add_scalar(b, event);
@@ -536,7 +557,7 @@ bool yaml_parse(str text, const struct yaml_options *opt, struct arena *mem, str
         doc = arena_new(mem, struct yaml_node);
         doc->kind = YAML_NULL;
         doc->is_plain = true;
-        doc->line = doc->column = 1;
+        doc->line = doc->column = doc->end_line = doc->end_column = 1;
     }
     *ret = doc;
     return true;

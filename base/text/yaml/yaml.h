@@ -15,15 +15,23 @@
 
 enum yaml_kind { YAML_NULL, YAML_SCALAR, YAML_SEQUENCE, YAML_MAPPING };
 
+enum yaml_style {
+    YAML_STYLE_FLOW,    // plain or in quotes
+    YAML_STYLE_LITERAL, // "|": each line of the text is a line of the file
+    YAML_STYLE_FOLDED,  // ">"
+};
+
 struct yaml_node {
-    enum yaml_kind kind;      // YAML_NULL: a plain empty, ~, null …
-    str text;                 // scalar: as written, escapes resolved
-    str written;              // of a decoded !!binary: what stands in the file, for errors
-    str tag;                  // explicit tag ("!!str", "!!binary", …) or empty
-    bool is_plain;            // a scalar without quotes: may be a number, bool, null by its looks
-    uint32_t line, column;    // from 1
-    struct yaml_node **items; // sequence: count items
-    struct yaml_member *members; // mapping: count members, in order; merge keys applied
+    enum yaml_kind kind;   // YAML_NULL: a plain empty, ~, null …
+    str text;              // scalar: as written, escapes resolved
+    str written;           // of a decoded !!binary: what stands in the file, for errors
+    str tag;               // explicit tag ("!!str", "!!binary", …) or empty
+    bool is_plain;         // a scalar without quotes: may be a number, bool, null by its looks
+    enum yaml_style style; // of a scalar
+    uint32_t line, column; // from 1
+    uint32_t end_line, end_column; // behind its last character
+    struct yaml_node **items;      // sequence: count items
+    struct yaml_member *members;   // mapping: count members, in order; merge keys applied
     size_t count;
 };
 
@@ -39,6 +47,7 @@ struct yaml_options {
     // The last one wins, the others are marked is_replaced. Otherwise the first one does, the
     // others are marked is_repeated, and yaml_bind reports them together with the other problems.
     bool duplicates_are_fine;
+    uint32_t line_offset; // for a text inside a file: the lines before it, which then count too
 };
 
 // All documents of a text. Errors: ERR_SYNTAX ("yaml: line 3: mapping values are not allowed in

@@ -104,11 +104,62 @@ static void a_malformed_header_does_not_show_its_value(void **state)
     }
 }
 
+static void check_layout(const struct rule_conf *r, uint32_t first, uint32_t last, str disabled)
+{
+    assert_int_equal(r->lines.first, first);
+    assert_int_equal(r->lines.last, last);
+    check_str(r->lint_disabled, disabled);
+}
+
+static void rules_know_their_lines_and_disabled_checks(void **state)
+{
+    (void)state;
+    struct err err = ERR_INIT;
+    struct rule_file_text file = {.name = S("f")};
+    file.text = S("\xef\xbb\xbf# lint file-disable f\r\n"               // 1
+                  "groups:\n"                                           // 2
+                  "# lint disable g\n"                                  // 3
+                  "- name: one\n"                                       // 4
+                  "  rules:\n"                                          // 5
+                  "  # lint disable a, b # on purpose\n"                // 6
+                  "  - alert: A\n"                                      // 7
+                  "    expr: | # lint disable c\n"                      // 8
+                  "      up{a=\"# lint disable no\"}\n"                 // 9
+                  "      # lint disable d\n"                            // 10
+                  "    annotations:\n"                                  // 11
+                  "      a: \"ää # lint disable no\" #lint disable e\n" // 12
+                  "      b: |\n"                                        // 13
+                  "        # lint disable no\n"                         // 14
+                  "\n"                                                  // 15
+                  "  - {alert: B, expr: up}\n"                          // 16
+                  "  # lint disable no\n"                               // 17
+                  "\n"                                                  // 18
+                  "- name: two # lint disable h\n"                      // 19
+                  "  rules:\n"                                          // 20
+                  "  - alert: C\n"                                      // 21
+                  "    expr: up # lint disable h,i");
+    defer(rule_files_unref_p) struct rule_files *f = rule_files_parse(&file, 1, &OPTIONS, &err);
+    check_err(&err, "");
+    check_layout(&f->groups[0].rules[0], 6, 14, S("f,g,a,b,c,e,d"));
+    check_layout(&f->groups[0].rules[1], 16, 16, S("f,g"));
+    check_layout(&f->groups[1].rules[0], 21, 22, S("f,h,i"));
+    assert_int_equal(f->groups[0].lines.first, 3);
+    assert_int_equal(f->groups[0].lines.last, 16);
+
+    file.text = S("groups:\n- name: two\n  rules:\n  - {alert: C, expr: up} # lint disable j\n");
+    defer(rule_files_unref_p) struct rule_files *moved = rule_files_parse(&file, 1, &OPTIONS, &err);
+    defer(rule_files_unref_p) struct rule_files *own = rule_files_of_group(&f->groups[1]);
+    assert_int_equal(moved->groups->checksum, own->groups->checksum);
+    rule_files_update_layout(own, moved->groups);
+    check_layout(own->groups->rules, 4, 4, S("j"));
+}
+
 int test_rule_file(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(many_files_and_many_groups_are_no_trouble),
         cmocka_unit_test(a_group_may_have_very_many_rules),
+        cmocka_unit_test(rules_know_their_lines_and_disabled_checks),
         cmocka_unit_test(errors_say_which_rule),
         cmocka_unit_test(a_malformed_header_does_not_show_its_value),
     };
