@@ -47,12 +47,12 @@ bool lint_check_find(str name, enum lint_check *ret)
 
 bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check)
 {
-    str name, rest = rule->lint_disabled;
-    while (str_cut(rest, ',', &name, &rest)) {
+    for (str name, rest = rule->lint_disabled; rest.n;) {
+        str_cut(rest, ',', &name, &rest);
         if (str_eq(name, lint_check_name(check)))
             return true;
     }
-    return str_eq(rest, lint_check_name(check));
+    return false;
 }
 
 str lint_severity_name(enum lint_severity severity)

@@ -92,10 +92,7 @@ static str known_checks(struct arena *mem)
 static void check_comments(const struct subject *s)
 {
     for (str name, rest = s->rule->lint_disabled; rest.n;) {
-        if (!str_cut(rest, ',', &name, &rest)) {
-            name = rest;
-            rest = S("");
-        }
+        str_cut(rest, ',', &name, &rest);
         enum lint_check check;
         if (!lint_check_find(name, &check))
             subject_warn(s, LINT_COMMENT, (struct lint_span){.field = LINT_IN_NAME},

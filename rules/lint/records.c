@@ -2,6 +2,7 @@
 #include "rules/lint/records.h"
 
 #include "base/core/hash.h"
+#include "base/text/shown_url.h"
 #include "rules/metricsql/node.h"
 
 #define LATER_RULES_MAX 64 // of one name and group, that a selector is compared with
@@ -135,7 +136,10 @@ static str place_of(const struct subject *s, const struct recorder *other)
 {
     if (str_eq(other->group->file, s->group->file))
         return arena_printf(s->mem, "line %u", other->rule->lines.first);
-    return arena_printf(s->mem, "%.*s:%u", STR(other->group->file), other->rule->lines.first);
+    struct buf place = {.mem = s->mem};
+    buf_put_shown_url(&place, other->group->file);
+    buf_printf(&place, ":%u", other->rule->lines.first);
+    return buf_str(&place);
 }
 
 void records_check_duplicate(const struct records *r, const struct subject *s)

@@ -151,12 +151,12 @@ struct call {
 
 static bool is_one_of(str name, const char *words)
 {
-    str word, rest = str_c(words);
-    while (str_cut(rest, ' ', &word, &rest)) {
+    for (str word, rest = str_c(words); rest.n;) {
+        str_cut(rest, ' ', &word, &rest);
         if (str_eq(word, name))
             return true;
     }
-    return str_eq(rest, name);
+    return false;
 }
 
 static void add_arg(struct walk *w, struct call *c, struct value v)
