@@ -3,6 +3,7 @@
 
 #include "base/core/hash.h"
 #include "base/text/shown_url.h"
+#include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/node.h"
 
 #define LATER_RULES_MAX 64 // of one name and group, that a selector is compared with
@@ -12,6 +13,7 @@ struct recorder {
     const struct rule_conf *rule;
     size_t index; // subject.index
     struct shape shape;
+    bool reads_itself;                   // then the metric usually has another source, too
     const struct recorder *duplicate_of; // an earlier one, or NULL
 };
 
@@ -69,6 +71,15 @@ static struct shape written_shape(const struct subject *s)
     return shape;
 }
 
+static void note_own_metric(void *owner, const struct mql_expr *e,
+                            UNUSED const struct mql_modifier *m)
+{
+    struct recorder *recorder = owner;
+    if (e && e->kind == MQL_SELECTOR &&
+        str_eq(mql_selector_name(&e->selector), recorder->rule->name))
+        recorder->reads_itself = true;
+}
+
 static const struct recorder *find_writer(const struct records *r, uint64_t hash)
 {
     return map_find(&r->writers, hash, map_eq_any, NULL);
@@ -103,6 +114,10 @@ void records_add(struct records *r, const struct subject *s)
                                   .rule = s->rule,
                                   .index = s->index,
                                   .shape = shape_detach(&written, &r->mem, &STORED)};
+    if (s->expr)
+        mql_visit(s->expr, note_own_metric, recorder);
+    if (recorder->reads_itself)
+        recorder->shape = SHAPE_UNKNOWN;
     find_duplicate(r, recorder, record_identity_of(s, &written));
     if (metric->count < metric->expected_count)
         return;
@@ -178,7 +193,7 @@ static const struct recorder *find_later(const struct records *r, const struct s
         return NULL; // a rule that reads its own metric wants the previous value
     size_t first = first_from(metric, s->index), end = MIN(metric->count, first + LATER_RULES_MAX);
     for (size_t i = first; i < end && metric->recorders[i].group == s->group; i++) {
-        if (may_select(filters, &metric->recorders[i].shape))
+        if (!metric->recorders[i].reads_itself && may_select(filters, &metric->recorders[i].shape))
             return &metric->recorders[i];
     }
     return NULL;

@@ -8,10 +8,11 @@
 
 struct reading {
     const struct shape *written;
-    bool has_own_labels; // the series differ in labels that come from the data
-    uint64_t exporters;  // a bit for the first word of each metric that is read
-    uint64_t filters;    // sum of the hashes of those that can keep series apart
-    bool is_selective;   // more than its filters decides which series the expression gives
+    bool has_own_labels;           // the series differ in labels that come from the data
+    str first_metric, last_metric; // of those that are read, in the order of their names
+    uint64_t metrics;              // sum of the hashes of their names
+    uint64_t filters;              // sum of the hashes of those that can keep series apart
+    bool is_selective; // more than its filters decides which series the expression gives
 };
 
 static uint64_t hash_pair(uint64_t hash, str name, str value)
@@ -29,7 +30,11 @@ static bool names_target(str label)
 static void read_filter(struct reading *r, const struct mql_filter *f)
 {
     if (mql_filter_is_name(f)) {
-        r->exporters |= UINT64_C(1) << xxh64(str_slice(f->value, 0, str_find(f->value, '_'))) % 64;
+        if (r->first_metric.n == 0 || str_cmp(f->value, r->first_metric) < 0)
+            r->first_metric = f->value;
+        if (str_cmp(f->value, r->last_metric) > 0)
+            r->last_metric = f->value;
+        r->metrics += xxh64(f->value);
     } else if (shape_get(r->written, f->label).presence != LABEL_ABSENT ||
                (r->has_own_labels && names_target(f->label))) {
         r->filters += hash_pair(2U * f->is_negative + f->is_regexp, f->label, f->value);
@@ -83,13 +88,15 @@ static uint64_t hash_label_names(const struct shape *shape)
     return sum;
 }
 
-static bool has_own_labels(const struct shape *shape)
+// One name for the metrics of several exporters is usual, and their targets differ. The first word
+// of a metric names its exporter. In an operation, and among recorded metrics, any metric may
+// stand for a subset of the targets.
+static uint64_t hash_metrics(const struct reading *r)
 {
-    for (size_t i = 0; i < shape->count; i++) {
-        if (shape->facts[i].presence != LABEL_ABSENT && shape->facts[i].value.n == 0)
-            return true;
-    }
-    return !shape->closed_by;
+    str name = r->first_metric;
+    if (!str_eq(name, r->last_metric) || r->written->is_assumed || str_find(name, ':') != STR_NONE)
+        return r->metrics;
+    return xxh64(str_slice(name, 0, str_find(name, '_')));
 }
 
 static uint64_t hash_expr(const struct subject *s)
@@ -105,13 +112,14 @@ struct record_identity record_identity_of(const struct subject *s, const struct 
     uint64_t series = hash_seeded(hash_source(s->group), s->rule->name);
     for (size_t i = 0; i < s->labels.count; i++)
         series = hash_pair(series, s->labels.items[i].key, s->labels.items[i].value);
-    struct reading r = {.written = written, .has_own_labels = has_own_labels(written)};
+    struct shape result = shapes_merge(s->result, s->mem);
+    struct reading r = {.written = written,
+                        .has_own_labels = shape_presence_max(&result) != LABEL_ABSENT};
     if (s->expr)
         mql_visit(s->expr, read_node, &r);
     if (!s->expr || r.is_selective) // only the same expression is sure to give the same series
         return (struct record_identity){.series = hash_mix(series, hash_expr(s))};
     series = hash_mix(series, hash_label_names(written));
-    // One name for the metrics of several exporters is usual, and their targets differ.
-    return (struct record_identity){hash_mix(series, r.has_own_labels ? r.exporters : 0),
+    return (struct record_identity){hash_mix(series, r.has_own_labels ? hash_metrics(&r) : 0),
                                     r.filters};
 }

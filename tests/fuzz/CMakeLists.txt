@@ -7,7 +7,7 @@ if(NOT TOCSIN_FUZZ)
 endif()
 
 set(libraries "")
-foreach(library test_support alertmanager_core vmalert_core gossip rules notify base_model)
+foreach(library test_support alertmanager_core vmalert_tool_core vmalert_core gossip rules notify base_model)
   if(TARGET ${library})
     list(APPEND libraries ${library})
   endif()
