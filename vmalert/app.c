@@ -144,6 +144,20 @@ struct vmalert *vmalert_new_for_replay(struct env *env, const struct vmalert_opt
     return NULL;
 }
 
+struct vmalert *vmalert_new_for_lint(struct env *env, const struct vmalert_options *opt,
+                                     struct err *err)
+{
+    struct vmalert *v = mem_new(struct vmalert);
+    v->env = env;
+    v->opt = opt;
+    init_shared(v);
+    if (init_external_labels(v, err) && init_templates(v, err) &&
+        (opt->datasource_url.n == 0 || vmalert_datasource_init(v, err)))
+        return v;
+    vmalert_free(v);
+    return NULL;
+}
+
 struct vmalert *vmalert_new(struct env *env, const struct vmalert_options *opt, struct err *err)
 {
     struct vmalert *v = mem_new(struct vmalert);

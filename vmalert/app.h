@@ -19,3 +19,8 @@ void vmalert_stop(struct vmalert *v, void (*on_stopped)(void *owner), void *owne
 // upstream's fatal lines.
 struct vmalert *vmalert_new_for_replay(struct env *env, const struct vmalert_options *opt,
                                        struct err *err);
+
+// For the linter: only the templates, the external labels and, with -datasource.url, the
+// datasource.
+struct vmalert *vmalert_new_for_lint(struct env *env, const struct vmalert_options *opt,
+                                     struct err *err);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text/terminal.h"
 
+#include <uniwidth.h>
+
 #include "base/core/controls.h"
 #include "base/core/utf8.h"
 
@@ -66,6 +68,16 @@ size_t terminal_width(str text)
             width -= CODE_BYTES;
     }
     return width;
+}
+
+size_t terminal_columns(str text)
+{
+    size_t columns = 0;
+    for (size_t bytes = 0; text.n; text = str_skip(text, bytes)) {
+        int width = uc_width(utf8_decode(text, &bytes), "UTF-8");
+        columns += width < 0 ? 1 : (size_t)width;
+    }
+    return columns;
 }
 
 void terminal_put_progress(struct buf *b, double share, dur_ns elapsed)

@@ -13,7 +13,8 @@ void terminal_paint(struct buf *b, size_t from, enum paint paint);
 void terminal_put_report(struct buf *b, str text);
 // Appends a text in which only terminal_paint's codes stay control codes (base/core/controls.h).
 void terminal_put_painted(struct buf *b, str text);
-size_t terminal_width(str text); // in code points, without its colours
+size_t terminal_width(str text);   // in code points, without its colours
+size_t terminal_columns(str text); // of printable text: 2 for a wide character, 0 for an accent
 
 // "[=====>              ]  25%  3m0s left", for a share of the work from 0 to 1.
 void terminal_put_progress(struct buf *b, double share, dur_ns elapsed);

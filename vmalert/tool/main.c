@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// vmalert-tool: unit tests of rules.
+// vmalert-tool: unit tests of rules, and the linter.
 #define BANNED_ALLOW_IMPURE
 #include <signal.h>
 #include <unistd.h>
@@ -10,9 +10,12 @@
 #include "base/io/env_uv.h"
 #include "vmalert/logging.h"
 #include "vmalert/rule_urls.h"
+#include "vmalert/tool/lint_run.h"
 #include "vmalert/tool/unittest.h"
 
 #define TOOL_VERSION "vmalert-tool-tocsin-" TOCSIN_VERSION "-compatible-with-v1.150.0"
+#define EXIT_USAGE   2   // of lint, where 1 means that the rules have errors
+#define EXIT_SIGNAL  128 // plus its number
 #define EXIT_FATAL   255
 
 static const char HELP[] = "NAME:\n"
@@ -26,6 +29,7 @@ static const char HELP[] = "NAME:\n"
                            "\n"
                            "COMMANDS:\n"
                            "   unittest  Run unittest for alerting and recording rules.\n"
+                           "   lint      Find rules that load, but cannot work as intended.\n"
                            "   help, h   Shows a list of commands or help for one command\n"
                            "\n"
                            "GLOBAL OPTIONS:\n"
@@ -95,7 +99,7 @@ static const char *find_env(void *owner, const char *name)
     return getenv(name);
 }
 
-static void on_fetched(void *owner)
+static void stop_loop(void *owner)
 {
     struct program *p = owner;
     env_uv_stop(p->env);
@@ -104,7 +108,7 @@ static void on_fetched(void *owner)
 static struct rule_urls *fetch(void *owner, const struct flag_strs *sources)
 {
     struct program *p = owner;
-    struct rule_urls *urls = rule_urls_new(p->env, sources, on_fetched, p);
+    struct rule_urls *urls = rule_urls_new(p->env, sources, stop_loop, p);
     if (urls)
         env_uv_run(p->env);
     return urls;
@@ -236,6 +240,77 @@ static int unittest_main(int argc, char **argv)
     return status;
 }
 
+// ---- lint --------------------------------------------------------------------------------------
+
+static void on_lint_signal(void *owner, int signum)
+{
+    caught_signal = signum;
+    stop_loop(owner);
+}
+
+static void run_live_checks(struct program *p, struct lint_run *run)
+{
+    env_uv_on_signal(p->env, SIGINT, on_lint_signal, p);
+    env_uv_on_signal(p->env, SIGTERM, on_lint_signal, p);
+    console_want_bar(&p->console, &p->sink, env_mono(p->env));
+    lint_run_start_live(run, on_progress, stop_loop, p);
+    env_uv_run(p->env);
+    console_end_bar(&p->console);
+}
+
+static int run_lint(struct program *p, struct lint_options *options, struct err *err)
+{
+    p->env = env_uv_new(&(struct env_uv_options){0}, err);
+    if (!p->env)
+        return EXIT_USAGE;
+    env_uv_log_sink_init(&p->sink, p->env);
+    p->sink.level = LOG_ERROR;
+    struct rule_urls *urls = fetch(p, &options->sources);
+    struct lint_run *run = lint_run_new(p->env, options, urls, err);
+    rule_urls_free(urls);
+    if (!run)
+        return EXIT_USAGE;
+    if (options->vmalert.datasource_url.n)
+        run_live_checks(p, run);
+    defer(buf_done) struct buf report = {0};
+    bool has_errors = lint_run_finish(run, console_has_colours(STDOUT_FILENO), &report);
+    lint_run_free(run);
+    if (fwrite(report.p, 1, report.n, stdout) != report.n || fflush(stdout) != 0) {
+        err_set(err, ERR_IO, "cannot write the report to standard output");
+        return EXIT_USAGE;
+    }
+    return caught_signal ? EXIT_SIGNAL + caught_signal : has_errors;
+}
+
+static int lint_main(int argc, char **argv)
+{
+    struct program p = {0};
+    struct err err = ERR_INIT;
+    struct lint_options options = {
+        .vmalert = {.hostname = S("localhost"), .cpus = 1, .mem = &p.mem, .env_find = find_env}};
+    defer(buf_done) struct buf text = {0};
+    int status = EXIT_USAGE;
+    if (!lint_options_parse(&options, argc, argv, &p.mem, &err)) {
+        err_set(&err, err.code, "%.*s; see vmalert-tool lint -help",
+                STR(arena_str(&p.mem, err_str(&err))));
+    } else if (options.wants_help) {
+        lint_put_help(&text);
+        console_write(stdout, buf_str(&text));
+        status = 0;
+    } else {
+        status = run_lint(&p, &options, &err);
+    }
+    if (status == EXIT_USAGE) {
+        buf_printf(&text, "vmalert-tool lint: %.*s\n", STR(err_str(&err)));
+        console_write(stderr, buf_str(&text));
+    }
+    env_uv_free(p.env);
+    arena_done(&p.mem);
+    return status;
+}
+
+// ---- the program -------------------------------------------------------------------------------
+
 static bool is_one_of(str arg, const char *const *names, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -250,13 +325,14 @@ static bool describe(str arg)
 {
     struct program p = {0};
     struct flags flags = unittest_flags(&p);
-    defer(buf_done) struct buf out = {0};
+    defer(buf_done) struct buf out = {0}, lint_help = {0};
+    lint_put_help(&lint_help);
     bool is_manual = str_eq(arg, S("--help-man"));
     if (is_manual)
         buf_printf(&out,
-                   ".TH vmalert-tool 1 \"%s\"\n.SH \"NAME\"\nvmalert-tool \\- unit tests of "
-                   "rules\n.SH \"DESCRIPTION\"\n.nf\n%s\n%s.fi\n",
-                   TOOL_VERSION, HELP, UNITTEST_HELP);
+                   ".TH vmalert-tool 1 \"%s\"\n.SH \"NAME\"\nvmalert-tool \\- test and lint "
+                   "rules\n.SH \"DESCRIPTION\"\n.nf\n%s\n%s\n%.*s.fi\n",
+                   TOOL_VERSION, HELP, UNITTEST_HELP, STR(buf_str(&lint_help)));
     bool is_known = is_manual || flags_answer_go(&flags, arg, TOOL_VERSION, &out);
     fwrite(out.p, 1, out.n, stdout);
     arena_done(&p.mem);
@@ -270,7 +346,11 @@ int main(int argc, char **argv)
     str arg = str_c(argc > 1 ? argv[1] : "help");
     if (str_eq(arg, S("unittest")))
         return unittest_main(argc - 1, argv + 1);
+    if (str_eq(arg, S("lint")))
+        return lint_main(argc - 1, argv + 1);
     if (is_one_of(arg, help, ARRAY_LEN(help))) {
+        if (argc > 2 && str_eq(str_c(argv[2]), S("lint")))
+            return lint_main(2, (char *[]){argv[2], (char[]){"-help"}});
         bool is_of_unittest = argc > 2 && str_eq(str_c(argv[2]), S("unittest"));
         fputs(is_of_unittest ? UNITTEST_HELP : HELP, stdout);
         return 0;

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+// lint_options.h: the command line of `vmalert-tool lint`. The flags that affect rules are
+// vmalert's own, so the same arguments can be given to both programs.
+#pragma once
+#include "rules/lint/lint.h"
+#include "vmalert/options.h"
+
+#define LINT_CONCURRENCY_MAX 64
+
+struct lint_options {
+    struct vmalert_options vmalert; // the caller sets what is not a flag
+    struct flag_strs sources;       // files, patterns, directories and URLs
+    bool is_disabled[LINT_CHECK_COUNT];
+    bool wants_json, wants_help;
+    uint32_t concurrency;
+};
+
+// Flags may also follow the files. argv[0] is the command's name. Texts live in mem or in argv.
+bool lint_options_parse(struct lint_options *opt, int argc, char *const *argv, struct arena *mem,
+                        struct err *err);
+
+void lint_put_help(struct buf *out);

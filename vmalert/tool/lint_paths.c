@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/tool/lint_paths.h"
+
+#include "vmalert/file_glob.h"
+#include "vmalert/loader.h"
+#include "vmalert/rule_urls.h"
+
+// A pattern that matches only this path.
+static str escaped(struct arena *mem, str path)
+{
+    struct buf pattern = {.mem = mem};
+    for (size_t i = 0; i < path.n; i++) {
+        if (strchr("\\*?[]{}", path.p[i]))
+            buf_put_c(&pattern, '\\');
+        buf_put_c(&pattern, path.p[i]);
+    }
+    return buf_str(&pattern);
+}
+
+static str without_leading_dot(str path)
+{
+    while (str_starts(path, S("./")))
+        path = str_skip(path, 2);
+    return path;
+}
+
+static bool is_same(const void *item, const void *key)
+{
+    return str_eq(without_leading_dot(*(const str *)item), *(const str *)key);
+}
+
+static void add_path(struct lint_paths *p, str path)
+{
+    str key = without_leading_dot(path);
+    if (map_find(&p->seen, xxh64(key), is_same, &key))
+        return;
+    str *item = arena_new(p->mem, str);
+    *item = path;
+    map_insert(&p->seen, xxh64(key), item);
+}
+
+// A file that cannot be read is kept, so that the error is reported.
+static bool may_have_rules(struct env *env, str path)
+{
+    static const char *const WORDS[] = {"groups", "alert:", "record:"};
+    defer(buf_done) struct buf text = {0};
+    if (!env_file_read(env, path, RULE_FILE_BYTES_MAX, &text, NULL))
+        return true;
+    for (size_t i = 0; i < ARRAY_LEN(WORDS); i++) {
+        if (str_find_str(buf_str(&text), str_c(WORDS[i])) != STR_NONE)
+            return true;
+    }
+    return false;
+}
+
+static bool is_rule_file(struct env *env, str path)
+{
+    return (str_ends(path, S(".yml")) || str_ends(path, S(".yaml")) ||
+            str_ends(path, S(".rules"))) &&
+           may_have_rules(env, path);
+}
+
+// Adds a file, or the rule files below a directory. *found counts them, also those that are known.
+static bool add_tree(struct lint_paths *p, str path, size_t depth, size_t *found, struct err *err)
+{
+    str *entries = NULL;
+    size_t count = 0;
+    str pattern =
+        arena_printf(p->mem, "%.*s/[^.]*", STR(escaped(p->mem, str_trim_right(path, '/'))));
+    if (depth > FILE_GLOB_DEPTH_MAX)
+        return err_set(err, ERR_LIMIT, "directories nest more than %d levels deep",
+                       FILE_GLOB_DEPTH_MAX);
+    if (!env_glob(p->env, pattern, p->mem, &entries, &count, err))
+        return false;
+    if (count == 0 && (depth == 0 || is_rule_file(p->env, path))) {
+        add_path(p, path);
+        ++*found;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (!add_tree(p, entries[i], depth + 1, found, err))
+            return false;
+    }
+    return true;
+}
+
+bool lint_paths_add(struct lint_paths *p, str argument, struct err *err)
+{
+    struct rule_source source;
+    if (!rule_source_parse(argument, &source, err))
+        return false;
+    if (source.is_url) {
+        add_path(p, argument);
+        return true;
+    }
+    // The shell has usually expanded the patterns, and a file's name may look like one.
+    str pattern = source.pattern.n > 1 ? str_trim_right(source.pattern, '/') : source.pattern;
+    str *paths = NULL;
+    size_t count = 0, found = 0;
+    if (!file_glob(p->env, escaped(p->mem, pattern), p->mem, &paths, &count, err) ||
+        (count == 0 && !file_glob(p->env, pattern, p->mem, &paths, &count, err)))
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        if (!add_tree(p, paths[i], 0, &found, err))
+            return false;
+    }
+    return found || err_set(err, ERR_NOT_FOUND,
+                            count ? "the directory has no rule files" : "no file matches");
+}
+
+struct flag_strs lint_paths_sources(const struct lint_paths *p)
+{
+    struct flag_strs sources = {.items = arena_array(p->mem, str, p->seen.count + 1)};
+    map_each (const str, path, &p->seen)
+        sources.items[sources.count++] = rule_url_is_one(*path) ? *path : escaped(p->mem, *path);
+    return sources;
+}
+
+void lint_paths_done(struct lint_paths *p)
+{
+    map_done(&p->seen);
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/tool/lint_run.h"
+
+#include "base/core/alloc.h"
+#include "rules/lint/lint_live.h"
+#include "vmalert/app.h"
+#include "vmalert/loader.h"
+#include "vmalert/rule_urls.h"
+#include "vmalert/tool/lint_paths.h"
+#include "vmalert/tool/lint_report.h"
+
+#define LOAD_CHECK S("load") // not a check that can be disabled
+
+struct file {
+    str name, shown_name;
+    struct lint_source source;
+};
+
+struct lint_run {
+    struct env *env;
+    const struct lint_options *opt;
+    struct arena mem;
+    struct vmalert *vmalert;
+    struct rule_reader reader; // holds the texts
+    struct map files;          // struct file, by name
+    struct rule_files *rules;
+    const struct group_conf **groups;
+
+    struct lint_findings findings;
+    struct lint_report report;
+    struct lint_live *live; // NULL: not running
+    void (*on_progress)(void *owner, double share);
+    void (*on_done)(void *owner);
+    void *owner;
+};
+
+// ---- loading -----------------------------------------------------------------------------------
+
+static str shown_name(struct lint_run *run, str name)
+{
+    struct buf shown = {.mem = &run->mem};
+    buf_put_rule_url(&shown, name);
+    return buf_str(&shown);
+}
+
+static void find_files(struct lint_run *run, struct lint_options *opt)
+{
+    defer(lint_paths_done) struct lint_paths paths = {.env = run->env, .mem = &run->mem};
+    for (size_t i = 0; i < opt->sources.count; i++) {
+        struct err err = ERR_INIT;
+        if (!lint_paths_add(&paths, opt->sources.items[i], &err))
+            lint_report_add(&run->report,
+                            (struct lint_entry){.file = shown_name(run, opt->sources.items[i]),
+                                                .check = LOAD_CHECK,
+                                                .message = arena_str(&run->mem, err_str(&err))});
+    }
+    opt->vmalert.rule = lint_paths_sources(&paths);
+}
+
+static bool has_name(const void *file, const void *name)
+{
+    return str_eq(((const struct file *)file)->name, *(const str *)name);
+}
+
+static struct file *file_named(const struct lint_run *run, str name)
+{
+    struct file *file = map_find(&run->files, xxh64(name), has_name, &name);
+    assert(file);
+    return file;
+}
+
+static bool load(struct lint_run *run, const struct rule_urls *urls, struct err *err)
+{
+    if (!rule_reader_init(&run->reader, run->env, &run->opt->vmalert, true, urls, err))
+        return false;
+    run->reader.skips_invalid = true;
+    run->reader.outputs = (struct rule_outputs){.has_remote_write = true, .has_notifiers = true};
+    if (!rule_reader_read(&run->reader, NULL, err))
+        return false;
+    map_each (const struct rule_file_text, text, &run->reader.by_name) {
+        struct file *file = arena_new(&run->mem, struct file);
+        *file = (struct file){text->name, shown_name(run, text->name), {.text = text->text}};
+        map_insert(&run->files, xxh64(file->name), file);
+    }
+    run->rules = rule_reader_parse(&run->reader, run->vmalert->templates, err);
+    return run->rules != NULL;
+}
+
+// The number behind the first "line " of a message, or 0.
+static uint32_t line_named_in(str message)
+{
+    size_t at = str_find_str(message, S("line ")), n = 0;
+    str digits = at == STR_NONE ? S("") : str_skip(message, at + strlen("line "));
+    while (n < digits.n && char_is_digit(digits.p[n]))
+        n++;
+    uint64_t line;
+    return str_to_u64(str_slice(digits, 0, n), &line) && line <= UINT32_MAX ? (uint32_t)line : 0;
+}
+
+static void report_invalid(struct lint_run *run, const struct invalid_file *invalid)
+{
+    struct file *file = file_named(run, invalid->name);
+    uint32_t line = invalid->is_unreadable ? 0 : line_named_in(invalid->error);
+    lint_report_add(&run->report,
+                    (struct lint_entry){.file = file->shown_name,
+                                        .place = lint_source_line(&file->source, &run->mem, line),
+                                        .check = LOAD_CHECK,
+                                        .message = invalid->error});
+}
+
+// ---- checking ----------------------------------------------------------------------------------
+
+static void check_offline(struct lint_run *run)
+{
+    const struct rule_files *rules = run->rules;
+    for (size_t i = 0; i < rules->invalid_count; i++)
+        report_invalid(run, &rules->invalid[i]);
+    run->report.file_count = run->files.count - rules->invalid_count;
+    run->groups = arena_array(&run->mem, const struct group_conf *, rules->group_count + 1);
+    for (size_t i = 0; i < rules->group_count; i++) {
+        run->groups[i] = &rules->groups[i];
+        run->report.rule_count += rules->groups[i].rule_count;
+    }
+    memcpy(run->findings.is_disabled, run->opt->is_disabled, sizeof(run->findings.is_disabled));
+    lint_offline(run->groups, rules->group_count, &run->vmalert->shared.templates, &run->findings);
+}
+
+struct lint_run *lint_run_new(struct env *env, struct lint_options *opt,
+                              const struct rule_urls *urls, struct err *err)
+{
+    struct lint_run *run = mem_new(struct lint_run);
+    run->env = env;
+    run->opt = opt;
+    find_files(run, opt);
+    run->vmalert = vmalert_new_for_lint(env, &opt->vmalert, err);
+    if (!run->vmalert || !load(run, urls, err)) {
+        lint_run_free(run);
+        return NULL;
+    }
+    check_offline(run);
+    return run;
+}
+
+static void stop_live(struct lint_run *run)
+{
+    lint_live_free(run->live);
+    run->live = NULL;
+}
+
+void lint_run_free(struct lint_run *run)
+{
+    if (!run)
+        return;
+    stop_live(run);
+    lint_report_done(&run->report);
+    lint_findings_done(&run->findings);
+    rule_files_unref(run->rules);
+    map_done(&run->files);
+    rule_reader_done(&run->reader);
+    vmalert_free(run->vmalert);
+    arena_done(&run->mem);
+    mem_free(run);
+}
+
+static void on_live_progress(void *owner, double share)
+{
+    struct lint_run *run = owner;
+    run->on_progress(run->owner, share);
+}
+
+static void on_live_done(void *owner)
+{
+    struct lint_run *run = owner;
+    stop_live(run);
+    run->on_done(run->owner);
+}
+
+void lint_run_start_live(struct lint_run *run, void (*on_progress)(void *owner, double share),
+                         void (*on_done)(void *owner), void *owner)
+{
+    run->on_progress = on_progress;
+    run->on_done = on_done;
+    run->owner = owner;
+    run->live = lint_live_start(&(struct lint_live_options){
+        .env = run->env,
+        .datasource = run->vmalert->hooks.datasource,
+        .groups = run->groups,
+        .group_count = run->rules->group_count,
+        .concurrency = run->opt->concurrency,
+        .findings = &run->findings,
+        .on_progress = on_live_progress,
+        .on_done = on_live_done,
+        .owner = run,
+    });
+}
+
+bool lint_run_finish(struct lint_run *run, bool has_colours, struct buf *out)
+{
+    if (run->live)
+        lint_report_add(&run->report, (struct lint_entry){
+                                          .check = lint_check_name(LINT_DATASOURCE),
+                                          .message = S("interrupted before all rules were checked"),
+                                      });
+    stop_live(run);
+    for (size_t i = 0; i < run->findings.count; i++) {
+        const struct lint_finding *finding = &run->findings.items[i];
+        struct file *file = file_named(run, finding->group->file);
+        lint_report_add(&run->report,
+                        (struct lint_entry){
+                            .file = file->shown_name,
+                            .place = lint_source_locate(&file->source, &run->mem, finding),
+                            .finding = finding,
+                        });
+    }
+    if (run->opt->wants_json)
+        lint_report_put_json(&run->report, out);
+    else
+        lint_report_put_text(&run->report, has_colours, out);
+    return run->report.by_severity[LINT_ERROR] > 0;
+}

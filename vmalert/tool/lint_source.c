@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/tool/lint_source.h"
+
+#include "base/core/utf8.h"
+
+// ---- lines -------------------------------------------------------------------------------------
+
+static bool ends_line(str text, size_t at)
+{
+    return text.p[at] == '\n' || (text.p[at] == '\r' && !str_starts(str_skip(text, at), S("\r\n")));
+}
+
+static void index_lines(struct lint_source *source, struct arena *mem)
+{
+    if (source->line_begins)
+        return;
+    size_t count = 1;
+    for (size_t i = 0; i < source->text.n; i++)
+        count += ends_line(source->text, i);
+    source->line_begins = arena_array(mem, size_t, count);
+    source->line_count = 1;
+    for (size_t i = 0; i < source->text.n; i++) {
+        if (ends_line(source->text, i))
+            source->line_begins[source->line_count++] = i + 1;
+    }
+}
+
+static str text_of_lines(const struct lint_source *source, struct rule_lines lines)
+{
+    if (lines.first == 0 || lines.first > source->line_count || lines.last < lines.first)
+        return S("");
+    size_t end = lines.last < source->line_count ? source->line_begins[lines.last] : source->text.n;
+    return str_slice(source->text, source->line_begins[lines.first - 1], end);
+}
+
+static str text_of_line(const struct lint_source *source, uint32_t line)
+{
+    str text = text_of_lines(source, (struct rule_lines){line, line});
+    return str_trim_right(str_trim_right(text, '\n'), '\r');
+}
+
+// part: a slice of the source's text. What it has beyond its first line is not underlined.
+static struct lint_place place_of(const struct lint_source *source, str part)
+{
+    size_t at = (size_t)(part.p - source->text.p), low = 0, high = source->line_count;
+    while (high - low > 1) {
+        size_t middle = (low + high) / 2;
+        *(source->line_begins[middle] <= at ? &low : &high) = middle;
+    }
+    struct lint_place place = {.line = (uint32_t)low + 1};
+    place.text = text_of_line(source, place.line);
+    place.begin = MIN(at - source->line_begins[low], place.text.n);
+    place.end = MIN(place.begin + part.n, place.text.n);
+    place.column = (uint32_t)utf8_count(str_slice(place.text, 0, place.begin)) + 1;
+    return place;
+}
+
+struct lint_place lint_source_line(struct lint_source *source, struct arena *mem, uint32_t line)
+{
+    index_lines(source, mem);
+    str text = str_trim(text_of_line(source, line));
+    return text.n ? place_of(source, text) : (struct lint_place){.line = line};
+}
+
+// ---- a text as the file has it -----------------------------------------------------------------
+
+static bool is_syntax(char c)
+{
+    return char_is_space(c) || c == '\\' || c == '"' || c == '\'';
+}
+
+// The length of an escape such as \n or \u00e4 at the beginning of `written`, or 0.
+static size_t escape_bytes(str written)
+{
+    if (written.n < 2 || written.p[0] != '\\' || written.p[1] == '\0')
+        return 0;
+    char kind = written.p[1];
+    size_t digits = kind == 'x' ? 2 : kind == 'u' ? 4 : kind == 'U' ? 8 : 0;
+    for (size_t i = 0; i < digits; i++) {
+        if (2 + i >= written.n || char_hex(written.p[2 + i]) < 0)
+            return 0;
+    }
+    return digits || strchr("ntreab0", kind) ? 2 + digits : 0;
+}
+
+// Moves past one character of the file, of the value, or of both. False: they differ.
+static bool step(str written, str value, size_t *at, size_t *value_at)
+{
+    char c = written.p[*at], wanted = value.p[*value_at];
+    bool has_backslash = wanted == '\\' || (*value_at && value.p[*value_at - 1] == '\\');
+    size_t escape = has_backslash ? 0 : escape_bytes(str_skip(written, *at));
+    if (escape) {
+        size_t bytes = 0;
+        if (!strchr("ntr", written.p[*at + 1])) // white space is skipped by itself
+            utf8_decode(str_skip(value, *value_at), &bytes);
+        *at += escape;
+        *value_at += bytes;
+    } else if (c == wanted) {
+        ++*at;
+        ++*value_at;
+    } else if (is_syntax(c) && (char_is_space(c) || !char_is_space(wanted))) {
+        ++*at;
+    } else if (is_syntax(wanted)) {
+        ++*value_at;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+// If `written` begins with the value: what the bytes from begin to end are written as.
+static bool align(str written, str value, size_t begin, size_t end, str *ret)
+{
+    size_t at = 0, value_at = 0, from = 0, to = 0;
+    while (value_at < value.n) {
+        if (value_at <= begin)
+            from = at;
+        bool is_inside = value_at < end;
+        if (at == written.n || !step(written, value, &at, &value_at))
+            return false;
+        if (is_inside)
+            to = at;
+    }
+    *ret = str_slice(written, from, to);
+    return true;
+}
+
+// Without the next part that may stand between a key and its text: an anchor, a tag, the header of
+// a block, a comment. Empty if there is none.
+static str skip_property(str written)
+{
+    written = str_trim(written);
+    if (written.n == 0 || !strchr("&!|>#", written.p[0]))
+        return S("");
+    bool is_comment = written.p[0] == '#';
+    size_t n = 1;
+    while (n < written.n && written.p[n] != '\n' &&
+           (is_comment || (written.p[n] != '\\' && !char_is_space(written.p[n]))))
+        n++;
+    return str_skip(written, n);
+}
+
+// What follows the colon, if `rest` is the end of a key.
+static str behind_colon(str rest)
+{
+    while (rest.n && is_syntax(rest.p[0]))
+        rest = str_skip(rest, 1);
+    return str_starts(rest, S(":")) ? str_skip(rest, 1) : S("");
+}
+
+static bool find_text(str lines, str key, str value, struct lint_span span, str *ret)
+{
+    str trimmed = str_trim(value);
+    if (trimmed.n == 0 || key.n == 0)
+        return false;
+    size_t lead = (size_t)(trimmed.p - value.p);
+    size_t begin = span.begin - MIN(span.begin, lead), end = span.end - MIN(span.end, lead);
+    if (begin >= end || begin >= trimmed.n) {
+        begin = 0;
+        end = trimmed.n;
+    }
+    for (size_t at = 0, next; (next = str_find_str(str_skip(lines, at), key)) != STR_NONE;) {
+        at += next;
+        bool starts_word = at == 0 || is_syntax(lines.p[at - 1]) || strchr("{,", lines.p[at - 1]);
+        size_t line_begin = at;
+        while (line_begin > 0 && strchr(" -", lines.p[line_begin - 1]))
+            line_begin--;
+        bool is_comment = line_begin > 0 && lines.p[line_begin - 1] == '#';
+        at += key.n;
+        str written = starts_word && !is_comment ? behind_colon(str_skip(lines, at)) : S("");
+        for (; written.n; written = skip_property(written)) {
+            if (align(written, trimmed, begin, end, ret))
+                return true;
+        }
+    }
+    return false;
+}
+
+// ---- findings ----------------------------------------------------------------------------------
+
+static const str *find_value(const struct yaml_str_map *map, str key)
+{
+    for (size_t i = 0; i < map->count; i++) {
+        if (str_eq(map->items[i].key, key))
+            return &map->items[i].value;
+    }
+    return NULL;
+}
+
+static bool find_name(str lines, const struct rule_conf *rule, str *ret)
+{
+    return find_text(lines, rule->is_recording ? S("record") : S("alert"), rule->name,
+                     (struct lint_span){0}, ret);
+}
+
+static bool find_span(const struct lint_source *source, const struct lint_finding *f, str *ret)
+{
+    str lines = text_of_lines(source, f->rule->lines), key = f->span.key;
+    const str *value = NULL;
+    switch (f->span.field) {
+    case LINT_IN_NAME:
+        return find_name(lines, f->rule, ret);
+    case LINT_IN_EXPR:
+        return find_text(lines, S("expr"), f->rule->expr, f->span, ret);
+    case LINT_IN_ANNOTATION:
+        value = find_value(&f->rule->annotations, key);
+        break;
+    case LINT_IN_LABEL:
+        value = find_value(&f->rule->labels, key);
+        if (!value) {
+            value = find_value(&f->group->labels, key);
+            lines = text_of_lines(source, f->group->lines);
+        }
+        break;
+    }
+    return value && find_text(lines, key, *value, f->span, ret);
+}
+
+struct lint_place lint_source_locate(struct lint_source *source, struct arena *mem,
+                                     const struct lint_finding *finding)
+{
+    index_lines(source, mem);
+    str part;
+    if (find_span(source, finding, &part) ||
+        find_name(text_of_lines(source, finding->rule->lines), finding->rule, &part))
+        return place_of(source, part);
+    return lint_source_line(source, mem, finding->rule->lines.first);
+}
