@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/text/unicode.h"
 #include "rules/alerting_internal.h"
+#include "rules/tenant.h"
 
 // ---- restore -----------------------------------------------------------------------------------
 
@@ -60,6 +61,8 @@ static void put_selector(const struct alerting_rule *r, struct buf *out)
     put_matcher(out, &is_first, S("alertname"), r->rule.conf->name);
     for (size_t i = 0; i < r->rule.labels.count; i++) {
         const struct yaml_str_pair *p = &r->rule.labels.items[i];
+        if (r->rule.group->tenant.n && tenant_is_label(p->key))
+            continue; // it is not stored
         if (!rule_text_is_template(p->value) && label_name_is_valid(NAME_CLASSIC, p->key))
             put_matcher(out, &is_first, p->key, p->value);
     }

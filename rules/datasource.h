@@ -10,9 +10,23 @@ enum rule_type { RULE_PROMETHEUS, RULE_GRAPHITE, RULE_VLOGS };
 str rule_type_str(enum rule_type type); // "prometheus", "graphite", "vlogs"
 bool rule_type_parse(str name, enum rule_type *ret);
 
+// All but the first are listings, of the Prometheus API only. They read the index, not samples.
+enum query_kind {
+    QUERY_EXPR,
+    QUERY_LABEL_NAMES,  // of the series that the selector `expr` matches from start to end
+    QUERY_LABEL_VALUES, // the same for the values of `label`; an empty selector matches all
+    QUERY_METRIC_TYPES, // that targets declare for the metric `expr`: "counter", "gauge", …
+};
+
+#define LISTING_NAMES_MAX 100000
+#define LISTING_BYTES_MAX ((size_t)16 << 20) // of the response
+
 struct query_request {
     enum rule_type type;
+    enum query_kind kind;
     str expr;
+    str label;
+    str tenant;      // of the group
     time_ns ts;      // instant queries
     dur_ns interval; // of the group: the step where no other is configured; 0: no step at all
     // VictoriaLogs: the expression limits no time by itself, so it is asked for the interval up to
@@ -30,8 +44,16 @@ struct query_request {
     size_t header_count;
 };
 
+struct query_listing {
+    const str *names;
+    size_t count;
+    bool is_partial;
+};
+
 struct query_outcome {
-    const struct query_result *result; // NULL: err says why
+    const struct query_result *result; // NULL: err says why. Of a listing: empty
+    struct query_listing listing;
+    int status;        // of an HTTP response that is an error; otherwise 0
     struct arena *mem; // holds the result; may be moved out to keep it: mine = *mem; *mem = {0}
     dur_ns duration;
 };

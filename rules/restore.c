@@ -104,6 +104,7 @@ static void ask(struct restore *r)
     struct query_request request = {
         .type = RULE_PROMETHEUS,
         .expr = buf_str(&expr),
+        .tenant = g->conf->tenant,
         .ts = r->rule->restore_at,
         .interval = g->conf->interval,
         .params = &g->conf->params,

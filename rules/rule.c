@@ -159,12 +159,12 @@ void rule_update_conf(struct rule *r, struct rule_files *files, const struct gro
     rule_files_unref(old);
 }
 
-struct query_request rule_request(const struct rule *r, str expr, time_ns ts)
+struct query_request rule_group_request(const struct group_conf *g, str expr, time_ns ts)
 {
-    const struct group_conf *g = r->group;
     return (struct query_request){
         .type = g->type,
         .expr = expr,
+        .tenant = g->tenant,
         .ts = ts,
         .interval = g->interval,
         .interval_is_filter = g->type == RULE_VLOGS && !logsql_has_time_filter(expr),
@@ -173,6 +173,11 @@ struct query_request rule_request(const struct rule *r, str expr, time_ns ts)
         .headers = g->headers,
         .header_count = g->header_count,
     };
+}
+
+struct query_request rule_request(const struct rule *r, str expr, time_ns ts)
+{
+    return rule_group_request(r->group, expr, ts);
 }
 
 bool rule_check_limit(const struct rule *r, const struct query_result *result, int64_t limit,

@@ -112,6 +112,8 @@ void rule_done(struct rule *r);
 // A reloaded file: same rule ID, maybe other labels, annotations, times. Starts an empty history.
 void rule_update_conf(struct rule *r, struct rule_files *files, const struct group_conf *group,
                       const struct rule_conf *conf);
+// An instant query with the group's type, tenant, parameters and headers.
+struct query_request rule_group_request(const struct group_conf *g, str expr, time_ns ts);
 // What the datasource is asked for an expression of the rule: its own, or a template's.
 struct query_request rule_request(const struct rule *r, str expr, time_ns ts);
 // Is the result within the group's limit (0: none)? Only the result counts. Alerts that are

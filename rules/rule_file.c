@@ -515,6 +515,8 @@ static bool take_group(struct reader *r, str file, const struct group_raw *raw,
     }
     ret->rules = rules;
     ret->rule_count = raw->rules.count;
+    if (!tenant_assign(ret, &opt->tenants, mem, err))
+        return false;
     ret->id = group_id(file, ret->name, ret->type, ret->interval,
                        ret->has_eval_offset ? &ret->eval_offset : NULL);
     ret->id = fnv1a64(ret->id, ret->tenant);

@@ -11,6 +11,7 @@
 #include "base/text/url.h"
 #include "base/text/yaml/yaml_bind.h"
 #include "rules/datasource.h"
+#include "rules/tenant.h"
 
 #define RULE_FILE_BYTES_MAX ((size_t)64 << 20)
 
@@ -81,6 +82,7 @@ struct rule_file_options {
     enum rule_type default_type;
     dur_ns default_interval;
     int64_t default_limit;
+    struct tenant_options tenants;
     // Checks, or NULL: not wanted. Texts as in the table of the spec: the caller of these adds
     // nothing, rule_files_parse adds group, file and rule.
     bool (*check_expr)(void *owner, enum rule_type, str expr, struct err *err);

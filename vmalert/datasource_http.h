@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // datasource_http.h: queries over HTTP: Prometheus' API, Graphite's render, VictoriaLogs' stats.
 //
-// Implements rules/datasource.h over env_http. One POST per query with everything in the URL, but
-// for an expression that is too long for one: it comes as a form. Tried a second time at once when
-// the connection turned out to be broken. spec: vmalert eval §3, §4.
+// Implements rules/datasource.h over env_http. One request per query (datasource_request.h),
+// retried once and at once when the connection turns out to be broken. spec: vmalert eval §3, §4.
 #pragma once
 #include "rules/datasource.h"
 
@@ -19,6 +18,7 @@ struct http_datasource_options {
     str url;                 // base URL, maybe with a query string
     bool show_url;           // secrets in errors and curl lines
     bool append_type_prefix; // /prometheus, /graphite in front of the API path
+    bool has_tenants;        // -clusterMode: the URL is vmselect's (rules/tenant.h)
     bool no_path_append;     // the URL is complete
     bool no_step;            // no `step` on instant queries
     dur_ns query_step;       // `step` of instant queries; 0: the group's interval
@@ -36,7 +36,3 @@ struct http_datasource *
 http_datasource_new(struct env *env, const struct http_datasource_options *opt, struct err *err);
 void http_datasource_free(struct http_datasource *d); // no query is under way
 struct datasource http_datasource_interface(struct http_datasource *d);
-
-// curl -X POST -H 'Name: value' 'URL' (§10); secrets hidden unless show.
-void buf_put_curl(struct buf *b, str method, str url, const struct http_header *headers,
-                  size_t count, bool show);

@@ -92,6 +92,8 @@ bool rule_reader_init(struct rule_reader *r, struct env *env, const struct vmale
     *r = (struct rule_reader){.env = env, .opt = opt, .is_quiet = is_quiet, .urls = urls};
     r->seed = env_random(env);
     xxh64_init(&r->sum);
+    if (!vmalert_check_tenant_flags(opt, err))
+        return false;
     return rule_type_parse(opt->rule_default_rule_type, &r->default_type) ||
            err_set(err, ERR_INVALID,
                    "unknown datasource type=\"%.*s\", want prometheus, graphite or vlogs",
@@ -238,6 +240,7 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
         .default_type = r->default_type,
         .default_interval = opt->evaluation_interval,
         .default_limit = opt->rule_results_limit,
+        .tenants = vmalert_tenant_options(opt),
         .check_expr = check_expr,
         .check_template = opt->rule_validate_templates || opt->dry_run ? check_template : NULL,
         .check_group = r->skips_invalid ? check_group : NULL,

@@ -314,6 +314,7 @@ int main(int argc, char **argv)
     gethostname(hostname, sizeof(hostname) - 1);
     uname(&os);
     struct vmalert_options opt = {
+        .evaluates_rules = true,
         .hostname = str_c(hostname),
         .cpus = (uint32_t)MAX(sysconf(_SC_NPROCESSORS_ONLN), 1),
         .os_release = str_c(os.release),

@@ -36,6 +36,9 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "How many members evaluate each group"),
         F("cluster.selector", FLAG_STR, cluster_selector, "",
           "Labels of the members' pods in the own namespace, as kubectl -l takes them"),
+        F("clusterMode", FLAG_BOOL, cluster_mode, "false",
+          "Whether -datasource.url, -remoteRead.url and -remoteWrite.url name only the servers of "
+          "a VictoriaMetrics cluster, and each group reads and writes the data of its tenant"),
         F("configCheckInterval", FLAG_DUR, config_check_interval, "0",
           "Interval for checking for changes in '-rule' files; 0 disables it. SIGHUP and /-/reload "
           "reload at any time"),
@@ -62,6 +65,11 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "URL of a datasource that serves Prometheus' /api/v1/query: VictoriaMetrics, Prometheus "
           "and others. Required. The host dns+NAME or srv+NAME spreads queries over all servers "
           "behind NAME; the same goes for -remoteRead.url and -remoteWrite.url"),
+        F("defaultTenant.graphite", FLAG_STR, default_tenant_graphite, "",
+          "Tenant of graphite groups that name none, with -clusterMode: accountID[:projectID]"),
+        F("defaultTenant.prometheus", FLAG_STR, default_tenant_prometheus, "",
+          "Tenant of prometheus and vlogs groups that name none, with -clusterMode: "
+          "accountID[:projectID]"),
         F("disableAlertgroupLabel", FLAG_BOOL, disable_alertgroup_label, "false",
           "Whether to leave out the label 'alertgroup' of alerts and their series"),
         F("dryRun", FLAG_BOOL, dry_run, "false",
@@ -307,6 +315,30 @@ bool vmalert_flag_is_set(const struct vmalert_options *o, const void *member)
             return *o->flags->items[i].is_set;
     }
     return false;
+}
+
+struct tenant_options vmalert_tenant_options(const struct vmalert_options *o)
+{
+    enum tenant_mode otherwise = o->evaluates_rules ? TENANTS_REJECTED : TENANTS_IGNORED;
+    return (struct tenant_options){.mode = o->cluster_mode ? TENANTS_REQUIRED : otherwise,
+                                   .default_graphite = o->default_tenant_graphite,
+                                   .default_prometheus = o->default_tenant_prometheus};
+}
+
+static bool check_default_tenant(const char *flag, str text, struct err *err)
+{
+    struct tenant tenant;
+    return text.n == 0 || tenant_parse(text, &tenant, err) || err_wrap(err, "%s", flag);
+}
+
+bool vmalert_check_tenant_flags(const struct vmalert_options *o, struct err *err)
+{
+    if (o->cluster_mode && o->remote_read_disable_path_append)
+        return err_set(err, ERR_INVALID,
+                       "-remoteRead.disablePathAppend cannot be used with -clusterMode, which puts "
+                       "the tenant into the path");
+    return check_default_tenant("-defaultTenant.graphite", o->default_tenant_graphite, err) &&
+           check_default_tenant("-defaultTenant.prometheus", o->default_tenant_prometheus, err);
 }
 
 // A secret by its name, as upstream decides it, or because the table or -secret.flags says so.

@@ -3,6 +3,7 @@
 #pragma once
 #include "base/core/flags.h"
 #include "base/core/log.h"
+#include "rules/tenant.h"
 #include "vmalert/ignored_flags.h"
 #include "vmalert/options_auth.h"
 #include "vmalert/push_metrics.h"
@@ -24,6 +25,10 @@ struct vmalert_options {
     bool dry_run, disable_alertgroup_label;
     struct flag_strs external_label;
     str external_url, external_alert_source;
+
+    // Tenants.
+    bool cluster_mode;
+    str default_tenant_prometheus, default_tenant_graphite;
 
     // Datasource.
     str datasource_url, datasource_headers;
@@ -88,6 +93,7 @@ struct vmalert_options {
     bool version;
 
     // Not flags.
+    bool evaluates_rules;  // false for vmalert-tool, which accepts `tenant` without -clusterMode
     str hostname;          // of this machine
     uint32_t cpus;         // of this machine
     str os_release;        // "6.1.0-32-amd64"; empty: not known
@@ -105,6 +111,10 @@ struct flags vmalert_flags(struct vmalert_options *opt, struct arena *mem); // s
 
 // Was the flag of that member of `opt` on the command line, or in the environment?
 bool vmalert_flag_is_set(const struct vmalert_options *opt, const void *member);
+
+struct tenant_options vmalert_tenant_options(const struct vmalert_options *opt);
+// Errors: a malformed -defaultTenant.*, or flags that contradict -clusterMode.
+bool vmalert_check_tenant_flags(const struct vmalert_options *opt, struct err *err);
 
 // The value a flag has now, for logs, /flags and metrics: "secret" where it is one.
 void buf_put_flag_value(struct buf *b, const struct flag *flag, const struct vmalert_options *opt);

@@ -270,20 +270,12 @@ static void ask(struct piece *p)
         env_timer_after(r->shared->env, &p->retry, REPLAY_BUSY_PAUSE);
         return;
     }
-    struct query_request request = {
-        .type = g->type,
-        .expr = any_rule_base(&p->run->rule)->conf->expr,
-        .ts = p->end,
-        .interval = g->interval,
-        .is_range = true,
-        .start = p->start,
-        .end = p->end,
-        .step = g->interval,
-        .params = &g->params,
-        .requester = g,
-        .headers = g->headers,
-        .header_count = g->header_count,
-    };
+    struct query_request request =
+        rule_group_request(g, any_rule_base(&p->run->rule)->conf->expr, p->end);
+    request.is_range = true;
+    request.start = p->start;
+    request.end = p->end;
+    request.step = g->interval;
     p->attempt++;
     p->query = r->opt->datasource.start(r->opt->datasource.owner, &request, on_answer, p);
 }

@@ -36,6 +36,7 @@ bool vmalert_datasource_init(struct vmalert *v, struct err *err)
         .url = o->datasource_url,
         .show_url = o->datasource_show_url,
         .append_type_prefix = o->datasource_append_type_prefix,
+        .has_tenants = o->cluster_mode,
         .no_path_append = o->remote_read_disable_path_append,
         .no_step = o->datasource_disable_step_param,
         .query_step = o->datasource_query_step,

@@ -41,7 +41,8 @@ static bool pair_flags(struct vmalert *v, size_t index, size_t count, struct vma
     return true;
 }
 
-// <url>/api/v1/write, with doubled slashes removed.
+// <url>/api/v1/write, with doubled slashes removed. With -clusterMode the labels of each series
+// name its tenant.
 static bool take_url(struct write_target *t, const struct vmalert_options *o, struct arena *mem,
                      struct url *ret, struct err *err)
 {
@@ -50,7 +51,10 @@ static bool take_url(struct write_target *t, const struct vmalert_options *o, st
     if (!url_parse(o->remote_write_url, mem, &url, err))
         return err_wrap(err, "invalid -remoteWrite.url");
     if (!o->remote_write_disable_path_append) {
-        url.path = arena_printf(mem, "%.*s/api/v1/write", STR(str_trim_right(url.path, '/')));
+        if (o->cluster_mode && !tenant_check_path(url.path, S("/insert/"), err))
+            return err_wrap(err, "invalid -remoteWrite.url");
+        url.path = arena_printf(mem, "%.*s%s/api/v1/write", STR(str_trim_right(url.path, '/')),
+                                o->cluster_mode ? "/insert/multitenant/prometheus" : "");
         url.raw_path = (str){0};
     }
     buf_put_url(&text, &url);

@@ -56,9 +56,8 @@ static void start_next(void *owner)
         return;
     }
     struct query_request request =
-        rule_request(&(struct rule){.shared = g->shared, .group = conf},
-                     conf->rules[probe->rule % conf->rule_count].expr,
-                     group_query_ts(conf, g->shared->eval_delay, env_now(p->opt.env)));
+        rule_group_request(conf, conf->rules[probe->rule % conf->rule_count].expr,
+                           group_query_ts(conf, g->shared->eval_delay, env_now(p->opt.env)));
     request.series_max = 1; // a probe has no use for them
     p->started++;
     probe->slot = slot;

@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "base/text/gofmt.h"
+#include "base/text/secrets.h"
 #include "base/text/shown_url.h"
 
 // ---- values ------------------------------------------------------------------------------------
@@ -62,7 +63,7 @@ static void put_headers(struct api *a, const char *key, const struct http_header
     json_put_key(&a->w, str_c(key));
     json_array_begin(&a->w);
     for (size_t i = 0; i < count; i++) {
-        str value = is_secret_name(h[i].name) ? S("<secret>") : h[i].value;
+        str value = is_secret_name(h[i].name) ? S(SECRETS_MASK) : h[i].value;
         json_put_str(&a->w, arena_printf(a->x->mem, "%.*s: %.*s", STR(h[i].name), STR(value)));
     }
     json_array_end(&a->w);
