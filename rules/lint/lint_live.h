@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// lint_live.h: the checks of rules that query a datasource.
+// lint_live.h: the checks of rules that query a datasource. Manual: docs/lint-live.md.
+//
+// A run has at most `concurrency` queries under way, and sends no query twice. It uses the
+// parameters, headers and tenant of each group. A datasource that fails gives one LINT_DATASOURCE
+// error for each cause, and is not asked again for every rule.
 //
 // Thread: core.
 #pragma once
 #include "rules/lint/lint.h"
+
+#define LINT_LIVE_CONCURRENCY_MAX 64
 
 struct lint_live;
 
@@ -15,12 +21,13 @@ struct lint_live_options {
     size_t group_count;
     const struct rule_conf *only_rule; // NULL: every rule of the groups
     uint32_t concurrency;              // queries at once
-    struct lint_findings *findings;
+    struct lint_findings *findings;    // filled at the end, in the order of groups and rules
     void (*on_progress)(void *owner, double share); // may be NULL
     void (*on_done)(void *owner);                   // may free the run
     void *owner;
 };
 
-// Borrows what the options point to until the run is freed.
+// Borrows what the options point to until the run is freed; with only_rule, of the groups only that
+// rule's. Never calls back before it returns.
 struct lint_live *lint_live_start(const struct lint_live_options *opt);
 void lint_live_free(struct lint_live *run); // cancels its queries; NULL is fine

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+// firing-count: how often an alerting rule would have fired in the last week.
+//
+// The week is queried in pieces that grow, the newest first. When the next piece would cost too
+// much, the count covers only the time before it, and says so.
+#include "base/core/hash.h"
+#include "rules/lint/lint_live_internal.h"
+
+#define STEP_MIN         DUR_MINUTES(1)
+#define FIRST_POINTS     60
+#define POINTS_MAX       2880 // of a piece
+#define POINTS_GROWTH    6
+#define STRETCHES_MAX    5000            // of a piece
+#define INSTANT_COST_MAX DUR_SECONDS(5)  // a slower rule is not queried over a range
+#define COST_MAX         DUR_SECONDS(20) // of all pieces of a rule
+
+#define TOO_SLOW  S("the query is too slow")
+#define TOO_LARGE S("the query returns too many series")
+
+struct history {
+    struct buf stretches; // struct live_stretch
+    dur_ns step, covered;
+    str limit; // why it is less than a week, or empty
+};
+
+struct tally {
+    size_t fired, pending_only;
+    dur_ns firing_max, pending_max;
+};
+
+// ---- collecting --------------------------------------------------------------------------------
+
+static uint64_t alert_hash(uint64_t hash, const struct series *s)
+{
+    for (const struct label *l = s->labels; l < s->labels + s->label_count; l++) {
+        if (!str_eq(l->name, S("__name__")))
+            hash = hash_seeded(hash_seeded(hash, l->name), l->value);
+    }
+    return hash;
+}
+
+bool live_keep_stretches(struct live_response *r, const struct query_result *result)
+{
+    defer(buf_done) struct buf all = {.max = STRETCHES_MAX * sizeof(struct live_stretch)};
+    int64_t step_ms = r->question.step / DUR_MS(1);
+    for (const struct series *s = result->series; s < result->series + result->count; s++) {
+        struct live_stretch open = {alert_hash(r->run->seed, s), .first_ms = s->samples->ts_ms};
+        for (size_t i = 0; i < s->sample_count; i++) {
+            bool is_last = i + 1 == s->sample_count;
+            open.last_ms = s->samples[i].ts_ms;
+            if (!is_last && sub_saturated(s->samples[i + 1].ts_ms, open.last_ms) <= step_ms)
+                continue;
+            buf_put(&all, str_from(&open, sizeof(open)));
+            open.first_ms = is_last ? 0 : s->samples[i + 1].ts_ms;
+        }
+    }
+    if (all.is_full)
+        return false;
+    if (all.n)
+        r->stretches = memcpy(arena_alloc_raw(&r->run->mem, all.n), all.p, all.n);
+    r->stretch_count = all.n / sizeof(struct live_stretch);
+    return true;
+}
+
+// False: the check must return.
+static bool collect(struct live_worker *w, struct history *h)
+{
+    time_ns end = w->run->now / h->step * h->step; // VictoriaMetrics would align it
+    int64_t left = MAX(LIVE_HISTORY / h->step, 1), points = MIN(FIRST_POINTS, left);
+    dur_ns cost = 0;
+    while (left > 0) {
+        struct live_question piece = {ASK_HISTORY, .expr = w->rule->conf->expr,
+                                      .start = end - (points - 1) * h->step, .end = end,
+                                      .step = h->step};
+        const struct live_response *r = live_ask(w, &piece);
+        if (!r)
+            return false;
+        if (r->state != RESPONSE_COMPLETE) {
+            h->limit = r->state == RESPONSE_TOO_LARGE ? TOO_LARGE : r->error;
+            return true;
+        }
+        buf_put(&h->stretches, str_from(r->stretches, r->stretch_count * sizeof(*r->stretches)));
+        h->covered += points * h->step;
+        end = piece.start - h->step;
+        left -= points;
+        cost += r->duration;
+        int64_t next = MIN(MIN(points * POINTS_GROWTH, POINTS_MAX), left);
+        if (left > 0 && cost + r->duration / points * next > COST_MAX) {
+            h->limit = TOO_SLOW;
+            return true;
+        }
+        points = next;
+    }
+    return true;
+}
+
+// ---- counting ----------------------------------------------------------------------------------
+
+static int compare_stretches(const void *a, const void *b)
+{
+    const struct live_stretch *x = a, *y = b;
+    if (x->series != y->series)
+        return x->series < y->series ? -1 : 1;
+    return (x->first_ms > y->first_ms) - (x->first_ms < y->first_ms);
+}
+
+static dur_ns between(int64_t from_ms, int64_t to_ms)
+{
+    return mul_saturated(sub_saturated(to_ms, from_ms), DUR_MS(1));
+}
+
+// Pieces cut stretches, and keep_firing_for bridges the gaps of an alert that is firing.
+static bool continues(const struct live_stretch *alert, const struct live_stretch *next,
+                      const struct rule_conf *rule, dur_ns step)
+{
+    bool is_firing = between(alert->first_ms, alert->last_ms) >= rule->for_ns;
+    dur_ns gap_max = add_saturated(step, is_firing ? rule->keep_firing_for_ns : 0);
+    return alert->series == next->series && between(alert->last_ms, next->first_ms) <= gap_max;
+}
+
+static struct tally count_alerts(const struct history *h, const struct rule_conf *rule)
+{
+    struct live_stretch *all = (struct live_stretch *)(void *)h->stretches.p;
+    size_t count = h->stretches.n / sizeof(*all);
+    struct tally t = {0};
+    if (count)
+        qsort(all, count, sizeof(*all), compare_stretches);
+    for (size_t i = 0; i < count;) {
+        struct live_stretch alert = all[i++];
+        for (; i < count && continues(&alert, &all[i], rule, h->step); i++)
+            alert.last_ms = MAX(alert.last_ms, all[i].last_ms);
+        dur_ns active = CLAMP(between(alert.first_ms, alert.last_ms), 0, LIVE_HISTORY);
+        if (active >= rule->for_ns) {
+            t.fired++;
+            t.firing_max = MAX(t.firing_max, active - rule->for_ns + h->step);
+        } else {
+            t.pending_only++;
+            t.pending_max = MAX(t.pending_max, active);
+        }
+    }
+    return t;
+}
+
+// ---- the check ---------------------------------------------------------------------------------
+
+static str times(size_t count, struct arena *mem)
+{
+    return count == 1 ? S("once") : arena_printf(mem, "%zu times", count);
+}
+
+static str describe(const struct history *h, const struct rule_conf *rule, struct arena *mem)
+{
+    struct tally t = count_alerts(h, rule);
+    str period = h->limit.n ? live_duration_text(h->covered, mem) : S("week");
+    if (t.fired)
+        return arena_printf(mem, "the alert would have fired %.*s in the last %.*s, for up to %.*s",
+                            STR(times(t.fired, mem)), STR(period),
+                            STR(live_duration_text(t.firing_max, mem)));
+    if (t.pending_only == 0)
+        return arena_printf(mem, "the alert would not have fired in the last %.*s", STR(period));
+    return arena_printf(mem,
+                        "the alert would not have fired in the last %.*s: it was pending %.*s, for "
+                        "up to %.*s of the required %.*s",
+                        STR(period), STR(times(t.pending_only, mem)),
+                        STR(live_duration_text(t.pending_max, mem)),
+                        STR(live_duration_text(rule->for_ns, mem)));
+}
+
+void live_check_history(struct live_worker *w, UNUSED const struct site *none)
+{
+    const struct live_rule *rule = w->rule;
+    if (rule->conf->is_recording || rule->group->type != RULE_PROMETHEUS)
+        return;
+    const struct live_response *own = live_ask_rule(w);
+    if (!own || own->state != RESPONSE_COMPLETE)
+        return;
+    dur_ns step = CLAMP(rule->group->interval, STEP_MIN, LIVE_HISTORY);
+    struct history h = {.stretches.mem = &w->mem, .step = step - step % DUR_SECONDS(1)};
+    if (own->duration > INSTANT_COST_MAX)
+        h.limit = TOO_SLOW;
+    else if (own->series_count > LIVE_SERIES_MAX)
+        h.limit = TOO_LARGE;
+    else if (!collect(w, &h))
+        return;
+    if (h.covered == 0)
+        live_report_at(w, LINT_FIRING_COUNT, LINT_INFO, NULL,
+                       arena_printf(&w->mem, "past alerts were not counted: %.*s", STR(h.limit)),
+                       S(""));
+    else
+        live_report_at(
+            w, LINT_FIRING_COUNT, LINT_INFO, NULL, describe(&h, rule->conf, &w->mem),
+            h.limit.n ? arena_printf(&w->mem, "older alerts were not counted: %.*s", STR(h.limit))
+                      : S(""));
+}

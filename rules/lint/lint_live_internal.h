@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+// lint_live_internal.h: what the files of the live checks share.
+//
+//   lint_live.c          the run: workers take rules, and run each check on each site of a rule
+//   lint_live_ask.c      queries, their cache, and failures of the datasource
+//   lint_live_sites.c    selectors and joins of an expression, with what surrounds them
+//   lint_live_series.c   no-series;  lint_live_names.c: the nearest name
+//   lint_live_joins.c    many-to-many
+//   lint_live_rates.c    rate-of-gauge, short-range
+//   lint_live_rule.c     rejected queries, slow-rule
+//   lint_live_history.c  firing-count
+//
+// A check is straight code without callbacks. It asks for a response; if that is not there yet, it
+// returns, and is run again from its start when the response has come. So it reports only after its
+// last question.
+#pragma once
+#include "base/core/list.h"
+#include "base/core/map.h"
+#include "rules/lint/lint_live.h"
+#include "rules/metricsql/metricsql.h"
+
+#define LIVE_HISTORY DUR_DAYS(7)
+
+// ---- sites -------------------------------------------------------------------------------------
+
+#define LIVE_SITES_MAX 100 // of each kind in one rule; later ones are not checked
+
+enum site_role {
+    SITE_REQUIRED,    // the rule needs its series
+    SITE_ALTERNATIVE, // it is left of `or` or `default`
+    SITE_OPTIONAL,    // it is expected to be empty at times: in absent(), right of `unless`, …
+};
+
+struct site {
+    const struct mql_expr *expr; // a selector, or an operation that joins two vectors
+    enum site_role role;
+    const struct mql_expr *fallback; // of SITE_ALTERNATIVE: the right side
+    dur_ns lookback;                 // the sum of the ranges and offsets around it
+    const struct mql_expr *call;     // of a selector in f(selector[range]); otherwise NULL
+    dur_ns range;                    // the same
+};
+
+struct sites {
+    struct site *items;
+    size_t count;
+};
+
+void live_find_sites(const struct mql_expr *root, dur_ns interval, struct arena *mem,
+                     struct sites *ret_selectors, struct sites *ret_joins);
+str live_metric_name(const struct mql_expr *selector); // empty: it names no single metric
+bool live_is_absent_call(const struct mql_expr *e);
+
+// Texts that Prometheus and VictoriaMetrics both read.
+str live_filter_text(const struct mql_filter *filter, struct arena *mem);
+str live_filters_text(const struct mql_filter *filters, size_t count, struct arena *mem);
+str live_selector_text(const struct mql_expr *selector, struct arena *mem);
+str live_expr_text(const struct mql_expr *e, struct arena *mem);
+str live_duration_text(dur_ns d, struct arena *mem);
+
+// ---- the run -----------------------------------------------------------------------------------
+
+// What a group's queries reach: its type, tenant, parameters and headers.
+struct live_source {
+    enum { SOURCE_UNTESTED, SOURCE_WORKING, SOURCE_FAILED } state;
+    struct live_failure *failure; // of SOURCE_FAILED
+    uint32_t failures_in_a_row;
+    struct map responses;
+};
+
+struct live_failure {
+    int status; // 0: there was no HTTP error status
+    enum err_code code;
+    str text;
+    size_t rule_count; // that it has left unchecked
+    bool is_reported;
+};
+
+struct live_note {
+    struct lint_finding finding;
+    struct live_note *next;
+};
+
+struct live_rule {
+    const struct group_conf *group;
+    const struct rule_conf *conf;
+    struct live_source *source;
+    dur_ns duration; // of its query; 0: not known
+    struct live_note *notes, **notes_end;
+    struct live_failure *failure; // that ended its checks
+};
+
+struct live_worker {
+    struct lint_live *run;
+    struct live_rule *rule; // NULL: it has none
+    struct arena mem;       // until the rule is done
+    struct sites selectors, joins;
+    size_t step, site;
+
+    struct live_response *awaited;
+    struct list link; // among its waiters
+    struct timer timer;
+};
+
+struct lint_live {
+    struct lint_live_options opt;
+    struct arena mem;
+    time_ns now; // of all queries
+    uint64_t seed;
+    struct map recorded; // str: the names that loaded rules record
+    struct map sources, failures;
+    struct live_failure *outage; // the server cannot be reached; or NULL
+
+    struct live_rule *rules;
+    size_t rule_count, next_rule, done_count;
+    struct live_worker *workers;
+    size_t worker_count, idle_count;
+};
+
+// Does it wait for a response, or has the datasource failed?
+static inline bool live_is_stopped(const struct live_worker *w)
+{
+    return w->awaited || w->rule->failure;
+}
+
+void live_report(struct lint_live *run, struct live_rule *rule, struct lint_finding finding);
+// About a part of the worker's rule; NULL: the whole expression.
+void live_report_at(struct live_worker *w, enum lint_check check, enum lint_severity severity,
+                    const struct mql_expr *part, str message, str advice);
+bool live_is_recorded(const struct lint_live *run, str metric);
+
+// ---- queries -----------------------------------------------------------------------------------
+
+#define LIVE_PROBE_TIMEOUT DUR_SECONDS(10)
+#define LIVE_QUERY_TIMEOUT DUR_SECONDS(30)
+#define LIVE_SERIES_MAX    500 // in the response to ASK_HISTORY
+
+enum live_purpose {
+    ASK_PROBE,   // does the datasource work?
+    ASK_RULE,    // the rule's own query
+    ASK_DETAIL,  // an instant query with at most one series, or a listing
+    ASK_HISTORY, // the rule over a range
+};
+
+struct live_question {
+    enum live_purpose purpose;
+    enum query_kind kind;
+    str expr, label;
+    time_ns start, end; // of ASK_HISTORY
+    dur_ns step;
+};
+
+// From when to when a series was in a result without a gap.
+struct live_stretch {
+    uint64_t series; // a hash of its labels
+    int64_t first_ms, last_ms;
+};
+
+struct live_response {
+    enum live_state {
+        RESPONSE_PENDING,
+        RESPONSE_COMPLETE,
+        RESPONSE_REJECTED, // this query, while others may work
+        RESPONSE_TOO_LARGE,
+        RESPONSE_TIMED_OUT,
+        RESPONSE_FAILED,
+    } state;
+    str error;
+    struct live_failure *failure; // what the rule is not checked for, or NULL
+    dur_ns duration;
+
+    size_t series_count;
+    double value; // of ASK_DETAIL's series
+    str labels;   // the same, as a selector
+    const str *names;
+    size_t name_count;
+    const struct live_stretch *stretches;
+    size_t stretch_count;
+
+    str key;
+    struct live_question question;
+    struct lint_live *run;
+    struct live_source *source;
+    struct query *query;
+    struct timer timeout;
+    mono_ns started;
+    struct list waiters;
+};
+
+// NULL: the check must return, because the response is still to come or the datasource has failed.
+const struct live_response *live_ask(struct live_worker *w, const struct live_question *question);
+// The same, and also NULL for a query that the datasource has rejected.
+const struct live_response *live_query(struct live_worker *w, str expr);
+#define LIVE_QUERY(w, ...) live_query((w), arena_printf(&(w)->mem, __VA_ARGS__))
+// Over LIVE_HISTORY. The response may be a rejection: proxies often allow only queries.
+const struct live_response *live_list(struct live_worker *w, enum query_kind kind, str selector,
+                                      str label);
+bool live_has_name(const struct live_response *r, str name);
+
+struct live_source *live_source_of(struct lint_live *run, const struct group_conf *g);
+bool live_source_is_ready(struct live_worker *w); // false: as with live_ask's NULL
+void live_sources_done(struct lint_live *run);
+
+// ---- checks ------------------------------------------------------------------------------------
+
+// The response to the rule's own query, as with live_ask.
+const struct live_response *live_ask_rule(struct live_worker *w);
+bool live_is_join_error(str error);
+
+void live_check_query(struct live_worker *w, const struct site *none);
+void live_check_series(struct live_worker *w, const struct site *selector);
+void live_check_gauge(struct live_worker *w, const struct site *selector);
+void live_check_range(struct live_worker *w, const struct site *selector);
+void live_check_join(struct live_worker *w, const struct site *join);
+void live_check_join_error(struct live_worker *w, const struct site *none);
+void live_check_history(struct live_worker *w, const struct site *none);
+void live_check_group_time(struct lint_live *run, struct live_rule *rules, size_t count);
+
+// Keeps a range query's result as stretches. False: there are too many.
+bool live_keep_stretches(struct live_response *r, const struct query_result *result);
+
+// The best match so far for a name that does not exist. Starts as {.wanted = name}.
+struct nearest {
+    str wanted;
+    str name; // empty: none is near
+    size_t distance;
+};
+
+void nearest_consider(struct nearest *n, str candidate);

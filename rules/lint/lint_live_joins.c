@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+// many-to-many: a side of an operator has several series where it must have one.
+//
+// The datasource rejects such a query only while the other side has series to match. Where that
+// side is filtered, as in (x > 5) * on (a) group_left y, the rule fails exactly when it should
+// fire.
+#include "rules/lint/lint_live_internal.h"
+#include "rules/metricsql/node.h"
+#include "rules/metricsql/words.h"
+
+static const char *const JOIN_ERRORS[] = {
+    "many-to-many matching", "found duplicate series", "multiple matches for labels", // Prometheus
+    "duplicate time series on the", // VictoriaMetrics
+};
+
+struct side {
+    const struct mql_binary *join;
+    const char *name;
+    const struct mql_expr *own, *other;
+};
+
+bool live_is_join_error(str error)
+{
+    for (size_t i = 0; i < ARRAY_LEN(JOIN_ERRORS); i++) {
+        if (str_find_str(error, str_c(JOIN_ERRORS[i])) != STR_NONE)
+            return true;
+    }
+    return false;
+}
+
+static str modifier_text(const struct mql_modifier *m, struct arena *mem)
+{
+    struct buf text = {.mem = mem};
+    buf_put_mql_modifier(&text, m);
+    return buf_str(&text);
+}
+
+// VictoriaMetrics accepts series that differ in the labels which group_left(…) copies.
+static str grouping_text(const struct mql_binary *b, bool with_copied, struct arena *mem)
+{
+    bool is_on = b->group.kind == MQL_MODIFIER_ON;
+    size_t copied = with_copied ? b->join.count : 0;
+    struct mql_names names = {0};
+    for (size_t i = 0; i < b->group.count; i++) {
+        if (is_on || !mql_names_has(b->join.names, copied, b->group.names[i]))
+            mql_names_add(&names, mem, b->group.names[i]);
+    }
+    for (size_t i = 0; is_on && i < copied; i++)
+        mql_names_add(&names, mem, b->join.names[i]);
+    return modifier_text(&(struct mql_modifier){is_on ? MQL_MODIFIER_BY : MQL_MODIFIER_WITHOUT,
+                                                names.items, names.count},
+                         mem);
+}
+
+static str duplicates_text(const struct side *s, bool with_copied, struct arena *mem)
+{
+    return arena_printf(mem, "(count %.*s (%.*s) > 1)",
+                        STR(grouping_text(s->join, with_copied, mem)),
+                        STR(live_expr_text(s->own, mem)));
+}
+
+static const struct mql_expr *without_thresholds(const struct mql_expr *e)
+{
+    while (e->kind == MQL_BINARY && mql_op_is_comparison(e->binary.op) && !e->binary.is_bool &&
+           e->binary.right->kind == MQL_NUMBER)
+        e = e->binary.left;
+    return e;
+}
+
+// Duplicates that meet nothing now, and will: the threshold hides their match, or the other side
+// has no series yet.
+static const struct live_response *ask_hidden(struct live_worker *w, const struct side *s)
+{
+    str duplicates = duplicates_text(s, true, &w->mem);
+    const struct live_response *any = LIVE_QUERY(w, "topk(1, %.*s)", STR(duplicates));
+    if (!any || any->series_count == 0)
+        return NULL;
+    str on = modifier_text(&s->join->group, &w->mem), other = live_expr_text(s->other, &w->mem);
+    str unfiltered = live_expr_text(without_thresholds(s->other), &w->mem);
+    const struct live_response *others = LIVE_QUERY(w, "count(%.*s)", STR(unfiltered));
+    if (!others || others->series_count == 0)
+        return others ? any : NULL;
+    return LIVE_QUERY(w, "topk(1, %.*s and %.*s (%.*s) unless %.*s (%.*s))", STR(duplicates),
+                      STR(on), STR(unfiltered), STR(on), STR(other));
+}
+
+static void report_side(struct live_worker *w, const struct side *s, bool is_failing,
+                        const struct live_response *example)
+{
+    str on = modifier_text(&s->join->group, &w->mem);
+    bool is_one_to_one = s->join->join.kind == MQL_MODIFIER_NONE;
+    str message = arena_printf(
+        &w->mem, "the %s side of %.*s %.*s has %.0f series for %.*s, so %s", s->name,
+        STR(mql_op_text(s->join->op)), STR(on), example->value, STR(example->labels),
+        is_failing ? "the query fails" : "the query will fail when the other side matches them");
+    str advice =
+        arena_printf(&w->mem, "%saggregate this side: max %.*s (...)",
+                     is_one_to_one ? arena_printf(&w->mem, "add group_%s, or ", s->name).p : "",
+                     STR(grouping_text(s->join, true, &w->mem)));
+    live_report_at(w, LINT_MANY_TO_MANY, is_failing ? LINT_ERROR : LINT_WARNING, s->own, message,
+                   advice);
+}
+
+// False: the check must return.
+static bool check_side(struct live_worker *w, const struct side *s, bool is_failing)
+{
+    const struct live_response *example =
+        is_failing ? LIVE_QUERY(w, "topk(1, %.*s)", STR(duplicates_text(s, false, &w->mem)))
+                   : ask_hidden(w, s);
+    if (!example || example->series_count == 0)
+        return !live_is_stopped(w);
+    report_side(w, s, is_failing, example);
+    return false;
+}
+
+static bool has_join_error(const struct live_response *own)
+{
+    return own->state == RESPONSE_REJECTED && live_is_join_error(own->error);
+}
+
+void live_check_join(struct live_worker *w, const struct site *join)
+{
+    const struct mql_binary *b = &join->expr->binary;
+    const struct live_response *own = live_ask_rule(w);
+    if (!own || (own->state != RESPONSE_COMPLETE && !has_join_error(own)))
+        return;
+    bool is_failing = has_join_error(own);
+    if (is_failing && w->joins.count > 1) { // is it this one?
+        str count = arena_printf(&w->mem, "count(%.*s)", STR(live_expr_text(join->expr, &w->mem)));
+        const struct live_response *part =
+            live_ask(w, &(struct live_question){ASK_DETAIL, .expr = count});
+        if (!part)
+            return;
+        is_failing = has_join_error(part);
+    }
+    if (b->join.kind != MQL_MODIFIER_GROUP_RIGHT &&
+        !check_side(w, &(struct side){b, "right", b->right, b->left}, is_failing))
+        return;
+    if (b->join.kind != MQL_MODIFIER_GROUP_LEFT)
+        check_side(w, &(struct side){b, "left", b->left, b->right}, is_failing);
+}
+
+// For an error that no join with on(…) or ignoring(…) has explained.
+void live_check_join_error(struct live_worker *w, UNUSED const struct site *none)
+{
+    for (const struct live_note *n = w->rule->notes; n; n = n->next) {
+        if (n->finding.check == LINT_MANY_TO_MANY && n->finding.severity == LINT_ERROR)
+            return;
+    }
+    const struct live_response *own = live_ask_rule(w);
+    if (own && has_join_error(own))
+        live_report_at(w, LINT_MANY_TO_MANY, LINT_ERROR, NULL,
+                       arena_printf(&w->mem,
+                                    "an operator matches several series with several: %.*s",
+                                    STR(own->error)),
+                       S("aggregate one side, or match on more labels"));
+}

@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: Apache-2.0
+// no-series: a selector that matches nothing, and which part of it is at fault.
+//
+// The present is queried. The last week is looked up in the index, which reads no samples.
+#include "base/text/unicode.h"
+#include "rules/lint/lint_live_internal.h"
+#include "rules/metricsql/node.h"
+
+#define INSTANT_LOOKBACK DUR_MINUTES(5)
+#define VALUES_SHOWN_MAX 5
+#define FILTERS_MAX      16 // of one selector, that are tried one by one
+
+// Series with these words in the metric's name, or in a filter, often exist only during an outage.
+static const char *const OUTAGE_WORDS[] = {"err",       "fail",    "timeout", "panic",  "crash",
+                                           "exception", "fatal",   "reject",  "denied", "drop",
+                                           "discard",   "corrupt", "oom",     "evict",  "throttl"};
+// The values of these labels come into being when they first happen.
+static const char *const OUTCOME_LABELS[] = {"code",     "status",    "state",   "phase",
+                                             "reason",   "result",    "outcome", "level",
+                                             "severity", "condition", "success", "health"};
+
+// What is wrong with a selector.
+struct verdict {
+    enum lint_severity severity;
+    str message, advice; // no message: nothing
+    str nearest;         // the name that the advice proposes, or empty
+};
+
+struct suspect {
+    struct live_worker *w;
+    struct arena *mem;
+    const struct site *site;
+    str text, metric;
+    const struct mql_filter *filters; // the metric's first; NULL: the selector has another form
+    size_t filter_count;
+    str metric_text; // as a selector
+};
+
+// ---- outages -----------------------------------------------------------------------------------
+
+// Only at the start of a word: "interrupts" has no "err".
+static bool has_outage_word(str text)
+{
+    for (size_t at = 0; at < text.n; at++) {
+        bool follows_letter = at > 0 && text.p[at - 1] >= 'a' && text.p[at - 1] <= 'z';
+        if (follows_letter && text.p[at] >= 'a')
+            continue;
+        for (size_t i = 0; i < ARRAY_LEN(OUTAGE_WORDS); i++) {
+            str word = str_c(OUTAGE_WORDS[i]);
+            if (str_eq_nocase(str_slice(text, at, at + word.n), word))
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool is_outage_filter(const struct mql_filter *f)
+{
+    for (size_t i = 0; i < ARRAY_LEN(OUTCOME_LABELS); i++) {
+        str word = str_c(OUTCOME_LABELS[i]);
+        if (f->label.n >= word.n && str_eq_nocase(str_skip(f->label, f->label.n - word.n), word))
+            return true;
+    }
+    return has_outage_word(f->label) || (!f->is_negative && has_outage_word(f->value));
+}
+
+static bool has_outage_filter(const struct suspect *s)
+{
+    for (size_t i = 1; i < s->filter_count; i++) {
+        if (is_outage_filter(&s->filters[i]))
+            return true;
+    }
+    return false;
+}
+
+// ---- questions ---------------------------------------------------------------------------------
+
+enum presence { PRESENCE_UNKNOWN, ABSENT, PRESENT }; // unknown: the check must return
+
+static enum presence presence_of(const struct live_response *r)
+{
+    return !r ? PRESENCE_UNKNOWN : r->series_count || r->name_count ? PRESENT : ABSENT;
+}
+
+static enum presence ask_now(struct live_worker *w, str selector, dur_ns lookback)
+{
+    enum presence now = presence_of(LIVE_QUERY(w, "count(%.*s)", STR(selector)));
+    if (now != ABSENT || lookback <= INSTANT_LOOKBACK)
+        return now;
+    return presence_of(LIVE_QUERY(w, "count(count_over_time(%.*s[%.*s]))", STR(selector),
+                                  STR(live_duration_text(lookback, &w->mem))));
+}
+
+static const struct live_response *ask_week(struct live_worker *w, str selector)
+{
+    return live_list(w, QUERY_LABEL_VALUES, selector, METRIC_NAME_LABEL);
+}
+
+static struct nearest nearest_among(const struct live_response *r, str wanted)
+{
+    struct nearest nearest = {.wanted = wanted};
+    for (size_t i = 0; i < r->name_count; i++)
+        nearest_consider(&nearest, r->names[i]);
+    return nearest;
+}
+
+// ---- verdicts ----------------------------------------------------------------------------------
+
+// Proposes the nearest name, or else lists some. what: "its labels".
+static struct verdict propose(const struct suspect *s, str message, const struct live_response *r,
+                              str wanted, const char *what)
+{
+    struct verdict v = {LINT_WARNING, message, .nearest = nearest_among(r, wanted).name};
+    struct buf advice = {.mem = s->mem};
+    size_t count = 0;
+    if (v.nearest.n)
+        buf_printf(&advice, "did you mean \"%.*s\"?", STR(v.nearest));
+    for (size_t i = 0; !v.nearest.n && i < r->name_count; i++) {
+        if (str_eq(r->names[i], METRIC_NAME_LABEL) || ++count > VALUES_SHOWN_MAX)
+            continue;
+        buf_put(&advice, count == 1 ? arena_printf(s->mem, "%s are ", what) : S(", "));
+        buf_put_quoted(&advice, r->names[i]);
+    }
+    if (count > VALUES_SHOWN_MAX)
+        buf_printf(&advice, " and %zu more", count - VALUES_SHOWN_MAX);
+    v.advice = buf_str(&advice);
+    return v;
+}
+
+static struct verdict blame_metric(const struct suspect *s)
+{
+    const struct live_response *all = ask_week(s->w, S(""));
+    if (!all)
+        return (struct verdict){0};
+    struct nearest nearest = nearest_among(all, s->metric);
+    map_each (const str, name, &s->w->run->recorded)
+        nearest_consider(&nearest, *name);
+    struct verdict v = {
+        LINT_WARNING,
+        arena_printf(s->mem, "metric \"%.*s\" had no series in the last week", STR(s->metric)),
+        S("check that its exporter is scraped, and that the metric was not renamed"), nearest.name};
+    if (nearest.name.n) {
+        v.advice = arena_printf(s->mem, "did you mean \"%.*s\"?", STR(nearest.name));
+    } else if (has_outage_word(s->metric)) {
+        v.severity = LINT_INFO;
+        v.advice = S("that is normal for a metric that appears with the first error");
+    }
+    return v;
+}
+
+static struct verdict blame_filter(const struct suspect *s, const struct mql_filter *f)
+{
+    const struct live_response *names = live_list(s->w, QUERY_LABEL_NAMES, s->metric_text, S(""));
+    if (!names)
+        return (struct verdict){0};
+    if (names->state == RESPONSE_COMPLETE && !live_has_name(names, f->label)) {
+        str message =
+            arena_printf(s->mem, "no series of %.*s had the label \"%.*s\" in the last week",
+                         STR(s->metric_text), STR(f->label));
+        struct verdict v = propose(s, message, names, f->label, "its labels");
+        if (!v.nearest.n && has_outage_word(f->label)) // error="…" is often set only on failures
+            v.severity = LINT_INFO;
+        return v;
+    }
+    const struct live_response *values =
+        live_list(s->w, QUERY_LABEL_VALUES, s->metric_text, f->label);
+    if (!values)
+        return (struct verdict){0};
+    str message = arena_printf(s->mem, "no series of %.*s had %.*s in the last week",
+                               STR(s->metric_text), STR(live_filter_text(f, s->mem)));
+    struct verdict v = propose(s, message, values, f->is_negative ? S("") : f->value, "its values");
+    return v.nearest.n || !is_outage_filter(f) ? v : (struct verdict){0};
+}
+
+// An outage filter that matches nothing is no fault, and must not hide a later one.
+static struct verdict blame_filters(const struct suspect *s)
+{
+    for (size_t i = 1; i < MIN(s->filter_count, FILTERS_MAX); i++) {
+        const struct mql_filter pair[] = {s->filters[0], s->filters[i]};
+        const struct live_response *week = ask_week(s->w, live_filters_text(pair, 2, s->mem));
+        if (!week || week->state != RESPONSE_COMPLETE)
+            return (struct verdict){0};
+        struct verdict v = week->name_count ? (struct verdict){0} : blame_filter(s, &pair[1]);
+        if (v.message.n || live_is_stopped(s->w))
+            return v;
+    }
+    if (has_outage_filter(s))
+        return (struct verdict){0};
+    return (struct verdict){
+        LINT_WARNING, arena_printf(s->mem, "%.*s matched no series in the last week", STR(s->text)),
+        .advice = S("each filter matches some series of the metric, but none matches all of them")};
+}
+
+static struct verdict judge_never(const struct suspect *s)
+{
+    if (!s->filters)
+        return (struct verdict){
+            LINT_WARNING, .message = arena_printf(s->mem, "%.*s matched no series in the last week",
+                                                  STR(s->text))};
+    const struct live_response *metric = ask_week(s->w, s->metric_text);
+    if (!metric)
+        return (struct verdict){0};
+    return metric->state == RESPONSE_COMPLETE && metric->name_count == 0 ? blame_metric(s)
+                                                                         : blame_filters(s);
+}
+
+static bool may_need_outage(const struct suspect *s)
+{
+    return has_outage_word(s->metric) || has_outage_filter(s);
+}
+
+static struct verdict judge_not_now(const struct suspect *s)
+{
+    if (may_need_outage(s))
+        return (struct verdict){0};
+    enum presence metric = s->filters ? ask_now(s->w, s->metric_text, 0) : PRESENT;
+    if (metric == PRESENCE_UNKNOWN)
+        return (struct verdict){0};
+    if (metric == PRESENT)
+        return (struct verdict){
+            LINT_INFO,
+            .message = arena_printf(s->mem, "%.*s matches no series now, but did in the last week",
+                                    STR(s->text))};
+    return (struct verdict){
+        LINT_WARNING,
+        arena_printf(s->mem, "metric \"%.*s\" has no series now, but had in the last week",
+                     STR(s->metric)),
+        .advice = S("check whether its exporter is down, or an upgrade has renamed the metric")};
+}
+
+static struct verdict judge(const struct suspect *s)
+{
+    const struct live_response *week = ask_week(s->w, s->text);
+    if (!week)
+        return (struct verdict){0};
+    if (week->state == RESPONSE_COMPLETE)
+        return week->name_count ? judge_not_now(s) : judge_never(s);
+    return (struct verdict){
+        may_need_outage(s) ? LINT_INFO : LINT_WARNING,
+        arena_printf(s->mem, "%.*s matches no series now", STR(s->text)),
+        .advice =
+            arena_printf(s->mem, "the last week could not be looked up (%.*s)", STR(week->error))};
+}
+
+// ---- the check ---------------------------------------------------------------------------------
+
+// Does the right side of `or` stand in? It does if it has series, or needs none.
+static enum presence ask_fallback(struct live_worker *w, const struct mql_expr *fallback)
+{
+    struct sites selectors, joins;
+    bool needs_series = false;
+    live_find_sites(fallback, w->rule->group->interval, &w->mem, &selectors, &joins);
+    for (const struct site *s = selectors.items; s < selectors.items + selectors.count; s++) {
+        enum presence now = ask_now(w, live_selector_text(s->expr, &w->mem), s->lookback);
+        if (now != ABSENT)
+            return now;
+        needs_series |= s->role != SITE_OPTIONAL;
+    }
+    return needs_series ? ABSENT : PRESENT;
+}
+
+// `old or new` is how rules survive a renaming, so a near name that the fallback has is no typo.
+static bool is_typo(const struct suspect *s, const struct verdict *v)
+{
+    return v->nearest.n &&
+           str_find_str(live_expr_text(s->site->fallback, s->mem), v->nearest) == STR_NONE;
+}
+
+static bool is_written_by_rules(const struct lint_live *run, str metric)
+{
+    return str_eq(metric, S("ALERTS")) || str_eq(metric, S("ALERTS_FOR_STATE")) ||
+           live_is_recorded(run, metric);
+}
+
+void live_check_series(struct live_worker *w, const struct site *selector)
+{
+    const struct mql_selector *parsed = &selector->expr->selector;
+    struct suspect s = {w, &w->mem, selector, live_selector_text(selector->expr, &w->mem),
+                        .metric = live_metric_name(selector->expr)};
+    if (selector->role == SITE_OPTIONAL || is_written_by_rules(w->run, s.metric) ||
+        ask_now(w, s.text, selector->lookback) != ABSENT)
+        return;
+    if (parsed->count == 1 && s.metric.n) {
+        s.filters = parsed->alternatives->items;
+        s.filter_count = parsed->alternatives->count;
+        s.metric_text = live_filters_text(s.filters, 1, s.mem);
+    }
+    enum presence fallback =
+        selector->role == SITE_ALTERNATIVE ? ask_fallback(w, selector->fallback) : ABSENT;
+    if (fallback == PRESENCE_UNKNOWN)
+        return;
+    struct verdict v = judge(&s);
+    if (v.message.n && (fallback == ABSENT || is_typo(&s, &v)))
+        live_report_at(w, LINT_NO_SERIES, v.severity, selector->expr, v.message, v.advice);
+}
