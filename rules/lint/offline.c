@@ -104,52 +104,47 @@ static void check_comments(const struct subject *s)
 
 // ---- passes ------------------------------------------------------------------------------------
 
-typedef void pass_fn(struct records *records, struct subject *s, const struct group_conf *group,
-                     const struct rule_conf *rule);
-
-static void count_rule(struct records *records, UNUSED struct subject *s,
-                       UNUSED const struct group_conf *group, const struct rule_conf *rule)
+static void count_rule(struct subject *s)
 {
-    if (rule->is_recording)
-        records_expect(records, rule);
+    if (s->rule->is_recording)
+        records_expect(s->records, s->group, s->rule);
 }
 
-static void learn_rule(struct records *records, struct subject *s, const struct group_conf *group,
-                       const struct rule_conf *rule)
+static void learn_rule(struct subject *s)
 {
-    if (!rule->is_recording)
+    if (!s->rule->is_recording)
         return;
-    struct flow flow = {.mem = s->mem, .find_recorded = records_find_shape, .owner = records};
-    subject_init(s, group, rule, &flow);
-    records_add(records, s);
+    subject_analyse(s);
+    records_add(s->records, s);
 }
 
-static void check_rule(struct records *records, struct subject *s, const struct group_conf *group,
-                       const struct rule_conf *rule)
+static void check_rule(struct subject *s)
 {
-    struct flow flow = {.mem = s->mem, .find_recorded = records_find_shape, .owner = records};
-    subject_init(s, group, rule, &flow);
+    subject_analyse(s);
     check_comments(s);
-    if (rule->is_recording)
-        records_check_duplicate(records, s);
-    for (size_t i = 0; i < flow.mismatch_count; i++)
-        report_mismatch(s, &flow.mismatches[i]);
-    records_check_order(records, s);
-    if (!rule->is_recording) // the labels of a recording rule are not templates
+    if (s->rule->is_recording)
+        records_check_duplicate(s->records, s);
+    for (size_t i = 0; i < s->flow.mismatch_count; i++)
+        report_mismatch(s, &s->flow.mismatches[i]);
+    records_check_order(s->records, s);
+    if (!s->rule->is_recording) // the labels of a recording rule are not templates
         lint_templates(s);
 }
 
 void lint_offline(const struct group_conf *const *groups, size_t count,
                   const struct rule_template_env *templates, struct lint_findings *findings)
 {
-    static pass_fn *const PASSES[] = {count_rule, learn_rule, check_rule};
+    static void (*const PASSES[])(struct subject *) = {count_rule, learn_rule, check_rule};
     defer(records_done) struct records records = {0};
     defer(arena_done) struct arena scratch = {0};
     for (size_t pass = 0; pass < ARRAY_LEN(PASSES); pass++) {
-        struct subject s = {.templates = templates, .findings = findings, .mem = &scratch};
+        struct subject s = {
+            .templates = templates, .findings = findings, .records = &records, .mem = &scratch};
         for (size_t i = 0; i < count; i++) {
-            for (size_t j = 0; j < groups[i]->rule_count; j++, s.index++) {
-                PASSES[pass](&records, &s, groups[i], &groups[i]->rules[j]);
+            s.group = groups[i];
+            for (size_t j = 0; j < s.group->rule_count; j++, s.index++) {
+                s.rule = &s.group->rules[j];
+                PASSES[pass](&s);
                 arena_clear(&scratch);
             }
         }

@@ -5,6 +5,7 @@
 #include "base/text/shown_url.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/node.h"
+#include "rules/tenant.h"
 
 #define LATER_RULES_MAX 64 // of one name and group, that a selector is compared with
 
@@ -17,8 +18,12 @@ struct recorder {
     const struct recorder *duplicate_of; // an earlier one, or NULL
 };
 
+struct metric_key {
+    str tenant, name;
+};
+
 struct recorded_metric {
-    str name;
+    struct metric_key key;
     struct recorder *recorders; // by index
     size_t count, expected_count;
     struct shape shape; // of all of them
@@ -34,23 +39,30 @@ void records_done(struct records *r)
     arena_done(&r->mem);
 }
 
-static bool has_name(const void *metric, const void *name)
+static uint64_t hash_key(struct metric_key key)
 {
-    return str_eq(((const struct recorded_metric *)metric)->name, *(const str *)name);
+    return hash_seeded(xxh64(key.tenant), key.name);
 }
 
-static struct recorded_metric *find_metric(const struct records *r, str name)
+static bool has_key(const void *metric, const void *key)
 {
-    return map_find(&r->metrics, xxh64(name), has_name, &name);
+    const struct metric_key *a = &((const struct recorded_metric *)metric)->key, *b = key;
+    return str_eq(a->name, b->name) && str_eq(a->tenant, b->tenant);
 }
 
-void records_expect(struct records *r, const struct rule_conf *rule)
+static struct recorded_metric *find_metric(const struct records *r, str tenant, str name)
 {
-    struct recorded_metric *metric = find_metric(r, rule->name);
+    struct metric_key key = {tenant, name};
+    return map_find(&r->metrics, hash_key(key), has_key, &key);
+}
+
+void records_expect(struct records *r, const struct group_conf *group, const struct rule_conf *rule)
+{
+    struct recorded_metric *metric = find_metric(r, group->tenant, rule->name);
     if (!metric) {
         metric = arena_new(&r->mem, struct recorded_metric);
-        metric->name = rule->name;
-        map_insert(&r->metrics, xxh64(rule->name), metric);
+        metric->key = (struct metric_key){group->tenant, rule->name};
+        map_insert(&r->metrics, hash_key(metric->key), metric);
     }
     metric->expected_count++;
 }
@@ -63,6 +75,8 @@ static struct shape written_shape(const struct subject *s)
         return SHAPE_UNKNOWN;
     for (size_t i = 0; i < s->labels.count; i++) {
         str name = s->labels.items[i].key, value = s->labels.items[i].value;
+        if (tenant_is_label(name)) // the storage does not keep it
+            continue;
         struct label_fact old = shape_get(&shape, name);
         if (value.n && old.presence != LABEL_ABSENT && !str_eq(old.value, value))
             shape_forget(&shape, s->mem, arena_printf(s->mem, "exported_%.*s", STR(name)));
@@ -104,7 +118,7 @@ static void find_duplicate(struct records *r, struct recorder *recorder, struct 
 
 void records_add(struct records *r, const struct subject *s)
 {
-    struct recorded_metric *metric = find_metric(r, s->rule->name);
+    struct recorded_metric *metric = find_metric(r, s->group->tenant, s->rule->name);
     assert(metric && metric->count < metric->expected_count);
     if (metric->count == 0)
         metric->recorders = arena_array(&r->mem, struct recorder, metric->expected_count);
@@ -127,9 +141,9 @@ void records_add(struct records *r, const struct subject *s)
     metric->shape = shape_detach(&all, &r->mem, &STORED);
 }
 
-const struct shape *records_find_shape(const void *records, str metric)
+const struct shape *records_find_shape(const struct records *r, str tenant, str metric)
 {
-    const struct recorded_metric *found = find_metric(records, metric);
+    const struct recorded_metric *found = find_metric(r, tenant, metric);
     return found ? &found->shape : NULL;
 }
 
@@ -159,7 +173,7 @@ static str place_of(const struct subject *s, const struct recorder *other)
 
 void records_check_duplicate(const struct records *r, const struct subject *s)
 {
-    const struct recorded_metric *metric = find_metric(r, s->rule->name);
+    const struct recorded_metric *metric = find_metric(r, s->group->tenant, s->rule->name);
     const struct recorder *other = metric->recorders[first_from(metric, s->index)].duplicate_of;
     if (other)
         subject_warn(s, LINT_DUPLICATE_RECORD, (struct lint_span){.field = LINT_IN_NAME},
@@ -188,8 +202,9 @@ static const struct recorder *find_later(const struct records *r, const struct s
 {
     if (filters->count == 0 || !mql_filter_is_name(&filters->items[0]))
         return NULL;
-    const struct recorded_metric *metric = find_metric(r, filters->items[0].value);
-    if (!metric || (s->rule->is_recording && str_eq(metric->name, s->rule->name)))
+    const struct recorded_metric *metric =
+        find_metric(r, s->group->tenant, filters->items[0].value);
+    if (!metric || (s->rule->is_recording && str_eq(metric->key.name, s->rule->name)))
         return NULL; // a rule that reads its own metric wants the previous value
     size_t first = first_from(metric, s->index), end = MIN(metric->count, first + LATER_RULES_MAX);
     for (size_t i = first; i < end && metric->recorders[i].group == s->group; i++) {

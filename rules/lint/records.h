@@ -9,17 +9,18 @@
 
 struct records { // zero-initialised: empty
     struct arena mem;
-    struct map metrics; // struct recorded_metric, by name
+    struct map metrics; // struct recorded_metric, by tenant and name
     struct map writers; // struct recorder: the first rule that writes some series, by their hash
 };
 
 void records_done(struct records *r);
 
-void records_expect(struct records *r, const struct rule_conf *rule);
+void records_expect(struct records *r, const struct group_conf *group,
+                    const struct rule_conf *rule);
 void records_add(struct records *r, const struct subject *s);
 
-// For struct flow. The shape is unknown until all rules of the metric have been added.
-const struct shape *records_find_shape(const void *records, str metric);
+// NULL: no rule of that tenant records it. The shape is unknown until all of them have been added.
+const struct shape *records_find_shape(const struct records *r, str tenant, str metric);
 
 void records_check_duplicate(const struct records *r, const struct subject *s);
 void records_check_order(const struct records *r, const struct subject *s);

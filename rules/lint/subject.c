@@ -2,6 +2,7 @@
 #include "rules/lint/subject.h"
 
 #include "base/text/unicode.h"
+#include "rules/lint/records.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/node.h"
 #include "rules/metricsql/words.h"
@@ -37,13 +38,19 @@ static struct yaml_str_map external_labels(const struct subject *s)
     return labels;
 }
 
-void subject_init(struct subject *s, const struct group_conf *group, const struct rule_conf *rule,
-                  struct flow *flow)
+static const struct shape *find_recorded(const void *owner, str metric)
 {
-    s->group = group;
-    s->rule = rule;
+    const struct subject *s = owner;
+    return records_find_shape(s->records, s->group->tenant, metric);
+}
+
+void subject_analyse(struct subject *s)
+{
+    const struct group_conf *group = s->group;
+    const struct rule_conf *rule = s->rule;
+    s->flow = (struct flow){.mem = s->mem, .find_recorded = find_recorded, .owner = s};
     s->expr = group->type == RULE_PROMETHEUS ? mql_parse(rule->expr, s->mem, NULL) : NULL;
-    s->result = s->expr ? flow_follow(flow, s->expr) : shapes_of(s->mem, SHAPE_UNKNOWN);
+    s->result = s->expr ? flow_follow(&s->flow, s->expr) : shapes_of(s->mem, SHAPE_UNKNOWN);
     s->labels =
         merge_labels(s->mem, merge_labels(s->mem, external_labels(s), group->labels), rule->labels);
 }

@@ -4,22 +4,25 @@
 #include "rules/lint/flow.h"
 #include "rules/lint/lint.h"
 
+struct records;
+
 struct subject {
     const struct rule_template_env *templates;
     struct lint_findings *findings;
+    struct records *records;
     struct arena *mem; // cleared after the rule
 
     const struct group_conf *group;
     const struct rule_conf *rule;
     size_t index;                // among the rules of all groups
     const struct mql_expr *expr; // NULL: not MetricsQL
+    struct flow flow;            // with the mismatches of the expression
     struct shapes result;        // of the expression
     struct yaml_str_map labels;  // what vmalert adds: external labels, the group's, the rule's
 };
 
-// Parses the rule's expression and follows its labels with `flow`.
-void subject_init(struct subject *s, const struct group_conf *group, const struct rule_conf *rule,
-                  struct flow *flow);
+// Parses the rule's expression and follows its labels.
+void subject_analyse(struct subject *s);
 
 void subject_warn(const struct subject *s, enum lint_check check, struct lint_span span,
                   str message, str advice);

@@ -3,6 +3,7 @@
 #include "rules/lint/subject.h"
 #include "rules/lint/template_walk.h"
 #include "rules/metricsql/metricsql.h"
+#include "rules/tenant.h"
 
 #define TEXT_FINDINGS_MAX 16
 
@@ -38,6 +39,8 @@ static bool is_missing(void *owner, str label)
 {
     const struct text *t = owner;
     const struct subject *s = t->subject;
+    if (s->group->tenant.n && tenant_is_label(label)) // added to every series that is read
+        return false;
     for (size_t i = 0; i < s->result.count; i++) {
         if (shape_get(&s->result.items[i], label).presence != LABEL_ABSENT)
             return false;

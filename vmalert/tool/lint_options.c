@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/tool/lint_options.h"
 
+#include "rules/lint/lint_live.h"
+
 static const char ABOUT[] =
     "Usage: vmalert-tool lint [flags] FILE|PATTERN|DIRECTORY|URL...\n"
     "\n"
@@ -130,10 +132,13 @@ static bool take_given(struct lint_options *opt, const struct given *given, stru
         if (!lint_check_find(str_trim(given->disable.items[i]), &check))
             return err_set(err, ERR_INVALID, "-disable: unknown check \"%.*s\"",
                            STR(given->disable.items[i]));
+        if (check == LINT_DATASOURCE) // a failed query must never look like a clean result
+            return err_set(err, ERR_INVALID, "-disable: to send no queries, omit -datasource.url");
         opt->is_disabled[check] = true;
     }
-    if (given->concurrency < 1 || given->concurrency > LINT_CONCURRENCY_MAX)
-        return err_set(err, ERR_INVALID, "-concurrency must be from 1 to %d", LINT_CONCURRENCY_MAX);
+    if (given->concurrency < 1 || given->concurrency > LINT_LIVE_CONCURRENCY_MAX)
+        return err_set(err, ERR_INVALID, "-concurrency must be from 1 to %d",
+                       LINT_LIVE_CONCURRENCY_MAX);
     opt->concurrency = (uint32_t)given->concurrency;
     opt->wants_json = str_eq(given->format, S("json"));
     return opt->sources.count || err_set(err, ERR_INVALID, "no rule files are named");

@@ -5,8 +5,6 @@
 #include "rules/lint/lint.h"
 #include "vmalert/options.h"
 
-#define LINT_CONCURRENCY_MAX 64
-
 struct lint_options {
     struct vmalert_options vmalert; // the caller sets what is not a flag
     struct flag_strs sources;       // files, patterns, directories and URLs

@@ -209,6 +209,9 @@ static void labels_are_followed_through_recordings(UNUSED void **state)
     check_rules("{record: r, expr: sum(m)}, {record: r, expr: n}, {alert: A, expr: r, " USES_POD,
                 "");
     check_rules("{record: r, expr: sum(m)}, {alert: A, expr: 'r{site=\"a\"}', " USES_POD, "");
+    check_file("groups: [{name: g, tenant: '1', rules: [{record: r, expr: sum(m)}]},"
+               " {name: h, tenant: '2', rules: [{alert: A, expr: r, " USES_POD "]}]",
+               false, "");
     // What something else may also write is never an error.
     check_rules("{record: r, expr: sum(m), labels: {a: b}}, {alert: A, expr: 'r / n{a=\"c\"}'}",
                 "never-matches</>");
@@ -341,6 +344,7 @@ static void groups_can_keep_series_apart(UNUSED void **state)
     check_file(GROUPS("labels: {a: b},"), false, "");
     check_file(GROUPS("params: {extra_label: [a=b]},"), false, "");
     check_file(GROUPS("headers: ['X-Scope-OrgID: b'],"), false, "");
+    check_file(GROUPS("tenant: '1',"), false, "");
     check_file(GROUPS("type: graphite,"), false, "");
 }
 

@@ -1,0 +1,210 @@
+# SPDX-License-Identifier: Apache-2.0
+"""vmalert-tool lint as a shell sees it: arguments, places in files, output, exit codes."""
+
+import http.server
+import json
+import os
+import pty
+import signal
+import socket
+import subprocess
+import tempfile
+import threading
+import unittest
+
+from harness import CRASH, under_load
+
+WARNS = """\
+groups:
+- name: g
+  rules:
+  - alert: Busy
+    expr: sum by (job) (load) > 1
+    annotations:
+      summary: '{{ $labels.pod }} is busy'
+"""
+FAILS = """\
+groups:
+- name: g
+  rules:
+  - alert: Misses
+    expr: hits{kind="a"} / hits{kind="b"} > 1
+"""
+CLEAN = "groups:\n- name: g\n  rules:\n  - alert: Down\n    expr: up == 0\n"
+REPORT = """\
+a.yml:7:20: warning: label "pod" is always empty here: the result of sum by(job) does not have it [template-label]
+    7 |       summary: '{{ $labels.pod }} is busy'
+      |                    ^~~~~~~~~~~
+      = help: add the label to by(...), or remove it from the template
+
+Checked 1 rule in 1 file: 0 errors, 1 warning.
+"""
+
+
+class Lint(unittest.TestCase):
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.program = os.path.abspath(os.path.join(os.environ.get("TOCSIN_BIN", "build/dev/bin"), "vmalert-tool"))
+
+    def write(self, name, text):
+        path = os.path.join(self.folder, name)
+        os.makedirs(os.path.dirname(path), exist_ok=True)
+        with open(path, "w", encoding="utf-8", newline="") as f:
+            f.write(text)
+
+    def lint(self, *args):
+        run = subprocess.run([self.program, "lint", *args], cwd=self.folder, capture_output=True, encoding="utf-8",
+                             timeout=under_load(60), stdin=subprocess.DEVNULL, check=False)
+        self.assertIsNone(CRASH.search(run.stderr), run.stderr)
+        return run
+
+    def report(self, *args):
+        run = self.lint("-format=json", *args)
+        report = json.loads(run.stdout)
+        self.assertEqual(run.returncode, 1 if report["errors"] else 0)
+        return report
+
+    def found(self, *args):
+        return [(f.get("file"), f["check"]) for f in self.report(*args)["findings"]]
+
+    def test_output_and_exit_codes(self):
+        self.write("a.yml", WARNS)
+        self.write("b.yml", FAILS)
+        run = self.lint("a.yml")
+        self.assertEqual((run.returncode, run.stdout, run.stderr), (0, REPORT, ""))
+        self.assertEqual(self.lint("b.yml").returncode, 1)
+        self.assertEqual(self.lint("b.yml", "-disable", "never-matches").returncode, 0)
+        finding = self.report("a.yml")["findings"][0]
+        self.assertEqual([finding[k] for k in ("line", "column", "endColumn", "group", "rule", "severity", "key")],
+                         [7, 20, 31, "g", "Busy", "warning", "summary"])
+
+    def test_wrong_command_lines(self):
+        self.write("a.yml", CLEAN)
+        self.write("broken.tpl", "{{")
+        for args, cause in [([], "no rule files"), (["-disable=x", "a.yml"], 'unknown check "x"'),
+                            (["-disable=datasource", "a.yml"], "omit -datasource.url"),
+                            (["-format=xml", "a.yml"], "xml"), (["-concurrency=0", "a.yml"], "-concurrency"),
+                            (["-notifier.url=x", "a.yml"], "not defined"), (["-external.label=a", "a.yml"], "missing '='"),
+                            (["-rule.templates=broken.tpl", "a.yml"], "broken.tpl")]:
+            run = self.lint(*args)
+            self.assertEqual((run.returncode, run.stdout), (2, ""), args)
+            self.assertIn(cause, run.stderr)
+        self.assertIn("-datasource.bearerToken", self.lint("-h").stdout)
+
+    def test_flags_of_vmalert_apply(self):
+        self.write("a.yml", WARNS)
+        self.assertEqual(self.found("-rule=a.yml", "-external.label=pod=a"), [])
+        self.write("b.yml", WARNS.replace("$labels.pod", 'template "pod" .'))
+        self.write("shared.tpl", '{{ define "pod" }}{{ .Labels.pod }}{{ end }}')
+        self.assertEqual(self.found("-rule.templates=*.tpl", "b.yml"), [("b.yml", "template-label")])
+        self.write("c.yml", CLEAN.replace("up == 0", "'* | stats count() as n'"))
+        self.assertEqual(self.found("c.yml"), [("c.yml", "load")])
+        self.assertEqual(self.found("-rule.defaultRuleType=vlogs", "c.yml"), [])
+        self.assertEqual(self.found("-clusterMode", "-external.label=pod=a", "a.yml"), [("a.yml", "load")])
+
+    def test_files_patterns_and_directories(self):
+        for name in ("rules/a[1].yml", "rules/team/b.yaml", "rules/.git/c.yml", "rules/notes.txt"):
+            self.write(name, WARNS)
+        self.write("rules/values.yaml", "replicas: 2\n")
+        both = [("rules/a[1].yml", "template-label"), ("rules/team/b.yaml", "template-label")]
+        self.assertEqual(self.found("rules/"), both)
+        self.assertEqual(self.found("rules/a[1].yml", "rules/*/b.yaml", "./rules"), both)
+        self.write("other/values.yaml", "replicas: 2\n")
+        for nothing in ("missing.yml", "*.yml", "other"):
+            self.assertEqual(self.found(nothing), [(nothing, "load")])
+
+    def test_a_file_that_does_not_load_hides_no_other(self):
+        self.write("a.yml", "groups:\n- name: g\n  rules: [\n")
+        self.write("b.yml", WARNS)
+        self.write("c.yml", CLEAN.replace("up == 0", "sum(up"))
+        found = [(f["file"], f.get("line"), f["check"]) for f in self.report("*.yml")["findings"]]
+        self.assertEqual(found, [("a.yml", 3, "load"), ("b.yml", 7, "template-label"), ("c.yml", 5, "load")])
+
+    def test_urls(self):
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.send_response(200 if self.path == "/a.yml" else 404)
+                self.end_headers()
+                self.wfile.write(WARNS.encode())
+
+            def log_message(self, *_):
+                pass
+
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Handler))
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        base = f"http://user:hunter2@127.0.0.1:{server.server_port}"
+        report = self.report(base + "/a.yml", base + "/b.yml")
+        self.assertEqual([f["check"] for f in report["findings"]], ["template-label", "load"])
+        self.assertNotIn("hunter2", json.dumps(report))
+
+    def underlined(self, text):
+        """The parts of the quoted lines that are underlined, for lines without wide characters."""
+        self.write("a.yml", text)
+        lines = self.lint("a.yml").stdout.split("\n")
+        return [above[line.index("^"):len(line)] for above, line in zip(lines, lines[1:]) if line.startswith("      |")]
+
+    def test_spans_in_every_kind_of_scalar(self):
+        head = WARNS[:WARNS.index("'{{")]
+        for scalar in ["|\n        first\n\n          {{ $labels.pod }}\n", ">- # why\n        a\n        b {{ $labels.pod }}\n",
+                       "it is\n        {{ $labels.pod }}\n", "'it''s {{ $labels.pod }}'", "&text !!str a {{ $labels.pod }}",
+                       '"\\"a\\"\\n\\u00e4\\tnode\\\\n \\\n        {{ $labels.pod }}"', "a\tb\t{{ $labels.pod }}",
+                       "x" * 500 + " {{ $labels.pod }} " + "y" * 500]:
+            for text in (head + scalar, "\ufeff" + (head + scalar).replace("\n", "\r\n")):
+                self.assertEqual(self.underlined(text), ["$labels.pod"], text)
+        self.assertLess(max(map(len, self.lint("a.yml").stdout.split("\n"))), 130)
+        self.assertEqual(self.underlined(head + "'{{ index $labels \"pod\" }}'"), ['index $labels "pod"'])
+        in_group = CLEAN.replace("== 0", "> 0").replace("  rules:", "  labels: {v: '{{ $value }}'}\n  rules:")
+        self.assertEqual(self.underlined(in_group), ["$value"])
+        alias = WARNS.replace("annotations:", "annotations: &all") + "  - {alert: Other, expr: sum(m), annotations: *all}\n"
+        self.assertEqual(self.underlined(alias), ["$labels.pod", "Other"])
+
+    def test_spans_in_a_config_map(self):
+        rules = WARNS + FAILS[FAILS.index("  - alert"):].replace("expr: ", "expr: >\n      ").replace(" / ", "\n      / ")
+        head = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  a.yml: "
+        self.assertEqual(self.underlined(head + "|\n    " + rules.replace("\n", "\n    ")), ["$labels.pod", "/"])
+        self.assertEqual(self.underlined(head + json.dumps(rules)), ["$labels.pod", "/"])
+
+    def test_wide_and_control_characters(self):
+        self.write("a.yml", WARNS.replace("{{", "節点e\u0301 {{"))
+        self.assertIn("\n      | " + " " * 25 + "^~~~~~~~~~~\n", self.lint("a.yml").stdout)
+        self.write("\033[2J.yml", WARNS.replace("'{{ $labels.pod }} is busy'", '"\u202e{{ index $labels \\"\\e[2J\\" }}"'))
+        for output in ("text", "json"):
+            said = self.lint("-format", output, "\033[2J.yml").stdout
+            self.assertIn("template-label", said)
+            self.assertNotRegex(said, "[\033\u202e]")
+
+    def test_colours_only_at_a_terminal(self):
+        self.write("a.yml", WARNS)
+        for no_color, has_colours in (("", True), ("1", False)):
+            ours, its = pty.openpty()
+            subprocess.run([self.program, "lint", "a.yml"], cwd=self.folder, stdout=its, timeout=under_load(60), check=True,
+                           env={**os.environ, "TERM": "xterm", "NO_COLOR": no_color})
+            self.assertEqual(b"\033[" in os.read(ours, 1 << 16), has_colours)
+            os.close(ours)
+            os.close(its)
+
+    def test_an_unreachable_datasource_is_an_error(self):
+        self.write("a.yml", CLEAN)
+        closed = self.enterContext(socket.socket())
+        closed.bind(("127.0.0.1", 0))
+        self.assertEqual(self.found(f"-datasource.url=http://127.0.0.1:{closed.getsockname()[1]}", "a.yml"),
+                         [("a.yml", "datasource")])
+
+    def test_ctrl_c_ends_the_live_checks(self):
+        self.write("a.yml", WARNS)
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        silent.settimeout(under_load(30))
+        args = [f"-datasource.url=http://127.0.0.1:{silent.getsockname()[1]}", "-datasource.bearerToken=abc", "a.yml"]
+        with subprocess.Popen([self.program, "lint", *args], cwd=self.folder, stdout=subprocess.PIPE, encoding="utf-8") as run:
+            self.addCleanup(run.kill)
+            connection = self.enterContext(silent.accept()[0])
+            self.assertIn(b"Bearer abc", connection.recv(1 << 16))
+            run.send_signal(signal.SIGINT)
+            said = run.communicate(timeout=under_load(30))[0]
+        self.assertEqual(run.returncode, 130)
+        self.assertRegex(said, r"(?s)template-label.*error: interrupted")
+
+
+if __name__ == "__main__":
+    unittest.main()
