@@ -9,10 +9,10 @@
 enum value_kind {
     VALUE_UNKNOWN,
     VALUE_ALERT,         // the template's data
-    VALUE_LABELS,        // of the alert
+    VALUE_LABELS,        // of the alert, or of a sample of `query`
     VALUE_MISSING_LABEL, // text: its name
     VALUE_STRING,        // text: the literal, or the format that it was printed with
-    VALUE_RESULT,        // of `query`, which may be empty; text: the query
+    VALUE_RESULT,        // of `query`, which may be empty
     VALUE_TESTED_RESULT, // one that is not empty
     VALUE_SAMPLE,        // an element of a result
 };
@@ -22,6 +22,7 @@ enum tests { TESTS_MISSING_LABEL = 1, TESTS_RESULT = 2 };
 struct value {
     enum value_kind kind;
     str text;
+    str query;                       // that a result, sample or label comes from
     const struct node *node;         // where a missing label was read
     const struct node *changing;     // where it got something that changes; NULL: nowhere
     enum template_event_kind change; // what that is
@@ -54,9 +55,11 @@ static bool take_step(struct walk *w)
     return ++w->steps < TEMPLATE_WALK_STEPS_MAX;
 }
 
-static void emit(struct walk *w, enum template_event_kind kind, str text, const struct node *n)
+static void emit(struct walk *w, enum template_event_kind kind, const struct value *v,
+                 const struct node *n)
 {
-    struct template_event event = {kind, text, node_begin(n), node_end(n)};
+    struct template_event event = {kind, v->kind == VALUE_MISSING_LABEL ? v->text : S(""), v->query,
+                                   node_begin(n), node_end(n)};
     if (w->call) {
         event.begin = w->call->pos;
         event.end = w->call->pos + w->call->branch.name.n + strlen("\"\"");
@@ -68,7 +71,7 @@ static void emit(struct walk *w, enum template_event_kind kind, str text, const 
 static void use(struct walk *w, const struct value *v)
 {
     if (v->kind == VALUE_MISSING_LABEL && !(w->guards & TESTS_MISSING_LABEL))
-        emit(w, TEMPLATE_USES_MISSING_LABEL, v->text, v->node);
+        emit(w, TEMPLATE_USES_MISSING_LABEL, v, v->node);
 }
 
 // ---- fields and variables ----------------------------------------------------------------------
@@ -80,10 +83,11 @@ static struct value changing(enum template_event_kind change, const struct node 
 
 static struct value field_of(struct walk *w, struct value v, str name, const struct node *n)
 {
-    if (v.kind == VALUE_LABELS && w->visitor->is_missing(w->visitor->owner, name))
-        return (struct value){VALUE_MISSING_LABEL, name, n, .tests = TESTS_MISSING_LABEL};
-    if (v.kind == VALUE_ALERT && str_eq(name, S("Labels")))
-        return (struct value){.kind = VALUE_LABELS};
+    if (v.kind == VALUE_LABELS && w->visitor->is_missing(w->visitor->owner, v.query, name))
+        return (struct value){VALUE_MISSING_LABEL, name, v.query, n, .tests = TESTS_MISSING_LABEL};
+    if ((v.kind == VALUE_ALERT || (v.kind == VALUE_SAMPLE && v.query.n)) &&
+        str_eq(name, S("Labels")))
+        return (struct value){.kind = VALUE_LABELS, .query = v.query};
     if (v.kind == VALUE_ALERT && str_eq(name, S("Value")))
         return changing(TEMPLATE_PRINTS_VALUE, n);
     if (v.kind == VALUE_SAMPLE && (str_eq(name, S("Value")) || str_eq(name, S("Timestamp"))))
@@ -187,9 +191,16 @@ static void compare(struct walk *w, const struct call *c)
 static struct value element_of(struct walk *w, const struct value *list, const struct node *n)
 {
     if (list->kind == VALUE_RESULT && !(w->guards & TESTS_RESULT))
-        emit(w, TEMPLATE_NEEDS_RESULT, list->text, n);
+        emit(w, TEMPLATE_NEEDS_RESULT, list, n);
     bool is_result = list->kind == VALUE_RESULT || list->kind == VALUE_TESTED_RESULT;
-    return (struct value){.kind = is_result ? VALUE_SAMPLE : VALUE_UNKNOWN};
+    return (struct value){.kind = is_result ? VALUE_SAMPLE : VALUE_UNKNOWN, .query = list->query};
+}
+
+static struct value label_of(struct walk *w, const struct call *c, struct value labels,
+                             const struct value *name)
+{
+    bool is_literal = name->kind == VALUE_STRING && name->node;
+    return is_literal && c->count == 2 ? field_of(w, labels, name->text, c->command) : c->all;
 }
 
 static struct value result_of(struct walk *w, const struct call *c)
@@ -199,14 +210,15 @@ static struct value result_of(struct walk *w, const struct call *c)
         compare(w, c);
     if (is_one_of(c->name, "eq ne lt le gt ge not match"))
         return (struct value){.tests = result.tests}; // true or false
-    if (str_eq(c->name, S("index")) && c->first.kind == VALUE_LABELS && c->count == 2)
-        return c->last.kind == VALUE_STRING && c->last.node
-                   ? field_of(w, c->first, c->last.text, c->command)
-                   : result;
+    if (str_eq(c->name, S("index")) && c->first.kind == VALUE_LABELS)
+        return label_of(w, c, c->first, &c->last);
+    if (str_eq(c->name, S("label")) && c->last.kind == VALUE_SAMPLE)
+        return label_of(w, c, field_of(w, c->last, S("Labels"), c->command), &c->first);
     if (is_one_of(c->name, "first index"))
         return element_of(w, &c->first, c->command);
     if (str_eq(c->name, S("query")))
-        return (struct value){VALUE_RESULT, c->last.kind == VALUE_STRING ? c->last.text : S(""),
+        return (struct value){VALUE_RESULT,
+                              .query = c->last.kind == VALUE_STRING ? c->last.text : S(""),
                               .tests = TESTS_RESULT};
     if (str_eq(c->name, S("sortByLabel")))
         return c->last;
@@ -276,7 +288,7 @@ static void walk_action(struct walk *w, const struct node *pipe)
         return;
     use(w, &v);
     if (v.changing)
-        emit(w, v.change, S(""), v.changing);
+        emit(w, v.change, &v, v.changing);
 }
 
 static void walk_branch(struct walk *w, const struct node *n)
@@ -286,7 +298,8 @@ static void walk_branch(struct walk *w, const struct node *n)
     unsigned guards = w->guards;
     bool is_result = condition.kind == VALUE_RESULT || condition.kind == VALUE_TESTED_RESULT;
     if (n->kind == NODE_RANGE)
-        inner = (struct value){.kind = is_result ? VALUE_SAMPLE : VALUE_UNKNOWN};
+        inner = (struct value){.kind = is_result ? VALUE_SAMPLE : VALUE_UNKNOWN,
+                               .query = condition.query};
     else if (is_result)
         inner.kind = VALUE_TESTED_RESULT;
     bind(w, n->branch.pipe, inner);

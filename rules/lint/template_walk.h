@@ -18,12 +18,14 @@ enum template_event_kind {
 
 struct template_event {
     enum template_event_kind kind;
-    str text;          // the label; or the query, its format string, or empty if it is computed
+    str label;         // the missing one
+    str query;         // its text, or the format that it is printed with; empty: none, or not known
     size_t begin, end; // bytes of the text; for an event in a called template, of the call
 };
 
 struct template_visitor {
-    bool (*is_missing)(void *owner, str label);
+    // Do all series of that query lack the label? Without a query: does the alert?
+    bool (*is_missing)(void *owner, str query, str label);
     void (*on_event)(void *owner, const struct template_event *event);
     void *owner;
 };

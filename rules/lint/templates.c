@@ -6,6 +6,12 @@
 #include "rules/tenant.h"
 
 #define TEXT_FINDINGS_MAX 16
+#define TEXT_QUERIES_MAX  8 // whose labels are followed
+
+struct query_labels {
+    str query;
+    struct shapes result;
+};
 
 // A label or an annotation.
 struct text {
@@ -14,6 +20,8 @@ struct text {
     str key;
     struct template_event reported[TEXT_FINDINGS_MAX];
     size_t reported_count;
+    struct query_labels queries[TEXT_QUERIES_MAX];
+    size_t query_count;
 };
 
 static int compare_key(const void *key, const void *pair)
@@ -34,27 +42,53 @@ static bool is_added_by_vmalert(const struct subject *s, str label)
            str_eq(label, S("alertgroup"));
 }
 
-// Annotations also see the labels that vmalert adds; labels see only those of the series.
-static bool is_missing(void *owner, str label)
+// In a format string, a verb such as %s could stand for a label's name or decide its value.
+static const struct mql_expr *parse_query(const struct subject *s, str query)
 {
-    const struct text *t = owner;
+    bool is_unclear =
+        str_find(query, '%') != STR_NONE && str_find_str(query, S("label_")) != STR_NONE;
+    return is_unclear || s->group->type != RULE_PROMETHEUS ? NULL : mql_parse(query, s->mem, NULL);
+}
+
+// The shapes of a template's query, or without one of the rule's expression. None: not known.
+static struct shapes result_of(struct text *t, str query)
+{
+    if (query.n == 0)
+        return t->subject->result;
+    for (size_t i = 0; i < t->query_count; i++) {
+        if (str_eq(t->queries[i].query, query))
+            return t->queries[i].result;
+    }
+    if (t->query_count == TEXT_QUERIES_MAX)
+        return (struct shapes){0};
+    const struct mql_expr *e = parse_query(t->subject, query);
+    struct flow flow = {.mem = t->subject->mem};
+    t->queries[t->query_count] =
+        (struct query_labels){query, e ? flow_follow(&flow, e) : (struct shapes){0}};
+    return t->queries[t->query_count++].result;
+}
+
+static bool is_missing(void *owner, str query, str label)
+{
+    struct text *t = owner;
     const struct subject *s = t->subject;
     if (s->group->tenant.n && tenant_is_label(label)) // added to every series that is read
         return false;
-    for (size_t i = 0; i < s->result.count; i++) {
-        if (shape_get(&s->result.items[i], label).presence != LABEL_ABSENT)
+    // Annotations also see the labels that vmalert adds; labels see only those of the series.
+    if (query.n == 0 && t->field == LINT_IN_ANNOTATION && is_added_by_vmalert(s, label))
+        return false;
+    struct shapes result = result_of(t, query);
+    for (size_t i = 0; i < result.count; i++) {
+        if (shape_get(&result.items[i], label).presence != LABEL_ABSENT)
             return false;
     }
-    return s->result.count && (t->field == LINT_IN_LABEL || !is_added_by_vmalert(s, label));
+    return result.count > 0;
 }
 
 // ---- findings ----------------------------------------------------------------------------------
 
-static str advice_for_missing(const struct subject *s, str label, const struct mql_expr *cause)
+static str advice_for_missing(const struct shape *shape, const struct mql_expr *cause)
 {
-    if (is_added_by_vmalert(s, label))
-        return S("templates in labels see only the labels of the series; write the value itself, "
-                 "or use $externalLabels");
     if (cause->kind == MQL_AGGREGATE && cause->call.modifier.kind == MQL_MODIFIER_WITHOUT)
         return S("remove the label from without(...), or from the template");
     if (cause->kind == MQL_AGGREGATE)
@@ -62,7 +96,7 @@ static str advice_for_missing(const struct subject *s, str label, const struct m
     if (cause->kind == MQL_BINARY)
         return S("add group_left to keep the labels of the left side, or remove the label from "
                  "the template");
-    if (cause->kind == MQL_SELECTOR && s->result.items[0].is_assumed)
+    if (cause->kind == MQL_SELECTOR && shape->is_assumed)
         return S("keep the label in the rule that records this metric, or remove it from the "
                  "template");
     if (flow_is_absent(cause))
@@ -71,13 +105,20 @@ static str advice_for_missing(const struct subject *s, str label, const struct m
     return S("keep the label in the expression, or remove it from the template");
 }
 
-static void report_missing(const struct subject *s, struct lint_span span, str label)
+static void report_missing(struct text *t, struct lint_span span,
+                           const struct template_event *event)
 {
-    const struct mql_expr *cause = shape_get(&s->result.items[0], label).cause;
+    const struct subject *s = t->subject;
+    const struct shape *shape = &result_of(t, event->query).items[0];
+    const struct mql_expr *cause = shape_get(shape, event->label).cause;
+    str advice = advice_for_missing(shape, cause);
+    if (event->query.n == 0 && is_added_by_vmalert(s, event->label))
+        advice = S("templates in labels see only the labels of the series; write the value itself, "
+                   "or use $externalLabels");
     subject_warn(s, LINT_TEMPLATE_LABEL, span,
                  arena_printf(s->mem, "label %.*s is always empty here: %.*s does not have it",
-                              STR(subject_quote(s, label)), STR(subject_describe(s, cause))),
-                 advice_for_missing(s, label, cause));
+                              STR(subject_quote(s, event->label)), STR(subject_describe(s, cause))),
+                 advice);
 }
 
 // Such as `up == 0`.
@@ -112,7 +153,9 @@ static bool may_be_empty(const struct subject *s, str query)
 static bool is_new(struct text *t, const struct template_event *event)
 {
     for (size_t i = 0; i < t->reported_count; i++) {
-        if (t->reported[i].kind == event->kind && str_eq(t->reported[i].text, event->text))
+        const struct template_event *old = &t->reported[i];
+        if (old->kind == event->kind && str_eq(old->label, event->label) &&
+            str_eq(old->query, event->query))
             return false;
     }
     if (t->reported_count == TEXT_FINDINGS_MAX)
@@ -131,7 +174,7 @@ static void on_event(void *owner, const struct template_event *event)
         return;
     switch (event->kind) {
     case TEMPLATE_USES_MISSING_LABEL:
-        report_missing(s, span, event->text);
+        report_missing(t, span, event);
         break;
     case TEMPLATE_PRINTS_VALUE:
         if (is_label && !(s->expr && has_constant_value(s->expr)))
@@ -146,7 +189,7 @@ static void on_event(void *owner, const struct template_event *event)
             report_changing(s, span, "the value of a query");
         break;
     case TEMPLATE_NEEDS_RESULT:
-        if (may_be_empty(s, event->text))
+        if (may_be_empty(s, event->query))
             subject_warn(s, LINT_EMPTY_QUERY, span,
                          S("the template fails when its query returns no series"),
                          S("test the result first: {{ with query \"...\" }}{{ . | first | value "

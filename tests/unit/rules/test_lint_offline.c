@@ -168,6 +168,10 @@ static void templates_read_labels_in_many_ways(UNUSED void **state)
     check_annotation("{{ if eq $labels.env \"prod\" }}a{{ end }}", "template-label<$labels.env>");
     check_annotation("{{ if $labels.a }}a{{ else }}{{ $labels.b }}{{ end }}",
                      "template-label<$labels.b>");
+    check_annotation("{{ range query \"sum(m)\" }}{{ .Labels.job }}{{ end }}",
+                     "template-label<.Labels.job>");
+    check_annotation("{{ with query \"sum(m)\" }}{{ . | first | label \"job\" }}{{ end }}",
+                     "template-label<label \"job\">");
     check_annotation("{{ template \"pod\" . }}", "template-label<\"pod\">");
 }
 
@@ -181,6 +185,10 @@ static void guarded_and_other_labels_are_not_reported(UNUSED void **state)
     check_annotation("{{ $p := $labels.pod }}{{ if $p }}{{ $p }}{{ end }}", "");
     check_annotation("{{ $p := $labels.pod }}{{ $p = \"a\" }}{{ $p }}", "");
     check_annotation("{{ range query \"up\" }}{{ .Labels.pod }}{{ end }}", "");
+    check_annotation("{{ range query $labels.job }}{{ .Labels.pod }}{{ label \"a\" . }}{{ end }}",
+                     "");
+    check_annotation("{{ range printf \"sum(m) by (%s)\" \"a\" | query }}{{ .Labels.a }}{{ end }}",
+                     "");
     check_annotation("{{ $externalLabels.pod }} {{ $labels.__name__ }}", "");
     check_annotation("{{ $labels.alertname }} {{ $labels.alertgroup }} {{ $labels.region }}", "");
     check_annotation("{{ template \"loop\" . }}", "");
