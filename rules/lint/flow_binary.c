@@ -138,14 +138,13 @@ static struct shape join(struct flow *f, const struct mql_binary *b, struct shap
 static struct shape plain_result(struct flow *f, const struct pair *p)
 {
     enum presence left = shape_presence_max(p->left), right = shape_presence_max(p->right);
-    if (left == LABEL_ABSENT) {
-        struct shape result = *p->right;
-        result.is_assumed |= p->left->is_assumed;
-        return result;
-    }
-    if (left == LABEL_PRESENT || right == LABEL_ABSENT)
-        return *p->left;
-    return shape_merge(p->left, p->right, f->mem);
+    struct shape result = *p->left;
+    if (left == LABEL_ABSENT)
+        result = *p->right;
+    else if (left != LABEL_PRESENT && right != LABEL_ABSENT)
+        result = shape_merge(p->left, p->right, f->mem);
+    result.is_assumed = p->left->is_assumed || p->right->is_assumed;
+    return result;
 }
 
 static struct shape result_of(struct flow *f, const struct pair *p)
