@@ -74,6 +74,15 @@ static void merge_buckets(const struct call *c, struct shape *s)
     forget_named(c, s);
 }
 
+// Prometheus takes the series first, and MetricsQL takes them last.
+static void histogram_quantiles(const struct call *c, struct shape *s)
+{
+    if (c->e->call.args[0]->kind == MQL_STRING)
+        merge_buckets(c, s);
+    else
+        forget_all(c, s);
+}
+
 static void forget_rollup(const struct call *c, struct shape *s)
 {
     shape_forget(s, c->mem, S("rollup"));
@@ -220,7 +229,7 @@ static const struct effect EFFECTS[] = {
      "bottomk_median bottomk_min ",
      .edit = keep_ranked},
     {" histogram_quantile histogram_share histogram_fraction ", .edit = merge_buckets},
-    {" histogram_quantiles ", .edit = merge_buckets, .texts_min = 1},
+    {" histogram_quantiles ", .edit = histogram_quantiles},
     {" histogram_avg histogram_stddev histogram_stdvar histogram_over_time prometheus_buckets "
      "buckets_limit ",
      .edit = forget_buckets},

@@ -69,8 +69,9 @@ void shape_put(struct shape *s, struct arena *mem, struct label_fact fact)
     }
     size_t count = MAX(s->count, at + 1);
     struct label_fact *facts = arena_alloc_raw(mem, count * sizeof(*facts));
-    for (size_t i = 0; i < count; i++)
-        facts[i] = i == at ? fact : s->facts[i];
+    for (size_t i = 0; i < s->count; i++)
+        facts[i] = s->facts[i];
+    facts[at] = fact;
     s->facts = facts;
     s->count = count;
 }

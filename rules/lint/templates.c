@@ -109,7 +109,9 @@ static void report_missing(struct text *t, struct lint_span span,
                            const struct template_event *event)
 {
     const struct subject *s = t->subject;
-    const struct shape *shape = &result_of(t, event->query).items[0];
+    struct shapes result = result_of(t, event->query);
+    assert(result.count > 0 && result.items);
+    const struct shape *shape = &result.items[0];
     const struct mql_expr *cause = shape_get(shape, event->label).cause;
     str advice = advice_for_missing(shape, cause);
     if (event->query.n == 0 && is_added_by_vmalert(s, event->label))

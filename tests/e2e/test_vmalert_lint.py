@@ -116,9 +116,12 @@ class Lint(unittest.TestCase):
     def test_a_file_that_does_not_load_hides_no_other(self):
         self.write("a.yml", "groups:\n- name: g\n  rules: [\n")
         self.write("b.yml", WARNS)
-        self.write("c.yml", CLEAN.replace("up == 0", "sum(up"))
+        broken = CLEAN.replace("up == 0", "sum(up")
+        self.write("c.yml", broken + broken[len("groups:\n"):].replace("name: g", "name: 'pipeline 1: a'"))
         found = [(f["file"], f.get("line"), f["check"]) for f in self.report("*.yml")["findings"]]
-        self.assertEqual(found, [("a.yml", 3, "load"), ("b.yml", 7, "template-label"), ("c.yml", 5, "load")])
+        self.assertEqual(found, [("a.yml", 3, "load"), ("b.yml", 7, "template-label"), ("c.yml", 5, "load"),
+                                 ("c.yml", 9, "load")])
+        self.assertRegex(self.lint("c.yml").stdout, '^c.yml:5:5: error: invalid group "g": invalid expression')
 
     def test_urls(self):
         class Handler(http.server.BaseHTTPRequestHandler):

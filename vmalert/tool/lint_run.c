@@ -6,6 +6,7 @@
 #include "vmalert/app.h"
 #include "vmalert/loader.h"
 #include "vmalert/rule_urls.h"
+#include "vmalert/tool/lint_load_error.h"
 #include "vmalert/tool/lint_paths.h"
 #include "vmalert/tool/lint_report.h"
 
@@ -86,26 +87,18 @@ static bool load(struct lint_run *run, const struct rule_urls *urls, struct err 
     return run->rules != NULL;
 }
 
-// The number behind the first "line " of a message, or 0.
-static uint32_t line_named_in(str message)
-{
-    size_t at = str_find_str(message, S("line ")), n = 0;
-    str digits = at == STR_NONE ? S("") : str_skip(message, at + strlen("line "));
-    while (n < digits.n && char_is_digit(digits.p[n]))
-        n++;
-    uint64_t line;
-    return str_to_u64(str_slice(digits, 0, n), &line) && line <= UINT32_MAX ? (uint32_t)line : 0;
-}
-
 static void report_invalid(struct lint_run *run, const struct invalid_file *invalid)
 {
     struct file *file = file_named(run, invalid->name);
-    uint32_t line = invalid->is_unreadable ? 0 : line_named_in(invalid->error);
-    lint_report_add(&run->report,
-                    (struct lint_entry){.file = file->shown_name,
-                                        .place = lint_source_line(&file->source, &run->mem, line),
-                                        .check = LOAD_CHECK,
-                                        .message = invalid->error});
+    for (str rest = invalid->error; rest.n;) {
+        struct load_error error = load_error_take(&rest, file->shown_name, &run->mem);
+        uint32_t line = invalid->is_unreadable ? 0 : error.line;
+        lint_report_add(&run->report, (struct lint_entry){
+                                          .file = file->shown_name,
+                                          .place = lint_source_line(&file->source, &run->mem, line),
+                                          .check = LOAD_CHECK,
+                                          .message = error.message});
+    }
 }
 
 // ---- checking ----------------------------------------------------------------------------------

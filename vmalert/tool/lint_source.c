@@ -89,13 +89,13 @@ static bool step(str written, str value, size_t *at, size_t *value_at)
     char c = written.p[*at], wanted = value.p[*value_at];
     bool has_backslash = wanted == '\\' || (*value_at && value.p[*value_at - 1] == '\\');
     size_t escape = has_backslash ? 0 : escape_bytes(str_skip(written, *at));
-    if (escape && strchr("ntr", written.p[*at + 1])) {
-        *at += escape;
-    } else if (escape && char_is_space(wanted)) {
-        ++*value_at;
-    } else if (escape) {
+    if (escape) {
         size_t bytes = 0;
-        utf8_decode(str_skip(value, *value_at), &bytes);
+        if (!strchr("ntr", written.p[*at + 1])) { // white space is skipped by itself
+            while (*value_at < value.n && char_is_space(value.p[*value_at]))
+                ++*value_at;
+            utf8_decode(str_skip(value, *value_at), &bytes);
+        }
         *at += escape;
         *value_at += bytes;
     } else if (c == wanted) {

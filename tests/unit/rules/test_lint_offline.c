@@ -122,6 +122,7 @@ static void expressions_remove_labels(UNUSED void **state)
     static const char *const KEEP[] = {
         "m",
         "sum by (pod) (m)",
+        "histogram_quantiles(m, \"q\", 0.5)",
         "sum without (job) (m)",
         "topk by (job) (1, m)",
         "any(m)",
