@@ -117,28 +117,3 @@ struct shapes flow_expr(struct flow *f, const struct mql_expr *e)
     }
     return shapes_of(f->mem, SHAPE_UNKNOWN);
 }
-
-// ---- empty results -----------------------------------------------------------------------------
-
-static bool operation_is_never_empty(const struct mql_binary *b)
-{
-    if (b->op == MQL_OP_OR || b->op == MQL_OP_DEFAULT)
-        return flow_is_never_empty(b->left) || flow_is_never_empty(b->right) ||
-               flow_is_absent(b->right);
-    bool filters = flow_op_selects(b->op) || (mql_op_is_comparison(b->op) && !b->is_bool);
-    return !filters && flow_is_never_empty(b->left) && flow_is_never_empty(b->right);
-}
-
-bool flow_is_never_empty(const struct mql_expr *e)
-{
-    if (e->kind == MQL_BINARY)
-        return operation_is_never_empty(&e->binary);
-    if (e->kind == MQL_ROLLUP)
-        return flow_is_never_empty(e->rollup.expr);
-    if (e->kind != MQL_CALL && e->kind != MQL_AGGREGATE)
-        return e->kind != MQL_SELECTOR;
-    if (flow_is_absent(e))
-        return false;
-    size_t at = mql_func_series_arg(e->call.func, e->call.count);
-    return at >= e->call.count || flow_is_never_empty(e->call.args[at]);
-}

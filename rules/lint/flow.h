@@ -31,8 +31,10 @@ struct flow {
 // The shapes of the result, in f->mem. Adds to f->mismatches.
 struct shapes flow_follow(struct flow *f, const struct mql_expr *e);
 
-// Does the expression give a series even if no selector matches anything?
-bool flow_is_never_empty(const struct mql_expr *e);
+// Does the query give a series whenever `given` does? given may be NULL. A filter of the query
+// whose value has a "%" is taken to be filled in with a label of that series.
+bool flow_has_result(const struct mql_expr *query, const struct mql_expr *given);
+
 bool flow_is_call_of(const struct mql_expr *e, str name);
 bool flow_is_absent(const struct mql_expr *e); // absent() or absent_over_time()
 // Does the operator select whole series of its sides: and, or, unless, if, ifnot, default?

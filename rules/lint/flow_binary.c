@@ -139,7 +139,7 @@ static struct shape plain_result(struct flow *f, const struct pair *p)
 {
     enum presence left = shape_presence_max(p->left), right = shape_presence_max(p->right);
     struct shape result = *p->left;
-    if (left == LABEL_ABSENT)
+    if (left == LABEL_ABSENT && p->operation->binary.right->kind != MQL_NUMBER)
         result = *p->right;
     else if (left != LABEL_PRESENT && right != LABEL_ABSENT)
         result = shape_merge(p->left, p->right, f->mem);

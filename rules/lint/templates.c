@@ -146,9 +146,15 @@ static void report_changing(const struct subject *s, struct lint_span span, cons
 
 static bool may_be_empty(const struct subject *s, str query)
 {
+    struct buf text = {.mem = s->mem};
+    for (size_t at; (at = str_find_str(query, S("%q"))) != STR_NONE;
+         query = str_skip(query, at + 2))
+        buf_printf(&text, "%.*s\"%%s\"", STR(str_slice(query, 0, at)));
+    buf_put(&text, query);
+    query = buf_str(&text);
     const struct mql_expr *e = mql_parse(query, s->mem, NULL);
     // A format string need not be an expression.
-    return e ? !flow_is_never_empty(e) : str_find_str(query, S("vector(")) == STR_NONE;
+    return e ? !flow_has_result(e, s->expr) : str_find_str(query, S("vector(")) == STR_NONE;
 }
 
 // Each label is reported once in a text, and so is each query and each kind of changing value.

@@ -241,6 +241,10 @@ static void sides_that_never_match(UNUSED void **state)
     check_expr("up == 0 and hour() > 8", "never-matches<and>");
     check_expr("m{a=\"1\"} unless n{a=\"2\"}", "never-matches<unless>");
     check_expr("m{a=\"1\"} + m{a=\"2\"} or n", "never-matches<+>");
+    check_group(
+        "{alert: A, expr: 'm{a=\"1\"} and sum(n) > 0'}", true,
+        "the sides of \"and\" never match, so the alert never fires: the left side has label "
+        "\"a\", but the result of sum() does not");
     check_group("{record: r, expr: 'm{s=\"hit\"} / m{s=~\"miss\"}'}", true,
                 "the sides of \"/\" never match, so the rule records nothing: label \"s\" is "
                 "\"hit\" on the left and =~\"miss\" on the right");
@@ -296,20 +300,27 @@ static void labels_that_change(UNUSED void **state)
 
 static void queries_that_may_be_empty(UNUSED void **state)
 {
-    check_annotation("{{ query \"m\" | first | value }}", "empty-query<first>");
-    check_annotation("{{ (index (query \"m\") 0).Value }}", "empty-query<index (query \"m\") 0>");
-    check_annotation("{{ $q := printf \"m{a=%q}\" $labels.job | query }}{{ first $q }}",
+    check_annotation("{{ query \"o\" | first | value }}", "empty-query<first>");
+    check_annotation("{{ (index (query \"o\") 0).Value }}", "empty-query<index (query \"o\") 0>");
+    check_annotation("{{ $q := printf \"o{a=%q}\" $labels.job | query }}{{ first $q }}",
                      "empty-query<first $q>");
-    check_annotation("{{ with query \"m\" }}{{ query \"n\" | first }}{{ end }}",
+    check_annotation("{{ with query \"o\" }}{{ query \"n\" | first }}{{ end }}",
                      "empty-query<first>");
-    check_annotation("{{ with query \"m\" }}{{ . | sortByLabel \"a\" | first | value }}{{ end }}",
+    check_annotation("{{ with query \"o\" }}{{ . | sortByLabel \"a\" | first | value }}{{ end }}",
                      "");
-    check_annotation("{{ $q := query \"m\" }}{{ if gt (len $q) 0 }}{{ first $q }}{{ end }}", "");
-    check_annotation("{{ $q := query \"m\" }}{{ with $q }}{{ first $q }}{{ end }}", "");
-    check_annotation("{{ $q := query \"m\" }}{{ and $q (first $q) }}", "");
-    check_annotation("{{ query \"sum(m) or vector(0)\" | first | value }}", "");
-    check_annotation("{{ printf \"m{%s} or vector(0)\" $labels.job | query | first }}", "");
+    check_annotation("{{ $q := query \"o\" }}{{ if gt (len $q) 0 }}{{ first $q }}{{ end }}", "");
+    check_annotation("{{ $q := query \"o\" }}{{ with $q }}{{ first $q }}{{ end }}", "");
+    check_annotation("{{ $q := query \"o\" }}{{ and $q (first $q) }}", "");
+    check_annotation("{{ query \"sum(o) or vector(0)\" | first | value }}", "");
+    check_annotation("{{ printf \"o{%s} or vector(0)\" $labels.job | query | first }}", "");
     check_annotation("{{ query \"time()\" | first | value }}", "");
+
+    // The alert fires, so the series that its expression needs exist.
+    check_annotation("{{ printf \"m{job=%q} / 2\" $labels.job | query | first }}", "");
+    check_annotation("{{ query \"m{job=`a`}\" | first }}", "empty-query<first>");
+    check_annotation("{{ query \"m > 1\" | first }}", "empty-query<first>");
+    check_alert("absent(m)", "annotations", "{{ query \"m\" | first }}", "empty-query<first>");
+    check_alert("n unless m", "annotations", "{{ query \"m\" | first }}", "empty-query<first>");
 }
 
 // ---- duplicate-record, record-order ------------------------------------------------------------
