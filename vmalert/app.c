@@ -74,6 +74,8 @@ static void init_shared(struct vmalert *v)
     v->hooks.owner = v;
     v->hooks.on_iteration = vmalert_metrics_iteration;
     v->hooks.orphans = orphans_new(&v->shared, &v->hooks);
+    findings_init(&v->findings, &v->shared.templates);
+    list_init(&v->live_checks);
     vmalert_metrics_init(v);
     sd_hub_init(&v->discovery, &(struct sd_environment){v->env, o->env_find, o->env_owner},
                 v->metrics);
@@ -250,7 +252,8 @@ void vmalert_free(struct vmalert *v)
     http_datasource_free(v->datasource);
     http_datasource_free(v->remote_read);
     rule_texts_done(&v->link);
-    tpl_set_free(v->templates);
+    findings_retire_templates(&v->findings, v->templates);
+    findings_done(&v->findings);
     tracer_free(v->shared.tracer);
     vmalert_metrics_free(v);
     label_store_done(&v->labels);

@@ -4,6 +4,7 @@
 #pragma once
 #include "base/core/metrics.h"
 #include "vmalert/datasource_http.h"
+#include "vmalert/findings.h"
 #include "vmalert/notifiers/notifier.h"
 #include "vmalert/notifiers/notifier_names.h"
 #include "vmalert/notifiers/notifier_watch.h"
@@ -70,6 +71,7 @@ struct vmalert {
     struct group **groups; // sorted by file, then in the order of the file
     size_t group_count;
     struct skipped_files skipped_files;
+    struct findings findings;
     struct state_file *state;       // NULL: no -storageDataPath
     struct rule_files *files;       // of a replay; running groups have copies of their own
     struct rule_files *first_files; // their groups start when notifiers are known; NULL: they have
@@ -78,6 +80,7 @@ struct vmalert {
     struct notifier_probe *notifier_probe; // for the shares; NULL: none
     struct list gatherings; // requests that wait for other members (web/web_cluster.h)
 
+    struct list live_checks; // requests that run them (web/web_lint.h)
     struct http_server **servers;
     struct addr *addrs;                 // bound addresses of the servers
     struct vmalert_listener *listeners; // beside the servers

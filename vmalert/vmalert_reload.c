@@ -107,6 +107,7 @@ static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
     mem_free(v->groups);
     v->groups = groups;
     v->group_count = files->group_count;
+    findings_set_groups(&v->findings, v->groups, v->group_count);
     orphans_settle(v->hooks.orphans, v->groups, v->group_count, files);
     rule_files_unref(files);
     if (v->shares)
@@ -131,6 +132,7 @@ void vmalert_free_groups(struct vmalert *v)
     mem_free(v->groups);
     v->groups = NULL;
     v->group_count = 0;
+    findings_set_groups(&v->findings, NULL, 0);
     orphans_free(take(&v->hooks.orphans));
 }
 
@@ -332,11 +334,12 @@ static bool use(struct vmalert *v, const struct reread_result *new, struct err *
     } else if (is_unchanged(v, new->files)) {
         for (size_t i = 0; i < v->group_count; i++)
             rule_files_update_layout(v->groups[i]->files, &new->files->groups[i]);
+        findings_set_groups(&v->findings, v->groups, v->group_count);
         rule_files_unref(new->files);
     } else {
         begin_update(v, new->files);
     }
-    tpl_set_free(unused);
+    findings_retire_templates(&v->findings, unused);
     return true;
 }
 

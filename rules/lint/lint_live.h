@@ -27,7 +27,7 @@ struct lint_live_options {
     void *owner;
 };
 
-// Borrows what the options point to until the run is freed; with only_rule, of the groups only that
-// rule's. Never calls back before it returns.
+// Borrows what the options point to until the run is freed, except the array `groups` and, with
+// only_rule, the groups of other rules. Never calls back before it returns.
 struct lint_live *lint_live_start(const struct lint_live_options *opt);
 void lint_live_free(struct lint_live *run); // cancels its queries; NULL is fine

@@ -23,6 +23,7 @@
  *     name: string, query: string, duration: number, keep_firing_for: number,
  *     labels?: Labels, annotations?: Labels, debug: boolean,
  *     state: string, health: "ok" | "err", lastError: string, lastEvaluation: string, lastSamples: number,
+ *     evaluationTime: number, // of its last query
  *     partialSince?: string, // the datasource's answers have not been complete since
  *     warnings?: string[], infos?: string[], // what it says about the query beside its last answer
  *     alerts?: Alert[], alertsOmitted?: number, // for lack of memory
@@ -31,9 +32,18 @@
 
 /** @typedef {{
  *     id: string, name: string, file: string, type: string, interval: number,
- *     params?: string[], headers?: string[], rules: Rule[],
+ *     tenant?: string, params?: string[], headers?: string[], rules: Rule[],
  *     states: { [state: string]: number }, // how many rules are in each
  * }} Group */
+
+/** What the linter has found.
+ * @typedef {{
+ *     group_id: string, rule_id: string, check: string, severity: "error" | "warning" | "info",
+ *     message: string, advice?: string, field: "expr" | "name" | "label" | "annotation", key?: string,
+ *     begin: number, end: number, // bytes of that field's text; equal: all of it
+ * }} Finding */
+
+/** @typedef {{ findings: Finding[], omitted: number }} Findings */
 
 /** @typedef {{ address: string, labels: Labels, lastError: string, lastRejection?: string }} Target */
 
@@ -60,10 +70,10 @@ export function link(path, params) {
 
 /** Null: the server does not know it.
  * @param {string} path @param {Params} [params] @returns {Promise<any>} */
-async function ask(path, params) {
+async function ask(path, params, method = "GET") {
     let response;
     try {
-        response = await fetch(link("api/v1/" + path, params));
+        response = await fetch(link("api/v1/" + path, params), { method });
     } catch {
         throw new Error("The server does not answer");
     }
@@ -93,6 +103,17 @@ export const alert = (groupId, alertId) => ask("alert", { group_id: groupId, ale
 export const rule = (groupId, ruleId) => ask("rule", { group_id: groupId, rule_id: ruleId });
 /** @type {(groupId: string) => Promise<Group | null>} */
 export const group = (groupId) => ask("group", { group_id: groupId });
+/** Of the offline checks. @type {(params?: Params) => Promise<Findings>} */
+export const findings = async (params) => (await ask("lint", params)).data;
+
+/** @param {Rule} r @returns {Promise<Findings>} */
+export async function checkLive(r) {
+    const response = await ask("lint/live", { group_id: r.group_id, rule_id: r.id }, "POST");
+    if (!response) {
+        throw new Error("The rule was changed or removed since this page was loaded");
+    }
+    return response.data;
+}
 
 // ---- links ------------------------------------------------------------------------------------
 

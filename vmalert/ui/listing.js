@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Cards with rows, of any number: totals by state, a search, opening and closing. The address keeps the
-// state that is asked for and the search.
+// Cards with rows, of any number: totals by state, a search, sorting, opening and closing. The URL keeps
+// the chosen state, the search and the order.
 import { draw, h } from "./dom.js";
 import { LongList, partOf } from "./long_list.js";
 import { STATES, stateShape } from "./parts.js";
@@ -23,7 +23,17 @@ export const labelsText = (labels) => Object.entries(labels ?? {}).map((pair) =>
 /** Case and quotes do not count. @param {string} text */
 const plain = (text) => text.toLowerCase().replaceAll('"', "");
 
-/** @template {{ state: string }} R */
+/** `mark` is a second state. @param {{ state: string, mark?: string }} row */
+const statesOf = ({ state, mark }) => (mark ? [state, mark] : [state]);
+
+/** The heaviest cards first, and within each the heaviest rows.
+ * @template R @param {Entry<R>[]} entries @param {(row: R) => number} weightOf */
+const sortedBy = (entries, weightOf) => entries
+    .map((entry) => ({ ...entry, rows: [...entry.rows].sort((a, b) => weightOf(b) - weightOf(a)),
+        weight: entry.rows.reduce((sum, row) => sum + weightOf(row), 0) }))
+    .sort((a, b) => b.weight - a.weight);
+
+/** @template {{ state: string, mark?: string }} R */
 export class Listing {
     /** @type {Entry<R>[]} */ entries = [];
     /** @type {Entry<R>[]} */ shown = [];
@@ -36,11 +46,13 @@ export class Listing {
 
     /** @param {URLSearchParams} params
      * @param {{ entry: string, row: string, states: string[], isOpen: boolean, nothing: Child,
-     *     textOf: (row: R) => string, viewRow: (row: R) => Child }} kind */
+     *     textOf: (row: R) => string, viewRow: (row: R) => Child,
+     *     order?: { name: string, weightOf: (row: R) => number } }} kind */
     constructor(params, kind) {
         this.kind = kind;
         this.state = params.get("state") ?? "";
         this.search = params.get("search") ?? "";
+        this.sort = params.get("sort") ?? "";
         this.areOpen = kind.isOpen || Boolean(this.search || this.state);
     }
 
@@ -57,10 +69,13 @@ export class Listing {
         this.shown = this.entries.flatMap((entry) => {
             const lacking = words.filter((word) => !plain(entry.text).includes(word));
             const found = entry.rows.filter((row) => lacking.every((word) => plain(this.kind.textOf(row)).includes(word)));
-            found.forEach(({ state }) => this.counts.set(state, (this.counts.get(state) ?? 0) + 1));
-            const rows = found.filter((row) => !this.state || states.includes(row.state));
+            found.flatMap(statesOf).forEach((state) => this.counts.set(state, (this.counts.get(state) ?? 0) + 1));
+            const rows = found.filter((row) => !this.state || statesOf(row).some((state) => states.includes(state)));
             return rows.length || (!lacking.length && !this.state) ? { ...entry, rows } : [];
         });
+        if (this.kind.order?.name === this.sort) {
+            this.shown = sortedBy(this.shown, this.kind.order.weightOf);
+        }
         this.move();
     }
 
@@ -77,7 +92,7 @@ export class Listing {
         document.querySelector(`[data-id="${CSS.escape(id)}"]`)?.scrollIntoView();
     }
 
-    /** @param {"state" | "search"} name @param {string} value */
+    /** @param {"state" | "search" | "sort"} name @param {string} value */
     choose(name, value) {
         const url = new URL(window.location.href);
         value ? url.searchParams.set(name, value) : url.searchParams.delete(name);
@@ -115,7 +130,7 @@ export class Listing {
     viewEntry(entry) {
         const { id, rows } = entry;
         const notable = this.kind.states.map((state) =>
-            ({ ...STATES[state], count: rows.filter((row) => row.state === state).length }));
+            ({ ...STATES[state], count: rows.filter((row) => statesOf(row).includes(state)).length }));
         return card({
             ...entry, mark: stateShape(rows), isOpen: this.areOpen !== this.toggled.has(id),
             count: [counted(rows.length, this.kind.row),
@@ -123,6 +138,11 @@ export class Listing {
             toggle: () => this.toggled.delete(id) || this.toggled.add(id),
             body: () => [entry.about, this.viewRows(entry)],
         });
+    }
+
+    viewOrder() {
+        const name = this.kind.order?.name, isSorted = name === this.sort;
+        return name && action("Sort by " + (isSorted ? "name" : name), () => this.choose("sort", isSorted ? "" : name));
     }
 
     view() {
@@ -141,8 +161,8 @@ export class Listing {
                 }), h("kbd", { "aria-hidden": true }, "/")),
                 h("div.title", null,
                     h("p.soft", { role: "status" }, `${counted(rowCount, kind.row)} in ${counted(shown.length, kind.entry)}`),
-                    h("p.actions", null, action(this.areOpen ? "Collapse all" : "Expand all", () => this.openAll(!this.areOpen),
-                        { "data-key": "e" })))),
+                    h("p.actions", null, this.viewOrder(),
+                        action(this.areOpen ? "Collapse all" : "Expand all", () => this.openAll(!this.areOpen), { "data-key": "e" })))),
             shown.length ? this.list.view(partOf(shown, this.place), (entry) => this.viewEntry(entry))
                 : empty("other", "Nothing matches")];
     }

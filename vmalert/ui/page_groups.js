@@ -1,47 +1,92 @@
 // SPDX-License-Identifier: Apache-2.0
 // Groups and their rules.
 import * as api from "./api.js";
-import { h } from "./dom.js";
+import { draw, h } from "./dom.js";
+import { findingLine } from "./findings.js";
 import { labelsText, Listing } from "./listing.js";
-import { datasourceNotes, since, stateShape } from "./parts.js";
+import { datasourceNotes, since, stateShape, took } from "./parts.js";
 import { chips, empty, joined } from "./pieces.js";
-import { figure, span } from "./words.js";
+import { counted, figure, span } from "./words.js";
 
-/** @import { Group, Rule } from "./api.js" */
+/** @import { Finding, Group, Rule } from "./api.js" */
+/** @typedef {Rule & { findings: Finding[], mark?: string }} Row */
 
-/** @param {Rule} r */
+/** @param {Row} r */
 const viewRule = (r) => h("div.row.rule", { key: r.id }, stateShape([r]),
     h("div.what", null, h("a", { href: api.ruleLink(r) }, h("b", null, r.name)),
         h("span.soft", null, joined([r.type === "alerting" ? "alert" : "record", r.duration > 0 && "for " + span(r.duration * 1000),
             r.keep_firing_for > 0 && "keeps firing for " + span(r.keep_firing_for * 1000)])),
         chips(r.labels)),
-    h("span.soft", null, figure(r.lastSamples) + " series"),
+    h("span.soft", null, joined([figure(r.lastSamples) + " series", r.evaluationTime > 0 && took(r.evaluationTime)])),
     h("span.when.soft", null, since(r.lastEvaluation, " ago")),
-    h("div.below", null, h("pre", null, r.query), r.lastError && h("p.error", null, r.lastError), datasourceNotes(r)));
+    h("div.below", null, h("pre", null, r.query), r.lastError && h("p.error", null, r.lastError), datasourceNotes(r),
+        r.findings.map(findingLine)));
 
 /** @param {Group} g */
-const entryOf = (g) => ({
-    id: g.id, title: g.name, text: `${g.name}\n${g.file}`, rows: g.rules,
+function durationOf(g) {
+    const sum = g.rules.reduce((seconds, r) => seconds + r.evaluationTime, 0);
+    return sum > 0 && "queries took " + took(sum);
+}
+
+/** @param {Rule} r @param {Finding[]} [findings] @returns {Row} */
+const rowOf = (r, findings = []) => ({ ...r, findings, mark: findings.length ? "findings" : undefined });
+
+/** @param {Group} g @param {Map<string, Finding[]>} findings by the IDs of group and rule */
+const entryOf = (g, findings) => ({
+    id: g.id, title: g.name, text: `${g.name}\n${g.file}\n${g.tenant ? "tenant " + g.tenant : ""}`,
+    rows: g.rules.map((r) => rowOf(r, findings.get(`${g.id} ${r.id}`))),
     when: "every " + (g.interval < 1 ? g.interval + " s" : span(g.interval * 1000)),
-    details: joined([g.file, g.type !== "prometheus" && g.type, g.params && "params: " + g.params.join(", "),
+    details: joined([g.file, g.type !== "prometheus" && g.type, g.tenant && "tenant " + g.tenant, durationOf(g),
+        g.params && "params: " + g.params.join(", "),
         g.headers && "headers: " + g.headers.map((text) => text.split(":")[0]).join(", ")]),
     actions: h("a", { href: "#group-" + g.id }, "Link"),
 });
 
 export class GroupsPage {
     title = "Groups";
+    /** @type {Group[]} */ groups = [];
+    /** @type {Map<string, Finding[]>} */ findings = new Map();
+    findingsNote = ""; // why they are not all there
 
     /** @param {URLSearchParams} params */
     constructor(params) {
         this.listing = new Listing(params, {
-            entry: "group", row: "rule", states: ["firing", "unhealthy", "pending", "nomatch"], isOpen: false,
+            entry: "group", row: "rule", states: ["firing", "unhealthy", "pending", "nomatch", "findings"], isOpen: false,
             nothing: empty("other", "There are no rules", "No file that -rule names has a group."),
-            viewRow: viewRule, textOf: (/** @type {Rule} */ r) => `${r.name}\n${r.query}\n${labelsText(r.labels)}`,
+            viewRow: viewRule,
+            textOf: (/** @type {Row} */ r) => [r.name, r.query, labelsText(r.labels), ...r.findings.map((f) => f.check)].join("\n"),
+            order: { name: "duration", weightOf: (/** @type {Row} */ r) => r.evaluationTime },
         });
     }
 
     async load() {
-        this.listing.set((await api.groups({ exclude_alerts: "true" })).map(entryOf));
+        const findings = this.loadFindings();
+        this.groups = await api.groups({ exclude_alerts: "true" });
+        // The first request after a reload runs the checks. Only a list that is filtered by them waits for that.
+        if (this.listing.state.includes("findings")) {
+            await findings;
+        }
+        this.list();
+    }
+
+    async loadFindings() {
+        try {
+            const { findings, omitted } = await api.findings();
+            this.findings = new Map();
+            for (const f of findings) {
+                const key = `${f.group_id} ${f.rule_id}`;
+                this.findings.set(key, [...this.findings.get(key) ?? [], f]);
+            }
+            this.findingsNote = omitted ? `${counted(omitted, "more finding")} can be listed only by vmalert-tool lint.` : "";
+        } catch (problem) {
+            this.findingsNote = "The findings could not be loaded: " + problem.message;
+        }
+        this.groups.length && this.list();
+        draw();
+    }
+
+    list() {
+        this.listing.set(this.groups.map((g) => entryOf(g, this.findings)));
     }
 
     onShown() {
@@ -50,6 +95,6 @@ export class GroupsPage {
     }
 
     view() {
-        return [h("h1.spoken", null, "Groups"), this.listing.view()];
+        return [h("h1.spoken", null, "Groups"), this.findingsNote && h("p.warning.note", null, this.findingsNote), this.listing.view()];
     }
 }

@@ -2,13 +2,14 @@
 // One rule and its last evaluations.
 import * as api from "./api.js";
 import { h } from "./dom.js";
-import { annotations, datasourceNotes, stateOf, timeOf } from "./parts.js";
+import { RuleFindings } from "./findings.js";
+import { annotations, datasourceNotes, stateOf, timeOf, took } from "./parts.js";
 import { chips, empty, facts, panel, table, verdict } from "./pieces.js";
 import { figure, span } from "./words.js";
 
 /** @import { Rule } from "./api.js" */
 
-const NS_PER_MS = 1e6;
+const NS_PER_SECOND = 1e9;
 
 /** @param {Rule} r */
 function viewUpdates({ updates: given, max_updates_entries: max }) {
@@ -19,7 +20,7 @@ function viewUpdates({ updates: given, max_updates_entries: max }) {
         table(["Updated at", "Series returned", ...(hasFetched ? ["Series fetched"] : []), "Duration", "Execution timestamp",
             "Request"], updates.map((u) => [
             timeOf(u.time), figure(u.samples), ...(hasFetched ? [String(u.series_fetched ?? "")] : []),
-            (u.duration / NS_PER_MS).toFixed(1) + " ms", timeOf(u.at),
+            took(u.duration / NS_PER_SECOND), timeOf(u.at),
             [h("input.request", { value: u.curl, readonly: true, "aria-label": "cURL", onfocus: (event) => event.target.select() }),
                 u.error && h("p.error", null, typeof u.error === "string" ? u.error : JSON.stringify(u.error))]])));
 }
@@ -27,6 +28,7 @@ function viewUpdates({ updates: given, max_updates_entries: max }) {
 export class RulePage {
     title = "Rule";
     /** @type {Rule | null} */ rule = null;
+    findings = new RuleFindings();
 
     /** @param {URLSearchParams} params */
     constructor(params) {
@@ -35,6 +37,7 @@ export class RulePage {
 
     async load() {
         this.rule = await api.rule(this.params.get("group_id") ?? "", this.params.get("rule_id") ?? "");
+        this.rule && this.findings.load(this.rule);
     }
 
     view() {
@@ -50,10 +53,11 @@ export class RulePage {
                 ["Expression", h("pre", null, r.query)],
                 ["For", r.duration > 0 && span(r.duration * 1000)],
                 ["Keep firing for", r.keep_firing_for > 0 && span(r.keep_firing_for * 1000)],
+                ["Last query took", r.evaluationTime > 0 && took(r.evaluationTime)],
                 ["Labels", chips(r.labels)],
                 ["Annotations", annotations(r.annotations)],
                 ["Debug", r.debug && "on"],
                 ["Group", h("a", { href: api.groupLink(r.group_id) }, r.group_name || r.group_id)]]), datasourceNotes(r)),
-            viewUpdates(r));
+            this.findings.view(r), viewUpdates(r));
     }
 }

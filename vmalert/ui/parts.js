@@ -2,7 +2,7 @@
 // Pieces that several pages show.
 import { h } from "./dom.js";
 import { annotationLinks, annotationTexts, shape } from "./pieces.js";
-import { age } from "./words.js";
+import { age, figure } from "./words.js";
 
 /** @import { Rule } from "./api.js" */
 /** @import { Labels } from "./pieces.js" */
@@ -18,6 +18,7 @@ export const STATES = {
     nomatch: { kind: "other", name: "no match", meaning: "The expression matches no series: it may be misspelt" },
     inactive: { kind: "good", name: "inactive", meaning: "The expression gives nothing" },
     ok: { kind: "good", name: "ok", meaning: "Evaluated without an error" },
+    findings: { kind: "warning", name: "with findings", meaning: "The offline checks have found a problem" }, // beside a state
 };
 
 /** @param {string} state */
@@ -36,6 +37,10 @@ const element = (time, text) => (!time || time.startsWith(NEVER) ? "never" : h("
 export const since = (time, behind = "") => element(time, age(LOADED_AT - Date.parse(time)) + behind);
 /** In the browser's zone; Sweden writes it as ISO 8601 does. @param {string} time */
 export const timeOf = (time) => element(time, new Date(time).toLocaleString("sv"));
+
+/** How long a query took. @param {number} seconds */
+export const took = (seconds) =>
+    (seconds >= 1 ? seconds.toFixed(1) + " s" : (seconds < 0.01 ? (seconds * 1000).toFixed(1) : figure(Math.round(seconds * 1000))) + " ms");
 
 /** What the datasource has to say about a rule. @param {Rule} rule */
 export const datasourceNotes = (rule) => [

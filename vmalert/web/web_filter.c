@@ -156,10 +156,9 @@ str rule_state(const struct any_rule *any)
     return alerting_count(any->alerting, ALERT_PENDING) ? S("pending") : S("inactive");
 }
 
-str rule_extended_state(const struct group *g, const struct any_rule *any)
+static str extend_state(const struct group *g, const struct any_rule *any, str state)
 {
     const struct rule *r = any_rule_base(any);
-    str state = rule_state(any);
     if (str_eq(state, S("firing")) || str_eq(state, S("pending")))
         return state;
     if (r->last_error.n || group_rule_late_since(g, any) != TIME_UNSET)
@@ -171,7 +170,8 @@ str rule_extended_state(const struct group *g, const struct any_rule *any)
 
 str web_filter_state(const struct web_filter *f, const struct group *g, const struct any_rule *any)
 {
-    return f->extended_states ? rule_extended_state(g, any) : rule_state(any);
+    str state = rule_state(any);
+    return f->extended_states ? extend_state(g, any, state) : state;
 }
 
 // ---- selection ---------------------------------------------------------------------------------
@@ -208,6 +208,17 @@ static bool contains_nocase(str text, str part)
     return str_find_str(buf_str(&a), buf_str(&b)) != STR_NONE;
 }
 
+static bool has_wanted_state(const struct web_filter *f, const struct group *g,
+                             const struct any_rule *any)
+{
+    str state = rule_state(any), extended = extend_state(g, any, state);
+    for (size_t i = 0; i < f->state_count; i++) {
+        if (str_eq(f->states[i], extended) || (!f->extended_states && str_eq(f->states[i], state)))
+            return true;
+    }
+    return false;
+}
+
 bool web_filter_takes_group(const struct web_filter *f, const struct group *g)
 {
     return passes(f, "rule_group[]", g->conf->name) && passes(f, "file[]", g->file) &&
@@ -225,11 +236,7 @@ bool web_filter_takes_rule(const struct web_filter *f, const struct group *g,
         return false;
     if (!passes(f, "rule_name[]", r->conf->name) || !matches(f, rule_label, &r->labels))
         return false;
-    str shown = web_filter_state(f, g, any), extended = rule_extended_state(g, any);
-    bool has_state = f->state_count == 0;
-    for (size_t i = 0; i < f->state_count; i++)
-        has_state |= str_eq(f->states[i], shown) || str_eq(f->states[i], extended);
-    return has_state;
+    return f->state_count == 0 || has_wanted_state(f, g, any);
 }
 
 bool web_filter_takes_alert(const struct web_filter *f, const struct rule_alert *a)

@@ -34,7 +34,5 @@ bool web_filter_takes_alert(const struct web_filter *f, const struct rule_alert 
 
 // firing, pending or inactive; empty for recording rules.
 str rule_state(const struct any_rule *any);
-// The states that the list and its filter show: what went wrong comes before "all is well".
-str rule_extended_state(const struct group *g, const struct any_rule *any);
-str web_filter_state(const struct web_filter *f, const struct group *g,
-                     const struct any_rule *any); // one of both
+// The same, or with extended_states also unhealthy, nomatch or ok for a rule without alerts.
+str web_filter_state(const struct web_filter *f, const struct group *g, const struct any_rule *any);

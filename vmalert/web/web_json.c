@@ -289,6 +289,7 @@ void api_put_group_head(struct api *a, const struct group *g)
     json_put_member(w, "type", rule_type_str(g->conf->type));
     api_put_id(w, "id", g->conf->id);
     json_put_member(w, "file", g->file);
+    json_put_member_given(w, "tenant", g->conf->tenant);
     put_int(w, "concurrency", g->conf->concurrency);
     if (g->conf->params.count) {
         json_put_key(w, S("params"));

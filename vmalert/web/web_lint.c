@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/web/web_lint.h"
+
+#include "base/core/alloc.h"
+#include "base/text/json_writer.h"
+#include "rules/lint/lint_live.h"
+#include "vmalert/web/web_api.h"
+
+#define STOPPING "the server is stopping"
+
+struct wanted {
+    bool has_group, has_rule;
+    uint64_t group_id, rule_id;
+};
+
+// ---- requests and responses --------------------------------------------------------------------
+
+static void reject(struct vmalert *v, struct http_exchange *x, int status, const char *why)
+{
+    struct err err = ERR_INIT;
+    err_set(&err, ERR_INVALID, "%s", why);
+    web_api_refuse(v, x, status, &err);
+}
+
+static bool read_wanted(const struct http_exchange *x, struct wanted *ret)
+{
+    struct url_params params;
+    web_read_params(x, &params);
+    str group = url_param_first(&params, S("group_id"), &ret->has_group);
+    str rule = url_param_first(&params, S("rule_id"), &ret->has_rule);
+    return (!ret->has_group || str_to_u64(group, &ret->group_id)) &&
+           (!ret->has_rule || str_to_u64(rule, &ret->rule_id));
+}
+
+static size_t length_of(const struct list *list)
+{
+    size_t count = 0;
+    list_each (link, list)
+        count++;
+    return count;
+}
+
+static void begin_response(struct json_writer *w)
+{
+    json_object_begin(w);
+    json_put_member(w, "status", S("success"));
+    json_put_key(w, S("data"));
+    json_object_begin(w);
+    json_put_key(w, S("findings"));
+    json_array_begin(w);
+}
+
+static void end_response(struct vmalert *v, struct http_exchange *x, struct json_writer *w,
+                         size_t omitted_count)
+{
+    json_array_end(w);
+    json_put_key(w, S("omitted"));
+    json_put_u64(w, omitted_count);
+    json_object_end(w);
+    json_object_end(w);
+    web_respond_json(v, x, buf_str(w->out));
+}
+
+// ---- offline -----------------------------------------------------------------------------------
+
+struct offline_request { // in its exchange's memory
+    struct findings_request request;
+    struct vmalert *v;
+    struct http_exchange *x;
+    struct wanted wanted;
+};
+
+static void on_report(struct findings_request *request, const struct findings_report *report)
+{
+    const struct offline_request *r = container_of(request, struct offline_request, request);
+    const struct findings_entry *entries = (const struct findings_entry *)(void *)report->entries.p;
+    defer(buf_done) struct buf body = {0};
+    struct json_writer w = {.out = &body};
+    begin_response(&w);
+    for (size_t i = 0; i < report->entries.n / sizeof(*entries); i++) {
+        if ((!r->wanted.has_group || entries[i].group_id == r->wanted.group_id) &&
+            (!r->wanted.has_rule || entries[i].rule_id == r->wanted.rule_id))
+            json_put_raw(&w, str_slice(buf_str(&report->json), entries[i].begin, entries[i].end));
+    }
+    end_response(r->v, r->x, &w, report->omitted_count);
+}
+
+void web_lint_offline(struct vmalert *v, struct http_exchange *x)
+{
+    struct offline_request *r = arena_new(x->mem, struct offline_request);
+    *r = (struct offline_request){.request.on_report = on_report, .v = v, .x = x};
+    if (!read_wanted(x, &r->wanted))
+        reject(v, x, 400, "group_id and rule_id must be numbers");
+    else if (v->server_count == 0)
+        reject(v, x, 503, STOPPING);
+    else if (length_of(&v->findings.requests) == WEB_LINT_WAITING_MAX)
+        reject(v, x, 429, "too many requests wait for the offline checks");
+    else
+        findings_request(&v->findings, &r->request);
+}
+
+// ---- live --------------------------------------------------------------------------------------
+
+struct live_request {
+    struct list link;
+    struct vmalert *v;
+    struct http_exchange *x;
+    struct rule_files *files; // a reference, for the rule
+    struct lint_findings findings;
+    struct lint_live *run;
+    struct timer timeout;
+};
+
+static void live_free(struct live_request *r)
+{
+    list_remove(&r->link);
+    env_timer_cancel(r->v->env, &r->timeout);
+    lint_live_free(r->run);
+    lint_findings_done(&r->findings);
+    rule_files_unref(r->files);
+    mem_free(r);
+}
+
+static void on_live_done(void *owner)
+{
+    struct live_request *r = owner;
+    defer(buf_done) struct buf body = {0};
+    struct json_writer w = {.out = &body};
+    begin_response(&w);
+    for (size_t i = 0; i < r->findings.count; i++)
+        findings_put_json(&w, &r->findings.items[i]);
+    end_response(r->v, r->x, &w, 0);
+    live_free(r);
+}
+
+static void on_live_timeout(void *owner)
+{
+    struct live_request *r = owner;
+    reject(r->v, r->x, 504, "the datasource is too slow for the live checks of this rule");
+    live_free(r);
+}
+
+static void start_live(struct vmalert *v, struct http_exchange *x, const struct group *g,
+                       const struct rule_conf *rule)
+{
+    struct live_request *r = mem_new(struct live_request);
+    *r = (struct live_request){.v = v, .x = x, .files = rule_files_ref(g->files)};
+    const struct group_conf **groups = mem_array(const struct group_conf *, v->group_count);
+    for (size_t i = 0; i < v->group_count; i++)
+        groups[i] = v->groups[i]->conf;
+    r->run = lint_live_start(&(struct lint_live_options){.env = v->env,
+                                                         .datasource = v->hooks.datasource,
+                                                         .groups = groups,
+                                                         .group_count = v->group_count,
+                                                         .only_rule = rule,
+                                                         .concurrency = 1,
+                                                         .findings = &r->findings,
+                                                         .on_done = on_live_done,
+                                                         .owner = r});
+    mem_free(groups);
+    list_append(&v->live_checks, &r->link);
+    timer_init(&r->timeout, on_live_timeout, r);
+    env_timer_after(v->env, &r->timeout, WEB_LINT_LIVE_TIMEOUT);
+}
+
+static const struct rule_conf *find_rule(const struct group *g, uint64_t id)
+{
+    for (size_t i = 0; g && i < g->conf->rule_count; i++) {
+        if (g->conf->rules[i].id == id)
+            return &g->conf->rules[i];
+    }
+    return NULL;
+}
+
+void web_lint_live(struct vmalert *v, struct http_exchange *x)
+{
+    struct wanted wanted = {0};
+    bool is_valid = read_wanted(x, &wanted) && wanted.has_group && wanted.has_rule;
+    const struct group *g = vmalert_find_group(v, wanted.group_id);
+    const struct rule_conf *rule = find_rule(g, wanted.rule_id);
+    if (!str_eq(x->method, S("POST")))
+        reject(v, x, 405, "the live checks query the datasource, and need a POST");
+    else if (!is_valid)
+        reject(v, x, 400, "group_id and rule_id are required, and must be numbers");
+    else if (!rule)
+        reject(v, x, 404, "no such rule is loaded");
+    else if (v->server_count == 0)
+        reject(v, x, 503, STOPPING);
+    else if (length_of(&v->live_checks) == WEB_LINT_LIVE_MAX)
+        reject(v, x, 429, "other live checks are running; retry when they have finished");
+    else
+        start_live(v, x, g, rule);
+}
+
+void web_lint_stop(struct vmalert *v)
+{
+    for (struct list *link; (link = list_take_first(&v->findings.requests)) != NULL;)
+        reject(v, list_item(link, struct offline_request, request.link)->x, 503, STOPPING);
+    list_each_safe (link, &v->live_checks) {
+        struct live_request *r = list_item(link, struct live_request, link);
+        reject(v, r->x, 503, STOPPING);
+        live_free(r);
+    }
+}

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// web_lint.h: the linter's findings in the API (docs/lint-live.md).
+//
+// Every member of a sharded vmalert has all rules, so these requests are never passed on.
+#pragma once
+#include "vmalert/vmalert.h"
+
+#define WEB_LINT_WAITING_MAX  64 // requests that wait for the offline checks
+#define WEB_LINT_LIVE_MAX     2  // runs at once; each has one query under way
+#define WEB_LINT_LIVE_TIMEOUT DUR_MINUTES(3)
+
+// GET /api/v1/lint[?group_id=…[&rule_id=…]]: the offline findings.
+void web_lint_offline(struct vmalert *v, struct http_exchange *x);
+// POST /api/v1/lint/live?group_id=…&rule_id=…: runs the live checks for a loaded rule. A run
+// outlasts a reload that removes its rule, and a client that disconnects.
+void web_lint_live(struct vmalert *v, struct http_exchange *x);
+
+void web_lint_stop(struct vmalert *v); // rejects the requests that wait
