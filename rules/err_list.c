@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/err_list.h"
 
+#include "base/text/unicode.h"
+
 void err_list_add(struct err_list *l, str problem)
 {
     l->lines.max = ERR_TEXT_BYTES; // more does not fit into an error
@@ -17,4 +19,36 @@ bool err_list_end(struct err_list *l, enum err_code code, struct err *err)
     buf_done(&l->lines);
     *l = (struct err_list){0};
     return is_empty;
+}
+
+static size_t character_start(str text, size_t at)
+{
+    while (at > 0 && (text.p[at] & 0xc0) == 0x80)
+        at--;
+    return at;
+}
+
+static void put_ends(struct buf *b, str text, size_t bytes)
+{
+    if (text.n <= bytes) {
+        buf_put(b, text);
+        return;
+    }
+    size_t tail_bytes = bytes / 3;
+    buf_put(b, str_slice(text, 0, character_start(text, bytes - tail_bytes)));
+    buf_put(b, S("..."));
+    buf_put(b, str_skip(text, character_start(text, text.n - tail_bytes)));
+}
+
+void buf_put_excerpt(struct buf *b, str text)
+{
+    put_ends(b, text, ERR_EXCERPT_BYTES);
+}
+
+void buf_put_quoted_excerpt(struct buf *b, str text)
+{
+    defer(buf_done) struct buf ends = {0}, quoted = {0};
+    put_ends(&ends, text, (size_t)2 * ERR_EXCERPT_BYTES);
+    buf_put_quoted(&quoted, buf_str(&ends));
+    buf_put_excerpt(b, buf_str(&quoted));
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/expr_check.h"
 
-#include "base/text/unicode.h"
+#include "rules/err_list.h"
 #include "rules/graphiteql.h"
 #include "rules/logsql_stats.h"
 #include "rules/metricsql/metricsql.h"
@@ -22,11 +22,9 @@ bool rule_expr_check(enum rule_type type, str expr, struct err *err)
     const struct language *l = &LANGUAGES[type];
     if (l->check(expr, err))
         return true;
-    struct buf quoted = {.max = ERR_TEXT_BYTES};
-    buf_put_quoted(&quoted, str_slice(expr, 0, ERR_TEXT_BYTES));
-    struct err why = *err;
-    err_set(err, why.code, "bad %s expr: %.*s, err: %.*s", l->name, STR(buf_str(&quoted)),
-            STR(err_str(&why)));
-    buf_done(&quoted);
-    return false;
+    defer(buf_done) struct buf quoted = {0}, cause = {0};
+    buf_put_quoted_excerpt(&quoted, expr);
+    buf_put_excerpt(&cause, err_str(err));
+    return err_set(err, err->code, "bad %s expr: %.*s, err: %.*s", l->name, STR(buf_str(&quoted)),
+                   STR(buf_str(&cause)));
 }

@@ -104,6 +104,15 @@ static void refuse_twin(const struct series *s, const struct labels *l, struct e
 
 // ---- evaluation --------------------------------------------------------------------------------
 
+// Only a histogram's count has been read, which must not be written under the histogram's name.
+static bool check_is_recordable(const struct query_result *result, struct err *err)
+{
+    return !result->has_histograms ||
+           err_set(err, ERR_UNSUPPORTED,
+                   "the result has native histograms, which vmalert cannot record; record "
+                   "histogram_quantile(), histogram_count() or histogram_sum() of them instead");
+}
+
 // The label set of a series, by its hash and with one reference. False: another has the same,
 // or the quota is exceeded.
 static bool collect_set(struct recording_rule *r, const struct series *s, struct arena *mem,
@@ -164,6 +173,8 @@ bool recording_apply_slice(struct recording_rule *r, const struct query_result *
                            struct stale_list *stale, struct err *err)
 {
     struct labels *l;
+    if (!check_is_recordable(result, err))
+        return true;
     while (!slice || slice_goes_on(slice)) {
         switch (m->step) {
         case RECORDING_STEP_COLLECT:
@@ -212,7 +223,7 @@ bool recording_replay(struct recording_rule *r, const struct query_result *resul
 {
     struct map sets = {0};
     struct quota quota = {.budget = r->rule.shared->env->budget};
-    bool ok = true;
+    bool ok = check_is_recordable(result, err);
     for (size_t i = 0; i < result->count && ok; i++)
         ok = collect_set(r, &result->series[i], mem, &sets, &quota, err);
     for (size_t i = 0; i < result->count && ok; i++) {

@@ -109,7 +109,7 @@ static void ask(struct restore *r)
         .params = &g->conf->params,
         .requester = g->conf,
         .headers = g->conf->headers,
-        .header_count = g->conf->header_count,
+        .header_count = g->conf->header_count - g->conf->has_source_tenants,
     };
     r->query = ds->start(ds->owner, &request, on_answer, r);
     buf_done(&expr);

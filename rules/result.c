@@ -211,16 +211,44 @@ static bool read_sample(struct answer *a, struct err *err)
     return add_sample(a, value, seconds, err);
 }
 
-static bool read_samples(struct answer *a, struct err *err)
+// [1704067200.5, {"count": "7", "sum": "1.5", "buckets": […]}]
+static bool read_histogram(struct answer *a, struct err *err)
 {
-    buf_clear(&a->samples);
-    if (!a->is_range)
-        return read_sample(a, err);
+    struct json_reader *r = &a->json;
+    double seconds = 0, count = 0;
+    bool has_count = false;
+    bool is_in = enter(r, '[') && json_read_item(r) && read_number(r, &seconds) &&
+                 json_read_item(r) && enter(r, '{');
+    for (str key; is_in && json_read_member(r, &key);) {
+        if (str_eq(key, S("count")))
+            has_count = str_to_f64(read_text(r), &count);
+        else
+            json_read_raw(r);
+    }
+    if (!has_count || json_read_item(r))
+        return err_set(err, ERR_SYNTAX, "a histogram must be [timestamp, {\"count\": \"value\"}]");
+    a->result->has_histograms = true;
+    return add_sample(a, count, seconds, err);
+}
+
+static bool read_samples(struct answer *a, bool (*read_one)(struct answer *, struct err *),
+                         struct err *err)
+{
+    if (!a->is_range) {
+        buf_clear(&a->samples);
+        return read_one(a, err);
+    }
     for (bool is_in = enter(&a->json, '['); is_in && json_read_item(&a->json);) {
-        if (!read_sample(a, err))
+        if (!read_one(a, err))
             return false;
     }
     return true;
+}
+
+static int compare_times(const void *a, const void *b)
+{
+    int64_t x = ((const struct sample *)a)->ts_ms, y = ((const struct sample *)b)->ts_ms;
+    return (x > y) - (x < y);
 }
 
 static bool read_series(struct answer *a, struct err *err)
@@ -229,20 +257,27 @@ static bool read_series(struct answer *a, struct err *err)
     bool has_metric = false;
     str key;
     for (bool is_in = enter(r, '{'); is_in && json_read_member(r, &key);) {
+        bool ok = true;
         if (str_eq(key, S("metric"))) {
             has_metric = json_peek(r) == '{';
-            if (!read_labels(a, err))
-                return false;
-        } else if (!str_eq(key, a->is_range ? S("values") : S("value"))) {
+            ok = read_labels(a, err);
+        } else if (str_eq(key, a->is_range ? S("values") : S("value"))) {
+            ok = read_samples(a, read_sample, err);
+        } else if (str_eq(key, a->is_range ? S("histograms") : S("histogram"))) {
+            ok = json_read_null(r) || read_samples(a, read_histogram, err);
+        } else {
             json_read_raw(r);
-        } else if (!read_samples(a, err)) {
-            return false;
         }
+        if (!ok)
+            return false;
     }
     if (!has_metric && !a->is_range)
         return err_set(err, ERR_SYNTAX, "no `metric` object");
     if (a->samples.n == 0)
         return err_set(err, ERR_SYNTAX, "metric contains no values");
+    if (a->result->has_histograms) // a range lists them apart from the floats of the series
+        qsort(a->samples.p, a->samples.n / sizeof(struct sample), sizeof(struct sample),
+              compare_times);
     return add_series(a, err);
 }
 

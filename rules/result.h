@@ -30,8 +30,9 @@ struct query_result {
     size_t count;
     // Of a response with more series than query_request.series_max: their number. `count` is 0.
     size_t skipped_count;
-    bool has_uncounted; // the rest of that response was not read
-    bool is_partial;    // by "isPartial", or by a warning (warning.h)
+    bool has_uncounted;  // the rest of that response was not read
+    bool is_partial;     // by "isPartial", or by a warning (warning.h)
+    bool has_histograms; // native ones; the value of such a sample is its count of observations
     bool has_series_fetched;
     int64_t series_fetched;
     // What the datasource says about a query that it has answered all the same.

@@ -4,6 +4,8 @@
 // A set of files becomes one immutable, counted rule_files in one arena. Every problem of every
 // file is collected and reported with file, group and rule; nothing is taken over then, unless
 // invalid files are to be skipped.
+// A file may also be written for Prometheus, Thanos or Mimir, or hold Kubernetes manifests
+// (rule_manifest.h, docs/rule-files.md).
 // Texts, IDs and defaults: upstream's (spec: vmalert rules). Files may also be read for the tests
 // of vmalert-tool and for -dryRun, so nothing here knows where the bytes come from.
 #pragma once
@@ -36,6 +38,8 @@ struct rule_conf {
 
 struct group_conf {
     str file, name;
+    // Only if another group of the file has the same name: the manifest or namespace that it is in.
+    str scope;
     struct rule_lines lines;
     str shard_key; // groups with the same one are evaluated by the same members; empty: none
     str tenant;    // as written; empty: none
@@ -50,10 +54,11 @@ struct group_conf {
     struct url_params params;
     struct http_header *headers, *notifier_headers;
     size_t header_count, notifier_header_count;
+    bool has_source_tenants; // the last of `headers` names them; it is not for remote read
     bool debug;
     const struct rule_conf *rules;
     size_t rule_count;
-    uint64_t id;       // of file, name, type, interval, offset, tenant: survives a change of rules
+    uint64_t id;       // of file, name, type, interval, offset, tenant, scope: not of the rules
     uint64_t checksum; // of everything that matters to its evaluation: not of lines and comments
 };
 
@@ -90,7 +95,8 @@ struct rule_file_options {
     bool skips_invalid; // a file with a problem is listed in `invalid` and gives no groups
 };
 
-// Borrows the texts only while it runs. Errors: "errors(2): \ninvalid group "G" in file "F": …".
+// Borrows the texts only while it runs. Errors: "errors(2): \ninvalid group "G" in file "F": line
+// 7: …".
 struct rule_files *rule_files_parse(const struct rule_file_text *files, size_t count,
                                     const struct rule_file_options *opt, struct err *err);
 // A copy of one group in a block of its exact size. A running group holds that, so it keeps no

@@ -160,6 +160,17 @@ static bool fn_parse_duration_time(TPL_ARGS)
     return true;
 }
 
+static bool fn_to_duration(TPL_ARGS)
+{
+    double seconds = 0;
+    if (!to_f64(&args[0], &seconds, err))
+        return false;
+    if (!(fabs(seconds * 1e9) < 0x1p63))
+        return err_set(err, ERR_INVALID, "cannot convert %g to time.Duration", seconds);
+    *ret = tpl_dur((dur_ns)(seconds * 1e9));
+    return true;
+}
+
 // ---- host names -------------------------------------------------------------------------------
 
 // Go's net.SplitHostPort: "host:port" or "[v6]:port"; anything else is false.
@@ -348,6 +359,27 @@ static bool fn_query_escape(TPL_ARGS)
     return tpl_return_mapped(call, buf_put_query_escaped, args[0].s, ret, err);
 }
 
+// A path in Prometheus' web UI.
+static bool link_expr(struct tpl_call *call, str expr, int tab, struct tpl_value *ret,
+                      struct err *err)
+{
+    struct buf text = TPL_RESULT(call);
+    buf_put(&text, S("/graph?g0.expr="));
+    buf_put_query_escaped(&text, expr);
+    buf_printf(&text, "&g0.tab=%d", tab);
+    return tpl_return(&text, ret, err);
+}
+
+static bool fn_graph_link(TPL_ARGS)
+{
+    return link_expr(call, args[0].s, 0, ret, err);
+}
+
+static bool fn_table_link(TPL_ARGS)
+{
+    return link_expr(call, args[0].s, 1, ret, err);
+}
+
 static bool fn_external_url(TPL_ARGS)
 {
     *ret = tpl_str(context_of(call)->external_url);
@@ -471,6 +503,7 @@ static const struct tpl_func FUNCS[] = {
     {NAME("externalURL"), .call = fn_external_url},
     {NAME("first"), .params = {&RULE_TPL_METRICS}, .call = fn_first},
     {NAME("formatTime"), .params = {TEXT, &TPL_ANY}, .call = fn_format_time},
+    {NAME("graphLink"), .params = {TEXT}, .call = fn_graph_link},
     {NAME("htmlEscape"), .params = {TEXT}, .call = fn_html_escape},
     {NAME("humanize"), .params = {&TPL_ANY}, .call = fn_humanize},
     {NAME("humanize1024"), .params = {&TPL_ANY}, .call = fn_humanize1024},
@@ -494,10 +527,13 @@ static const struct tpl_func FUNCS[] = {
     {NAME("stripDomain"), .params = {TEXT}, .call = fn_strip_domain},
     {NAME("stripPort"), .params = {TEXT}, .call = fn_strip_port},
     {NAME("strvalue"), .params = {&RULE_TPL_METRIC}, .call = fn_strvalue},
+    {NAME("tableLink"), .params = {TEXT}, .call = fn_table_link},
     {NAME("title"), .params = {TEXT}, .call = fn_title},
+    {NAME("toDuration"), .params = {&TPL_ANY}, .call = fn_to_duration},
     {NAME("toLower"), .params = {TEXT}, .call = fn_to_lower},
     {NAME("toTime"), .params = {&TPL_ANY}, .call = fn_to_time},
     {NAME("toUpper"), .params = {TEXT}, .call = fn_to_upper},
+    {NAME("urlQueryEscape"), .params = {TEXT}, .call = fn_query_escape},
     {NAME("value"), .params = {&RULE_TPL_METRIC}, .call = fn_value},
 };
 

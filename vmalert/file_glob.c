@@ -210,6 +210,55 @@ static bool find_files(struct search *q, str pattern, struct err *err)
     }
 }
 
+// ---- volumes of Kubernetes ---------------------------------------------------------------------
+
+#define DATA_LINK S("..data")
+
+// During an update there are two revisions, and a second link.
+static bool is_revision(str name)
+{
+    const str form = S("..0000_00_00_00_00_00.0");
+    for (size_t i = 0; i < name.n; i++) {
+        char want = form.p[MIN(i, form.n - 1)];
+        if (want == '0' ? !char_is_digit(name.p[i]) : name.p[i] != want)
+            return str_eq(name, S("..data_tmp"));
+    }
+    return name.n >= form.n;
+}
+
+static bool is_in_revision(str path)
+{
+    for (str name, rest = path; rest.n;) {
+        str_cut(rest, '/', &name, &rest);
+        if (is_revision(name))
+            return true;
+    }
+    return false;
+}
+
+str file_glob_mounted_name(str path, struct arena *mem)
+{
+    for (str name, rest = path; rest.n;) {
+        str volume = str_slice(path, 0, path.n - rest.n);
+        if (str_cut(rest, '/', &name, &rest) && str_eq(name, DATA_LINK))
+            return arena_printf(mem, "%.*s%.*s", STR(volume), STR(rest));
+    }
+    return S("");
+}
+
+// sorted: all that the pattern matches.
+static bool is_second_name(const struct search *q, str pattern, str path,
+                           const struct paths *sorted)
+{
+    if (is_in_revision(path))
+        return str_find_str(pattern, S("..2")) == STR_NONE;
+    if (str_eq(path, DATA_LINK) || str_ends(path, S("/..data")))
+        return !str_ends(pattern, DATA_LINK); // a directory, which "*" matches
+    str mounted = file_glob_mounted_name(path, q->mem);
+    return mounted.n &&
+           bsearch(&mounted, sorted->items, sorted->count, sizeof(str), str_cmp_items) != NULL;
+}
+
 // ---- all ---------------------------------------------------------------------------------------
 
 static size_t sort_unique(str *items, size_t count)
@@ -236,10 +285,13 @@ bool file_glob(struct env *env, str pattern, struct arena *mem, str **ret, size_
     for (size_t i = 0; i < q.patterns.count && ok; i++)
         ok = find_files(&q, clean(mem, respell(mem, q.patterns.items[i])), err);
     if (ok) {
-        *ret_count = q.found.items ? sort_unique(q.found.items, q.found.count) : 0;
-        *ret = arena_array(mem, str, *ret_count + 1);
-        for (size_t i = 0; q.found.items && i < *ret_count; i++)
-            (*ret)[i] = q.found.items[i];
+        q.found.count = q.found.items ? sort_unique(q.found.items, q.found.count) : 0;
+        *ret = arena_array(mem, str, q.found.count + 1);
+        *ret_count = 0;
+        for (size_t i = 0; q.found.items && i < q.found.count; i++) {
+            if (!is_second_name(&q, pattern, q.found.items[i], &q.found))
+                (*ret)[(*ret_count)++] = q.found.items[i];
+        }
     }
     mem_free(q.patterns.items);
     mem_free(q.found.items);

@@ -4,6 +4,7 @@
 #include "base/core/hash.h"
 #include "base/env.h"
 #include "base/text/unicode.h"
+#include "rules/err_list.h"
 #include "rules/expr_check.h"
 #include "rules/template.h"
 #include "vmalert/file_glob.h"
@@ -219,10 +220,17 @@ static void put_sources(struct buf *names, const struct vmalert_options *opt, ch
 
 static void wrap_with_sources(const struct vmalert_options *opt, struct err *err)
 {
-    struct buf names = {.max = ERR_TEXT_BYTES};
+    defer(buf_done) struct buf names = {0}, shown = {0};
     put_sources(&names, opt, ' ');
-    err_wrap(err, "failed to parse [%.*s]", STR(buf_str(&names)));
-    buf_done(&names);
+    buf_put_excerpt(&shown, buf_str(&names));
+    err_wrap(err, "failed to parse [%.*s]", STR(buf_str(&shown)));
+}
+
+// Two patterns may match two names of one file in a mounted ConfigMap.
+static bool is_read_by_other_name(struct rule_reader *r, str path)
+{
+    str other = file_glob_mounted_name(path, &r->mem);
+    return other.n && map_find(&r->by_name, hash_seeded(r->seed, other), is_named, &other);
 }
 
 struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set *templates,
@@ -247,8 +255,10 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
     struct rule_file_text *files =
         arena_array(&r->mem, struct rule_file_text, r->by_name.count + 1);
     size_t count = 0;
-    map_each (const struct rule_file_text, file, &r->by_name)
-        files[count++] = *file;
+    map_each (const struct rule_file_text, file, &r->by_name) {
+        if (!is_read_by_other_name(r, file->name))
+            files[count++] = *file;
+    }
     struct rule_files *parsed = rule_files_parse(files, count, &options, err);
     if (!parsed)
         wrap_with_sources(opt, err);

@@ -68,6 +68,10 @@ static struct group *add_group(struct vmalert *v, const struct group_conf *conf)
     buf_put_rule_url_number(&number, &v->opt->rule, conf->file);
     if (number.n && !v->opt->rule_strip_file_path)
         group_add_file_suffix(g, buf_str(&number));
+    if (conf->scope.n) { // metrics tell groups apart by name and file
+        group_add_file_suffix(g, S("#"));
+        group_add_file_suffix(g, conf->scope);
+    }
     if (!v->shares) {
         group_wake(g);
         group_start(g);

@@ -288,7 +288,7 @@ bool eval_aggregate(struct eval *q, const struct range *r, const struct mql_expr
                      .func = func_find(e->call.name),
                      .modifier = e->call.modifier};
     if (!a.func)
-        return err_set(q->err, ERR_UNSUPPORTED, "unknown func %.*s", STR(e->call.name));
+        return eval_unsupported(q, e->call.name);
     a.args = eval_args(q, r, &e->call);
     if (!a.args)
         return false;

@@ -44,6 +44,8 @@ enum mql_op {
     MQL_OP_MOD,
     MQL_OP_ATAN2,
     MQL_OP_POW,
+    MQL_OP_TRIM_UPPER, // PromQL only, of native histograms: </
+    MQL_OP_TRIM_LOWER, // >/
 };
 
 enum mql_modifier_kind {
@@ -112,11 +114,15 @@ struct mql_selector {
     size_t source_count; // not 0: alternatives are still unknown
 };
 
+// PromQL only: what a selector does at the edges of its window.
+enum mql_edges { MQL_EDGES_PLAIN, MQL_EDGES_ANCHORED, MQL_EDGES_SMOOTHED };
+
 struct mql_rollup {
     struct mql_expr *expr;
     struct mql_expr *window, *step, *offset; // MQL_DURATION or NULL
     struct mql_expr *at;                     // or NULL
     bool inherits_step;                      // [5m:]
+    enum mql_edges edges;
 };
 
 struct mql_call {

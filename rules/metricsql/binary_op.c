@@ -298,6 +298,8 @@ static struct mql_expr *mirrored(struct eval *q, const struct mql_expr *e)
 bool eval_binary(struct eval *q, const struct range *r, const struct mql_expr *e,
                  struct mql_vec *ret)
 {
+    if (mql_op_is_trim(e->binary.op))
+        return eval_unsupported(q, mql_op_text(e->binary.op));
     if (is_mirrored(&e->binary))
         e = mirrored(q, e);
     struct operation o = {.q = q, .range = r, .expr = e};

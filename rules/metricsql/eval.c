@@ -179,6 +179,12 @@ bool eval_fail(struct eval *q, const struct mql_expr *e)
     return false;
 }
 
+bool eval_unsupported(struct eval *q, str name)
+{
+    return err_set(q->err, ERR_UNSUPPORTED,
+                   "`%.*s` is PromQL that the MetricsQL engine cannot evaluate", STR(name));
+}
+
 static bool eval_string(struct eval *q, const struct range *r, const struct mql_expr *e,
                         struct mql_vec *ret)
 {

@@ -75,5 +75,7 @@ bool args_check(struct eval *q, size_t count, size_t min, size_t max);
 
 // "cannot evaluate "rate(x)": …". Always false.
 bool eval_fail(struct eval *q, const struct mql_expr *e);
+// For what only Prometheus can evaluate. Always false.
+bool eval_unsupported(struct eval *q, str name);
 // "0.5" as Go's %g writes it.
 str eval_number_text(struct eval *q, double v);

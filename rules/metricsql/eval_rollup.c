@@ -5,6 +5,7 @@
 
 #include "base/core/alloc.h"
 #include "rules/metricsql/rollup.h"
+#include "rules/metricsql/words.h"
 
 #define SILENCE_MS 300000 // how far in front of the window a previous sample is looked for
 
@@ -12,6 +13,7 @@ struct source {
     const struct mql_expr *series;
     const struct mql_expr *window, *step, *offset, *at; // or NULL
     bool is_subquery;
+    enum mql_edges edges;
 };
 
 // in_function: a window with a step makes a subquery even of a selector.
@@ -23,7 +25,8 @@ static struct source source_of(const struct mql_expr *e, bool in_function)
     bool has_step = r->step || r->inherits_step;
     return (struct source){r->expr, r->window,
                            r->step, r->offset,
-                           r->at,   r->expr->kind != MQL_SELECTOR || (in_function && has_step)};
+                           r->at,   r->expr->kind != MQL_SELECTOR || (in_function && has_step),
+                           r->edges};
 }
 
 static bool duration_of(struct eval *q, const struct mql_expr *e, int64_t step, int64_t *ret)
@@ -275,6 +278,8 @@ static bool eval_at(struct eval *q, const struct range *r, struct rollup_plan *p
 static bool eval_source(struct eval *q, const struct range *r, struct rollup_plan *p,
                         const struct source *src, struct mql_vec *ret)
 {
+    if (src->edges != MQL_EDGES_PLAIN)
+        return eval_unsupported(q, mql_edges_text(src->edges));
     return src->at ? eval_at(q, r, p, src, ret) : eval_moved(q, r, p, src, ret);
 }
 

@@ -9,7 +9,8 @@
 #define TRANSFORM(text, push, arg) FUNC(text, MQL_FUNC_TRANSFORM, MQL_PUSH_##push, arg)
 #define AGGREGATE(text, push, arg) FUNC(text, MQL_FUNC_AGGREGATE, MQL_PUSH_##push, arg)
 
-// Sorted by name. The empty name is how (a, b) calls union.
+// Sorted by name. The empty name is how (a, b) calls union. "PromQL": VictoriaMetrics does not have
+// it.
 static const struct mql_func FUNCS[] = {
     TRANSFORM("", ALL, 0),
     TRANSFORM("abs", SERIES, 0),
@@ -66,6 +67,7 @@ static const struct mql_func FUNCS[] = {
     ROLLUP("descent_over_time", SERIES, 0),
     AGGREGATE("distinct", ALL, 0),
     ROLLUP("distinct_over_time", SERIES, 0),
+    ROLLUP("double_exponential_smoothing", SERIES, 0), // PromQL
     TRANSFORM("drop_common_labels", NONE, 0),
     TRANSFORM("drop_empty_series", SERIES, 0),
     ROLLUP("duration_over_time", SERIES, 0),
@@ -78,6 +80,7 @@ static const struct mql_func FUNCS[] = {
     AGGREGATE("group", ALL, 0),
     AGGREGATE("histogram", ALL, 0),
     TRANSFORM("histogram_avg", SERIES, 0),
+    TRANSFORM("histogram_count", SERIES, 0), // PromQL
     TRANSFORM("histogram_fraction", SERIES, 2),
     ROLLUP("histogram_over_time", SERIES, 0),
     TRANSFORM("histogram_quantile", SERIES, 1),
@@ -85,6 +88,7 @@ static const struct mql_func FUNCS[] = {
     TRANSFORM("histogram_share", SERIES, 1),
     TRANSFORM("histogram_stddev", SERIES, 0),
     TRANSFORM("histogram_stdvar", SERIES, 0),
+    TRANSFORM("histogram_sum", SERIES, 0), // PromQL
     ROLLUP("hoeffding_bound_lower", SERIES, 1),
     ROLLUP("hoeffding_bound_upper", SERIES, 1),
     ROLLUP("holt_winters", SERIES, 0),
@@ -95,6 +99,7 @@ static const struct mql_func FUNCS[] = {
     ROLLUP("increase_prometheus", SERIES, 0),
     ROLLUP("increase_pure", SERIES, 0),
     ROLLUP("increases_over_time", SERIES, 0),
+    TRANSFORM("info", NONE, 0), // PromQL
     ROLLUP("integrate", SERIES, 0),
     TRANSFORM("interpolate", SERIES, 0),
     ROLLUP("irate", SERIES, 0),
@@ -120,6 +125,7 @@ static const struct mql_func FUNCS[] = {
     ROLLUP("last_over_time", SERIES, 0),
     ROLLUP("lifetime", SERIES, 0),
     TRANSFORM("limit_offset", SERIES, 2),
+    AGGREGATE("limit_ratio", SERIES, 1), // PromQL
     AGGREGATE("limitk", SERIES, 1),
     TRANSFORM("ln", SERIES, 0),
     TRANSFORM("log10", SERIES, 0),
@@ -127,10 +133,12 @@ static const struct mql_func FUNCS[] = {
     AGGREGATE("mad", ALL, 0),
     ROLLUP("mad_over_time", SERIES, 0),
     AGGREGATE("max", ALL, 0),
+    TRANSFORM("max_of", NONE, 0), // PromQL
     ROLLUP("max_over_time", SERIES, 0),
     AGGREGATE("median", ALL, 0),
     ROLLUP("median_over_time", SERIES, 0),
     AGGREGATE("min", ALL, 0),
+    TRANSFORM("min_of", NONE, 0), // PromQL
     ROLLUP("min_over_time", SERIES, 0),
     TRANSFORM("minute", SERIES, 0),
     AGGREGATE("mode", ALL, 0),
@@ -153,6 +161,7 @@ static const struct mql_func FUNCS[] = {
     TRANSFORM("rand", SERIES, 0),
     TRANSFORM("rand_exponential", SERIES, 0),
     TRANSFORM("rand_normal", SERIES, 0),
+    TRANSFORM("range", NONE, 0), // PromQL
     TRANSFORM("range_avg", SERIES, 0),
     TRANSFORM("range_first", SERIES, 0),
     TRANSFORM("range_last", SERIES, 0),
@@ -206,6 +215,7 @@ static const struct mql_func FUNCS[] = {
     TRANSFORM("sqrt", SERIES, 0),
     ROLLUP("stale_samples_over_time", SERIES, 0),
     TRANSFORM("start", NONE, 0),
+    TRANSFORM("start_timestamp", SERIES, 0), // PromQL
     AGGREGATE("stddev", ALL, 0),
     ROLLUP("stddev_over_time", SERIES, 0),
     AGGREGATE("stdvar", ALL, 0),
@@ -235,6 +245,10 @@ static const struct mql_func FUNCS[] = {
     AGGREGATE("topk_max", SERIES, 1),
     AGGREGATE("topk_median", SERIES, 1),
     AGGREGATE("topk_min", SERIES, 1),
+    ROLLUP("ts_of_first_over_time", SERIES, 0), // PromQL
+    ROLLUP("ts_of_last_over_time", SERIES, 0),  // PromQL
+    ROLLUP("ts_of_max_over_time", SERIES, 0),   // PromQL
+    ROLLUP("ts_of_min_over_time", SERIES, 0),   // PromQL
     TRANSFORM("union", ALL, 0),
     TRANSFORM("vector", SERIES, 0),
     TRANSFORM("year", SERIES, 0),
@@ -242,7 +256,7 @@ static const struct mql_func FUNCS[] = {
     ROLLUP("zscore_over_time", SERIES, 0),
 };
 
-#define FUNC_BYTES_MAX 26
+#define FUNC_BYTES_MAX 28
 
 const struct mql_func *mql_func_find(str name)
 {

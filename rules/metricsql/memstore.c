@@ -25,6 +25,7 @@ struct memstore {
     struct memstore_limits limits;
     struct map series;
     size_t sample_count;
+    bool keeps_exact_values;
 };
 
 struct memstore *memstore_new(const struct memstore_limits *limits)
@@ -37,6 +38,11 @@ struct memstore *memstore_new(const struct memstore_limits *limits)
     if (!m->limits.samples_max)
         m->limits.samples_max = MEMSTORE_SAMPLES_MAX;
     return m;
+}
+
+void memstore_keep_exact_values(struct memstore *m)
+{
+    m->keeps_exact_values = true;
 }
 
 void memstore_free(struct memstore *m)
@@ -131,7 +137,7 @@ static bool normalize(const struct label *labels, size_t count, struct label *to
     return true;
 }
 
-static void add_sample(struct stored *s, const struct sample *sample)
+static void add_sample(const struct memstore *m, struct stored *s, const struct sample *sample)
 {
     if (s->count == s->cap) {
         s->cap = MAX(s->cap * 2, 16);
@@ -144,7 +150,7 @@ static void add_sample(struct stored *s, const struct sample *sample)
         s->values[at] = s->values[at - 1];
     }
     s->timestamps[at] = sample->ts_ms;
-    s->values[at] = stored_value(sample->value);
+    s->values[at] = m->keeps_exact_values ? sample->value : stored_value(sample->value);
 }
 
 bool memstore_add(struct memstore *m, const struct label *labels, size_t label_count,
@@ -168,7 +174,7 @@ bool memstore_add(struct memstore *m, const struct label *labels, size_t label_c
     for (size_t i = 0; i < sample_count; i++) {
         if (isnan(samples[i].value) && !is_stale_nan(samples[i].value))
             continue;
-        add_sample(s, &samples[i]);
+        add_sample(m, s, &samples[i]);
         m->sample_count++;
     }
     return true;

@@ -22,7 +22,8 @@ struct memstore_limits { // 0: the default
 #define MEMSTORE_LABELS_MAX  1000 // of one series
 
 struct memstore *memstore_new(const struct memstore_limits *limits); // NULL: defaults
-void memstore_free(struct memstore *m);                              // NULL is fine
+void memstore_keep_exact_values(struct memstore *m); // from now on, as Prometheus does
+void memstore_free(struct memstore *m);              // NULL is fine
 DEFER_PTR(struct memstore, memstore_free)
 
 // Labels in any order; __name__ is one of them. Errors: ERR_LIMIT, ERR_INVALID (a name twice).

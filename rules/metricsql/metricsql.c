@@ -3,6 +3,18 @@
 
 #include "rules/metricsql/parser.h"
 
+// PromQL has the buckets of histogram_quantiles() first, MetricsQL last.
+static void reorder_quantile_args(struct mql_call *c, struct arena *mem)
+{
+    if (!str_eq_nocase(c->name, S("histogram_quantiles")) || c->count < 3 ||
+        c->args[0]->kind == MQL_STRING || c->args[1]->kind != MQL_STRING)
+        return;
+    struct mql_expr **args = arena_array(mem, struct mql_expr *, c->count);
+    for (size_t i = 0; i < c->count; i++)
+        args[i] = c->args[(i + 1) % c->count];
+    c->args = args;
+}
+
 // Finds what every call calls, in the order of mql_visit.
 static bool resolve(struct mql_expr *e, struct arena *mem, struct err *err)
 {
@@ -27,6 +39,7 @@ static bool resolve(struct mql_expr *e, struct arena *mem, struct err *err)
         if (!resolve(e->call.args[i], mem, err))
             return false;
     }
+    reorder_quantile_args(&e->call, mem);
     e->call.func = mql_func_find(e->call.name);
     return e->call.func || err_set(err, ERR_INVALID, "unsupported function %.*s",
                                    STR(mql_quote(mem, e->call.name)));

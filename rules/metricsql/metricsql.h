@@ -2,6 +2,8 @@
 // metricsql.h: MetricsQL, the language of VictoriaMetrics, which contains PromQL: from text to a
 // tree, from a tree to text. spec: vmalert MetricsQL.
 //
+// What Prometheus 3 has beyond MetricsQL is read too, since a rule may be meant for a Prometheus.
+//
 // A tree stays valid as long as its arena and the text it was parsed from. It says what is to be
 // computed, not whether that makes sense: numbers and kinds of arguments are not looked at.
 //

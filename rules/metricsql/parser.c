@@ -241,7 +241,12 @@ static struct mql_expr *parse_single_nested(struct mql_parser *p)
     if (is_with(p))
         return mql_read_from(p, begin, mql_parse_with(p));
     struct mql_expr *e = mql_parse_operand(p);
-    return e && mql_rollup_starts(p) ? mql_read_from(p, begin, mql_parse_rollup(p, e)) : e;
+    if (!e || !mql_rollup_starts(p))
+        return e;
+    e = mql_read_from(p, begin, mql_parse_rollup(p, e));
+    if (e && !e->rollup.window && mql_subquery_starts(p)) // PromQL: x offset 5m [1h:1m]
+        e = mql_read_from(p, begin, mql_parse_rollup(p, e));
+    return e;
 }
 
 static struct mql_expr *parse_single(struct mql_parser *p)
@@ -282,13 +287,14 @@ static struct mql_expr *parse_ident(struct mql_parser *p)
     if (!mql_next(p))
         return NULL;
     bool is_offset = mql_is_word(p, S("offset")) || p->token.kind == MQL_TOKEN_END;
+    bool is_operator = p->token.op != MQL_OP_NONE;
     bool is_ident = p->token.kind == MQL_TOKEN_IDENT, is_open = mql_is_sign(p, '(');
-    if (!is_offset && !is_ident && !is_open && p->token.op == MQL_OP_NONE && !mql_is_sign(p, '{') &&
+    if (!is_offset && !is_ident && !is_open && !is_operator && !mql_is_sign(p, '{') &&
         !mql_is_sign(p, '[') && !mql_is_sign(p, ')') && !mql_is_sign(p, ',') &&
         !mql_is_sign(p, '@'))
         return mql_unexpected_null(p, "identExpr", "\"(\", \"{\", \"[\", \")\", \",\" or \"@\"");
     mql_unread(p, name);
-    if (!is_offset && (is_ident || is_open) &&
+    if (!is_offset && !is_operator && (is_ident || is_open) &&
         mql_func_is_aggregate(mql_ident_unescape(p->mem, name.text)))
         return mql_parse_aggregate(p);
     return is_open ? mql_parse_call(p) : mql_parse_selector(p);

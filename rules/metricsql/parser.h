@@ -47,7 +47,8 @@ bool mql_parse_modifier(struct mql_parser *p, bool may_be_star, struct mql_modif
 struct mql_expr *mql_parse_selector(struct mql_parser *p);
 struct mql_expr *mql_parse_string(struct mql_parser *p); // "a" + name + …
 
-bool mql_rollup_starts(const struct mql_parser *p); // [ @ offset
+bool mql_rollup_starts(const struct mql_parser *p);   // [ @ offset
+bool mql_subquery_starts(const struct mql_parser *p); // [ with a colon before its ]
 struct mql_expr *mql_parse_rollup(struct mql_parser *p, struct mql_expr *operand);
 struct mql_expr *mql_parse_duration(struct mql_parser *p); // without a sign
 struct mql_expr *mql_duration_node(struct arena *mem, str text, struct err *err);

@@ -131,9 +131,9 @@ static bool check_length(struct mql_parser *p, size_t count)
 static bool parse_names(struct mql_parser *p, struct mql_names *ret)
 {
     while (!mql_is_sign(p, ')')) {
-        if (p->token.kind == MQL_TOKEN_STRING)
-            p->token = mql_token_of(without_quotes(p->token.text));
-        if (p->token.kind != MQL_TOKEN_IDENT)
+        if (p->token.kind == MQL_TOKEN_STRING && p->token.text.n > 2)
+            p->token.text = without_quotes(p->token.text);
+        else if (p->token.kind != MQL_TOKEN_IDENT)
             return mql_unexpected(p, "identList", "\"ident\"");
         mql_names_add(ret, p->mem, mql_ident_unescape(p->mem, p->token.text));
         if (!check_length(p, ret->count) || !mql_next(p))

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tokens to trees: durations, windows, offset and @. spec: vmalert MetricsQL §7.
+#include <math.h>
+
+#include "rules/metricsql/duration_expr.h"
 #include "rules/metricsql/number.h"
 #include "rules/metricsql/parser.h"
+#include "rules/metricsql/words.h"
 
 // ---- durations ---------------------------------------------------------------------------------
 
@@ -68,6 +72,32 @@ static struct mql_expr *parse_signed_duration(struct mql_parser *p)
     return mql_read_from(p, begin, e);
 }
 
+// Reads PromQL's arithmetic on durations, if that begins at this byte of the text. Otherwise *ret
+// and the token stay as they are.
+static bool parse_computed(struct mql_parser *p, uint32_t begin, enum mql_duration_place place,
+                           struct mql_expr **ret)
+{
+    struct mql_duration_expr d;
+    str text = str_skip(p->lexer.input, begin);
+    if (p->token.kind == MQL_TOKEN_END || !mql_duration_expr_scan(text, place, &d))
+        return true;
+    str shown = mql_quote(p->mem, str_trim(str_slice(text, 0, d.bytes)));
+    if (!(fabs(d.seconds) * 1e9 < 0x1p63))
+        return err_set(p->err, ERR_SYNTAX, "duration %.*s is out of range or divides by zero",
+                       STR(shown));
+    long long ms = llround(d.seconds * 1000);
+    if (place == MQL_DURATION_IN_BRACKETS && (ms < 0 || (ms == 0 && !d.depends_on_query)))
+        return err_set(p->err, ERR_SYNTAX, "duration %.*s must be greater than 0", STR(shown));
+    p->lexer.at = begin + d.bytes;
+    p->pending_count = 0;
+    if (!mql_next(p))
+        return false;
+    str value =
+        ms % 1000 ? arena_printf(p->mem, "%lldms", ms) : arena_printf(p->mem, "%llds", ms / 1000);
+    *ret = mql_read_from(p, begin, mql_duration_node(p->mem, value, p->err));
+    return *ret != NULL;
+}
+
 // ---- rollups -----------------------------------------------------------------------------------
 
 static bool starts_step(const struct mql_parser *p)
@@ -79,6 +109,10 @@ static bool starts_step(const struct mql_parser *p)
 static bool parse_step(struct mql_parser *p, struct mql_rollup *r)
 {
     uint32_t begin = p->token.begin + 1;
+    if (!parse_computed(p, begin, MQL_DURATION_IN_BRACKETS, &r->step))
+        return false;
+    if (r->step)
+        return true;
     p->token = mql_token_of(str_skip(p->token.text, 1));
     if (p->token.kind == MQL_TOKEN_END) {
         if (!mql_next(p))
@@ -101,7 +135,10 @@ static bool parse_window(struct mql_parser *p, struct mql_rollup *r)
             return false;
     } else if (!starts_step(p)) {
         uint32_t begin = p->token.begin;
-        r->window = mql_read_from(p, begin, mql_parse_duration(p));
+        if (!parse_computed(p, begin, MQL_DURATION_IN_BRACKETS, &r->window))
+            return false;
+        if (!r->window)
+            r->window = mql_read_from(p, begin, mql_parse_duration(p));
         if (!r->window)
             return false;
     }
@@ -124,15 +161,34 @@ static bool parse_at(struct mql_parser *p, struct mql_rollup *r)
 
 static bool parse_offset(struct mql_parser *p, struct mql_rollup *r)
 {
-    if (!mql_next(p))
+    if (!mql_next(p) || !parse_computed(p, p->token.begin, MQL_DURATION_AFTER_OFFSET, &r->offset))
         return false;
-    r->offset = parse_signed_duration(p);
+    if (!r->offset)
+        r->offset = parse_signed_duration(p);
     return r->offset != NULL;
+}
+
+// "anchored" or "smoothed", if the token is one and the selector has none yet.
+static bool parse_edges(struct mql_parser *p, struct mql_rollup *r)
+{
+    if (r->edges != MQL_EDGES_PLAIN || r->expr->kind != MQL_SELECTOR)
+        return true;
+    r->edges = mql_edges_find(p->token.text);
+    return r->edges == MQL_EDGES_PLAIN || mql_next(p);
 }
 
 bool mql_rollup_starts(const struct mql_parser *p)
 {
-    return mql_is_sign(p, '[') || mql_is_sign(p, '@') || mql_is_word(p, S("offset"));
+    return mql_is_sign(p, '[') || mql_is_sign(p, '@') || mql_is_word(p, S("offset")) ||
+           mql_edges_find(p->token.text) != MQL_EDGES_PLAIN;
+}
+
+bool mql_subquery_starts(const struct mql_parser *p)
+{
+    str inside, after;
+    return mql_is_sign(p, '[') &&
+           str_cut(str_skip(p->lexer.input, p->token.begin), ']', &inside, &after) &&
+           str_find(inside, ':') != STR_NONE;
 }
 
 struct mql_expr *mql_parse_rollup(struct mql_parser *p, struct mql_expr *operand)
@@ -142,11 +198,11 @@ struct mql_expr *mql_parse_rollup(struct mql_parser *p, struct mql_expr *operand
     r->expr = operand;
     if (mql_is_sign(p, '[') && !parse_window(p, r))
         return NULL;
-    if (mql_is_sign(p, '@') && !parse_at(p, r))
+    if (!parse_edges(p, r) || (mql_is_sign(p, '@') && !parse_at(p, r)) || !parse_edges(p, r))
         return NULL;
     if (mql_is_word(p, S("offset")) && !parse_offset(p, r))
         return NULL;
-    if (mql_is_sign(p, '@') && !parse_at(p, r))
+    if (!parse_edges(p, r) || (mql_is_sign(p, '@') && !parse_at(p, r)) || !parse_edges(p, r))
         return NULL;
     return mql_finish(p, e);
 }

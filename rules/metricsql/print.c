@@ -15,7 +15,7 @@
 static const struct mql_expr *shown(const struct mql_expr *e)
 {
     while (e->kind == MQL_ROLLUP && !e->rollup.window && !e->rollup.step && !e->rollup.offset &&
-           !e->rollup.at && !e->rollup.inherits_step)
+           !e->rollup.at && !e->rollup.inherits_step && e->rollup.edges == MQL_EDGES_PLAIN)
         e = e->rollup.expr;
     return e;
 }
@@ -32,7 +32,7 @@ static bool operand_needs_parens(const struct mql_expr *e)
         const struct mql_expr *inner = shown(e->rollup.expr);
         if (inner->kind == MQL_BINARY && inner->binary.keep_metric_names)
             return true;
-        return e->rollup.offset || e->rollup.at;
+        return e->rollup.offset || e->rollup.at || e->rollup.edges != MQL_EDGES_PLAIN;
     }
     return e->kind == MQL_BINARY;
 }
@@ -283,6 +283,8 @@ static void put_window(struct buf *b, const struct mql_rollup *r)
         put_duration(b, r->step);
         buf_put_c(b, ']');
     }
+    if (r->edges != MQL_EDGES_PLAIN)
+        buf_printf(b, " %.*s", STR(mql_edges_text(r->edges)));
     if (r->offset) {
         buf_put(b, S(" offset "));
         put_duration(b, r->offset);

@@ -99,6 +99,7 @@ static const struct rollup_func FUNCS[] = {
     F("deriv_fast", rollup_deriv_fast, BEFORE | WIDENS | IN_AGGR),
     F("descent_over_time", rollup_descent, BEFORE | IN_AGGR),
     F("distinct_over_time", rollup_distinct, IN_AGGR),
+    FA("double_exponential_smoothing", rollup_holt_winters, 0, read_two, 3),
     FA("duration_over_time", rollup_duration, 0, read_second, 2),
     F("first_over_time", rollup_first, NAME | IN_AGGR),
     F("geomean_over_time", rollup_geomean, NAME | IN_AGGR),
@@ -160,6 +161,10 @@ static const struct rollup_func FUNCS[] = {
     F("tlast_over_time", rollup_tlast, IN_AGGR),
     F("tmax_over_time", rollup_tmax, IN_AGGR),
     F("tmin_over_time", rollup_tmin, IN_AGGR),
+    F("ts_of_first_over_time", rollup_tfirst, 0),
+    F("ts_of_last_over_time", rollup_tlast, 0),
+    F("ts_of_max_over_time", rollup_tmax, 0),
+    F("ts_of_min_over_time", rollup_tmin, 0),
     F("zscore_over_time", rollup_zscore, IN_AGGR),
 };
 

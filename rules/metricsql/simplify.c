@@ -50,6 +50,8 @@ static double compute(enum mql_op op, double a, double b)
     case MQL_OP_LE:
     case MQL_OP_GT:
     case MQL_OP_GE:
+    case MQL_OP_TRIM_UPPER:
+    case MQL_OP_TRIM_LOWER:
         break;
     }
     return (double)NAN;
@@ -93,6 +95,8 @@ static struct mql_expr *fold_strings(struct arena *mem, struct mql_expr *e)
 static struct mql_expr *fold(struct arena *mem, struct mql_expr *e)
 {
     const struct mql_binary *b = &e->binary;
+    if (mql_op_is_trim(b->op))
+        return e;
     if (b->left->kind == MQL_NUMBER && b->right->kind == MQL_NUMBER)
         return fold_numbers(mem, b);
     return b->left->kind == MQL_STRING && b->right->kind == MQL_STRING ? fold_strings(mem, e) : e;

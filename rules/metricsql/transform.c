@@ -109,6 +109,8 @@ static const struct transform_func FUNCS[] = {
     NUMBER("ln", log),
     NUMBER("log10", log10),
     NUMBER("log2", log2),
+    T("max_of", 2, 2, transform_extreme, .pair = running_max),
+    T("min_of", 2, 2, transform_extreme, .pair = running_min),
     DATE("minute", civil_minute),
     DATE("month", civil_month),
     T("now", 0, 0, transform_now),
@@ -118,6 +120,7 @@ static const struct transform_func FUNCS[] = {
     T("rand", 0, 1, transform_rand),
     T("rand_exponential", 0, 1, transform_rand_exponential),
     T("rand_normal", 0, 1, transform_rand_normal),
+    T("range", 0, 0, transform_query_range),
     RUNNING("range_avg", running_avg, true),
     SERIES("range_first", series_first),
     SERIES("range_last", series_last),
@@ -181,7 +184,7 @@ bool eval_transform(struct eval *q, const struct range *r, const struct mql_expr
                           .func = transform_find(e->call.name),
                           .count = e->call.count};
     if (!t.func)
-        return err_set(q->err, ERR_UNSUPPORTED, "unknown func %.*s", STR(e->call.name));
+        return eval_unsupported(q, e->call.name);
     t.args = eval_args(q, r, &e->call);
     if (!t.args)
         return false;
@@ -258,6 +261,19 @@ bool transform_clamp_max(struct transform *t, struct mql_vec *ret)
 {
     const double *upper;
     return transform_scalar(t, 1, &upper) && clamp(t, NULL, upper, ret);
+}
+
+bool transform_extreme(struct transform *t, struct mql_vec *ret)
+{
+    const double *a, *b;
+    if (!transform_scalar(t, 0, &a) || !transform_scalar(t, 1, &b) ||
+        !eval_constant(t->q, t->range, NAN, ret))
+        return false;
+    for (size_t i = 0; i < t->range->points; i++) {
+        if (!isnan(a[i]) && !isnan(b[i]))
+            ret->items[ret->count - 1]->values[i] = t->func->pair(a[i], b[i], i);
+    }
+    return true;
 }
 
 #define ROUND_DIGITS_MAX 18

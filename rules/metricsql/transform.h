@@ -28,7 +28,7 @@ struct transform_func {
     transform_fn *fn;
     double (*number)(double);                           // transform_numbers
     int64_t (*civil)(const struct civil *);             // transform_date
-    double (*pair)(double, double, size_t);             // transform_running
+    double (*pair)(double, double, size_t);             // transform_running, _extreme
     uint64_t (*bits)(uint64_t, uint64_t);               // transform_bitmap
     void (*series)(struct transform *, double *values); // transform_series
     size_t series_arg;                                  // of transform_series
@@ -52,7 +52,7 @@ static inline bool transform_add_arg(struct transform *t, size_t index, struct m
 transform_fn transform_numbers, transform_series, transform_round, transform_clamp;
 transform_fn transform_clamp_min, transform_clamp_max, transform_bitmap;
 transform_fn transform_absent, transform_scalar_of, transform_vector, transform_union;
-transform_fn transform_drop_empty;
+transform_fn transform_drop_empty, transform_extreme;
 
 transform_fn transform_label_set, transform_label_del, transform_label_keep, transform_label_copy;
 transform_fn transform_label_map, transform_label_join, transform_label_replace;
@@ -91,7 +91,7 @@ transform_fn transform_prometheus_buckets, transform_buckets_limit;
 
 transform_fn transform_time, transform_now, transform_pi, transform_start, transform_end;
 transform_fn transform_step, transform_date, transform_timezone_offset, transform_rand;
-transform_fn transform_rand_normal, transform_rand_exponential;
+transform_fn transform_rand_normal, transform_rand_exponential, transform_query_range;
 int64_t civil_minute(const struct civil *c);
 int64_t civil_hour(const struct civil *c);
 int64_t civil_day(const struct civil *c);

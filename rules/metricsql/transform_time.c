@@ -44,6 +44,12 @@ bool transform_step(struct transform *t, struct mql_vec *ret)
     return eval_constant(t->q, t->range, (double)t->range->step / 1e3, ret);
 }
 
+bool transform_query_range(struct transform *t, struct mql_vec *ret)
+{
+    const struct mql_query *query = t->q->query;
+    return eval_constant(t->q, t->range, (double)(query->end_ms - query->start_ms) / 1e3, ret);
+}
+
 // ---- dates -------------------------------------------------------------------------------------
 
 int64_t civil_minute(const struct civil *c)

@@ -24,6 +24,7 @@ static const struct op_info OPS[] = {
     [MQL_OP_SUB] = OP("-", 4),         [MQL_OP_MUL] = OP("*", 5),
     [MQL_OP_DIV] = OP("/", 5),         [MQL_OP_MOD] = OP("%", 5),
     [MQL_OP_ATAN2] = OP("atan2", 5),   [MQL_OP_POW] = OP("^", 6),
+    [MQL_OP_TRIM_UPPER] = OP("</", 3), [MQL_OP_TRIM_LOWER] = OP(">/", 3),
 };
 
 #define OP_BYTES_MAX 7
@@ -37,7 +38,7 @@ enum mql_op mql_op_find(str text)
 {
     if (text.n == 0 || text.n > OP_BYTES_MAX)
         return MQL_OP_NONE;
-    for (enum mql_op op = MQL_OP_DEFAULT; op <= MQL_OP_POW; op++) {
+    for (enum mql_op op = MQL_OP_DEFAULT; op < ARRAY_LEN(OPS); op++) {
         if (OPS[op].text.n == text.n && str_eq_nocase(OPS[op].text, text))
             return op;
     }
@@ -87,6 +88,11 @@ bool mql_op_is_set(enum mql_op op)
 bool mql_op_takes_fill(enum mql_op op)
 {
     return op >= MQL_OP_EQ;
+}
+
+bool mql_op_is_trim(enum mql_op op)
+{
+    return op == MQL_OP_TRIM_UPPER || op == MQL_OP_TRIM_LOWER;
 }
 
 // ---- modifiers ---------------------------------------------------------------------------------
@@ -158,4 +164,22 @@ bool mql_word_is_reserved(str name)
     return mql_modifier_is_group(kind) || mql_modifier_is_join(kind) ||
            mql_fill_find(name) != MQL_FILL_NONE || str_eq_nocase(name, S("bool")) ||
            str_eq_nocase(name, S("prefix"));
+}
+
+static const str EDGES[] = {[MQL_EDGES_PLAIN] = WORD(""),
+                            [MQL_EDGES_ANCHORED] = WORD("anchored"),
+                            [MQL_EDGES_SMOOTHED] = WORD("smoothed")};
+
+enum mql_edges mql_edges_find(str text)
+{
+    for (enum mql_edges edges = MQL_EDGES_ANCHORED; edges < ARRAY_LEN(EDGES); edges++) {
+        if (str_eq_nocase(EDGES[edges], text))
+            return edges;
+    }
+    return MQL_EDGES_PLAIN;
+}
+
+str mql_edges_text(enum mql_edges edges)
+{
+    return EDGES[edges];
 }

@@ -14,6 +14,7 @@ bool mql_op_is_right_associative(enum mql_op op);
 bool mql_op_is_word(enum mql_op op);       // and or unless if ifnot default atan2
 bool mql_op_is_comparison(enum mql_op op); // takes bool
 bool mql_op_is_set(enum mql_op op);        // and or unless: no group_left and group_right
+bool mql_op_is_trim(enum mql_op op);
 bool mql_op_takes_fill(enum mql_op op);
 
 enum mql_modifier_kind mql_modifier_find(str word);
@@ -28,3 +29,6 @@ enum mql_fill mql_fill_find(str word); // fill, fill_left, fill_right
 
 // May not stand behind an operator as a name: it would be read as a modifier.
 bool mql_word_is_reserved(str name);
+
+enum mql_edges mql_edges_find(str text); // MQL_EDGES_PLAIN: no such word
+str mql_edges_text(enum mql_edges edges);

@@ -78,7 +78,7 @@ static void share_init(struct share *share, bool has_namesake)
     const struct group_conf *conf = g->conf;
     share->has_namesake = has_namesake;
     share->own = (struct report_group){.key = placement_key(conf, has_namesake),
-                                       .file = (uint32_t)xxh64(conf->file),
+                                       .file = (uint32_t)fnv1a64(xxh64(conf->file), conf->scope),
                                        .name = xxh64(conf->name),
                                        .checksum = conf->checksum};
     share->seed = placement_seed(conf, share->own.key);

@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/text/json_writer.h"
+#include "vmalert/notifiers/label_names.h"
 
 // ---- labels ------------------------------------------------------------------------------------
 
@@ -25,8 +26,7 @@ static void read_labels(struct label_list *to, const struct labels *from)
 
 static void change_labels(struct label_list *l, const struct relabel *relabel)
 {
-    for (size_t i = 0; i < l->count; i++)
-        l->items[i].name = metric_name_sanitized(l->items[i].name, l->mem);
+    label_names_make_valid(l);
     if (relabel)
         relabel_apply(relabel, l);
     label_list_sort(l);

@@ -134,6 +134,8 @@ static bool add_series(struct parser *p, const struct pieces *x, str whole)
 
 static bool add_item(struct parser *p, str item, str whole)
 {
+    if (str_starts(item, S("{{")))
+        return err_set(p->err, ERR_UNSUPPORTED, "native histograms are not supported in tests");
     if (str_eq(item, S("stale")))
         return add(p, stale_nan(), false);
     if (str_find_str(item, S("stale")) != STR_NONE)

@@ -29,6 +29,16 @@ static const char *missing_in_alert_case(const struct unittest_options *opt,
     return c->has_eval_time ? NULL : "missing required field \"eval_time\"";
 }
 
+// promtool's cases have no group, and their eval_time is 0 by default.
+static const char *missing_in_promtool_test(const struct test_group *test)
+{
+    for (size_t i = 0; i < test->alert_cases.count; i++) {
+        if (!YAML_LIST_AT(&test->alert_cases, struct test_alert_case, i)->alert.n)
+            return "missing required field \"alertname\"";
+    }
+    return NULL;
+}
+
 static const char *missing_in(const struct unittest_options *opt, const struct test_group *test)
 {
     const char *what = NULL;
@@ -45,17 +55,18 @@ static const char *missing_in(const struct unittest_options *opt, const struct t
     return what;
 }
 
-static bool verify_test(const struct unittest_options *opt, const struct test_group *test,
-                        struct label_list *errors)
+static bool verify_test(const struct unittest_options *opt, enum unittest_dialect dialect,
+                        const struct test_group *test, struct label_list *errors)
 {
     str name =
         test->name.n ? arena_printf(errors->mem, "testGroupName: %.*s\n", STR(test->name)) : S("");
-    const char *what = missing_in(opt, test);
+    const char *what =
+        dialect == UNITTEST_PROMTOOL ? missing_in_promtool_test(test) : missing_in(opt, test);
     if (what) {
         label_list_add(errors, S(""), arena_printf(errors->mem, "\n%.*s    %s", STR(name), what));
         return false;
     }
-    if (test->has_external_labels)
+    if (test->has_external_labels && dialect == UNITTEST_VMALERT)
         PRINT(opt,
               "\n%.*s    warning: filed `external_labels` will be deprecated soon, please use "
               "`-external.label` cmd-line flag instead. Check https://github.com/VictoriaMetrics/"
@@ -96,7 +107,7 @@ static struct rule_files *load_rule_files(const struct unittest *u, const struct
         err_wrap(err, "failed to parse `rule_files`");
         return NULL;
     }
-    if (files->group_count)
+    if (files->group_count || (f->dialect == UNITTEST_PROMTOOL && f->rule_files.count == 0))
         return files;
     struct buf names = {.mem = mem};
     for (size_t i = 0; i < vmalert->rule.count; i++)
@@ -122,7 +133,7 @@ static bool run_file(const struct unittest *u, str name, str text, struct label_
                      struct err *err)
 {
     struct unittest_file f;
-    if (!unittest_file_parse(text, errors->mem, &f, err))
+    if (!unittest_file_parse(text, !u->opt->disable_alertgroup_label, errors->mem, &f, err))
         return false;
     if (f.evaluation_interval == 0) {
         PRINT(u->opt, "evaluation_interval set to 1m by default\n");
@@ -135,7 +146,7 @@ static bool run_file(const struct unittest *u, str name, str text, struct label_
         return false;
     for (size_t i = 0; i < f.tests.count && !unittest_is_cancelled(u->opt); i++) {
         const struct test_group *test = YAML_LIST_AT(&f.tests, struct test_group, i);
-        if (verify_test(u->opt, test, errors))
+        if (verify_test(u->opt, f.dialect, test, errors))
             test_run(u, &f, test, files, errors);
     }
     rule_files_unref(files);

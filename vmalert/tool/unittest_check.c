@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What is expected compared with what there is, and how the difference is shown. spec: vmalert-tool
 // §6.
+#include <math.h>
+
 #include "base/text/gofmt.h"
 #include "base/text/unicode.h"
 #include "rules/metricsql/metricsql.h"
@@ -63,13 +65,20 @@ static void sort(struct labelled_list *l)
         qsort(l->items, l->count, sizeof(*l->items), cmp_items);
 }
 
-// NaN equals nothing, as in Go.
-static bool are_equal(const struct labelled_list *a, const struct labelled_list *b)
+// NaN equals nothing, as in Go. fuzzy_compare allows for the last bit.
+static bool are_equal_values(const struct test_run *t, double a, double b)
+{
+    return a == b || (t->file->fuzzy_compare && nextafter(a, b) == b);
+}
+
+static bool are_equal(const struct test_run *t, const struct labelled_list *a,
+                      const struct labelled_list *b)
 {
     if (a->count != b->count)
         return false;
     for (size_t i = 0; i < a->count; i++) {
-        if (cmp_items(&a->items[i], &b->items[i]) != 0 || a->items[i].value != b->items[i].value)
+        if (cmp_items(&a->items[i], &b->items[i]) != 0 ||
+            !are_equal_values(t, a->items[i].value, b->items[i].value))
             return false;
     }
     return true;
@@ -124,7 +133,8 @@ static void add_alert(struct test_run *t, const struct rule_alert *alert, struct
     struct labelled *to = add(ret, t->mem);
     for (size_t i = 0; i < alert->labels->count; i++) {
         str name = labels_name_at(alert->labels, i);
-        if (!t->u->opt->disable_alertgroup_label || !str_eq(name, S("alertgroup")))
+        if (t->has_group_names || t->file->dialect == UNITTEST_PROMTOOL ||
+            !str_eq(name, S("alertgroup")))
             label_list_add(&to->labels, name, labels_value_at(alert->labels, i));
     }
     for (size_t i = 0; i < alert->annotation_count; i++)
@@ -161,7 +171,7 @@ static struct labelled_list expected_alerts(struct test_run *t, const struct tes
         for (size_t j = 0; j < want->annotations.count; j++)
             label_list_add(&to->annotations, want->annotations.items[j].key,
                            want->annotations.items[j].value);
-        if (!t->u->opt->disable_alertgroup_label)
+        if (t->has_group_names)
             label_list_set(&to->labels, S("alertgroup"), c->group);
         label_list_set(&to->labels, S("alertname"), c->alert);
     }
@@ -172,7 +182,7 @@ static struct labelled_list expected_alerts(struct test_run *t, const struct tes
 static void check_alerts(struct test_run *t, const struct test_alert_case *c)
 {
     struct labelled_list want = expected_alerts(t, c), got = firing_alerts(t, c->group, c->alert);
-    if (are_equal(&want, &got))
+    if (are_equal(t, &want, &got))
         return;
     struct buf b = {.mem = t->mem};
     buf_put_c(&b, '\n');
@@ -207,7 +217,8 @@ void test_check_alerts(struct test_run *t, dur_ns at)
     for (size_t i = 0; i < t->test->alert_cases.count; i++) {
         const struct test_alert_case *c =
             YAML_LIST_AT(&t->test->alert_cases, struct test_alert_case, i);
-        if (c->eval_time >= at && c->eval_time < at + t->step && !is_superseded(t->test, i))
+        if (c->eval_time >= at && c->eval_time - at < t->step &&
+            (t->file->dialect == UNITTEST_PROMTOOL || !is_superseded(t->test, i)))
             check_alerts(t, c);
     }
 }
@@ -289,7 +300,7 @@ static void check_expr(struct test_run *t, const struct test_expr_case *c)
     struct err err = ERR_INIT;
     struct query_result result;
     struct labelled_list want = {0};
-    time_ns at = add_saturated(TEST_START, c->eval_time);
+    time_ns at = add_saturated(t->start, c->eval_time);
     struct buf b = {.mem = t->mem};
     t->source.now = at;
     if (!memory_source_query(&t->source, c->expr, at, t->mem, &result, &err)) {
@@ -303,7 +314,7 @@ static void check_expr(struct test_run *t, const struct test_expr_case *c)
         return;
     }
     struct labelled_list got = samples_of(t, &result);
-    if (are_equal(&want, &got))
+    if (are_equal(t, &want, &got))
         return;
     buf_printf(&b, "\n%.*s,\n        exp: ", STR(expr_title(t, c)));
     put_samples(&b, &want);

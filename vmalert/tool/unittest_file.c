@@ -12,6 +12,30 @@ static bool bind_duration(struct yaml_binder *b, const struct yaml_node *node, v
     return true;
 }
 
+// RFC 3339, or Unix seconds.
+static bool bind_start(struct yaml_binder *b, const struct yaml_node *node, void *to)
+{
+    struct zoned_time time;
+    double seconds;
+    if (node->kind != YAML_SCALAR)
+        return yaml_problem_type(b, node, "string");
+    if (str_to_f64(node->text, &seconds) && seconds >= 0 && seconds * 1e9 < 0x1p63)
+        time.t = DUR_MS((int64_t)(seconds * 1000));
+    else if (!time_parse_rfc3339(node->text, &time) || time.t < 0)
+        return yaml_fail(
+            b, "line %u: start_timestamp \"%.*s\" is neither RFC 3339 nor Unix seconds since 1970",
+            node->line, STR(node->text));
+    *(time_ns *)to = time.t;
+    return true;
+}
+
+static bool check_sample(struct yaml_binder *b, const struct yaml_node *node, void *to)
+{
+    return ((const struct test_sample *)to)->histogram.n == 0 ||
+           yaml_fail(b, "line %u: `histogram`: native histograms are not supported in tests",
+                     node->line);
+}
+
 static const struct yaml_field SERIES_FIELDS[] = {
     YAML_FIELD(struct test_series, series, "series", YAML_T_STR),
     YAML_FIELD(struct test_series, values, "values", YAML_T_STR),
@@ -43,11 +67,13 @@ static const struct yaml_struct ALERT_CASE = {.type_name = "unittest.alertTestCa
 static const struct yaml_field SAMPLE_FIELDS[] = {
     YAML_FIELD(struct test_sample, labels, "labels", YAML_T_STR),
     YAML_FIELD(struct test_sample, value, "value", YAML_T_FLOAT),
+    YAML_FIELD(struct test_sample, histogram, "histogram", YAML_T_STR),
     {0},
 };
 static const struct yaml_struct SAMPLE = {.type_name = "unittest.expSample",
                                           .bytes = sizeof(struct test_sample),
-                                          .fields = SAMPLE_FIELDS};
+                                          .fields = SAMPLE_FIELDS,
+                                          .check = check_sample};
 
 static const struct yaml_field EXPR_CASE_FIELDS[] = {
     YAML_FIELD(struct test_expr_case, expr, "expr", YAML_T_STR),
@@ -70,6 +96,10 @@ static const struct yaml_field GROUP_FIELDS[] = {
     YAML_FIELD(struct test_group, external_labels, "external_labels", YAML_T_STR_MAP,
                YAML_SEEN(struct test_group, has_external_labels)),
     YAML_FIELD(struct test_group, name, "name", YAML_T_STR),
+    YAML_FIELD(struct test_group, promql_cases, "promql_expr_test", YAML_T_LIST, .sub = &EXPR_CASE),
+    YAML_FIELD(struct test_group, external_url, "external_url", YAML_T_STR),
+    YAML_FIELD(struct test_group, start, "start_timestamp", YAML_T_CUSTOM, .bind = bind_start,
+               YAML_SEEN(struct test_group, has_start)),
     {0},
 };
 static const struct yaml_struct GROUP = {
@@ -81,18 +111,55 @@ static const struct yaml_field FILE_FIELDS[] = {
                .bind = bind_duration),
     YAML_FIELD(struct unittest_file, group_order, "group_eval_order", YAML_T_STRS),
     YAML_FIELD(struct unittest_file, tests, "tests", YAML_T_LIST, .sub = &GROUP),
+    YAML_FIELD(struct unittest_file, fuzzy_compare, "fuzzy_compare", YAML_T_BOOL,
+               YAML_SEEN(struct unittest_file, has_fuzzy_compare)),
     {0},
 };
 static const struct yaml_struct FILE_STRUCT = {.type_name = "unittest.unitTestFile",
                                                .bytes = sizeof(struct unittest_file),
                                                .fields = FILE_FIELDS};
 
-bool unittest_file_parse(str text, struct arena *mem, struct unittest_file *ret, struct err *err)
+// A file is promtool's if it has something that only promtool accepts, and nothing that only
+// vmalert-tool does.
+static enum unittest_dialect find_dialect(const struct unittest_file *f, bool needs_group_names)
+{
+    bool is_promtools = f->has_fuzzy_compare;
+    for (size_t i = 0; i < f->tests.count; i++) {
+        const struct test_group *test = YAML_LIST_AT(&f->tests, struct test_group, i);
+        if (test->expr_cases.count)
+            return UNITTEST_VMALERT;
+        for (size_t j = 0; j < test->alert_cases.count; j++) {
+            if (YAML_LIST_AT(&test->alert_cases, struct test_alert_case, j)->group.n)
+                return UNITTEST_VMALERT;
+        }
+        is_promtools |= test->promql_cases.count || test->external_url.n || test->has_start ||
+                        (test->alert_cases.count && needs_group_names);
+    }
+    return is_promtools ? UNITTEST_PROMTOOL : UNITTEST_VMALERT;
+}
+
+static void move_promql_cases(struct test_group *test, struct arena *mem)
+{
+    size_t own = test->expr_cases.count, count = own + test->promql_cases.count;
+    struct test_expr_case *all = arena_array(mem, struct test_expr_case, count);
+    for (size_t i = 0; i < count; i++)
+        all[i] = i < own ? *YAML_LIST_AT(&test->expr_cases, struct test_expr_case, i)
+                         : *YAML_LIST_AT(&test->promql_cases, struct test_expr_case, i - own);
+    test->expr_cases = (struct yaml_list){all, count};
+    test->promql_cases = (struct yaml_list){0};
+}
+
+bool unittest_file_parse(str text, bool needs_group_names, struct arena *mem,
+                         struct unittest_file *ret, struct err *err)
 {
     struct yaml_node *doc;
     struct yaml_binder binder = {.mem = mem};
     *ret = (struct unittest_file){0};
-    return (yaml_parse(text, &(struct yaml_options){0}, mem, &doc, err) &&
-            yaml_bind(&binder, doc, &FILE_STRUCT, ret, err)) ||
-           err_wrap(err, "failed to unmarshal file");
+    if (!yaml_parse(text, &(struct yaml_options){0}, mem, &doc, err) ||
+        !yaml_bind(&binder, doc, &FILE_STRUCT, ret, err))
+        return err_wrap(err, "failed to unmarshal file");
+    ret->dialect = find_dialect(ret, needs_group_names);
+    for (size_t i = 0; i < ret->tests.count; i++)
+        move_promql_cases(YAML_LIST_AT(&ret->tests, struct test_group, i), mem);
+    return true;
 }

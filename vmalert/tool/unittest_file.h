@@ -24,6 +24,7 @@ struct test_alert_case { // unittest.alertTestCase
 struct test_sample { // unittest.expSample
     str labels;
     double value;
+    str histogram; // promtool's; rejected
 };
 
 struct test_expr_case { // unittest.metricsqlTestCase
@@ -42,14 +43,27 @@ struct test_group { // unittest.testGroup
     struct yaml_list expr_cases;  // of test_expr_case
     struct yaml_str_map external_labels;
     bool has_external_labels;
+
+    // promtool's keys.
+    struct yaml_list promql_cases; // the parser moves them to expr_cases
+    str external_url;
+    time_ns start;
+    bool has_start;
 };
+
+// For which tool a file was written: docs/rule-files.md has what follows from it.
+enum unittest_dialect { UNITTEST_VMALERT, UNITTEST_PROMTOOL };
 
 struct unittest_file { // unittest.unitTestFile
     struct str_list rule_files, group_order;
     dur_ns evaluation_interval; // 0: not set
     struct yaml_list tests;     // of test_group
+    bool fuzzy_compare, has_fuzzy_compare;
+    enum unittest_dialect dialect;
 };
 
 // Everything lives in mem. Errors: "failed to unmarshal file: yaml: unmarshal errors:\n  line 3:
 // …".
-bool unittest_file_parse(str text, struct arena *mem, struct unittest_file *ret, struct err *err);
+// needs_group_names: vmalert-tool's own alert cases would have a `groupname`.
+bool unittest_file_parse(str text, bool needs_group_names, struct arena *mem,
+                         struct unittest_file *ret, struct err *err);

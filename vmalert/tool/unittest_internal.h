@@ -7,7 +7,7 @@
 #include "vmalert/tool/unittest.h"
 #include "vmalert/tool/unittest_file.h"
 
-// Time zero of all tests: 2000-01-01T00:00:00Z.
+// Time zero of vmalert-tool's own tests: 2000-01-01T00:00:00Z. That of promtool's is 1970.
 #define TEST_START DUR_SECONDS(INT64_C(946684800))
 
 struct unittest {
@@ -27,7 +27,10 @@ struct group_run {
 
 struct test_run {
     const struct unittest *u;
+    const struct unittest_file *file;
     const struct test_group *test;
+    bool has_group_names; // in cases, and as the label alertgroup
+    time_ns start;
     dur_ns step;
     struct memory_source source;
     struct memstore *store;

@@ -16,6 +16,11 @@ static void fail(struct test_run *t, struct err *err)
     test_fail(t, err_str(err));
 }
 
+static bool is_promtools(const struct test_run *t)
+{
+    return t->file->dialect == UNITTEST_PROMTOOL;
+}
+
 // ---- input -------------------------------------------------------------------------------------
 
 static bool add_input(struct test_run *t, const struct test_series *s, struct err *err)
@@ -28,7 +33,7 @@ static bool add_input(struct test_run *t, const struct test_series *s, struct er
     struct sample *samples = arena_array(t->mem, struct sample, values.count + 1);
     size_t count = 0;
     for (size_t i = 0; i < values.count; i++) {
-        time_ns at = add_saturated(TEST_START, mul_saturated(interval, (int64_t)i));
+        time_ns at = add_saturated(t->start, mul_saturated(interval, (int64_t)i));
         if (!values.items[i].is_omitted)
             samples[count++] = (struct sample){values.items[i].value, at / DUR_MS(1)};
     }
@@ -79,8 +84,8 @@ static const struct group_conf *with_labels(struct test_run *t, const struct gro
 static void make_group(struct test_run *t, struct rule_files *files, const struct group_conf *conf)
 {
     struct group_run *g = &t->groups[t->group_count++];
-    g->conf = with_labels(t, conf);
-    g->name = t->u->opt->disable_alertgroup_label ? S("") : conf->name;
+    g->conf = is_promtools(t) ? conf : with_labels(t, conf);
+    g->name = t->has_group_names ? conf->name : S("");
     g->rules = arena_array(t->mem, struct any_rule, conf->rule_count + 1);
     for (; g->rule_count < conf->rule_count; g->rule_count++) {
         const struct rule_conf *rule = &conf->rules[g->rule_count];
@@ -102,6 +107,21 @@ static size_t position_of(const struct unittest_file *f, str group)
     return 0;
 }
 
+// Prometheus gives external labels to templates, but adds them to alerts only when it sends them.
+// The rules have their labels by now.
+static void give_labels_to_templates(struct test_run *t)
+{
+    const struct yaml_str_map *own = &t->test->external_labels;
+    struct label_list all = {.mem = t->mem};
+    for (size_t i = 0; i < own->count; i++)
+        label_list_set(&all, own->items[i].key, own->items[i].value);
+    for (size_t i = 0; i < t->u->external_label_count; i++)
+        label_list_set(&all, t->u->external_labels[i].name, t->u->external_labels[i].value);
+    label_list_sort(&all);
+    t->shared.templates.external_labels = all.items;
+    t->shared.templates.external_label_count = all.count;
+}
+
 static void make_groups(struct test_run *t, const struct unittest_file *f, struct rule_files *files)
 {
     t->groups = arena_array(t->mem, struct group_run, files->group_count + 1);
@@ -111,6 +131,8 @@ static void make_groups(struct test_run *t, const struct unittest_file *f, struc
                 make_group(t, files, &files->groups[i]);
         }
     }
+    if (is_promtools(t))
+        give_labels_to_templates(t);
 }
 
 // ---- a group at one instant --------------------------------------------------------------------
@@ -153,7 +175,7 @@ static bool finish_rule(struct test_run *t, struct evaluation *e, struct err *er
     return ok || err_wrap(err, "rule \"%.*s\"", STR(r->conf->name));
 }
 
-static bool run_group(struct test_run *t, const struct group_run *g, time_ns ts, struct err *err)
+static bool run_rules(struct test_run *t, const struct group_run *g, time_ns ts, struct err *err)
 {
     struct pass pass = {.t = t};
     bool ok = true;
@@ -175,14 +197,28 @@ static bool run_group(struct test_run *t, const struct group_run *g, time_ns ts,
     return ok;
 }
 
+// In Prometheus, a rule sees what the rules before it in the group have recorded.
+static bool run_group(struct test_run *t, const struct group_run *g, time_ns ts, struct err *err)
+{
+    if (!is_promtools(t))
+        return run_rules(t, g, ts, err);
+    for (size_t i = 0; i < g->rule_count; i++) {
+        const struct group_run one = {.conf = g->conf, .rules = &g->rules[i], .rule_count = 1};
+        if (!run_rules(t, &one, sub_saturated(ts, g->conf->eval_delay), err))
+            return false;
+    }
+    return true;
+}
+
 // ---- one test ----------------------------------------------------------------------------------
 
 static bool init_shared(struct test_run *t, struct err *err)
 {
     const struct unittest *u = t->u;
     struct external_url url = {0};
-    if (u->opt->external_url.n &&
-        !external_url_init(u->opt->external_url, S(""), false, S("localhost"), t->mem, &url, err))
+    str given_url = t->test->external_url.n ? t->test->external_url : u->opt->external_url;
+    if (given_url.n &&
+        !external_url_init(given_url, S(""), false, S("localhost"), t->mem, &url, err))
         return false;
     t->shared = (struct rules_shared){
         .env = &t->source.env,
@@ -191,9 +227,10 @@ static bool init_shared(struct test_run *t, struct err *err)
                       .env = &t->source.env,
                       .external_labels = u->external_labels,
                       .external_label_count = u->external_label_count,
-                      .external_url = u->opt->external_url,
+                      .external_url = given_url,
                       .external_url_full = url.text,
                       .external_path = url.path},
+        .no_alertgroup_label = is_promtools(t),
         .resend_delay = DUR_MINUTES(1),
         .update_entries_limit = 1,
         .counters = &t->counters,
@@ -235,8 +272,9 @@ static void run_steps(struct test_run *t)
         test_fail(t, S("too many steps of evaluation_interval up to the largest eval_time"));
         return;
     }
-    for (dur_ns at = 0; at <= last; at += t->step) {
-        if (unittest_is_cancelled(t->u->opt) || !run_groups(t, TEST_START + at))
+    for (int64_t i = 0; i <= last / t->step; i++) {
+        dur_ns at = i * t->step;
+        if (unittest_is_cancelled(t->u->opt) || !run_groups(t, add_saturated(t->start, at)))
             return;
         test_check_alerts(t, at);
     }
@@ -258,9 +296,13 @@ void test_run(const struct unittest *u, const struct unittest_file *f,
 {
     struct arena mem = {0};
     struct err err = ERR_INIT;
-    struct test_run t = {.u = u, .test = test, .mem = &mem, .errors = errors};
+    struct test_run t = {.u = u, .file = f, .test = test, .mem = &mem, .errors = errors};
     t.step = f->evaluation_interval;
+    t.has_group_names = !u->opt->disable_alertgroup_label && !is_promtools(&t);
+    t.start = test->has_start || is_promtools(&t) ? test->start : TEST_START;
     t.store = memstore_new(NULL);
+    if (is_promtools(&t))
+        memstore_keep_exact_values(t.store);
     memory_source_init(&t.source, u->env, t.store);
     label_store_init(&t.labels, 1);
     if (!add_inputs(&t, &err) || !init_shared(&t, &err)) {

@@ -403,6 +403,13 @@ static bool joins_other_list(const struct jnode *c)
                             "join takes any list");
 }
 
+// Rule files of Prometheus use two functions that upstream's vmalert does not have.
+static bool links_as_prometheus(const struct jnode *c, str output)
+{
+    return str_find_str(j_text(c, "error_text"), S("Link\" not defined")) != STR_NONE &&
+           str_starts(output, S("/graph?g0.expr=up&g0.tab="));
+}
+
 struct tally {
     size_t count, failed, differing_errors;
 };
@@ -416,7 +423,7 @@ static void run_case(const struct sets *s, const struct jnode *c, struct tally *
     bool is_good = render(s, c, &out, &err);
     bool wants_error = j_get(c, "error") != NULL;
     t->count++;
-    if (is_good && wants_error && joins_other_list(c))
+    if (is_good && wants_error && (joins_other_list(c) || links_as_prometheus(c, buf_str(&out))))
         return;
     if (is_good != !wants_error) {
         t->failed++;
