@@ -168,6 +168,10 @@ static void templates_read_labels_in_many_ways(UNUSED void **state)
     check_annotation("{{ if eq $labels.env \"prod\" }}a{{ end }}", "template-label<$labels.env>");
     check_annotation("{{ if $labels.a }}a{{ else }}{{ $labels.b }}{{ end }}",
                      "template-label<$labels.b>");
+    check_annotation("{{ range query \"sum(m)\" }}{{ .Labels.job }}{{ end }}",
+                     "template-label<.Labels.job>");
+    check_annotation("{{ with query \"sum(m)\" }}{{ . | first | label \"job\" }}{{ end }}",
+                     "template-label<label \"job\">");
     check_annotation("{{ template \"pod\" . }}", "template-label<\"pod\">");
 }
 
@@ -181,6 +185,10 @@ static void guarded_and_other_labels_are_not_reported(UNUSED void **state)
     check_annotation("{{ $p := $labels.pod }}{{ if $p }}{{ $p }}{{ end }}", "");
     check_annotation("{{ $p := $labels.pod }}{{ $p = \"a\" }}{{ $p }}", "");
     check_annotation("{{ range query \"up\" }}{{ .Labels.pod }}{{ end }}", "");
+    check_annotation("{{ range query $labels.job }}{{ .Labels.pod }}{{ label \"a\" . }}{{ end }}",
+                     "");
+    check_annotation("{{ range printf \"sum(m) by (%s)\" \"a\" | query }}{{ .Labels.a }}{{ end }}",
+                     "");
     check_annotation("{{ $externalLabels.pod }} {{ $labels.__name__ }}", "");
     check_annotation("{{ $labels.alertname }} {{ $labels.alertgroup }} {{ $labels.region }}", "");
     check_annotation("{{ template \"loop\" . }}", "");
@@ -209,6 +217,9 @@ static void labels_are_followed_through_recordings(UNUSED void **state)
     check_rules("{record: r, expr: sum(m)}, {record: r, expr: n}, {alert: A, expr: r, " USES_POD,
                 "");
     check_rules("{record: r, expr: sum(m)}, {alert: A, expr: 'r{site=\"a\"}', " USES_POD, "");
+    check_file("groups: [{name: g, tenant: '1', rules: [{record: r, expr: sum(m)}]},"
+               " {name: h, tenant: '2', rules: [{alert: A, expr: r, " USES_POD "]}]",
+               false, "");
     // What something else may also write is never an error.
     check_rules("{record: r, expr: sum(m), labels: {a: b}}, {alert: A, expr: 'r / n{a=\"c\"}'}",
                 "never-matches</>");
@@ -341,6 +352,7 @@ static void groups_can_keep_series_apart(UNUSED void **state)
     check_file(GROUPS("labels: {a: b},"), false, "");
     check_file(GROUPS("params: {extra_label: [a=b]},"), false, "");
     check_file(GROUPS("headers: ['X-Scope-OrgID: b'],"), false, "");
+    check_file(GROUPS("tenant: '1',"), false, "");
     check_file(GROUPS("type: graphite,"), false, "");
 }
 
