@@ -158,23 +158,30 @@ static void work(void *owner)
 
 // ---- life --------------------------------------------------------------------------------------
 
-static bool is_name(const void *item, const void *name)
+static bool is_same_record(const void *a, const void *b)
 {
-    return str_eq(*(const str *)item, *(const str *)name);
+    const struct live_record *x = a, *y = b;
+    return str_eq(x->tenant, y->tenant) && str_eq(x->metric, y->metric);
 }
 
-bool live_is_recorded(const struct lint_live *run, str metric)
+static uint64_t record_hash(const struct lint_live *run, struct live_record record)
 {
-    return map_find(&run->recorded, hash_seeded(run->seed, metric), is_name, &metric) != NULL;
+    return hash_seeded(hash_seeded(run->seed, record.tenant), record.metric);
+}
+
+bool live_is_recorded(const struct lint_live *run, struct live_record record)
+{
+    return map_find(&run->recorded, record_hash(run, record), is_same_record, &record) != NULL;
 }
 
 static void add_rule(struct lint_live *run, const struct group_conf *g,
                      const struct rule_conf *conf)
 {
-    if (conf->is_recording && !live_is_recorded(run, conf->name)) {
-        str *name = arena_new(&run->mem, str);
-        *name = arena_str(&run->mem, conf->name);
-        map_insert(&run->recorded, hash_seeded(run->seed, *name), name);
+    if (conf->is_recording && !live_is_recorded(run, (struct live_record){g->tenant, conf->name})) {
+        struct live_record *record = arena_new(&run->mem, struct live_record);
+        *record =
+            (struct live_record){arena_str(&run->mem, g->tenant), arena_str(&run->mem, conf->name)};
+        map_insert(&run->recorded, record_hash(run, *record), record);
     }
     if (run->opt.only_rule && conf != run->opt.only_rule)
         return;

@@ -77,7 +77,7 @@ static void note_failure(struct live_response *r, int status, enum err_code code
     struct live_source *source = r->source;
     bool is_probe = r->question.purpose == ASK_PROBE;
     r->failure = failure_of(r, status, code);
-    if (!is_probe && ++source->failures_in_a_row < FAILURES_MAX)
+    if (!is_probe && source->failures_in_a_row < FAILURES_MAX)
         return;
     source->state = SOURCE_FAILED;
     source->failure = r->failure;
@@ -91,8 +91,9 @@ static bool is_failure(const struct live_response *r)
     switch (r->question.purpose) {
     case ASK_PROBE:
         return r->state != RESPONSE_COMPLETE;
-    case ASK_RULE:
-        return r->state == RESPONSE_FAILED;
+    case ASK_RULE: // one timeout is a slow rule
+        return r->state == RESPONSE_FAILED ||
+               (r->state == RESPONSE_TIMED_OUT && r->source->failures_in_a_row >= FAILURES_MAX);
     case ASK_DETAIL:
         return r->state == RESPONSE_FAILED || r->state == RESPONSE_TIMED_OUT;
     case ASK_HISTORY:
@@ -144,6 +145,8 @@ static void settle(struct live_response *r, enum live_state state, int status, e
     env_timer_cancel(env, &r->timeout);
     r->query = NULL;
     r->state = state;
+    if (r->question.purpose != ASK_HISTORY) // servers limit ranges in many ways
+        r->source->failures_in_a_row += state == RESPONSE_FAILED || state == RESPONSE_TIMED_OUT;
     if (is_failure(r)) {
         note_failure(r, status, code);
     } else if (state == RESPONSE_COMPLETE && r->source->state != SOURCE_FAILED) {

@@ -75,6 +75,10 @@ struct live_failure {
     bool is_reported;
 };
 
+struct live_record { // a metric that a loaded rule records
+    str tenant, metric;
+};
+
 struct live_note {
     struct lint_finding finding;
     struct live_note *next;
@@ -106,7 +110,7 @@ struct lint_live {
     struct arena mem;
     time_ns now; // of all queries
     uint64_t seed;
-    struct map recorded; // str: the names that loaded rules record
+    struct map recorded; // struct live_record
     struct map sources, failures;
     struct live_failure *outage; // the server cannot be reached; or NULL
 
@@ -126,7 +130,7 @@ void live_report(struct lint_live *run, struct live_rule *rule, struct lint_find
 // About a part of the worker's rule; NULL: the whole expression.
 void live_report_at(struct live_worker *w, enum lint_check check, enum lint_severity severity,
                     const struct mql_expr *part, str message, str advice);
-bool live_is_recorded(const struct lint_live *run, str metric);
+bool live_is_recorded(const struct lint_live *run, struct live_record record);
 
 // ---- queries -----------------------------------------------------------------------------------
 

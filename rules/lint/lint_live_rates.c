@@ -57,7 +57,7 @@ void live_check_gauge(struct live_worker *w, const struct site *selector)
     if (!is_argument_of(selector, COUNTER_FUNCTIONS) || metric.n == 0)
         return;
     const struct live_response *types = live_list(w, QUERY_METRIC_TYPES, metric, S(""));
-    if (!types || live_has_name(types, S("counter")))
+    if (!types || live_has_name(types, S("counter")) || live_has_name(types, S("histogram")))
         return;
     // Name, metadata and samples can each mislead: exporters declare counters as gauges.
     bool is_declared = is_declared_only_as(types, S("gauge"));

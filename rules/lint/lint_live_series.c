@@ -87,6 +87,7 @@ static enum presence ask_now(struct live_worker *w, str selector, dur_ns lookbac
     enum presence now = presence_of(LIVE_QUERY(w, "count(%.*s)", STR(selector)));
     if (now != ABSENT || lookback <= INSTANT_LOOKBACK)
         return now;
+    lookback = add_saturated(lookback, INSTANT_LOOKBACK); // for a selector with only an offset
     return presence_of(LIVE_QUERY(w, "count(count_over_time(%.*s[%.*s]))", STR(selector),
                                   STR(live_duration_text(lookback, &w->mem))));
 }
@@ -133,8 +134,10 @@ static struct verdict blame_metric(const struct suspect *s)
     if (!all)
         return (struct verdict){0};
     struct nearest nearest = nearest_among(all, s->metric);
-    map_each (const str, name, &s->w->run->recorded)
-        nearest_consider(&nearest, *name);
+    map_each (const struct live_record, record, &s->w->run->recorded) {
+        if (str_eq(record->tenant, s->w->rule->group->tenant))
+            nearest_consider(&nearest, record->metric);
+    }
     struct verdict v = {
         LINT_WARNING,
         arena_printf(s->mem, "metric \"%.*s\" had no series in the last week", STR(s->metric)),
@@ -266,10 +269,10 @@ static bool is_typo(const struct suspect *s, const struct verdict *v)
            str_find_str(live_expr_text(s->site->fallback, s->mem), v->nearest) == STR_NONE;
 }
 
-static bool is_written_by_rules(const struct lint_live *run, str metric)
+static bool is_written_by_rules(const struct live_worker *w, str metric)
 {
     return str_eq(metric, S("ALERTS")) || str_eq(metric, S("ALERTS_FOR_STATE")) ||
-           live_is_recorded(run, metric);
+           live_is_recorded(w->run, (struct live_record){w->rule->group->tenant, metric});
 }
 
 void live_check_series(struct live_worker *w, const struct site *selector)
@@ -277,7 +280,7 @@ void live_check_series(struct live_worker *w, const struct site *selector)
     const struct mql_selector *parsed = &selector->expr->selector;
     struct suspect s = {w, &w->mem, selector, live_selector_text(selector->expr, &w->mem),
                         .metric = live_metric_name(selector->expr)};
-    if (selector->role == SITE_OPTIONAL || is_written_by_rules(w->run, s.metric) ||
+    if (selector->role == SITE_OPTIONAL || is_written_by_rules(w, s.metric) ||
         ask_now(w, s.text, selector->lookback) != ABSENT)
         return;
     if (parsed->count == 1 && s.metric.n) {

@@ -38,7 +38,8 @@ static void visit_rollup(struct walk *walk, const struct mql_rollup *r, struct s
     dur_ns range = duration_of(walk, r->window);
     around.lookback =
         add_saturated(around.lookback, add_saturated(range, duration_of(walk, r->offset)));
-    if (r->expr->kind == MQL_SELECTOR && !r->step && !r->inherits_step && range > 0) {
+    if (r->expr->kind == MQL_SELECTOR && !r->step && !r->inherits_step && range > 0 &&
+        r->edges == MQL_EDGES_PLAIN) {
         around.call = call;
         around.range = range;
     }
