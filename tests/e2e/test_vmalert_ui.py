@@ -20,8 +20,9 @@ groups:
   - record: up:count
     expr: count(up)
   - alert: Misspelt
-    expr: upp == 0
+    expr: upp < 1
     for: 5m
+    labels: {load: 'é {{ $value }}'}
 - name: broken
   interval: 1s
   rules:
@@ -93,6 +94,28 @@ class Ui(PageTest):
         page.click("nodes")
         page.wait("document.querySelector('.card[data-open]')")
         self.assertIn("#group-", page.evaluate("location.hash"))
+
+    def test_findings_and_durations(self):
+        page = self.page
+        page.go(self.url + "vmalert/groups")
+        page.wait_text("1 with findings", ".long")
+        page.wait_text("queries took")
+        page.click("Sort by duration")
+        page.wait("location.search === '?sort=duration' && document.querySelectorAll('.rule').length === 4")
+        self.assertTrue(page.evaluate("""[...document.querySelectorAll('.card')].map((card) => [...card.querySelectorAll('.rule')]
+            .map((row) => row.innerText.match(/series · ([0-9.]+) (m?s)/)).map((m) => m ? m[1] * (m[2] === 's' ? 1000 : 1) : 0))
+            .every((times) => times.every((time, i) => i === 0 || time <= times[i - 1]))"""))
+        page.go(self.url + "vmalert/groups?state=findings")
+        page.wait_text("value-in-label")
+        self.assertEqual(page.evaluate("[...document.querySelectorAll('.rule b')].map((e) => e.innerText)"), ["Misspelt"])
+        page.click("Misspelt")
+        page.wait("document.querySelector('mark')?.innerText === '$value'")
+        page.click("Run live checks")
+        page.wait_text('did you mean "up"?')
+        page.wait_text("would not have fired")
+        self.assertEqual(page.evaluate("[...document.querySelectorAll('mark')].map((e) => e.innerText)"), ["$value", "upp"])
+        if os.path.exists(browser.AXE):
+            self.assertEqual(page.barriers(), [])
 
     def test_alerts_and_one_alert(self):
         page = self.page

@@ -9,7 +9,7 @@ uint64_t placement_key(const struct group_conf *conf, bool has_namesake)
     uint64_t key = FNV1A64_INIT;
     for (size_t i = 0; i < ARRAY_LEN(parts); i++)
         key = fnv1a64_byte(fnv1a64(key, parts[i]), 0xff);
-    return fnv1a64(key, conf->scope);
+    return fnv1a64(fnv1a64(key, conf->scope), conf->tenant);
 }
 
 uint64_t placement_seed(const struct group_conf *conf, uint64_t key)

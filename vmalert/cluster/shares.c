@@ -69,7 +69,8 @@ static bool on_state(void *owner, unsigned number, uint64_t key, str state)
 static int compare_names(const void *a, const void *b)
 {
     const struct share *x = a, *y = b;
-    return str_cmp(x->group->conf->name, y->group->conf->name);
+    int order = str_cmp(x->group->conf->name, y->group->conf->name);
+    return order ? order : str_cmp(x->group->conf->tenant, y->group->conf->tenant);
 }
 
 static void share_init(struct share *share, bool has_namesake)
@@ -79,7 +80,7 @@ static void share_init(struct share *share, bool has_namesake)
     share->has_namesake = has_namesake;
     share->own = (struct report_group){.key = placement_key(conf, has_namesake),
                                        .file = (uint32_t)fnv1a64(xxh64(conf->file), conf->scope),
-                                       .name = xxh64(conf->name),
+                                       .name = fnv1a64(xxh64(conf->name), conf->tenant),
                                        .checksum = conf->checksum};
     share->seed = placement_seed(conf, share->own.key);
     for (size_t i = 0; i < conf->rule_count; i++)
