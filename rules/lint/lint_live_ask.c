@@ -295,7 +295,15 @@ const struct live_response *live_ask(struct live_worker *w, const struct live_qu
 const struct live_response *live_query(struct live_worker *w, str expr)
 {
     const struct live_response *r = live_ask(w, &(struct live_question){ASK_DETAIL, .expr = expr});
-    return r && r->state == RESPONSE_COMPLETE ? r : NULL;
+    if (!r || r->state == RESPONSE_COMPLETE)
+        return r;
+    if (!w->rule->has_skipped_check)
+        live_report_at(w, LINT_DATASOURCE, LINT_WARNING, NULL,
+                       arena_printf(&w->mem, "a check was skipped, because its query failed: %.*s",
+                                    STR(r->error)),
+                       arena_printf(&w->mem, "the query was %.*s", STR(expr)));
+    w->rule->has_skipped_check = true;
+    return NULL;
 }
 
 const struct live_response *live_list(struct live_worker *w, enum query_kind kind, str selector,

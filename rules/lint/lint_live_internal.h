@@ -88,7 +88,8 @@ struct live_rule {
     const struct group_conf *group;
     const struct rule_conf *conf;
     struct live_source *source;
-    dur_ns duration; // of its query; 0: not known
+    dur_ns duration;        // of its query; 0: not known
+    bool has_skipped_check; // a finding says so, or that the rule's own query is rejected
     struct live_note *notes, **notes_end;
     struct live_failure *failure; // that ended its checks
 };
@@ -192,7 +193,7 @@ struct live_response {
 
 // NULL: the check must return, because the response is still to come or the datasource has failed.
 const struct live_response *live_ask(struct live_worker *w, const struct live_question *question);
-// The same, and also NULL for a query that the datasource has rejected.
+// The same, and also NULL for a query that the datasource has rejected, which it reports.
 const struct live_response *live_query(struct live_worker *w, str expr);
 #define LIVE_QUERY(w, ...) live_query((w), arena_printf(&(w)->mem, __VA_ARGS__))
 // Over LIVE_HISTORY. The response may be a rejection: proxies often allow only queries.

@@ -108,7 +108,8 @@ static dur_ns ask_scrape_interval(struct live_worker *w, str selector, dur_ns ra
 
 void live_check_range(struct live_worker *w, const struct site *selector)
 {
-    if (!is_argument_of(selector, TWO_SAMPLE_FUNCTIONS) || selector->range > RANGE_MAX)
+    if (!is_argument_of(selector, TWO_SAMPLE_FUNCTIONS) || selector->range > RANGE_MAX ||
+        live_metric_name(selector->expr).n == 0)
         return;
     str text = live_selector_text(selector->expr, &w->mem);
     str range = live_duration_text(selector->range, &w->mem);

@@ -23,6 +23,7 @@ void live_check_query(struct live_worker *w, UNUSED const struct site *none)
     dur_ns interval = w->rule->group->interval;
     w->rule->duration = r->duration;
     if (r->state == RESPONSE_REJECTED) {
+        w->rule->has_skipped_check = true;
         if (!live_is_join_error(r->error))
             report_error(w, "the datasource rejects the query", r->error);
     } else if (r->duration >= interval) {

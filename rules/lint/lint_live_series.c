@@ -88,7 +88,7 @@ static enum presence ask_now(struct live_worker *w, str selector, dur_ns lookbac
     if (now != ABSENT || lookback <= INSTANT_LOOKBACK)
         return now;
     lookback = add_saturated(lookback, INSTANT_LOOKBACK); // for a selector with only an offset
-    return presence_of(LIVE_QUERY(w, "count(count_over_time(%.*s[%.*s]))", STR(selector),
+    return presence_of(LIVE_QUERY(w, "count(last_over_time(%.*s[%.*s]))", STR(selector),
                                   STR(live_duration_text(lookback, &w->mem))));
 }
 
@@ -126,6 +126,12 @@ static struct verdict propose(const struct suspect *s, str message, const struct
         buf_printf(&advice, " and %zu more", count - VALUES_SHOWN_MAX);
     v.advice = buf_str(&advice);
     return v;
+}
+
+static struct verdict blame_selector(const struct suspect *s, str advice)
+{
+    str message = arena_printf(s->mem, "%.*s matched no series in the last week", STR(s->text));
+    return (struct verdict){LINT_WARNING, message, .advice = advice};
 }
 
 static struct verdict blame_metric(const struct suspect *s)
@@ -181,25 +187,24 @@ static struct verdict blame_filters(const struct suspect *s)
     for (size_t i = 1; i < MIN(s->filter_count, FILTERS_MAX); i++) {
         const struct mql_filter pair[] = {s->filters[0], s->filters[i]};
         const struct live_response *week = ask_week(s->w, live_filters_text(pair, 2, s->mem));
-        if (!week || week->state != RESPONSE_COMPLETE)
+        if (!week)
             return (struct verdict){0};
+        if (week->state != RESPONSE_COMPLETE)
+            return blame_selector(s, S(""));
         struct verdict v = week->name_count ? (struct verdict){0} : blame_filter(s, &pair[1]);
         if (v.message.n || live_is_stopped(s->w))
             return v;
     }
     if (has_outage_filter(s))
         return (struct verdict){0};
-    return (struct verdict){
-        LINT_WARNING, arena_printf(s->mem, "%.*s matched no series in the last week", STR(s->text)),
-        .advice = S("each filter matches some series of the metric, but none matches all of them")};
+    return blame_selector(
+        s, S("each filter matches some series of the metric, but none matches all of them"));
 }
 
 static struct verdict judge_never(const struct suspect *s)
 {
     if (!s->filters)
-        return (struct verdict){
-            LINT_WARNING, .message = arena_printf(s->mem, "%.*s matched no series in the last week",
-                                                  STR(s->text))};
+        return blame_selector(s, S(""));
     const struct live_response *metric = ask_week(s->w, s->metric_text);
     if (!metric)
         return (struct verdict){0};

@@ -56,7 +56,7 @@ class Ui(PageTest):
         vmalert = self.world.vmalert("skipping", "groups: []", self.notifier, [], flags=flags).start()
         self.page.go(f"http://{vmalert.address}/vmalert/groups")
         self.page.wait_text("Invalid rule files were skipped")
-        self.page.wait_text('typo.yml": group name must be set')
+        self.page.wait_text('typo.yml": line 1: group name must be set')
         vmalert.stop()
 
     def test_groups(self):
@@ -110,6 +110,7 @@ class Ui(PageTest):
         self.assertEqual(page.evaluate("[...document.querySelectorAll('.rule b')].map((e) => e.innerText)"), ["Misspelt"])
         page.click("Misspelt")
         page.wait("document.querySelector('mark')?.innerText === '$value'")
+        page.wait_text("may not work as intended")
         page.click("Run live checks")
         page.wait_text('did you mean "up"?')
         page.wait_text("would not have fired")

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // An answer that is taken is JSON, and its result stands without it; one that is not has a reason.
 #include "base/core/alloc.h"
+#include "base/core/hash.h"
 #include "base/text/json.h"
 #include "rules/result.h"
+#include "vmalert/datasource_listing.h"
 
 static void check_result(const struct query_result *r)
 {
@@ -14,8 +16,22 @@ static void check_result(const struct query_result *r)
     }
 }
 
+static void check_listing(str text)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct query_listing listing = {0};
+    struct err err = ERR_INIT;
+    char *copy = mem_dup(text);
+    bool ok = datasource_listing_parse(str_from(copy, text.n), &mem, &listing, &err);
+    mem_free(copy);
+    assert(ok == (err.code == ERR_NONE));
+    for (size_t i = 0; i < listing.count; i++)
+        xxh64(listing.names[i]); // reads it
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    check_listing(str_from(data, size));
     enum { INSTANT, RANGE, GRAPHITE };
     for (int kind = INSTANT; kind <= GRAPHITE; kind++) {
         defer(arena_done) struct arena mem = {0};

@@ -49,9 +49,13 @@ class Check {
         redraw();
     }
 
+    get hasProblems() {
+        return this.findings.some((f) => f.severity !== "info");
+    }
+
     /** @param {Rule} r @param {string} running @param {string} clean */
     view(r, running, clean) {
-        const isClean = this.state === "done" && this.findings.every((f) => f.severity === "info");
+        const isClean = this.state === "done" && !this.hasProblems;
         return [h("div", { role: "status" }, this.state === "running" && h("p.soft", null, running),
             isClean && h("p.finding", null, shape("good"), clean)), viewFindings(r, this.findings), error(this.problem)];
     }
@@ -60,6 +64,10 @@ class Check {
 export class RuleFindings {
     offline = new Check();
     live = new Check();
+
+    get hasProblems() {
+        return this.offline.hasProblems || this.live.hasProblems;
+    }
 
     /** @param {Rule} r */
     load(r) {

@@ -47,7 +47,8 @@ export class RulePage {
                 empty("other", "This rule is not here", "It was changed or removed since the link was made.",
                 h("span.buttons", null, h("a.button", { href: api.link("groups") }, "All rules")))];
         }
-        const { kind, meaning } = stateOf(r.health === "ok" ? r.state : "unhealthy");
+        const state = stateOf(r.health === "ok" ? r.state : "unhealthy");
+        const { kind, meaning } = state.kind === "good" && this.findings.hasProblems ? stateOf("findings") : state;
         return h("div.stack", null, h("h1", null, r.name), verdict(kind, meaning, r.lastError),
             panel("Details", facts([
                 ["Expression", h("pre", null, r.query)],

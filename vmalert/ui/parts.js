@@ -16,17 +16,18 @@ export const STATES = {
     unhealthy: { kind: "warning", name: "unhealthy", meaning: "The last evaluation failed, or the next one is overdue" },
     pending: { kind: "info", name: "pending", meaning: "Waits until it has held for long enough" },
     nomatch: { kind: "other", name: "no match", meaning: "The expression matches no series: it may be misspelt" },
+    findings: { kind: "warning", name: "with findings", meaning: "The rule may not work as intended" }, // beside a state
     inactive: { kind: "good", name: "inactive", meaning: "The expression gives nothing" },
     ok: { kind: "good", name: "ok", meaning: "Evaluated without an error" },
-    findings: { kind: "warning", name: "with findings", meaning: "The offline checks have found a problem" }, // beside a state
 };
 
 /** @param {string} state */
 export const stateOf = (state) => STATES[state] ?? STATES.ok;
 
-/** The worst state among some. @param {{ state: string }[]} things */
+/** The worst state among some. @param {{ state: string, mark?: string }[]} things */
 export function stateShape(things) {
-    const { kind, name, meaning } = stateOf(Object.keys(STATES).find((state) => things.some((thing) => thing.state === state)) ?? "");
+    const worst = Object.keys(STATES).find((state) => things.some((thing) => thing.state === state || thing.mark === state));
+    const { kind, name, meaning } = stateOf(worst ?? "");
     return shape(kind, `${name}: ${meaning}`);
 }
 

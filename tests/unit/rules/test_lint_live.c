@@ -540,6 +540,11 @@ static void a_rejected_query_is_an_error_of_its_rule(void **state)
     check_str(lint(s, many_rules(s, "", 5), LINT_NO_SERIES),
               S("error [] the datasource rejects the query: HTTP 422: error: no"));
     check_str(s->findings.items[0].rule->name, S("A1"));
+    s->source.affected = S("count(up)");
+    check_str(
+        lint(s, many_rules(s, "", 1), LINT_NO_SERIES),
+        S("warning [] a check was skipped, because its query failed: HTTP 422: error: no; the "
+          "query was count(up)"));
 }
 
 static void a_run_can_be_freed_at_any_time(void **state)
