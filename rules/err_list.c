@@ -3,10 +3,16 @@
 
 #include "base/text/unicode.h"
 
+#define LINES_BYTES_MAX (ERR_TEXT_BYTES - 300) // callers put their context in front
+
 void err_list_add(struct err_list *l, str problem)
 {
     l->lines.max = ERR_TEXT_BYTES; // more does not fit into an error
-    if (l->count++)
+    if (l->count++ && (l->omitted_count || l->lines.n + problem.n > LINES_BYTES_MAX)) {
+        l->omitted_count++;
+        return;
+    }
+    if (l->count > 1)
         buf_put_c(&l->lines, '\n');
     buf_put(&l->lines, problem);
 }
@@ -14,6 +20,8 @@ void err_list_add(struct err_list *l, str problem)
 bool err_list_end(struct err_list *l, enum err_code code, struct err *err)
 {
     bool is_empty = l->count == 0;
+    if (l->omitted_count)
+        buf_printf(&l->lines, "\nand %zu more", l->omitted_count);
     if (!is_empty)
         err_set(err, code, "errors(%zu): \n%.*s", l->count, STR(buf_str(&l->lines)));
     buf_done(&l->lines);

@@ -4,10 +4,10 @@
 #include "base/core/buf.h"
 #include "base/core/err.h"
 
-// Zero-initialised it is empty.
+// Zero-initialised it is empty. Problems that do not fit whole behind the first are only counted.
 struct err_list {
     struct buf lines;
-    size_t count;
+    size_t count, omitted_count;
 };
 
 void err_list_add(struct err_list *l, str problem);

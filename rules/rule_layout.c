@@ -78,7 +78,8 @@ static void put_expr_names(struct buf *list, str expr)
         if (quote && c == '\\' && quote != '`') {
             i++;
         } else if (quote) {
-            quote = c == quote ? 0 : quote;
+            if (c == quote)
+                quote = 0;
         } else if (c == '"' || c == '\'' || c == '`') {
             quote = c;
         } else if (c == '#') {

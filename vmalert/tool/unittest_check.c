@@ -261,6 +261,9 @@ static bool expected_samples(struct test_run *t, const struct test_expr_case *c,
         const struct test_sample *want = YAML_LIST_AT(&c->samples, struct test_sample, i);
         struct labelled *to = add(ret, t->mem);
         to->value = want->value;
+        if (want->histogram.n)
+            return err_set(err, ERR_UNSUPPORTED,
+                           "`histogram`: native histograms are not supported in tests");
         if (!read_labels(t, want->labels, &to->labels, err))
             return false;
     }

@@ -29,13 +29,6 @@ static bool bind_start(struct yaml_binder *b, const struct yaml_node *node, void
     return true;
 }
 
-static bool check_sample(struct yaml_binder *b, const struct yaml_node *node, void *to)
-{
-    return ((const struct test_sample *)to)->histogram.n == 0 ||
-           yaml_fail(b, "line %u: `histogram`: native histograms are not supported in tests",
-                     node->line);
-}
-
 static const struct yaml_field SERIES_FIELDS[] = {
     YAML_FIELD(struct test_series, series, "series", YAML_T_STR),
     YAML_FIELD(struct test_series, values, "values", YAML_T_STR),
@@ -72,8 +65,7 @@ static const struct yaml_field SAMPLE_FIELDS[] = {
 };
 static const struct yaml_struct SAMPLE = {.type_name = "unittest.expSample",
                                           .bytes = sizeof(struct test_sample),
-                                          .fields = SAMPLE_FIELDS,
-                                          .check = check_sample};
+                                          .fields = SAMPLE_FIELDS};
 
 static const struct yaml_field EXPR_CASE_FIELDS[] = {
     YAML_FIELD(struct test_expr_case, expr, "expr", YAML_T_STR),
