@@ -287,6 +287,31 @@ static void nodes_know_their_place_in_the_text(void **state)
     check_places("alias(a, \"b\")", "<a><alias(a, \"b\")><\"b\"><alias(a, \"b\")>");
 }
 
+static void promql_3_is_read_as_well(void **state)
+{
+    (void)state;
+    check_print("x[5m * 2]", "x[600s]");
+    check_print("x[2h-5m*2]", "x[6600s]");
+    check_print("x[2h-5m]", "x[2h-5m]");
+    check_print("x[(5+2) * 1m:2^3^0 / 4]", "x[420s:500ms]");
+    check_print("x[max_of(step(), 1m):min_of(1h, 7 % 4)]", "x[60s:3s]");
+    check_print("x offset -(1h / 2)", "x offset -1800s");
+    check_print("x offset 1h / 2", "(x offset 1h) / 2");
+    check_print("with (step = 1m) x[step]", "x[1m]");
+    check_print("x offset 1m anchored", "x anchored offset 1m");
+    check_print("rate(x[5m] smoothed)", "rate(x[5m] smoothed)");
+    check_print("x offset 1m [1h:]", "(x offset 1m)[1h:]");
+    check_print("a + b </ 1 >/ 2", "((a + b) </ 1) >/ 2");
+    check_print("sum by (\"1 a\") ({\"b.c\"})", "sum(b.c) by(\\1\\ a)");
+    check_print("histogram_quantiles(x, \"q\", 0.5)", "histogram_quantiles(\"q\", 0.5, x)");
+    check_print("limit_ratio(0.1, x) or limit_ratio or info",
+                "(limit_ratio(0.1, x) or limit_ratio) or info");
+    check_refused("x[1m - 60]",
+                  "duration \"1m - 60\" must be greater than 0; unparsed data: \"1m - 60]\"");
+    check_refused("x[1/0]",
+                  "duration \"1/0\" is out of range or divides by zero; unparsed data: \"1/0]\"");
+}
+
 int test_metricsql(void)
 {
     const struct CMUnitTest tests[] = {
@@ -302,6 +327,7 @@ int test_metricsql(void)
         cmocka_unit_test(trees_can_be_walked),
         cmocka_unit_test(nodes_know_their_place_in_the_text),
         cmocka_unit_test(large_trees_are_not_optimized),
+        cmocka_unit_test(promql_3_is_read_as_well),
     };
     return run_group("metricsql", tests);
 }

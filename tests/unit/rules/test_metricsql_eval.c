@@ -203,6 +203,26 @@ static void random_numbers_are_those_of_go(void **state)
     assert_true(fabs(gorand_unit(&r) - 0.9405090880450124) < 1e-15);
 }
 
+static void promql_3_is_evaluated_or_rejected_by_name(void **state)
+{
+    (void)state;
+    struct world w;
+    world_init(&w);
+    add(&w, S("x"), S("a"), 3, (double[]){1, 5, 3});
+    check_str(shown(&w, "time() - ts_of_max_over_time(x[5m])"), S("{job=\"a\"} 60"));
+    check_str(shown(&w, "sum_over_time(x[1m * 2])"), S("{job=\"a\"} 8"));
+    check_str(shown(&w, "double_exponential_smoothing(x[5m], 1, 0.5)"), S("{job=\"a\"} 3"));
+    check_str(shown(&w, "max_of(1, 2) * 10 + min_of(3, 4) + range()"), S("{} 23"));
+    static const char *const REJECTED[][2] = {{"histogram_count(x)", "`histogram_count`"},
+                                              {"limit_ratio(0.5, x)", "`limit_ratio`"},
+                                              {"rate(x[5m] anchored)", "`anchored`"},
+                                              {"x </ 1", "`</`"}};
+    for (size_t i = 0; i < ARRAY_LEN(REJECTED); i++)
+        assert_int_not_equal(str_find_str(shown(&w, REJECTED[i][0]), str_c(REJECTED[i][1])),
+                             STR_NONE);
+    world_done(&w);
+}
+
 int test_metricsql_eval(void)
 {
     const struct CMUnitTest tests[] = {
@@ -210,6 +230,7 @@ int test_metricsql_eval(void)
         cmocka_unit_test(limits),
         cmocka_unit_test(high_trees),
         cmocka_unit_test(random_numbers_are_those_of_go),
+        cmocka_unit_test(promql_3_is_evaluated_or_rejected_by_name),
     };
     return run_group("metricsql_eval", tests);
 }

@@ -135,6 +135,22 @@ static void a_warning_about_a_failure_makes_a_response_partial(void **state)
     assert_false(is_partial_with("this function is deprecated"));
 }
 
+static void a_native_histogram_gives_its_count(void **state)
+{
+    (void)state;
+    defer(arena_done) struct arena mem = {0};
+    struct query_result got;
+    assert_true(parse(
+        "matrix", "[{\"values\":[[2,\"5\"]],\"histograms\":[[1,{\"sum\":\"1\",\"count\":\"7\"}]]}]",
+        true, &mem, &got, NULL));
+    assert_true(got.has_histograms);
+    assert_int_equal(got.series->sample_count, 2);
+    assert_true(got.series->samples[0].value == 7 && got.series->samples[1].value == 5);
+    check_answer("vector", "[{\"metric\":{},\"histogram\":[1,{}]}]", false,
+                 "failed to decode response: series 0: a histogram must be [timestamp, {\"count\": "
+                 "\"value\"}]");
+}
+
 int test_result(void)
 {
     const struct CMUnitTest tests[] = {
@@ -144,6 +160,7 @@ int test_result(void)
         cmocka_unit_test(a_warning_about_a_failure_makes_a_response_partial),
         cmocka_unit_test(a_value_is_a_number_in_range),
         cmocka_unit_test(graphite_answers_with_a_list),
+        cmocka_unit_test(a_native_histogram_gives_its_count),
     };
     return run_group("result", tests);
 }

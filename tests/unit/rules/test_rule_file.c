@@ -31,7 +31,8 @@ static void many_files_and_many_groups_are_no_trouble(void **state)
     buf_printf(&text, GROUP, GROUPS / 2);
     files[0].text = buf_str(&text);
     assert_null(rule_files_parse(files, 1, &OPTIONS, &err));
-    check_err(&err, "errors(1): \ngroup name \"g10000\" duplicate in file \"/rules/0.yml\"");
+    check_err(&err,
+              "errors(1): \ngroup name \"g10000\" duplicate in file \"/rules/0.yml\": line 20002");
 }
 
 static void a_group_may_have_very_many_rules(void **state)
@@ -54,8 +55,9 @@ static void a_group_may_have_very_many_rules(void **state)
     buf_put(&text, S("  - {alert: A7, expr: up, labels: {a: b}}\n"));
     file.text = buf_str(&text);
     assert_null(rule_files_parse(&file, 1, &OPTIONS, &err));
-    check_err(&err, "errors(1): \ninvalid group \"g\" in file \"many.yml\": \"alerting rule "
-                    "\\\"A7\\\"; expr: \\\"up\\\"; labels: a=b\" is a duplicate in group");
+    check_err(&err,
+              "errors(1): \ninvalid group \"g\" in file \"many.yml\": line 80004: \"alerting rule "
+              "\\\"A7\\\"; expr: \\\"up\\\"; labels: a=b\" is a duplicate in group");
 }
 
 static void check_refused(const char *rules, const char *want)
@@ -72,9 +74,10 @@ static void check_refused(const char *rules, const char *want)
 static void errors_say_which_rule(void **state)
 {
     (void)state;
-    check_refused("  - {record: one, alert: Two, expr: up}\n",
-                  "invalid group \"g\" in file \"f\": invalid rule \"Two\": either `record` or "
-                  "`alert` must be set");
+    check_refused(
+        "  - {record: one, alert: Two, expr: up}\n",
+        "invalid group \"g\" in file \"f\": line 4: invalid rule \"Two\": either `record` or "
+        "`alert` must be set");
     check_refused("  - alert: A\n    expr: up\n    labels:\n      team: {a: b}\n      team: c\n",
                   "failed to parse file \"f\": yaml: unmarshal errors:\n"
                   "  line 7: cannot unmarshal !!map into string");

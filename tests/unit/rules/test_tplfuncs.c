@@ -110,12 +110,22 @@ static void functions_are_upstreams(void **state)
 }
 
 int test_tplfuncs(void);
+static void the_functions_of_prometheus_are_there(void **state)
+{
+    (void)state;
+    check_output("{{ graphLink \"a + b\" }}", "/graph?g0.expr=a+%2B+b&g0.tab=0");
+    check_output("{{ tableLink \"a\" }}", "/graph?g0.expr=a&g0.tab=1");
+    check_output("{{ urlQueryEscape \"a&b c\" }}", "a%26b+c");
+    check_output("{{ toDuration 90.5 }} {{ (toDuration \"1800\").Hours }}", "1m30.5s 0.5");
+}
+
 int test_tplfuncs(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(data_is_predefined),
         cmocka_unit_test(queries_answer_lists),
         cmocka_unit_test(functions_are_upstreams),
+        cmocka_unit_test(the_functions_of_prometheus_are_there),
     };
     int failed = run_group("rules/tplfuncs", tests);
     arena_done(&mem);

@@ -34,8 +34,29 @@ static bool disk_glob(struct env *env, str pattern, struct arena *mem, str **ret
 static const struct env_ops OPS = {.glob = disk_glob};
 
 static const char *const NAMES[] = {
-    "d",     "d/x.yml",     "d/y.yml",      "d/.h",  "d/.h/h.yml", "d/a",  "d/a/y.yml",
-    "d/a/b", "d/a/b/z.yml", "d/a/b/w.yaml", "d/{x}", "/",          "/etc", "/etc/r.yml",
+    "d",
+    "d/x.yml",
+    "d/y.yml",
+    "d/.h",
+    "d/.h/h.yml",
+    "d/a",
+    "d/a/y.yml",
+    "d/a/b",
+    "d/a/b/z.yml",
+    "d/a/b/w.yaml",
+    "d/{x}",
+    "/",
+    "/etc",
+    "/etc/r.yml",
+    "m",
+    "m/a.yml",
+    "m/..data",
+    "m/..data/a.yml",
+    "m/..data_tmp",
+    "m/..data_tmp/a.yml",
+    "m/..2026_01_01_00_00_00.12",
+    "m/..2026_01_01_00_00_00.12/a.yml",
+    "m/..2026_01_01_00_00_00.12/new.yml",
 };
 
 static void check_found(const char *pattern, const char *want)
@@ -128,12 +149,25 @@ static void endless_folders_are_an_error(void **state)
     arena_done(&mem);
 }
 
+static void a_mounted_key_is_found_under_one_name(void **state)
+{
+    (void)state;
+    check_found("m/**/*.yml", "m/a.yml");
+    check_found("m/*", "m/a.yml");
+    check_found("m/*/*.yml", "m/..data/a.yml");
+    check_found("m/..data/*.yml", "m/..data/a.yml");
+    check_found("m/..2026*/a.yml", "m/..2026_01_01_00_00_00.12/a.yml");
+}
+
 int test_file_glob(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names_match_as_in_a_shell),    cmocka_unit_test(braces_hold_alternatives),
-        cmocka_unit_test(stars_stand_for_folders),      cmocka_unit_test(bad_patterns_are_refused),
+        cmocka_unit_test(names_match_as_in_a_shell),
+        cmocka_unit_test(braces_hold_alternatives),
+        cmocka_unit_test(stars_stand_for_folders),
+        cmocka_unit_test(bad_patterns_are_refused),
         cmocka_unit_test(endless_folders_are_an_error),
+        cmocka_unit_test(a_mounted_key_is_found_under_one_name),
     };
     return run_group("file_glob", tests);
 }

@@ -223,7 +223,7 @@ static void what_cannot_be_run_is_said(void **state)
          "found no rule group in [/t/none.yml]"},
         {"rule_files: [rules.yml]\nevaluation_interval: 1m\ngroup_eval_order: [a, b, a]\n",
          "group name repeated in `group_eval_order`: a"},
-        {TEST_HEAD "  alert_rule_test: [{eval_time: 1m, alertname: Down}]\n",
+        {TEST_HEAD "  alert_rule_test: [{eval_time: 1m, alertname: Down}, {groupname: g}]\n",
          "\ntestGroupName: t\n    missing required field \"groupname\" when flag "
          "\"disableAlertgroupLabel\" is false"},
         {TEST_HEAD "  metricsql_expr_test: [{expr: up}]\n",
@@ -235,6 +235,9 @@ static void what_cannot_be_run_is_said(void **state)
         {"rule_files: [rules.yml]\nevaluation_interval: 1m\ntests:\n- input_series: [{series: "
          "'up{a=\"1\" or b=\"2\"}', values: 1}]\n",
          "got invalid input series up{a=\"1\" or b=\"2\"}: %!w(<nil>)"},
+        {TEST_HEAD "  promql_expr_test: [{expr: up, exp_samples: [{histogram: '{{count:1}}'}]}]\n",
+         "\n    expr: \"up\", time: 0s, err: `histogram`: native histograms are not supported in "
+         "tests"},
         {"rule_files: [rules.yml]\nevaluation_interval: 1ms\ntests:\n- metricsql_expr_test: "
          "[{expr: up, eval_time: 100d}]\n",
          "too many steps of evaluation_interval up to the largest eval_time"},
@@ -293,6 +296,35 @@ static void set_ups_that_are_broken(void **state)
     world_done(&w);
 }
 
+static void files_of_promtool_run_by_its_conventions(void **state)
+{
+    (void)state;
+    struct world w;
+    struct err err = ERR_INIT;
+    world_init(&w,
+               "rule_files: [rules.yml]\nevaluation_interval: 1m\nfuzzy_compare: true\ntests:\n"
+               "- input_series: [{series: x, values: 0.12345678901234567x3}]\n"
+               "  external_labels: {site: a}\n"
+               "  external_url: http://p\n"
+               "  alert_rule_test:\n"
+               "  - {alertname: A, exp_alerts: [{exp_annotations: {at: a http://p}}]}\n"
+               "  promql_expr_test:\n"
+               "  - {expr: time(), eval_time: 1m, exp_samples: [{value: 60}]}\n"
+               "  - {expr: y, exp_samples: [{labels: y, value: 0.12345678901234568}]}\n"
+               "- start_timestamp: 1970-01-02T00:00:00Z\n"
+               "  promql_expr_test:\n"
+               "  - {expr: late, eval_time: 1m, exp_samples: [{labels: late, value: 86400}]}\n");
+    fake_file_set(&w.fake, "/t/rules.yml",
+                  S("groups:\n- name: g\n  rules:\n  - {record: y, expr: x}\n"
+                    "  - {alert: A, expr: y, annotations: {at: '{{$externalLabels.site}} "
+                    "{{$externalURL}}'}}\n"
+                    "- {name: h, query_offset: 1m, rules: [{record: late, expr: time()}]}\n"));
+    enum unittest_outcome outcome = unittest_run(&w.fake.env, &w.opt, &err);
+    check_str(buf_str(&w.out), S(TITLE "SUCCESS\n"));
+    assert_int_equal(outcome, UNITTEST_PASSED);
+    world_done(&w);
+}
+
 int test_unittest(void)
 {
     const struct CMUnitTest tests[] = {
@@ -302,6 +334,7 @@ int test_unittest(void)
         cmocka_unit_test(what_cannot_be_run_is_said),
         cmocka_unit_test(a_rule_that_fails_ends_its_test),
         cmocka_unit_test(set_ups_that_are_broken),
+        cmocka_unit_test(files_of_promtool_run_by_its_conventions),
     };
     return run_group("unittest", tests);
 }
