@@ -68,6 +68,10 @@ static struct group *add_group(struct vmalert *v, const struct group_conf *conf)
     buf_put_rule_url_number(&number, &v->opt->rule, conf->file);
     if (number.n && !v->opt->rule_strip_file_path)
         group_add_file_suffix(g, buf_str(&number));
+    if (conf->scope.n) { // metrics tell groups apart by name and file
+        group_add_file_suffix(g, S("#"));
+        group_add_file_suffix(g, conf->scope);
+    }
     if (!v->shares) {
         group_wake(g);
         group_start(g);
@@ -107,6 +111,7 @@ static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
     mem_free(v->groups);
     v->groups = groups;
     v->group_count = files->group_count;
+    findings_set_groups(&v->findings, v->groups, v->group_count);
     orphans_settle(v->hooks.orphans, v->groups, v->group_count, files);
     rule_files_unref(files);
     if (v->shares)
@@ -131,6 +136,7 @@ void vmalert_free_groups(struct vmalert *v)
     mem_free(v->groups);
     v->groups = NULL;
     v->group_count = 0;
+    findings_set_groups(&v->findings, NULL, 0);
     orphans_free(take(&v->hooks.orphans));
 }
 
@@ -332,11 +338,12 @@ static bool use(struct vmalert *v, const struct reread_result *new, struct err *
     } else if (is_unchanged(v, new->files)) {
         for (size_t i = 0; i < v->group_count; i++)
             rule_files_update_layout(v->groups[i]->files, &new->files->groups[i]);
+        findings_set_groups(&v->findings, v->groups, v->group_count);
         rule_files_unref(new->files);
     } else {
         begin_update(v, new->files);
     }
-    tpl_set_free(unused);
+    findings_retire_templates(&v->findings, unused);
     return true;
 }
 

@@ -77,7 +77,7 @@ static void note_failure(struct live_response *r, int status, enum err_code code
     struct live_source *source = r->source;
     bool is_probe = r->question.purpose == ASK_PROBE;
     r->failure = failure_of(r, status, code);
-    if (!is_probe && ++source->failures_in_a_row < FAILURES_MAX)
+    if (!is_probe && source->failures_in_a_row < FAILURES_MAX)
         return;
     source->state = SOURCE_FAILED;
     source->failure = r->failure;
@@ -91,8 +91,9 @@ static bool is_failure(const struct live_response *r)
     switch (r->question.purpose) {
     case ASK_PROBE:
         return r->state != RESPONSE_COMPLETE;
-    case ASK_RULE:
-        return r->state == RESPONSE_FAILED;
+    case ASK_RULE: // one timeout is a slow rule
+        return r->state == RESPONSE_FAILED ||
+               (r->state == RESPONSE_TIMED_OUT && r->source->failures_in_a_row >= FAILURES_MAX);
     case ASK_DETAIL:
         return r->state == RESPONSE_FAILED || r->state == RESPONSE_TIMED_OUT;
     case ASK_HISTORY:
@@ -144,6 +145,8 @@ static void settle(struct live_response *r, enum live_state state, int status, e
     env_timer_cancel(env, &r->timeout);
     r->query = NULL;
     r->state = state;
+    if (r->question.purpose != ASK_HISTORY) // servers limit ranges in many ways
+        r->source->failures_in_a_row += state == RESPONSE_FAILED || state == RESPONSE_TIMED_OUT;
     if (is_failure(r)) {
         note_failure(r, status, code);
     } else if (state == RESPONSE_COMPLETE && r->source->state != SOURCE_FAILED) {
@@ -292,7 +295,15 @@ const struct live_response *live_ask(struct live_worker *w, const struct live_qu
 const struct live_response *live_query(struct live_worker *w, str expr)
 {
     const struct live_response *r = live_ask(w, &(struct live_question){ASK_DETAIL, .expr = expr});
-    return r && r->state == RESPONSE_COMPLETE ? r : NULL;
+    if (!r || r->state == RESPONSE_COMPLETE)
+        return r;
+    if (!w->rule->has_skipped_check)
+        live_report_at(w, LINT_DATASOURCE, LINT_WARNING, NULL,
+                       arena_printf(&w->mem, "a check was skipped, because its query failed: %.*s",
+                                    STR(r->error)),
+                       arena_printf(&w->mem, "the query was %.*s", STR(expr)));
+    w->rule->has_skipped_check = true;
+    return NULL;
 }
 
 const struct live_response *live_list(struct live_worker *w, enum query_kind kind, str selector,

@@ -75,6 +75,10 @@ struct live_failure {
     bool is_reported;
 };
 
+struct live_record { // a metric that a loaded rule records
+    str tenant, metric;
+};
+
 struct live_note {
     struct lint_finding finding;
     struct live_note *next;
@@ -84,7 +88,8 @@ struct live_rule {
     const struct group_conf *group;
     const struct rule_conf *conf;
     struct live_source *source;
-    dur_ns duration; // of its query; 0: not known
+    dur_ns duration;        // of its query; 0: not known
+    bool has_skipped_check; // a finding says so, or that the rule's own query is rejected
     struct live_note *notes, **notes_end;
     struct live_failure *failure; // that ended its checks
 };
@@ -106,7 +111,7 @@ struct lint_live {
     struct arena mem;
     time_ns now; // of all queries
     uint64_t seed;
-    struct map recorded; // str: the names that loaded rules record
+    struct map recorded; // struct live_record
     struct map sources, failures;
     struct live_failure *outage; // the server cannot be reached; or NULL
 
@@ -126,7 +131,7 @@ void live_report(struct lint_live *run, struct live_rule *rule, struct lint_find
 // About a part of the worker's rule; NULL: the whole expression.
 void live_report_at(struct live_worker *w, enum lint_check check, enum lint_severity severity,
                     const struct mql_expr *part, str message, str advice);
-bool live_is_recorded(const struct lint_live *run, str metric);
+bool live_is_recorded(const struct lint_live *run, struct live_record record);
 
 // ---- queries -----------------------------------------------------------------------------------
 
@@ -188,7 +193,7 @@ struct live_response {
 
 // NULL: the check must return, because the response is still to come or the datasource has failed.
 const struct live_response *live_ask(struct live_worker *w, const struct live_question *question);
-// The same, and also NULL for a query that the datasource has rejected.
+// The same, and also NULL for a query that the datasource has rejected, which it reports.
 const struct live_response *live_query(struct live_worker *w, str expr);
 #define LIVE_QUERY(w, ...) live_query((w), arena_printf(&(w)->mem, __VA_ARGS__))
 // Over LIVE_HISTORY. The response may be a rejection: proxies often allow only queries.

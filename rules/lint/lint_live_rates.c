@@ -57,7 +57,7 @@ void live_check_gauge(struct live_worker *w, const struct site *selector)
     if (!is_argument_of(selector, COUNTER_FUNCTIONS) || metric.n == 0)
         return;
     const struct live_response *types = live_list(w, QUERY_METRIC_TYPES, metric, S(""));
-    if (!types || live_has_name(types, S("counter")))
+    if (!types || live_has_name(types, S("counter")) || live_has_name(types, S("histogram")))
         return;
     // Name, metadata and samples can each mislead: exporters declare counters as gauges.
     bool is_declared = is_declared_only_as(types, S("gauge"));
@@ -108,7 +108,8 @@ static dur_ns ask_scrape_interval(struct live_worker *w, str selector, dur_ns ra
 
 void live_check_range(struct live_worker *w, const struct site *selector)
 {
-    if (!is_argument_of(selector, TWO_SAMPLE_FUNCTIONS) || selector->range > RANGE_MAX)
+    if (!is_argument_of(selector, TWO_SAMPLE_FUNCTIONS) || selector->range > RANGE_MAX ||
+        live_metric_name(selector->expr).n == 0)
         return;
     str text = live_selector_text(selector->expr, &w->mem);
     str range = live_duration_text(selector->range, &w->mem);

@@ -87,7 +87,8 @@ static enum presence ask_now(struct live_worker *w, str selector, dur_ns lookbac
     enum presence now = presence_of(LIVE_QUERY(w, "count(%.*s)", STR(selector)));
     if (now != ABSENT || lookback <= INSTANT_LOOKBACK)
         return now;
-    return presence_of(LIVE_QUERY(w, "count(count_over_time(%.*s[%.*s]))", STR(selector),
+    lookback = add_saturated(lookback, INSTANT_LOOKBACK); // for a selector with only an offset
+    return presence_of(LIVE_QUERY(w, "count(last_over_time(%.*s[%.*s]))", STR(selector),
                                   STR(live_duration_text(lookback, &w->mem))));
 }
 
@@ -127,14 +128,22 @@ static struct verdict propose(const struct suspect *s, str message, const struct
     return v;
 }
 
+static struct verdict blame_selector(const struct suspect *s, str advice)
+{
+    str message = arena_printf(s->mem, "%.*s matched no series in the last week", STR(s->text));
+    return (struct verdict){LINT_WARNING, message, .advice = advice};
+}
+
 static struct verdict blame_metric(const struct suspect *s)
 {
     const struct live_response *all = ask_week(s->w, S(""));
     if (!all)
         return (struct verdict){0};
     struct nearest nearest = nearest_among(all, s->metric);
-    map_each (const str, name, &s->w->run->recorded)
-        nearest_consider(&nearest, *name);
+    map_each (const struct live_record, record, &s->w->run->recorded) {
+        if (str_eq(record->tenant, s->w->rule->group->tenant))
+            nearest_consider(&nearest, record->metric);
+    }
     struct verdict v = {
         LINT_WARNING,
         arena_printf(s->mem, "metric \"%.*s\" had no series in the last week", STR(s->metric)),
@@ -178,25 +187,24 @@ static struct verdict blame_filters(const struct suspect *s)
     for (size_t i = 1; i < MIN(s->filter_count, FILTERS_MAX); i++) {
         const struct mql_filter pair[] = {s->filters[0], s->filters[i]};
         const struct live_response *week = ask_week(s->w, live_filters_text(pair, 2, s->mem));
-        if (!week || week->state != RESPONSE_COMPLETE)
+        if (!week)
             return (struct verdict){0};
+        if (week->state != RESPONSE_COMPLETE)
+            return blame_selector(s, S(""));
         struct verdict v = week->name_count ? (struct verdict){0} : blame_filter(s, &pair[1]);
         if (v.message.n || live_is_stopped(s->w))
             return v;
     }
     if (has_outage_filter(s))
         return (struct verdict){0};
-    return (struct verdict){
-        LINT_WARNING, arena_printf(s->mem, "%.*s matched no series in the last week", STR(s->text)),
-        .advice = S("each filter matches some series of the metric, but none matches all of them")};
+    return blame_selector(
+        s, S("each filter matches some series of the metric, but none matches all of them"));
 }
 
 static struct verdict judge_never(const struct suspect *s)
 {
     if (!s->filters)
-        return (struct verdict){
-            LINT_WARNING, .message = arena_printf(s->mem, "%.*s matched no series in the last week",
-                                                  STR(s->text))};
+        return blame_selector(s, S(""));
     const struct live_response *metric = ask_week(s->w, s->metric_text);
     if (!metric)
         return (struct verdict){0};
@@ -266,10 +274,10 @@ static bool is_typo(const struct suspect *s, const struct verdict *v)
            str_find_str(live_expr_text(s->site->fallback, s->mem), v->nearest) == STR_NONE;
 }
 
-static bool is_written_by_rules(const struct lint_live *run, str metric)
+static bool is_written_by_rules(const struct live_worker *w, str metric)
 {
     return str_eq(metric, S("ALERTS")) || str_eq(metric, S("ALERTS_FOR_STATE")) ||
-           live_is_recorded(run, metric);
+           live_is_recorded(w->run, (struct live_record){w->rule->group->tenant, metric});
 }
 
 void live_check_series(struct live_worker *w, const struct site *selector)
@@ -277,7 +285,7 @@ void live_check_series(struct live_worker *w, const struct site *selector)
     const struct mql_selector *parsed = &selector->expr->selector;
     struct suspect s = {w, &w->mem, selector, live_selector_text(selector->expr, &w->mem),
                         .metric = live_metric_name(selector->expr)};
-    if (selector->role == SITE_OPTIONAL || is_written_by_rules(w->run, s.metric) ||
+    if (selector->role == SITE_OPTIONAL || is_written_by_rules(w, s.metric) ||
         ask_now(w, s.text, selector->lookback) != ABSENT)
         return;
     if (parsed->count == 1 && s.metric.n) {
