@@ -114,7 +114,8 @@ static void report_missing(struct text *t, struct lint_span span,
     const struct shape *shape = &result.items[0];
     const struct mql_expr *cause = shape_get(shape, event->label).cause;
     str advice = advice_for_missing(shape, cause);
-    if (event->query.n == 0 && is_added_by_vmalert(s, event->label))
+    if (event->query.n == 0 && is_added_by_vmalert(s, event->label) &&
+        !str_eq(event->label, t->key))
         advice = S("templates in labels see only the labels of the series; write the value itself, "
                    "or use $externalLabels");
     subject_warn(s, LINT_TEMPLATE_LABEL, span,

@@ -69,8 +69,8 @@ def group(name: str) -> str:
     return f"- name: {name}\n  rules:\n" + (ratios + OTHERS).replace("NAME", name)
 
 
-def measure(program: str, rules: int) -> tuple[float, float]:
-    """The median CPU-seconds of the whole command, and its peak memory in MB."""
+def measure(program: str, rules: int) -> float:
+    """The median CPU-seconds of the whole command."""
     services = rules // RULES_PER_SERVICE
     with tempfile.TemporaryDirectory() as folder:
         for first in range(0, services, 10):
@@ -78,19 +78,18 @@ def measure(program: str, rules: int) -> tuple[float, float]:
                 f.write("groups:\n" + "".join(group(f"service{i}") for i in range(first, first + 10)))
         report = json.loads(subprocess.run([program, "lint", "-format=json", folder], capture_output=True, check=True).stdout)
         assert (report["rules"], report["warnings"]) == (rules, services), report["findings"][:3]
-        del report
         uses = [os.wait4(subprocess.Popen([program, "lint", folder], stdout=subprocess.DEVNULL).pid, 0)[2]
                 for _ in range(REPETITIONS)]
-    return statistics.median(use.ru_utime + use.ru_stime for use in uses), max(use.ru_maxrss for use in uses) / 1024
+    return statistics.median(use.ru_utime + use.ru_stime for use in uses)
 
 
 def main() -> int:
     program = os.path.join(os.environ.get("TOCSIN_BIN", "build/release/bin"), "vmalert-tool")
     figures = {rules: measure(program, rules) for rules in (10_000, 50_000)}
-    print("| rules | CPU, s | peak memory, MB |\n| ---: | ---: | ---: |")
-    for rules, (seconds, memory) in figures.items():
-        print(f"| {rules:,} | {seconds:.2f} | {memory:.0f} |")
-    return int(figures[10_000][0] >= TARGET_SECONDS)
+    print("| rules | CPU, s |\n| ---: | ---: |")
+    for rules, seconds in figures.items():
+        print(f"| {rules:,} | {seconds:.2f} |")
+    return int(figures[10_000] >= TARGET_SECONDS)
 
 
 if __name__ == "__main__":
