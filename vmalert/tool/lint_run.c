@@ -3,12 +3,12 @@
 
 #include "base/core/alloc.h"
 #include "rules/lint/lint_live.h"
-#include "vmalert/app.h"
 #include "vmalert/loader.h"
 #include "vmalert/rule_urls.h"
 #include "vmalert/tool/lint_load_error.h"
 #include "vmalert/tool/lint_paths.h"
 #include "vmalert/tool/lint_report.h"
+#include "vmalert/vmalert.h"
 
 #define LOAD_CHECK S("load") // not a check that can be disabled
 
@@ -21,7 +21,7 @@ struct lint_run {
     struct env *env;
     const struct lint_options *opt;
     struct arena mem;
-    struct vmalert *vmalert;
+    const struct vmalert *vmalert;
     struct rule_reader reader; // holds the texts
     struct map files;          // struct file, by name
     struct rule_files *rules;
@@ -118,15 +118,15 @@ static void check_offline(struct lint_run *run)
     lint_offline(run->groups, rules->group_count, &run->vmalert->shared.templates, &run->findings);
 }
 
-struct lint_run *lint_run_new(struct env *env, struct lint_options *opt,
+struct lint_run *lint_run_new(const struct vmalert *v, struct lint_options *opt,
                               const struct rule_urls *urls, struct err *err)
 {
     struct lint_run *run = mem_new(struct lint_run);
-    run->env = env;
+    run->env = v->env;
+    run->vmalert = v;
     run->opt = opt;
     find_files(run, opt);
-    run->vmalert = vmalert_new_for_lint(env, &opt->vmalert, err);
-    if (!run->vmalert || !load(run, urls, err)) {
+    if (!load(run, urls, err)) {
         lint_run_free(run);
         return NULL;
     }
@@ -150,7 +150,6 @@ void lint_run_free(struct lint_run *run)
     rule_files_unref(run->rules);
     map_done(&run->files);
     rule_reader_done(&run->reader);
-    vmalert_free(run->vmalert);
     arena_done(&run->mem);
     mem_free(run);
 }

@@ -9,10 +9,12 @@
 
 struct lint_run;
 struct rule_urls;
+struct vmalert;
 
 // Loads the rules and runs the offline checks. urls: what the URLs among the sources gave, or NULL.
-// Borrows opt, and sets its -rule. Errors: flags that cannot be used, such as -rule.templates.
-struct lint_run *lint_run_new(struct env *env, struct lint_options *opt,
+// Borrows `v`, which is of vmalert_new_for_lint, and opt, whose -rule it sets. Errors: flags that
+// cannot be used, such as an unknown -rule.defaultRuleType.
+struct lint_run *lint_run_new(const struct vmalert *v, struct lint_options *opt,
                               const struct rule_urls *urls, struct err *err);
 void lint_run_free(struct lint_run *run); // NULL is fine
 

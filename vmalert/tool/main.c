@@ -8,6 +8,7 @@
 #include "base/core/version.h"
 #include "base/io/console.h"
 #include "base/io/env_uv.h"
+#include "vmalert/app.h"
 #include "vmalert/logging.h"
 #include "vmalert/rule_urls.h"
 #include "vmalert/tool/lint_run.h"
@@ -258,6 +259,8 @@ static void run_live_checks(struct program *p, struct lint_run *run)
     console_end_bar(&p->console);
 }
 
+DEFER_PTR(struct vmalert, vmalert_free)
+
 static int run_lint(struct program *p, struct lint_options *options, struct err *err)
 {
     p->env = env_uv_new(&(struct env_uv_options){0}, err);
@@ -265,8 +268,11 @@ static int run_lint(struct program *p, struct lint_options *options, struct err 
         return EXIT_USAGE;
     env_uv_log_sink_init(&p->sink, p->env);
     p->sink.level = LOG_ERROR;
+    defer(vmalert_free_p) struct vmalert *v = vmalert_new_for_lint(p->env, &options->vmalert, err);
+    if (!v)
+        return EXIT_USAGE;
     struct rule_urls *urls = fetch(p, &options->sources);
-    struct lint_run *run = lint_run_new(p->env, options, urls, err);
+    struct lint_run *run = lint_run_new(v, options, urls, err);
     rule_urls_free(urls);
     if (!run)
         return EXIT_USAGE;
