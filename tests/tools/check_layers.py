@@ -41,6 +41,7 @@ ALLOWED["alertmanager/app"] = ALLOWED["alertmanager/amtool"]
 ALLOWED["vmalert/web"] = [*ALLOWED["vmalert"], "vmalert"]
 ALLOWED["vmalert/app"] = [*ALLOWED["vmalert/web"], "vmalert/web"]
 ALLOWED["vmalert/tool"] = ALLOWED["vmalert/web"]
+ALLOWED["vmalert/tool/app"] = [*ALLOWED["vmalert/tool"], "vmalert/tool", "vmalert/app"]
 
 # Files of the programs that may stand on the real world.
 MAY_USE_IO = re.compile(r"^(alertmanager|vmalert)/(main|[a-z]+/main)\.c$")
