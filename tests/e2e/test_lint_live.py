@@ -136,7 +136,8 @@ class AgainstPrometheus(EitherServer, Case):
         os.kill(cls.server.pid, signal.SIGHUP)  # only now: after a scrape it rejects old samples
 
     def test_metadata_names_a_gauge(self):
-        wait_for("a scrape", lambda: "go_threads" in request("GET", self.address, "/api/v1/query?query=go_threads").text)
+        older = "/api/v1/query?query=go_threads+offset+1s"  # queries name whole seconds
+        wait_for("a scrape", lambda: "go_threads" in request("GET", self.address, older).text)
         _, findings = self.lint(rules(alerts("rate(go_threads[1m]) > 1", "rate(go_memstats_frees_total[1m]) < 0")), self.address)
         self.assertEqual([f["message"] for f in findings if f["severity"] != "info"],
                          ['rate() needs a counter, but "go_threads" is a gauge: its metadata says so'])
