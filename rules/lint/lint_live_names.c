@@ -11,9 +11,10 @@ static const char *const SUFFIXES[] = {
     "_bytes", "_info",  "_ratio", "_seconds_total", "_bytes_total",
 };
 
-static char fold(char c)
+static int fold(char c)
 {
-    return c >= 'A' && c <= 'Z' ? (char)(c | 0x20) : c;
+    uint8_t byte = (uint8_t)c;
+    return byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte;
 }
 
 // Insertions, deletions, replacements and swaps of neighbours (optimal string alignment), ignoring
@@ -28,7 +29,7 @@ static size_t align(str a, str b, size_t max)
             row[k] = k;
             if (i == 0)
                 continue;
-            char x = fold(a.p[i - 1]), y = fold(b.p[k - 1]);
+            int x = fold(a.p[i - 1]), y = fold(b.p[k - 1]);
             row[k] = MIN(MIN(above[k], row[k - 1]) + 1, above[k - 1] + (x != y));
             if (i > 1 && k > 1 && x == fold(b.p[k - 2]) && y == fold(a.p[i - 2]))
                 row[k] = MIN(row[k], two_above[k - 2] + 1);
