@@ -104,12 +104,13 @@ static void ask(struct restore *r)
     struct query_request request = {
         .type = RULE_PROMETHEUS,
         .expr = buf_str(&expr),
+        .tenant = g->conf->tenant,
         .ts = r->rule->restore_at,
         .interval = g->conf->interval,
         .params = &g->conf->params,
         .requester = g->conf,
         .headers = g->conf->headers,
-        .header_count = g->conf->header_count,
+        .header_count = g->conf->header_count - g->conf->has_source_tenants,
     };
     r->query = ds->start(ds->owner, &request, on_answer, r);
     buf_done(&expr);

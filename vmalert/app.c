@@ -74,6 +74,8 @@ static void init_shared(struct vmalert *v)
     v->hooks.owner = v;
     v->hooks.on_iteration = vmalert_metrics_iteration;
     v->hooks.orphans = orphans_new(&v->shared, &v->hooks);
+    findings_init(&v->findings, &v->shared.templates);
+    list_init(&v->live_checks);
     vmalert_metrics_init(v);
     sd_hub_init(&v->discovery, &(struct sd_environment){v->env, o->env_find, o->env_owner},
                 v->metrics);
@@ -139,6 +141,20 @@ struct vmalert *vmalert_new_for_replay(struct env *env, const struct vmalert_opt
     v->env = env;
     v->opt = opt;
     if (start_for_replay(v, err))
+        return v;
+    vmalert_free(v);
+    return NULL;
+}
+
+struct vmalert *vmalert_new_for_lint(struct env *env, const struct vmalert_options *opt,
+                                     struct err *err)
+{
+    struct vmalert *v = mem_new(struct vmalert);
+    v->env = env;
+    v->opt = opt;
+    init_shared(v);
+    if (init_external_labels(v, err) && init_templates(v, err) &&
+        (opt->datasource_url.n == 0 || vmalert_datasource_init(v, err)))
         return v;
     vmalert_free(v);
     return NULL;
@@ -250,7 +266,8 @@ void vmalert_free(struct vmalert *v)
     http_datasource_free(v->datasource);
     http_datasource_free(v->remote_read);
     rule_texts_done(&v->link);
-    tpl_set_free(v->templates);
+    findings_retire_templates(&v->findings, v->templates);
+    findings_done(&v->findings);
     tracer_free(v->shared.tracer);
     vmalert_metrics_free(v);
     label_store_done(&v->labels);

@@ -4,6 +4,7 @@
 #include "base/core/hash.h"
 #include "base/env.h"
 #include "base/text/unicode.h"
+#include "rules/err_list.h"
 #include "rules/expr_check.h"
 #include "rules/template.h"
 #include "vmalert/file_glob.h"
@@ -92,6 +93,8 @@ bool rule_reader_init(struct rule_reader *r, struct env *env, const struct vmale
     *r = (struct rule_reader){.env = env, .opt = opt, .is_quiet = is_quiet, .urls = urls};
     r->seed = env_random(env);
     xxh64_init(&r->sum);
+    if (!vmalert_check_tenant_flags(opt, err))
+        return false;
     return rule_type_parse(opt->rule_default_rule_type, &r->default_type) ||
            err_set(err, ERR_INVALID,
                    "unknown datasource type=\"%.*s\", want prometheus, graphite or vlogs",
@@ -219,10 +222,17 @@ static void put_sources(struct buf *names, const struct vmalert_options *opt, ch
 
 static void wrap_with_sources(const struct vmalert_options *opt, struct err *err)
 {
-    struct buf names = {.max = ERR_TEXT_BYTES};
+    defer(buf_done) struct buf names = {0}, shown = {0};
     put_sources(&names, opt, ' ');
-    err_wrap(err, "failed to parse [%.*s]", STR(buf_str(&names)));
-    buf_done(&names);
+    buf_put_excerpt(&shown, buf_str(&names));
+    err_wrap(err, "failed to parse [%.*s]", STR(buf_str(&shown)));
+}
+
+// Two patterns may match two names of one file in a mounted ConfigMap.
+static bool is_read_by_other_name(struct rule_reader *r, str path)
+{
+    str other = file_glob_mounted_name(path, &r->mem);
+    return other.n && map_find(&r->by_name, hash_seeded(r->seed, other), is_named, &other);
 }
 
 struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set *templates,
@@ -238,6 +248,7 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
         .default_type = r->default_type,
         .default_interval = opt->evaluation_interval,
         .default_limit = opt->rule_results_limit,
+        .tenants = vmalert_tenant_options(opt),
         .check_expr = check_expr,
         .check_template = opt->rule_validate_templates || opt->dry_run ? check_template : NULL,
         .check_group = r->skips_invalid ? check_group : NULL,
@@ -247,8 +258,10 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
     struct rule_file_text *files =
         arena_array(&r->mem, struct rule_file_text, r->by_name.count + 1);
     size_t count = 0;
-    map_each (const struct rule_file_text, file, &r->by_name)
-        files[count++] = *file;
+    map_each (const struct rule_file_text, file, &r->by_name) {
+        if (!is_read_by_other_name(r, file->name))
+            files[count++] = *file;
+    }
     struct rule_files *parsed = rule_files_parse(files, count, &options, err);
     if (!parsed)
         wrap_with_sources(opt, err);

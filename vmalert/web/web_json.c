@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "base/text/gofmt.h"
+#include "base/text/secrets.h"
 #include "base/text/shown_url.h"
 
 // ---- values ------------------------------------------------------------------------------------
@@ -62,7 +63,7 @@ static void put_headers(struct api *a, const char *key, const struct http_header
     json_put_key(&a->w, str_c(key));
     json_array_begin(&a->w);
     for (size_t i = 0; i < count; i++) {
-        str value = is_secret_name(h[i].name) ? S("<secret>") : h[i].value;
+        str value = is_secret_name(h[i].name) ? S(SECRETS_MASK) : h[i].value;
         json_put_str(&a->w, arena_printf(a->x->mem, "%.*s: %.*s", STR(h[i].name), STR(value)));
     }
     json_array_end(&a->w);
@@ -288,6 +289,7 @@ void api_put_group_head(struct api *a, const struct group *g)
     json_put_member(w, "type", rule_type_str(g->conf->type));
     api_put_id(w, "id", g->conf->id);
     json_put_member(w, "file", g->file);
+    json_put_member_given(w, "tenant", g->conf->tenant);
     put_int(w, "concurrency", g->conf->concurrency);
     if (g->conf->params.count) {
         json_put_key(w, S("params"));
