@@ -209,10 +209,7 @@ static void on_drained(void *owner)
 
 static void free_oldest(struct am *am)
 {
-    size_t count = 0;
-    list_each (node, &am->retired)
-        count++;
-    if (count > RETIRED_MAX)
+    if (list_length(&am->retired) > RETIRED_MAX)
         am_runtime_free(list_item(am->retired.next, struct am_runtime, node));
 }
 

@@ -79,6 +79,7 @@ void alerting_free(struct alerting_rule *r)
     map_each (struct rule_alert, a, &r->alerts)
         rule_alert_unref(a);
     map_done(&r->alerts);
+    mem_free(r->forgotten);
     rule_texts_done(&r->labels);
     rule_texts_done(&r->annotations);
     rule_done(&r->rule);
@@ -159,8 +160,31 @@ bool alerting_check_limit(struct alerting_rule *r, const struct query_result *re
     return false;
 }
 
+struct forgotten_ids {
+    uint64_t count; // ever
+    uint64_t ids[ALERTING_FORGOTTEN_MAX];
+};
+
+bool alerting_has_had(const struct alerting_rule *r, uint64_t id)
+{
+    for (size_t i = 0; r->forgotten && i < MIN(r->forgotten->count, ALERTING_FORGOTTEN_MAX); i++) {
+        if (r->forgotten->ids[i] == id)
+            return true;
+    }
+    return false;
+}
+
+static void remember_id(struct alerting_rule *r, uint64_t id)
+{
+    if (!r->forgotten)
+        r->forgotten = mem_new(struct forgotten_ids);
+    r->forgotten->ids[r->forgotten->count++ % ALERTING_FORGOTTEN_MAX] = id;
+}
+
 void alerting_delete(struct alerting_rule *r, struct rule_alert *a)
 {
+    if (a->start != TIME_UNSET)
+        remember_id(r, a->id);
     map_remove_item(&r->alerts, a->id, a);
     rule_alert_unref(a);
 }

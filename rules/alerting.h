@@ -60,6 +60,7 @@ struct alerting_rule {
     // The time before what this life wrote itself, as of which remote read is asked about pending
     // alerts. TIME_UNSET: it is not asked, or has answered.
     time_ns restore_at;
+    struct forgotten_ids *forgotten; // NULL: it has dropped no alert that fired
     time_ns complete_at; // the first evaluation with a complete answer; alerts since then are new
 };
 
@@ -70,6 +71,10 @@ void alerting_update(struct alerting_rule *r, struct rule_files *files,
                      const struct group_conf *group, const struct rule_conf *conf);
 
 struct rule_alert *alerting_find(const struct alerting_rule *r, uint64_t id); // or NULL
+// Is it one of the last ALERTING_FORGOTTEN_MAX alerts that fired and were dropped? Links in
+// notifications outlive their alerts.
+#define ALERTING_FORGOTTEN_MAX 63
+bool alerting_has_had(const struct alerting_rule *r, uint64_t id);
 // An inactive alert with these labels, which it sorts. NULL: there is one already.
 struct rule_alert *alerting_add(struct alerting_rule *r, struct label *labels, size_t count);
 size_t alerting_count(const struct alerting_rule *r, enum rule_alert_state state);

@@ -121,6 +121,7 @@ const struct invalid_file *rule_files_find_invalid(const struct rule_files *f, s
 // count.
 bool rule_files_invalid_may_have(const struct rule_files *f, const struct rule_conf *rule);
 
+const struct rule_conf *group_conf_find_rule(const struct group_conf *g, uint64_t id); // or NULL
 struct group_conf group_conf_copy(const struct group_conf *g, struct arena *mem);
 
 // FNV-1a 64 identities (spec: vmalert rules §5).

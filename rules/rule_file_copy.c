@@ -46,6 +46,15 @@ static struct rule_conf copy_rule(const struct rule_conf *r, struct arena *mem)
     return copy;
 }
 
+const struct rule_conf *group_conf_find_rule(const struct group_conf *g, uint64_t id)
+{
+    for (size_t i = 0; i < g->rule_count; i++) {
+        if (g->rules[i].id == id)
+            return &g->rules[i];
+    }
+    return NULL;
+}
+
 struct group_conf group_conf_copy(const struct group_conf *g, struct arena *mem)
 {
     struct group_conf copy = *g;

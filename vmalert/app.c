@@ -75,6 +75,7 @@ static void init_shared(struct vmalert *v)
     v->hooks.on_iteration = vmalert_metrics_iteration;
     v->hooks.orphans = orphans_new(&v->shared, &v->hooks);
     findings_init(&v->findings, &v->shared.templates);
+    list_init(&v->graphs);
     list_init(&v->live_checks);
     vmalert_metrics_init(v);
     sd_hub_init(&v->discovery, &(struct sd_environment){v->env, o->env_find, o->env_owner},

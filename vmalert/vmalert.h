@@ -80,6 +80,7 @@ struct vmalert {
     struct notifier_probe *notifier_probe; // for the shares; NULL: none
     struct list gatherings; // requests that wait for other members (web/web_cluster.h)
 
+    struct list graphs;      // requests that wait for the datasource (web/web_graph.h)
     struct list live_checks; // requests that run them (web/web_lint.h)
     struct http_server **servers;
     struct addr *addrs;                 // bound addresses of the servers

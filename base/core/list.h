@@ -68,3 +68,11 @@ static inline struct list *list_take_first(struct list *head) // NULL when empty
 #define list_each_safe(node, head)                                                                 \
     for (struct list *node = (head)->next, *node##_next;                                           \
          node && node != (head) && ((node##_next = node->next), true); node = node##_next)
+
+static inline size_t list_length(const struct list *head) // O(n)
+{
+    size_t count = 0;
+    list_each (node, head)
+        count++;
+    return count;
+}

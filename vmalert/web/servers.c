@@ -6,6 +6,7 @@
 #include "vmalert/net_flags.h"
 #include "vmalert/web/web.h"
 #include "vmalert/web/web_cluster.h"
+#include "vmalert/web/web_graph.h"
 #include "vmalert/web/web_lint.h"
 
 #define HTTP_BODY_BYTES_MAX ((size_t)16 << 20)
@@ -144,6 +145,7 @@ static void stop_all(void *owner)
     v->server_count = 0;
     web_cluster_stop(v);
     web_lint_stop(v);
+    web_graph_stop(v);
     for (size_t i = 0; i < count; i++) {
         if (v->opt->server.shutdown_delay > 0)
             note_step(v, i, 0);
@@ -174,6 +176,7 @@ void vmalert_servers_free(struct vmalert *v)
     env_timer_cancel(v->env, &v->stop_timer);
     web_cluster_stop(v);
     web_lint_stop(v);
+    web_graph_stop(v);
     for (size_t i = 0; i < v->server_count; i++)
         env_http_server_stop(v->env, v->servers[i], 0, ignore_stopped, NULL);
     for (size_t i = 0; i < WEB_ACCESS_COUNT; i++)

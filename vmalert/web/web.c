@@ -7,6 +7,7 @@
 #include "vmalert/web/web_api.h"
 #include "vmalert/web/web_auth.h"
 #include "vmalert/web/web_cluster.h"
+#include "vmalert/web/web_graph.h"
 #include "vmalert/web/web_lint.h"
 
 #define WEB_LOGGED_URI_BYTES_MAX 4096
@@ -286,6 +287,7 @@ static const struct route API[] = {
     {"/api/v1/alert", web_api_alert, WEB_BASIC},
     {"/api/v1/group", web_api_group, WEB_BASIC},
     {"/api/v1/notifiers", web_api_notifiers, WEB_BASIC},
+    {"/api/v1/graph", web_graph, WEB_BASIC},
     {"/api/v1/lint", web_lint_offline, WEB_BASIC},
     {"/api/v1/lint/live", web_lint_live, WEB_BASIC},
     {ROSTER_REPORT_PATH, web_cluster_report, WEB_BASIC},

@@ -35,6 +35,13 @@ void web_api_refuse(struct vmalert *v, struct http_exchange *x, int status, cons
     buf_done(&body);
 }
 
+void web_api_reject(struct vmalert *v, struct http_exchange *x, int status, str why)
+{
+    struct err err = ERR_INIT;
+    err_set(&err, ERR_INVALID, "%.*s", STR(why));
+    web_api_refuse(v, x, status, &err);
+}
+
 static void api_refuse(struct api *a, int status, const struct err *err)
 {
     web_api_refuse(a->v, a->x, status, err);

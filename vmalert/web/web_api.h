@@ -15,6 +15,9 @@ void web_respond_unauthorized(struct vmalert *v, struct http_exchange *x); // wa
 void web_read_params(const struct http_exchange *x, struct url_params *ret); // in x->mem
 
 void web_api_refuse(struct vmalert *v, struct http_exchange *x, int status, const struct err *err);
+void web_api_reject(struct vmalert *v, struct http_exchange *x, int status, str why); // the same
+#define WEB_STOPPING "the server is stopping"
+
 void web_api_rules(struct vmalert *v, struct http_exchange *x);
 void web_api_alerts(struct vmalert *v, struct http_exchange *x);
 void web_api_rule(struct vmalert *v, struct http_exchange *x);

@@ -6,21 +6,12 @@
 #include "rules/lint/lint_live.h"
 #include "vmalert/web/web_api.h"
 
-#define STOPPING "the server is stopping"
-
 struct wanted {
     bool has_group, has_rule;
     uint64_t group_id, rule_id;
 };
 
 // ---- requests and responses --------------------------------------------------------------------
-
-static void reject(struct vmalert *v, struct http_exchange *x, int status, const char *why)
-{
-    struct err err = ERR_INIT;
-    err_set(&err, ERR_INVALID, "%s", why);
-    web_api_refuse(v, x, status, &err);
-}
 
 static bool read_wanted(const struct http_exchange *x, struct wanted *ret)
 {
@@ -30,14 +21,6 @@ static bool read_wanted(const struct http_exchange *x, struct wanted *ret)
     str rule = url_param_first(&params, S("rule_id"), &ret->has_rule);
     return (!ret->has_group || str_to_u64(group, &ret->group_id)) &&
            (!ret->has_rule || str_to_u64(rule, &ret->rule_id));
-}
-
-static size_t length_of(const struct list *list)
-{
-    size_t count = 0;
-    list_each (link, list)
-        count++;
-    return count;
 }
 
 static void begin_response(struct json_writer *w)
@@ -90,11 +73,11 @@ void web_lint_offline(struct vmalert *v, struct http_exchange *x)
     struct offline_request *r = arena_new(x->mem, struct offline_request);
     *r = (struct offline_request){.request.on_report = on_report, .v = v, .x = x};
     if (!read_wanted(x, &r->wanted))
-        reject(v, x, 400, "group_id and rule_id must be numbers");
+        web_api_reject(v, x, 400, S("group_id and rule_id must be numbers"));
     else if (v->server_count == 0)
-        reject(v, x, 503, STOPPING);
-    else if (length_of(&v->findings.requests) == WEB_LINT_WAITING_MAX)
-        reject(v, x, 429, "too many requests wait for the offline checks");
+        web_api_reject(v, x, 503, S(WEB_STOPPING));
+    else if (list_length(&v->findings.requests) == WEB_LINT_WAITING_MAX)
+        web_api_reject(v, x, 429, S("too many requests wait for the offline checks"));
     else
         findings_request(&v->findings, &r->request);
 }
@@ -136,7 +119,8 @@ static void on_live_done(void *owner)
 static void on_live_timeout(void *owner)
 {
     struct live_request *r = owner;
-    reject(r->v, r->x, 504, "the datasource is too slow for the live checks of this rule");
+    web_api_reject(r->v, r->x, 504,
+                   S("the datasource is too slow for the live checks of this rule"));
     live_free(r);
 }
 
@@ -163,31 +147,23 @@ static void start_live(struct vmalert *v, struct http_exchange *x, const struct 
     env_timer_after(v->env, &r->timeout, WEB_LINT_LIVE_TIMEOUT);
 }
 
-static const struct rule_conf *find_rule(const struct group *g, uint64_t id)
-{
-    for (size_t i = 0; g && i < g->conf->rule_count; i++) {
-        if (g->conf->rules[i].id == id)
-            return &g->conf->rules[i];
-    }
-    return NULL;
-}
-
 void web_lint_live(struct vmalert *v, struct http_exchange *x)
 {
     struct wanted wanted = {0};
     bool is_valid = read_wanted(x, &wanted) && wanted.has_group && wanted.has_rule;
     const struct group *g = vmalert_find_group(v, wanted.group_id);
-    const struct rule_conf *rule = find_rule(g, wanted.rule_id);
+    const struct rule_conf *rule = g ? group_conf_find_rule(g->conf, wanted.rule_id) : NULL;
     if (!str_eq(x->method, S("POST")))
-        reject(v, x, 405, "the live checks query the datasource, and need a POST");
+        web_api_reject(v, x, 405, S("the live checks query the datasource, and need a POST"));
     else if (!is_valid)
-        reject(v, x, 400, "group_id and rule_id are required, and must be numbers");
+        web_api_reject(v, x, 400, S("group_id and rule_id are required, and must be numbers"));
     else if (!rule)
-        reject(v, x, 404, "no such rule is loaded");
+        web_api_reject(v, x, 404, S("no such rule is loaded"));
     else if (v->server_count == 0)
-        reject(v, x, 503, STOPPING);
-    else if (length_of(&v->live_checks) == WEB_LINT_LIVE_MAX)
-        reject(v, x, 429, "other live checks are running; retry when they have finished");
+        web_api_reject(v, x, 503, S(WEB_STOPPING));
+    else if (list_length(&v->live_checks) == WEB_LINT_LIVE_MAX)
+        web_api_reject(v, x, 429,
+                       S("other live checks are running; retry when they have finished"));
     else
         start_live(v, x, g, rule);
 }
@@ -195,10 +171,11 @@ void web_lint_live(struct vmalert *v, struct http_exchange *x)
 void web_lint_stop(struct vmalert *v)
 {
     for (struct list *link; (link = list_take_first(&v->findings.requests)) != NULL;)
-        reject(v, list_item(link, struct offline_request, request.link)->x, 503, STOPPING);
+        web_api_reject(v, list_item(link, struct offline_request, request.link)->x, 503,
+                       S(WEB_STOPPING));
     list_each_safe (link, &v->live_checks) {
         struct live_request *r = list_item(link, struct live_request, link);
-        reject(v, r->x, 503, STOPPING);
+        web_api_reject(v, r->x, 503, S(WEB_STOPPING));
         live_free(r);
     }
 }

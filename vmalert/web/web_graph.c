@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/web/web_graph.h"
+
+#include "base/core/alloc.h"
+#include "base/text/json_writer.h"
+#include "rules/graph_query.h"
+#include "rules/metricsql/words.h"
+#include "vmalert/web/web_api.h"
+#include "vmalert/web/web_cluster.h"
+
+#define RANGE_DEFAULT   DUR_HOURS(1)
+#define ONLY_LABELS_MAX 32
+
+struct subject {
+    const struct group *group;
+    const struct rule_conf *rule;
+    const struct alerting_rule *alerting; // of `alert`
+    const struct rule_alert *alert;       // NULL: all series of the rule
+};
+
+struct graph {
+    struct list link;
+    struct vmalert *v;
+    struct http_exchange *x;
+    struct rule_files *files; // a reference, for the group's settings in `request`
+    struct graph_query queries;
+    struct query_request request;
+    struct query *query; // NULL: none is under way
+    struct timer timeout;
+    struct buf body;
+    struct json_writer w;
+};
+
+// ---- what is asked for -------------------------------------------------------------------------
+
+static bool read_id(const struct url_params *params, const char *name, uint64_t *ret)
+{
+    return str_to_u64(url_param_first(params, str_c(name), NULL), ret);
+}
+
+static void find_alert(struct subject *s, uint64_t id)
+{
+    for (size_t i = 0; i < s->group->rule_count && !s->alert; i++) {
+        const struct alerting_rule *r = s->group->rules[i].alerting;
+        const struct rule_alert *alert = r ? alerting_find(r, id) : NULL;
+        if (alert || (r && alerting_has_had(r, id)))
+            *s = (struct subject){s->group, r->rule.conf, r, alert};
+    }
+}
+
+static bool read_range(const struct url_params *params, dur_ns *ret, struct err *err)
+{
+    str text = url_param_first(params, S("range"), NULL);
+    *ret = RANGE_DEFAULT;
+    return text.n == 0 ||
+           (dur_parse_prometheus(text, ret, NULL) && *ret >= DUR_MINUTES(1) &&
+            *ret <= WEB_GRAPH_RANGE_MAX) ||
+           err_set(err, ERR_INVALID, "range must be a duration from 1m to 7d");
+}
+
+static bool has_key(const struct yaml_str_map *map, str key)
+{
+    for (size_t i = 0; i < map->count; i++) {
+        if (str_eq(map->items[i].key, key))
+            return true;
+    }
+    return false;
+}
+
+// Those labels of the alert that its series is sure to have.
+static size_t series_labels(const struct subject *s, struct label ret[ONLY_LABELS_MAX])
+{
+    size_t count = 0;
+    for (size_t i = 0; s->alert && i < s->alert->labels->count && count < ONLY_LABELS_MAX; i++) {
+        struct label l = {labels_name_at(s->alert->labels, i),
+                          labels_value_at(s->alert->labels, i)};
+        bool is_added = str_eq(l.name, S("alertname")) || str_eq(l.name, S("alertgroup")) ||
+                        str_starts(l.name, S("exported_")) ||
+                        has_key(&s->alerting->rule.labels, l.name);
+        if (!is_added && label_name_is_valid(NAME_CLASSIC, l.name))
+            ret[count++] = l;
+    }
+    return count;
+}
+
+// ---- the response ------------------------------------------------------------------------------
+
+static void put_seconds(struct json_writer *w, const char *key, dur_ns d)
+{
+    json_put_key(w, str_c(key));
+    json_put_f64(w, dur_to_seconds(d));
+}
+
+static void put_head(struct graph *g, const struct subject *s)
+{
+    struct json_writer *w = &g->w;
+    json_object_begin(w);
+    json_put_member(w, "rule_id", arena_printf(g->x->mem, "%llu", (unsigned long long)s->rule->id));
+    json_put_member(w, "name", s->rule->name);
+    json_put_member(w, "type", s->rule->is_recording ? S("recording") : S("alerting"));
+    json_put_member(w, "plotted", g->queries.plotted);
+    put_seconds(w, "for", s->rule->for_ns);
+    put_seconds(w, "keep_firing_for", s->rule->keep_firing_for_ns);
+    put_seconds(w, "start", g->request.start);
+    put_seconds(w, "end", g->request.end);
+    put_seconds(w, "step", g->request.step);
+    json_put_key(w, S("thresholds"));
+    json_array_begin(w);
+    for (size_t i = 0; i < g->queries.threshold_count; i++) {
+        json_object_begin(w);
+        json_put_member(w, "op", mql_op_text(g->queries.thresholds[i].op));
+        json_put_key(w, S("value"));
+        json_put_f64(w, g->queries.thresholds[i].value);
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
+static void put_series(struct json_writer *w, const struct series *s)
+{
+    json_object_begin(w);
+    json_put_key(w, S("labels"));
+    json_object_begin(w);
+    for (size_t i = 0; i < s->label_count; i++) {
+        json_put_key(w, s->labels[i].name);
+        json_put_str(w, s->labels[i].value);
+    }
+    json_object_end(w);
+    json_put_key(w, S("points"));
+    json_array_begin(w);
+    for (size_t i = 0; i < MIN(s->sample_count, (size_t)2 * WEB_GRAPH_STEPS_MAX); i++) {
+        json_array_begin(w);
+        json_put_i64(w, s->samples[i].ts_ms / 1000);
+        json_put_f64(w, s->samples[i].value);
+        json_array_end(w);
+    }
+    json_array_end(w);
+    json_object_end(w);
+}
+
+static int compare_lengths(const void *left, const void *right)
+{
+    const struct series *a = left, *b = right;
+    return (a->sample_count < b->sample_count) - (a->sample_count > b->sample_count);
+}
+
+// Different series lead at different times; those that lead longest are shown.
+static void put_result(struct json_writer *w, const char *key, const struct query_result *result)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct series *order = arena_array(&mem, struct series, result->count + 1);
+    for (size_t i = 0; i < result->count; i++)
+        order[i] = result->series[i];
+    qsort(order, result->count, sizeof(*order), compare_lengths);
+    json_put_key(w, str_c(key));
+    json_object_begin(w);
+    json_put_key(w, S("series"));
+    json_array_begin(w);
+    for (size_t i = 0; i < MIN(result->count, (size_t)GRAPH_SERIES_MAX); i++)
+        put_series(w, &order[i]);
+    json_array_end(w);
+    json_put_key(w, S("limited"));
+    json_put_bool(w, result->count + result->skipped_count >= GRAPH_SERIES_MAX);
+    json_put_key(w, S("partial"));
+    json_put_bool(w, result->is_partial);
+    json_object_end(w);
+}
+
+// ---- the queries -------------------------------------------------------------------------------
+
+static void graph_free(struct graph *g)
+{
+    if (g->query)
+        g->v->hooks.datasource.cancel(g->query);
+    list_remove(&g->link);
+    env_timer_cancel(g->v->env, &g->timeout);
+    rule_files_unref(g->files);
+    buf_done(&g->body);
+    mem_free(g);
+}
+
+static void fail(struct graph *g, int status, str why)
+{
+    web_api_reject(g->v, g->x, status, why);
+    graph_free(g);
+}
+
+static void on_timeout(void *owner)
+{
+    fail(owner, 504, S("the datasource is too slow for this range"));
+}
+
+static void on_result(void *owner, const struct query_outcome *outcome, const struct err *err);
+
+static void ask(struct graph *g, str expr)
+{
+    const struct datasource *source = &g->v->hooks.datasource;
+    g->request.expr = expr;
+    g->query = source->start(source->owner, &g->request, on_result, g);
+}
+
+static void on_result(void *owner, const struct query_outcome *outcome, const struct err *err)
+{
+    struct graph *g = owner;
+    g->query = NULL;
+    if (!outcome->result) {
+        fail(g, 502, err_str(err));
+        return;
+    }
+    if (str_eq(g->request.expr, g->queries.values))
+        put_result(&g->w, "values", outcome->result);
+    if (!str_eq(g->request.expr, g->queries.condition)) {
+        ask(g, g->queries.condition);
+        return;
+    }
+    put_result(&g->w, "condition", outcome->result);
+    json_object_end(&g->w);
+    web_respond_json(g->v, g->x, buf_str(&g->body));
+    graph_free(g);
+}
+
+// The steps lie on a fixed grid, so that a plot does not change its shape at each refresh.
+static struct query_request range_request(const struct group_conf *conf, dur_ns range, time_ns now)
+{
+    struct query_request request = rule_group_request(conf, S(""), now);
+    dur_ns step = MAX(MIN(conf->interval, DUR_MINUTES(1)), range / WEB_GRAPH_STEPS_MAX);
+    request.is_range = true;
+    request.step = (step + DUR_SECONDS(1) - 1) / DUR_SECONDS(1) * DUR_SECONDS(1);
+    request.end = now - now % request.step;
+    request.start = request.end - range / request.step * request.step;
+    request.series_max = (uint64_t)GRAPH_SERIES_MAX * (WEB_GRAPH_STEPS_MAX + 1);
+    return request;
+}
+
+static bool start(struct vmalert *v, struct http_exchange *x, const struct subject *s,
+                  const struct url_params *params, struct err *err)
+{
+    struct label only[ONLY_LABELS_MAX];
+    struct graph_query queries;
+    dur_ns range;
+    if (s->group->conf->type != RULE_PROMETHEUS)
+        return err_set(err, ERR_UNSUPPORTED, "only rules of type prometheus have a graph");
+    if (!read_range(params, &range, err) ||
+        !graph_query_make(s->rule->expr, only, series_labels(s, only), x->mem, &queries, err))
+        return false;
+    struct graph *g = mem_new(struct graph);
+    *g = (struct graph){.v = v,
+                        .x = x,
+                        .files = rule_files_ref(s->group->files),
+                        .queries = queries,
+                        .request = range_request(s->group->conf, range, env_now(v->env)),
+                        .w = {.out = &g->body}};
+    g->request.requester = &v->graphs;
+    list_append(&v->graphs, &g->link);
+    timer_init(&g->timeout, on_timeout, g);
+    env_timer_after(v->env, &g->timeout, WEB_GRAPH_TIMEOUT);
+    put_head(g, s);
+    ask(g, queries.values);
+    return true;
+}
+
+void web_graph(struct vmalert *v, struct http_exchange *x)
+{
+    struct url_params params;
+    struct err err = ERR_INIT;
+    uint64_t group_id, id;
+    web_read_params(x, &params);
+    bool is_of_alert = read_id(&params, "alert_id", &id);
+    if (!read_id(&params, "group_id", &group_id) ||
+        (!is_of_alert && !read_id(&params, "rule_id", &id))) {
+        web_api_reject(v, x, 400, S("group_id and either rule_id or alert_id are required"));
+        return;
+    }
+    struct subject s = {.group = vmalert_find_group(v, group_id)};
+    if (s.group && s.group->is_resting && is_of_alert && web_cluster_pass_on(v, x, s.group))
+        return;
+    if (s.group && is_of_alert)
+        find_alert(&s, id);
+    else if (s.group)
+        s.rule = group_conf_find_rule(s.group->conf, id);
+    if (!s.rule)
+        web_api_reject(v, x, 404, S("no such rule or alert is known"));
+    else if (v->server_count == 0)
+        web_api_reject(v, x, 503, S(WEB_STOPPING));
+    else if (list_length(&v->graphs) == WEB_GRAPHS_MAX)
+        web_api_reject(v, x, 429, S("other graphs are being queried; retry in a moment"));
+    else if (!start(v, x, &s, &params, &err))
+        web_api_refuse(v, x, 400, &err);
+}
+
+void web_graph_stop(struct vmalert *v)
+{
+    list_each_safe (link, &v->graphs)
+        fail(list_item(link, struct graph, link), 503, S(WEB_STOPPING));
+}
