@@ -19,6 +19,7 @@
 /** A node of the document, and what it was drawn from.
  * @typedef {{ node: any, attributes: { [name: string]: any }, children?: Map<string, Drawn> }} Drawn */
 
+const SVG_TAGS = new Set(["svg", "path", "text"]);
 const PROPERTIES = new Set(["value", "checked", "selected"]); // the reader changes these, too
 
 /** @param {string} selector a tag and its classes: "p.note.wide"
@@ -74,7 +75,9 @@ function patch(old, view) {
         return old ?? { node: document.createTextNode(view), attributes: {} };
     }
     const [tag, ...classes] = view.selector.split(".");
-    const drawn = old ?? { node: document.createElement(tag), attributes: {} };
+    const drawn = old ?? {
+        node: SVG_TAGS.has(tag) ? document.createElementNS("http://www.w3.org/2000/svg", tag) : document.createElement(tag), attributes: {},
+    };
     const before = drawn.attributes;
     drawn.attributes = { ...view.attributes, class: [...classes, view.attributes.class || ""].join(" ").trim() || undefined };
     for (const name of Object.keys({ ...before, ...drawn.attributes })) {

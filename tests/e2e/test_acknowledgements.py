@@ -132,7 +132,8 @@ class Users(OnCall):
         self.assertEqual(self.user_of_silence(am, header), "proxied")
         self.fire(am, "h1")
         self.acknowledge(am, "h1", headers=header, createdBy="")
-        self.assertEqual([(a["createdBy"], a["user"]) for a in am.get("/api/v2/acknowledgements").json()], [("proxied", "proxied")])
+        made, = am.get("/api/v2/acknowledgements").json()
+        self.assertEqual((made["createdBy"], made["user"]), ("proxied", "proxied"))
 
     def protected(self, web_config, name="a"):
         flag = "--web.config.file=" + self.world.write("web.yml", web_config)

@@ -2,7 +2,6 @@
 """A disk that hangs: alerts are taken and told all the same, nothing is promised that is not so, and
 once the disk is back it has everything."""
 
-import os
 import time
 import unittest
 

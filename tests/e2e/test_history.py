@@ -149,7 +149,7 @@ class History(OnCall):
         self.assertIn("The last history events are lost", am.log())
 
     def test_the_size_limit_drops_the_oldest(self):
-        am = self.single(json.dumps({"route": {"receiver": "none"}, "receivers": [{"name": "none"}]}), ["--history.max-size=2MiB"])
+        am = self.single("{route: {receiver: none}, receivers: [{name: none}]}", ["--history.max-size=2MiB"])
         for batch in range(8):
             am.post_alerts([{**alert("Many", host=f"{batch}-{i}"), "annotations": {"text": "x" * 900}} for i in range(500)])
             wait_for("the writes", lambda: am.metric("tocsin_history_events_queued") == 0)
@@ -163,7 +163,8 @@ class History(OnCall):
         if subprocess.run(["unshare", "-rm", "true"], check=False, capture_output=True).returncode:
             self.skipTest("no mount namespaces")
         am = self.world.alertmanager("a", self.quiet_config(), cluster=False)
-        am.argv = ["unshare", "-rm", "sh", "-c", 'mkdir -p "$0" && mount -t tmpfs -o size=128m tmpfs "$0" && exec "$@"', am.data, *am.argv]
+        mount = 'mkdir -p "$0" && mount -t tmpfs -o size=128m tmpfs "$0" && exec "$@"'
+        am.argv = ["unshare", "-rm", "sh", "-c", mount, am.data, *am.argv]
         am.start()
         volume = f"/proc/{am.pid}/root{am.data}"
         am.post_alerts([{**alert("Many", host=str(i)), "annotations": {"text": "x" * 900}} for i in range(8000)])

@@ -7,18 +7,12 @@ import json
 import os
 import signal
 import socket
-import struct
-import time
 import unittest
 
-from harness import PACKAGED, Process, World, free_port, request, wait_for
+from harness import World, free_port, request, wait_for
+from past_series import HOUR, MINUTE, PROMETHEUS, prometheus_with, victoria_metrics_with
 
-PROMETHEUS = PACKAGED + "/prometheus"
-NOW = int(time.time()) // 60 * 60
-MINUTE, HOUR = 60, 3600
-
-# Labels, seconds ago of the first and the last sample, and the value by seconds ago. A sample every 30 s.
-# The newest ones lie ahead, so that they last for the test.
+# The newest samples lie ahead, so that they last for the test.
 SERIES = [
     ({"__name__": "renamed"}, 20 * HOUR, 19 * HOUR, lambda _: 1),
     ({"__name__": "probe_ok", "job": "api", "instance": "a"}, 2 * HOUR, -10 * MINUTE,
@@ -44,27 +38,6 @@ CASES = [
     ('rate(http_requests_total{code=~"5.."}[1m]) > 0',), ("job:recorded:sum > 1",), ("max_over_time(renamed[1d]) > 1",),
     ("owner * on (job) group_left () probe_ok > 1",), ("deriv(temperature[1m]) > 9",),
 ]
-
-
-def samples_of(first, last, value):
-    return [((NOW - ago) * 1000, value(ago)) for ago in range(first, last - 1, -30)]
-
-
-def varint(n):
-    return bytes([n]) if n < 128 else bytes([n & 127 | 128]) + varint(n >> 7)
-
-
-def field(number, data):
-    return varint(number << 3 | 2) + varint(len(data)) + data
-
-
-def write_request():
-    """In snappy's format, as one literal."""
-    plain = b"".join(field(1, b"".join(
-        [field(1, field(1, name.encode()) + field(2, value.encode())) for name, value in sorted(labels.items())] +
-        [field(2, b"\x09" + struct.pack("<d", value) + b"\x10" + varint(ms)) for ms, value in samples_of(*course)]))
-        for labels, *course in SERIES)
-    return varint(len(plain)) + b"\xfc" + struct.pack("<I", len(plain) - 1) + plain
 
 
 def rules(*groups):
@@ -123,14 +96,8 @@ class AgainstPrometheus(EitherServer, Case):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.address = f"127.0.0.1:{free_port()}"
-        cls.server = Process(cls.world, "prometheus", [
-            PROMETHEUS, "--config.file=" + cls.world.write("prometheus.yml", "{}"), "--storage.tsdb.path=tsdb",
-            "--storage.tsdb.min-block-duration=2d", "--storage.tsdb.max-block-duration=2d",
-            f"--web.listen-address={cls.address}", "--web.enable-remote-write-receiver"], ours=False).start()
-        wait_for("Prometheus", lambda: request("GET", cls.address, "/-/ready").status == 200, alive=[cls.server])
-        reply = request("POST", cls.address, "/api/v1/write", write_request())
-        assert reply.status == 204, reply.text
+        cls.server = prometheus_with(cls.world, SERIES)
+        cls.address = cls.server.address
         cls.world.write("prometheus.yml", "scrape_configs: [{job_name: self, scrape_interval: 1s, "
                         "static_configs: [{targets: ['%s']}]}]" % cls.address)
         os.kill(cls.server.pid, signal.SIGHUP)  # only now: after a scrape it rejects old samples
@@ -147,13 +114,7 @@ class AgainstVictoriaMetrics(EitherServer, Case):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        server = cls.world.victoria_metrics().start()
-        cls.address = server.address
-        lines = [json.dumps(dict(zip(("timestamps", "values"), zip(*samples_of(*course))), metric=labels))
-                 for labels, *course in SERIES]
-        request("POST", cls.address, "/api/v1/import", "\n".join(lines))
-        wait_for("the samples", lambda: request("GET", cls.address, "/internal/force_flush") and len(request(
-            "GET", cls.address, "/api/v1/export?match[]={__name__!=''}").text.splitlines()) >= len(SERIES))
+        cls.address = victoria_metrics_with(cls.world, SERIES).address
 
     def test_the_params_of_a_group_apply(self):
         _, findings = self.lint(rules(alerts("probe_ok > 1", params={"extra_label": ["job=db"]}), alerts("probe_ok > 1")),

@@ -129,7 +129,7 @@ class Ui(PageTest):
         page.go(self.url + "vmalert/alert?group_id=1&alert_id=2")
         page.wait_text("group is not here")
         page.go(self.url + f"vmalert/alert?group_id={self.alert['group_id']}&alert_id=2")
-        page.wait_text("This alert has ended")
+        page.wait_text("This alert has resolved")
         page.click("Rules of nodes")
         page.wait_text("up == 0")
 
@@ -143,7 +143,8 @@ class Ui(PageTest):
         group = "group_id=" + self.alert["group_id"]
         for path, text in [("groups?search=up", "Misspelt"), ("alerts", "Details"),
                            (f"alert?{group}&alert_id={self.alert['id']}", "Firing"),
-                           (f"alert?{group}&alert_id=2", "ended"), (f"rule?{group}&rule_id={self.alert['rule_id']}", "updates"),
+                           (f"alert?{group}&alert_id=2", "resolved"),
+                           (f"rule?{group}&rule_id={self.alert['rule_id']}", "updates"),
                            ("notifiers", "static"), ("", "Version")]:
             self.page.go(self.url + "vmalert/" + path)
             self.page.wait_text(text)

@@ -20,7 +20,7 @@
 
 /** @typedef {{
  *     id: string, group_id: string, group_name: string, file: string, type: "alerting" | "recording",
- *     name: string, query: string, duration: number, keep_firing_for: number,
+ *     name: string, query: string, datasourceType: string, duration: number, keep_firing_for: number,
  *     labels?: Labels, annotations?: Labels, debug: boolean,
  *     state: string, health: "ok" | "err", lastError: string, lastEvaluation: string, lastSamples: number,
  *     evaluationTime: number, // of its last query
@@ -45,9 +45,19 @@
 
 /** @typedef {{ findings: Finding[], omitted: number }} Findings */
 
+/** A value of null is NaN or infinite. Times are seconds since 1970.
+ * @typedef {{ labels: Labels, points: [number, number | null][] }} Series */
+/** @typedef {{ series: Series[], limited: boolean, partial: boolean }} Result */
+/** @typedef {{
+ *     rule_id: string, name: string, type: "alerting" | "recording", plotted: string, for: number, keep_firing_for: number,
+ *     start: number, end: number, step: number, thresholds: { op: string, value: number | null }[],
+ *     values: Result, condition: Result, // of the plotted part, and of the whole expression
+ * }} Graph */
 /** @typedef {{ address: string, labels: Labels, lastError: string, lastRejection?: string }} Target */
 
 /** @typedef {{ [name: string]: string }} Params */
+
+const TIMEOUT_MS = 90000; // longer than the server's own limits
 
 /** What the server wrote into the page.
  * @type {{ [name: string]: string }} */
@@ -56,11 +66,13 @@ const facts = /** @type {any} */ (document.documentElement.dataset);
 export const page = facts.page; // "groups"
 export const version = facts.version;
 export const isProxied = facts.proxied === "true"; // others than the operator may be looking
-export const reloadError = facts.reloadError;
-export const skippedFiles = facts.skippedFiles; // their errors, one per line
 
-/** What answers have said that they lack: the groups of members that are away. @type {string[]} */
-export const warnings = [];
+export const server = {
+    reloadError: facts.reloadError,
+    skippedFiles: facts.skippedFiles, // their errors, one per line
+    /** What the last list lacks: the groups of unreachable members. @type {string[]} */
+    warnings: [],
+};
 
 /** @param {string} path @param {Params} [params] */
 export function link(path, params) {
@@ -68,16 +80,29 @@ export function link(path, params) {
     return facts.base + path + (query ? "?" + query : "");
 }
 
+/** fetch() rejects a relative URL on a page whose own URL has credentials; the browser still sends them.
+ * @param {string} url */
+async function request(url, method = "GET") {
+    try {
+        const { origin, pathname } = window.location;
+        const response = await fetch(new URL(url, origin + pathname), { method, signal: AbortSignal.timeout(TIMEOUT_MS) });
+        return { response, text: await response.text() };
+    } catch {
+        throw new Error("The server does not respond");
+    }
+}
+
+/** The server writes its state into every page. */
+export async function loadServer() {
+    const { response, text } = await request(link(""));
+    const { reloadError, skippedFiles } = new DOMParser().parseFromString(text, "text/html").documentElement.dataset;
+    response.ok && Object.assign(server, { reloadError, skippedFiles });
+}
+
 /** Null: the server does not know it.
  * @param {string} path @param {Params} [params] @returns {Promise<any>} */
 async function ask(path, params, method = "GET") {
-    let response;
-    try {
-        response = await fetch(link("api/v1/" + path, params), { method });
-    } catch {
-        throw new Error("The server does not answer");
-    }
-    const text = await response.text();
+    const { response, text } = await request(link("api/v1/" + path, params), method);
     if (response.ok) {
         return JSON.parse(text);
     }
@@ -91,7 +116,7 @@ async function ask(path, params, method = "GET") {
 /** @param {Params} params @returns {Promise<Group[]>} */
 export async function groups(params) {
     const answer = await ask("rules", { extended_states: "true", cluster: "1", ...params });
-    warnings.push(...answer.warnings ?? []);
+    server.warnings = answer.warnings ?? [];
     return answer.data.groups;
 }
 
@@ -103,6 +128,12 @@ export const alert = (groupId, alertId) => ask("alert", { group_id: groupId, ale
 export const rule = (groupId, ruleId) => ask("rule", { group_id: groupId, rule_id: ruleId });
 /** @type {(groupId: string) => Promise<Group | null>} */
 export const group = (groupId) => ask("group", { group_id: groupId });
+/** @type {() => Promise<Target[]>} */
+export const targets = async () => (await notifiers()).flatMap((kind) => kind.targets);
+
+/** @type {(params: Params) => Promise<Graph | null>} */
+export const graph = (params) => ask("graph", params);
+
 /** Of the offline checks. @type {(params?: Params) => Promise<Findings>} */
 export const findings = async (params) => (await ask("lint", params)).data;
 

@@ -45,7 +45,7 @@ export class Listing {
     timer = 0;
 
     /** @param {URLSearchParams} params
-     * @param {{ entry: string, row: string, states: string[], isOpen: boolean, nothing: Child,
+     * @param {{ entry: string, row: string, states: string[], isOpen: boolean, nothing: () => Child,
      *     textOf: (row: R) => string, viewRow: (row: R) => Child,
      *     order?: { name: string, weightOf: (row: R) => number } }} kind */
     constructor(params, kind) {
@@ -65,7 +65,6 @@ export class Listing {
     filter() {
         const words = plain(this.search).split(/\s+/).filter(Boolean), states = this.state.split(",");
         this.counts.clear();
-        this.pages.clear();
         this.shown = this.entries.flatMap((entry) => {
             const lacking = words.filter((word) => !plain(entry.text).includes(word));
             const found = entry.rows.filter((row) => lacking.every((word) => plain(this.kind.textOf(row)).includes(word)));
@@ -96,8 +95,9 @@ export class Listing {
     choose(name, value) {
         const url = new URL(window.location.href);
         value ? url.searchParams.set(name, value) : url.searchParams.delete(name);
-        window.history.replaceState(null, "", url);
+        window.history.replaceState(null, "", url.pathname + url.search + url.hash);
         this[name] = value;
+        this.pages.clear();
         value && !this.areOpen && this.openAll(true);
         this.filter();
     }
@@ -118,7 +118,8 @@ export class Listing {
 
     /** @param {Entry<R>} entry */
     viewRows({ id, rows }) {
-        const from = this.pages.get(id), isPaged = from !== undefined;
+        const isPaged = this.pages.has(id), lastPage = Math.max(Math.ceil(rows.length / PAGE_ROWS) - 1, 0);
+        const from = Math.min(this.pages.get(id) ?? 0, lastPage * PAGE_ROWS);
         return [(isPaged ? rows.slice(from, from + PAGE_ROWS) : rows.slice(0, FIRST_ROWS)).map(this.kind.viewRow),
             rows.length > FIRST_ROWS && h("div.row", null, h("p.actions", null,
                 isPaged && pager(from, PAGE_ROWS, rows.length, (next) => this.pages.set(id, next)),
@@ -147,7 +148,7 @@ export class Listing {
 
     view() {
         const { kind, shown } = this, rowCount = shown.reduce((sum, entry) => sum + entry.rows.length, 0);
-        return !this.entries.length ? kind.nothing : [
+        return !this.entries.length ? kind.nothing() : [
             h("div.totals", null, kind.states.map((state) => total({
                 ...STATES[state], count: this.counts.get(state) ?? 0, isChosen: state === this.state,
                 choose: () => this.choose("state", state === this.state ? "" : state),

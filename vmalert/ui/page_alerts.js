@@ -2,11 +2,13 @@
 // All active alerts by rule, and a single one.
 import * as api from "./api.js";
 import { h } from "./dom.js";
+import { GraphPanel, rangeFor } from "./graph.js";
+import { notifierProblems, ruleProblems } from "./health.js";
 import { labelsText, Listing } from "./listing.js";
 import { annotations, since, stateOf, stateShape, timeOf } from "./parts.js";
 import { chips, empty, facts, joined, linkOut, panel, verdict } from "./pieces.js";
 
-/** @import { Alert, Group, Rule } from "./api.js" */
+/** @import { Alert, Graph, Group, Rule, Target } from "./api.js" */
 /** @import { Labels } from "./pieces.js" */
 
 /** @typedef {Alert & { shared: Labels }} Row */
@@ -39,41 +41,58 @@ function entryOf(group, rule, alerts) {
 
 export class AlertsPage {
     title = "Alerts";
+    /** @type {Rule[]} */ rules = [];
+    /** @type {Target[]} */ targets = [];
 
     /** @param {URLSearchParams} params */
     constructor(params) {
         this.listing = new Listing(params, {
             entry: "rule", row: "alert", states: ["firing", "pending"], isOpen: true,
-            nothing: empty("good", "Nothing is firing", "No rule has an active alert."),
+            nothing: () => (this.isComplete ? empty("good", "Nothing is firing", "No rule has an active alert.")
+                : empty("other", "No alert is known to be active")),
             viewRow: viewAlert, textOf: (/** @type {Row} */ a) => labelsText(a.labels),
         });
     }
 
     async load() {
-        const groups = await api.groups({ type: "alert" });
+        const [groups, targets] = await Promise.all([api.groups({ type: "alert" }), api.targets()]);
+        Object.assign(this, { rules: groups.flatMap((g) => g.rules), targets });
         this.listing.set(groups.flatMap((g) => g.rules.flatMap((r) => (r.alerts?.length ? entryOf(g, r, r.alerts) : []))));
     }
 
+    get isComplete() {
+        return ruleProblems(this.rules).length === 0 && api.server.warnings.length === 0;
+    }
+
     view() {
-        return [h("h1.spoken", null, "Alerts"), this.listing.view()];
+        return [h("h1.spoken", null, "Alerts"), ruleProblems(this.rules), this.rules.length > 0 && notifierProblems(this.targets),
+            this.listing.view()];
     }
 }
 
-/** Notifications keep their links for longer than vmalert keeps an alert. @param {Group | null} group */
-function viewEnded(group) {
-    const ways = h("span.buttons", null, h("a.button.primary", { href: api.link("alerts") }, "Active alerts"),
-        h("a.button", { href: group ? api.groupLink(group.id) : api.link("groups") }, group ? "Rules of " + group.name : "All rules"));
-    return [h("h1.spoken", null, "Alert"), group
-        ? empty("good", "This alert has ended", `It came from the group ${group.name}, and is not active here any more.`,
-            "If it fires again with the same labels, this link will show it.", ways)
-        : empty("other", "This alert's group is not here", "The alert may still be firing.",
-            "The group was changed or removed since the link was made, or another vmalert evaluates it.", ways)];
+/** Notifications keep their links for longer than vmalert keeps an alert. @param {Group | null} group @param {Graph | null} graph */
+function viewInactive(group, graph) {
+    if (!group) {
+        return [h("h1.spoken", null, "Alert"), empty("other", "This alert's group is not here", "The alert may still be firing.",
+            "The group was changed or removed since the link was made, or another vmalert evaluates it.",
+            h("span.buttons", null, h("a.button.primary", { href: api.link("alerts") }, "Active alerts"),
+                h("a.button", { href: api.link("groups") }, "All rules")))];
+    }
+    const rules = group.rules.filter((r) => r.type === "alerting" && (!graph || r.id === graph.rule_id)), problems = ruleProblems(rules);
+    return [h("div.title", null, h("h1", null, graph?.name ?? "Alert"), h("p.actions", null,
+        graph && h("a", { href: api.ruleLink({ id: graph.rule_id, group_id: group.id }) }, "Rule"),
+        h("a", { href: api.groupLink(group.id) }, "Rules of " + group.name), h("a", { href: api.link("alerts") }, "Active alerts"))),
+    verdict(problems.length ? "other" : "good", problems.length ? "This alert is not active here" : "This alert has resolved",
+        "If it fires again with the same labels, this link will show it."), problems];
 }
 
 export class AlertPage {
     title = "Alert";
     /** @type {Alert | null} */ alert = null;
-    /** @type {Group | null} */ group = null; // of one that has ended
+    /** @type {Rule | null} */ rule = null;
+    /** @type {Group | null} */ group = null; // of an alert that is not active
+    /** @type {Target[]} */ targets = [];
+    /** @type {GraphPanel | null} */ graph = null;
 
     /** @param {URLSearchParams} params */
     constructor(params) {
@@ -82,19 +101,28 @@ export class AlertPage {
     }
 
     async load() {
-        this.alert = await api.alert(this.groupId, this.id);
-        this.group = this.alert ? null : await api.group(this.groupId);
+        const [alert, targets] = await Promise.all([api.alert(this.groupId, this.id), api.targets()]);
+        const rule = alert && await api.rule(this.groupId, alert.rule_id);
+        const group = alert ? null : await api.group(this.groupId);
+        Object.assign(this, { alert, targets, rule, group });
+        if ((rule?.datasourceType ?? group?.type) === "prometheus") {
+            this.graph ??= new GraphPanel({ group_id: this.groupId, alert_id: this.id },
+                alert ? rangeFor(Date.now() - Date.parse(alert.activeAt)) : "24h");
+            this.graph.refresh();
+        }
     }
 
     view() {
-        const a = this.alert;
-        return !a ? viewEnded(this.group) : h("div.stack", null,
+        const a = this.alert, graph = this.graph?.graph ?? null;
+        return h("div.stack", null, !a ? viewInactive(this.group, graph) : [
             h("div.title", null, h("h1", null, a.name), h("p.actions", null,
                 h("a", { href: api.ruleLink({ ...a, id: a.rule_id }) }, "Rule"), h("a", { href: api.groupLink(a.group_id) }, "Group"),
                 linkOut(a.source, "Source"))),
             verdict(stateOf(a.state).kind, [a.state === "firing" ? "Firing" : "Pending", ", active for ", since(a.activeAt)],
                 joined([["Since ", timeOf(a.activeAt)], ...marks(a)])),
-            panel("Details", facts([["Annotations", annotations(a.annotations)], ["Value", a.value],
-                ["Expression", h("pre", null, a.expression)], ["Labels", chips(a.labels)]])));
+            this.rule && ruleProblems([this.rule]), a.state === "firing" && notifierProblems(this.targets)],
+        (a || graph) && this.graph?.view(),
+        a && panel("Details", facts([["Annotations", annotations(a.annotations)], ["Value", a.value],
+            ["Expression", h("pre", null, a.expression)], ["Labels", chips(a.labels)]])));
     }
 }

@@ -4,12 +4,14 @@ import * as api from "./api.js";
 import { draw, h } from "./dom.js";
 import { findingLine } from "./findings.js";
 import { labelsText, Listing } from "./listing.js";
-import { datasourceNotes, since, stateShape, took } from "./parts.js";
+import { datasourceNotes, since, stateOfRule, stateShape, took } from "./parts.js";
 import { chips, empty, joined } from "./pieces.js";
 import { counted, figure, span } from "./words.js";
 
 /** @import { Finding, Group, Rule } from "./api.js" */
 /** @typedef {Rule & { findings: Finding[], mark?: string }} Row */
+
+const FINDINGS_EVERY_MS = 30000;
 
 /** @param {Row} r */
 const viewRule = (r) => h("div.row.rule", { key: r.id }, stateShape([r]),
@@ -29,7 +31,8 @@ function durationOf(g) {
 }
 
 /** @param {Rule} r @param {Finding[]} [findings] @returns {Row} */
-const rowOf = (r, findings = []) => ({ ...r, findings, mark: findings.length ? "findings" : undefined });
+const rowOf = (r, findings = []) =>
+    ({ ...r, state: r.health === "ok" ? stateOfRule(r) : r.state, findings, mark: findings.length ? "findings" : undefined });
 
 /** @param {Group} g @param {Map<string, Finding[]>} findings by the IDs of group and rule */
 const entryOf = (g, findings) => ({
@@ -46,13 +49,14 @@ export class GroupsPage {
     title = "Groups";
     /** @type {Group[]} */ groups = [];
     /** @type {Map<string, Finding[]>} */ findings = new Map();
+    findingsDueAt = 0;
     findingsNote = ""; // why they are not all there
 
     /** @param {URLSearchParams} params */
     constructor(params) {
         this.listing = new Listing(params, {
             entry: "group", row: "rule", states: ["firing", "unhealthy", "pending", "nomatch", "findings"], isOpen: false,
-            nothing: empty("other", "There are no rules", "No file that -rule names has a group."),
+            nothing: () => empty("other", "There are no rules", "No file that -rule names has a group."),
             viewRow: viewRule,
             textOf: (/** @type {Row} */ r) => [r.name, r.query, labelsText(r.labels), ...r.findings.map((f) => f.check)].join("\n"),
             order: { name: "duration", weightOf: (/** @type {Row} */ r) => r.evaluationTime },
@@ -60,7 +64,7 @@ export class GroupsPage {
     }
 
     async load() {
-        const findings = this.loadFindings();
+        const findings = Date.now() >= this.findingsDueAt && this.loadFindings();
         this.groups = await api.groups({ exclude_alerts: "true" });
         // The first request after a reload runs the checks. Only a list that is filtered by them waits for that.
         if (this.listing.state.includes("findings")) {
@@ -70,6 +74,7 @@ export class GroupsPage {
     }
 
     async loadFindings() {
+        this.findingsDueAt = Date.now() + FINDINGS_EVERY_MS;
         try {
             const { findings, omitted } = await api.findings();
             this.findings = new Map();

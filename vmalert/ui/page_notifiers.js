@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The Alertmanagers that are told, by how they were found.
+// The Alertmanagers that get alerts, by how they were found.
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { chips, empty, panel, shape, table } from "./pieces.js";
@@ -9,7 +9,7 @@ function health(t) {
     if (t.lastError) {
         return shape("critical", "fails");
     }
-    return t.lastRejection === undefined ? shape("good", "works") : shape("warning", "rejects new alerts");
+    return t.lastRejection === undefined ? shape("good", "no error") : shape("warning", "rejects new alerts");
 }
 
 /** @param {import("./api.js").Target} t */

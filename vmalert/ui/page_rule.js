@@ -3,11 +3,13 @@
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { RuleFindings } from "./findings.js";
-import { annotations, datasourceNotes, stateOf, timeOf, took } from "./parts.js";
+import { GraphPanel } from "./graph.js";
+import { notifierProblems } from "./health.js";
+import { annotations, datasourceNotes, stateOf, stateOfRule, timeOf, took } from "./parts.js";
 import { chips, empty, facts, panel, table, verdict } from "./pieces.js";
 import { figure, span } from "./words.js";
 
-/** @import { Rule } from "./api.js" */
+/** @import { Rule, Target } from "./api.js" */
 
 const NS_PER_SECOND = 1e9;
 
@@ -28,16 +30,23 @@ function viewUpdates({ updates: given, max_updates_entries: max }) {
 export class RulePage {
     title = "Rule";
     /** @type {Rule | null} */ rule = null;
+    /** @type {Target[]} */ targets = [];
     findings = new RuleFindings();
 
     /** @param {URLSearchParams} params */
     constructor(params) {
-        this.params = params;
+        this.groupId = params.get("group_id") ?? "";
+        this.id = params.get("rule_id") ?? "";
+        this.graph = new GraphPanel({ group_id: this.groupId, rule_id: this.id }, "1h");
     }
 
     async load() {
-        this.rule = await api.rule(this.params.get("group_id") ?? "", this.params.get("rule_id") ?? "");
-        this.rule && this.findings.load(this.rule);
+        const isFirst = !this.rule;
+        [this.rule, this.targets] = await Promise.all([api.rule(this.groupId, this.id), api.targets()]);
+        if (this.rule) {
+            isFirst && this.findings.load(this.rule);
+            this.rule.datasourceType === "prometheus" && this.graph.refresh();
+        }
     }
 
     view() {
@@ -47,9 +56,10 @@ export class RulePage {
                 empty("other", "This rule is not here", "It was changed or removed since the link was made.",
                 h("span.buttons", null, h("a.button", { href: api.link("groups") }, "All rules")))];
         }
-        const state = stateOf(r.health === "ok" ? r.state : "unhealthy");
+        const state = stateOf(stateOfRule(r));
         const { kind, meaning } = state.kind === "good" && this.findings.hasProblems ? stateOf("findings") : state;
         return h("div.stack", null, h("h1", null, r.name), verdict(kind, meaning, r.lastError),
+            r.state === "firing" && notifierProblems(this.targets), r.datasourceType === "prometheus" && this.graph.view(),
             panel("Details", facts([
                 ["Expression", h("pre", null, r.query)],
                 ["For", r.duration > 0 && span(r.duration * 1000)],

@@ -5,11 +5,11 @@ import { h } from "./dom.js";
 import { facts, panel } from "./pieces.js";
 
 const API = [["api/v1/rules", "groups and their rules"], ["api/v1/alerts", "active alerts"],
-    ["api/v1/notifiers", "the notifiers that are told"],
+    ["api/v1/notifiers", "notifiers"],
     ["api/v1/alert?group_id=<int>&alert_id=<int>", "an active alert"], ["api/v1/rule?group_id=<int>&rule_id=<int>", "a rule"],
     ["api/v1/group?group_id=<int>", "a group"], ["api/v1/lint", "findings of the offline checks"]];
-const SYSTEM = [["groups", "the pages for people"], ["../flags", "flags of this process"],
-    ["../metrics", "metrics of this process"], ["../-/reload", "reads rules and notifiers again"]];
+const SYSTEM = [["groups", "web UI"], ["../flags", "flags of this process"],
+    ["../metrics", "metrics of this process"], ["../-/reload", "reloads rules and notifiers"]];
 
 /** @param {string} title @param {string[][]} links paths and what is there */
 const list = (title, links) => panel(title, facts(links.map(([path, about]) => [about, h("a", { href: api.link(path) }, path)])));

@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: Apache-2.0
+"""vmalert's graphs against a real Prometheus and a real VictoriaMetrics, and what its web UI claims."""
+
+import json
+import math
+import os
+import unittest
+
+import browser
+from harness import free_port, request, wait_for
+from night import PageTest
+from past_series import HOUR, MINUTE, PROMETHEUS, prometheus_with, victoria_metrics_with
+
+ODD = 'a "$1" <b>\\é'
+
+
+def disk(host, base, peak=0):
+    """The peak lasts from 40 to 25 minutes ago, and again since 10 minutes ago."""
+    def value(ago):
+        return base + math.sin(ago / 200 + base) / 50 + (peak if 25 * MINUTE <= ago <= 40 * MINUTE or ago <= 10 * MINUTE else 0)
+    return {"__name__": "disk_used", "host": host, "severity": "own"}, 2 * HOUR, -10 * MINUTE, value
+
+
+SERIES = [disk("db-1", 0.75, 0.2), disk(ODD, 0.6, 0.33), *(disk(f"web-{i}", 0.1 + i / 100) for i in range(30))]
+RULES = json.dumps({"groups": [{"name": "disks", "interval": "1s", "rules": [
+    {"alert": "DiskFull", "expr": "disk_used > 0.9 # nearly\n unless on () maintenance", "labels": {"severity": "page"}},
+    {"alert": "DiskStaysFull", "expr": "90 < (disk_used * 100)", "for": "5m"},
+    {"alert": "DiskEmpty", "expr": "disk_used < 0.01"},
+    {"alert": "Absent", "expr": "absent(disk_used)"}]}]})
+
+
+class EitherServer:
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.source = cls.start_source(cls.world, SERIES)
+        cls.vmalert = cls.world.vmalert("vmalert", RULES, cls.source.address, [], flags=["-notifier.blackhole"]).start()
+        wait_for("the alerts", lambda: len(cls.vmalert.get("/api/v1/alerts").json()["data"]["alerts"]) == 4)
+        cls.rules = {r["name"]: r for r in cls.vmalert.get("/api/v1/rules").json()["data"]["groups"][0]["rules"]}
+
+    def query_of(self, name, host=None):
+        rule = self.rules[name]
+        alert = next((a for a in rule.get("alerts") or [] if a["labels"]["host"] == host), None)
+        return f"group_id={rule['group_id']}&" + (f"alert_id={alert['id']}" if host else f"rule_id={rule['id']}")
+
+    def graph(self, name, host=None, more=""):
+        reply = self.vmalert.get(f"/api/v1/graph?{self.query_of(name, host)}{more}")
+        self.assertEqual(reply.status, 200, reply.text)
+        return reply.json()
+
+    def test_an_alert_has_its_own_series_also_below_the_threshold(self):
+        for host in "db-1", ODD:
+            g = self.graph("DiskFull", host)
+            self.assertEqual((g["plotted"], g["thresholds"]), ("disk_used", [{"op": ">", "value": 0.9}]))
+            (values,), (condition,) = g["values"]["series"], g["condition"]["series"]
+            self.assertEqual(values["labels"]["host"], host)
+            self.assertEqual(len(values["points"]), 361)
+            self.assertEqual(condition["points"], [p for p in values["points"] if p[1] > 0.9])
+
+    def test_a_rule_has_the_most_extreme_series(self):
+        high, low = self.graph("DiskStaysFull"), self.graph("DiskEmpty")
+        self.assertEqual(high["thresholds"], [{"op": ">", "value": 90}])
+        for g, host in (high, "db-1"), (low, "web-0"):
+            self.assertEqual((len(g["values"]["series"]), g["values"]["limited"]), (12, True))
+            self.assertIn(host, [s["labels"]["host"] for s in g["values"]["series"]])
+        self.assertEqual(self.graph("Absent")["values"]["series"], [])
+
+
+@unittest.skipUnless(os.path.exists(PROMETHEUS), "Prometheus is not installed")
+class AgainstPrometheus(EitherServer, PageTest):
+    start_source = staticmethod(prometheus_with)
+
+    def test_the_route_is_no_proxy(self):
+        self.assertEqual(self.graph("DiskFull", more="&query=up&expr=up&step=1ms&start=0")["plotted"], "disk_used")
+        self.assertEqual(self.graph("DiskFull", more="&range=7d")["step"], 1680)
+        for query, status in (self.query_of("DiskFull") + "&range=8d", 400), ("query=up", 400), ("group_id=1&rule_id=2", 404):
+            self.assertEqual(self.vmalert.get("/api/v1/graph?" + query).status, status)
+
+    def test_the_source_link_leads_to_a_picture(self):
+        for name, path in ("alert", "alert?" + self.query_of("DiskFull", ODD)), \
+                          ("rule", "rule?" + self.query_of("DiskStaysFull")):
+            self.page.go(f"http://{self.vmalert.address}/vmalert/{path}")
+            self.page.wait("document.querySelector('svg .series')")
+            periods = "document.querySelector('.period.%s').getAttribute('d').split('z').length - 1"
+            self.assertEqual([self.page.evaluate(periods % state) for state in ("firing", "pending")],
+                             [2, 0] if name == "alert" else [4, 4])
+            self.assertIn(ODD, self.page.text())
+            if os.path.exists(browser.AXE):
+                self.assertEqual(self.page.barriers(), [])
+            for size, colours in ((browser.WIDE, "light"), (browser.NARROW, "dark")) if PICTURES else ():
+                self.page.look(size, colours)
+                self.page.wait("((g) => g.firstChild.viewBox.baseVal.width === g.clientWidth)(document.querySelector('.graph'))")
+                self.page.screenshot(os.path.join(PICTURES, f"vmalert-{name}-{colours}.png"))
+
+    def test_the_pages_follow_failures_without_a_reload(self):
+        rules = {"groups": [{"name": "g", "interval": "1s", "rules": [{"alert": "Never", "expr": "vector(0) > 1"}]}]}
+        flags = ["-httpAuth.username=wall", "-httpAuth.password=example", "-configCheckInterval=1s"]
+        vmalert = self.world.vmalert("wall", json.dumps(rules), self.source.address, [f"127.0.0.1:{free_port()}"],
+                                     flags=flags).start()
+        self.assertEqual(request("GET", vmalert.address, "/api/v1/graph").status, 401)
+        self.page.go(f"http://wall:example@{vmalert.address}/vmalert/alerts")
+        self.page.wait_text("Nothing is firing")
+        for expr, text in [("histogram_quantile(0.9)", "Evaluation fails for 1 of 1 alerting rule"),
+                           ("vector(1)", "Sending alerts fails for 1 of 1 notifier"),
+                           ("(", "The configuration failed to reload")]:
+            rules["groups"][0]["rules"][0]["expr"] = expr
+            self.world.write("wall.rules.yml", json.dumps(rules))
+            self.page.wait_text(text)
+            self.assertNotIn("Nothing is firing", self.page.text())
+        self.page.fill("input[type=search]", "absent")
+        self.page.wait_text("Nothing matches")
+        vmalert.stop()
+        self.page.wait_text("The server does not respond", "body")
+
+
+class AgainstVictoriaMetrics(EitherServer, PageTest):
+    start_source = staticmethod(victoria_metrics_with)
+
+
+PICTURES = os.environ.get("TOCSIN_PICTURES")  # a directory for screenshots
+
+if __name__ == "__main__":
+    unittest.main()

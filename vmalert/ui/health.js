@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// What keeps alerts from being found or delivered. A page that shows alerts says so beside them.
+import * as api from "./api.js";
+import { h } from "./dom.js";
+import { hasHappened } from "./parts.js";
+import { verdict } from "./pieces.js";
+import { counted } from "./words.js";
+/** @import { Rule, Target } from "./api.js" */
+
+/** The notifiers that fail, or that there are none. @param {Target[]} targets */
+export function notifierProblems(targets) {
+    const failing = targets.filter((t) => t.lastError || t.lastRejection !== undefined);
+    const details = h("a", { href: api.link("notifiers") }, "Notifiers");
+    if (targets.length === 0) {
+        return verdict("critical", "No notifier is known", ["Alerts are sent nowhere. ", details]);
+    }
+    return failing.length > 0 && verdict(failing.length === targets.length ? "critical" : "warning",
+        `Sending alerts fails for ${failing.length} of ${counted(targets.length, "notifier")}`,
+        [failing[0].lastError || `Rejects new alerts: ${failing[0].lastRejection}`, " ", details]);
+}
+
+/** The rules whose state is not known; none: all have been evaluated without an error. @param {Rule[]} rules */
+export function ruleProblems(rules) {
+    const failing = rules.filter((r) => r.health !== "ok"), partial = rules.filter((r) => r.partialSince);
+    const waiting = rules.filter((r) => r.health === "ok" && !hasHappened(r.lastEvaluation));
+    return [
+        failing.length > 0 && verdict(failing.length === rules.length ? "critical" : "warning",
+            `Evaluation fails for ${failing.length} of ${counted(rules.length, "alerting rule")}`,
+            ["Their alerts may be missing or outdated. ", h("a", { href: api.link("groups", { state: "unhealthy" }) }, "Failing rules")],
+            h("code.prose", null, failing[0].lastError)),
+        partial.length > 0 && verdict("warning", `The datasource's responses are partial for ${counted(partial.length, "rule")}`,
+            "Alerts may be missing."),
+        waiting.length > 0 && verdict("other", `${counted(waiting.length, "rule")} not evaluated yet`),
+    ].filter(Boolean);
+}
