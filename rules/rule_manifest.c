@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/rule_manifest.h"
 
+#include "base/core/hash.h"
+#include "base/core/map.h"
+
 struct finder {
     struct arena *mem;
     struct rule_documents *found;
     size_t nesting;
+    struct map read; // the nodes that are documents, or whose text was searched for some
     size_t value_count, value_bytes; // of ConfigMaps; aliases can repeat them
     struct err *err;
 };
@@ -64,13 +68,59 @@ static bool parse_text(struct finder *f, str text, uint32_t line_offset, struct 
     return yaml_parse_all(ret->text, &opt, f->mem, &ret->docs, &ret->count, f->err);
 }
 
-// ---- documents ---------------------------------------------------------------------------------
+// ---- rules that would be lost ------------------------------------------------------------------
+
+static bool contains(str text, str part)
+{
+    return str_find_str(text, part) != STR_NONE;
+}
+
+static bool looks_like_rule_file(str text)
+{
+    str trimmed = str_trim(text);
+    bool is_json =
+        str_starts(trimmed, S("{")) && str_starts(str_trim(str_skip(trimmed, 1)), S("\"groups\""));
+    return (is_json || str_starts(text, S("groups:")) || contains(text, S("\ngroups:"))) &&
+           contains(text, S("expr"));
+}
 
 static str text_of(const struct yaml_node *mapping, str key)
 {
     const struct yaml_node *value = mapping ? yaml_get(mapping, key) : NULL;
     return value && value->kind == YAML_SCALAR ? value->text : S("");
 }
+
+static void mark_read(struct finder *f, const struct yaml_node *node)
+{
+    uint64_t key = hash_mix((uintptr_t)node, 0);
+    if (!map_find(&f->read, key, map_eq_any, NULL))
+        map_insert(&f->read, key, (void *)node);
+}
+
+// Whatever is skipped must hold no rule: a misspelled key or kind, a missing "---" or a wrong
+// indentation would lose it silently.
+static bool check_nothing_skipped(struct finder *f, const struct yaml_node *node)
+{
+    if (map_find(&f->read, hash_mix((uintptr_t)node, 0), map_eq_any, NULL))
+        return true;
+    bool is_rule =
+        text_of(node, S("expr")).n && (text_of(node, S("alert")).n || text_of(node, S("record")).n);
+    if (is_rule || (node->kind == YAML_SCALAR && looks_like_rule_file(node->text)))
+        return err_set(f->err, ERR_INVALID,
+                       "line %u: these rules would be skipped: rules are read from `groups`, from "
+                       "`spec.groups` of a PrometheusRule or VMRule, and from the texts in `data` "
+                       "of a ConfigMap; check the kind, the keys, and for a missing \"---\"",
+                       node->line);
+    yaml_each (i, node) {
+        if (!check_nothing_skipped(f, node->kind == YAML_MAPPING ? node->members[i].value
+                                                                 : node->items[i]))
+            return false;
+    }
+    mark_read(f, node); // an alias may lead here again
+    return true;
+}
+
+// ---- documents ---------------------------------------------------------------------------------
 
 static bool is_manifest(const struct yaml_node *node)
 {
@@ -93,6 +143,7 @@ static bool add_document(struct finder *f, struct rule_document doc)
         found->items = grown;
     }
     found->items[found->count++] = doc;
+    mark_read(f, doc.node);
     return true;
 }
 
@@ -130,24 +181,17 @@ static bool find_in_document(struct finder *f, struct rule_document at)
 
 // ---- ConfigMaps --------------------------------------------------------------------------------
 
-static bool contains(str text, str part)
-{
-    return str_find_str(text, part) != STR_NONE;
-}
-
 // Grafana's alerting files have `groups` as well, beside an `apiVersion`.
 static bool holds_rules(const struct yaml_node *doc)
 {
-    if (is_manifest(doc))
-        return is_rule_kind(text_of(doc, S("kind")));
-    return yaml_get(doc, S("groups")) && !yaml_get(doc, S("apiVersion"));
+    return is_manifest(doc) || (yaml_get(doc, S("groups")) && !yaml_get(doc, S("apiVersion")));
 }
 
 static bool find_in_text(struct finder *f, struct rule_document at, str text, uint32_t line_offset)
 {
     struct parsed_text parsed;
     if (!parse_text(f, text, line_offset, &parsed)) {
-        if (str_starts(text, S("groups:")) || contains(text, S("\ngroups:")))
+        if (looks_like_rule_file(text))
             return false;
         err_clear(f->err); // a script or a dashboard need not be YAML
         return true;
@@ -156,7 +200,8 @@ static bool find_in_text(struct finder *f, struct rule_document at, str text, ui
         rule_layout_new(parsed.text, parsed.docs, parsed.count, line_offset, at.layout, f->mem);
     for (size_t i = 0; i < parsed.count; i++) {
         at.node = parsed.docs[i];
-        if (holds_rules(at.node) && !find_in_document(f, at))
+        if ((holds_rules(at.node) && !find_in_document(f, at)) ||
+            !check_nothing_skipped(f, at.node))
             return false;
     }
     return true;
@@ -169,8 +214,11 @@ static bool find_in_value(struct finder *f, struct rule_document at, const struc
     if (f->value_bytes > RULE_FILE_BYTES_MAX)
         return err_set(f->err, ERR_LIMIT, "line %u: more than %zu bytes in ConfigMaps",
                        m->key->line, RULE_FILE_BYTES_MAX);
-    if (m->is_replaced || !contains(text, S("groups")) || !contains(text, S("expr")))
+    bool may_have_rules =
+        contains(text, S("expr")) && (contains(text, S("groups")) || contains(text, S("rules")));
+    if (m->is_replaced || !may_have_rules)
         return true;
+    mark_read(f, m->value);
     if (++f->value_count > RULE_MANIFEST_VALUES_MAX)
         return err_set(f->err, ERR_LIMIT, "line %u: more than %d rule files in ConfigMaps",
                        m->key->line, RULE_MANIFEST_VALUES_MAX);
@@ -232,20 +280,6 @@ static bool find_in_spec(struct finder *f, struct rule_document at, str kind)
     return !at.node || add_document(f, at);
 }
 
-// Skipping a misspelled kind, or one of another operator, would lose its rules silently.
-static bool check_has_no_rules(struct finder *f, const struct yaml_node *manifest, str kind)
-{
-    const struct yaml_node *spec = yaml_get(manifest, S("spec"));
-    const struct yaml_node *groups = spec ? yaml_get(spec, S("groups")) : NULL;
-    if (!groups || groups->kind != YAML_SEQUENCE || groups->count == 0 ||
-        !yaml_get(groups->items[0], S("rules")))
-        return true;
-    return err_set(f->err, ERR_UNSUPPORTED,
-                   "line %u: unsupported kind \"%.*s\"; rules are read from PrometheusRule, VMRule "
-                   "and ConfigMap",
-                   manifest->line, STR(kind));
-}
-
 static bool find_by_kind(struct finder *f, struct rule_document at, str kind)
 {
     if (str_ends(kind, S("List"))) {
@@ -260,7 +294,7 @@ static bool find_by_kind(struct finder *f, struct rule_document at, str kind)
         return find_in_spec(f, at, kind);
     if (str_eq(kind, S("ConfigMap")))
         return find_in_config_map(f, at);
-    return check_has_no_rules(f, at.node, kind);
+    return true;
 }
 
 static bool find_in_manifest(struct finder *f, struct rule_document at, str kind)
@@ -283,12 +317,13 @@ bool rule_documents_find(str text, struct arena *mem, struct rule_documents *ret
         return false;
     struct rule_document at = {
         .layout = rule_layout_new(parsed.text, parsed.docs, parsed.count, 0, NULL, mem)};
-    for (size_t i = 0; i < parsed.count; i++) {
+    bool ok = true;
+    for (size_t i = 0; ok && i < parsed.count; i++) {
         at.node = parsed.docs[i];
-        if (!find_in_document(&f, at))
-            return false;
+        ok = find_in_document(&f, at) && check_nothing_skipped(&f, at.node);
     }
-    return true;
+    map_done(&f.read);
+    return ok;
 }
 
 bool rule_document_locate(const struct rule_document *doc, struct err *err)

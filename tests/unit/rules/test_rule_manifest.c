@@ -100,8 +100,23 @@ static void a_name_may_repeat_in_another_manifest_or_namespace(void **state)
 static void rules_are_never_skipped_silently(void **state)
 {
     (void)state;
-    check_rejected("kind: PrometheusRules\nspec: {" GROUPS "}",
-                   "line 1: unsupported kind \"PrometheusRules\"");
+    static const char *const SKIPPED_ON_LINE_2[] = {
+        "kind: PrometheusRules\nspec: {" GROUPS "}",
+        "kind: VMRule\nspec: {" GROUPS "}\nkind: VMRule\nspec: {" GROUPS "}",
+        "kind: VMRule\nspec: {" GROUPS "}\nkind: Service\nspec: {ports: []}",
+        "kind: VMRule\nmetadata: {" GROUPS "}",
+        "kind: Template\nobjects: [{kind: VMRule, spec: {" GROUPS "}}]",
+        "kind: Configmap\ndata: {a: '" GROUPS "'}",
+        "kind: ConfigMap\nData: {a: '" GROUPS "'}",
+        "kind: ConfigMap\ndata: {a: {" GROUPS "}}",
+        "kind: ConfigMap\ndata: {a: '" GROUPS "', a: ''}",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(SKIPPED_ON_LINE_2); i++)
+        check_rejected(SKIPPED_ON_LINE_2[i], "line 2: these rules would be skipped");
+    check_rejected("kind: ConfigMap\ndata:\n  a: |\n    group: [{" RULES "}]",
+                   "line 4: these rules would be skipped");
+    check_rejected("kind: ConfigMap\ndata:\n  a: |\n    {\"groups\": [{\"rules\": [{\"expr\": 1}]",
+                   "did not find expected");
     check_rejected("kind: VMRule\nspecs: {" GROUPS "}", "line 2: unknown field in VMRule: specs");
     check_rejected("kind: VMRule\nspec:\n  group: []", "line 3: unknown fields in config: group");
     check_rejected("kind: List\nitems: [{" GROUPS "}]", "line 2: the item is not a manifest");
