@@ -141,6 +141,32 @@ static bool compile(const struct rule_template_env *te, struct rule_text *text)
     return text->compiled != NULL;
 }
 
+static bool execute(const struct rule_template_env *te, const struct tpl_set *compiled,
+                    const struct rule_template_data *data, struct rule_queries *queries,
+                    struct buf *out, struct err *err)
+{
+    struct rule_tpl_context context = {
+        .clock = te->env,
+        .external_url = te->external_url_full,
+        .path_prefix = te->external_path,
+        .query = answer_query,
+        .owner = queries,
+    };
+    struct rule_tpl_data values = tpl_data(te, data);
+    struct tpl_run run = {
+        .data = rule_tpl_data_value(&values), .mem = out->mem, .context = &context};
+    return tpl_execute(compiled, S(""), &run, out, err);
+}
+
+bool rule_template_try(const struct rule_template_env *te, str text, struct arena *mem,
+                       struct err *err)
+{
+    defer(tpl_set_free_p) struct tpl_set *compiled = tpl_compile(te->base, text, err);
+    struct rule_queries queries = {.mem = mem, .refusal = "no datasource"};
+    return compiled && execute(te, compiled, &(struct rule_template_data){.value = 1}, &queries,
+                               &(struct buf){.mem = mem}, err);
+}
+
 enum rule_expand rule_text_expand(const struct rule_template_env *te, struct rule_text *text,
                                   const struct rule_template_data *data,
                                   struct rule_queries *queries, struct arena *mem, str *ret,
@@ -154,18 +180,9 @@ enum rule_expand rule_text_expand(const struct rule_template_env *te, struct rul
         err_set(err, ERR_SYNTAX, "%.*s", STR(text->compile_error));
         return RULE_EXPAND_FAILED;
     }
-    struct rule_tpl_context context = {
-        .clock = te->env,
-        .external_url = te->external_url_full,
-        .path_prefix = te->external_path,
-        .query = answer_query,
-        .owner = queries,
-    };
-    struct rule_tpl_data values = tpl_data(te, data);
-    struct tpl_run run = {.data = rule_tpl_data_value(&values), .mem = mem, .context = &context};
     struct buf out = {.mem = mem};
     size_t pending = queries->pending_count;
-    bool ok = tpl_execute(text->compiled->set, S(""), &run, &out, err);
+    bool ok = execute(te, text->compiled->set, data, queries, &out, err);
     bool is_pending = !ok && (err->code == ERR_CANCELED || queries->pending_count > pending);
     if (!ok)
         err_wrap(err, "error evaluating template");

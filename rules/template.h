@@ -65,6 +65,10 @@ struct tpl_set *rule_template_set_new(void);
 // Parse only. Errors: "template: :1: function "x" not defined".
 bool rule_template_check(const struct tpl_set *base, str text, struct err *err);
 
+// Executes the text for an alert without labels; `query` fails. Any thread, as it caches nothing.
+bool rule_template_try(const struct rule_template_env *te, str text, struct arena *mem,
+                       struct err *err);
+
 // Borrows the strings.
 struct rule_texts rule_texts_new(const struct yaml_str_map *texts);
 void rule_texts_done(struct rule_texts *t);

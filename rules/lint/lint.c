@@ -5,19 +5,13 @@
 #include "base/text/json_writer.h"
 
 static const char *const CHECK_NAMES[LINT_CHECK_COUNT] = {
-    [LINT_TEMPLATE_LABEL] = "template-label",
-    [LINT_NEVER_MATCHES] = "never-matches",
-    [LINT_VALUE_IN_LABEL] = "value-in-label",
-    [LINT_EMPTY_QUERY] = "empty-query",
-    [LINT_DUPLICATE_RECORD] = "duplicate-record",
-    [LINT_RECORD_ORDER] = "record-order",
-    [LINT_COMMENT] = "comment",
-    [LINT_DATASOURCE] = "datasource",
-    [LINT_NO_SERIES] = "no-series",
-    [LINT_MANY_TO_MANY] = "many-to-many",
-    [LINT_RATE_OF_GAUGE] = "rate-of-gauge",
-    [LINT_SHORT_RANGE] = "short-range",
-    [LINT_SLOW_RULE] = "slow-rule",
+    [LINT_TEMPLATE_LABEL] = "template-label", [LINT_NEVER_MATCHES] = "never-matches",
+    [LINT_VALUE_IN_LABEL] = "value-in-label", [LINT_EMPTY_QUERY] = "empty-query",
+    [LINT_TEMPLATE_ERROR] = "template-error", [LINT_DUPLICATE_RECORD] = "duplicate-record",
+    [LINT_RECORD_ORDER] = "record-order",     [LINT_COMMENT] = "comment",
+    [LINT_DATASOURCE] = "datasource",         [LINT_NO_SERIES] = "no-series",
+    [LINT_MANY_TO_MANY] = "many-to-many",     [LINT_RATE_OF_GAUGE] = "rate-of-gauge",
+    [LINT_SHORT_RANGE] = "short-range",       [LINT_SLOW_RULE] = "slow-rule",
     [LINT_FIRING_COUNT] = "firing-count",
 };
 
@@ -45,9 +39,10 @@ bool lint_check_find(str name, enum lint_check *ret)
     return false;
 }
 
+// A datasource that fails must never look like a clean result.
 bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check)
 {
-    for (str name, rest = rule->lint_disabled; rest.n;) {
+    for (str name, rest = rule->lint_disabled; rest.n && check != LINT_DATASOURCE;) {
         str_cut(rest, ',', &name, &rest);
         if (str_eq(name, lint_check_name(check)))
             return true;

@@ -17,7 +17,8 @@ enum lint_check {
     LINT_TEMPLATE_LABEL, // a template uses a label that no result can have
     LINT_NEVER_MATCHES,  // the sides of an operator can never match
     LINT_VALUE_IN_LABEL,
-    LINT_EMPTY_QUERY, // a template fails when its query returns nothing
+    LINT_EMPTY_QUERY,    // a template fails when its query returns nothing
+    LINT_TEMPLATE_ERROR, // a template fails whatever the data
     LINT_DUPLICATE_RECORD,
     LINT_RECORD_ORDER, // a rule reads a series that a later rule records
     LINT_COMMENT,      // a comment disables a check that does not exist

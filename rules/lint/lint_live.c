@@ -52,7 +52,7 @@ void live_report_at(struct live_worker *w, enum lint_check check, enum lint_seve
 static void report_failure(struct lint_live *run, struct live_rule *rule)
 {
     struct live_failure *f = rule->failure;
-    if (!f || f->is_reported || lint_check_is_disabled(rule->conf, LINT_DATASOURCE))
+    if (!f || f->is_reported)
         return;
     f->is_reported = true;
     str rules = f->rule_count == 1

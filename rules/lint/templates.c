@@ -207,6 +207,23 @@ static void on_event(void *owner, const struct template_event *event)
     }
 }
 
+// A function may reject the sample data where it would accept real data. Any other failure comes
+// from the template itself.
+static void check_execution(const struct subject *s, enum lint_field field,
+                            const struct yaml_str_pair *text)
+{
+    struct err err = ERR_INIT;
+    if (rule_template_try(s->templates, text->value, s->mem, &err) || err.code == ERR_LIMIT ||
+        str_find_str(err_str(&err), S(": error calling ")) != STR_NONE)
+        return;
+    str why = err_str(&err);
+    size_t at = str_find_str(why, S("at <"));
+    subject_warn(s, LINT_TEMPLATE_ERROR, (struct lint_span){field, .key = text->key},
+                 arena_printf(s->mem, "the template fails %s%.*s", at == STR_NONE ? "with " : "",
+                              STR(at == STR_NONE ? why : str_skip(why, at))),
+                 S("correct it; the alert would carry the error's text instead"));
+}
+
 static void check_texts(const struct subject *s, enum lint_field field,
                         const struct yaml_str_map *texts)
 {
@@ -216,6 +233,7 @@ static void check_texts(const struct subject *s, enum lint_field field,
         struct text t = {.subject = s, .field = field, .key = texts->items[i].key};
         template_walk(s->templates->base, texts->items[i].value,
                       &(struct template_visitor){is_missing, on_event, &t});
+        check_execution(s, field, &texts->items[i]);
     }
 }
 

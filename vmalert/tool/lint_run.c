@@ -114,6 +114,10 @@ static void check_offline(struct lint_run *run)
         run->groups[i] = &rules->groups[i];
         run->report.rule_count += rules->groups[i].rule_count;
     }
+    if (run->report.rule_count == 0 && run->report.by_severity[LINT_ERROR] == 0)
+        lint_report_add(
+            &run->report,
+            (struct lint_entry){.check = LOAD_CHECK, .message = S("the files contain no rules")});
     memcpy(run->findings.is_disabled, run->opt->is_disabled, sizeof(run->findings.is_disabled));
     lint_offline(run->groups, rules->group_count, &run->vmalert->shared.templates, &run->findings);
 }

@@ -408,9 +408,21 @@ static void large_expressions_lose_knowledge_only(UNUSED void **state)
     arena_done(&mem);
 }
 
+static void a_template_that_always_fails_is_found(void **state)
+{
+    (void)state;
+    check_label("{{ .Lables.job }}", "template-error<{{ .Lables.job }}>");
+    check_label("{{ humanize }}", "template-error<{{ humanize }}>");
+    check_annotation("{{ template \"nope\" . }}", "template-error<{{ template \"nope\" . }}>");
+    check_annotation("{{ $labels.job | humanize }}", "");
+    check_annotation("{{ index $labels.job 3 }}", "");
+    check_annotation("{{ with query \"up\" }}{{ . | first | value }}{{ end }}", "");
+}
+
 int test_lint_offline(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_template_that_always_fails_is_found),
         cmocka_unit_test(expressions_remove_labels),
         cmocka_unit_test(templates_read_labels_in_many_ways),
         cmocka_unit_test(guarded_and_other_labels_are_not_reported),
