@@ -129,7 +129,7 @@ void am_history_silence(struct am *am, const struct silence *s, str expired_by)
     if (!mem)
         return;
     struct history_labels_writer labels = {.mem = mem};
-    struct buf matchers = {.mem = mem, .max = 2 * HISTORY_TEXT_BYTES_MAX};
+    struct buf matchers = {.mem = mem, .max = (size_t)2 * HISTORY_TEXT_BYTES_MAX};
     for (size_t i = 0; s->set_count > 0 && i < s->sets[0].count; i++) {
         const struct matcher *m = &s->sets[0].items[i];
         if (m->op == MATCH_EQ)

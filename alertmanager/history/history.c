@@ -201,13 +201,10 @@ void history_put_episode(struct history *h, struct alert *a, struct alert_episod
 {
     if (!has_room(h, h->episode_count * EPISODE_BYTES, queue_bytes_max(h)))
         return;
-    struct episode_chunk *chunk = list_is_empty(&h->episodes)
-                                      ? NULL
-                                      : list_item(h->episodes.prev, struct episode_chunk, node);
-    if (!chunk || chunk->count == CHUNK_EPISODES) {
-        chunk = mem_new(struct episode_chunk);
-        list_append(&h->episodes, &chunk->node);
-    }
+    if (list_is_empty(&h->episodes) ||
+        list_item(h->episodes.prev, struct episode_chunk, node)->count == CHUNK_EPISODES)
+        list_append(&h->episodes, &mem_new(struct episode_chunk)->node);
+    struct episode_chunk *chunk = list_item(h->episodes.prev, struct episode_chunk, node);
     chunk->items[chunk->count++] = (struct episode_entry){alert_ref(a), episode};
     h->episode_count++;
     write_soon(h);
