@@ -166,6 +166,13 @@ void json_put_silence(struct json_writer *w, const struct silence *s, time_ns no
 void json_put_decided(struct json_writer *w, struct am *am, const struct decided *d);
 void json_put_str_map(struct json_writer *w, const struct yaml_str_map *map);
 
+// ---- acknowledgements (api_acks.c) -------------------------------------------------------------
+
+bool api_require_acks(struct web_request *r); // false: the request has its response
+// Sets the author, the comment and ends_at from the body of a POST. Errors name the member.
+bool api_ack_read_terms(struct web_request *r, const json *body, struct ack_request *request,
+                        struct err *err);
+
 // ---- operations --------------------------------------------------------------------------------
 
 void api_get_alerts(struct web_request *r, str id);

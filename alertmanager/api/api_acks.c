@@ -7,7 +7,7 @@
 #define DURATION_DEFAULT DUR_HOURS(4)
 #define BODY_BYTES_MAX   ((size_t)4 << 20)
 
-static bool require_acks(struct web_request *r)
+bool api_require_acks(struct web_request *r)
 {
     if (!r->am->acks)
         api_reply_text(r, 503, S("this peer cannot read its acknowledgements; see its log"));
@@ -66,7 +66,7 @@ static bool put_acks(void *owner, struct json_writer *w, size_t full)
 void api_get_acks(struct web_request *r, UNUSED str id)
 {
     struct api_query query;
-    if (!require_acks(r) || !api_query_read(r, &query))
+    if (!api_require_acks(r) || !api_query_read(r, &query))
         return;
     struct ack_list *l = mem_new(struct ack_list);
     *l = (struct ack_list){
@@ -166,26 +166,29 @@ static bool read_alerts(struct ack_call *c, const json *list, time_ns now, struc
     return true;
 }
 
-static bool read_request(struct ack_call *c, struct err *err)
+bool api_ack_read_terms(struct web_request *r, const json *body, struct ack_request *request,
+                        struct err *err)
 {
-    struct web_request *r = c->r;
-    struct ack_request *request = &c->request;
-    time_ns now = env_now(r->am->env);
-    const json *body = json_parse(r->x->body, false, r->x->mem, err);
-    if (!body)
-        return err_wrap(err, "invalid JSON");
     if (!json_is_object(body))
         return err_set(err, ERR_INVALID, "the body must be an object");
     if (!read_text(body, "createdBy", &request->author.name, err) ||
         !read_text(body, "comment", &request->comment, err) ||
-        !read_end(body, now, &request->ends_at, err))
+        !read_end(body, env_now(r->am->env), &request->ends_at, err))
         return false;
     request->author.user = web_user(r);
     if (request->author.name.n == 0)
         request->author.name = request->author.user;
-    if (request->author.name.n == 0)
-        return err_set(err, ERR_INVALID, "createdBy is required");
-    return read_alerts(c, json_get(body, S("alerts")), now, err);
+    return request->author.name.n > 0 || err_set(err, ERR_INVALID, "createdBy is required");
+}
+
+static bool read_request(struct ack_call *c, struct err *err)
+{
+    struct web_request *r = c->r;
+    const json *body = json_parse(r->x->body, false, r->x->mem, err);
+    if (!body)
+        return err_wrap(err, "invalid JSON");
+    return api_ack_read_terms(r, body, &c->request, err) &&
+           read_alerts(c, json_get(body, S("alerts")), env_now(r->am->env), err);
 }
 
 // ---- changes: the response follows when they are on the disk -----------------------------------
@@ -242,7 +245,7 @@ void api_post_acks(struct web_request *r, UNUSED str id)
 {
     struct err err = ERR_INIT;
     defer(api_decoding_end) struct api_decoding decoding = {.budget = r->am->env->budget};
-    if (!require_acks(r))
+    if (!api_require_acks(r))
         return;
     struct ack_call *c = call_new(r);
     c->request.id = env_uuid(r->am->env, arena_alloc(r->x->mem, UUID_BYTES));
@@ -264,7 +267,7 @@ void api_delete_ack(struct web_request *r, str id)
     struct url_params params;
     bool has_fingerprint;
     uint64_t fingerprint;
-    if (!require_acks(r))
+    if (!api_require_acks(r))
         return;
     url_params_parse(r->x->query, r->x->mem, &params);
     struct buf name = {.mem = r->x->mem};
