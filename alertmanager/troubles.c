@@ -70,18 +70,18 @@ static void add_states(const struct am *am, struct troubles *ret)
         return;
     if (nflog_journal_stats(am->nflog)->is_broken)
         add_state(ret, S("nflog"),
-                  S("Notifications are sent, but the disk does not take the note that they were: "
-                    "after a restart some may be sent again."));
+                  S("The notification log cannot be written to disk: a restart may cause duplicate "
+                    "notifications."));
     if (silences_journal_stats(am->silences)->is_broken)
         add_state(
             ret, S("silences"),
-            S("The disk does not take silences: new ones may be refused, and those made since "
-              "may be gone after a restart."));
+            S("Silences cannot be written to disk: new ones may be rejected, and a restart may "
+              "lose recent ones."));
     if (!am->alert_log || alert_log_journal_stats(am->alert_log)->is_broken)
         add_state(
             ret, S("alerts"),
             S("Alerts are notified, but kept in memory only: after a restart they are unknown "
-              "until they are sent again, and ends may go untold."));
+              "until they are sent again, and resolved notifications may be lost."));
     if (!am->acks || acks_journal_stats(am->acks)->is_broken)
         add_state(ret, S("acks"),
                   S("Acknowledgements cannot be stored: this peer rejects new ones, and a restart "
@@ -104,7 +104,8 @@ static void add_peers(const struct am *am, struct arena *mem, struct troubles *r
         t->name = absent[i].peer;
         t->since = env_now(am->env) - (env_mono(am->env) - absent[i].since);
         t->meaning = S("This peer cannot be reached. If it is running, it may send the same "
-                       "notifications as this one, and does not hear of new silences.");
+                       "notifications as this one, and does not receive new silences or "
+                       "acknowledgements.");
     }
 }
 

@@ -23,17 +23,16 @@ static void list_free(void *owner)
 
 // ---- in words ----------------------------------------------------------------------------------
 
-static void put_count(struct buf *text, const char *before, uint32_t count, const char *one,
-                      const char *many)
+static void put_count(struct buf *text, const char *before, uint32_t count, const char *what)
 {
     if (count)
-        buf_printf(text, "%s%u %s", before, count, count == 1 ? one : many);
+        buf_printf(text, "%s%u %s", before, count, what);
 }
 
 static void put_alerts(struct buf *text, const struct decision *d)
 {
-    put_count(text, "", d->firing, "alert fires", "alerts fire");
-    put_count(text, d->firing ? ", " : "", d->resolved, "has ended", "have ended");
+    put_count(text, "", d->firing, "firing");
+    put_count(text, d->firing ? ", " : "", d->resolved, "resolved");
 }
 
 static const char *const MUTERS[NOTIFY_SUPPRESSION_COUNT] = {
@@ -57,7 +56,7 @@ static void put_muted(struct buf *text, const struct decision *d)
 static void put_told(struct buf *text, const struct decision *d)
 {
     str reason = notify_reason_str(d->reason);
-    buf_printf(text, "Told (%.*s): ", STR(reason));
+    buf_printf(text, "Notified (%.*s): ", STR(reason));
     put_alerts(text, d);
     if (d->attempts > 1)
         buf_printf(text, "; it took %u attempts", d->attempts);
@@ -68,7 +67,7 @@ static void put_no_news(struct buf *text, const struct decision *d)
     buf_put(text, S("Nothing new"));
     if (d->told_at == TIME_UNSET)
         return;
-    buf_put(text, S(" since it was told at "));
+    buf_put(text, S(" since the notification at "));
     buf_put_time(text, d->told_at, 0, 0);
 }
 
@@ -79,35 +78,36 @@ static void put_meaning(struct buf *text, const struct decision *d)
         put_told(text, d);
         break;
     case DECISION_TOLD_BY_PEER:
-        buf_put(text, S("Another member told it: "));
+        buf_put(text, S("Notified by another peer: "));
         put_alerts(text, d);
-        buf_put(text, d->firing ? S("") : S("all have ended"));
+        buf_put(text, d->firing ? S("") : S("all resolved"));
         break;
     case DECISION_NOTHING_NEW:
         put_no_news(text, d);
+        put_count(text, "; ", d->acknowledged, "acknowledged");
         break;
     case DECISION_END_UNWANTED:
-        buf_put(text, S("Not told: only ends, and send_resolved is off"));
+        buf_put(text, S("Not notified: only resolved alerts, and send_resolved is off"));
         break;
     case DECISION_MUTED:
         put_muted(text, d);
         buf_put_c(text, '.');
         return;
     case DECISION_FAILED:
-        buf_put(text, S("Not taken by the receiver, and tried again"));
+        buf_put(text, S("The notification failed and will be retried"));
         break;
     case DECISION_WAITS_FOR_CLUSTER:
-        buf_put(text, S("Waits until the cluster has settled"));
+        buf_put(text, S("Waiting for the cluster to settle"));
         break;
     case DECISION_WAITS_FOR_TURN:
-        buf_put(text, S("Waits for its turn: "));
-        put_count(text, "", d->turn, "member goes first", "members go first");
+        buf_put(text, S("Waiting for the peer timeout: "));
+        put_count(text, "", d->turn, d->turn == 1 ? "peer goes first" : "peers go first");
         break;
     case DECISION_WAITS_FOR_MEMBER:
-        buf_put(text, S("Waits for another member, which is telling it"));
+        buf_put(text, S("Waiting for another peer, which is sending the notification"));
         break;
     case DECISION_WAITS_FOR_ANSWER:
-        buf_put(text, S("Waits for the receiver's answer to an earlier message"));
+        buf_put(text, S("Waiting for the response to an earlier notification"));
         break;
     case DECISION_KIND_COUNT:
         break;
@@ -150,6 +150,7 @@ static void put_decision(struct json_writer *w, struct am *am, const struct deci
         json_put_member(w, "member", cluster_self_name(am->cluster));
     put_number(w, "firing", d->firing);
     put_number(w, "resolved", d->resolved);
+    put_number(w, "acknowledged", d->acknowledged);
     put_number(w, "attempts", d->attempts);
     json_put_member_given(w, "error", str_c(d->error));
     json_object_end(w);

@@ -83,8 +83,8 @@ class Why(unittest.TestCase):
         self.assertEqual(self.wait_for_decision(am, "muted", "Load")["meaning"], "Muted: 1 by silence.")
         self.assertEqual(self.decisions(am, "Other"), [])
         table = self.amtool(am, "why", "-r", "te.*", "Disk")
-        self.assertRegex(table, r'team +alertname="Disk" +Not taken by the receiver, and tried again\. .*503')
-        self.assertRegex(table, r'team +alertname="Disk" +Told \(first notification\): 1 alert fires; it took \d+ attempts\.')
+        self.assertRegex(table, r'team +alertname="Disk" +The notification failed and will be retried\. .*503')
+        self.assertRegex(table, r'team +alertname="Disk" +Notified \(first notification\): 1 firing; it took \d+ attempts\.')
         self.assertEqual(request("GET", am.address, "/api/v2/decisions?filter=x").status, 400)
         self.world.stop_all()
 
