@@ -39,6 +39,8 @@ static const struct operation OPERATIONS[] = {
     {"GET", PAGES_PATH "routes", PAGES_PATH "routes", pages_get_routes},
     {"GET", PAGES_PATH "why", PAGES_PATH "why", pages_get_why},
     {"GET", PAGES_PATH "members", PAGES_PATH "members", pages_get_members},
+    {"GET", PAGES_PATH "failures", PAGES_PATH "failures", pages_get_failures},
+    {"POST", PAGES_PATH "acknowledge", PAGES_PATH "acknowledge", pages_post_acknowledge},
     {"POST", PAGES_PATH "preview", PAGES_PATH "preview", pages_post_preview},
 };
 

@@ -11,9 +11,9 @@ import { figure } from "./words.js";
 
 const LABELS_SHOWN = 4, VALUES_SHOWN = 5;
 
-/** Labels that part many alerts into few kinds. By name, so that they keep their places.
+/** Labels that divide many alerts into few kinds. By name, so that they keep their places.
  * @param {Survey} survey @param {string[]} chosen names */
-function tellingLabels(survey, chosen) {
+function usefulLabels(survey, chosen) {
     const worth = (/** @type {Facet} */ f) => (chosen.includes(f.name) ? Infinity : f.kinds > 1
         ? (f.count - f.kinds) / Math.log2(f.kinds + 6) : 0);
     return survey.labels.filter((f) => f.name !== "severity" && worth(f) > 0)
@@ -52,7 +52,7 @@ export function alertFacets(page, survey) {
     return h("aside", { "aria-label": "Totals and filters", "data-open": page.showsFacets },
         survey.receivers.map((facet) =>
             totals("Receiver", facet, isReceiver, (name) => page.change({ receiver: isReceiver(name) ? "" : quoteRegex(name) }))),
-        tellingLabels(survey, q.matchers.map((m) => m.name)).map((facet) => totals(facet.name, facet,
+        usefulLabels(survey, q.matchers.map((m) => m.name)).map((facet) => totals(facet.name, facet,
             (value) => q.matchers.some((m) => sameMatcher(m, { name: facet.name, op: "=", value })),
             (value, event) => page.choose(facet.name, value, event))),
         h("section", null, h("h2", null, "View"), grouping(page, survey),

@@ -5,7 +5,7 @@ import { labelsLink, silenceLink } from "./links.js";
 import { joined } from "./pieces.js";
 import * as time from "./time.js";
 
-/** @import { Card, Hold } from "./api.js" */
+/** @import { Card, Suppression } from "./api.js" */
 /** @import { Labels } from "./pieces.js" */
 
 /** The line that says what is wrong. @param {Card} card */
@@ -17,26 +17,32 @@ export function headline({ lead, labels, annotations }) {
 /** "InstanceDown · eu-west-1" @param {Labels} labels */
 export const values = ({ alertname, ...others }) => [alertname, ...Object.values(others)].filter(Boolean).join(" · ");
 
-/** @param {Hold} hold */
-export function holdText(hold) {
-    switch (hold.kind) {
+/** The name that a person gave, and the authenticated user where that differs.
+ * @param {{ createdBy?: string, user?: string }} who */
+export const author = ({ createdBy = "", user = "" }) =>
+    (user && createdBy && user !== createdBy ? `${createdBy} (${user})` : createdBy || user);
+
+/** @param {Suppression} suppression */
+export function suppressionText(suppression) {
+    switch (suppression.kind) {
     case "silence":
-        return `Silenced${hold.by && " by " + hold.by} until ${time.said(hold.until)}`;
+        return `Silenced${author(suppression) && " by " + author(suppression)} until ${time.said(suppression.until)}`;
     case "inhibition":
-        return "Inhibited by " + (hold.labels.alertname ?? values(hold.labels));
+        return "Inhibited by " + (suppression.labels.alertname ?? values(suppression.labels));
     default:
-        return `Muted ${hold.kind} ${hold.name}`;
+        return `Muted ${suppression.kind} ${suppression.name}`;
     }
 }
 
-/** The same with the way to its cause. @param {Hold} hold */
-export function holdLine(hold) {
-    if (hold.kind === "silence") {
-        return joined([h("a", { href: silenceLink(hold.id) }, holdText(hold)), hold.comment], ": ");
+/** The same with a link to its cause. @param {Suppression} suppression */
+export function suppressionLine(suppression) {
+    if (suppression.kind === "silence") {
+        return joined([h("a", { href: silenceLink(suppression.id) }, suppressionText(suppression)), suppression.comment], ": ");
     }
-    return hold.kind === "inhibition" ? h("a", { href: labelsLink(hold.labels) }, holdText(hold)) : holdText(hold);
+    return suppression.kind === "inhibition" ? h("a", { href: labelsLink(suppression.labels) }, suppressionText(suppression))
+        : suppressionText(suppression);
 }
 
 /** Those of a card's rows, each once. @param {Card} card */
-export const holdsOf = (card) => [...new Map(card.rows.flatMap((row) => row.holds).map((hold) =>
-    [JSON.stringify(hold), hold])).values()];
+export const suppressionsOf = (card) => [...new Map(card.rows.flatMap((row) => row.suppressions).map((suppression) =>
+    [JSON.stringify(suppression), suppression])).values()];

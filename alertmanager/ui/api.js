@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is asked of this server, and the types of its answers. Below pages/ (api/pages/pages.h) times
-// and durations are milliseconds; elsewhere times are texts as of RFC 3339.
+// The requests to this server, and the types of its responses. Below pages/ (api/pages/pages.h) times and
+// durations are numbers of milliseconds; elsewhere times are strings in RFC 3339.
 import { ANY_STATE, STATES } from "./links.js";
 import { server } from "./live.js";
 import { printMatcher } from "./matchers.js";
-import { request } from "./request.js";
-import { setServerTime } from "./time.js";
+import { Failure, request } from "./request.js";
+import { iso, setServerTime } from "./time.js";
 
 /** @import { AlertsQuery, Filter, GroupName } from "./links.js" */
 /** @import { Part, Place } from "./long_list.js" */
@@ -14,56 +14,76 @@ import { setServerTime } from "./time.js";
 
 /** @typedef {"critical" | "warning" | "info" | "other"} Severity */
 
-/** What keeps an alert from being told.
- * @typedef {{ kind: "silence", id: string, by: string, comment: string, until: number }
- *     | { kind: "inhibition", labels: Labels } | { kind: "during" | "outside", name: string }} Hold */
+/** What suppresses an alert.
+ * @typedef {{ kind: "silence", id: string, createdBy: string, user?: string, comment: string, until: number }
+ *     | { kind: "inhibition", labels: Labels } | { kind: "during" | "outside", name: string }} Suppression */
 
 /** An alert, without the labels and annotations that its whole card shares.
  * @typedef {{
- *     id: string, severity: Severity, since: number, source: string, labels: Labels, annotations: Labels, holds: Hold[],
+ *     id: string, severity: Severity, since: number, source: string, labels: Labels, annotations: Labels, suppressions: Suppression[],
+ *     ack?: Ack,
  * }} Row */
 
-/** A group. `lead` is its worst alert; `rows` are some of them, from place `from` on. `digest` identifies the set of its alerts.
+/** `count` is that of the card's alerts which it covers.
+ * @typedef {{ id: string, createdBy: string, user?: string, comment: string, createdAt: string, endsAt: string, count: number }} Ack */
+/** @typedef {{ createdBy: string, comment: string, endsAt: string }} AckTerms */
+/** @typedef {{ id: string, acknowledged: number, error?: string }} AckResult */
+
+/** A card's unsuppressed alerts, by what one integration has received (api/pages/card.h).
+ * @typedef {{ integration: string, notifiedAt: number, notified: number, withheld: number, pending: number }} CardDelivery */
+/** @typedef {{ integration: string, since: number, error: string }} FailingIntegration */
+/** @typedef {{
+ *     groups: (FailingIntegration & { subject: string, at: number })[], lacksGroups?: true,
+ *     integrations: (FailingIntegration & { receiver: string })[],
+ * }} Failures */
+
+/** A group. `lead` is its worst alert; `rows` are some of them, from index `from` on. `digest` identifies the set of its alerts.
+ * `unhandled` ones are neither suppressed nor acknowledged.
  * @typedef {{
- *     id: string, severity: Severity, since: number, count: number, held: number, digest: string,
+ *     id: string, severity: Severity, since: number, digest: string,
+ *     count: number, suppressed: number, acknowledged: number, unhandled: number, acks: Ack[],
  *     groupLabels: Labels, labels: Labels, annotations: Labels, lead: Row, from: number, rows: Row[],
- *     route?: { id: string, receiver: string, toldAt?: number, tellsNobody?: true, labels?: Labels },
+ *     route?: { id: string, receiver: string, subject: string, isEscalation?: true, deliveries: CardDelivery[], labels?: Labels },
  * }} Card */
 
 /** @typedef {{ name: string, count: number, kinds: number, values: { value: string, count: number }[] }} Facet */
 
 /** @typedef {Part<Card> & Record<Severity, number> & {
- *     firing: number, quietSince: number, shown: number, held: number, hidden: number, labels: Facet[], receivers: Facet[],
+ *     query: AlertsQuery, asOf: number, firing: number, quietSince: number,
+ *     shown: number, suppressed: number, acknowledged: number, hidden: number, labels: Facet[], receivers: Facet[],
  * }} Survey */
 
 /** @typedef {{
  *     id?: string, matchers: ApiMatcher[], startsAt: string, endsAt: string, createdBy: string, comment: string, annotations?: Labels,
  * }} SilenceFields */
 /** @typedef {"active" | "pending" | "expired"} SilenceState */
-/** @typedef {SilenceFields & { id: string, updatedAt: string, status: { state: SilenceState } }} Silence */
+/** @typedef {SilenceFields & { id: string, user?: string, updatedAt: string, status: { state: SilenceState } }} Silence */
 
 /** @typedef {{
- *     labels: Labels, groupWait: number, groupInterval: number, repeatInterval: number, holds: Hold[], integrations: string[],
+ *     labels: Labels, groupWait: number, groupInterval: number, repeatInterval: number, suppressions: Suppression[],
+ *     integrations: string[],
  * }} Delivery */
 /** @typedef {{
  *     id: string, receiver: string, verdict: "unreached" | "refuses" | "late" | "passes" | "takes", continues?: true,
+ *     isEscalation?: true,
  *     matchers: { text: string, fits?: true }[], delivery?: Delivery, routes: Route[], leftOut: number,
  * }} Route */
 
-/** @template T @typedef {{ name: string, address?: string, isSelf?: true, isSuspect?: true, says?: T }} Member */
+/** @template T @typedef {{ name: string, address?: string, isSelf?: true, isSuspect?: true, says?: T }} Peer */
 
 /** @typedef {{ peer: string, key: string, bytes: number, ageMs: number, isSendingState?: true }} Lag */
 /** @typedef {{ count: number, digest: number }} Tally */
 /** @typedef {{
  *     version: string, startedAt: number, loadedAt: number, configuration: string, troubles: string[],
- *     members: Tally, alerts: Tally, silences: Tally, names: { [alertname: string]: Tally }, lacksNames?: true,
+ *     members: Tally, alerts: Tally, silences: Tally, acknowledgements?: Tally,
+ *     names: { [alertname: string]: Tally }, lacksNames?: true,
  * }} Sight */
 
 /** @typedef {{ at: string, since: string, times: number, decision: string, meaning: string, error?: string }} Decision */
 /** @typedef {{
- *     id: string, receiver: string, repeatInterval: number, nextAt?: number, mayTest?: true,
- *     integrations: { name: string, toldAt?: number, firing?: number, resolved?: number }[],
- *     members: Member<{ integration: string, decisions: Decision[] }[]>[],
+ *     id: string, receiver: string, repeatInterval: number, nextAt?: number, isEscalation?: true, mayTest?: true,
+ *     integrations: { integration: string, notifiedAt?: number, firing?: number, resolved?: number }[],
+ *     members: Peer<{ integration: string, decisions: Decision[] }[]>[],
  * }} Why */
 
 /** @typedef {{ alerts: number, texts: { field: string, template: string, text: string, error?: string }[] }} Preview */
@@ -75,21 +95,41 @@ import { setServerTime } from "./time.js";
  * }} Status */
 /** @typedef {{ kind: string, name: string, since?: string, meaning: string, error?: string }} Trouble */
 
+/** The members of each kind are in docs/history.md.
+ * @typedef {{ kind: string, time: string }
+ *     & Partial<Record<"labels" | "annotations" | "groupLabels" | "inhibitedBy", Labels>>
+ *     & Partial<Record<"firing" | "resolved" | "attempts" | "lost", number>>
+ *     & Partial<Record<"endsAt" | "resolvedAt" | "firedAt" | "lastAttemptAt" | "deliveredAt" | "since", string>>
+ *     & Partial<Record<"fingerprint" | "id" | "outcome" | "cause" | "peer" | "receiver" | "integration" | "error", string>>
+ *     & Partial<Record<"generatorURL" | "timeIntervals" | "matchers" | "createdBy" | "user" | "comment", string>>
+ *     & { alerts?: { fingerprint: string, status: string, labels?: Labels }[] }} HistoryEvent */
+/** @typedef {{ prunedUntil?: string, queued: number, dropped: number, writeError?: string, unsharedPeers: string[] }} HistoryStatus */
+/** @typedef {{ matchers?: Matcher[], receiver?: string, fingerprint?: string, kind?: string, cursor?: string }} HistoryFilter */
+/** @typedef {{ from: number, to: number }} Range */
+/** @typedef {{ name: string, episodes?: number, firingSeconds?: number, delivered: number, failed: number }} Noise */
+/** @typedef {{
+ *     from: string, to: string, gaps: number, status: HistoryStatus, alerts: Noise[], receivers: Noise[],
+ *     buckets: { episodes: number, wereFiring: number, delivered: number, failed: number }[],
+ * }} Summary */
+
 /** @typedef {(string | number | boolean)[][]} Params */
 
+/** @param {Params} [params] */
+const queryString = (params) => (params ? "?" + new URLSearchParams(params.map((pair) => pair.map(String))) : "");
+
 /** @param {string} method @param {string} path @param {Params} [params] @param {object} [body] */
-async function ask(method, path, params, body) {
+async function call(method, path, params, body) {
     try {
-        const query = params ? "?" + new URLSearchParams(params.map((pair) => pair.map(String))) : "";
-        const answer = await request(method, path + query, body);
+        const response = await request(method, path + queryString(params), body);
         server.failure = undefined;
         server.loadedAt = Date.now();
-        if (answer?.now) {
-            setServerTime(answer.now);
+        if (response?.now) {
+            setServerTime(response.now);
+            server.user = response.user;
         }
-        return answer;
+        return response;
     } catch (problem) {
-        server.failure = problem.kind === "refused" ? undefined : problem.kind;
+        server.failure = problem.kind === "rejected" ? undefined : problem.kind;
         throw problem;
     }
 }
@@ -101,36 +141,75 @@ const labelParams = (labels) => Object.entries(labels).flatMap(([name, value]) =
 /** @param {GroupName} g */
 const groupParams = (g) => [["route", g.route], ...labelParams(g.labels)];
 
-/** @type {(q: AlertsQuery, more: Partial<Place> & { only?: string, value?: string }) => Promise<Survey>} */
-export const survey = (q, more) => ask("GET", "pages/alerts", [
-    ...filterParams(q), ...STATES.map((name) => [name, q[name]]), ["receiver", q.receiver], ["severity", q.severity],
-    ...(q.group ? [["group", q.group.join(",")]] : []), ...q.rows.map((page) => ["rows", page]), ...Object.entries(more)]);
+/** @param {AlertsQuery} q */
+const surveyParams = (q) => [...filterParams(q), ...STATES.map((name) => [name, q[name]]), ["receiver", q.receiver],
+    ["severity", q.severity], ...(q.group ? [["group", q.group.join(",")]] : [])];
+
+/** @type {(q: AlertsQuery, more: Partial<Place> & { only?: string, value?: string, fingerprint?: string }) => Promise<Survey>} */
+export const survey = async (query, more) => ({
+    query, ...await call("GET", "pages/alerts",
+        [...surveyParams(query), ...query.rows.map((page) => ["rows", page]), ...Object.entries(more)]),
+});
+
+/** @type {() => Promise<{ members: Peer<Failures>[] }>} */
+export const failures = () => request("GET", "pages/failures");
+
+/** Sets server.user. */
+export const identify = async () => server.user === undefined && call("GET", "pages/changes");
+
+/** @type {(alerts: { labels: Labels, startsAt: string }[], terms: AckTerms) => Promise<AckResult>} */
+export const acknowledge = (alerts, terms) => call("POST", "acknowledgements", undefined, { alerts, ...terms });
+/** The card's alerts at the time of the survey. @type {(s: Survey, card: Card, terms: AckTerms) => Promise<AckResult>} */
+export const acknowledgeCard = (s, card, terms) => call("POST", "pages/acknowledge", [...surveyParams(s.query),
+    ["asOf", s.asOf], ["only", card.id], ["digest", card.digest], ["replace", card.acknowledged === card.count]], terms);
+/** @type {(id: string, createdBy: string, fingerprint?: string) => Promise<null>} */
+export const undoAck = (id, createdBy, fingerprint) => call("DELETE", "acknowledgement/" + encodeURIComponent(id),
+    [["createdBy", createdBy], ...(fingerprint ? [["fingerprint", fingerprint]] : [])]);
 
 /** What a silence with these matchers touches, in any state, by name. @param {Matcher[]} matchers */
 export const affected = (matchers) => survey({ ...ANY_STATE, matchers, group: ["alertname"] }, { limit: 6 });
 
 /** @type {(f: Filter, state: SilenceState, place: Place) => Promise<Part<Silence> & Record<SilenceState, number>>} */
-export const silences = (f, state, place) => ask("GET", "pages/silences",
+export const silences = (f, state, place) => call("GET", "pages/silences",
     [...filterParams(f), ["state", state], ...Object.entries(place)]);
 /** @type {(id: string) => Promise<Silence>} */
-export const silence = (id) => ask("GET", "silence/" + encodeURIComponent(id));
+export const silence = (id) => call("GET", "silence/" + encodeURIComponent(id));
 /** @type {(body: SilenceFields) => Promise<string>} */
-export const saveSilence = async (body) => (await ask("POST", "silences", undefined, body)).silenceID;
+export const saveSilence = async (body) => (await call("POST", "silences", undefined, body)).silenceID;
 /** @type {(id: string) => Promise<null>} */
-export const expireSilence = (id) => ask("DELETE", "silence/" + encodeURIComponent(id));
+export const expireSilence = (id) => call("DELETE", "silence/" + encodeURIComponent(id));
 
 /** @type {(labels: Labels) => Promise<{ root: Route, mayTest?: true }>} */
-export const routes = (labels) => ask("GET", "pages/routes", labelParams(labels));
+export const routes = (labels) => call("GET", "pages/routes", labelParams(labels));
 /** @type {(g: GroupName) => Promise<Why>} */
-export const why = (g) => ask("GET", "pages/why", groupParams(g));
+export const why = (g) => call("GET", "pages/why", groupParams(g));
 /** @type {(g: GroupName, template: string) => Promise<Preview>} */
-export const preview = (g, template) => ask("POST", "pages/preview", groupParams(g), { template });
+export const preview = (g, template) => call("POST", "pages/preview", groupParams(g), { template });
 /** @type {(receiver: string, alert: { labels: Labels, annotations?: Labels, endsAt?: string }) => Promise<Trial[]>} */
-export const testReceiver = (receiver, alert) => ask("POST", "receivers/test", [["receiver", receiver]], [alert]);
+export const testReceiver = (receiver, alert) => call("POST", "receivers/test", [["receiver", receiver]], [alert]);
 
-/** @type {() => Promise<{ members: Member<Sight>[], absent: string[], lags: Lag[] }>} */
-export const members = () => ask("GET", "pages/members");
+/** @type {() => Promise<{ members: Peer<Sight>[], absent: string[], lags: Lag[] }>} */
+export const peers = () => call("GET", "pages/members");
 /** @type {() => Promise<Status>} */
-export const status = () => ask("GET", "status");
+export const status = () => call("GET", "status");
 /** @type {() => Promise<Trouble[]>} */
-export const troubles = () => ask("GET", "troubles");
+export const troubles = () => call("GET", "troubles");
+
+/** A slow or failing history says nothing about the rest of the server.
+ * @param {string} path @param {HistoryFilter} f @param {Partial<Range>} range @param {Params} more */
+async function callHistory(path, { matchers = [], receiver, fingerprint }, { from, to }, more) {
+    const optional = Object.entries({ receiver, fingerprint, from: from && iso(from), to: to && iso(to) });
+    try {
+        return await request("GET", path + queryString([...filterParams({ matchers, words: [] }),
+            ...optional.flatMap(([name, value]) => (value ? [[name, value]] : [])), ...more]));
+    } catch (problem) {
+        throw new Failure("rejected", problem.message);
+    }
+}
+
+/** @type {(f: HistoryFilter, range: Partial<Range>, limit: number) =>
+ *     Promise<{ events: HistoryEvent[], next?: string, status: HistoryStatus }>} */
+export const history = (f, range, limit) =>
+    callHistory("history", f, range, [["kind", f.kind ?? ""], ["cursor", f.cursor ?? ""], ["limit", limit]]);
+/** @type {(f: HistoryFilter, range: Range, buckets: number, top: number) => Promise<Summary>} */
+export const summary = (f, range, buckets, top) => callHistory("history/summary", f, range, [["buckets", buckets], ["top", top]]);

@@ -69,7 +69,7 @@ export class FilterBox {
     }
 
     /** @param {boolean} isStep */
-    #tell(isStep) {
+    #report(isStep) {
         window.clearTimeout(this.#timer);
         this.options.onChange({ matchers: this.matchers, words: this.#understood().words }, isStep);
     }
@@ -78,7 +78,7 @@ export class FilterBox {
         this.matchers = this.allMatchers;
         this.text = printWords(this.#understood().words);
         this.#isOffering = false;
-        this.#tell(true);
+        this.#report(true);
     }
 
     /** @param {string} text */
@@ -89,7 +89,7 @@ export class FilterBox {
         window.clearTimeout(this.#timer);
         this.#timer = window.setTimeout(() => {
             if (document.getElementById(this.options.id)) { // or the page was left
-                this.#tell(false);
+                this.#report(false);
                 this.#facets.load();
             }
         }, TYPING_MS);
@@ -100,7 +100,7 @@ export class FilterBox {
         this.matchers = this.matchers.filter((other) => other !== m);
         this.text = isEdited ? `${this.text} ${printMatcher(m)}`.trimStart() : this.text;
         this.focus();
-        this.#tell(true);
+        this.#report(true);
     }
 
     /** @returns {Offer[]} */

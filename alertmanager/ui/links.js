@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What stands behind the # of the page's address: #/alerts?silenced=false&filter=…
+// The fragment of the UI's URLs: #/alerts?silenced=false&filter=…
 // People and notification templates keep these links, so they are read leniently.
 import { matchersOfLabels, parseMatchers, printMatchers, quoteRegex } from "./matchers.js";
 import { printWords, understand } from "./understand.js";
@@ -90,7 +90,7 @@ export function alertsQuery(params) {
     };
 }
 
-/** All alerts, told or not. @type {AlertsQuery} */
+/** All alerts, suppressed or not. @type {AlertsQuery} */
 export const ANY_STATE = { ...alertsQuery(new Map()), silenced: true, inhibited: true, muted: true };
 
 /** @param {string} path @param {{ [name: string]: string | undefined }} params empty ones are left out */
@@ -122,7 +122,28 @@ export const routesLink = (matchers) => link("routes", { filter: filterText(matc
 /** @param {GroupName} g */
 export const whyLink = (g) => link("why", { route: g.route, filter: filterText(matchersOfLabels(g.labels)) });
 
-/** Writes what was chosen on this page into its address.
+/** @param {string} fingerprint @param {string} [cursor] of its timeline */
+export const alertLink = (fingerprint, cursor) => link("alerts/" + encodeURIComponent(fingerprint), { cursor });
+
+/** `from` and `to` are in RFC 3339 or durations before now; `kind` and `cursor` are the API's.
+ * @typedef {{
+ *     matchers: Matcher[], receiver: string, from: string, to: string, kind: string, cursor: string, view: string,
+ * }} HistoryQuery */
+
+/** @param {Map<string, string>} params @returns {HistoryQuery} */
+export function historyQuery(params) {
+    const text = (/** @type {string} */ name) => params.get(name) ?? "";
+    return { matchers: filterOf(params).matchers, receiver: text("receiver"), from: text("from") || "24h", to: text("to"),
+        kind: text("kind"), cursor: text("cursor"), view: text("view") };
+}
+
+/** @param {Partial<HistoryQuery>} q */
+export const historyLink = ({ matchers = [], ...others }) => link("history", { filter: filterText(matchers), ...others });
+
+/** For passing on: without the credentials that the UI may have been opened with. @param {string} fragment */
+export const absolute = (fragment) => location.origin + location.pathname + location.search + fragment;
+
+/** Writes what was chosen on this page into its URL.
  * @param {string} address @param {boolean} isStep one that the browser's Back takes back */
 export function note(address, isStep) {
     window.history[isStep ? "pushState" : "replaceState"](null, "", address);

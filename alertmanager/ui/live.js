@@ -4,34 +4,40 @@ import { redraw } from "./dom.js";
 import { RETRY_MS, watch, WORKER_URL } from "./watch.js";
 import { MINUTE } from "./words.js";
 
-/** @import { News, Pulse } from "./watch.js" */
+/** @import { Update, Pulse } from "./watch.js" */
 
 const LOOK_MS = 200;
 const REST_FACTOR = 4; // after loading, a page leaves the server alone for so many times as long
+const POLL_MS = 5000;
 const HIDDEN_REST_MS = 30000;
 const AIM_MS = 1000, AIM_MS_MAX = 5000; // nothing moves under a pointer that is on its way
-const RENEW_AFTER_MS = 10 * MINUTE; // members of two versions behind one address must not make it spin
+const RENEW_AFTER_MS = 10 * MINUTE; // peers of two versions behind one address must not make it spin
 
 export const server = {
-    /** @type {News["failure"]} */ failure: undefined,
+    /** @type {Update["failure"]} */ failure: undefined,
     /** @type {Pulse | undefined} */ pulse: undefined,
+    /** @type {string | undefined} */ user: undefined, // authenticated; undefined before the first response
     loadedAt: 0, // of what is shown, by the browser's clock
     isPaused: false,
 };
 
-/** Something that is asked of the server, one question at a time. The last answer stays until there is
- * a better one.
+/** A value that is fetched from the server, one request at a time. The last response stays until there is
+ * a newer one.
  * @template T */
 export class Remote {
     /** @type {T | undefined} */ value;
-    problem = ""; // why the last question was refused
+    problem = ""; // why the last request was rejected
     /** @type {Promise<void> | undefined} */ #running;
     #isWanted = false;
 
-    /** @param {() => Promise<T>} ask @param {() => void} [show] */
-    constructor(ask, show = redraw) {
-        this.ask = ask;
+    /** @param {() => Promise<T>} fetchValue @param {() => void} [show] */
+    constructor(fetchValue, show = redraw) {
+        this.fetchValue = fetchValue;
         this.show = show;
+    }
+
+    get isLoading() {
+        return this.#running !== undefined;
     }
 
     load() {
@@ -43,22 +49,22 @@ export class Remote {
         while (this.#isWanted) {
             this.#isWanted = false;
             try {
-                this.value = await this.ask();
+                this.value = await this.fetchValue();
                 this.problem = "";
             } catch (problem) {
-                this.problem = problem.kind === "away" || problem.kind === "login" ? "" : problem.message;
+                this.problem = problem.kind === "unreachable" || problem.kind === "login" ? "" : problem.message;
             }
             this.show();
         }
     }
 }
 
-/** @param {(news: News) => void} hear */
-function listen(hear) {
+/** @param {(update: Update) => void} onUpdate */
+function listen(onUpdate) {
     let heardAt = 0, isShared = true;
     const alone = () => {
         isShared = false;
-        watch(hear);
+        watch(onUpdate);
     };
     const connect = () => {
         try {
@@ -69,7 +75,7 @@ function listen(hear) {
     };
     new BroadcastChannel(WORKER_URL).onmessage = (event) => {
         heardAt = Date.now();
-        hear(event.data);
+        onUpdate(event.data);
     };
     connect();
     window.setInterval(() => isShared && Date.now() - heardAt > MINUTE && connect(), MINUTE); // browsers end workers
@@ -83,7 +89,8 @@ function renew(first, pulse) {
 }
 
 /** Loads the page again whenever something has changed.
- * @param {() => { load: () => unknown, everyMs?: number }} current everyMs: it shows what changes unannounced */
+ * @param {() => { load: () => unknown, everyMs?: number, poll?: () => void }} current For what changes unannounced, a page is
+ * loaded `everyMs`, or it polls just that part. */
 export async function follow(current) {
     let dueSince = 0, aimedAt = 0, endedAt = Date.now(), restMs = 0, hadFailed = false;
     /** @type {Pulse | undefined} */
@@ -91,6 +98,7 @@ export async function follow(current) {
     listen(({ pulse, failure }) => {
         if (pulse) {
             renew(first ??= pulse, server.pulse = pulse);
+            server.user = pulse.user;
             dueSince ||= Date.now();
         }
         if (failure || hadFailed) {
@@ -99,6 +107,7 @@ export async function follow(current) {
         hadFailed = Boolean(failure);
         redraw();
     });
+    window.setInterval(() => document.hidden || server.isPaused || server.failure || current().poll?.(), POLL_MS);
     document.addEventListener("pointermove", (event) => {
         aimedAt = /** @type {Element} */ (event.target).closest?.(".long") ? Date.now() : 0;
     });

@@ -1,35 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which page the address asks for, and what stands around it.
+// Which page the URL asks for, and what stands around it.
 import { all, draw, h, mount } from "./dom.js";
 import { closeDialog, frame } from "./frame.js";
 import { note, parseHash } from "./links.js";
 import { follow, server } from "./live.js";
+import { AlertPage } from "./page_alert.js";
 import { AlertsPage } from "./page_alerts.js";
-import { MembersPage } from "./page_members.js";
+import { HistoryPage } from "./page_history.js";
+import { PeersPage } from "./page_peers.js";
 import { RoutesPage } from "./page_routes.js";
 import { SilenceFormPage, SilencePage } from "./page_silence.js";
 import { SilencesPage } from "./page_silences.js";
-import { SettingsPage, StatusPage } from "./page_status.js";
+import { problemSummary, SettingsPage, StatusPage } from "./page_status.js";
 import { WhyPage } from "./page_why.js";
-import { action, button, empty, linkOut, shape } from "./pieces.js";
+import { action, button, empty, shape } from "./pieces.js";
 import { zoneName } from "./time.js";
-import { age, counted } from "./words.js";
+import { age } from "./words.js";
 
 /** @import { Child } from "./dom.js" */
 
 /** One that can `read` stays when only the parameters change.
- * @typedef {{ title: string, everyMs?: number, read?: (params: Map<string, string>) => void, load: () => unknown, view: () => Child }} Page */
+ * @typedef {{ title: string, everyMs?: number, read?: (params: Map<string, string>) => void, load: () => unknown, poll?: () => void,
+ *     view: () => Child }} Page */
 
 /** @type {[RegExp, (params: Map<string, string>, id: string) => Page][]} */
 const PAGES = [
     [/^alerts$/, () => new AlertsPage()],
+    [/^alerts\/[0-9a-f]{16}$/, (params, fingerprint) => new AlertPage(params, fingerprint)],
+    [/^history$/, () => new HistoryPage()],
     [/^why$/, (params) => new WhyPage(params)],
     [/^silences$/, () => new SilencesPage()],
     [/^silences\/new$/, (params) => new SilenceFormPage(null, params)],
     [/^silences\/[^/]+$/, (_, id) => new SilencePage(id)],
     [/^silences\/[^/]+\/edit$/, (params, id) => new SilenceFormPage(id, params)],
     [/^routes$/, () => new RoutesPage()],
-    [/^members$/, () => new MembersPage()],
+    [/^(peers|members)$/, () => new PeersPage()],
     [/^(status|config)$/, () => new StatusPage()],
     [/^settings$/, () => new SettingsPage()],
 ];
@@ -39,10 +44,11 @@ const NOT_FOUND = {
     view: () => [h("h1.spoken", null, "Not found"),
         empty("other", "There is no such page", h("a", { href: "#/alerts" }, "To the alerts"))],
 };
-const SECTIONS = ["Alerts", "Silences", "Routes", "Members", "Status"];
-const KEYS = [["a", "Acknowledge the group for an hour"], ["s", "Silence the group"], ["u", "Undo that"], ["w", "Why: who was told"],
-    ["c", "Copy the group's link"], ["h", "Show or hide what is suppressed"], ["n", "New silence"], ["x", "Expire the silence"],
-    ["p", "Pause changes, or go on"], ["Shift", "with a label: all but those"]];
+const SECTIONS = ["Alerts", "History", "Silences", "Routes", "Peers", "Status"];
+const KEYS = [["a", "Acknowledge the group for an hour"], ["A", "Acknowledge it with a comment or another duration"],
+    ["s", "Silence the group"], ["u", "Undo that"], ["w", "Why: who was notified"], ["t", "The group's history"],
+    ["c", "Copy the group's link"], ["h", "Show or hide suppressed alerts"], ["f", "Type the history's time range"], ["n", "New silence"],
+    ["x", "Expire the silence"], ["p", "Pause or resume live updates"], ["Shift", "With a click on a label: exclude it"]];
 
 /** @type {Page} */
 let page = NOT_FOUND;
@@ -71,19 +77,20 @@ function navigate() {
 
 function viewBanner() {
     const { failure, isPaused, loadedAt } = server;
-    const state = failure === "login" ? "Your login has ended." : failure ? "The server does not answer." : isPaused &&
-        "Changes are paused.";
+    const state = failure === "login" ? "Your login has expired." : failure ? "The server is unreachable." : isPaused &&
+        "Live updates are paused.";
     return state && [shape("warning"), h("b", null, state),
         loadedAt > 0 && h("span", { "aria-live": "off" }, `What you see is ${age(Date.now() - loadedAt)} old.`),
         failure === "login" && action("Sign in again", () => window.location.reload())];
 }
 
 function viewBeside() {
-    const state = server.failure ? "Offline" : server.isPaused ? "Paused" : "Live", troubles = server.pulse?.troubles ?? 0;
+    const state = server.failure ? "Offline" : server.isPaused ? "Paused" : "Live", problems = problemSummary();
     return [
-        troubles > 0 && h("a.action.troubles", { href: "#/status" }, shape("warning"), h("span", null, counted(troubles, "trouble"))),
+        problems && h("a.action.troubles", { href: "#/status" }, shape("warning"), h("span", null, problems)),
         button(state, () => { server.isPaused = !server.isPaused; },
-            { class: "live", "data-state": state, "data-key": "p", title: server.isPaused ? "Go on" : "Pause changes" }),
+            { class: "live", "data-state": state, "data-key": "p",
+                title: server.isPaused ? "Resume live updates" : "Pause live updates" }),
         h("a.button", { href: "#/silences/new", "data-key": "n" }, "New silence")];
 }
 
@@ -92,9 +99,10 @@ function view() {
     return frame({
         brand: "Alertmanager", home: "#/alerts", keys: KEYS, beside: viewBeside(), banner: viewBanner(),
         sections: SECTIONS.map((title) =>
-            ({ title, href: "#/" + title.toLowerCase(), isCurrent: path.replace("why", "alerts").startsWith(title.toLowerCase()) })),
+            ({ title, href: "#/" + title.toLowerCase(),
+                isCurrent: path.replace("why", "alerts").replace("members", "peers").startsWith(title.toLowerCase()) })),
         footer: [h("a", { href: "#/settings" }, "Settings"), h("a", { href: "#/settings" }, "Times in " + zoneName()),
-            linkOut("https://prometheus.io/docs/alerting/latest/alertmanager/", "Documentation")],
+            h("a", { href: "manual/", target: "_blank" }, "Documentation")],
     }, h("div", { key: path, class: server.failure && "stale" }, page.view()));
 }
 

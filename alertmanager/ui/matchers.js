@@ -67,7 +67,7 @@ export function parseMatchers(text) {
         const name = reader.word("a label name");
         const op = reader.take(OPERATOR);
         if (op === null) {
-            throw new Error(`expected one of = != =~ !~ behind "${name}"`);
+            throw new Error(`expected one of = != =~ !~ after "${name}"`);
         }
         const value = /^(,|}|$)/.test(reader.rest) ? "" : reader.word("a value");
         matchers.push({ name, op, value });
@@ -118,25 +118,6 @@ export function withMatchers(matchers, more) {
 /** @param {string} text */
 export function quoteRegex(text) {
     return text.replace(/[\\.+*?()|[\]{}^$]/g, "\\$&");
-}
-
-/** The matchers of silences that together match these label sets and no other combination of their labels. Each silence
- * has alternatives for one label only: alternatives for two would match their cross product.
- * @param {Labels[]} labelSets @returns {Matcher[][]} */
-export function exactMatchers(labelSets) {
-    const names = [...new Set(labelSets.flatMap(Object.keys))];
-    const rows = labelSets.map((labels) => names.map((name) => (Object.hasOwn(labels, name) ? labels[name] : "")));
-    const candidates = names.map((_, varying) => {
-        /** @type {Map<string, string[][]>} */
-        const groups = new Map();
-        for (const row of rows) {
-            const key = JSON.stringify(row.filter((value, i) => i !== varying));
-            groups.set(key, [...groups.get(key) ?? [], row]);
-        }
-        return [...groups.values()].map((group) => names.map((name, i) => (i === varying && group.length > 1
-            ? { name, op: "=~", value: group.map((row) => quoteRegex(row[i])).join("|") } : { name, op: "=", value: group[0][i] })));
-    });
-    return candidates.reduce((fewest, other) => (other.length < fewest.length ? other : fewest));
 }
 
 /** @param {Matcher} m @returns {ApiMatcher} */

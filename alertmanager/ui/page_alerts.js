@@ -1,25 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is broken, how badly, since when, and who knows. All that is chosen here stands in the address.
+// What is broken, how badly, since when, and who was notified. Everything chosen here is in the URL.
+import { viewPeerWarning } from "./acks.js";
 import { alertCard } from "./alert_card.js";
 import { alertFacets } from "./alert_facets.js";
+import { values } from "./alert_words.js";
 import * as api from "./api.js";
+import { refreshFailures } from "./delivery.js";
 import { h } from "./dom.js";
 import { FilterBox, removable } from "./filter_box.js";
-import { alertsLink, alertsQuery, note, routesLink } from "./links.js";
+import { alertLink, alertsLink, alertsQuery, historyLink, note, routesLink } from "./links.js";
 import { Remote } from "./live.js";
 import { LongList } from "./long_list.js";
-import { sameMatcher } from "./matchers.js";
-import { action, button, empty, error, total } from "./pieces.js";
+import { printMatchers, sameMatcher } from "./matchers.js";
+import { problemSummary } from "./page_status.js";
+import { action, button, empty, error, panel, total } from "./pieces.js";
 import * as settings from "./settings.js";
 import { offerSilence } from "./silence_actions.js";
 import * as time from "./time.js";
-import { counted, figure } from "./words.js";
+import { counted, DAY, figure } from "./words.js";
 
 /** @import { Card, Survey } from "./api.js" */
 /** @import { AlertsQuery } from "./links.js" */
 
 const SEVERITIES = /** @type {const} */ (["critical", "warning", "info", "other"]);
-const IDS_MAX = 100, PAGED_MAX = 32; // in the address; the earliest are forgotten
+const IDS_MAX = 100, PAGED_MAX = 32; // in the URL; the earliest are forgotten
+const RESOLVED_READ = 50, RESOLVED_SHOWN = 8, RESOLVED_WITHIN = 7 * DAY;
 
 export class AlertsPage {
     /** @type {AlertsQuery} */ query;
@@ -28,6 +33,13 @@ export class AlertsPage {
     list = new LongList(() => this.load());
     /** @type {Remote<Survey>} */
     survey = new Remote(() => api.survey(this.query, this.list.place()), () => this.show());
+    resolved = new Remote(async () => {
+        const { query } = this;
+        const { events } = await api.history({ matchers: query.matchers, kind: "resolved" },
+            { from: time.now() - RESOLVED_WITHIN }, RESOLVED_READ);
+        const latest = events.filter((e, i) => events.findIndex((other) => other.fingerprint === e.fingerprint) === i);
+        return { filter: printMatchers(query.matchers), events: latest.slice(0, RESOLVED_SHOWN) };
+    });
     box = new FilterBox({
         id: "alerts-filter", label: "Filter alerts", placeholder: "Search for words, or label=value", hasWords: true,
         onChange: (filter, isStep) => this.change(filter, isStep),
@@ -53,8 +65,22 @@ export class AlertsPage {
         this.box.set(this.query);
     }
 
-    load() {
-        return this.survey.load();
+    async load() {
+        await this.survey.load();
+        if (this.survey.value?.total) {
+            refreshFailures();
+        } else if (this.resolved.value?.filter !== printMatchers(this.query.matchers)) {
+            this.poll();
+        }
+    }
+
+    poll() {
+        const s = this.survey.value;
+        if (s?.total) {
+            refreshFailures();
+        } else if (s && !this.resolved.isLoading) {
+            this.resolved.load();
+        }
     }
 
     show() {
@@ -92,27 +118,26 @@ export class AlertsPage {
         this.list.drawInPlace();
     }
 
-    /** @param {Card} card */
-    viewCard(card) {
-        const { id } = card, { open, closed, rows, matchers } = this.query;
+    /** @param {Card} card @param {Survey} survey */
+    viewCard(card, survey) {
+        const { id } = card, { open, closed, rows } = this.query;
         const isOpen = open.includes(id) || (!closed.includes(id) && (this.expandsAll || this.wereAlone.has(id)));
         /** @param {string[]} list @param {string | false} entry in place of this card's */
         const having = (list, entry, max = IDS_MAX) =>
             [...list.filter((other) => !other.startsWith(id)), ...(entry ? [entry] : [])].slice(-max);
         return alertCard(card, {
-            isOpen, matchers, isPaged: rows.some((page) => page.startsWith(id)),
+            survey, isOpen, isPaged: rows.some((page) => page.startsWith(id)),
             toggle: () => this.arrange({ open: having(open, !isOpen && id), closed: having(closed, isOpen && id) }),
             showRows: (from) => this.change({ rows: having(rows, from !== null && `${id}:${from}`, PAGED_MAX) }, false),
             choose: (name, value, event) => this.choose(name, value, event),
-            fetchFirstPage: async () => (await api.survey({ ...this.query, rows: [id + ":0"] }, { only: id, limit: 1 })).items[0],
             reload: () => this.load(),
         });
     }
 
     /** @param {Survey} s */
-    viewSuppressed({ hidden, held }) {
+    viewSuppressed({ hidden, suppressed }) {
         const shows = hidden > 0;
-        return hidden + held > 0 && action(shows ? `${figure(hidden)} suppressed: show` : `${figure(held)} suppressed: hide`,
+        return hidden + suppressed > 0 && action(shows ? `${figure(hidden)} suppressed: show` : `${figure(suppressed)} suppressed: hide`,
             () => this.change({ silenced: shows, inhibited: shows, muted: shows, active: true }), { "data-key": "h" });
     }
 
@@ -136,36 +161,53 @@ export class AlertsPage {
             h("div.title", null,
                 error(this.survey.problem) || h("p.soft", { role: "status" }, s &&
                     `${counted(s.shown, "alert")} in ${counted(s.total, "group")}`,
+                    s && s.acknowledged > 0 && `, ${figure(s.acknowledged)} acknowledged`,
                     s && s.hidden > 0 && h("span.printed", null, `and ${figure(s.hidden)} suppressed`)),
                 h("p.actions", null,
                     matchers.length > 0 && action("Silence these", () => offerSilence({ matchers }, () => this.load())),
                     action("Filters", () => { this.showsFacets = !this.showsFacets; },
                         { class: "action narrow", "aria-expanded": this.showsFacets }),
                     action(this.expandsAll ? "Collapse all" : "Expand all", () => this.expandAll(!this.expandsAll),
-                        { "data-key": "e" }))));
+                        { "data-key": "e" }))),
+            s && s.acknowledged > 0 && viewPeerWarning());
+    }
+
+    /** A link in an old notification leads to alerts that have resolved since. */
+    viewResolved() {
+        const { filter, events = [] } = this.resolved.value ?? {};
+        return events.length > 0 && filter === printMatchers(this.query.matchers) && !this.query.words.length &&
+            h("div.recent", null, panel("Recently resolved",
+            h("ol.lines", null, events.map((e) => h("li.title", null,
+                h("a", { href: alertLink(e.fingerprint ?? "") }, values(e.labels ?? {})),
+                h("span.soft", null, time.at(Date.parse(e.time)))))),
+            h("p.actions", null, h("a", { href: historyLink({ matchers: this.query.matchers, from: "7d" }) }, "History"))));
     }
 
     /** @param {Survey} s */
     viewEmpty(s) {
-        const { matchers } = this.query;
+        const { matchers } = this.query, problems = problemSummary();
+        const mark = problems ? "warning" : "good", problemLink = problems && h("a", { href: "#/status" }, problems);
         if (s.firing === 0) {
-            return empty("good", "Nothing is firing",
-                ["Quiet for ", time.since(s.quietSince), ", since ", time.at(s.quietSince), "."]);
+            return empty(mark, "Nothing is firing",
+                ["No firing alert for ", time.since(s.quietSince), ", since ", time.at(s.quietSince), "."], problemLink);
         }
         if (!this.isFiltered) {
-            return empty("good", "Nothing needs anybody", "All that fires is silenced, inhibited or muted.");
+            return empty(mark, "All firing alerts are suppressed", "They are silenced, inhibited or muted.", problemLink);
         }
-        return empty("other", s.hidden ? "All that matches is suppressed" : "Nothing matches", `${counted(s.firing, "alert")} in all.`,
+        return empty("other", s.hidden ? "All matching alerts are suppressed" : "No firing alert matches",
+            `${counted(s.firing, "alert")} in all.`,
             h("span.buttons", null, button("Clear the filter", () =>
                 this.change({ matchers: [], words: [], receiver: "", severity: "", active: true })),
-                matchers.length > 0 && h("a.button", { href: routesLink(matchers) }, "Who would be told?")));
+                matchers.length > 0 && h("a.button", { href: routesLink(matchers) }, "Who would be notified?")));
     }
 
     view() {
         const s = this.survey.value, isTyping = document.activeElement?.id === this.box.options.id;
         const isQuiet = s?.firing === 0 && !this.isFiltered && !isTyping;
-        return [h("h1.spoken", null, "Alerts"), isQuiet ? this.viewEmpty(s) : (s || this.survey.problem) && h("div.alerts", null,
+        return [h("h1.spoken", null, "Alerts"),
+            isQuiet ? [this.viewEmpty(s), this.viewResolved()] : (s || this.survey.problem) && h("div.alerts", null,
             s && this.viewTotals(s), this.viewBar(s), s && alertFacets(this, s),
-            s && (s.total ? this.list.view(s, (card) => this.viewCard(card)) : this.viewEmpty(s)))];
+            s && (s.total ? this.list.view(s, (card) => this.viewCard(card, s))
+                : h("div", null, this.viewEmpty(s), this.viewResolved())))];
     }
 }

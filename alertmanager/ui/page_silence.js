@@ -14,8 +14,9 @@ import * as time from "./time.js";
 import { figure } from "./words.js";
 
 /** @param {string} problem */
-const unknown = (problem) => problem && empty("other", "There is no such silence",
-    "Expired silences are forgotten after some days.", `The server says: ${problem}`, h("a", { href: "#/silences" }, "All silences"));
+const unknown = (problem) => problem && empty("other", "This silence cannot be found",
+    "Expired silences are deleted after the retention period.", `Server response: ${problem}`,
+    h("a", { href: "#/silences" }, "All silences"));
 
 export class SilencePage {
     title = "Silence";
@@ -45,6 +46,7 @@ export class SilencePage {
                         ["Ends", time.at(Date.parse(s.endsAt))],
                         ["Updated", time.at(Date.parse(s.updatedAt))],
                         ["Created by", s.createdBy],
+                        ["Authenticated user", s.user],
                         ["Annotations", s.annotations &&
                             Object.entries(s.annotations).map((pair) => h("p", null, linked(pair.join(": "))))],
                         ["ID", h("code", null, s.id)]])),
@@ -56,11 +58,12 @@ export class SilencePage {
 }
 
 export class SilenceFormPage {
-    /** @param {string | null} id null for a new one, which begins with what the address says
+    /** @param {string | null} id null for a new one, which begins with what the URL says
      * @param {Map<string, string>} params */
     constructor(id, params) {
         this.title = id ? "Edit silence" : "New silence";
         this.form = new Remote(async () => {
+            await api.identify();
             const s = id && await api.silence(id);
             const draft = !s ? { matchers: filterOf(params).matchers, comment: params.get("comment") }
                 : s.status.state === "expired" ? draftLike(s) : { ...s, matchers: s.matchers.map(fromApi) };
@@ -69,7 +72,7 @@ export class SilenceFormPage {
     }
 
     async load() {
-        if (!this.form.value) { // news must not undo what was typed
+        if (!this.form.value) { // an update must not undo what was typed
             await this.form.load();
         }
         await this.form.value?.load();

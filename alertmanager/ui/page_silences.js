@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The silences in one state; those that end or begin next come first.
+import { author } from "./alert_words.js";
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { FilterBox, matcherText } from "./filter_box.js";
@@ -20,7 +21,7 @@ export const SHAPES = { active: "held", pending: "info", expired: "other" };
 
 /** @param {Silence} s */
 export function nextStep({ status: { state }, startsAt, endsAt }) {
-    return [{ active: "Ends ", pending: "Starts ", expired: "Expired " }[state],
+    return [{ active: "Expires ", pending: "Starts ", expired: "Expired " }[state],
         time.relative(Date.parse(state === "pending" ? startsAt : endsAt))];
 }
 
@@ -62,11 +63,11 @@ export class SilencesPage {
         const { filter, state } = this;
         return h("article.card.silence", { key: s.id, "data-id": s.id }, h("div.head", null,
             s.status.state === "expired" ? shape("other", "expired") : h("input", {
-                type: "checkbox", checked: this.chosen.has(s.id), "aria-label": "Choose " + s.comment,
+                type: "checkbox", checked: this.chosen.has(s.id), "aria-label": "Select " + s.comment,
                 onchange: () => this.chosen.delete(s.id) || this.chosen.add(s.id),
             }),
-            h("h2", null, h("a.opener", { href: silenceLink(s.id) }, s.comment.trim() || "Without a comment", s.createdBy &&
-                h("span.soft", null, " · " + s.createdBy))),
+            h("h2", null, h("a.opener", { href: silenceLink(s.id) }, s.comment.trim() || "Without a comment", author(s) &&
+                h("span.soft", null, " · " + author(s)))),
             h("p.figures", null, h("span.when", null, nextStep(s))),
             h("p.chips", null, s.matchers.map(fromApi).map((m) =>
                 button(matcherText(m), () => this.change({ ...filter, matchers: withMatchers(filter.matchers, [m]) }, state),
@@ -87,10 +88,10 @@ export class SilencesPage {
             h("div.bar", null, this.box.view(), h("div.title", null,
                 error(problem) || h("p.soft", { role: "status" }, found && counted(found.total, "silence")),
                 h("p.actions", null,
-                    chosen.size > 0 && action(`Expire ${chosen.size} chosen`, () =>
+                    chosen.size > 0 && action(`Expire ${chosen.size} selected`, () =>
                         offerExpiry([...chosen], () => this.change(this.filter, this.state, false))),
-                    ids.length > 0 && action(chosen.size ? "Choose none" : ids.length === found?.total ? "Choose all"
-                        : `Choose these ${ids.length}`,
+                    ids.length > 0 && action(chosen.size ? "Select none" : ids.length === found?.total ? "Select all"
+                        : `Select these ${ids.length}`,
                         () => { this.chosen = new Set(chosen.size ? [] : ids); })))),
             found && (found.total ? this.list.view(found, (s) => this.viewCard(s))
                 : empty(SHAPES[this.state], isFiltered ? `No ${this.state} silence matches` : `No ${this.state} silences`))];

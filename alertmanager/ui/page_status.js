@@ -2,19 +2,35 @@
 // The process, its cluster and its configuration; and the reader's settings.
 import * as api from "./api.js";
 import { h } from "./dom.js";
-import { Remote } from "./live.js";
+import { Remote, server } from "./live.js";
 import { error, facts, panel, verdict } from "./pieces.js";
 import * as settings from "./settings.js";
 import * as time from "./time.js";
+import { counted } from "./words.js";
 
 /** @import { Status, Trouble } from "./api.js" */
 
 const VERSION_FIELDS = [["version", "Version"], ["revision", "Revision"], ["branch", "Branch"],
     ["buildDate", "Built"], ["buildUser", "Built by"], ["goVersion", "Language"]];
 
+/** By kind: the title of one health problem, and the summary of all.
+ * @type {{ [kind: string]: { title: (name: string) => string, summary: (count: number) => string } }} */
+const PROBLEMS = {
+    receiver: { title: (name) => `Notifications to ${name} are failing`, summary: (n) => counted(n, "integration") + " failing" },
+    state: { title: (name) => `Cannot write ${name} to disk`, summary: () => "Disk writes failing" },
+    peer: { title: (name) => `Peer ${name} is unreachable`, summary: (n) => counted(n, "peer") + " unreachable" },
+    configuration: { title: (name) => `Reloading ${name} failed`, summary: () => "Reload failed" },
+    memory: { title: (name) => `Too many alerts named ${name}`, summary: () => "Rejecting alerts" },
+};
+
+/** "1 integration failing"; empty if this peer has no health problem. */
+export function problemSummary() {
+    const kinds = Object.entries(server.pulse?.problems ?? {}), total = kinds.reduce((sum, [, count]) => sum + count, 0);
+    return kinds.length === 1 ? PROBLEMS[kinds[0][0]].summary(total) : total ? counted(total, "health problem") : "";
+}
+
 /** @param {Trouble} t */
-const viewTrouble = (t) => verdict("critical",
-    t.kind === "memory" ? `Too many alerts named ${t.name}` : `${t.name} does not work`, t.meaning,
+const viewProblem = (t) => verdict("critical", PROBLEMS[t.kind].title(t.name), t.meaning,
     h("span.soft", null, t.since && ["Since ", time.at(Date.parse(t.since)), ". "], t.error));
 
 /** @param {Status} s */
@@ -40,7 +56,8 @@ export class StatusPage {
     view() {
         const { value, problem } = this.state;
         return h("div.stack", null, h("h1", null, "Status"), error(problem), value && [
-            value.troubles.length ? value.troubles.map(viewTrouble) : verdict("good", "Everything works"), viewStatus(value.status)]);
+            value.troubles.length ? value.troubles.map(viewProblem) : verdict("good", "This peer reports no health problems"),
+            viewStatus(value.status)]);
     }
 }
 
@@ -52,6 +69,7 @@ const choice = (label, options, chosen, choose) => h("label.field", null, h("spa
 
 export class SettingsPage {
     title = "Settings";
+    /** @type {string | undefined} */ name; // as typed: an empty one must not turn into the user's
     zones = [["", "As the browser"], ...[...new Set(["UTC", ...Intl.supportedValuesOf("timeZone")])].map((name) => [name])];
 
     load() {}
@@ -60,9 +78,9 @@ export class SettingsPage {
         return h("div.stack.sheet.settings", null,
             h("div", null, h("h1", null, "Settings"), h("p.soft", null, "They are kept in this browser.")),
             h("div.panel", null,
-                h("label.field", null, h("span", null, "Your name, for silences"),
-                    h("input", { value: settings.creator(), autocomplete: "name", oninput: (event) =>
-                        settings.setCreator(event.target.value) })),
+                h("label.field", null, h("span", null, "Your name, for silences and acknowledgements"),
+                    h("input", { value: this.name ?? settings.creator(), autocomplete: "name", oninput: (event) =>
+                        settings.setCreator(this.name = event.target.value) })),
                 choice("Time zone", this.zones, settings.timeZone(), settings.setTimeZone),
                 choice("First day of the week", settings.FIRST_DAYS.map((day) => [day]), settings.firstDay(), settings.setFirstDay),
                 choice("Colours", [["auto", "As the system"], ["light", "Light"], ["dark", "Dark"]], settings.theme(),

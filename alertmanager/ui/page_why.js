@@ -1,111 +1,135 @@
 // SPDX-License-Identifier: Apache-2.0
-// One group: who was told what and by which member, what holds it back, what comes next, and how its
-// message reads.
-import { headline, holdLine, holdsOf, values } from "./alert_words.js";
+// One group: who was notified and by which peer, what suppresses it, what comes next, and a preview of its notification.
+import { ackLine, isAcknowledged, viewPeerWarning } from "./acks.js";
+import { headline, suppressionLine, suppressionsOf, values } from "./alert_words.js";
 import * as api from "./api.js";
+import { deliveryLines, refreshFailures, statusesOf } from "./delivery.js";
 import { h } from "./dom.js";
-import { ANY_STATE, filterOf, labelsLink, routesLink } from "./links.js";
+import { ANY_STATE, filterOf, historyLink, labelsLink, routesLink } from "./links.js";
 import { Remote } from "./live.js";
 import { labelsOfMatchers, matchersOfLabels } from "./matchers.js";
 import { chips, empty, error, facts, joined, panel, shape, verdict } from "./pieces.js";
-import { testButton } from "./test_message.js";
+import { testButton } from "./test_notification.js";
 import * as time from "./time.js";
 import { counted, figure, span } from "./words.js";
 
-/** @import { Card, Decision, Hold, Preview, Why } from "./api.js" */
+/** @import { Card, Decision, Suppression, Preview, Why } from "./api.js" */
 
-/** @typedef {Decision & { moment: number, integration: string, members: string[] }} Step */
-/** @typedef {{ why: Why, card?: Card, holds: Hold[], steps: Step[] }} Story */
+/** @typedef {Decision & { moment: number, integration: string, peers: string[] }} Step */
+/** @typedef {{ why: Why, card?: Card, suppressions: Suppression[], steps: Step[] }} Story */
 
-const SAME_MESSAGE_MS = 5000; // between one member's telling and another's word of it
+const SAME_NOTIFICATION_MS = 5000; // between a peer's delivery and the others' record of it
 const FOLDED_TEXT = 1500;
 
 /** @type {{ [decision: string]: string }} */
 const SHAPES = { "told": "good", "told by another member": "good", "failed": "critical", "muted": "held" };
 
-/** All members' decisions as one story, the latest first. Hearsay is left out where the one who told speaks
- * for itself, and the same word of several members is one step.
+/** All peers' decisions as one list, the latest first. A peer's record of another's delivery is left out where the sender
+ * reports it too, and the same decision of several peers is one step.
  * @param {Why} why */
 function stepsOf(why) {
-    const all = why.members.flatMap((member) => (member.says ?? []).flatMap(({ integration, decisions }) => decisions.map((d) => ({
-        ...d, integration, moment: Date.parse(d.at), members: [member.name],
-        meaning: d.meaning.replace(/ since it was told at \S+Z/, ""),
+    const all = why.members.flatMap((peer) => (peer.says ?? []).flatMap(({ integration, decisions }) => decisions.map((d) => ({
+        ...d, integration, moment: Date.parse(d.at), peers: [peer.name],
+        meaning: d.meaning.replace(/ since (the notification|it was told) at \S+Z/, ""),
     })))).sort((a, b) => b.moment - a.moment);
-    const isHearsay = (/** @type {Step} */ s) => s.decision === "told by another member" && all.some((told) =>
-        told.decision === "told" && told.integration === s.integration &&
-            Math.abs(told.moment - Date.parse(s.since)) < SAME_MESSAGE_MS);
+    const isSecondHand = (/** @type {Step} */ s) => s.decision === "told by another member" && all.some((sent) =>
+        sent.decision === "told" && sent.integration === s.integration &&
+            Math.abs(sent.moment - Date.parse(s.since)) < SAME_NOTIFICATION_MS);
     /** @type {Step[]} */
     const steps = [];
-    for (const step of all.filter((s) => !isHearsay(s))) {
+    for (const step of all.filter((s) => !isSecondHand(s))) {
         const later = steps.filter((s) => s.integration === step.integration).at(-1);
         const isSame = later?.meaning === step.meaning && later.error === step.error && step.decision !== "told" &&
-            !later.members.includes(step.members[0]);
-        isSame ? later.members.push(step.members[0]) : steps.push(step);
+            !later.peers.includes(step.peers[0]);
+        isSame ? later.peers.push(step.peers[0]) : steps.push(step);
     }
     return steps;
 }
 
 /** @param {Story} story */
-function viewVerdict({ why, card, holds, steps }) {
+function viewVerdict({ why, card, suppressions, steps }) {
     const { receiver, integrations } = why;
-    const toldAt = Math.max(0, ...integrations.map((i) => i.toldAt ?? 0));
-    const lastWord = toldAt > 0 && ["It was last told ", time.relative(toldAt), "."];
-    const failures = integrations.flatMap(({ name }) =>
-        steps.filter((s) => s.integration === name && !s.decision.startsWith("waits")).slice(0, 1)).filter((s) =>
-            s.decision === "failed");
+    const notifiedAt = Math.max(0, ...integrations.map((i) => i.notifiedAt ?? 0));
+    const last = notifiedAt > 0 && ["The last notification was delivered ", time.relative(notifiedAt), "."];
+    const statuses = card ? statusesOf(card) : [], has = (/** @type {string} */ state) => statuses.some((s) => s.state === state);
+    // Without a card, what fails is a resolved notification.
+    const failures = integrations.flatMap((i) => steps.filter((s) => s.integration === i.integration && !s.decision.startsWith("waits"))
+        .slice(0, 1).filter((s) => s.decision === "failed" && s.moment > (i.notifiedAt ?? 0)));
     if (!integrations.length) {
-        return verdict("held", "Nobody is told", `The receiver ${receiver} has no integrations.`);
+        return verdict("held", "Nobody is notified", `The receiver ${receiver} has no integrations.`);
     }
-    if (card && card.held === card.count) {
-        return verdict("held", `${receiver} is not told: ${card.count > 1 ? `all ${figure(card.count)} alerts are` : "the alert is"} suppressed`,
-            ...holds.map(holdLine), lastWord);
+    if (card && card.suppressed === card.count) {
+        return verdict("held",
+            `${receiver} is not notified: ${card.count > 1 ? `all ${figure(card.count)} alerts are` : "the alert is"} suppressed`,
+            ...suppressions.map(suppressionLine), last);
     }
-    if (failures.length && why.nextAt) {
-        return verdict("critical", `${receiver} does not take the message`, ...failures.map((s) => `${s.integration}: ${s.error}`),
-            lastWord);
+    if (has("failing") || (failures.length && why.nextAt)) {
+        return verdict("critical", `Notifications to ${receiver} are failing`, ...failures.map((s) => `${s.integration}: ${s.error}`),
+            last);
     }
     if (!card) {
-        return verdict("other", "Nothing fires in this group", lastWord || "No message about it is remembered.");
+        return verdict("other", "Nothing is firing in this group", last || "The notification log has no entry for it.");
     }
-    if (!card.route?.toldAt) {
-        return verdict("warning", `${receiver} has not been told yet`,
-            steps[0]?.decision.startsWith("waits") ? steps[0].meaning : "The group waits for more alerts before its message.");
+    if (has("pending")) {
+        return verdict("warning", `${receiver} has not been notified${statuses.some((s) => s.notified) ? " of all alerts" : ""} yet`,
+            steps[0]?.decision.startsWith("waits") ? steps[0].meaning
+                : why.nextAt ? ["The next flush is ", time.relative(why.nextAt), "."] : "");
     }
-    const teller = why.members.length > 1 && steps.find((s) => SHAPES[s.decision] === "good");
-    return verdict("good", [`${receiver} was told `, time.relative(toldAt), teller && teller.decision === "told" &&
-        ` by ${teller.members[0]}`],
-        card.held > 0 && `Held back: ${figure(card.held)} of its ${counted(card.count, "alert")}.`, ...holds.map(holdLine));
+    if (has("withheld")) {
+        return verdict("acknowledged", `The escalation to ${receiver} is withheld by an acknowledgement`, last);
+    }
+    const sent = why.members.length > 1 &&
+        steps.find((s) => s.decision === "told" && Math.abs(s.moment - notifiedAt) < SAME_NOTIFICATION_MS);
+    return verdict("good", [`${receiver} was notified `, time.relative(notifiedAt), sent && ` by ${sent.peers[0]}`],
+        card.suppressed > 0 && `Suppressed: ${figure(card.suppressed)} of its ${counted(card.count, "alert")}.`,
+        ...suppressions.map(suppressionLine));
 }
 
 /** @param {Story} story */
 function viewSteps({ why, steps }) {
-    const mute = why.members.filter((member) => !member.says).map((member) => member.name);
+    const unresponsive = why.members.filter((peer) => !peer.says).map((peer) => peer.name);
     return panel("What happened",
-        !steps.length ? h("p.soft", null, "Nothing was decided since the members have started.")
+        !steps.length ? h("p.soft", null, "Nothing was decided since the peers started.")
             : h("ol.steps", null, steps.map((s) => h("li", null,
             shape(SHAPES[s.decision] ?? "other"), h("p", null, s.meaning), s.error && h("p.error", null, s.error),
-            h("p.soft", null, joined([time.said(s.moment, true), s.integration, why.members.length > 1 && s.members.sort().join(", "),
+            h("p.soft", null, joined([time.said(s.moment, true), s.integration, why.members.length > 1 && s.peers.sort().join(", "),
                 s.times > 1 && `${figure(s.times)} times since ${time.said(Date.parse(s.since))}`]))))),
-        mute.length > 0 && h("p.soft", null, `No word from ${mute.join(", ")}.`));
+        unresponsive.length > 0 && h("p.soft", null, `No response from ${unresponsive.join(", ")}.`));
+}
+
+/** A repeat needs an alert that was notified and is neither suppressed nor acknowledged. @param {Story} story */
+function nextRepeat({ why, card }) {
+    const notifiedAt = card ? Math.min(...statusesOf(card).filter((s) => s.notified).map((s) => s.notifiedAt)) : Infinity;
+    if (!card || notifiedAt === Infinity) {
+        return null;
+    }
+    return isAcknowledged(card) ? "none while the alerts are acknowledged" : [
+        "not before ", time.at(Math.max(notifiedAt + why.repeatInterval, why.nextAt ?? 0)),
+        h("p.soft", null, `Every ${span(why.repeatInterval)} while an unacknowledged alert fires.`)];
 }
 
 /** @param {Story} story */
-function viewNext({ why, card, holds }) {
-    const toldAt = card && card.held < card.count && card.route?.toldAt;
-    const silentUntil = Math.max(0, ...holds.map((hold) => (hold.kind === "silence" ? hold.until : 0)));
+function viewNext(story) {
+    const { why, card, suppressions } = story;
+    const silencedUntil = Math.max(0, ...suppressions.map((s) => (s.kind === "silence" ? s.until : 0)));
+    const ackEnds = card?.acks.map((ack) => Date.parse(ack.endsAt)) ?? [];
     return panel("What comes next", facts([
-        ["Next look", why.nextAt ? [time.relative(why.nextAt), h("p.soft", null, "What has changed is told then.")]
-            : "when an alert comes"],
-        ["Reminder", toldAt ? [time.relative(Math.max(toldAt + why.repeatInterval, why.nextAt ?? 0)),
-            h("p.soft", null, `Every ${span(why.repeatInterval)} while nothing changes.`)] : null],
-        ["Silence ends", silentUntil > 0 && time.relative(silentUntil)],
+        ["Next flush", why.nextAt ? [time.relative(why.nextAt), h("p.soft", null, "Changes in the group are notified then.")]
+            : "when an alert arrives"],
+        ["Repeat", nextRepeat(story)],
+        ["Escalation", why.isEscalation && "This route is not notified of acknowledged alerts."],
+        ["Acknowledgement expires", ackEnds.length > 0 && time.relative(Math.min(...ackEnds))],
+        ["Silence expires", silencedUntil > 0 && time.relative(silencedUntil)],
     ]));
 }
 
 /** @param {Story} story */
-const viewLog = ({ why }) => why.integrations.length > 0 && panel("Who knows what", facts(why.integrations.map((i) => [i.name,
-    i.toldAt ? [`${figure(i.firing ?? 0)} firing, ${figure(i.resolved ?? 0)} ended`,
-        h("p.soft", null, "Told ", time.at(i.toldAt), ".")] : "nothing"])));
+const viewLog = ({ why, card }) => why.integrations.length > 0 && panel("Last notification",
+    facts(why.integrations.map((i) => [i.integration, i.notifiedAt
+        ? [`${figure(i.firing ?? 0)} firing, ${figure(i.resolved ?? 0)} resolved`,
+            h("p.soft", null, "Delivered ", time.at(i.notifiedAt), ".")]
+        : "none"])),
+    card && deliveryLines(statusesOf(card).filter((s) => s.state !== "delivered")));
 
 /** @param {Preview["texts"][0]} t */
 function viewText(t) {
@@ -130,12 +154,13 @@ export class WhyPage {
             const why = await api.why(group);
             const cardOf = async (/** @type {boolean} */ active) =>
                 (await api.survey({ ...ANY_STATE, matchers, active }, { only: why.id })).items.at(0);
-            const card = await cardOf(true), held = card?.held ? await cardOf(false) : undefined;
-            return { why, card, holds: held ? holdsOf(held) : [], steps: stepsOf(why) };
+            const card = await cardOf(true), suppressed = card?.suppressed ? await cardOf(false) : undefined;
+            return { why, card, suppressions: suppressed ? suppressionsOf(suppressed) : [], steps: stepsOf(why) };
         });
     }
 
     async load() {
+        refreshFailures();
         await this.story.load();
         if (this.story.value?.card) {
             await this.preview.load();
@@ -143,11 +168,11 @@ export class WhyPage {
     }
 
     /** @param {Why} why @param {Card} card */
-    viewMessage(why, card) {
+    viewPreview(why, card) {
         const { value, problem } = this.preview;
         const alert = { labels: { ...card.labels, ...card.lead.labels },
             annotations: { ...card.annotations, ...card.lead.annotations } };
-        return panel("The message", error(problem),
+        return panel("Notification preview", error(problem),
             value && [h("p.soft", null, value.texts.length
                 ? `The receiver's templates, with ${counted(value.alerts, "alert")} of this group.`
                 : "This receiver has no templates."), value.texts.map(viewText)],
@@ -157,7 +182,7 @@ export class WhyPage {
                     value: this.template, spellcheck: "false", placeholder: "{{ range .Alerts }}{{ .Labels.instance }} {{ end }}",
                     oninput: (event) => { this.template = event.target.value; return this.trial.load(); },
                 })),
-                error(this.trial.problem) || this.trial.value?.texts.map((t) => viewText({ ...t, field: "Gives" })),
+                error(this.trial.problem) || this.trial.value?.texts.map((t) => viewText({ ...t, field: "Result" })),
                 why.integrations.length > 0 && h("p.buttons", null, testButton(why.receiver, alert))]);
     }
 
@@ -168,10 +193,15 @@ export class WhyPage {
                 h("div.title", null, chips(labels), h("p.actions", null,
                     card && h("a", { href: labelsLink(labels, story.why.receiver) }, counted(card.count, "alert")),
                     h("a", { href: routesLink(matchersOfLabels({ ...labels, ...card?.labels, ...card?.lead.labels })) },
-                        "Its route")))),
-            problem ? empty("other", "This group cannot be found", `The server says: ${problem}.`) : story &&
-                [viewVerdict(story), h("div.columns.halves", null,
+                        "Route"),
+                    story && h("a", { href: historyLink({ matchers: matchersOfLabels(labels), receiver: story.why.receiver }) },
+                        "History")))),
+            problem ? empty("other", "This group cannot be found", `Server response: ${problem}.`) : story &&
+                [viewVerdict(story), card && card.acks.length > 0 && h("div.lines", null,
+                    card.acks.map((ack) => ackLine(ack, () => this.load(), { what: `${counted(ack.count, "alert")} acknowledged` })),
+                    viewPeerWarning()),
+                h("div.columns.halves", null,
                 h("div.stack", null, viewSteps(story), viewNext(story), viewLog(story)),
-                card && this.viewMessage(story.why, card))]);
+                card && this.viewPreview(story.why, card))]);
     }
 }

@@ -5,7 +5,7 @@ const BASE = location.origin + new URL("../../api/v2/", import.meta.url).pathnam
 const TIMEOUT_MS = 30000;
 
 export class Failure extends Error {
-    /** @param {"away" | "login" | "refused"} kind @param {string} message for people */
+    /** @param {"unreachable" | "login" | "rejected"} kind @param {string} message for people */
     constructor(kind, message) {
         super(message);
         this.kind = kind;
@@ -21,7 +21,7 @@ function parse(text) {
     }
 }
 
-/** This server neither redirects nor answers with a page: what does, is a login in front of it.
+/** This server neither redirects nor responds with HTML: what does is a login proxy in front of it.
  * @param {string} method @param {string} path @param {object} [body] @returns {Promise<any>} */
 export async function request(method, path, body) {
     const aborter = new AbortController(), timer = setTimeout(() => aborter.abort(), TIMEOUT_MS);
@@ -33,17 +33,17 @@ export async function request(method, path, body) {
         });
         said = parse(await response.text());
     } catch {
-        throw new Failure("away", "The server does not answer");
+        throw new Failure("unreachable", "The server is unreachable");
     } finally {
         clearTimeout(timer);
     }
     const { ok, status, statusText, type } = response;
     if (type === "opaqueredirect" || status === 401 || (status === 403 && method === "GET") || (ok && said === undefined)) {
-        throw new Failure("login", "Your login has ended");
+        throw new Failure("login", "Your login has expired");
     }
     if (!ok) {
         const reason = typeof said === "string" ? said : said?.error || said?.message;
-        throw new Failure(status > 501 ? "away" : "refused", reason || `${status} ${statusText}`);
+        throw new Failure(status > 501 ? "unreachable" : "rejected", reason || `${status} ${statusText}`);
     }
     return said;
 }

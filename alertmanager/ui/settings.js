@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The reader's choices. The first three names are those that browsers hold from upstream's pages.
+// The reader's choices. The first three names are those that browsers keep from upstream's pages.
+import { server } from "./live.js";
 import { recall, recallText, remember, rememberText } from "./storage.js";
 
 export const FIRST_DAYS = ["Sunday", "Monday", "Saturday"];
@@ -12,9 +13,11 @@ export const expandsAll = () => recall("groupExpandAll", false);
 /** @param {boolean} yes */
 export const setExpandsAll = (yes) => remember("groupExpandAll", yes);
 
-export const creator = () => recallText("defaultCreator") ?? "";
+// A name is kept for each authenticated user: a team may share one login, and several people one browser.
+const creatorKey = () => (server.user ? "creator " + server.user : "defaultCreator");
+export const creator = () => recallText(creatorKey()) || server.user || "";
 /** @param {string} name */
-export const setCreator = (name) => rememberText("defaultCreator", name);
+export const setCreator = (name) => rememberText(creatorKey(), name);
 
 /** "Europe/Berlin"; empty: the browser's. */
 export const timeZone = () => recall("timeZone", recall("localTime", true) ? "" : "UTC");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Making a silence and changing one, in a dialog or as a page, beside what it will make silent.
+// Making a silence and changing one, in a dialog or as a page, beside what it will silence.
 import { values } from "./alert_words.js";
 import * as api from "./api.js";
 import { Calendar } from "./calendar.js";
@@ -38,7 +38,7 @@ export class SilenceForm {
     /** @type {Calendar | null} */ calendar = null;
     wasTried = false;
     isSaving = false;
-    refusal = "";
+    rejection = "";
     box = new FilterBox({ id: "silence-matchers", label: "Matchers", placeholder: "label=value", hasFocus: true, onChange: () =>
         this.load() });
     /** @type {Remote<Survey | null>} */
@@ -82,7 +82,7 @@ export class SilenceForm {
         const isKept = typed.annotations === first.annotations, annotations = isKept ? draft.annotations : Object.fromEntries(pairs);
         /** @type {{ [field: string]: string | false }} */
         const problems = {
-            matchers: this.wasTried && !this.box.allMatchers.length && "Say which alerts: at least one matcher.",
+            matchers: this.wasTried && !this.box.allMatchers.length && "At least one matcher is required.",
             start: Number.isNaN(start) && "Try “now”, “Saturday 22:00” or “2030-01-31 22:00”.",
             end: Number.isNaN(end) ? "Try “90m”, “2d 4h” or “Monday 9:00”." : end <= from &&
                 (start > now ? "That is not after the start." : "That is in the past."),
@@ -113,7 +113,7 @@ export class SilenceForm {
                 createdBy, comment: this.typed.comment.trim(), annotations,
             }), end);
         } catch (problem) {
-            this.refusal = problem.message;
+            this.rejection = problem.message;
         }
         this.isSaving = false;
     }
@@ -127,11 +127,12 @@ export class SilenceForm {
 
     viewPreview() {
         const { value, problem } = this.affected;
-        const title = problem || !value ? "What will be silent" : value.shown ? `${counted(value.shown, "alert")} will be silent`
+        const title = problem || !value ? "Affected alerts" : value.shown ? `${counted(value.shown, "alert")} will be silenced`
             : "No alert matches now";
         return h("section.preview", null, h("h2", { "aria-live": "polite" }, title),
             error(problem) || (value?.shown ? affectedList(value)
-                : h("p.soft", null, value ? "Those that come while it lasts will be silent." : "Alerts appear here while you type.")));
+                : h("p.soft", null, value ? "Alerts that fire while it is active will be silenced."
+                    : "Alerts appear here while you type.")));
     }
 
     view() {
@@ -165,6 +166,6 @@ export class SilenceForm {
             h("div.buttons", null,
                 h("button.primary", { type: "submit", autofocus: this.draft.matchers.length > 0 }, this.draft.id ? "Update silence"
                     : "Create silence"),
-                button("Reset", () => this.reset()), error(this.refusal)));
+                button("Reset", () => this.reset()), error(this.rejection)));
     }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A test message to a receiver, and what came of it.
+// A test notification to a receiver, and its outcome.
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { openDialog } from "./frame.js";
@@ -28,10 +28,11 @@ function offerTest(receiver, alert) {
         isSending = false;
     }
     openDialog("Test " + receiver, () => [
-        h("p", null, "It is marked as a test, and reaches people like any other message."),
+        h("p", null, "It is marked as a test, and reaches people like any other notification."),
         h("div", { role: "status" }, outcome),
-        h("p.buttons", null, button(isFiring ? "Send its end" : "Send", () => isSending || send(), { class: "primary" }))]);
+        h("p.buttons", null, button(isFiring ? "Send the resolved notification" : "Send", () => isSending || send(),
+            { class: "primary" }))]);
 }
 
 /** @param {Parameters<typeof offerTest>} what */
-export const testButton = (...what) => button("Send a test message", () => offerTest(...what));
+export const testButton = (...what) => button("Send a test notification", () => offerTest(...what));

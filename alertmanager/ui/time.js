@@ -9,6 +9,7 @@ import { age, DAY, HOUR, MINUTE } from "./words.js";
 
 export const WEEKDAYS = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"];
 
+const NEAR_DAYS = ["yesterday", "today", "tomorrow"];
 const MORNING = 9 * HOUR; // of a day that is named without a time
 const LATEST = Date.UTC(2200, 0);
 
@@ -64,21 +65,29 @@ export function fromWall(wall) {
 /** @param {number} wall */
 export const midnight = (wall) => Math.floor(wall / DAY) * DAY;
 
+/** Down to a multiple of `step` on the zone's clock. @param {number} moment @param {number} step */
+export const floor = (moment, step) => moment - toWall(moment) % step;
+
 // ---- showing ------------------------------------------------------------------------------------
 
 /** @param {number} moment */
 export const iso = (moment) => new Date(moment).toISOString();
 
-/** "2027-01-04 09:00", as fields have it. @param {number} moment */
-export const written = (moment) => iso(toWall(moment)).slice(0, 16).replace("T", " ");
+/** "2027-01-04 09:00", as fields have it; `isExact` adds seconds other than 0. @param {number} moment */
+export const written = (moment, isExact = false) => iso(toWall(moment)).slice(0, isExact && moment % MINUTE ? 19 : 16).replace("T", " ");
+
+/** "today", "Mon 4 Jan" @param {number} moment */
+export function day(moment) {
+    const wall = toWall(moment), days = (midnight(wall) - midnight(toWall(now()))) / DAY;
+    const [weekday, date, month, year] = new Date(wall).toUTCString().split(/,? /);
+    return NEAR_DAYS[days + 1] ?? `${weekday} ${Number(date)} ${month}${Math.abs(days) > 180 ? " " + year : ""}`;
+}
+
+/** @param {number} moment @param {boolean} withSeconds */
+const clockText = (moment, withSeconds) => iso(toWall(moment)).slice(11, withSeconds ? 19 : 16);
 
 /** "today 09:00", "Mon 4 Jan 09:00" @param {number} moment */
-export function said(moment, withSeconds = false) {
-    const wall = toWall(moment), days = (midnight(wall) - midnight(toWall(now()))) / DAY;
-    const [weekday, day, month, year, clock] = new Date(wall).toUTCString().split(/,? /);
-    const date = ["yesterday", "today", "tomorrow"][days + 1] ?? `${weekday} ${Number(day)} ${month}${Math.abs(days) > 180 ? " " + year : ""}`;
-    return `${date} ${clock.slice(0, withSeconds ? 8 : 5)}`;
-}
+export const said = (moment, withSeconds = false) => `${day(moment)} ${clockText(moment, withSeconds)}`;
 
 /** The exact time is worked out for whoever points at it. @param {number} moment @param {string} text */
 const element = (moment, text) =>
@@ -86,6 +95,8 @@ const element = (moment, text) =>
 
 /** @param {number} moment */
 export const at = (moment) => element(moment, said(moment));
+/** "09:00:05" @param {number} moment */
+export const clock = (moment) => element(moment, clockText(moment, true));
 /** "1 h 14 min" @param {number} moment */
 export const since = (moment) => element(moment, age(now() - moment));
 /** "12 min ago", "in 3 h" @param {number} moment */
@@ -119,19 +130,19 @@ function readClock(text) {
  * @param {string} text @param {number} base a wall time, like the result */
 function readWall(text, base) {
     const [, date, name, rest] = /^(?:(\d{4}-\d\d-\d\d)t?|(?!noon|midnight|morning)([a-z]{3,}))?,? ?(?:at )?(.*)$/.exec(text) ?? [];
-    const clock = rest ? readClock(rest) : date ? 0 : MORNING;
+    const ms = rest ? readClock(rest) : date ? 0 : MORNING;
     if (date) {
-        return new Date(date).toJSON()?.startsWith(date) ? Date.parse(date) + clock : NaN;
+        return new Date(date).toJSON()?.startsWith(date) ? Date.parse(date) + ms : NaN;
     }
-    if (name === "today" || name === "tomorrow") {
-        return midnight(toWall(now())) + (name === "today" ? 0 : DAY) + clock;
+    if (NEAR_DAYS.includes(name)) {
+        return midnight(toWall(now())) + (NEAR_DAYS.indexOf(name) - 1) * DAY + ms;
     }
     if (!name && /^\d*$/.test(rest)) { // two hours, or two o'clock?
         return NaN;
     }
     const days = Array.from({ length: 8 }, (_, i) => midnight(base) + i * DAY);
-    return (days.find((day) => day + clock > base &&
-        WEEKDAYS[new Date(day).getUTCDay()].toLowerCase().startsWith(name ?? "")) ?? NaN) + clock;
+    return (days.find((start) => start + ms > base &&
+        WEEKDAYS[new Date(start).getUTCDay()].toLowerCase().startsWith(name ?? "")) ?? NaN) + ms;
 }
 
 /** Any of those, "now", or RFC 3339 with a zone of its own.
@@ -143,4 +154,13 @@ export function readMoment(typed, base) {
         : /^\d{4}-.*:\d\d(\.\d+)?(z|[+-]\d\d:?\d\d)$/.test(text) ? Date.parse(text.toUpperCase())
             : Number.isNaN(wall) ? base + readDuration(text) : fromWall(wall);
     return moment < LATEST ? moment : NaN;
+}
+
+/** The same for the past: a duration counts back from now. A time of day or a weekday is the latest such, or the first after `after`.
+ * @param {string} typed @param {number} [after] */
+export function readPast(typed, after) {
+    const text = typed.trim().toLowerCase().replace(/ ago$/, ""), ago = readDuration(text);
+    const isWeekday = WEEKDAYS.some((name) => text.startsWith(name.slice(0, 3).toLowerCase()));
+    const moment = Number.isNaN(ago) ? readMoment(text, after || now() - (isWeekday ? 7 * DAY : DAY)) : now() - ago;
+    return moment > 0 ? moment : NaN;
 }

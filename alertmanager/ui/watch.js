@@ -3,33 +3,36 @@
 // pages.
 import { request } from "./request.js";
 
-/** @typedef {{ revision: number, members: number, troubles: number, edition: string }} Pulse */
-/** @typedef {{ pulse?: Pulse, failure?: "away" | "login" }} News */
+/** @typedef {{
+ *     revision: number, edition: string, user: string, hasHistory?: true, problems: { [kind: string]: number },
+ *     unsupportedPeers: string[], unreachablePeers: string[],
+ * }} Pulse */
+/** @typedef {{ pulse?: Pulse, failure?: "unreachable" | "login" }} Update */
 
 const PAUSE_MS = 1000; // pages ask for what has changed meanwhile, over the same connection
 export const RETRY_MS = 3000;
 
 export const WORKER_URL = import.meta.url;
 
-/** @param {(news: News) => void} tell */
-export async function watch(tell) {
-    /** @type {News} */
-    let news = {};
+/** @param {(update: Update) => void} report */
+export async function watch(report) {
+    /** @type {Update} */
+    let update = {};
     for (;;) {
         try {
-            news = { pulse: await request("GET", "pages/changes?since=" + (news.pulse?.revision ?? "")) };
+            update = { pulse: await request("GET", "pages/changes?since=" + (update.pulse?.revision ?? "")) };
         } catch (problem) {
-            news = { failure: problem.kind === "login" ? "login" : "away" };
+            update = { failure: problem.kind === "login" ? "login" : "unreachable" };
         }
-        tell(news);
-        await new Promise((resolve) => setTimeout(resolve, news.pulse ? PAUSE_MS : RETRY_MS));
+        report(update);
+        await new Promise((resolve) => setTimeout(resolve, update.pulse ? PAUSE_MS : RETRY_MS));
     }
 }
 
 if ("onconnect" in self) {
     const pages = new BroadcastChannel(WORKER_URL);
-    /** @type {News} */
+    /** @type {Update} */
     let last = {};
     self.onconnect = () => last.pulse && pages.postMessage(last);
-    watch((news) => pages.postMessage(last = news));
+    watch((update) => pages.postMessage(last = update));
 }

@@ -36,10 +36,10 @@ export function confirm(title, question, act) {
 }
 
 /** Says what was done, in a corner. Nothing: takes it away. @param {Child[]} content */
-export function tell(...content) {
+export function showNotice(...content) {
     notice = content.length > 0 && content;
     window.clearTimeout(noticeTimer);
-    noticeTimer = notice ? window.setTimeout(tell, NOTICE_MS) : 0;
+    noticeTimer = notice ? window.setTimeout(showNotice, NOTICE_MS) : 0;
     redraw();
 }
 
@@ -49,7 +49,7 @@ export function copy(text, what) {
         event.clipboardData?.setData("text/plain", text);
         event.preventDefault();
     };
-    tell(document.execCommand("copy") ? what + " copied" : text);
+    showNotice(document.execCommand("copy") ? what + " copied" : text);
     document.oncopy = null;
 }
 
@@ -61,7 +61,7 @@ const keyList = (keys) => [
         [h("dt", null, names.split(" ").map((name) => h("kbd", null, name))), h("dd", null, meaning)])),
     h("label.check", null, h("input", { type: "checkbox", checked: recall("keys", true), onchange: (e) =>
         remember("keys", e.target.checked) }),
-        "Single keys act")];
+        "Enable single-key shortcuts")];
 
 /** @param {Element | null} current @param {number} step */
 function moveFocus(current, step) {
@@ -107,7 +107,7 @@ export function frame(f, content) {
         h("main", { tabindex: -1 }, content),
         h("footer", null, action("Keys", () => openDialog("Keys", () => keyList(keys)), { "data-key": "?" }), f.footer),
         h("div.notices", { role: "status" }, f.banner && h("p.banner", null, f.banner),
-            notice && h("p", null, notice, action("×", () => tell(), { "aria-label": "Dismiss" }))),
+            notice && h("p", null, notice, action("×", () => showNotice(), { "aria-label": "Dismiss" }))),
         dialog && h("dialog", { "aria-label": dialog.title, made: (e) => e.showModal(), onclose: () => { dialog = null; } },
             h("div.title", null, h("h2", null, dialog.title), button("×", closeDialog, { class: "close", "aria-label": "Close" })),
             dialog.view()),

@@ -4,8 +4,12 @@
     TOCSIN_BIN=build/release/bin python3 tests/e2e/night.py FOLDER     # takes the pictures
 """
 
+import contextlib
+import itertools
 import os
+import sqlite3
 import sys
+import time
 import unittest
 
 import browser
@@ -102,11 +106,19 @@ class Night:
             page.go(self.url + address)
             page.wait_text(text)
 
-        go("#/alerts", "told")
+        go("#/alerts", "failing since")
+        page.wait("document.querySelector('.strip i')")
+        page.click("Comment…", ".card", having="CPU above")
+        page.fill("#creator", "ben")
+        page.fill("#comment", "Scaling out the web pool")
+        yield "acknowledging"
+        page.click("Acknowledge", "dialog")
+        page.wait_text("Acknowledged by ben")
+        page.click("×", ".notices")
         page.click("PostgreSQL")
         yield "alerts"
         page.click("Silence", ".card")
-        page.wait_text("3 alerts will be silent", "dialog")
+        page.wait_text("3 alerts will be silenced", "dialog")
         yield "silencing"
         page.press("Escape")
         page.click("Why")
@@ -117,15 +129,20 @@ class Night:
         page.fill("#alerts-filter", "team=")
         page.wait_text("team=storage", ".offers")
         yield "suppressed"
+        cpu = self.am.alerts("?filter=alertname%3DHighCPU")[0]
         for name, address, text in [
-            ("routes", "#/routes?filter={team=db,severity=critical,alertname=Test}", "Goes to"),
-            ("members", "#/members", "Version"),
+            ("history", "#/history", "Not delivered"), ("noisiest", "#/history?view=noisiest", "Noisiest receivers"),
+            ("alert", "#/alerts/" + cpu["fingerprint"], "still firing"),
+            ("acknowledged", "#/alerts?expand=all&filter={alertname=~\"HighCPU|DiskFilling\"}", "Undo"),
+            ("routes", "#/routes?filter={team=db,severity=critical,alertname=Test}", "Routed to"),
+            ("peers", "#/peers", "Version"),
             ("silences", "#/silences", "Kernel"), ("silence", "#/silences/" + self.silence, "Affected alerts"),
             ("status", "#/status", "Version Information"), ("settings", "#/settings", "Time zone"),
-            ("nothing", "#/alerts?search=zebra", "Nothing matches"), ("nowhere", "#/nowhere", "no such page"),
+            ("nothing", "#/alerts?search=zebra", "No firing alert matches"), ("nowhere", "#/nowhere", "no such page"),
         ]:
             go(address, text)
             yield name
+        request("DELETE", self.am.address, "/am/api/v2/acknowledgement/" + cpu["acknowledgement"]["id"])
         page.click("Keys", "footer")
         yield "keys"
         go("#/silences/new", "Matchers")
@@ -154,12 +171,47 @@ class PageTest(unittest.TestCase):
         self.assertEqual(self.page.problems(), [])
 
 
+def add_past(night):
+    """Gives the history a past: incidents that have resolved are copied to earlier hours in the first peer's database."""
+    am, began = night.am, time.time_ns()
+    incidents = [*firing("QueueBacklog", "critical", "web", "us-east-1", 1, hosts("worker", 2), "Order queue is backing up",
+                         description="More than 10,000 orders are waiting.", runbook_url="http://wiki.example/queue"),
+                 *firing("HighCPU", "warning", "web", "eu-west-1", 1, ["web-11"], "CPU above 90 % for 15 minutes")]
+    am.post_alerts(incidents)
+    night.sink.wait(1, name="QueueBacklog")
+    time.sleep(1)  # the notification lies well within the episode
+    am.post_alerts([{**a, "endsAt": rfc3339()} for a in incidents])
+    am.stop()
+    with contextlib.closing(sqlite3.connect(os.path.join(am.data, "history.db"))) as db, db:
+        rows = db.execute("SELECT * FROM events WHERE time > ? AND kind IN (1, 2, 5)", (began,)).fetchall()
+        for hours in 2.2, 6.1, 6.5, 7.4, 8.3, 15.6, 21:
+            def earlier(at, by=int(hours * 3600e9)):
+                return at and began - by + (at - began) * 200
+            db.executemany("INSERT INTO events VALUES (NULL, ?, ?, ?, ?, ?, ?, ?)",
+                           [(kind, subject, earlier(at), earlier(other), *rest) for _, kind, subject, at, other, *rest in rows])
+    am.start()
+    wait_for("the cluster", lambda: am.is_settled(len(night.members)))
+
+
+def tour_of_the_past(night, page):
+    page.go(night.url + "#/alerts?filter={alertname=QueueBacklog}")
+    page.wait_text("Recently resolved")
+    yield "old-link"
+    page.click("QueueBacklog", ".recent")
+    page.wait_text("Delivered to")
+    yield "resolved"
+    page.go(night.url + "#/history?from=12h&to=1h")
+    page.wait_text("Delivered to")
+    yield "past"
+
+
 def take_pictures(folder):
     with World() as world, browser.Browser() as chromium:
         night = Night(world, 3)
+        add_past(night)
         page = chromium.open(night.url)
         page.wait("document.querySelector('nav') && !localStorage.setItem('defaultCreator', 'ben')")
-        for name in night.tour(page):
+        for name in itertools.chain(night.tour(page), tour_of_the_past(night, page)):
             for width, size in (("narrow", browser.NARROW), ("wide", browser.WIDE)):
                 for colours in ("dark", "light"):
                     page.look(size, colours)

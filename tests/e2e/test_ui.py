@@ -84,11 +84,19 @@ class Ui(PageTest):
         page = self.page
         self.go("#/alerts?search=grösse")
         page.wait_text(HOSTILE)
-        self.assertEqual(page.evaluate("[...document.querySelectorAll('.body a')].map((a) => a.href)"),
+        self.assertEqual(page.evaluate("[...document.querySelectorAll('.body a:not([href^=\"#\"])')].map((a) => a.href)"),
                          ["http://wiki.example/odd"])
         self.assertNotIn("line", page.text(".body"))  # long: folded
         page.click("Silence", ".card")
-        page.wait_text("1 alert will be silent", "dialog")
+        page.wait_text("1 alert will be silenced", "dialog")
+        page.press("Escape")
+        page.click("Details")
+        page.wait_text("still firing", ".timeline")
+        page.wait_text(HOSTILE)
+        self.assertEqual(page.evaluate("[...document.querySelectorAll('main a:not([href^=\"#\"])')].map((a) => a.href)"),
+                         ["http://wiki.example/odd"])
+        page.click("Similar alerts")
+        page.wait_text(HOSTILE, ".timeline")
         self.assertIsNone(page.evaluate("window.hurt ?? null"))
 
     def test_addresses_of_upstream(self):
@@ -117,10 +125,10 @@ class Ui(PageTest):
                 self.wait_cards(*cards)
         for address, text in [
             ("#/silences?filter=" + quote('{team="web"}'), "No active silence matches"),
-            ("#/silences/new?filter=%7Bteam%3D%22db%22,severity%3D%22critical%22%2C%7D", "3 alerts will be silent"),
+            ("#/silences/new?filter=%7Bteam%3D%22db%22,severity%3D%22critical%22%2C%7D", "3 alerts will be silenced"),
             ("#/silences/" + self.night.silence, "Affected alerts: 9"),
             (f"#/silences/{self.night.silence}/edit", "Update silence"),
-            ("#/silences/00000000-0000-0000-0000-000000000000", "no such silence"),
+            ("#/silences/00000000-0000-0000-0000-000000000000", "silence cannot be found"),
             ("#/status", "receiver: db-pager"), ("#/settings", "First day of the week"),
             ("ui/silences", "Kernel upgrade"), ("ui/config", "receiver: db-pager"), ("ui/alerts?receiver=db-chat", "1 alert in"),
         ]:
@@ -178,6 +186,18 @@ class Ui(PageTest):
         }.items():
             found = self.call("time.js", f"(m.setServerTime(Date.UTC(2030, 2, 29, 11)), new Date(m.readMoment({json.dumps(text)}, m.now())).toJSON())")
             self.assertEqual(found and found[5:16], meant, text)
+        for text, meant in {"02:00": "03-29T01:00", "22:00": "03-28T21:00", "yesterday 9:00": "03-28T08:00", "3h ago": "03-29T08:00",
+                            "monday 9:00": "03-25T08:00", "2030-01-31 22:00": "01-31T21:00", "": None, "99y": None}.items():
+            found = self.call("time.js", f"(m.setServerTime(Date.UTC(2030, 2, 29, 11)), new Date(m.readPast({json.dumps(text)})).toJSON())")
+            self.assertEqual(found and found[5:16], meant, text)
+
+    def test_similar_events_are_folded(self):
+        self.go("#/settings")
+        self.page.wait_text("Time zone")
+        events = [{"kind": "firing", "time": f"2030-01-01T{at}:00Z", "labels": {"alertname": name}} for name, at in [
+            ("A", "10:00"), ("B", "10:00"), ("A", "10:00"), ("A", "09:00"), ("B", "08:00"), ("A", "07:00"), ("A", "06:00")]]
+        self.assertEqual(self.call("timeline.js", f"m.foldRuns({json.dumps(events)}).map((run) => run[0].labels.alertname + run.length)"),
+                         ["A3", "B1", "B1", "A1", "A1"])
 
     def test_life_of_a_silence(self):
         page = self.page
@@ -185,7 +205,7 @@ class Ui(PageTest):
         page.click("Create silence")
         page.wait_text("at least one matcher must not match the empty string")
         page.fill("#silence-matchers", "HighCPU")
-        page.wait_text("11 alerts will be silent")
+        page.wait_text("11 alerts will be silenced")
         page.fill("#end", "90x")
         page.wait_text("Try “90m”")
         page.fill("#end", "1d 2h")
@@ -213,8 +233,8 @@ class Ui(PageTest):
         self.go("#/silences")
         page.fill("#silences-filter", "CLEO")
         self.wait_cards("another", "changed")
-        page.click("Choose all")
-        page.click("Expire 2 chosen")
+        page.click("Select all")
+        page.click("Expire 2 selected")
         page.click("Confirm", "dialog")
         page.click("2 expired")
         page.click("Recreate", ".card", having="changed by hand")
@@ -234,9 +254,10 @@ class Ui(PageTest):
         page.press("j", "j", "j", "k", "Enter")
         page.wait_text("instance=checkout")
         page.press("a")
-        page.wait_gone("Checkout fails")
-        (made,) = self.silences()
-        self.assertAlmostEqual(length(made), 3600, delta=60)
+        self.wait_cards(FIRING[0], *FIRING[2:], FIRING[1])
+        (made,) = self.am.get("/api/v2/acknowledgements").json()
+        self.assertAlmostEqual(length({**made, "startsAt": made["createdAt"]}), 3600, delta=60)
+        self.assertEqual(self.silences(), [])
         page.wait_text("Undo", ".notices")
         page.press("u")
         self.wait_cards(*FIRING)
@@ -244,8 +265,8 @@ class Ui(PageTest):
         self.wait_cards("Disk")
         self.assertEqual(page.evaluate("localStorage.groupExpandAll"), "true")
         page.press("Escape", "Escape", "j", "w")
-        page.wait_text("does not take the message")
-        page.press("5")
+        page.wait_text("Notifications to Storage (24x7) are failing")
+        page.press("6")
         page.wait_text("Notifications to Storage (24x7) are being retried: 1 group waits.")
         page.wait_text("unexpected status code 503")
 
@@ -264,27 +285,34 @@ class Ui(PageTest):
         self.call("live.js", "m.server.isPaused = true")
         self.addCleanup(self.page.go, "about:blank")
 
-    def assert_silenced(self, label_sets):
-        found = self.am.get("/api/v2/alerts?filter=alertname%3DAck").json()
-        self.assertCountEqual([a["labels"] for a in found if a["status"]["silencedBy"]],
+    def assert_acknowledged(self, label_sets):
+        self.assertCountEqual([a["labels"] for a in self.am.get("/api/v2/acknowledgements").json()],
                               [{"alertname": "Ack", **labels} for labels in label_sets])
 
-    def test_acknowledging_silences_exactly_the_displayed_alerts(self):
-        shown = [{"host": "a.b", "constructor": "1"}, {"host": 'C:\\(x|"y"', "constructor": "1"}, {"constructor": "1"},
-                 {"host": "c", "constructor": "2"}, {"host": "d"}]
+    def test_acknowledging_covers_exactly_the_displayed_alerts(self):
+        page = self.page
+        shown = [{"host": "a.b", "constructor": "1"}, {"host": 'C:\\(x|"y"', "constructor": "1"}, {"constructor": "1"}, {"host": "d"}]
         self.fire(*shown)
-        self.show_card(5, creator="")
+        self.show_card(4, creator="")
         self.fire({"host": "early"}, {"host": "d", "extra": "1"})
-        self.page.click("Acknowledge")
-        self.page.fill("#creator", "dora")
-        self.page.evaluate("document.querySelector('dialog form').requestSubmit()")
-        self.page.wait_text("Silenced until", ".notices")
-        self.fire({"host": "a-b", "constructor": "1"}, {"host": "a.b", "constructor": "2"}, {"host": "d", "constructor": "1"}, {})
-        self.assert_silenced(shown)
-        self.assertEqual([s["createdBy"] for s in self.silences()], ["dora"] * 3)
-        self.page.click("Undo", ".notices")
-        self.page.wait_text("3 silences expired", ".notices")
-        self.assert_silenced([])
+        page.click("Acknowledge")
+        page.fill("#creator", "dora")
+        page.fill("#comment", HOSTILE)
+        page.fill("#end", "40d")
+        page.wait_text("within the next 30 d", "dialog")
+        page.click("4 h", "dialog")
+        page.click("Acknowledge", "dialog")
+        page.wait_text("4 of 6 acknowledged by dora, 3 h 5")
+        page.wait_text(HOSTILE, ".body")
+        self.assert_acknowledged(shown)
+        page.click("Show 1 more")
+        page.click("Undo", ".row", having="host=a.b")
+        page.wait_text("3 of 6 acknowledged")
+        self.assert_acknowledged(shown[1:])
+        page.click("Acknowledge", ".row", having="host=early")
+        page.wait_text("4 of 6 acknowledged")
+        self.assert_acknowledged([*shown[1:], {"host": "early"}])
+        self.assertEqual(self.silences(), [])
 
     def test_acknowledging_a_filtered_card_with_more_alerts_than_rows(self):
         shown = [{"host": f"wanted-{i}"} for i in range(9)]
@@ -292,20 +320,11 @@ class Ui(PageTest):
         self.show_card(8, search="wanted")
         self.fire(shown[8])
         self.page.click("Acknowledge")
-        self.page.wait_text("the group has changed", ".notices")
-        self.assert_silenced([])
-        self.page.wait_text("9 alerts in 1 group")
-        self.page.click("Acknowledge")
-        self.page.wait_text("Silenced until", ".notices")
-        self.assert_silenced(shown)
-
-    def test_acknowledging_a_huge_card_offers_a_silence(self):
-        self.fire(*[{"host": str(i)} for i in range(51)])
-        self.show_card(51)
-        self.page.click("Acknowledge")
-        self.page.wait_text("at most 50 alerts", "dialog")
-        self.page.wait_text("51 alerts will be silent", "dialog")
-        self.assertEqual(self.silences(), [])
+        self.page.wait_text("8 of 9 acknowledged by ben")
+        self.assert_acknowledged(shown[:8])
+        self.page.click("Undo", ".notices")
+        self.page.wait_gone("acknowledged")
+        self.assert_acknowledged([])
 
     def test_settings(self):
         self.go("#/settings")

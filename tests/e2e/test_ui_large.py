@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The pages with 20,000 alerts, vmalert's with 10,000: time to the first view and to expand all, and memory.
+"""The pages with 20,000 alerts (or UI_ALERTS), vmalert's with 10,000: time to the first view and to expand all, and memory.
 
 The limits are twice what is promised. Times are the best of up to five visits, and count only what the
 page and the server computed, if that is less than what passed: a busy machine makes nothing fail.
@@ -8,6 +8,7 @@ page and the server computed, if that is less than what passed: a busy machine m
 import http.server
 import json
 import math
+import os
 import threading
 import time
 import unittest
@@ -15,6 +16,7 @@ import unittest
 import browser
 from harness import World, alert, wait_for
 
+ALERTS = int(os.environ.get("UI_ALERTS", 20000))
 SECONDS_MAX, MIB_MAX, VISITS_MAX = 2, 200, 5
 CONFIG = "route: {receiver: team, group_by: [alertname], group_wait: 1h}\nreceivers: [{name: team}]"
 DRAWN = "new Promise((go) => requestAnimationFrame(() => setTimeout(go)))"
@@ -83,14 +85,27 @@ class Large(unittest.TestCase):
 
     def test_alertmanager(self):
         am = self.world.alertmanager("am", CONFIG, cluster=False).start()
-        alerts = [{**alert(f"Rule{i // 10}", 3600, i / 10 - 2100, severity="warning", instance=f"host-{i}", job="node",
+        alerts = [{**alert(f"Rule{i // 10}", 3600, (i - ALERTS) / 10 - 100, severity="warning", instance=f"host-{i}", job="node",
                            cluster=f"c{i // 1000}"),
-                   "annotations": {"summary": f"host-{i} is slow", "runbook": "http://wiki.example/slow"}} for i in range(20000)]
+                   "annotations": {"summary": f"host-{i} is slow", "runbook": "http://wiki.example/slow"}} for i in range(ALERTS)]
+        last = f"Rule{ALERTS // 10 - 1}"
         for at in range(0, len(alerts), 2000):
             am.post_alerts(alerts[at:at + 2000])
-        self.measure(am, "/#/alerts?expand=none", "20,000 alerts in 2,000 groups", "Rule1999")
-        self.measure(am, "/#/alerts?expand=none&group=cluster&customGrouping", "20,000 alerts in 20 groups", "c19")
-        self.measure(am, "/#/alerts?expand=none&group=instance&customGrouping", "20,000 alerts in 20,000 groups", "Rule1999")
+        self.measure(am, "/#/alerts?expand=none", f"{ALERTS:,} alerts in {ALERTS // 10:,} groups", last)
+        self.measure(am, "/#/alerts?expand=none&group=cluster&customGrouping", f"{ALERTS:,} alerts in {ALERTS // 1000} groups",
+                     f"c{ALERTS // 1000 - 1}")
+        self.measure(am, "/#/alerts?expand=none&group=instance&customGrouping", f"{ALERTS:,} alerts in {ALERTS:,} groups", last)
+
+        page = self.browser.open(f"http://{am.address}/#/alerts?group=&customGrouping")
+        page.wait_text(f"{ALERTS:,} alerts in 1 group")
+        page.evaluate("localStorage.defaultCreator = 'ben'")
+        print("acknowledging all, then the history:")
+        self.timed(am, page, lambda: page.click("Acknowledge"),
+                   "document.querySelector('.card').innerText.includes('Acknowledged by')")
+        page.wait_text(f"{ALERTS:,} acknowledged", ".bar")
+        self.timed(am, page, lambda: page.click("History", "nav"),
+                   "document.querySelector('.event') && document.querySelector('.bars')")
+        self.assertEqual(page.problems(), [])
 
     def test_vmalert(self):
         source = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Datasource))

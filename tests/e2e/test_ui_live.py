@@ -63,7 +63,7 @@ class Live(PageTest):
         page = self.page
         page.go(self.url)
         page.wait_text("Nothing is firing")
-        page.wait_text("Quiet for")
+        page.wait_text("No firing alert for")
         self.check_barriers()
         self.am.post_alerts([alert(f"Old{i:03}", starts_in=i - 999, severity="warning") for i in range(200)])
         page.click("Old030")
@@ -77,14 +77,14 @@ class Live(PageTest):
         page.evaluate("document.querySelector('.opener[aria-expanded=true]').focus({preventScroll: true})")
         self.assertEqual(page.evaluate(where), before)
 
-    def test_the_old_list_stays_while_the_server_is_away(self):
+    def test_the_old_list_stays_while_the_server_is_down(self):
         page = self.page
         self.am.post_alerts([alert("Down")])
         page.call("Page.addScriptToEvaluateOnNewDocument", {"source": "delete window.SharedWorker"})  # as on some phones
         page.go(self.url)
         page.wait_text("Down")
         self.am.stop()
-        page.wait("/does not answer.\\s+What you see is .* old/.test(document.querySelector('.banner').innerText)")
+        page.wait("/is unreachable.\\s+What you see is .* old/.test(document.querySelector('.banner').innerText)")
         self.assertIn("alertname=Down", page.text())
         self.check_barriers()
         self.am.start().post_alerts([alert("Back")])
@@ -107,7 +107,7 @@ class Live(PageTest):
         self.assertEqual(self.am.get("/api/v2/alerts").status, 200)  # the only slot is free
         gate.is_open = False
         self.am.post_alerts([alert("Down", host="b")])
-        page.wait_text("Your login has ended", ".banner")
+        page.wait_text("Your login has expired", ".banner")
         page.wait("window.back = document.querySelector('.banner button')")
         gate.is_open = True
         page.evaluate("back.click()")

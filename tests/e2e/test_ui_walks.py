@@ -19,7 +19,7 @@ class Walks(PageTest):
     def setUp(self):
         super().setUp()
         self.page.go(self.night.url)
-        self.page.wait_text("db-pager, told")
+        self.page.wait_text("db-pager, notified")
 
     def test_page_at_night(self):
         page = self.page
@@ -29,7 +29,7 @@ class Walks(PageTest):
         page.evaluate("addEventListener('copy', (e) => { window.copied = e.clipboardData.getData('text/plain'); })")
         page.click("Copy link")
         page.click("Silence", ".card")
-        page.wait_text("3 alerts will be silent", "dialog")
+        page.wait_text("3 alerts will be silenced", "dialog")
         page.type("ben")  # once for each browser
         page.click("Create silence", "dialog")
         page.wait_text("21 suppressed")
@@ -45,7 +45,7 @@ class Walks(PageTest):
         page.click("New silence", "header")
         page.wait("document.activeElement.id === 'silence-matchers'")
         page.type("instance=edge-*")
-        page.wait_text("4 alerts will be silent")
+        page.wait_text("4 alerts will be silenced")
         page.press("Tab")
         page.type("2040-06-02 22:00")
         page.click("Monday 9:00")
@@ -59,16 +59,16 @@ class Walks(PageTest):
                  for k in ("startsAt", "endsAt")]
         self.assertEqual((made["comment"], times), ("New switches", ["Sat 22:00", "Mon 09:00"]))
 
-    def test_why_somebody_was_not_told(self):
+    def test_why_somebody_was_not_notified(self):
         page = self.page
         page.click("18 suppressed: show")
         page.click("Why", ".card", having="Node is rebooting")
-        page.wait_text("ops is not told: all 9 alerts are suppressed", ".verdict")
+        page.wait_text("ops is not notified: all 9 alerts are suppressed", ".verdict")
         page.wait_text("Kernel upgrade, rack 12", ".verdict")
         page.wait_text("Muted: 9 by silence", ".steps")
         self.assertEqual(page.clicks, 2)
 
-    def test_each_member_says_who_told_and_what(self):
+    def test_each_peer_shows_who_notified(self):
         page = self.page
         page.go(f"http://{self.night.members[2].address}/am/")
         page.wait_text("21 alerts")
@@ -86,17 +86,17 @@ class Walks(PageTest):
         page.wait("document.activeElement.id === 'route-labels'")
         page.type("team=web severity=critical Trial")
         page.press("Enter")
-        page.wait_text("Goes to web-chat")
-        page.wait_text("an earlier route took it")
-        page.click("Send a test message")
+        page.wait_text("Routed to web-chat")
+        page.wait_text("an earlier route matched")
+        page.click("Send a test notification")
         page.click("Send", "dialog")
         page.wait_text("Delivered", "dialog")
         self.assertEqual(page.clicks, 3)
-        page.click("Send its end", "dialog")
+        page.click("Send the resolved", "dialog")
         self.assertEqual([m.status for m in self.night.sink.wait(2, name="Trial", peer="web-chat")], ["firing", "resolved"])
 
-    def test_compare_members(self):
-        self.page.click("Members", "nav")
+    def test_compare_peers(self):
+        self.page.click("Peers", "nav")
         self.page.wait_text("am-3 differs in alerts")
         self.page.wait("document.querySelector('.part').innerText.trim().split(/\\s+/).join() === 'BackupMissing,1,1,0'")
         self.assertEqual(self.page.clicks, 1)

@@ -41,6 +41,9 @@ static bool count_alert(struct census *c, time_ns now)
     tally_add(&c->figures.alerts, hash);
     c->figures.lacks_names |= !n;
     c->figures.details += hash_mix(hash, labels_xxh64(a->annotations) + (uint64_t)a->starts_at.t);
+    const struct ack *ack = acks_covering(c->am->acks, a, now);
+    if (ack)
+        tally_add(&c->figures.acks, hash_mix(hash, (uint64_t)ack->version));
     return true;
 }
 

@@ -26,7 +26,8 @@ struct census_name {
 struct census_figures {
     struct tally alerts;   // that fire, by their labels
     struct tally silences; // that have not expired
-    uint64_t details;      // a digest of what else pages show of both
+    struct tally acks;     // firing alerts that are acknowledged
+    uint64_t details;      // a digest of what else pages show of them
     struct map names;      // struct census_name
     bool lacks_names;      // there were too many
 };

@@ -4,7 +4,7 @@
 
 #include "base/core/alloc.h"
 
-#define HOLDING_SILENCES_MAX 4 // shown for one alert
+#define SILENCES_SHOWN_MAX 4 // shown for one alert
 
 // ---- life --------------------------------------------------------------------------------------
 
@@ -59,6 +59,7 @@ struct json_writer pages_answer_begin(struct web_request *r)
     *w.out = (struct buf){.mem = r->x->mem, .max = PAGES_ANSWER_BYTES_MAX};
     json_object_begin(&w);
     pages_put_time(&w, "now", env_now(r->am->env));
+    json_put_member(&w, "user", web_user(r));
     return w;
 }
 
@@ -100,13 +101,20 @@ void pages_put_hash(struct json_writer *w, const char *key, uint64_t hash)
     json_put_member(w, key, buf_str(&digits));
 }
 
+void pages_put_integration(struct json_writer *w, str kind, uint32_t idx)
+{
+    defer(buf_done) struct buf name = {0};
+    buf_printf(&name, "%.*s[%u]", STR(kind), idx);
+    json_put_member(w, "integration", buf_str(&name));
+}
+
 void pages_put_list_begin(struct json_writer *w, const char *key)
 {
     json_put_key(w, str_c(key));
     json_array_begin(w);
 }
 
-// ---- what holds an alert back ------------------------------------------------------------------
+// ---- what suppresses an alert ------------------------------------------------------------------
 
 static void put_intervals(struct json_writer *w, const struct route *route, struct env *env)
 {
@@ -128,23 +136,24 @@ static void put_silences(struct json_writer *w, struct am *am, struct labels *la
 {
     struct silence_ids ids = {0};
     silences_mutes(am->silences, labels, &ids);
-    for (size_t i = 0; i < ids.count && i < HOLDING_SILENCES_MAX; i++) {
+    for (size_t i = 0; i < ids.count && i < SILENCES_SHOWN_MAX; i++) {
         const struct silence *s = silences_find(am->silences, ids.items[i]);
         json_object_begin(w);
         json_put_member(w, "kind", S("silence"));
         json_put_member(w, "id", s->id);
-        json_put_member(w, "by", s->created_by);
+        json_put_member(w, "createdBy", s->created_by);
+        json_put_member_given(w, "user", s->user);
         json_put_member(w, "comment", s->comment);
         pages_put_time(w, "until", s->ends_at);
         json_object_end(w);
     }
 }
 
-void pages_put_holds(struct json_writer *w, struct am *am, struct labels *labels,
-                     const struct route *route)
+void pages_put_suppressions(struct json_writer *w, struct am *am, struct labels *labels,
+                            const struct route *route)
 {
     struct inhibit_hit hit;
-    pages_put_list_begin(w, "holds");
+    pages_put_list_begin(w, "suppressions");
     put_silences(w, am, labels);
     if (inhibitor_mutes(am->runtime->inhibitor, labels, env_now(am->env), &hit)) {
         json_object_begin(w);
@@ -215,7 +224,7 @@ bool pages_group_read(struct web_request *r, struct pages_group *ret)
     url_params_parse(r->x->query, r->x->mem, &p);
     ret->route = find_route(runtime->config->route, url_param_first(&p, S("route"), NULL));
     if (!ret->route) {
-        api_reply_text(r, 404, S("the configuration in force has no such route"));
+        api_reply_text(r, 404, S("the active configuration has no such route"));
         return false;
     }
     defer(labels_unref_p) struct labels *given = pages_labels_read(r);
@@ -234,12 +243,17 @@ uint64_t pages_group_id(const struct route *route, const struct labels *labels)
     return hash_mix(labels->fingerprint, route ? xxh64(route->id) : 0);
 }
 
-const struct nflog_entry *pages_last_told(struct am *am, const struct route *route,
-                                          const struct labels *labels, size_t integration)
+uint64_t pages_subject_id(str group_key, str receiver)
 {
-    const struct integration *in = route->receiver->integrations[integration];
-    const struct group *live = dispatcher_find(am->runtime->dispatcher, route, labels);
-    const struct ledger_record *r = live ? group_record(live, integration) : NULL;
+    return fnv1a64(fnv1a64_byte(fnv1a64(FNV1A64_INIT, group_key), 0xff), receiver);
+}
+
+static const struct nflog_entry *find_entry(struct am *am, const struct route *route,
+                                            const struct labels *labels, const struct group *live,
+                                            size_t i)
+{
+    const struct integration *in = route->receiver->integrations[i];
+    const struct ledger_record *r = live ? group_record(live, i) : NULL;
     if (r && r->last.version == 0) // the entry at its position is another destination's
         return NULL;
     if (r && !str_eq(r->key.group_key, group_notify(live)->group_key)) // from before an edit
@@ -252,4 +266,16 @@ const struct nflog_entry *pages_last_told(struct am *am, const struct route *rou
     buf_put_group_key_alt(&old_key, route, labels);
     return nflog_find_either(am->nflog, buf_str(&key), buf_str(&old_key),
                              &(struct nflog_receiver){in->receiver, in->ops->name, in->idx});
+}
+
+struct pages_notification pages_last_notification(struct am *am, const struct route *route,
+                                                  const struct labels *labels, size_t i)
+{
+    const struct group *live = dispatcher_find(am->runtime->dispatcher, route, labels);
+    const struct ledger_record *r = live ? group_record(live, i) : NULL;
+    const struct nflog_entry *entry = find_entry(am, route, labels, live, i);
+    if (!entry)
+        return (struct pages_notification){0};
+    return (struct pages_notification){entry,
+                                       r && r->last.sent_at ? r->last.sent_at : entry->notified_at};
 }

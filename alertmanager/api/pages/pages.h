@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// pages.h: what the pages for people ask below /api/v2/pages/. It changes with them; ui/api.js has
-// the answers' types.
+// pages.h: the requests of the web UI, below /api/v2/pages/. They change with it; ui/api.js has the
+// types of the responses.
 //
-//   changes   answered when something is different than it was      census.h
-//   alerts    the groups that one looks at, and totals over all     survey.h
-//   silences  the silences that one looks at
-//   routes    the way of some labels through the routing tree
-//   why       what each member decided about a group, what is next  inquiries.h
-//   preview   a group's alerts in its receiver's templates
-//   members   what each member sees                                 inquiries.h, census.h
+//   changes      responds when something has changed                   census.h
+//   alerts       the groups on the screen, and totals over all         survey.h
+//   acknowledge  the alerts of a card as it was displayed              survey.h
+//   failures     the notifications that are failing on any peer        inquiries.h
+//   silences     the silences on the screen
+//   routes       the routes that match some labels
+//   why          each peer's decisions about a group, and what is next inquiries.h
+//   preview      a group's alerts in its receiver's templates
+//   members      the state of each peer                                inquiries.h, census.h
 //
-// None of them takes a slot of --web.get-concurrency, so that a room full of screens keeps no
-// program from reading: those that are not answered at once have limits of their own.
-// Thread: core. While nobody looks, nothing is done.
+// None of them takes a slot of --web.get-concurrency, so that many open screens keep no program
+// from reading. Those that wait have limits of their own.
+// Thread: core. Without requests nothing is done.
 #pragma once
 #include "alertmanager/api/api.h"
 #include "alertmanager/api/pages/census.h"
@@ -40,6 +42,8 @@ void pages_free(struct pages *p); // when no request is left
 
 void pages_get_changes(struct web_request *r, str id);
 void pages_get_alerts(struct web_request *r, str id);
+void pages_post_acknowledge(struct web_request *r, str id);
+void pages_get_failures(struct web_request *r, str id);
 void pages_get_silences(struct web_request *r, str id);
 void pages_get_routes(struct web_request *r, str id);
 void pages_get_why(struct web_request *r, str id);
@@ -48,7 +52,8 @@ void pages_get_members(struct web_request *r, str id);
 
 // ---- what they share ---------------------------------------------------------------------------
 
-// An answer is one object, and says what time it is here: browsers' clocks may be wrong.
+// A response is one object. It has the authenticated user, and the time: a browser's clock may be
+// wrong.
 struct json_writer pages_answer_begin(struct web_request *r);
 void pages_answer_end(struct web_request *r, struct json_writer *w);
 
@@ -58,9 +63,10 @@ void pages_put_flag(struct json_writer *w, const char *key, bool is_so); // only
 void pages_put_time(struct json_writer *w, const char *key, time_ns t);  // or a duration: in ms
 void pages_put_hash(struct json_writer *w, const char *key, uint64_t hash);
 void pages_put_list_begin(struct json_writer *w, const char *key);
-// "holds": the silences, the alert and the intervals that hold these labels back on that route.
-void pages_put_holds(struct json_writer *w, struct am *am, struct labels *labels,
-                     const struct route *route);
+// "suppressions": the silences, the inhibiting alert and the time intervals that suppress these
+// labels on that route.
+void pages_put_suppressions(struct json_writer *w, struct am *am, struct labels *labels,
+                            const struct route *route);
 
 // The part of a list that is asked for: `limit` items, a third of them before the one that is
 // looked at. That is the one with the id `around`, or, where it has gone, the one at place `at`.
@@ -86,17 +92,28 @@ struct pages_group {
 bool pages_group_read(struct web_request *r, struct pages_group *ret); // false: answered
 // The same on all members, and after a restart. No route: a group of the reader's own making.
 uint64_t pages_group_id(const struct route *route, const struct labels *labels);
-// The log's entry about the group, or NULL.
-const struct nflog_entry *pages_last_told(struct am *am, const struct route *route,
-                                          const struct labels *labels, size_t integration);
+// Names a group and its receiver between peers, whose routes may differ.
+uint64_t pages_subject_id(str group_key, str receiver);
 
-// ---- between members (pages_members.c) ---------------------------------------------------------
+struct pages_notification {
+    const struct nflog_entry *entry; // NULL: there was none
+    time_ns sent_at;                 // the entry may have been renewed since
+};
+
+// The latest notification about a group to the receiver's i-th integration, by any peer.
+struct pages_notification pages_last_notification(struct am *am, const struct route *route,
+                                                  const struct labels *labels, size_t i);
+void pages_put_integration(struct json_writer *w, str kind, uint32_t idx); // "webhook[0]"
+
+// ---- between peers (pages_members.c) -----------------------------------------------------------
 
 // The first byte of a question.
 #define PAGES_QUESTION_SIGHT     's'
 #define PAGES_QUESTION_DECISIONS 'd'
+#define PAGES_QUESTION_FAILURES  'f'
 
 // Asks all members, this one too, and ends the answer with what they say, as "members".
 void pages_ask_members(struct web_request *r, const struct json_writer *begun, str question);
 void pages_on_question(void *owner, struct question *q);
 void pages_put_decisions(struct json_writer *w, struct am *am, str question); // pages_why.c
+void pages_put_failures(struct json_writer *w, struct am *am);                // pages_failures.c

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /api/v2/pages/alerts: a survey as JSON. They are made one after another, so that all pages
-// together take the memory, and the share of the loop, of one.
+// GET /api/v2/pages/alerts: a survey as JSON; and the queue of surveys.
 #include "alertmanager/api/pages/survey.h"
 #include "base/core/alloc.h"
 
@@ -8,11 +7,12 @@ struct survey_request {
     struct list node; // in pages->surveys
     struct pages *pages;
     struct web_request *r;
+    void (*on_done)(struct web_request *, struct survey *);
     struct timer timer;
     struct survey survey;
 };
 
-// ---- the answer --------------------------------------------------------------------------------
+// ---- the response ------------------------------------------------------------------------------
 
 // Those pairs of `l` that all alerts of a card share, or the others.
 static void put_pairs(struct json_writer *w, const char *key, const struct labels *l,
@@ -42,6 +42,25 @@ static void put_texts(struct json_writer *w, const struct card *c, const struct 
               wants_shared);
 }
 
+static void put_ack(struct json_writer *w, const struct ack *ack, size_t count)
+{
+    json_object_begin(w);
+    json_put_ack_members(w, ack);
+    pages_put_count(w, "count", count);
+    json_object_end(w);
+}
+
+static void put_acks(struct json_writer *w, struct am *am, const struct card *c)
+{
+    pages_put_list_begin(w, "acks");
+    for (size_t i = 0; i < c->ack_count; i++) {
+        const struct ack *ack = acks_covering(am->acks, c->acks[i].alert, env_now(am->env));
+        if (ack)
+            put_ack(w, ack, c->acks[i].count);
+    }
+    json_array_end(w);
+}
+
 static void put_row(struct json_writer *w, struct am *am, const struct card *c,
                     const struct card_row *row)
 {
@@ -51,28 +70,47 @@ static void put_row(struct json_writer *w, struct am *am, const struct card *c,
     pages_put_time(w, "since", row->alert->starts_at.t);
     json_put_member(w, "source", symbol_str(row->alert->generator_url));
     put_texts(w, c, row->alert, false);
-    pages_put_holds(w, am, row->alert->labels, row->route);
+    pages_put_suppressions(w, am, row->alert->labels, row->route);
+    const struct ack *ack = acks_covering(am->acks, row->alert, env_now(am->env));
+    if (ack) {
+        json_put_key(w, S("ack"));
+        put_ack(w, ack, 1);
+    }
     json_object_end(w);
+}
+
+static void put_deliveries(struct json_writer *w, const struct card *c)
+{
+    const struct config_receiver *receiver = c->route->receiver;
+    pages_put_list_begin(w, "deliveries");
+    for (size_t i = 0; i < receiver->integration_count; i++) {
+        const struct integration *in = receiver->integrations[i];
+        const struct card_delivery *d = &c->deliveries[i];
+        json_object_begin(w);
+        pages_put_integration(w, in->ops->name, in->idx);
+        pages_put_time(w, "notifiedAt", d->notified_at);
+        pages_put_count(w, "notified", d->notified);
+        pages_put_count(w, "withheld", d->withheld);
+        pages_put_count(w, "pending", d->pending);
+        json_object_end(w);
+    }
+    json_array_end(w);
 }
 
 static void put_route(struct json_writer *w, struct am *am, const struct card *c)
 {
-    const struct config_receiver *receiver = c->route->receiver;
+    str receiver = c->route->receiver->name;
     struct group *live = dispatcher_find(am->runtime->dispatcher, c->route, c->labels);
     const struct labels *route_labels = live ? group_route_labels(live) : NULL;
-    time_ns told_at = 0;
-    for (size_t i = 0; i < receiver->integration_count; i++) {
-        const struct nflog_entry *e = pages_last_told(am, c->route, c->labels, i);
-        if (e && e->firing_count && e->notified_at >= c->since)
-            told_at = MAX(told_at, e->notified_at);
-    }
+    defer(buf_done) struct buf key = {0};
+    buf_put_group_key(&key, c->route, c->labels);
     json_put_key(w, S("route"));
     json_object_begin(w);
     json_put_member(w, "id", c->route->id);
-    json_put_member(w, "receiver", receiver->name);
-    pages_put_flag(w, "tellsNobody", receiver->integration_count == 0);
-    if (told_at)
-        pages_put_time(w, "toldAt", told_at);
+    json_put_member(w, "receiver", receiver);
+    pages_put_hash(w, "subject", pages_subject_id(buf_str(&key), receiver));
+    pages_put_flag(w, "isEscalation", c->route->is_escalation);
+    put_deliveries(w, c);
     if (route_labels) {
         json_put_key(w, S("labels"));
         json_put_labels(w, route_labels);
@@ -87,7 +125,10 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c)
     json_put_member(w, "severity", severity_str(c->severity));
     pages_put_time(w, "since", c->since);
     pages_put_count(w, "count", c->count);
-    pages_put_count(w, "held", c->held);
+    pages_put_count(w, "suppressed", c->suppressed);
+    pages_put_count(w, "acknowledged", c->acknowledged);
+    pages_put_count(w, "unhandled", c->unhandled);
+    put_acks(w, am, c);
     pages_put_hash(w, "digest", c->digest);
     json_put_key(w, S("groupLabels"));
     json_put_labels(w, c->labels);
@@ -104,13 +145,15 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c)
     json_object_end(w);
 }
 
-static void answer(struct web_request *r, const struct survey *s)
+static void respond(struct web_request *r, struct survey *s)
 {
     struct json_writer w = pages_answer_begin(r);
     pages_put_count(&w, "firing", s->firing);
     pages_put_time(&w, "quietSince", s->quiet_since);
     pages_put_count(&w, "shown", s->shown);
-    pages_put_count(&w, "held", s->held);
+    pages_put_count(&w, "suppressed", s->suppressed);
+    pages_put_count(&w, "acknowledged", s->acknowledged);
+    pages_put_time(&w, "asOf", s->read_at);
     pages_put_count(&w, "hidden", s->hidden);
     for (enum severity i = 0; i < SEVERITIES; i++)
         pages_put_count(&w, severity_str(i).p, s->by_severity[i]);
@@ -127,7 +170,7 @@ static void answer(struct web_request *r, const struct survey *s)
     pages_answer_end(r, &w);
 }
 
-// ---- taking turns ------------------------------------------------------------------------------
+// ---- the queue ---------------------------------------------------------------------------------
 
 static void wake_first(struct pages *p)
 {
@@ -157,20 +200,19 @@ static void go_on(void *owner)
         if (q->survey.step == SURVEY_HAS_NO_MEMORY)
             api_reply_no_memory(q->r);
         else
-            answer(q->r, &q->survey);
+            q->on_done(q->r, &q->survey);
         request_free(q);
     } else {
         wake_first(q->pages);
     }
 }
 
-void pages_get_alerts(struct web_request *r, str id)
+void survey_submit(struct web_request *r, void (*on_done)(struct web_request *, struct survey *))
 {
-    (void)id;
     struct pages *p = r->am->api->pages;
     struct api_query query;
     if (p->survey_count == PAGES_SURVEYS_MAX) {
-        api_reply_text(r, 503, S("too many pages are waiting for alerts, try again later"));
+        api_reply_text(r, 503, S("too many requests are waiting for alerts; retry later"));
         return;
     }
     if (!api_query_read(r, &query))
@@ -178,10 +220,16 @@ void pages_get_alerts(struct web_request *r, str id)
     struct survey_request *q = mem_new(struct survey_request);
     q->pages = p;
     q->r = r;
+    q->on_done = on_done;
     survey_init(&q->survey, r->am, &query);
     timer_init(&q->timer, go_on, q);
     p->survey_count++;
     list_append(&p->surveys, &q->node);
     web_on_cancel(r, request_free, q);
     wake_first(p);
+}
+
+void pages_get_alerts(struct web_request *r, UNUSED str id)
+{
+    survey_submit(r, respond);
 }

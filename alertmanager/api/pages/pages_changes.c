@@ -31,27 +31,68 @@ static void watcher_free(void *owner)
     mem_free(w);
 }
 
-static size_t count_members(struct am *am)
+static uint64_t hash_peers(struct am *am)
 {
-    return am->cluster ? cluster_member_count(am->cluster) : 0;
+    size_t count = 0;
+    const struct cluster_member *all = am->cluster ? cluster_members(am->cluster, &count) : NULL;
+    uint64_t hash = 0;
+    for (size_t i = 0; i < count; i++)
+        hash += hash_mix(xxh64(all[i].name), all[i].is_suspect);
+    return hash;
 }
 
 // Of 52 bits: a number that scripts read without loss.
 static uint64_t revision_now(const struct pages *p)
 {
     struct am *am = p->am;
-    const struct nflog_stats *told = nflog_stats(am->nflog);
-    uint64_t hash = hash_mix(p->census.figures.details, told->written + told->store.merged);
+    const struct nflog_stats *log = nflog_stats(am->nflog);
+    uint64_t hash = hash_mix(p->census.figures.details, log->written + log->store.merged);
+    hash = hash_mix(hash, p->census.figures.acks.digest);
     hash = hash_mix(hash, (uint64_t)am->reloaded_at + am->is_reload_ok);
-    return hash_mix(hash, count_members(am)) >> 12;
+    map_each (const struct outage, outage, &am->outages.items)
+        hash = hash_mix(hash, outage->waiting.count);
+    return hash_mix(hash, hash_peers(am)) >> 12;
+}
+
+// The peers that may notify although an alert is acknowledged.
+static void put_peers_without_acks(struct json_writer *w, struct am *am, struct arena *mem)
+{
+    struct str_list unsupported = am_peers_without(am, am->ack_channel, mem);
+    json_put_key(w, S("unsupportedPeers"));
+    json_put_strs(w, unsupported.items, unsupported.count);
+    pages_put_list_begin(w, "unreachablePeers");
+    size_t count = 0;
+    const struct cluster_member *all = am->cluster ? cluster_members(am->cluster, &count) : NULL;
+    for (size_t i = 0; i < count; i++) {
+        if (all[i].is_suspect)
+            json_put_str(w, all[i].name);
+    }
+    const struct cluster_absent *absent =
+        am->cluster ? cluster_absent_peers(am->cluster, mem, &count) : NULL;
+    for (size_t i = 0; i < count; i++)
+        json_put_str(w, absent[i].peer);
+    json_array_end(w);
+}
+
+static void put_problems(struct json_writer *w, struct am *am, struct arena *mem)
+{
+    struct troubles troubles = troubles_now(am, mem);
+    json_put_key(w, S("problems"));
+    json_object_begin(w);
+    for (enum trouble_kind kind = 0; kind < TROUBLE_KIND_COUNT; kind++) {
+        if (troubles.by_kind[kind] > 0)
+            pages_put_count(w, trouble_kind_str(kind).p, troubles.by_kind[kind]);
+    }
+    json_object_end(w);
 }
 
 static void answer(struct web_request *r, uint64_t revision)
 {
     struct json_writer w = pages_answer_begin(r);
     pages_put_count(&w, "revision", revision);
-    pages_put_count(&w, "members", count_members(r->am));
-    pages_put_count(&w, "troubles", troubles_now(r->am, r->x->mem).count);
+    put_problems(&w, r->am, r->x->mem);
+    put_peers_without_acks(&w, r->am, r->x->mem);
+    pages_put_flag(&w, "hasHistory", r->am->history != NULL);
     pages_put_hash(&w, "edition", xxh64(asset_find(ALERTMANAGER_UI, S("index.html"))->raw));
     pages_answer_end(r, &w);
 }

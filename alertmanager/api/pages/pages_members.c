@@ -56,6 +56,7 @@ static void put_sight(struct json_writer *w, const struct pages *p, struct arena
     put_tally(w, S("members"), &members);
     put_tally(w, S("alerts"), &p->census.figures.alerts);
     put_tally(w, S("silences"), &p->census.figures.silences);
+    put_tally(w, S("acknowledgements"), &p->census.figures.acks);
     pages_put_list_begin(w, "troubles");
     for (size_t i = 0; i < troubles.count && i < TROUBLES_TOLD_MAX; i++)
         json_put_str(w, troubles.items[i].meaning);
@@ -74,6 +75,8 @@ static void answer_question(void *owner)
         put_sight(&w, p, &q->mem);
     if (!p->am->is_stopping && q->text.p[0] == PAGES_QUESTION_DECISIONS)
         pages_put_decisions(&w, p->am, q->text);
+    if (!p->am->is_stopping && q->text.p[0] == PAGES_QUESTION_FAILURES)
+        pages_put_failures(&w, p->am);
     question_answer(q, buf_str(&text));
 }
 
@@ -144,7 +147,7 @@ void pages_ask_members(struct web_request *r, const struct json_writer *begun, s
     if (a->inquiry)
         web_on_cancel(r, end_inquiry, a);
     else
-        api_reply_text(r, 503, S("too many pages are asking the members, try again later"));
+        api_reply_text(r, 503, S("too many queries to the peers are under way; retry later"));
 }
 
 static void put_lag(struct json_writer *w, str peer, const struct cluster_lag *lag)

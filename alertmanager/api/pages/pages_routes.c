@@ -48,7 +48,7 @@ static void put_delivery(struct exploration *e, const struct route *route)
     pages_put_time(w, "groupWait", route->group_wait);
     pages_put_time(w, "groupInterval", route->group_interval);
     pages_put_time(w, "repeatInterval", route->repeat_interval);
-    pages_put_holds(w, e->am, e->labels, route);
+    pages_put_suppressions(w, e->am, e->labels, route);
     pages_put_list_begin(w, "integrations");
     for (size_t i = 0; i < route->receiver->integration_count; i++)
         json_put_str(w, route->receiver->integrations[i]->ops->name);
@@ -66,6 +66,7 @@ static void put_route(struct exploration *e, const struct route *route)
     json_put_member(w, "id", route->id);
     json_put_member(w, "receiver", route->receiver->name);
     json_put_member(w, "verdict", str_c(NAMES[verdict]));
+    pages_put_flag(w, "isEscalation", route->is_escalation);
     pages_put_flag(w, "continues", route->is_continue);
     put_matchers(e, &route->matchers);
     if (verdict == VERDICT_TAKES)

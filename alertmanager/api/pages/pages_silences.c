@@ -8,6 +8,7 @@ static bool has_words(struct search *words, const struct silence *s)
     search_begin(words);
     search_read(words, s->id);
     search_read(words, s->created_by);
+    search_read(words, s->user);
     search_read(words, s->comment);
     for (size_t i = 0; i < s->annotation_count; i++)
         search_read(words, s->annotations[i].value);

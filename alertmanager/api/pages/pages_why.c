@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /api/v2/pages/why: of one group, what the log has as told, when it is looked at next, and
-// what each member has decided.
+// GET /api/v2/pages/why: one group's latest notifications, its next flush, and what each peer has
+// decided.
 #include "alertmanager/api/pages/pages.h"
 #include "base/text/cursor.h"
 
 #define DECIDED_ROOM_BYTES 16 // for the answer's end
 
-// Keys may be longer than a packet: members name a group by two hashes, of which the first is
+// Keys may be longer than a packet: peers name a group by two hashes, of which the first is
 // cheap.
 //
-//   'd'  fingerprint of the group's labels[8]  subject_hash[8]
-static uint64_t subject_hash(str group_key, str receiver)
-{
-    return fnv1a64(fnv1a64_byte(fnv1a64(FNV1A64_INIT, group_key), 0xff), receiver);
-}
-
+//   'd'  fingerprint of the group's labels[8]  pages_subject_id[8]
 void pages_put_decisions(struct json_writer *w, struct am *am, str question)
 {
     struct cursor c = cursor_from(str_skip(question, 1));
@@ -22,7 +17,7 @@ void pages_put_decisions(struct json_writer *w, struct am *am, str question)
     json_array_begin(w);
     map_each (const struct decided, d, &am->decisions.subjects) {
         if (!d->group_labels || d->group_labels->fingerprint != fingerprint ||
-            subject_hash(d->key.group_key, d->key.receiver) != subject)
+            pages_subject_id(d->key.group_key, d->key.receiver) != subject)
             continue;
         struct json_writer before = *w;
         size_t bytes = w->out->n;
@@ -39,13 +34,13 @@ static void put_integration(struct json_writer *w, struct web_request *r,
                             const struct pages_group *g, size_t i)
 {
     const struct integration *in = g->route->receiver->integrations[i];
-    const struct nflog_entry *told = pages_last_told(r->am, g->route, g->labels, i);
+    struct pages_notification last = pages_last_notification(r->am, g->route, g->labels, i);
     json_object_begin(w);
-    json_put_member(w, "name", arena_printf(r->x->mem, "%.*s[%u]", STR(in->ops->name), in->idx));
-    if (told) {
-        pages_put_time(w, "toldAt", told->notified_at);
-        pages_put_count(w, "firing", told->firing_count);
-        pages_put_count(w, "resolved", told->resolved_count);
+    pages_put_integration(w, in->ops->name, in->idx);
+    if (last.entry) {
+        pages_put_time(w, "notifiedAt", last.sent_at);
+        pages_put_count(w, "firing", last.entry->firing_count);
+        pages_put_count(w, "resolved", last.entry->resolved_count);
     }
     json_object_end(w);
 }
@@ -62,6 +57,7 @@ void pages_get_why(struct web_request *r, str id)
     pages_put_hash(&w, "id", pages_group_id(g.route, g.labels));
     json_put_member(&w, "receiver", receiver->name);
     pages_put_time(&w, "repeatInterval", g.route->repeat_interval);
+    pages_put_flag(&w, "isEscalation", g.route->is_escalation);
     pages_put_flag(&w, "mayTest", r->am->opt.web_enable_receiver_tests);
     if (g.live)
         pages_put_time(
@@ -75,7 +71,7 @@ void pages_get_why(struct web_request *r, str id)
     struct buf question = {.mem = r->x->mem};
     buf_put_c(&question, PAGES_QUESTION_DECISIONS);
     buf_put_be(&question, g.labels->fingerprint, 8);
-    buf_put_be(&question, subject_hash(g.key, receiver->name), 8);
+    buf_put_be(&question, pages_subject_id(g.key, receiver->name), 8);
     labels_unref(g.labels);
     pages_ask_members(r, &w, buf_str(&question));
 }

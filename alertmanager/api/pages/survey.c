@@ -42,67 +42,15 @@ void survey_init(struct survey *s, struct am *am, const struct api_query *query)
     while (names.n && s->group_by_count < SURVEY_GROUPED_MAX)
         str_cut(names, ',', &s->group_by[s->group_by_count++], &names);
     s->only = read_id(url_param_first(p, S("only"), NULL));
+    s->fingerprint = read_id(url_param_first(p, S("fingerprint"), NULL));
+    uint64_t ms;
+    if (str_to_u64(url_param_first(p, S("asOf"), NULL), &ms) && ms < TIME_MAX / DUR_MS(1))
+        s->as_of = DUR_MS((int64_t)ms);
     s->window = pages_window_read(p);
     read_pages(s, p);
 }
 
 // ---- cards -------------------------------------------------------------------------------------
-
-static int compare_rows(const void *a, const void *b)
-{
-    const struct card_row *x = a, *y = b;
-    time_ns t = x->alert->starts_at.t, u = y->alert->starts_at.t;
-    if (x->is_held != y->is_held)
-        return x->is_held ? 1 : -1;
-    if (x->severity != y->severity)
-        return x->severity < y->severity ? -1 : 1;
-    if (t != u)
-        return t < u ? -1 : 1;
-    return labels_cmp(x->alert->labels, y->alert->labels);
-}
-
-static void keep_first_rows(struct card *c, size_t count)
-{
-    if (count)
-        qsort(c->rows, c->row_count, sizeof(*c->rows), compare_rows);
-    while (c->row_count > count)
-        alert_unref(c->rows[--c->row_count].alert);
-}
-
-static uint64_t still_shared(uint64_t shared, const struct labels *first, const struct labels *l)
-{
-    for (size_t i = 0; first != l && i < first->count && i < CARD_SHARED_MAX; i++) {
-        uint64_t bit = (uint64_t)1 << i;
-        if ((shared & bit) &&
-            !str_eq(labels_value_at(first, i), labels_value(l, labels_name_at(first, i), NULL)))
-            shared &= ~bit;
-    }
-    return shared;
-}
-
-static void card_add(struct card *c, const struct card_row *row)
-{
-    struct alert *a = row->alert;
-    c->count++;
-    c->digest += hash_mix(a->labels->fingerprint, 0); // sums of bare FNV hashes collide
-    c->held += row->is_held;
-    c->severity = MIN(c->severity, row->severity);
-    c->since = MIN(c->since, a->starts_at.t);
-    c->shared_labels = still_shared(c->shared_labels, c->first->labels, a->labels);
-    c->shared_annotations =
-        still_shared(c->shared_annotations, c->first->annotations, a->annotations);
-    if (c->row_count == 2 * c->rows_to)
-        keep_first_rows(c, c->rows_to);
-    bool was_cut = c->count > 2 * c->rows_to;
-    if (was_cut && compare_rows(row, &c->rows[c->rows_to - 1]) > 0)
-        return;
-    if (c->row_count == c->row_cap) {
-        c->row_cap = 2 * c->row_cap + 1;
-        c->rows = mem_resize(c->rows, c->row_cap, sizeof(*c->rows));
-    }
-    c->rows[c->row_count++] = *row;
-    alert_ref(a);
-}
 
 static bool has_id(const void *item, const void *key)
 {
@@ -125,6 +73,13 @@ static struct labels *custom_labels(struct survey *s, const struct labels *label
     return labels_get(&s->am->labels, pairs, count);
 }
 
+static bool has_room(struct survey *s, size_t count, size_t item_bytes)
+{
+    if (!api_list_has_room(s->am, count, item_bytes))
+        s->step = SURVEY_HAS_NO_MEMORY;
+    return s->step != SURVEY_HAS_NO_MEMORY;
+}
+
 // NULL: it is not wanted, or has no room.
 static struct card *card_of(struct survey *s, const struct card_row *row)
 {
@@ -136,20 +91,10 @@ static struct card *card_of(struct survey *s, const struct card_row *row)
     struct card *c = find_card(s, id);
     if (c || (s->only && id != s->only))
         return c;
-    if (!api_list_has_room(s->am, s->cards.count, CARD_BYTES)) {
-        s->step = SURVEY_HAS_NO_MEMORY;
+    if (!has_room(s, s->cards.count, CARD_BYTES))
         return NULL;
-    }
     c = arena_new(&s->query.mem, struct card);
-    *c = (struct card){.id = id,
-                       .route = route,
-                       .labels = take(&labels),
-                       .first = alert_ref(row->alert),
-                       .shared_labels = UINT64_MAX,
-                       .shared_annotations = UINT64_MAX,
-                       .severity = row->severity,
-                       .since = row->alert->starts_at.t,
-                       .rows_to = CARD_ROWS};
+    card_init(c, id, route, take(&labels), row->alert);
     for (size_t i = 0; i < s->paged_count; i++) {
         if (s->paged[i].id != id)
             continue;
@@ -193,30 +138,42 @@ static bool is_first_to_receiver(const struct route_list *routes, size_t at)
     return i == at;
 }
 
-// On all of s->routes. In the reader's own groups it is there once, by a route that tells it.
+static void add_to_card(struct survey *s, const struct card_row *row)
+{
+    struct card *c = card_of(s, row);
+    if (!c || !has_room(s, c->count, CARD_BYTES_PER_ALERT))
+        return;
+    card_add(c, row, acks_covering(s->am->acks, row->alert, s->now));
+    if (s->as_of && s->only) {
+        struct labels *labels = labels_ref(row->alert->labels);
+        buf_put(&s->selected, str_from(&labels, sizeof(struct labels *)));
+    }
+}
+
+// On all of s->routes. With custom grouping it is there once, by a route that notifies if any does.
 static void show(struct survey *s, struct card_row row)
 {
     const struct labels *labels = row.alert->labels;
-    bool is_held = row.is_held, is_told = false;
+    bool is_suppressed = row.is_suppressed, is_notified = false;
     for (size_t i = 0; i < s->routes.count; i++) {
         row.route = s->routes.items[i];
-        row.is_held = is_held || muting_is_on(row.route, s->am->env, s->now);
-        bool is_best = !is_told && (!row.is_held || i + 1 == s->routes.count);
-        struct card *c = s->window.limit && (!s->is_custom || is_best) ? card_of(s, &row) : NULL;
-        if (c)
-            card_add(c, &row);
+        row.is_suppressed = is_suppressed || muting_is_on(row.route, s->am->env, s->now);
+        bool is_best = !is_notified && (!row.is_suppressed || i + 1 == s->routes.count);
+        if (s->window.limit && (!s->is_custom || is_best))
+            add_to_card(s, &row);
         if (is_first_to_receiver(&s->routes, i))
             count_facet(s, &s->receivers, S("receiver"), row.route->receiver->name);
-        is_told |= !row.is_held;
+        is_notified |= !row.is_suppressed;
     }
     for (size_t i = 0; i < labels->count; i++)
         count_facet(s, &s->labels, labels_name_at(labels, i), labels_value_at(labels, i));
     s->shown++;
-    s->held += !is_told;
+    s->suppressed += !is_notified;
+    s->acknowledged += row.is_acknowledged;
 }
 
 // Leaves those of s->routes on which an alert of that status is asked for. True: one was taken out
-// because the alert is held back there.
+// because the alert is suppressed there.
 static bool narrow_routes(struct survey *s, const struct api_alert_status *status)
 {
     const struct api_query *q = &s->query;
@@ -238,14 +195,22 @@ static bool narrow_routes(struct survey *s, const struct api_alert_status *statu
     return is_hidden;
 }
 
+// An alert that has changed since `asOf` was in the other state then.
+static bool counts_as_firing(const struct survey *s, const struct alert *a)
+{
+    bool has_changed = s->as_of && time_truncate(alert_changed_at(a, s->now), DUR_MS(1)) > s->as_of;
+    return alert_is_resolved(a, s->now) == has_changed;
+}
+
 static void read_alert(struct survey *s, struct alert *a)
 {
-    if (alert_is_resolved(a, s->now)) {
+    if (!counts_as_firing(s, a)) {
         s->quiet_since = MAX(s->quiet_since, a->ends_at.t);
         return;
     }
     s->firing++;
-    if (!api_query_has_labels(&s->query, a->labels))
+    if ((s->fingerprint && a->labels->fingerprint != s->fingerprint) ||
+        !api_query_has_labels(&s->query, a->labels))
         return;
     s->routes.count = 0;
     route_match(s->config->route, a->labels, &s->routes);
@@ -256,7 +221,8 @@ static void read_alert(struct survey *s, struct alert *a)
     struct card_row row = {.alert = a,
                            .severity = severity_of(labels_value(a->labels, S("severity"), NULL),
                                                    labels_value(a->labels, S("priority"), NULL)),
-                           .is_held = status.silenced_by.count || status.inhibited_by};
+                           .is_suppressed = status.silenced_by.count || status.inhibited_by,
+                           .is_acknowledged = status.ack != NULL};
     bool is_hidden = narrow_routes(s, &status);
     s->by_severity[row.severity] += s->routes.count > 0;
     if (s->severity != SEVERITIES && s->severity != row.severity)
@@ -272,18 +238,19 @@ static void read_alert(struct survey *s, struct alert *a)
 static void read_next(struct survey *s)
 {
     struct alert *a = alerts_next(s->am->alerts, &s->cursor);
+    s->read_at = s->now;
     if (a)
         read_alert(s, a);
     else
         s->step = SURVEY_HEAPS;
 }
 
-// By severity, then the oldest first, then as their first alerts have come.
+// Cards of equal rank stay in the order in which their first alerts arrived.
 static void heap_next(struct survey *s)
 {
     struct card *c = map_next(&s->cards, &s->next);
     if (c) {
-        heap_insert(&s->heap, &c->node, ((int64_t)c->severity << 56) + c->since / DUR_MS(1));
+        heap_insert(&s->heap, &c->node, card_rank(c));
         return;
     }
     s->order = mem_array(struct card *, s->cards.count + 1);
@@ -292,22 +259,15 @@ static void heap_next(struct survey *s)
     s->step = SURVEY_ORDERS;
 }
 
-// A page that has become empty gives way to the last one.
-static void finish_card(struct card *c)
-{
-    keep_first_rows(c, c->rows_to);
-    if (c->rows_from >= c->row_count)
-        c->rows_from = (c->row_count - 1) / CARD_PAGE_ROWS * CARD_PAGE_ROWS;
-}
-
 static void order_next(struct survey *s)
 {
     s->from = pages_window_from(&s->window, s->cards.count);
     s->to = MIN(s->from + s->window.limit, (size_t)s->cards.count);
     if (!s->around && s->next >= s->to) {
         for (size_t i = s->from; i < s->to; i++)
-            finish_card(s->order[i]);
-        s->step = SURVEY_IS_DONE;
+            card_finish(s->order[i]);
+        s->next = s->from;
+        s->step = SURVEY_CHECKS_DELIVERIES;
         return;
     }
     struct card *c = container_of(heap_first(&s->heap), struct card, node);
@@ -317,6 +277,14 @@ static void order_next(struct survey *s)
         s->around = NULL;
     }
     s->order[s->next++] = c;
+}
+
+static void check_next(struct survey *s)
+{
+    if (s->next == s->to)
+        s->step = SURVEY_IS_DONE;
+    else if (card_check_deliveries(s->order[s->next], s->am))
+        s->next++;
 }
 
 bool survey_go_on(struct survey *s)
@@ -339,6 +307,9 @@ bool survey_go_on(struct survey *s)
         case SURVEY_ORDERS:
             order_next(s);
             break;
+        case SURVEY_CHECKS_DELIVERIES:
+            check_next(s);
+            break;
         case SURVEY_IS_DONE:
         case SURVEY_HAS_NO_MEMORY:
             return true;
@@ -347,15 +318,20 @@ bool survey_go_on(struct survey *s)
     return false;
 }
 
+void survey_selection_done(struct buf *selected)
+{
+    struct labels **labels = (struct labels **)selected->p;
+    for (size_t i = 0; i < selected->n / sizeof(struct labels *); i++)
+        labels_unref(labels[i]);
+    buf_done(selected);
+}
+
 void survey_done(struct survey *s)
 {
     heap_done(&s->heap);
-    map_each (struct card, c, &s->cards) {
-        keep_first_rows(c, 0);
-        mem_free(c->rows);
-        alert_unref(c->first);
-        labels_unref(c->labels);
-    }
+    map_each (struct card, c, &s->cards)
+        card_done(c);
+    survey_selection_done(&s->selected);
     map_done(&s->cards);
     mem_free(s->order);
     route_list_done(&s->routes);

@@ -2,55 +2,29 @@
 // survey.h: all alerts, looked at once for one view of the alerts page.
 //
 //   each alert ─► filter, words ─► its routes ─► totals, facets, its cards ─► order ─► window
+//   ─► deliveries of the window's cards
 //
-// A card is a group as the page shows it. It keeps only the alerts that will be seen, so a survey
-// of a million alerts in ten groups is as small as one of a hundred. All steps go in slices.
+// All steps go in slices. Surveys run one after another, so all requests together take the memory,
+// and the share of the event loop, of one.
 //
 // Parameters, beside those of api_query_read and pages_window_read:
 //   word      repeatable: must be somewhere in labels, annotations or a receiver's name
 //   severity  critical, warning, info, other
 //   group     label names with commas between them, in place of the routes' group_by
 //   only      the id of the one card that is wanted
+//   fingerprint  of the one alert that is wanted
+//   asOf      milliseconds: the alerts that fired then, as far as the store still has them
 //   rows      repeatable, <card's id>:<n>: a page of its alerts from the nth on
 //   value     facets count only values that contain it
 // Thread: core.
 #pragma once
+#include "alertmanager/api/pages/card.h"
 #include "alertmanager/api/pages/facets.h"
 #include "alertmanager/api/pages/pages.h"
 #include "alertmanager/api/pages/search.h"
-#include "alertmanager/severity.h"
-#include "base/core/heap.h"
 
-#define CARD_BYTES         400 // with its rows and labels
-#define CARD_ROWS          5   // at first sight
-#define CARD_PAGE_ROWS     50  // of a page
-#define CARD_ROW_FROM_MAX  20000
-#define CARD_SHARED_MAX    64 // labels, and annotations; further ones count as differing
 #define SURVEY_PAGED_MAX   32 // cards that show a page
 #define SURVEY_GROUPED_MAX 32 // names in `group`
-
-struct card_row {
-    struct alert *alert; // a reference
-    const struct route *route;
-    enum severity severity;
-    bool is_held;
-};
-
-struct card {
-    struct heap_node node;
-    uint64_t id;
-    const struct route *route; // NULL: grouped as the reader wants
-    struct labels *labels;     // a reference
-    struct alert *first;       // a reference; a bit for each of its pairs that all have:
-    uint64_t shared_labels, shared_annotations;
-    enum severity severity; // the worst
-    time_ns since;          // the earliest
-    size_t count, held;
-    uint64_t digest;       // of the label sets of all its alerts, in any order
-    struct card_row *rows; // in the window: the worst and oldest, in that order
-    size_t row_count, row_cap;
-    size_t rows_from, rows_to; // what is asked for
-};
 
 struct survey {
     struct am *am;
@@ -63,7 +37,8 @@ struct survey {
     bool is_custom;
     str group_by[SURVEY_GROUPED_MAX];
     size_t group_by_count;
-    uint64_t only; // 0: all
+    uint64_t only, fingerprint; // 0: all
+    time_ns as_of;              // 0: now
     struct {
         uint64_t id;
         size_t from;
@@ -72,17 +47,27 @@ struct survey {
     struct pages_window window;
 
     // What is found.
-    size_t firing;                  // alerts, whatever is asked
-    time_ns quiet_since;            // the latest end; without any, the start of this process
-    size_t by_severity[SEVERITIES]; // whichever severity is asked for
-    size_t shown, held, hidden;     // held: of those shown; hidden: held, and so not shown
+    size_t firing;                   // alerts, whatever is asked
+    time_ns quiet_since;             // the latest end; without any, the start of this process
+    size_t by_severity[SEVERITIES];  // whichever severity is asked for
+    size_t shown, hidden;            // hidden: suppressed, and so not shown
+    size_t suppressed, acknowledged; // of those shown
+    time_ns read_at;                 // when the last alert was read: a later survey's `asOf`
+    struct buf selected;             // with `asOf` and `only`: the card's labels, each a reference
     struct facets labels, receivers;
     struct map cards;
     struct card **order; // as far as the window's end
     size_t from, to;     // of the window
 
     // How far it has come.
-    enum { SURVEY_READS, SURVEY_HEAPS, SURVEY_ORDERS, SURVEY_IS_DONE, SURVEY_HAS_NO_MEMORY } step;
+    enum {
+        SURVEY_READS,
+        SURVEY_HEAPS,
+        SURVEY_ORDERS,
+        SURVEY_CHECKS_DELIVERIES,
+        SURVEY_IS_DONE,
+        SURVEY_HAS_NO_MEMORY
+    } step;
     time_ns now;   // of this slice
     size_t cursor; // among the alerts
     struct route_list routes;
@@ -93,4 +78,9 @@ struct survey {
 
 void survey_init(struct survey *s, struct am *am, const struct api_query *query /* takes */);
 void survey_done(struct survey *s);
-bool survey_go_on(struct survey *s); // one slice; false: there is more to do
+void survey_selection_done(struct buf *selected); // for whoever has taken `selected`
+bool survey_go_on(struct survey *s);              // one slice; false: there is more to do
+
+// pages_alerts.c: queues the survey that a request's parameters ask for. Unless the request has had
+// an error response or is cancelled, on_done is called; the survey is freed after it.
+void survey_submit(struct web_request *r, void (*on_done)(struct web_request *, struct survey *));

@@ -77,7 +77,7 @@ static void an_alert_on_several_routes_counts_once(void **state)
     post(&w, 1, 1);
     const struct {
         const char *query;
-        int cards, held;
+        int cards, suppressed;
     } rows[] = {{"alerts", 3, 0},
                 {"alerts?muted=false", 2, 0},
                 {"alerts?group=n", 1, 0},
@@ -85,7 +85,7 @@ static void an_alert_on_several_routes_counts_once(void **state)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         const json *v = ask(&w, rows[i].query);
         assert_int_equal(number(v, "total"), rows[i].cards);
-        assert_int_equal(number(v, "held"), rows[i].held);
+        assert_int_equal(number(v, "suppressed"), rows[i].suppressed);
         assert_int_equal(number(v, "shown") + number(v, "hidden"), 1);
     }
     assert_true(str_find_str(buf_str(&w.body), S("{\"kind\":\"outside\",\"name\":\"past\"}")) !=
@@ -126,6 +126,71 @@ static void an_end_by_time_is_a_change_and_is_remembered(void **state)
     api_world_stop(&w);
 }
 
+static void post_one(struct api_world *w, const char *name, const char *more)
+{
+    fake_env_advance(&w->fake, DUR_SECONDS(1));
+    str body =
+        arena_printf(&w->mem, "[{\"labels\":{\"alertname\":\"A0\",\"n\":\"%s\"}%s}]", name, more);
+    check_answer(w, "POST", "/api/v2/alerts", body.p, 200, "");
+}
+
+// The request for the first card of the unsuppressed alerts, as it is now.
+static const char *acknowledge_target(struct api_world *w)
+{
+    const json *survey = ask(w, "alerts?silenced=false");
+    const json *card = json_first(json_get(survey, S("items")));
+    return arena_printf(
+               &w->mem, PAGES_PATH "acknowledge?silenced=false&only=%.*s&digest=%.*s&asOf=%lld",
+               STR(json_str(json_get(card, S("id")))), STR(json_str(json_get(card, S("digest")))),
+               (long long)number(survey, "asOf"))
+        .p;
+}
+
+static void a_card_is_acknowledged_as_it_was_displayed(void **state)
+{
+    (void)state;
+    struct api_world w;
+    const char *const body = "{\"createdBy\":\"ann\"}";
+    const int count = ACK_ALERTS_MAX + 11; // two batches
+    api_world_start(&w, WORLD_CONFIG);
+    post(&w, count, 1);
+    const char *target = acknowledge_target(&w);
+    post_one(&w, "late", ",\"startsAt\":\"1970-01-01T00:00:01Z\"");
+    post_one(&w, "7", ",\"startsAt\":\"1970-01-01T00:00:08Z\",\"endsAt\":\"1970-01-02T00:00:00Z\"");
+    check_answer(&w, "POST", target, "{}", 400, "\"createdBy is required\"\n");
+    api_world_ask(&w, "POST", target, body);
+    assert_int_equal(w.status, 200);
+    assert_int_equal(number(ask(&w, "alerts"), "acknowledged"), count - 1);
+    assert_int_equal(number(ask(&w, "alerts?filter=n=late"), "acknowledged"), 0);
+
+    api_world_ask(&w, "POST", acknowledge_target(&w), body); // leaves the others alone
+    assert_int_equal(number(json_parse(buf_str(&w.body), false, &w.mem, NULL), "acknowledged"), 1);
+    api_world_stop(&w);
+}
+
+static void an_alert_that_was_hidden_is_not_acknowledged(void **state)
+{
+    (void)state;
+    struct api_world w;
+    api_world_start(&w, WORLD_CONFIG);
+    post(&w, 9, 1);
+    struct buf silence = {.mem = &w.mem};
+    buf_put(
+        &silence,
+        S("{\"matchers\":[{\"name\":\"n\",\"value\":\"3\",\"isRegex\":false}],\"createdBy\":\"a\","
+          "\"comment\":\"c\",\"startsAt\":\"1970-01-02T00:00:00Z\",\"endsAt\":\""));
+    buf_put_time(&silence, env_now(&w.fake.env) + DUR_SECONDS(5), 0, 0);
+    buf_put(&silence, S("\"}"));
+    api_world_ask(&w, "POST", "/api/v2/silences", arena_c(&w.mem, buf_str(&silence)));
+    assert_int_equal(w.status, 200);
+    const char *target = acknowledge_target(&w);
+    fake_env_advance(&w.fake, DUR_SECONDS(6));
+    check_answer(&w, "POST", target, "{\"createdBy\":\"ann\"}", 409,
+                 "\"the group has changed; check its alerts and acknowledge again\"\n");
+    assert_int_equal(number(ask(&w, "alerts"), "acknowledged"), 0);
+    api_world_stop(&w);
+}
+
 static void a_preview_has_defaults_and_no_secrets(void **state)
 {
     (void)state;
@@ -154,7 +219,7 @@ static void own_templates_need_the_flag(void **state)
                  "\"trying out templates needs --web.enable-receiver-tests\"\n");
     check_answer(&w, "POST", target, "{", 400, "\"the body must be JSON of at most 32 KiB\"\n");
     check_answer(&w, "GET", PAGES_PATH "why?route=gone", NULL, 404,
-                 "\"the configuration in force has no such route\"\n");
+                 "\"the active configuration has no such route\"\n");
     api_world_stop(&w);
 }
 
@@ -163,7 +228,8 @@ static void the_program_may_end_under_each_request(void **state)
     (void)state;
     const char *const targets[] = {PAGES_PATH "alerts",   PAGES_PATH "changes",
                                    PAGES_PATH "members",  PAGES_PATH "why?route={}",
-                                   PAGES_PATH "silences", PAGES_PATH "routes"};
+                                   PAGES_PATH "silences", PAGES_PATH "routes",
+                                   PAGES_PATH "failures"};
     for (size_t i = 0; i < ARRAY_LEN(targets); i++) {
         struct api_world w;
         api_world_start(&w, WORLD_CONFIG);
@@ -180,6 +246,8 @@ int test_pages(void)
         cmocka_unit_test(windows_and_pages_are_parts_of_one_order),
         cmocka_unit_test(an_alert_on_several_routes_counts_once),
         cmocka_unit_test(an_end_by_time_is_a_change_and_is_remembered),
+        cmocka_unit_test(a_card_is_acknowledged_as_it_was_displayed),
+        cmocka_unit_test(an_alert_that_was_hidden_is_not_acknowledged),
         cmocka_unit_test(a_preview_has_defaults_and_no_secrets),
         cmocka_unit_test(own_templates_need_the_flag),
         cmocka_unit_test(the_program_may_end_under_each_request),

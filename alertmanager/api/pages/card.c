@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/api/pages/card.h"
+
+#include "base/core/alloc.h"
+
+#define EPISODES_PER_CHECK 128
+
+struct card_episode {
+    uint64_t hash; // as in the notification log
+    bool is_acknowledged;
+};
+
+void card_init(struct card *c, uint64_t id, const struct route *route, struct labels *labels,
+               struct alert *first)
+{
+    *c = (struct card){.id = id,
+                       .route = route,
+                       .labels = labels,
+                       .first = alert_ref(first),
+                       .shared_labels = UINT64_MAX,
+                       .shared_annotations = UINT64_MAX,
+                       .severity = SEVERITIES,
+                       .since = first->starts_at.t,
+                       .rows_to = CARD_ROWS};
+}
+
+static int compare_rows(const void *a, const void *b)
+{
+    const struct card_row *x = a, *y = b;
+    time_ns t = x->alert->starts_at.t, u = y->alert->starts_at.t;
+    if (x->is_suppressed != y->is_suppressed)
+        return x->is_suppressed ? 1 : -1;
+    if (x->is_acknowledged != y->is_acknowledged)
+        return x->is_acknowledged ? 1 : -1;
+    if (x->severity != y->severity)
+        return x->severity < y->severity ? -1 : 1;
+    if (t != u)
+        return t < u ? -1 : 1;
+    return labels_cmp(x->alert->labels, y->alert->labels);
+}
+
+static void keep_first_rows(struct card *c, size_t count)
+{
+    if (count)
+        qsort(c->rows, c->row_count, sizeof(*c->rows), compare_rows);
+    while (c->row_count > count)
+        alert_unref(c->rows[--c->row_count].alert);
+}
+
+static uint64_t still_shared(uint64_t shared, const struct labels *first, const struct labels *l)
+{
+    for (size_t i = 0; first != l && i < first->count && i < CARD_SHARED_MAX; i++) {
+        uint64_t bit = (uint64_t)1 << i;
+        if ((shared & bit) &&
+            !str_eq(labels_value_at(first, i), labels_value(l, labels_name_at(first, i), NULL)))
+            shared &= ~bit;
+    }
+    return shared;
+}
+
+static void count_ack(struct card *c, const struct ack *ack, struct alert *a)
+{
+    uint64_t id = xxh64(ack->id);
+    size_t i = 0;
+    while (i < c->ack_count && c->acks[i].id != id)
+        i++;
+    if (i == CARD_ACKS_MAX)
+        return;
+    if (i == c->ack_count) {
+        c->acks = mem_resize(c->acks, ++c->ack_count, sizeof(*c->acks));
+        c->acks[i] = (struct card_ack){.id = id, .alert = alert_ref(a)};
+    }
+    c->acks[i].count++;
+}
+
+static void count_alert(struct card *c, const struct card_row *row, const struct ack *ack)
+{
+    struct alert *a = row->alert;
+    c->count++;
+    c->digest += hash_mix(a->labels->fingerprint, 0); // sums of bare FNV hashes collide
+    c->suppressed += row->is_suppressed;
+    c->acknowledged += row->is_acknowledged;
+    c->unhandled += !row->is_suppressed && !row->is_acknowledged;
+    c->severity = MIN(c->severity, row->severity);
+    c->since = MIN(c->since, a->starts_at.t);
+    c->shared_labels = still_shared(c->shared_labels, c->first->labels, a->labels);
+    c->shared_annotations =
+        still_shared(c->shared_annotations, c->first->annotations, a->annotations);
+    if (ack)
+        count_ack(c, ack, a);
+    if (c->route && c->route->receiver->integration_count > 0 && !row->is_suppressed) {
+        struct card_episode episode = {labels_xxh64(a->labels), row->is_acknowledged};
+        buf_put(&c->episodes, str_from(&episode, sizeof(episode)));
+    }
+}
+
+void card_add(struct card *c, const struct card_row *row, const struct ack *ack)
+{
+    count_alert(c, row, ack);
+    if (c->row_count == 2 * c->rows_to)
+        keep_first_rows(c, c->rows_to);
+    bool was_cut = c->count > 2 * c->rows_to;
+    if (was_cut && compare_rows(row, &c->rows[c->rows_to - 1]) > 0)
+        return;
+    if (c->row_count == c->row_cap) {
+        c->row_cap = 2 * c->row_cap + 1;
+        c->rows = mem_resize(c->rows, c->row_cap, sizeof(*c->rows));
+    }
+    c->rows[c->row_count++] = *row;
+    alert_ref(row->alert);
+}
+
+int64_t card_rank(const struct card *c)
+{
+    bool is_acknowledged = c->acknowledged > 0 && c->unhandled == 0;
+    return ((int64_t)is_acknowledged << 60) + ((int64_t)c->severity << 56) + c->since / DUR_MS(1);
+}
+
+// A page of rows that has become empty gives way to the last one.
+void card_finish(struct card *c)
+{
+    keep_first_rows(c, c->rows_to);
+    if (c->rows_from >= c->row_count)
+        c->rows_from = (c->row_count - 1) / CARD_PAGE_ROWS * CARD_PAGE_ROWS;
+    if (c->route && c->route->receiver->integration_count > 0)
+        c->deliveries = mem_zalloc(c->route->receiver->integration_count * sizeof(*c->deliveries));
+}
+
+bool card_check_deliveries(struct card *c, struct am *am)
+{
+    const struct card_episode *episodes = (const struct card_episode *)c->episodes.p;
+    size_t count = c->episodes.n / sizeof(*episodes);
+    size_t end = MIN(c->checked + EPISODES_PER_CHECK, count);
+    for (size_t i = 0; c->deliveries && i < c->route->receiver->integration_count; i++) {
+        struct card_delivery *d = &c->deliveries[i];
+        struct pages_notification last = pages_last_notification(am, c->route, c->labels, i);
+        d->notified_at = last.sent_at;
+        for (size_t k = c->checked; k < end; k++) {
+            if (last.entry && nflog_entry_has_firing(last.entry, &episodes[k].hash, 1))
+                d->notified++;
+            else if (episodes[k].is_acknowledged && c->route->is_escalation)
+                d->withheld++;
+            else
+                d->pending++;
+        }
+    }
+    c->checked = end;
+    return end == count;
+}
+
+void card_done(struct card *c)
+{
+    keep_first_rows(c, 0);
+    for (size_t i = 0; i < c->ack_count; i++)
+        alert_unref(c->acks[i].alert);
+    mem_free(c->acks);
+    mem_free(c->rows);
+    mem_free(c->deliveries);
+    buf_done(&c->episodes);
+    alert_unref(c->first);
+    labels_unref(c->labels);
+}

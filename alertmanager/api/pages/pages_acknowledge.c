@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+// POST /api/v2/pages/acknowledge: acknowledges a card whose alerts the browser has not all loaded.
+//
+// The parameters repeat the survey that the card came from, with `only`, its `asOf` and the card's
+// `digest`. The survey finds the alerts that fired at that time, and the digest proves that they
+// are the displayed ones; if it differs, nothing is acknowledged. So the server keeps no state
+// between display and click, and any peer can serve the request.
+//
+// The body is that of POST /api/v2/acknowledgements without `alerts`. Alerts that are acknowledged
+// already are left alone, unless the parameter `replace` is true.
+#include "alertmanager/api/pages/survey.h"
+#include "base/core/alloc.h"
+
+#define BODY_BYTES_MAX ((size_t)32 << 10)
+
+struct card_call { // in the request's arena
+    struct web_request *r;
+    struct ack_request request; // its alerts are the batch that is being stored
+    struct buf selected;
+    size_t next; // of `selected`
+    time_ns as_of;
+    bool replaces;
+    size_t acknowledged_count;
+    const struct alert *batch[ACK_ALERTS_MAX];
+};
+
+static void call_done(void *owner)
+{
+    struct card_call *c = owner;
+    acks_cancel(c->r->am->acks, c);
+    survey_selection_done(&c->selected);
+}
+
+// Batches that were stored before an error stay, so the response has their ID for undoing them.
+static void respond(struct card_call *c, const struct err *err)
+{
+    struct web_request *r = c->r;
+    survey_selection_done(&c->selected);
+    if (c->acknowledged_count == 0) {
+        bool has_failed = err->code != ERR_NONE;
+        api_reply_text(r, has_failed ? 500 : 409,
+                       has_failed ? err_str(err)
+                                  : S("these alerts have resolved or are acknowledged"));
+        return;
+    }
+    struct json_writer w = pages_answer_begin(r);
+    json_put_member(&w, "id", c->request.id);
+    pages_put_count(&w, "acknowledged", c->acknowledged_count);
+    json_put_member_given(&w, "error", err_str(err));
+    pages_answer_end(r, &w);
+}
+
+// The alert, if it is still the episode that was displayed and is to be acknowledged.
+static const struct alert *find_episode(const struct card_call *c, const struct labels *labels)
+{
+    struct am *am = c->r->am;
+    time_ns now = env_now(am->env);
+    const struct alert *a = alerts_find(am->alerts, labels);
+    if (!a || alert_is_resolved(a, now) ||
+        time_truncate(alert_changed_at(a, now), DUR_MS(1)) > c->as_of)
+        return NULL;
+    return c->replaces || !acks_covering(am->acks, a, now) ? a : NULL;
+}
+
+// Called at the start, and whenever a batch is on the disk.
+static void store_next_batch(void *owner, const struct err *previous)
+{
+    struct card_call *c = owner;
+    struct labels *const *selected = (struct labels *const *)c->selected.p;
+    size_t count = c->selected.n / sizeof(struct labels *);
+    struct err err = ERR_INIT;
+    if (previous->code != ERR_NONE) {
+        respond(c, previous);
+        return;
+    }
+    c->acknowledged_count += c->request.alert_count;
+    c->request.alert_count = 0;
+    while (c->next < count && c->request.alert_count < ACK_ALERTS_MAX) {
+        const struct alert *a = find_episode(c, selected[c->next++]);
+        if (a)
+            c->batch[c->request.alert_count++] = a;
+    }
+    if (c->r->am->is_stopping)
+        err_set(&err, ERR_CANCELED, "shutting down");
+    if (err.code != ERR_NONE || c->request.alert_count == 0 ||
+        !acks_add(c->r->am->acks, &c->request, store_next_batch, c, &err))
+        respond(c, &err);
+}
+
+static bool is_displayed_card(const struct survey *s)
+{
+    defer(buf_done) struct buf digest = {0};
+    if (!s->as_of || !s->only || s->from == s->to)
+        return false;
+    buf_put_hex64(&digest, s->order[s->from]->digest);
+    return str_eq(buf_str(&digest), url_param_first(&s->query.params, S("digest"), NULL));
+}
+
+static void on_surveyed(struct web_request *r, struct survey *s)
+{
+    struct err err = ERR_INIT;
+    struct card_call *c = arena_new(r->x->mem, struct card_call);
+    const json *body = json_parse(r->x->body, false, r->x->mem, &err);
+    if (!body || !api_ack_read_terms(r, body, &c->request, &err)) {
+        api_reply_text(r, 400, err_str(&err));
+        return;
+    }
+    if (!is_displayed_card(s)) {
+        api_reply_text(r, 409, S("the group has changed; check its alerts and acknowledge again"));
+        return;
+    }
+    c->r = r;
+    c->request.id = env_uuid(r->am->env, arena_alloc(r->x->mem, UUID_BYTES));
+    c->request.alerts = c->batch;
+    c->selected = s->selected;
+    s->selected = (struct buf){0};
+    c->as_of = s->as_of;
+    c->replaces = api_param_bool(&s->query.params, S("replace"), false);
+    web_on_cancel(r, call_done, c);
+    store_next_batch(c, &err);
+}
+
+void pages_post_acknowledge(struct web_request *r, UNUSED str id)
+{
+    if (r->x->body.n > BODY_BYTES_MAX)
+        api_reply_text(r, 413, S("the body is larger than 32 KiB"));
+    else if (api_require_acks(r))
+        survey_submit(r, on_surveyed);
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// GET /api/v2/pages/failures: the notifications that are failing, as each peer reports them. The
+// notification log has only successes, and the attempts may be any peer's.
+//
+// A peer lists its failing integrations, and then as many of the groups as fit, the latest first.
+#include "alertmanager/api/pages/pages.h"
+
+#define ITEM_ROOM_BYTES 4096 // for one more item, with each byte of its texts escaped, and the end
+#define NAME_BYTES_MAX  256
+
+static bool has_room(const struct json_writer *w, size_t bytes_max)
+{
+    return w->out->n + ITEM_ROOM_BYTES <= bytes_max;
+}
+
+static void put_integrations(struct json_writer *w, struct am *am)
+{
+    pages_put_list_begin(w, "integrations");
+    map_each (const struct outage, outage, &am->outages.items) {
+        if (outage->waiting.count == 0 || !has_room(w, INQUIRY_ANSWER_BYTES_MAX / 2))
+            continue;
+        json_object_begin(w);
+        json_put_member(w, "receiver", str_slice(str_c(outage->receiver), 0, NAME_BYTES_MAX));
+        json_put_member(w, "integration", str_c(outage->integration));
+        pages_put_time(w, "since", outage->since);
+        json_put_member(w, "error", str_slice(str_c(outage->error), 0, DECISION_ERROR_BYTES_MAX));
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
+// NULL unless the latest outcome is a failure. A wait is no outcome.
+static const struct decision *current_failure(const struct decided *d)
+{
+    uint32_t count = d->count;
+    while (count > 0 && d->items[count - 1].kind >= DECISION_WAITS_FOR_CLUSTER)
+        count--;
+    return count > 0 && d->items[count - 1].kind == DECISION_FAILED ? &d->items[count - 1] : NULL;
+}
+
+static void put_group(struct json_writer *w, const struct decided *d,
+                      const struct decision *failure)
+{
+    json_object_begin(w);
+    pages_put_hash(w, "subject", pages_subject_id(d->key.group_key, d->key.receiver));
+    pages_put_integration(w, d->key.integration, d->key.idx);
+    pages_put_time(w, "since", failure->since);
+    pages_put_time(w, "at", failure->at);
+    json_put_member(w, "error", str_c(failure->error));
+    json_object_end(w);
+}
+
+// False: some did not fit.
+static bool put_groups(struct json_writer *w, struct am *am)
+{
+    const struct list *all = &am->decisions.by_news;
+    for (const struct list *node = all->prev; node != all; node = node->prev) {
+        const struct decided *d = list_item(node, const struct decided, node);
+        const struct decision *failure = current_failure(d);
+        if (failure && !has_room(w, INQUIRY_ANSWER_BYTES_MAX))
+            return false;
+        if (failure)
+            put_group(w, d, failure);
+    }
+    return true;
+}
+
+void pages_put_failures(struct json_writer *w, struct am *am)
+{
+    json_object_begin(w);
+    put_integrations(w, am);
+    pages_put_list_begin(w, "groups");
+    bool is_complete = am->outages.items.count == 0 || put_groups(w, am);
+    json_array_end(w);
+    pages_put_flag(w, "lacksGroups", !is_complete);
+    json_object_end(w);
+}
+
+void pages_get_failures(struct web_request *r, UNUSED str id)
+{
+    struct json_writer w = pages_answer_begin(r);
+    pages_ask_members(r, &w, str_from(&(char){PAGES_QUESTION_FAILURES}, 1));
+}

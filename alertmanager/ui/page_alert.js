@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+// One alert, firing or resolved: its state from the alert store, and its episodes and events from the history.
+// Either may be missing.
+import { ackButton, ackLine, offerAck, rowsTarget, viewPeerWarning } from "./acks.js";
+import { suppressionLine, values } from "./alert_words.js";
+import * as api from "./api.js";
+import { deliveryLines, refreshFailures, statusesOf } from "./delivery.js";
+import { h } from "./dom.js";
+import { copy } from "./frame.js";
+import { absolute, alertLink, ANY_STATE, historyLink, whyLink } from "./links.js";
+import { Remote } from "./live.js";
+import { matchersOfLabels } from "./matchers.js";
+import { action, annotationLinks, annotationTexts, chips, empty, error, linkOut, panel, verdict } from "./pieces.js";
+import { offerSilence } from "./silence_actions.js";
+import * as time from "./time.js";
+import { episodeOutcome, historyCaveats, timeline } from "./timeline.js";
+import { span } from "./words.js";
+
+/** @import { Card, HistoryEvent } from "./api.js" */
+/** @import { Labels } from "./pieces.js" */
+
+const PAGE_EVENTS = 100, EPISODES_SHOWN = 15;
+
+export class AlertPage {
+    title = "Alert";
+
+    /** @param {Map<string, string>} params @param {string} fingerprint */
+    constructor(params, fingerprint) {
+        this.fingerprint = fingerprint;
+        this.cursor = params.get("cursor") ?? "";
+        /** One for each route; none unless it fires. @type {Remote<Card[]>} */
+        this.cards = new Remote(async () =>
+            (await api.survey(ANY_STATE, { fingerprint })).items.filter((c) => c.lead.id === fingerprint));
+        this.history = new Remote(async () => ({
+            episodes: (await api.history({ fingerprint, kind: "firing" }, {}, EPISODES_SHOWN)).events,
+            ...await api.history({ fingerprint, cursor: this.cursor }, {}, PAGE_EVENTS),
+        }));
+    }
+
+    load() {
+        if (!this.history.value) { // its queries read the whole index, so they do not follow every change
+            this.poll();
+        }
+        return this.cards.load();
+    }
+
+    poll() {
+        refreshFailures();
+        this.history.isLoading || this.history.load();
+    }
+
+    /** @param {Card} card @param {boolean} isSuppressed on all of its routes */
+    viewFiring(card, isSuppressed) {
+        const { severity, since, ack } = card.lead;
+        return h("div.lines", null,
+            verdict(isSuppressed ? "held" : ack ? "acknowledged" : severity,
+                ["Firing for ", time.since(since), isSuppressed && ", suppressed"],
+                ["Since ", time.at(since), "."]),
+            ack && [ackLine(ack, () => this.load(), { fingerprint: this.fingerprint }), viewPeerWarning()]);
+    }
+
+    /** @param {HistoryEvent | undefined} episode the latest */
+    viewResolved(episode) {
+        if (!episode?.resolvedAt) {
+            return verdict("other", "Not firing on this peer", "No resolution is recorded.");
+        }
+        const began = Date.parse(episode.time), ended = Date.parse(episode.resolvedAt), hasExpired = episode.outcome === "expired";
+        return verdict(hasExpired ? "other" : "good", [hasExpired ? "Expired " : "Resolved ", time.relative(ended)],
+            ["It fired for ", span(ended - began), ", from ", time.at(began), " to ", time.at(ended), "."],
+            hasExpired && "Its sender stopped resending it, and did not report a resolution.");
+    }
+
+    /** @param {Card[]} cards */
+    viewDeliveries(cards) {
+        return cards.length > 0 && panel("Delivery", cards.map((card) => card.route && h("div.lines", { key: card.id },
+            h("p", null, h("a", { href: whyLink({ route: card.route.id, labels: card.groupLabels }) }, card.route.receiver),
+                card.route.isEscalation && h("span.soft", null, " (escalation)"),
+                !card.route.deliveries.length && " has no integrations"),
+            card.lead.suppressions.map((s) => h("p", null, suppressionLine(s))), deliveryLines(statusesOf(card)))));
+    }
+
+    /** @param {HistoryEvent[]} episodes */
+    viewEpisodes(episodes) {
+        return episodes.length > 0 && panel(episodes.length < EPISODES_SHOWN ? "Episodes" : "Latest episodes",
+            h("ol.lines", null, episodes.map((e) =>
+                h("li.title", null, time.at(Date.parse(e.time)), h("span.soft", null, episodeOutcome(e))))));
+    }
+
+    viewEvents() {
+        const { value, problem } = this.history, link = (/** @type {string} */ cursor) => alertLink(this.fingerprint, cursor);
+        return h("section.panel.timeline", null, h("h2", null, "Timeline"),
+            problem && h("p.soft", null, "The history cannot be read: " + problem),
+            value && [historyCaveats(value.status, Infinity),
+                value.events.length ? timeline(value.events, { isOfOneAlert: true }) : h("p.soft", null, "No events are recorded."),
+                Boolean(value.next || this.cursor) && h("p.actions", null,
+                    this.cursor && h("a", { href: link("") }, "Newest"), value.next && h("a", { href: link(value.next) }, "Older"))]);
+    }
+
+    /** @param {Labels} labels @param {string} title @param {Card | undefined} card */
+    viewActions(labels, title, card) {
+        const reload = () => this.load(), matchers = matchersOfLabels(labels);
+        return h("p.actions", null,
+            card && [!card.lead.ack && ackButton(() => rowsTarget(card, [card.lead]), reload, { "data-key": "a" }),
+                action(card.lead.ack ? "Change…" : "Comment…", () => offerAck(rowsTarget(card, [card.lead]), reload),
+                    { "data-key": "A" })],
+            action("Silence", () => offerSilence({ matchers, comment: title }, reload), { "data-key": "s" }),
+            labels.alertname && h("a", { href: historyLink({ matchers: matchers.filter((m) => m.name === "alertname"), from: "7d" }) },
+                "Similar alerts"),
+            action("Copy link", () => copy(absolute(alertLink(this.fingerprint)), "Link"), { "data-key": "c" }));
+    }
+
+    view() {
+        const cards = this.cards.value, card = cards?.[0], { episodes = [], events = [] } = this.history.value ?? {};
+        const episode = episodes.at(0);
+        const labels = card ? { ...card.labels, ...card.lead.labels }
+            : (episode ?? events.find((e) => e.fingerprint))?.labels;
+        if (!cards || !labels) {
+            return [h("h1.spoken", null, "Alert"), error(this.cards.problem), cards && (this.history.value || this.history.problem) &&
+                empty("other", "This alert is not firing", this.history.problem ? "The history cannot be read: " + this.history.problem
+                    : "The history has no record of it.", h("a", { href: "#/alerts" }, "All alerts"))];
+        }
+        const annotations = card ? { ...card.annotations, ...card.lead.annotations } : episode?.annotations ?? {};
+        const title = annotations.summary?.trim() || labels.alertname || values(labels);
+        const links = [...annotationLinks(annotations),
+            linkOut(card?.lead.source ?? episode?.generatorURL ?? "", "Source")].filter(Boolean);
+        const texts = annotationTexts({ ...annotations, summary: "" });
+        return h("div.stack", null,
+            h("div.field", null, h("h1", null, title), h("div.title", null, chips(labels), this.viewActions(labels, title, card))),
+            card ? this.viewFiring(card, cards.every((c) => c.suppressed)) : this.viewResolved(episode),
+            h("div.columns.alert", null,
+                h("div.stack", null,
+                    texts.length + links.length > 0 && panel("Annotations", texts, links.length > 0 && h("p.actions", null, links)),
+                    this.viewDeliveries(cards), this.viewEpisodes(episodes)),
+                this.viewEvents()));
+    }
+}

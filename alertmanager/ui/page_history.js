@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+// What happened in a time range: as a timeline, or as the noisiest alerts and receivers.
+import * as api from "./api.js";
+import { h } from "./dom.js";
+import { FilterBox, removable } from "./filter_box.js";
+import { Histogram, RangePicker, resolveRange } from "./history_range.js";
+import { historyLink, historyQuery, note } from "./links.js";
+import { Remote, server } from "./live.js";
+import { withMatchers } from "./matchers.js";
+import { action, button, empty, panel, table } from "./pieces.js";
+import { historyCaveats, timeline } from "./timeline.js";
+import { figure, span } from "./words.js";
+
+/** @import { Noise, Summary } from "./api.js" */
+/** @import { HistoryQuery } from "./links.js" */
+
+const PAGE_EVENTS = 200, NOISIEST = 20;
+const SUMMARY_REST_FACTOR = 10; // a summary reads its whole range, so a slow one is refreshed less often
+
+const KINDS = [["All", ""], ["Notifications", "delivered,failed"], ["Failures", "failed"], ["Alerts", "firing,resolved"],
+    ["Suppressed", "muted"], ["Acknowledgements and silences", "acknowledgement,silence"]];
+
+export class HistoryPage {
+    title = "History";
+    everyMs = 5000;
+    /** @type {HistoryQuery} */ query;
+    /** @type {string[]} */ newerCursors = [];
+    #summaryDueAt = 0;
+    picker = new RangePicker((range) => this.change(range));
+    histogram = new Histogram((range) => this.change(range));
+    box = new FilterBox({
+        id: "history-filter", label: "Filter the history", placeholder: "Alert name, or label=value",
+        onChange: ({ matchers }, isStep) => isStep && this.change({ matchers }),
+    });
+    // Gaps are shown with every kind: they say what the list may lack.
+    events = new Remote(async () => {
+        const { query } = this, kind = query.kind && query.kind + ",gap";
+        return { query, ...await api.history({ ...query, kind }, resolveRange(query), PAGE_EVENTS) };
+    });
+    summary = new Remote(async () => {
+        const { query } = this, range = resolveRange(query), began = Date.now();
+        const summary = await api.summary(query, range, range.buckets, NOISIEST);
+        this.#summaryDueAt = query === this.query ? Date.now() + (Date.now() - began) * SUMMARY_REST_FACTOR : 0;
+        return summary;
+    });
+
+    /** @param {Map<string, string>} params */
+    read(params) {
+        this.newerCursors = [];
+        this.#set(historyQuery(params));
+    }
+
+    /** @param {HistoryQuery} query */
+    #set(query) {
+        this.query = query;
+        this.#summaryDueAt = 0;
+        this.box.set({ matchers: query.matchers, words: [] });
+        this.picker.set(query);
+        this.histogram.reset();
+    }
+
+    load() {
+        return Promise.all([this.query.view === "noisiest" || this.events.load(),
+            Date.now() < this.#summaryDueAt || this.summary.load()]);
+    }
+
+    /** @param {Partial<HistoryQuery>} changes */
+    change(changes) {
+        this.newerCursors = "cursor" in changes ? this.newerCursors : [];
+        this.#set({ ...this.query, cursor: "", ...changes });
+        note(historyLink(this.query), true);
+        return this.load();
+    }
+
+    /** @param {string} cursor */
+    async turnTo(cursor) {
+        await this.change({ cursor });
+        window.scrollTo(0, 0);
+    }
+
+    /** @param {string | undefined} next */
+    viewPager(next) {
+        const { cursor } = this.query;
+        return Boolean(next || cursor) && h("p.actions", null,
+            action(this.newerCursors.length || !cursor ? "Newer" : "Newest", () => this.turnTo(this.newerCursors.pop() ?? ""),
+                { disabled: !cursor }),
+            action("Older", () => { this.newerCursors.push(cursor); return this.turnTo(next ?? ""); }, { disabled: !next }));
+    }
+
+    viewTimeline() {
+        const { value, problem } = this.events;
+        return h("section.panel.timeline", { "aria-busy": value?.query !== this.query && !problem }, h("h2.spoken", null, "Timeline"),
+            h("p.pills", { role: "group", "aria-label": "Kinds of events" },
+                KINDS.map(([text, kind]) => button(text, () => this.change({ kind }), { "aria-pressed": kind === this.query.kind }))),
+            value && (!problem || value.query === this.query) && [
+                value.events.length ? timeline(value.events) : h("p.soft", null, "No such events are recorded in this range."),
+                this.viewPager(value.next)]);
+    }
+
+    /** @param {Summary} summary */
+    viewNoisiest({ alerts, receivers }) {
+        /** @param {string} name @param {Partial<HistoryQuery>} changes */
+        const link = (name, changes) => h("a", { href: historyLink({ ...this.query, view: "", cursor: "", ...changes }) }, name);
+        const notifications = (/** @type {Noise} */ n) =>
+            [figure(n.delivered), h("span", { class: n.failed ? "error" : "soft" }, figure(n.failed))];
+        const none = h("p.soft", null, "None in this range.");
+        return h("div.columns.noisiest", null,
+            panel("Noisiest alerts", !alerts.length ? none
+                : [table(["Name", "Episodes", "Time firing", "Delivered", "Failed"], alerts.map((a) => [
+                link(a.name, { matchers: withMatchers(this.query.matchers, [{ name: "alertname", op: "=", value: a.name }]) }),
+                figure(a.episodes ?? 0), a.firingSeconds ? span(a.firingSeconds * 1000) : "–", ...notifications(a)])),
+            h("p.soft.hint", null, "Time firing is the sum of the episodes that have resolved.")]),
+            panel("Noisiest receivers", !receivers.length ? none : table(["Name", "Delivered", "Failed"],
+                receivers.map((r) => [link(r.name, { receiver: r.name }), ...notifications(r)]))));
+    }
+
+    view() {
+        const { receiver, view } = this.query, isNoisiest = view === "noisiest";
+        const summary = this.summary.problem ? undefined : this.summary.value;
+        const problem = (!isNoisiest && this.events.problem) || this.summary.problem;
+        if (server.pulse && !server.pulse.hasHistory) {
+            return [h("h1.spoken", null, "History"),
+                empty("other", "The history is disabled", ["This peer runs with ", h("code", null, "--history.retention=0"), "."])];
+        }
+        return h("div.stack", null,
+            h("div.title", null, h("h1", null, "History"), h("p.pills", null,
+                button("Timeline", () => this.change({ view: "" }), { "aria-pressed": !isNoisiest }),
+                button("Noisiest", () => this.change({ view: "noisiest" }), { "aria-pressed": isNoisiest }))),
+            this.box.view(receiver && removable(h("span", null, h("span.soft", null, "to "), receiver), "the receiver",
+                () => this.change({ receiver: "" }))),
+            this.picker.view(),
+            summary && this.histogram.view(summary),
+            h("div.lines", { role: "status" }, problem && h("p.soft", null, "The history cannot be read: " + problem),
+                summary && historyCaveats(summary.status, Date.parse(summary.from), summary.gaps)),
+            isNoisiest ? summary && this.viewNoisiest(summary) : this.viewTimeline());
+    }
+}

@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: Apache-2.0
+"""On call with the web UI: acknowledging in a cluster, delivery as any peer knows it, and last night's history."""
+
+import json
+import os
+import time
+import unittest
+
+import browser
+from harness import Process, holds, request, wait_for
+from on_call import FLAGS, OnCall, hosts
+from test_acknowledgements import LOGIN, USERS
+
+
+@unittest.skipUnless(browser.is_installed(), "chromium is not installed")
+class UiOnCall(OnCall):
+    @classmethod
+    def setUpClass(cls):
+        cls.browser = cls.enterClassContext(browser.Browser())
+
+    def open(self, am, fragment="", credentials=""):
+        page = self.browser.open(f"http://{credentials}{am.address}{am.prefix}/{fragment}")
+        self.addCleanup(page.close)
+        self.addCleanup(lambda: self.assertEqual(page.problems(), []))
+        return page
+
+    def test_a_night_with_three_peers(self):
+        hour = time.gmtime().tm_hour
+        zone = "Etc/GMT%+d" % ((hour - 2 + 12) % 24 - 12)  # in which it is between 02:00 and 03:00 now
+        a, b, c = peers = self.cluster("abc", self.config(escalate_after="8s"))
+        on_c, on_a = self.open(c), self.open(a)  # only the tab in front updates at once
+        on_a.wait_text("Nothing is firing")
+        on_a.evaluate("localStorage.defaultCreator = 'ann'")
+        self.fire(a, "h1", "h2")
+        on_a.wait_text("2 alerts in 2 groups")
+        on_a.click("Acknowledge 1 h")
+        on_c.call("Page.bringToFront")
+        on_c.wait_text("Acknowledged by ann")
+        on_c.wait_text("boss (escalation), withheld by an acknowledgement")
+        on_c.wait_text("team, notified")
+        a.kill()
+        since = time.time() + 1  # for a notification that was under way
+        holds("no repeat and no escalation", lambda: all(m.at < since for m in self.sink.messages), 10,
+              seen=lambda: self.sink.messages)
+        self.assertEqual(self.sink.find(peer="boss"), [])
+        on_c.wait_text("Repeats and escalations may still come from")
+        on_c.click("Why", ".card", having="team, notified")
+        on_c.wait_text("none while the alerts are acknowledged")
+        on_c.wait_text("2 acknowledged", ".steps")
+
+        self.sink.answers["/hook/boss"] = 400
+        self.fire(b, "h3")
+        wait_for("the team to get h3", lambda: "h3" in hosts(self.sink.find(peer="team")[-1]))
+        on_c.click("Alerts", "nav")
+        on_c.wait_text("2 of 3 acknowledged")
+        on_c.wait_text("boss (escalation), failing since")
+        self.resolve(b, "h1", "h2", "h3")
+        self.assertEqual(set(hosts(self.sink.wait(1, peer="team", status="resolved")[0])), {"h1", "h2", "h3"})
+
+        b.stop()
+        c.stop()
+        self.settle([am.start() for am in peers])
+        page = self.open(a)
+        page.call("Emulation.setTimezoneOverride", {"timezoneId": zone})
+        page.call("Page.reload")
+        page.wait_text("Times in " + (zone if zone != "Etc/GMT+0" else ""), "footer")
+        page.click("History", "nav")
+        page.click("From")
+        page.type("02:00")
+        page.press("Tab")
+        page.type("04:00")
+        page.press("Enter")
+        page.click("Notifications")
+        page.wait_gone("Acknowledged by", ".timeline")
+        for text in "Delivered to team Down", "3 resolved", "Not delivered to boss Down · h3", "Gap in the history":
+            page.wait_text(text, ".timeline")
+        self.assertEqual(page.clicks, 3)
+        self.assertRegex(page.evaluate("location.hash"), "from=.*&to=.*&kind=delivered%2Cfailed")
+
+        page.click("Down · h3", ".timeline")
+        page.wait_text("Resolved", ".verdict")
+        for text in "h3 is down", "status code 400", "no later delivery is recorded":
+            page.wait_text(text)
+        page.go(f"http://{a.address}/#/alerts?filter={{host=h1}}")
+        page.click("Down · h1", ".recent")
+        page.wait_text("Acknowledged by ann", ".timeline")
+
+    def test_a_failure_on_another_peer_is_shown_per_integration(self):
+        config = json.dumps({"route": {"receiver": "team", "group_wait": "0s", "group_interval": "1h"}, "receivers": [
+            {"name": "team", "webhook_configs": [{"url": self.sink.url(name)} for name in ("pager", "chat")]}]})
+        self.sink.answers["/hook/pager"] = 400
+        flags = ["--cluster.peer-timeout=1h", "--cluster.settle-timeout=1s"]  # b makes no attempt
+        a = self.world.alertmanager("a", config, flags=flags).start()
+        b = self.world.alertmanager("b", config, [a], flags=flags).start()
+        self.settle([a, b])
+        self.fire(a, "h1")
+        page = self.open(b)
+        page.wait_text("team, webhook[0] failing since", ".details")
+        page.wait_text("webhook[1] notified", ".body")
+        self.assertRegex(page.text(".body"), r"webhook\[0\] failing since .* on a: .*status code 400")
+        self.assertEqual(b.get("/api/v2/troubles").json(), [])
+
+    def test_more_failing_groups_than_a_peer_can_list(self):
+        self.sink.answers["/hook/pager"] = 400
+        am = self.single(json.dumps({"route": {"receiver": "team", "group_by": ["host"], "group_wait": "0s"},
+                                     "receivers": [{"name": "team", "webhook_configs": [{"url": self.sink.url("pager")}]}]}))
+        self.fire(am, "first")
+        wait_for("the first failure", lambda: am.get("/api/v2/troubles").json())
+        self.fire(am, *map(str, range(400)))
+        wait_for("a list that is cut", lambda: "lacksGroups" in am.get("/api/v2/pages/failures").text)
+        self.open(am, "#/alerts?filter={host=first}").wait_text("team, failing since")
+
+    def test_an_upstream_peer_is_named(self):
+        config = json.dumps({"route": {"receiver": "team"}, "receivers": [{"name": "team"}]})
+        ours = self.world.alertmanager("a", config, flags=FLAGS).start()
+        theirs = self.world.alertmanager("b", config, [ours], packaged=True, flags=FLAGS).start()
+        self.settle([ours, theirs])
+        self.fire(ours, "h1")
+        self.acknowledge(ours, "h1")
+        page, name = self.open(ours), theirs.status()["cluster"]["name"]
+        page.wait_text(f"may still come from {name} (upstream")
+        page.click("History", "nav")
+        page.wait_text("No history is shared with " + name)
+
+    def test_a_login_in_the_url_below_a_prefix(self):
+        flag = "--web.config.file=" + self.world.write("web.yml", USERS)
+        am = Process.start(self.world.alertmanager("a", self.config(repeat="1h"), cluster=False, prefix="/am", flags=[flag]))
+        wait_for("the server", lambda: am.get("/-/ready", headers=LOGIN).status == 200, alive=[am])
+        am.post_alerts([{"labels": {"alertname": "Disk", "host": str(i)}} for i in range(250)], headers=LOGIN)
+        page = self.open(am, "#/silences/new?filter={host=x}", "me:secret@")
+        page.wait("document.querySelector('#creator')?.value === 'me'")
+        page.fill("#creator", "ann")
+        page.fill("#comment", "maintenance")
+        page.click("Create silence")
+        page.wait("/Created by\\s+ann\\s+Authenticated user\\s+me/.test(document.querySelector('dl').innerText)")
+        page.click("Alerts", "nav")
+        page.click("Acknowledge 1 h")
+        page.wait_text("Acknowledged by ann (me)")
+        page.wait("document.querySelector('.strip .firing')")
+        self.assertEqual(page.evaluate("document.querySelector('footer a[target]').pathname"), "/am/manual/")
+
+        page.press("2")
+        page.wait_text("200 ×", ".timeline")
+        page.click("Older")
+        page.wait_text("Silence saved by ann (me)")
+        page.click("Newer")
+        page.wait_gone("Silence saved")
+        page.evaluate("document.querySelector('.bars').focus()")
+        page.press("ArrowLeft", "ArrowLeft", "ArrowLeft", "Enter")
+        page.wait_text("No such events")
+        page.evaluate("history.back()")
+        page.wait_text("200 ×", ".timeline")
+        page.wait("document.querySelectorAll('.bars > div').length > 40")
+        page.evaluate("[...document.querySelectorAll('.bars i')].at(0).click()")
+        page.wait("location.hash.includes('to=')")
+        page.click("24 h")
+        page.click("Noisiest")
+        page.wait("/Disk\\s+250\\s/.test(document.querySelector('.noisiest').innerText)")
+
+    def test_without_the_history(self):
+        am = self.single(flags=["--history.retention=0"])
+        self.fire(am, "h1")
+        page = self.open(am, "#/alerts?expand=all")
+        page.click("Details")
+        page.wait_text("Firing for", ".verdict")
+        page.wait_text("the history is disabled", ".timeline")
+        page.click("History", "nav")
+        page.wait_text("The history is disabled")
+        self.assertEqual(page.text(".live"), "Live")
+
+    def test_with_a_history_that_cannot_be_opened(self):
+        am = self.world.alertmanager("a", self.config(), cluster=False)
+        os.makedirs(os.path.join(am.data, "history.db"))
+        self.fire(am.start(), "h1")
+        wait_for("the history to fail", lambda: request("GET", am.address, "/api/v2/history").status == 503)
+        page = self.open(am)
+        page.wait("document.querySelector('.strip').title.includes('unavailable')")
+        page.click("History", "nav")
+        page.wait_text("The history cannot be read")
+        self.assertEqual(page.text(".live"), "Live")
+
+
+if __name__ == "__main__":
+    unittest.main()
