@@ -117,7 +117,7 @@ def free_port():
     """
     with open("/proc/sys/net/ipv4/ip_local_port_range", encoding="ascii") as f:
         low = int(f.read().split()[0])
-    first, last = (10000, low - 1) if low > 12000 else (10000, 32767)
+    first, last = 10081, low - 1 if low > 12000 else 32767  # browsers refuse to connect to 10080
     for _ in range(1000):
         port = random.randint(first, last)
         reservation = socket.socket(socket.AF_UNIX)
