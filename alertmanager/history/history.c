@@ -185,12 +185,11 @@ bool history_admits(struct history *h, enum history_kind kind)
 
 void history_put(struct history *h, const struct history_event *e)
 {
-    struct event_chunk *chunk =
-        list_is_empty(&h->events) ? NULL : list_item(h->events.prev, struct event_chunk, node);
-    if (!chunk || chunk->records.n + HISTORY_EVENT_BYTES_MAX > BATCH_BYTES) {
-        chunk = mem_new(struct event_chunk);
-        list_append(&h->events, &chunk->node);
-    }
+    if (list_is_empty(&h->events) ||
+        list_item(h->events.prev, struct event_chunk, node)->records.n >
+            BATCH_BYTES - HISTORY_EVENT_BYTES_MAX)
+        list_append(&h->events, &mem_new(struct event_chunk)->node);
+    struct event_chunk *chunk = list_item(h->events.prev, struct event_chunk, node);
     h->event_bytes -= chunk->records.n;
     chunk_add(h, chunk, e);
     h->event_bytes += chunk->records.n;

@@ -9,7 +9,7 @@ import { GroupsPage } from "./page_groups.js";
 import { NotifiersPage } from "./page_notifiers.js";
 import { RulePage } from "./page_rule.js";
 import { WelcomePage } from "./page_welcome.js";
-import { empty, linkOut, verdict } from "./pieces.js";
+import { empty, verdict } from "./pieces.js";
 
 /** @import { Child } from "./dom.js" */
 /** `load` is called again for each update.
@@ -42,7 +42,7 @@ mount(() => frame({
     brand: "vmalert", home: api.link("") || "./", keys: [["p", "Pause or resume updates"]],
     sections: SECTIONS.map(([path, title]) => ({ title, href: api.link(path), isCurrent: path === api.page })),
     beside: viewLive(), banner: viewFailure(),
-    footer: linkOut("https://docs.victoriametrics.com/victoriametrics/vmalert/", "Documentation"),
+    footer: h("a", { href: api.link("manual/") }, "Documentation"),
 }, [viewProblems(), viewContent()]));
 
 await follow(async () => {

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+// What each peer of the cluster sees, side by side, and where they differ.
+import * as api from "./api.js";
+import { h } from "./dom.js";
+import { labelsLink } from "./links.js";
+import { Remote } from "./live.js";
+import { error, facts, panel, shape, verdict } from "./pieces.js";
+import * as time from "./time.js";
+import { counted, figure, span } from "./words.js";
+
+/** @import { Lag, Peer, Sight, Tally } from "./api.js" */
+/** @import { Child } from "./dom.js" */
+
+/** One thing that peers should agree on; undefined where one does not know.
+ * @typedef {{ title: Child, of: (sight: Sight) => Tally | string | undefined }} Aspect */
+
+const NAMES_SHOWN = 50;
+const LAG_SHOWN_MS = 1000; // younger updates are simply on their way
+
+/** What the channels replicate, by key. @type {Record<string, string>} */
+const CHANNELS = { sil: "silences", nfl: "notification log", alr: "alerts", ack: "acknowledgements", his: "history" };
+
+/** @type {(Aspect & { title: string, advice: string })[]} */
+const ASPECTS = [
+    { title: "Alerts", of: (s) => s.alerts,
+        advice: "Peers replicate alerts only if they have the same routes and replication is on. Otherwise senders must post to each." },
+    { title: "Silences", of: (s) => s.silences,
+        advice: "Silences spread within seconds. If this lasts, gossip does not get through." },
+    { title: "Acknowledgements", of: (s) => s.acknowledgements,
+        advice: "A peer that lacks an acknowledgement still sends repeats and escalations." },
+    { title: "Peers", of: (s) => s.members, advice: "Peers that do not see each other may send duplicate notifications." },
+    { title: "Configuration", of: (s) => s.configuration.slice(-8),
+        advice: "They have loaded different files, and may notify different people." },
+    { title: "Version", of: (s) => s.version, advice: "That is usual during an upgrade." },
+];
+
+/** What most of them say, and who says something else. @param {Aspect} aspect @param {Peer<Sight>[]} peers */
+function compare(aspect, peers) {
+    const words = peers.map((m) => JSON.stringify(m.says && aspect.of(m.says)));
+    const votes = words.map((word, i) => (word ? words.filter((other) => other === word).length + (peers[i].isSelf ? 0.5 : 0) : 0));
+    const usual = votes.indexOf(Math.max(...votes));
+    return { usual, odd: peers.filter((_, i) => words[i] && words[i] !== words[usual]) };
+}
+
+/** @param {Peer<Sight>[]} peers @returns {Aspect[]} */
+function differingNames(peers) {
+    const names = [...new Set(peers.flatMap((m) => Object.keys(m.says?.names ?? {})))].sort();
+    return names.map((name) => ({
+        title: h("a", { href: labelsLink({ alertname: name }) }, name || "Without a name"),
+        of: (/** @type {Sight} */ s) => (Object.hasOwn(s.names, name) ? s.names[name] : s.lacksNames ? undefined
+            : { count: 0, digest: 0 }),
+    })).filter((aspect) => compare(aspect, peers).odd.length);
+}
+
+/** @param {Aspect} aspect @param {Peer<Sight>[]} peers */
+function viewAspect(aspect, peers, isPart = false) {
+    const { usual, odd } = compare(aspect, peers);
+    const texts = peers.map((m) => m.says && aspect.of(m.says)).map((value) =>
+        (typeof value === "object" ? figure(value.count) : value ?? "–"));
+    return h("tr", { class: isPart && "part" }, h("th", { scope: "row" }, aspect.title),
+        peers.map((m, i) => h("td", null, odd.includes(m)
+        ? h("b.line.warning", null, texts[i], texts[i] === texts[usual] && ", but others", shape("warning", "differs")) : texts[i])));
+}
+
+/** @param {Peer<Sight>[]} peers @param {string[]} absent */
+function viewVerdict(peers, absent) {
+    const differing = ASPECTS.filter((aspect) => compare(aspect, peers).odd.length);
+    const unresponsive = peers.filter((m) => !m.says).map((m) => m.name), list = new Intl.ListFormat("en");
+    const lines = [
+        unresponsive.length > 0 && `No response from ${list.format(unresponsive)}: unreachable, upstream, or an older version.`,
+        absent.length > 0 && `Unreachable: ${list.format(absent)}.`];
+    if (differing.length) {
+        const odd = new Set(differing.flatMap((aspect) => compare(aspect, peers).odd.map((m) => m.name)));
+        const what = list.format(differing.map((aspect) => aspect.title.toLowerCase()));
+        return verdict("warning", `${list.format(odd)} ${odd.size > 1 ? "differ" : "differs"} in ${what}`,
+            ...differing.map((aspect) => aspect.advice), ...lines);
+    }
+    if (lines.some(Boolean)) {
+        return verdict("warning", `${peers.length - unresponsive.length} of ${counted(peers.length + absent.length, "peer")} responded`,
+            ...lines);
+    }
+    return peers.length > 1 ? verdict("good", `All ${peers.length} peers agree`,
+        "They have the same alerts, silences, acknowledgements and configuration.")
+        : verdict("other", "This Alertmanager has no peers", "While it is down, it sends no notifications.");
+}
+
+/** @param {Peer<Sight>[]} peers */
+function viewTable(peers) {
+    const names = differingNames(peers), [alerts, ...others] = ASPECTS;
+    /** @param {string} title @param {(sight: Sight) => Child} cell */
+    const plain = (title, cell) => h("tr", null, h("th", { scope: "row" }, title),
+        peers.map((m) => h("td", null, m.says ? cell(m.says) : "–")));
+    return h("section.panel.members", { tabindex: 0, "aria-label": "What each peer sees" }, h("table", null,
+        h("thead", null, h("tr", null, h("td"), peers.map((m) => h("th", { scope: "col" },
+            h("b", null, m.name), m.isSelf && h("span.soft", null, " this one"), m.isSuspect && h("span.warning", null, " suspect"),
+            h("p", null, m.address))))),
+        h("tbody", null, viewAspect(alerts, peers),
+            names.slice(0, NAMES_SHOWN).map((aspect) => viewAspect(aspect, peers, true)),
+            names.length > NAMES_SHOWN && plain(`and ${counted(names.length - NAMES_SHOWN, "other name")}`, () => ""),
+            others.map((aspect) => viewAspect(aspect, peers)),
+            plain("Configured", (s) => time.relative(s.loadedAt)),
+            plain("Started", (s) => time.relative(s.startedAt)))));
+}
+
+/** @param {Lag[]} lags of one peer */
+function viewLags(lags) {
+    const name = (/** @type {Lag} */ lag) => CHANNELS[lag.key] ?? lag.key;
+    const late = lags.filter((lag) => lag.ageMs >= LAG_SHOWN_MS), copying = lags.filter((lag) => lag.isSendingState);
+    const current = lags.filter((lag) => !late.includes(lag) && !copying.includes(lag));
+    return [
+        late.map((lag) => h("p.warning", null,
+            `${span(lag.ageMs)} behind on ${name(lag)}: ${figure(Math.ceil(lag.bytes / 1000))} kB not confirmed`)),
+        copying.map((lag) => h("p", null, `Receiving a full copy of ${name(lag)}`)),
+        current.length > 0 && h("p", null, `Up to date: ${current.map(name).join(", ")}`)];
+}
+
+/** @param {Lag[]} lags */
+function viewReplication(lags) {
+    const peers = [...new Set(lags.map((lag) => lag.peer))];
+    return peers.length > 0 && panel("Replication from this peer",
+        facts(peers.map((peer) => [peer, viewLags(lags.filter((lag) => lag.peer === peer))])));
+}
+
+/** @param {Peer<Sight>[]} peers */
+function viewProblems(peers) {
+    const troubled = peers.filter((m) => m.says?.troubles.length);
+    return troubled.length > 0 && panel("Health problems",
+        facts(troubled.map((m) => [m.name, m.says?.troubles.map((text) => h("p", null, text))])));
+}
+
+export class PeersPage {
+    title = "Peers";
+    everyMs = 5000;
+    cluster = new Remote(api.peers);
+
+    load() {
+        return this.cluster.load();
+    }
+
+    view() {
+        const { value, problem } = this.cluster;
+        return h("div.stack", null, h("h1", null, "Peers"), error(problem),
+            value ? [viewVerdict(value.members, value.absent), viewTable(value.members), viewReplication(value.lags),
+                viewProblems(value.members)]
+                : h("p.soft", null, "Querying the peers…"));
+    }
+}
