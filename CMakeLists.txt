@@ -147,7 +147,8 @@ function(tocsin_library name folder)
     add_custom_command(OUTPUT ${out}
       COMMAND ${CMAKE_COMMAND} -DFOLDERS=base/ui,${folder}/ui -DBELOW=${ARG_ASSETS} -DNAME=${array}
               -DOUT=${out} -P ${embed}
-      DEPENDS ${assets} ${out}.list ${embed} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM)
+      DEPENDS ${assets} ${out}.list ${embed} base/text/embed_assets.cmake
+      WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM)
     list(APPEND sources ${out})
   endif()
   if(NOT sources)
@@ -174,14 +175,26 @@ if(TOCSIN_KAFKA AND RDKAFKA_INCLUDE) # not linked: it is loaded when a configura
 else()
   message(STATUS "Events to Kafka are left out: they need TOCSIN_KAFKA=ON and librdkafka-dev")
 endif()
+find_program(CMARK_GFM cmark-gfm)
+if(NOT CMARK_GFM)
+  message(STATUS "The programs will serve the manual as plain text: HTML needs cmark-gfm")
+endif()
+file(GLOB_RECURSE pages CONFIGURE_DEPENDS docs/* base/manual/*)
+set(manual ${CMAKE_BINARY_DIR}/generated/manual.c)
+file(CONFIGURE OUTPUT ${manual}.list CONTENT "${pages}") # a page that came may be older than `manual`
+add_custom_command(OUTPUT ${manual}
+  COMMAND ${CMAKE_COMMAND} -DCMARK=${CMARK_GFM} -DOUT=${manual} -P base/manual/embed.cmake
+  DEPENDS ${pages} ${manual}.list base/text/embed_assets.cmake
+  WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM)
+add_library(base_manual STATIC ${manual})
 tocsin_library(gossip gossip PROTO cluster.proto LINK base_env base_model)
 tocsin_library(rules rules LINK base_trace)
 tocsin_library(notify notify LINK base_trace)
 tocsin_library(alertmanager_core alertmanager PROTO states/nflog.proto states/silence.proto ASSETS assets
-  EXCLUDE "/(main\\.c|amtool/.*)$" LINK gossip notify base_service PkgConfig::SQLITE)
+  EXCLUDE "/(main\\.c|amtool/.*)$" LINK gossip notify base_service base_manual PkgConfig::SQLITE)
 tocsin_library(amtool_core alertmanager/amtool EXCLUDE "/main\\.c$" LINK alertmanager_core)
 tocsin_library(vmalert_core vmalert EXCLUDE "/(main\\.c|tool/.*)$" ASSETS static
-  LINK rules base_service)
+  LINK rules base_service base_manual)
 tocsin_library(vmalert_tool_core vmalert/tool EXCLUDE "/main\\.c$" LINK vmalert_core)
 
 # ---- programs ------------------------------------------------------------------------------

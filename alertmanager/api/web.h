@@ -70,8 +70,9 @@ void web_trace_begin(struct web_request *r);
 void web_trace_operation(struct web_request *r);
 void web_trace_end(struct web_request *r, int status);
 
-// web_ui.c: the page for people, its icon, scripts and styles.
+// web_ui.c: the files of the web UI, and the manual.
 void web_serve_page(struct web_request *r);
+void web_serve_manual(struct web_request *r);
 
 // web_routes.c: everything but the API; the path is decoded, below the route prefix.
 void web_serve_routed(struct web_request *r, str path);

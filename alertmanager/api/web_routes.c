@@ -135,6 +135,7 @@ static const struct web_route ROUTES[] = {
     {"GET", "/", web_serve_page},
     {"GET", "/favicon.ico", web_serve_page},
     {"GET", "/assets/*path", web_serve_page},
+    {"GET", "/manual/*path", web_serve_manual},
     {"GET", "/ui", serve_ui},
     {"GET", "/ui/*path", serve_ui},
     {"GET", "/metrics", serve_metrics},

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The page for people: the files of ui/, which are part of the program (spec: Alertmanager UI §4).
+// The files of ui/ and docs/, which are part of the program.
 #include "alertmanager/api/web.h"
 #include "base/text/assets.h"
 
@@ -19,10 +19,9 @@ static size_t put_caching(struct http_header *headers, bool is_versioned)
     return 3;
 }
 
-void web_serve_page(struct web_request *r)
+static void serve_asset(struct web_request *r, const struct asset *assets, str path)
 {
-    str path = str_skip(r->path, 1);
-    const struct asset *a = asset_find(ALERTMANAGER_UI, path.n ? path : S("index.html"));
+    const struct asset *a = asset_find(assets, path);
     if (!a) {
         web_reply_error(r, 404, S("404 page not found"));
         return;
@@ -31,11 +30,24 @@ void web_serve_page(struct web_request *r)
     size_t count = put_caching(headers, str_starts(path, S("assets/")));
     headers[count++] = (struct http_header){S("Content-Type"), str_c(a->content_type)};
     headers[count++] = (struct http_header){S("Vary"), S("Accept-Encoding")};
-    bool is_gzip = accept_encoding_allows(web_header(r, S("Accept-Encoding")), S("gzip"));
+    bool is_gzip =
+        a->gzip.n > 0 && accept_encoding_allows(web_header(r, S("Accept-Encoding")), S("gzip"));
     if (is_gzip)
         headers[count++] = (struct http_header){S("Content-Encoding"), S("gzip")};
     web_reply(r, &(struct http_reply){.status = 200,
                                       .headers = headers,
                                       .header_count = count,
                                       .body = is_gzip ? a->gzip : a->raw});
+}
+
+void web_serve_page(struct web_request *r)
+{
+    str path = str_skip(r->path, 1);
+    serve_asset(r, ALERTMANAGER_UI, path.n ? path : S("index.html"));
+}
+
+void web_serve_manual(struct web_request *r)
+{
+    str path = str_skip(r->path, strlen("/manual/"));
+    serve_asset(r, MANUAL, path.n ? path : MANUAL_INDEX);
 }

@@ -14,6 +14,9 @@ struct asset {
     str gzip; // empty: not compressed
 };
 
+extern const struct asset MANUAL[]; // docs/, by base/manual/embed.cmake; not compressed
+#define MANUAL_INDEX S("README.md")
+
 const struct asset *asset_find(const struct asset *assets, str path); // or NULL
 
 // May an answer come in this coding ("gzip"), by the request's Accept-Encoding? Names are compared

@@ -4,7 +4,7 @@
 
 # make: gcc runs the parts of a link with it, and warns where it is missing.
 BUILD_PACKAGES=(
-    cmake ninja-build make gcc g++ pkg-config protobuf-c-compiler protobuf-compiler
+    cmake ninja-build make gcc g++ pkg-config protobuf-c-compiler protobuf-compiler cmark-gfm
     libuv1-dev libmicrohttpd-dev libcurl4-openssl-dev libc-ares-dev libcjson-dev libyaml-dev
     libsodium-dev libssl-dev libgnutls28-dev libre2-dev libprotobuf-c-dev libsnappy-dev libzstd-dev
     libcrypt-dev libunistring-dev libidn2-dev zlib1g-dev libsqlite3-dev librdkafka-dev

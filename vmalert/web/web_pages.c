@@ -47,18 +47,18 @@ static void serve_shell(struct vmalert *v, struct http_exchange *x, str page, st
     web_respond(v, x, &r);
 }
 
-static void serve_static(struct vmalert *v, struct http_exchange *x, str name)
+static void serve_asset(struct vmalert *v, struct http_exchange *x, const struct asset *a,
+                        str caching)
 {
-    const struct asset *a = asset_find(VMALERT_UI, name);
     if (!a) {
         web_respond_error(v, x, 404, S("404 page not found"));
         return;
     }
     str accepted = http_header_find(x->headers, x->header_count, S("Accept-Encoding"));
-    bool is_gzip = accept_encoding_allows(accepted, S("gzip"));
+    bool is_gzip = a->gzip.n > 0 && accept_encoding_allows(accepted, S("gzip"));
     struct http_header headers[] = {
         {S("Content-Type"), str_c(a->content_type)},
-        {S("Cache-Control"), S("public, max-age=31536000, immutable")},
+        {S("Cache-Control"), caching},
         {S("Vary"), S("Accept-Encoding")},
         {S("Content-Encoding"), S("gzip")},
     };
@@ -85,7 +85,13 @@ bool web_serve_ui(struct vmalert *v, struct http_exchange *x, str path)
         {"/vmalert/notifiers", "notifiers", "./"},
     };
     if (str_starts(path, S("/vmalert/static/"))) {
-        serve_static(v, x, str_skip(path, strlen("/vmalert/")));
+        serve_asset(v, x, asset_find(VMALERT_UI, str_skip(path, strlen("/vmalert/"))),
+                    S("public, max-age=31536000, immutable"));
+        return true;
+    }
+    if (str_starts(path, S("/vmalert/manual/"))) {
+        str name = str_skip(path, strlen("/vmalert/manual/"));
+        serve_asset(v, x, asset_find(MANUAL, name.n ? name : MANUAL_INDEX), S("no-cache"));
         return true;
     }
     for (size_t i = 0; i < ARRAY_LEN(PAGES); i++) {
