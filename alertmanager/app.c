@@ -474,7 +474,7 @@ static void on_stop_timer(void *owner)
         env_timer_after(am->env, &am->stop_timer, DUR_SECONDS(1));
         return;
     }
-    log_error(&am->log, "The disk does not answer; what it lacks is lost with this process");
+    log_error(&am->log, "The disk does not respond; state that was not written is lost");
     leave(am);
 }
 
@@ -563,8 +563,8 @@ static void free_retired(struct am *am)
 static void on_answers_late(void *owner)
 {
     struct am *am = owner;
-    log_warn(&am->log, "Receivers did not answer before the end; what they were sent may be sent "
-                       "again after the next start");
+    log_warn(&am->log, "Receivers did not respond before the shutdown; their notifications may be "
+                       "sent again after the next start");
     free_retired(am);
     on_dispatcher_drained(am);
 }

@@ -221,14 +221,14 @@ static void fold(struct program *p, const struct am_options *opt, struct arena *
         check_owner(arena_c(mem, opt->storage_path), &err))
         p->am = am_fold(p->env, opt, on_stopped, p, &err);
     if (!p->am) {
-        log_error(&p->env->log, "The journals cannot be folded", LOG_ERR(&err));
+        log_error(&p->env->log, "The journals cannot be compacted", LOG_ERR(&err));
         exit(1);
     }
     env_uv_run(p->env);
     if (p->am->is_disk_lost || p->am->is_snapshot_missing)
         _exit(1); // it has been logged
     am_free(p->am);
-    log_info(&p->env->log, "The journals are folded", LOG_STR("path", opt->storage_path));
+    log_info(&p->env->log, "The journals are compacted", LOG_STR("path", opt->storage_path));
 }
 
 int main(int argc, char **argv)

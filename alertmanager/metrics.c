@@ -52,12 +52,12 @@ static void register_http(struct am_metrics *m)
                        ARRAY_LEN(SIZE_BUCKETS));
     m->gets_open =
         metric_get(metrics_family(m->registry, METRIC_GAUGE, "alertmanager_http_requests_in_flight",
-                                  "GET requests being answered.", "method=get", NULL, 0),
+                                  "GET requests in flight.", "method=get", NULL, 0),
                    NULL);
     m->gets_refused =
         metric_get(metrics_family(m->registry, METRIC_COUNTER,
                                   "alertmanager_http_concurrency_limit_exceeded_total",
-                                  "GET requests refused because too many were being answered.",
+                                  "GET requests rejected because too many were in flight.",
                                   "method=get", NULL, 0),
                    NULL);
     m->connections =
@@ -65,7 +65,7 @@ static void register_http(struct am_metrics *m)
     m->displaced = metrics_counter(m->registry, "tocsin_http_connections_displaced_total",
                                    "Idle connections closed to make room for new ones.");
     m->accept_errors = metrics_counter(m->registry, "tocsin_http_accept_errors_total",
-                                       "Failures to accept a connection; they are repeated.");
+                                       "Failures to accept a connection; accepting is retried.");
 }
 
 static void collect_http(struct am *am)
@@ -189,21 +189,21 @@ static void register_alerts(struct am *am)
                                   "Alerts received that were invalid.", "version=v2", NULL, 0),
                    NULL);
     metric_set(metrics_gauge(r, "alertmanager_alerts_per_alert_limit",
-                             "Most alerts of one name; 0: no limit."),
+                             "Maximum number of alerts with one name; 0: unlimited."),
                (double)MAX(am->opt.alerts_per_name_limit, 0));
     m->limited =
         metrics_family(r, METRIC_COUNTER, "alertmanager_alerts_limited_total",
-                       "Alerts refused by the limit per name.",
+                       "Alerts rejected by the limit per name.",
                        am->opt.features.alert_names_in_metrics ? "alertname" : "", NULL, 0);
     m->subscriber_writes =
         metrics_family(r, METRIC_COUNTER, "alertmanager_alerts_subscriber_channel_writes_total",
-                       "Alerts handed to each part that hears of them.", "subscriber", NULL, 0);
+                       "Alert updates passed to each internal subscriber.", "subscriber", NULL, 0);
     m->alerts = metrics_family(r, METRIC_GAUGE, "alertmanager_alerts",
                                "Unresolved alerts in groups, by state.",
                                m->has_group_keys ? "group_key,state" : "state", NULL, 0);
     m->stored = metrics_gauge(r, "tocsin_alerts_stored", "Alerts held, resolved ones included.");
     m->refused_full = metrics_counter(r, "tocsin_alerts_refused_total",
-                                      "Alerts refused because the store was full.");
+                                      "Alerts rejected because the store was full.");
     m->shed = metrics_counter(r, "tocsin_alerts_shed_total",
                               "New alerts that were rejected because memory was short.");
     m->shed_annotations =
@@ -255,18 +255,18 @@ static void register_config(struct am *am)
     const str labels[] = {S(AM_BRANCH),         S(AM_ARCH),   S("linux"),   S(AM_TOOLCHAIN),
                           str_c(TOCSIN_COMMIT), S("unknown"), S(AM_VERSION)};
     metric_set(metric_get(build, labels), 1);
-    metric_set(metrics_gauge(r, "alertmanager_cluster_enabled", "Is there a cluster? 1: yes."),
+    metric_set(metrics_gauge(r, "alertmanager_cluster_enabled", "Whether clustering is enabled."),
                am->opt.cluster_listen.n > 0);
     m->receivers = metrics_gauge(r, "alertmanager_receivers", "Receivers that some route names.");
     m->integrations = metrics_gauge(r, "alertmanager_integrations",
                                     "Integrations of receivers that some route names.");
     m->inhibition_rules = metrics_gauge(r, "alertmanager_inhibition_rules", "Inhibition rules.");
-    m->config_hash = metrics_gauge(r, "alertmanager_config_hash",
-                                   "Hash of the configuration file that is in force.");
+    m->config_hash =
+        metrics_gauge(r, "alertmanager_config_hash", "Hash of the active configuration file.");
     m->is_reload_ok = metrics_gauge(r, "alertmanager_config_last_reload_successful",
-                                    "Was the last load of the configuration good? 1: yes.");
+                                    "Whether the last load of the configuration succeeded.");
     m->reloaded_at = metrics_gauge(r, "alertmanager_config_last_reload_success_timestamp_seconds",
-                                   "When the configuration in force was loaded, in Unix seconds.");
+                                   "When the active configuration was loaded, in Unix seconds.");
 }
 
 static void register_dispatcher(struct am_metrics *m)
@@ -294,15 +294,14 @@ static void register_troubles(struct am_metrics *m)
 {
     struct metric_family *troubles =
         metrics_family(m->registry, METRIC_GAUGE, "tocsin_troubles",
-                       "What does not work now, by kind. 0: all is well.", "kind", NULL, 0);
+                       "Current health problems, by kind.", "kind", NULL, 0);
     for (int i = 0; i < TROUBLE_KIND_COUNT; i++) {
         str kind = trouble_kind_str((enum trouble_kind)i);
         m->troubles[i] = metric_get(troubles, &kind);
     }
     m->trouble_since = metrics_family(
         m->registry, METRIC_GAUGE, "tocsin_trouble_since_timestamp_seconds",
-        "Since when something does not work, in Unix seconds; there while it does not.",
-        "kind,name", NULL, 0);
+        "When a current health problem began, in Unix seconds.", "kind,name", NULL, 0);
 }
 
 static void collect_troubles(struct am *am)

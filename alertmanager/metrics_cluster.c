@@ -20,9 +20,9 @@ struct plain_family {
     }
 
 static const struct plain_family PLAIN_FAMILIES[] = {
-    PLAIN(GAUGE, CLUSTER "_members", members, "Members of the cluster, this one included."),
+    PLAIN(GAUGE, CLUSTER "_members", members, "Peers in the cluster, this one included."),
     PLAIN(GAUGE, CLUSTER "_failed_peers", failed_peers, "Peers that can't be reached."),
-    PLAIN(GAUGE, CLUSTER "_health_score", health_score, "Health of this member; 0 is healthy."),
+    PLAIN(GAUGE, CLUSTER "_health_score", health_score, "Health score of this peer; 0 is healthy."),
     PLAIN(GAUGE, CLUSTER "_messages_queued", messages_queued, "Messages waiting to be gossiped."),
     PLAIN(COUNTER, CLUSTER "_messages_pruned_total", messages_pruned,
           "Messages dropped from the queue of gossip."),
@@ -33,27 +33,28 @@ static const struct plain_family PLAIN_FAMILIES[] = {
           "Peers joined after their names were looked up again."),
     PLAIN(COUNTER, CLUSTER "_refresh_join_failed_total", refresh_join_failed,
           "Peers that could not be joined after their names were looked up again."),
-    PLAIN(COUNTER, CLUSTER "_peers_joined_total", peers_joined, "Members that joined."),
-    PLAIN(COUNTER, CLUSTER "_peers_left_total", peers_left, "Members that left."),
-    PLAIN(COUNTER, CLUSTER "_peers_update_total", peers_update, "Members that were updated."),
+    PLAIN(COUNTER, CLUSTER "_peers_joined_total", peers_joined, "Peers that joined."),
+    PLAIN(COUNTER, CLUSTER "_peers_left_total", peers_left, "Peers that left."),
+    PLAIN(COUNTER, CLUSTER "_peers_update_total", peers_update,
+          "Peers whose metadata was updated."),
     PLAIN(COUNTER, CLUSTER "_peer_name_conflicts_total", name_conflicts,
-          "Conflicts of two members with one name."),
+          "Conflicts between two peers with one name."),
     PLAIN(GAUGE, "alertmanager_peer_position", position,
-          "Place of this member in the order in which members notify."),
+          "Position of this peer in the order in which peers notify."),
     PLAIN(COUNTER, "tocsin_cluster_catch_ups_total", catch_ups,
-          "Times members in front of this one were asked for their states before it notified."),
+          "Times that this peer requested the state of the peers ahead of it before notifying."),
     PLAIN(COUNTER, "tocsin_cluster_catch_ups_incomplete_total", catch_ups_incomplete,
-          "Of these, times that somebody did not answer soon enough."),
+          "Requests for the state of the peers ahead that timed out."),
     PLAIN(COUNTER, "tocsin_cluster_states_cut_total", states_cut,
           "Full states sent without the oldest records, because there were too many."),
     PLAIN(COUNTER, "tocsin_cluster_rest_questions_total", rest_questions,
-          "Questions to members for records that did not fit into their full states."),
+          "Requests to peers for records that did not fit into their full states."),
     PLAIN(COUNTER, "tocsin_cluster_packets_refused_total", packets_refused,
           "Packets that were malformed or of another cluster."),
     PLAIN(COUNTER, "tocsin_cluster_streams_refused_total", streams_refused,
           "Streams that were malformed or too many."),
     PLAIN(COUNTER, "tocsin_cluster_members_refused_total", members_refused,
-          "Members beyond the most that are kept."),
+          "Peers that were ignored because of the limit on their number."),
     PLAIN(COUNTER, "tocsin_cluster_secrets_refused_total", secrets_refused,
           "Packets and streams that no encryption key opens."),
     PLAIN(GAUGE, "tocsin_cluster_streams_open", streams_open, "Streams to and from peers."),
@@ -152,9 +153,9 @@ void am_metrics_register_cluster(struct am_metrics *m)
     register_messages(r, CLUSTER "_messages_sent_size_total", "Bytes of gossip messages sent.",
                       c->sent_bytes);
     c->info = metrics_family(r, METRIC_GAUGE, CLUSTER "_peer_info",
-                             "This member's name, with the value 1.", "peer", NULL, 0);
+                             "This peer's name, with the value 1.", "peer", NULL, 0);
     c->alive = metrics_family(r, METRIC_COUNTER, CLUSTER "_alive_messages_total",
-                              "Messages that a member is alive.", "peer", NULL, 0);
+                              "Alive messages received from peers.", "peer", NULL, 0);
     c->pings = metrics_family(r, METRIC_HISTOGRAM, CLUSTER "_pings_seconds",
                               "Round trips of probes, in seconds.", "peer", cluster_ping_bounds_s,
                               CLUSTER_PING_BUCKETS);

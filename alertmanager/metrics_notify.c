@@ -156,24 +156,25 @@ void am_metrics_register_notifications(struct am_metrics *m)
         metrics_family(m->registry, METRIC_HISTOGRAM, "alertmanager_notification_latency_seconds",
                        "Duration of attempts to deliver a notification, in seconds.", labels,
                        LATENCY_BUCKETS, ARRAY_LEN(LATENCY_BUCKETS));
-    m->failed_texts =
-        metrics_family(m->registry, METRIC_COUNTER, "tocsin_notification_template_failures_total",
-                       "Texts that could not be rendered, and that a message went without.",
-                       "receiver,integration,field,template", NULL, 0);
+    m->failed_texts = metrics_family(
+        m->registry, METRIC_COUNTER, "tocsin_notification_template_failures_total",
+        "Templated fields that failed to render and were left out of a notification.",
+        "receiver,integration,field,template", NULL, 0);
     m->suppressed = metrics_family(
         m->registry, METRIC_COUNTER, "alertmanager_notifications_suppressed_total",
         "Alerts left out of a flush because they were muted, by reason.", "reason", NULL, 0);
     struct metrics *all = m->registry;
     m->claims_held = metrics_gauge(all, "tocsin_claims_held",
-                                   "Notifications that other members leave to this one now.");
+                                   "Notifications that this peer has claimed and is sending.");
     m->claims_waited_for = metrics_counter(
         all, "tocsin_claims_waited_for_total",
-        "Times that a notification began to wait because another member was sending it.");
+        "Times that a notification began to wait because another peer was sending it.");
     m->claims_lapsed =
         metrics_counter(all, "tocsin_claims_lapsed_total",
-                        "Of these, times that the other member was not heard of any more.");
-    m->claims_dropped = metrics_counter(all, "tocsin_claims_dropped_total",
-                                        "Claims not made or not heard because of a limit.");
+                        "Waits for a sending peer that ended because its claim expired.");
+    m->claims_dropped =
+        metrics_counter(all, "tocsin_claims_dropped_total",
+                        "Claims that were not sent or not stored because of a limit.");
     m->queued =
         metrics_gauge(all, "tocsin_notifications_queued",
                       "Notifications that wait for a free connection to their integration.");
@@ -183,9 +184,9 @@ void am_metrics_register_notifications(struct am_metrics *m)
     m->ledger_records =
         metrics_gauge(all, "tocsin_ledger_records",
                       "Pairs of group and destination whose delivery state is kept.");
-    m->suspected_duplicates = metrics_counter(
-        m->registry, "tocsin_notifications_suspected_duplicates_total",
-        "Notifications of this member that another one seems to have sent again, soon after it.");
+    m->suspected_duplicates =
+        metrics_counter(m->registry, "tocsin_notifications_suspected_duplicates_total",
+                        "Notifications of this peer that another peer appears to have duplicated.");
 }
 
 void am_metrics_free_notifications(struct am_metrics *m)

@@ -55,10 +55,10 @@ static void register_silences(struct am_metrics *m)
                        "Silences whose matchers did not compile.", "stage", NULL, 0);
     m->compile_errors_index = metric_get(compile, &S("index"));
     m->compile_errors_load = metric_get(compile, &S("load_snapshot"));
-    m->silences_scanned =
-        metrics_counter(r, SILENCES "_query_silences_scanned_total", "Silences looked at.");
+    m->silences_scanned = metrics_counter(r, SILENCES "_query_silences_scanned_total",
+                                          "Silences evaluated against label sets.");
     m->silences_skipped = metrics_counter(r, SILENCES "_query_silences_skipped_total",
-                                          "Silences that need not be looked at.");
+                                          "Silences skipped by the index or the cache.");
     m->silence_sizes[0] =
         metrics_gauge(r, SILENCES "_state_size", "Silences in the state that is replicated.");
     m->silence_sizes[1] =
@@ -79,7 +79,7 @@ static void register_journals(struct am_metrics *m)
                        "Writes to a journal that failed.", "state", NULL, 0);
     struct metric_family *broken = metrics_family(
         m->registry, METRIC_GAUGE, "tocsin_journal_broken",
-        "Whether the disk lacks something that is in memory: 1, or 0.", "state", NULL, 0);
+        "Whether state in memory could not be written to the disk.", "state", NULL, 0);
     struct metric_family *left_out = metrics_family(
         m->registry, METRIC_GAUGE, "tocsin_state_records_not_loaded",
         "Stored records that did not fit into memory at the start.", "state", NULL, 0);
@@ -105,7 +105,7 @@ static void register_journals(struct am_metrics *m)
     }
     m->unconfirmed =
         metrics_gauge(m->registry, "tocsin_alerts_unconfirmed",
-                      "Alerts from before a restart of which nothing was heard since.");
+                      "Restored alerts that no sender or peer has confirmed since the start.");
     m->not_durable = metrics_counter(m->registry, "tocsin_alerts_not_durable_total",
                                      "Alerts too large to be kept over a restart.");
 }

@@ -119,14 +119,14 @@ static void cut_off(struct receiver_test *t, const char *why)
 
 static void on_late(void *owner)
 {
-    cut_off(owner, "no answer within 20s");
+    cut_off(owner, "no response within 20s");
 }
 
 void receiver_tests_end(struct list *tests)
 {
     list_each_safe (node, tests)
         cut_off(list_item(node, struct receiver_test, node),
-                "another configuration came into force before there was an answer");
+                "the configuration was reloaded before the receiver responded");
 }
 
 void receiver_test_free(struct receiver_test *t)

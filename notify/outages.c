@@ -99,8 +99,7 @@ static struct outage *begin(struct outages *o, const struct integration *in, tim
     x->integration = mem_dup(put_name(in, room));
     x->since = started_at;
     map_insert(&o->items, hash_of_integration(o, in), x);
-    log_warn(&o->env->log,
-             "Receiver does not take notifications; they are tried again until it does",
+    log_warn(&o->env->log, "Notifications to the receiver are failing; retrying",
              LOG_STR("receiver", in->receiver), LOG_C("integration", x->integration),
              LOG_STR("since", put_time(started_at, time)), LOG_ERR(why));
     return x;
@@ -117,8 +116,8 @@ static void end_if_over(struct outages *o, struct outage *x)
     if (!x->is_taking || x->waiting.count > 0)
         return;
     char time[TIME_BYTES];
-    log_info(&o->env->log, "Receiver takes notifications again", LOG_C("receiver", x->receiver),
-             LOG_C("integration", x->integration),
+    log_info(&o->env->log, "Notifications to the receiver succeed again",
+             LOG_C("receiver", x->receiver), LOG_C("integration", x->integration),
              LOG_STR("failed_since", put_time(x->since, time)));
     forget(o, x);
 }

@@ -310,10 +310,10 @@ void group_begin_outage(struct group *g, str why)
         return;
     g->has_outage = true;
     if (hold > 0) {
-        buf_put(&text, S("notifiers are told of firing alerts as they were, for up to "));
+        buf_put(&text, S("its firing alerts are resent unchanged for up to "));
         buf_put_dur_go(&text, hold);
     } else {
-        buf_put(&text, S("notifiers are not told of its alerts meanwhile"));
+        buf_put(&text, S("its alerts are not resent meanwhile"));
     }
     log_printf(&g->shared->env->log, LOG_WARN, LOG_WHERE,
                "group \"%.*s\" (file=\"%.*s\"): %.*s; %.*s", STR(g->conf->name), STR(g->file),
@@ -337,7 +337,7 @@ static void begin_late(struct group *g)
     g->is_late = true;
     buf_put(&why, S("no evaluation since "));
     buf_put_time(&why, since, env_utc_offset_s(g->shared->env, since), 0);
-    buf_put(&why, S(", as the datasource has not answered all of its queries"));
+    buf_put(&why, S(", because the datasource has not responded to all of its queries"));
     group_begin_outage(g, buf_str(&why));
     buf_done(&why);
 }

@@ -98,15 +98,15 @@ static void log_partial(struct iteration *it)
     g->has_partial_answers = is_partial;
     if (!is_partial) {
         log_printf(log, LOG_INFO, LOG_WHERE,
-                   "group \"%.*s\" (file=\"%.*s\"): answers are complete again", STR(g->conf->name),
-                   STR(g->file));
+                   "group \"%.*s\" (file=\"%.*s\"): responses are complete again",
+                   STR(g->conf->name), STR(g->file));
         return;
     }
     struct buf hold = {0};
     buf_put_dur_go(&hold, g->shared->partial_answer_hold);
     log_printf(log, LOG_WARN, LOG_WHERE,
-               "group \"%.*s\" (file=\"%.*s\"): %zu of %zu rules got a partial answer; alerts "
-               "missing from such answers end after %.*s",
+               "group \"%.*s\" (file=\"%.*s\"): %zu of %zu rules got a partial response; alerts "
+               "missing from such responses resolve after %.*s",
                STR(g->conf->name), STR(g->file), it->partial, it->answered, STR(buf_str(&hold)));
     buf_done(&hold);
 }

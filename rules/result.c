@@ -453,7 +453,7 @@ bool result_parse_graphite(str body, struct arena *mem, struct quota *quota,
                            struct query_result *ret, struct err *err)
 {
     defer(answer_done) struct answer a = answer_of(body, mem, quota, ret);
-    bool ok = enter(&a.json, '[') || err_set(err, ERR_SYNTAX, "the answer must be an array");
+    bool ok = enter(&a.json, '[') || err_set(err, ERR_SYNTAX, "the response must be an array");
     while (ok && json_read_item(&a.json))
         ok = read_target(&a, err);
     if (!ok && !a.json.has_failed)

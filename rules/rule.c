@@ -219,7 +219,7 @@ static void take_notes(struct rule *r, const struct query_result *result)
     r->notes = notes_of(result);
     if (r->notes && !old)
         log_printf(&r->shared->env->log, r->notes->warning_count ? LOG_WARN : LOG_INFO, LOG_WHERE,
-                   "group \"%.*s\": rule \"%.*s\": the datasource answers with a note: %.*s",
+                   "group \"%.*s\": rule \"%.*s\": the datasource's response has a note: %.*s",
                    STR(r->group->name), STR(r->conf->name), STR(r->notes->items[0]));
     mem_free(old);
 }

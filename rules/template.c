@@ -69,7 +69,7 @@ static bool note_query(struct rule_queries *qs, str expr, struct err *err)
     }
     qs->items[qs->count++] = (struct rule_query){.expr = arena_str(qs->mem, expr)};
     qs->pending_count++;
-    return err_set(err, ERR_CANCELED, "the query is not answered yet");
+    return err_set(err, ERR_CANCELED, "the query has no result yet");
 }
 
 static bool answer_query(void *owner, str expr, struct arena *mem,
@@ -82,7 +82,7 @@ static bool answer_query(void *owner, str expr, struct arena *mem,
     if (!q)
         return note_query(qs, expr, err);
     if (!q->is_done)
-        return err_set(err, ERR_CANCELED, "the query is not answered yet");
+        return err_set(err, ERR_CANCELED, "the query has no result yet");
     if (!q->result)
         return err_set(err, ERR_INVALID, "%.*s", STR(q->error));
     struct rule_tpl_metric *metrics =

@@ -163,7 +163,7 @@ static str join(struct arena *mem, str a, str b)
 static bool look_up(struct search *q, str pattern, str **ret, size_t *ret_count, struct err *err)
 {
     if (q->lookups++ == FILE_GLOB_LOOKUPS_MAX)
-        return err_set(err, ERR_LIMIT, "the pattern stands for too many folders");
+        return err_set(err, ERR_LIMIT, "the pattern matches too many directories");
     return env_glob(q->env, pattern, q->mem, ret, ret_count, err);
 }
 
@@ -205,8 +205,7 @@ static bool find_files(struct search *q, str pattern, struct err *err)
         if (count == 0)
             return true;
         if (depth == FILE_GLOB_DEPTH_MAX)
-            return err_set(err, ERR_LIMIT, "more than %d folders inside of each other",
-                           FILE_GLOB_DEPTH_MAX);
+            return err_set(err, ERR_LIMIT, "more than %d nested directories", FILE_GLOB_DEPTH_MAX);
     }
 }
 

@@ -70,14 +70,14 @@ static void init_web(struct vmalert *v)
     struct metric_family *paths =
         family(v, METRIC_COUNTER, "vm_http_requests_total", "Requests for the path", "path");
     struct metric_family *errors = family(v, METRIC_COUNTER, "vm_http_request_errors_total",
-                                          "Requests that were refused", "path,reason");
+                                          "Requests that were rejected", "path,reason");
     struct metric_family *durations = family(v, METRIC_VMRANGE, "vm_http_request_duration_seconds",
-                                             "Time an answer took", "path");
+                                             "Duration of responses", "path");
     m->listener_accepts = family(v, METRIC_COUNTER, "vm_tcplistener_accepts_total",
                                  "Accepted connections", "name,addr");
     m->listener_errors =
         family(v, METRIC_COUNTER, "vm_tcplistener_errors_total",
-               "Failures to accept a connection; they are repeated", "name,addr,type=accept");
+               "Failures to accept a connection; accepting is retried", "name,addr,type=accept");
     m->listener_conns =
         family(v, METRIC_GAUGE, "vm_tcplistener_conns", "Open connections", "name,addr");
     m->requests = metrics_counter(v->metrics, "vm_http_requests_all_total", "Requests");
@@ -129,10 +129,11 @@ void vmalert_metrics_init(struct vmalert *v)
                                    "Alerts that could not be sent to the notifier", "addr");
     m->alerts_send_duration = family(v, METRIC_VMRANGE, "vmalert_alerts_send_duration_seconds",
                                      "Time a request to the notifier took", "addr");
-    m->alerts_waiting = family(v, METRIC_GAUGE, "tocsin_notifier_alerts_waiting",
-                               "Alerts that wait until the notifier has answered", "addr");
+    m->alerts_waiting =
+        family(v, METRIC_GAUGE, "tocsin_notifier_alerts_waiting",
+               "Alerts that wait for the notifier's response to an earlier request", "addr");
     m->alerts_put_off = family(v, METRIC_COUNTER, "tocsin_notifier_alerts_put_off_total",
-                               "Alerts that found too many waiting and came again later", "addr");
+                               "Alerts deferred because the notifier queue was full", "addr");
     m->alerts_rejected = family(v, METRIC_COUNTER, "tocsin_notifier_alerts_rejected_total",
                                 "New alerts that the notifier rejected for lack of memory", "addr");
     m->alerts_held = family(
@@ -157,8 +158,8 @@ void vmalert_metrics_init(struct vmalert *v)
     m->reload_time =
         metrics_gauge(v->metrics, "vmalert_config_last_reload_success_timestamp_seconds",
                       "When rules were last loaded");
-    m->reloads = metrics_counter(v->metrics, "vmalert_config_last_reload_total",
-                                 "Reloads that were asked for");
+    m->reloads =
+        metrics_counter(v->metrics, "vmalert_config_last_reload_total", "Requested reloads");
     m->reload_errors = metrics_counter(v->metrics, "vmalert_config_last_reload_errors_total",
                                        "Reloads that failed");
     if (v->opt->notifier_config.n)

@@ -59,7 +59,7 @@ void vmalert_metrics_init_process(struct vmalert *v)
     if (o->memory_bytes)
         metrics_gauge(v->metrics, "vm_available_memory_bytes", "Memory of this machine")->value =
             (double)o->memory_bytes;
-    metrics_gauge(v->metrics, "vm_available_cpu_cores", "Processors of this machine")->value =
+    metrics_gauge(v->metrics, "vm_available_cpu_cores", "CPUs of this machine")->value =
         (double)o->cpus;
     put_flags(v);
     metrics_on_collect(v->metrics, collect_uptime, v);

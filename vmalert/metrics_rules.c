@@ -14,14 +14,14 @@ static const struct group_series {
 } GROUP_SERIES[] = {
     {ITERATIONS, METRIC_COUNTER, "vmalert_iteration_total", "Evaluations of the group"},
     {MISSED, METRIC_COUNTER, "vmalert_iteration_missed_total",
-     "Evaluations left out because the one before was still under way"},
+     "Evaluations skipped because the previous one was still running"},
     {RESETS, METRIC_COUNTER, "vmalert_iteration_reset_total",
      "Evaluation times that were reset because the clock changed"},
     {INTERVAL, METRIC_GAUGE, "vmalert_iteration_interval_seconds", "Interval of the group"},
     {LIMIT, METRIC_GAUGE, "vmalert_group_rule_results_limit",
-     "Most results a rule of the group may have"},
+     "Maximum number of results of a rule in the group"},
     {PARTIAL, METRIC_COUNTER, "tocsin_group_partial_answers_total",
-     "Partial answers of the datasource to the group's rules"},
+     "Partial responses of the datasource to the group's rules"},
 };
 
 static const struct rule_series {

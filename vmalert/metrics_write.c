@@ -37,12 +37,12 @@ static void put_target(struct vmalert *v, const struct write_target *t)
 {
     struct remote_write_stats s = remote_write_stats(t->writer);
     const struct figure always[] = {
-        {METRIC_COUNTER, "tocsin_remotewrite_sent_rows_total", "Samples that the target took",
+        {METRIC_COUNTER, "tocsin_remotewrite_sent_rows_total", "Samples that the target accepted",
          (double)s.sent_series},
         {METRIC_COUNTER, "tocsin_remotewrite_dropped_rows_total",
          "Samples that the target will never get", (double)s.dropped_samples},
         {METRIC_GAUGE, "tocsin_remotewrite_pending_rows",
-         "Samples that the target has not taken yet", (double)s.pending},
+         "Samples that the target has not accepted yet", (double)s.pending},
         {METRIC_GAUGE, "tocsin_remotewrite_failing",
          "Whether the last request to the target failed", s.is_failing},
     };
@@ -50,9 +50,10 @@ static void put_target(struct vmalert *v, const struct write_target *t)
         {METRIC_GAUGE, "tocsin_remotewrite_disk_bytes", "Size of the target's queue",
          (double)s.disk_bytes},
         {METRIC_GAUGE, "tocsin_remotewrite_disk_limit_bytes",
-         "Size at which its oldest samples are dropped", (double)t->opt.disk_bytes_max},
+         "Size of the target's queue at which its oldest samples are dropped",
+         (double)t->opt.disk_bytes_max},
         {METRIC_GAUGE, "tocsin_remotewrite_disk_failing",
-         "Whether the queue goes on in memory because its disk fails", s.is_disk_failing},
+         "Whether the queue continues in memory because its disk fails", s.is_disk_failing},
         {METRIC_GAUGE, "tocsin_remotewrite_unsaved_rows",
          "Pending samples that are not on the disk yet", (double)s.at_risk},
     };
@@ -75,7 +76,7 @@ void vmalert_metrics_write(void *owner)
         {METRIC_COUNTER, "vmalert_remotewrite_total", "Series handed to remote write",
          (double)s.pushed},
         {METRIC_COUNTER, "vmalert_remotewrite_errors_total",
-         "Failed requests and refused series of remote write", (double)s.errors},
+         "Failed requests and rejected series of remote write", (double)s.errors},
         {METRIC_COUNTER, "vmalert_remotewrite_dropped_rows_total",
          "Samples that could not be written", (double)s.dropped_samples},
         {METRIC_COUNTER, "vmalert_remotewrite_sent_rows_total", "Series that were written",
@@ -88,9 +89,9 @@ void vmalert_metrics_write(void *owner)
          "Bytes of requests, failed ones included", (double)v->env->metered.bytes_written},
         {METRIC_GAUGE, "vmalert_remotewrite_conns",
          "Open connections that have carried remote write", (double)v->env->metered.connections},
-        {METRIC_GAUGE, "vmalert_remotewrite_queue_capacity", "Most series that may wait",
+        {METRIC_GAUGE, "vmalert_remotewrite_queue_capacity", "Maximum number of queued series",
          (double)capacity},
-        {METRIC_GAUGE, "vmalert_remotewrite_concurrency", "Most requests at the same time",
+        {METRIC_GAUGE, "vmalert_remotewrite_concurrency", "Maximum number of concurrent requests",
          (double)concurrency},
     };
     put_figures(v, figures, ARRAY_LEN(figures), NULL);

@@ -19,17 +19,16 @@ static const struct server_flag {
     F("enableTCP6", FLAG_BOOL, enable_tcp6, "false",
       "Whether to listen on IPv6 addresses as well; by default only IPv4 is served"),
     F("flagsAuthKey", FLAG_STR, flags_auth_key, "",
-      "Key that requests for /flags must give as 'authKey'; it stands instead of -httpAuth.*. May "
-      "be file:///path or an http(s) URL"),
+      "Key that requests for /flags must give as 'authKey'; it overrides -httpAuth.*. May be "
+      "file:///path or an http(s) URL"),
     F("http.connTimeout", FLAG_DUR, conn_timeout, "2m0s",
-      "Connections are closed behind the first answer after this time, so that load is spread "
-      "anew; 0: never"),
+      "A connection of this age is closed after its next response, so that load is rebalanced; 0: "
+      "never"),
     F("http.disableCORS", FLAG_BOOL, disable_cors, "false",
-      "Whether to leave out the headers that let pages of other origins read answers"),
-    F("http.disableKeepAlive", FLAG_BOOL, disable_keep_alive, "false",
-      "Whether to close connections behind each answer"),
+      "Disable the CORS headers, which let web pages of other origins read responses"),
+    F("http.disableKeepAlive", FLAG_BOOL, disable_keep_alive, "false", "Disable HTTP keep-alive"),
     F("http.disableResponseCompression", FLAG_BOOL, disable_response_compression, "false",
-      "Whether to leave answers uncompressed, also for clients that take gzip"),
+      "Disable the compression of responses"),
     F("http.header.csp", FLAG_STR, header_csp, "", "Value of the Content-Security-Policy header"),
     F("http.header.disableServerHostname", FLAG_BOOL, header_disable_server_hostname, "false",
       "Whether to leave out the X-Server-Hostname header"),
@@ -40,15 +39,15 @@ static const struct server_flag {
     F("http.idleConnTimeout", FLAG_DUR, idle_conn_timeout, "1m0s",
       "How long a connection may wait for its next request"),
     F("http.maxGracefulShutdownDuration", FLAG_DUR, max_graceful_shutdown_duration, "7s",
-      "How long open requests may take when the process is asked to stop"),
+      "How long open requests may take when the process shuts down"),
     F("http.pathPrefix", FLAG_STR, path_prefix, "", "Prefix of all paths that are served"),
     F("http.shutdownDelay", FLAG_DUR, shutdown_delay, "0",
-      "How long /health answers 'unhealthy' before the server stops"),
+      "How long /health reports 'unhealthy' before the server stops"),
     F("httpAuth.password", FLAG_STR, auth_password, "",
       "Password of HTTP Basic authentication; see -httpAuth.username. May be file:///path or an "
       "http(s) URL"),
     F("httpAuth.username", FLAG_STR, auth_username, "",
-      "User name of HTTP Basic authentication; empty: everybody is let in"),
+      "User name of HTTP Basic authentication; empty: no authentication"),
     F("httpListenAddr", FLAG_STRS, http_listen_addr, NULL,
       "Addresses to serve HTTP on: HOST:PORT, or unix:PATH for a Unix socket; "
       "default " SERVER_FLAGS_LISTEN),
@@ -56,33 +55,33 @@ static const struct server_flag {
       "Whether connections to the corresponding -httpListenAddr begin with the header of the PROXY "
       "protocol, version 2"),
     F("metricsAuthKey", FLAG_STR, metrics_auth_key, "",
-      "Key that requests for /metrics must give as 'authKey'; it stands instead of -httpAuth.*. "
-      "May be file:///path or an http(s) URL"),
+      "Key that requests for /metrics must give as 'authKey'; it overrides -httpAuth.*. May be "
+      "file:///path or an http(s) URL"),
     F("mtls", FLAG_BOOLS, mtls, NULL,
-      "Whether clients of the corresponding -httpListenAddr must show a good certificate; needs "
-      "-tls"),
+      "Whether clients of the corresponding -httpListenAddr must present a valid certificate; "
+      "needs -tls"),
     F("mtlsCAFile", FLAG_STRS, mtls_ca_file, NULL,
       "File with the authorities of clients' certificates at the corresponding -httpListenAddr; "
       "default: the system's"),
     F("pprofAuthKey", FLAG_STR, pprof_auth_key, "",
-      "Key that requests for /debug/pprof/ must give as 'authKey'; it stands instead of "
-      "-httpAuth.*. May be file:///path or an http(s) URL"),
+      "Key that requests for /debug/pprof/ must give as 'authKey'; it overrides -httpAuth.*. May "
+      "be file:///path or an http(s) URL"),
     F("reloadAuthKey", FLAG_STR, reload_auth_key, "",
-      "Key that requests for /-/reload must give as 'authKey'; it stands instead of -httpAuth.*. "
-      "May be file:///path or an http(s) URL"),
+      "Key that requests for /-/reload must give as 'authKey'; it overrides -httpAuth.*. May be "
+      "file:///path or an http(s) URL"),
     F("tls", FLAG_BOOLS, tls, NULL, "Whether to serve TLS at the corresponding -httpListenAddr"),
     F("tlsAutocertCacheDir", FLAG_STR, tls_autocert_cache_dir, "", "See -tlsAutocertHosts"),
     F("tlsAutocertEmail", FLAG_STR, tls_autocert_email, "", "See -tlsAutocertHosts"),
     F("tlsAutocertHosts", FLAG_STRS, tls_autocert_hosts, NULL,
-      "Certificates are not fetched automatically: this is refused"),
+      "Not supported: certificates are not fetched automatically"),
     F("tlsCertFile", FLAG_STRS, tls_cert_file, NULL,
       "File with the certificate of the corresponding -httpListenAddr; read again when it changes"),
     F("tlsCipherSuites", FLAG_STRS, tls_cipher_suites, NULL,
-      "Cipher suites of TLS up to 1.2, by name or number; default: all good ones"),
+      "Cipher suites of TLS up to 1.2, by name or number; default: all secure ones"),
     F("tlsKeyFile", FLAG_STRS, tls_key_file, NULL,
       "File with the key of the corresponding -httpListenAddr; read again when it changes"),
     F("tlsMinVersion", FLAG_STRS, tls_min_version, NULL,
-      "Least TLS version of the corresponding -httpListenAddr: TLS10, TLS11, TLS12 or TLS13; "
+      "Minimum TLS version of the corresponding -httpListenAddr: TLS10, TLS11, TLS12 or TLS13; "
       "default TLS12"),
 };
 

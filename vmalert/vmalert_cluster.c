@@ -29,10 +29,10 @@ static void collect(void *owner)
         away += !(present >> i & 1);
     for (size_t i = 0; i < roster->count; i++)
         conflicts += roster->peers[i]->conflict != NULL;
-    set(v, METRIC_GAUGE, "tocsin_shard_members", "Members that answer, this one included",
+    set(v, METRIC_GAUGE, "tocsin_shard_members", "Reachable shard members, this one included",
         (uint64_t)__builtin_popcountll(present));
-    set(v, METRIC_GAUGE, "tocsin_shard_members_away",
-        "Numbers below -cluster.membersCount with which nobody answers", away);
+    set(v, METRIC_GAUGE, "tocsin_shard_members_away", "Expected shard members that are unreachable",
+        away);
     set(v, METRIC_GAUGE, "tocsin_shard_members_conflicting",
         "Members with this one's number, or another count, factor, external labels or rule files",
         conflicts);

@@ -212,8 +212,8 @@ static bool waits_for_folder(struct vmalert *v, const struct rule_files *files)
     timer_init(&v->folder_timer, on_folder_timer, v);
     env_timer_after(v->env, &v->folder_timer, FOLDER_GRACE);
     log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
-               "folder \"%.*s\" has no rules any more; its groups end if that is still so in %d "
-               "seconds",
+               "directory \"%.*s\" has no rules any more; its groups stop if that is still so in "
+               "%d seconds",
                STR(folder_of(lost)), (int)(FOLDER_GRACE / DUR_SECONDS(1)));
     return true;
 }

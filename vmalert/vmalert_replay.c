@@ -121,8 +121,8 @@ static void read_note(struct replay_job *job)
     job->options.to.t = old.to;
     job->options.start = job->reached = old.place;
     log_printf(&env->log, LOG_INFO, LOG_WHERE,
-               "replay goes on where it was interrupted: %llu of %zu groups and %llu rules of the "
-               "next are done",
+               "replay continues where it was interrupted: %llu of %zu groups and %llu rules of "
+               "the next are done",
                (unsigned long long)old.place.group, job->app->files->group_count,
                (unsigned long long)old.place.rule);
 }

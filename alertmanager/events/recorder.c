@@ -189,7 +189,7 @@ static void look_after_retired(void *owner)
             continue;
         }
         if (waiting > 0)
-            log_warn(&r->log, "Events are dropped, since their output ends",
+            log_warn(&r->log, "Dropping events: the output is shutting down",
                      LOG_STR("output", o->conf->id), LOG_INT("events", waiting));
         metric_add(o->drops, (double)waiting);
         output_free(o);
@@ -280,7 +280,7 @@ struct recorder *recorder_new(struct env *env, const struct outlets *outlets,
     r->drops = counters(metrics, "alertmanager_event_output_drops_total",
                         "Events that an output lost, for whatever reason.", "output");
     r->kafka_errors = counters(metrics, "alertmanager_event_kafka_produce_errors_total",
-                               "Events that Kafka did not take.", "output,error_type");
+                               "Events that Kafka did not accept.", "output,error_type");
     r->waiting = metrics_gauge(metrics, "alertmanager_event_recorder_queue_length",
                                "Events that wait in all outputs.");
     metrics_on_collect(metrics, collect, r);

@@ -75,7 +75,7 @@ struct alert_log *alert_log_open(const struct alert_log_options *opt, struct jou
     struct journal_options journal = {
         .path = opt->path,
         .kind = S("alerts"),
-        .meanwhile = "a restart forgets alerts that are new, and ends that are owed",
+        .meanwhile = "a restart forgets new alerts and unsent resolved notifications",
         .is_framed = true,
         .hooks = {.load = alert_log_load, .marshal = fold_part, .owner = log},
     };

@@ -66,7 +66,7 @@ void journal_check_health(struct journal *j)
     j->stats.is_broken = is_broken;
     if (is_broken) {
         j->broken_at = env_mono(j->env);
-        log_error(&j->log, "The disk does not take what is new; it is kept in memory until it does",
+        log_error(&j->log, "Disk write failed; keeping state in memory and retrying",
                   LOG_C("meanwhile", j->meanwhile), LOG_ERR(&j->why));
     } else {
         log_info(&j->log, "The disk has everything again",
@@ -134,7 +134,7 @@ static void append_done(void *owner, const struct err *err)
 static void disk_is_silent(struct journal *j)
 {
     struct err err = ERR_INIT;
-    err_set(&err, ERR_TIMEOUT, "write %s: no answer from the disk for %d s",
+    err_set(&err, ERR_TIMEOUT, "write %s: no response from the disk for %d s",
             j->files[j->current].path, (int)(JOURNAL_ANSWER_MAX / DUR_SECONDS(1)));
     j->stats.append_errors++;
     j->stats.is_silent = true;

@@ -57,7 +57,7 @@ static struct connection *connection_find(struct http_daemon *d, struct MHD_Conn
         if (c->slot.fd == fd)
             return c;
     }
-    panic("an HTTP connection that nobody has accepted");
+    panic("an HTTP connection that was not accepted");
 }
 
 static void on_connection(void *cls, struct MHD_Connection *connection, void **context,

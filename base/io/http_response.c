@@ -74,7 +74,7 @@ static bool give_piece(struct http_call *call, str piece)
 {
     call->response.has_given_piece = true;
     return call->response.on_piece(call->owner, piece) ||
-           err_set(&call->err, ERR_CANCELED, "the answer is not wanted any more");
+           err_set(&call->err, ERR_CANCELED, "the response is no longer needed");
 }
 
 // A buffer that grows may be copied, so that it is in memory twice for a moment.

@@ -116,7 +116,7 @@ void process_budget_expose(struct process_budget *p, struct metrics *m)
     if (!p)
         return;
     p->budget_gauge = metrics_gauge(m, "tocsin_memory_budget_bytes",
-                                    "Memory that the process keeps itself within.");
+                                    "The memory budget of the process, in bytes.");
     p->used_gauge = metrics_gauge(m, "tocsin_memory_used_bytes",
                                   "Memory that counts against the budget: used or reserved.");
     metrics_on_collect(m, collect, p);

@@ -385,6 +385,6 @@ struct histogram *process_metrics_turns(struct metrics *m)
     static const double BOUNDS[] = {.0001, .00025, .0005, .001, .0025, .005, .01, .02,
                                     .025,  .05,    .1,    .25,  .5,    1,    2.5, 5};
     return metrics_histogram(m, "tocsin_loop_turn_seconds",
-                             "Time the event loop was busy in one turn, in seconds.", BOUNDS,
+                             "Time the event loop was busy in one iteration, in seconds.", BOUNDS,
                              ARRAY_LEN(BOUNDS));
 }

@@ -244,7 +244,7 @@ struct tls_creds *tls_creds_current(struct tls *t)
 {
     struct err err = ERR_INIT;
     if ((files_changed(t) || system_trust_changed(t)) && !tls_creds_load(t, &err))
-        log_warn(&t->env->log, "Cannot read changed TLS files, keeping the certificate in force",
+        log_warn(&t->env->log, "Cannot read changed TLS files, keeping the active certificate",
                  LOG_ERR(&err));
     return t->creds;
 }

@@ -17,7 +17,7 @@ static struct metric_family *targets_family(struct metrics *m)
 static struct metric_family *errors_family(struct metrics *m)
 {
     return metrics_family(m, METRIC_COUNTER, "tocsin_discovery_errors_total",
-                          "Questions of discovery that failed", "", NULL, 0);
+                          "Failed discovery requests", "", NULL, 0);
 }
 
 static void collect(void *owner)

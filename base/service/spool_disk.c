@@ -27,7 +27,7 @@ static void warn(const struct spool *s, const struct err *err)
 static void begin_failing(struct spool *s, str why)
 {
     if (!s->is_failing)
-        log_printf(&s->env->log, LOG_ERROR, LOG_WHERE, "queue \"%.*s\" goes on in memory: %.*s",
+        log_printf(&s->env->log, LOG_ERROR, LOG_WHERE, "queue \"%.*s\" continues in memory: %.*s",
                    STR(s->opt.folder), STR(why));
     s->is_failing = true;
 }
@@ -42,7 +42,7 @@ static void end_failing(struct spool *s)
 
 static void on_silence(void *owner)
 {
-    begin_failing(owner, S("the disk does not answer"));
+    begin_failing(owner, S("the disk does not respond"));
 }
 
 static void begin_asking(struct spool *s, struct segment *g)
@@ -210,7 +210,7 @@ static bool refuse_newer(str path, struct err *err)
 {
     return err_set(err, ERR_UNSUPPORTED,
                    "%.*s was written by a newer version: let that one empty the queue, or move the "
-                   "folder away",
+                   "directory aside",
                    STR(path));
 }
 

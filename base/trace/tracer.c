@@ -208,9 +208,10 @@ struct tracer *tracer_new(struct env *env, struct metrics *metrics, str service,
     struct tracer *t = mem_new(struct tracer);
     t->env = env;
     t->exported = metrics_counter(metrics, "tocsin_spans_exported_total",
-                                  "Spans that the collector of traces has taken.");
-    t->dropped = metrics_counter(metrics, "tocsin_spans_dropped_total",
-                                 "Spans that it did not take, or for which there was no room.");
+                                  "Spans that the trace collector accepted.");
+    t->dropped = metrics_counter(
+        metrics, "tocsin_spans_dropped_total",
+        "Spans that the trace collector did not accept, or that did not fit into the queue.");
     span_put_attribute(&t->resource, 1, "service.name", service);
     span_put_attribute(&t->resource, 1, "service.version", version);
     span_put_attribute(&t->resource, 1, "host.name", host);

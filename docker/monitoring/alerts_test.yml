@@ -69,8 +69,8 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, job: am, instance: a, kind: receiver, name: "team/webhook[0]"}
       exp_annotations:
-        summary: "team/webhook[0] takes no notifications of a"
-        description: "Since 35m 0s. The last error is on the status page and in `amtool why`. Make sure that this alert goes to another receiver."
+        summary: "Notifications from a to team/webhook[0] are failing"
+        description: "They have failed for 35m 0s. The last error is on the status page and in `amtool why`. Make sure that this alert goes to another receiver."
 - name: a target of remote write is away
   interval: 1m
   input_series:

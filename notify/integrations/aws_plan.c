@@ -183,7 +183,7 @@ static bool add_role(struct planning *p, const struct aws_profile *profile)
     uint64_t seconds;
     if (profile->mfa_serial.n)
         return err_set(p->err, ERR_UNSUPPORTED,
-                       "assume role with MFA enabled, but nobody is here to be asked for a token");
+                       "assume role with MFA enabled, but a token cannot be entered here");
     if (!str_to_u64(profile->duration_seconds, &seconds) || seconds < ROLE_SECONDS)
         seconds = ROLE_SECONDS;
     if (p->plan->role_count == AWS_ROLES_MAX - 1) // one is the configuration's

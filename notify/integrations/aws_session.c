@@ -40,7 +40,7 @@ static void take_keys(struct notify_attempt *a, str access_key, str secret_key, 
 {
     struct aws_session *s = session_of(a);
     if (access_key.n == 0 || secret_key.n == 0) {
-        err_set(&a->err, ERR_INVALID, "operation error %s, the answer holds no keys",
+        err_set(&a->err, ERR_INVALID, "operation error %s, the response has no keys",
                 s->caller.call.operation);
         fail(a);
         return;

@@ -311,7 +311,7 @@ static void on_sent(void *owner, const struct smtp_result *sent)
         return;
     }
     if (sent->is_delivered && sent->refusal->code != ERR_NONE)
-        log_warn(&env_of(a)->log, "The mail server refuses a recipient; the others got the mail",
+        log_warn(&env_of(a)->log, "The mail server rejected a recipient; the others got the mail",
                  LOG_STR("receiver", a->integration->receiver),
                  LOG_STR("err", secrets_mask(&a->secrets, err_str(sent->refusal))));
     struct notify_result result = {

@@ -89,7 +89,7 @@ static bool may_go_without(struct notify_attempt *a, str answer)
     }
     json_each (field, fields) {
         struct err why = ERR_INIT;
-        err_set(&why, ERR_INVALID, "Jira refuses it: %.*s", STR(json_str(field)));
+        err_set(&why, ERR_INVALID, "Jira rejected the request: %.*s", STR(json_str(field)));
         text_failed(&a->texts, "fields", json_key(field), &why);
     }
     c->refused = fields;
@@ -240,11 +240,11 @@ static bool read_found(struct notify_attempt *a, const json *answer)
     const json *issues = json_get_nocase(answer, S("issues")), *first = json_first(issues);
     bool is_answer = json_is_null(answer) || json_is_object(answer);
     if (!is_answer || (!json_is_null(issues) && !json_is_array(issues)))
-        return err_set(&a->err, ERR_SYNTAX, "the answer is no list of issues");
+        return err_set(&a->err, ERR_SYNTAX, "the response is not a list of issues");
     if (!first)
         return true;
     if (!answer_text(first, S("key"), &c->key) || c->key.n == 0)
-        return err_set(&a->err, ERR_SYNTAX, "the issue in the answer has no key");
+        return err_set(&a->err, ERR_SYNTAX, "the issue in the response has no key");
     const json *status = json_get_nocase(json_get_nocase(first, S("fields")), S("status"));
     str category =
         json_str(json_get_nocase(json_get_nocase(status, S("statusCategory")), S("key")));

@@ -134,7 +134,7 @@ static void on_answer(struct notify_attempt *a, const struct http_response *resp
     const json *code = answer ? json_get_nocase(answer, S("errcode")) : NULL;
     bool is_known = json_is_null(code) || json_is_number(code);
     if (answer && (!is_known || !answer_text(answer, S("errmsg"), &text)))
-        err_set(&a->err, ERR_INVALID, "json: cannot unmarshal the answer");
+        err_set(&a->err, ERR_INVALID, "json: cannot unmarshal the response");
     if (attempt_failed(a)) {
         attempt_fail(a, FAIL_AND_RETRY, FAILURE_OTHER);
         return;

@@ -69,7 +69,7 @@ class Disk(unittest.TestCase):
             am, _ = self.start(world, world.sink())
             am.terminate()
             self.assertEqual(am.wait_exit(ANSWER_MAX + 3 * SOON), 1)
-            self.assertIn("The disk does not answer", am.log())
+            self.assertIn("The disk does not respond", am.log())
 
 
 if __name__ == "__main__":

@@ -124,7 +124,7 @@ class Events(unittest.TestCase):
         self.assertIn(b"alertmanagerStartupEvent", broker.records("t")[0][1])
         broker.go_away()
         am.stop()
-        self.assertIn("Events are dropped", am.log())
+        self.assertIn("Dropping events", am.log())
 
     def test_a_reader_that_takes_nothing(self):
         path = os.path.join(self.world.folder, "pipe")

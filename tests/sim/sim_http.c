@@ -110,7 +110,7 @@ static void on_response(void *owner, struct sim_message *takes)
     };
     struct err err = ERR_INIT;
     if (call->on_piece && response.status == 200 && !give_pieces(call, &response.body))
-        call_fail(call, ERR_CANCELED, "the answer is not wanted any more");
+        call_fail(call, ERR_CANCELED, "the response is no longer needed");
     else if (response.body.n > call->response_bytes_max)
         call_fail(call, ERR_LIMIT, "response body is too large");
     else

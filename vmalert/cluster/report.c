@@ -189,7 +189,7 @@ bool report_read(struct report *r, str bytes, struct err *err)
     struct report fresh = {.groups = r->groups, .names = r->names};
     int format = str_eq(cursor_bytes(&c, MAGIC.n), MAGIC) ? cursor_u8(&c) - '0' : 0;
     if (format != REPORT_FORMAT_1 && format != REPORT_FORMAT_2)
-        return err_set(err, ERR_SYNTAX, "it does not answer as a member of this version does");
+        return err_set(err, ERR_SYNTAX, "its response is not that of a member of this version");
     fresh.format = (enum report_format)format;
     fresh.number = cursor_u8(&c);
     fresh.count = cursor_u8(&c);

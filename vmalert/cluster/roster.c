@@ -53,7 +53,7 @@ static const char *find_conflict(const struct peer *p)
     if (p->has_other_files)
         return "different rule files: a group that differs is evaluated in each version";
     if (its->count != own->count)
-        return "another -cluster.membersCount: groups are shared among all that answer";
+        return "another -cluster.membersCount: groups are sharded among all members that respond";
     return NULL;
 }
 
@@ -88,7 +88,7 @@ static void note_absence(struct peer *p, const struct err *why)
 {
     if (!p->error || (why->code != ERR_NETWORK && !str_eq(str_c(p->error), err_str(why))))
         log_printf(&p->roster->env->log, p->report.is_leaving ? LOG_INFO : LOG_WARN, LOG_WHERE,
-                   "the member at %.*s is away: %.*s", STR(p->shown), STR(err_str(why)));
+                   "the member at %.*s is unreachable: %.*s", STR(p->shown), STR(err_str(why)));
     mem_free(p->error);
     p->error = mem_dup(err_str(why));
     p->conflict = NULL;
@@ -339,11 +339,11 @@ str roster_explain_absence(const struct roster *r, unsigned number, struct arena
     for (size_t i = 0; i < r->count; i++) {
         const struct peer *p = r->peers[i];
         if (p->error && p->report.life && p->report.number == number)
-            return arena_printf(mem, "member %u at %.*s is away: %s", number, STR(p->shown),
+            return arena_printf(mem, "member %u at %.*s is unreachable: %s", number, STR(p->shown),
                                 p->error);
     }
     return arena_printf(mem,
-                        "member %u is away: no address of -cluster.peer or -cluster.selector "
-                        "answers with this number",
+                        "member %u is unreachable: no address of -cluster.peer or "
+                        "-cluster.selector responds with this number",
                         number);
 }

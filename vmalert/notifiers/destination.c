@@ -305,7 +305,7 @@ void destination_note_success(struct destination *d, const struct group_conf *gr
     describe(d, group, &name);
     buf_put_time(&since, d->failing_since, 0, 0);
     log_printf(&d->queue->all->env->log, LOG_INFO, LOG_WHERE,
-               "%.*s takes alerts again; it failed since %.*s", STR(buf_str(&name)),
+               "%.*s accepts alerts again; it had failed since %.*s", STR(buf_str(&name)),
                STR(buf_str(&since)));
 }
 

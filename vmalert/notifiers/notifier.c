@@ -313,7 +313,7 @@ static void on_drain_timer(void *owner)
     for (size_t i = 0; i < n->count; i++) {
         if (!notifier_queue_stats(n->items[i]->queue).is_idle)
             log_printf(&n->env->log, LOG_ERROR, LOG_WHERE,
-                       "addr \"%.*s\" does not answer: the last alerts may not have reached it",
+                       "addr \"%.*s\" does not respond: the last alerts may not have reached it",
                        STR(n->items[i]->shown));
     }
     notifier_queues_cancel(&n->queues);

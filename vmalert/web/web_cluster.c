@@ -127,7 +127,7 @@ static void ask(struct gathering *g, const struct peer *p, http_done_fn *on_done
 
 static str explain(const struct question *q, const struct err *why)
 {
-    return arena_printf(q->gathering->x->mem, "%.*s has not answered: %.*s", STR(q->member),
+    return arena_printf(q->gathering->x->mem, "%.*s has not responded: %.*s", STR(q->member),
                         STR(err_str(why)));
 }
 

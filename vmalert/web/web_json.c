@@ -210,11 +210,11 @@ static str rule_trouble(struct api *a, const struct group *g, const struct any_r
     } else if (late_since != TIME_UNSET) {
         buf_put(&text, S("no evaluation since "));
         put_local_time(&text, a, late_since);
-        buf_put(&text, S(": the group still waits for answers of the datasource"));
+        buf_put(&text, S(": the group still waits for the datasource's responses"));
     }
     if (is_old && any->alerting && alerting_may_repeat(any->alerting) &&
         alerting_count(any->alerting, ALERT_FIRING) > 0) {
-        buf_put(&text, S("; notifiers are told of its alerts as of "));
+        buf_put(&text, S("; its alerts are resent as of "));
         put_local_time(&text, a, r->good_at);
     }
     str ret = arena_str(a->x->mem, buf_str(&text));

@@ -90,7 +90,7 @@ bool web_merge_add(struct web_merge *m, str body, struct err *err)
     if (!r.has_failed)
         return true;
     m->count = before;
-    return err_set(err, ERR_SYNTAX, "its answer is no list of %.*s", STR(list_name(m)));
+    return err_set(err, ERR_SYNTAX, "its response is not a list of %.*s", STR(list_name(m)));
 }
 
 void web_merge_warn(struct web_merge *m, str text)

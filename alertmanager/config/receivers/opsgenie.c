@@ -85,7 +85,7 @@ static const char *name_successor(const void *conf, struct arena *mem)
     const struct opsgenie_conf *c = conf;
     if (!str_ends(endpoint_host(c->api_url.text, mem), S("opsgenie.com")))
         return NULL;
-    return "The API of Opsgenie ends on 5 April 2027: opsgenie_configs need the api_url "
+    return "The API of Opsgenie shuts down on 5 April 2027: opsgenie_configs need the api_url "
            "https://api.atlassian.com" OPSGENIE_SUCCESSOR_PATH
            " and the key of an integration in Jira Service Management";
 }

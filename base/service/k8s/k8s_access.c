@@ -166,5 +166,5 @@ bool k8s_access_own_namespace(const struct k8s_access *a, struct env *env, struc
 {
     *ret = a->namespace;
     return ret->n || read_account(env, S(K8S_ACCOUNT_DIR "/namespace"), mem, ret, err) ||
-           err_wrap(err, "cannot tell the own namespace");
+           err_wrap(err, "cannot determine the pod's namespace");
 }

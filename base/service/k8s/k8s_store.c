@@ -172,7 +172,7 @@ static bool read_page(struct k8s_store *s, str body, struct err *err)
     const json *metadata = K8S_GET(page, "metadata");
     str version = K8S_TEXT(metadata, "resourceVersion"), next = K8S_TEXT(metadata, "continue");
     if (version.n == 0)
-        return err_set(err, ERR_SYNTAX, "the answer is no list: it has no resourceVersion");
+        return err_set(err, ERR_SYNTAX, "the response is not a list: it has no resourceVersion");
     if (next.n && str_eq(next, buf_str(&s->next_page)))
         return err_set(err, ERR_SYNTAX, "a page names itself as the next one");
     json_each (item, K8S_GET(page, "items")) {

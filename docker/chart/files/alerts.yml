@@ -9,14 +9,14 @@ groups:
     expr: time() - tocsin_trouble_since_timestamp_seconds{kind="receiver"} > 300
     labels: {severity: critical}
     annotations:
-      summary: "{{ $labels.name }} takes no notifications of {{ $labels.instance }}"
-      description: "Since {{ $value | humanizeDuration }}. The last error is on the status page and in `amtool why`. Make sure that this alert goes to another receiver."
+      summary: "Notifications from {{ $labels.instance }} to {{ $labels.name }} are failing"
+      description: "They have failed for {{ $value | humanizeDuration }}. The last error is on the status page and in `amtool why`. Make sure that this alert goes to another receiver."
   - alert: AlertmanagerStateNotSaved
     expr: time() - tocsin_trouble_since_timestamp_seconds{kind="state"} > 300
     labels: {severity: critical}
     annotations:
       summary: "{{ $labels.instance }} cannot write {{ $labels.name }} to its disk"
-      description: "Alerts are told, silences are refused. A restart would forget what was told meanwhile: mend the disk first."
+      description: "Alerts are still notified, but new silences are rejected. A restart would forget the latest notifications, so fix the disk first."
   - alert: AlertmanagerRejectsAlerts
     expr: max by (job, name) (tocsin_shed_name_alerts)
     labels: {severity: critical}
@@ -33,8 +33,8 @@ groups:
     expr: time() - tocsin_trouble_since_timestamp_seconds{kind="peer"} > 900
     labels: {severity: warning}
     annotations:
-      summary: "{{ $labels.instance }} does not reach its peer {{ $labels.name }}"
-      description: "Both may tell the same. Port 9094 has to be open between members for TCP and UDP."
+      summary: "{{ $labels.instance }} cannot reach its peer {{ $labels.name }}"
+      description: "Both peers may send duplicate notifications. Port 9094 must be open between peers for TCP and UDP."
   - alert: AlertmanagerClusterIncomplete
     expr: >-
       alertmanager_cluster_members < on (job, namespace, app) group_left ()
@@ -42,32 +42,32 @@ groups:
     for: 10m
     labels: {severity: warning}
     annotations:
-      summary: "{{ $labels.instance }} knows {{ $value }} members of its cluster only"
-      description: "Members that do not know each other tell the same."
+      summary: "{{ $labels.instance }} knows only {{ $value }} peers of its cluster"
+      description: "Peers that do not know each other send duplicate notifications."
   - alert: AlertmanagerConfigurationRefused
     expr: alertmanager_config_last_reload_successful == 0
     for: 5m
     labels: {severity: warning}
     annotations:
-      summary: "{{ $labels.instance }} goes on with its old configuration"
-      description: "The new one is wrong: `amtool check-config` says where."
+      summary: "{{ $labels.instance }} failed to reload its configuration"
+      description: "The previous one stays active. `amtool check-config` shows the error."
   - alert: AlertmanagerConfigurationsDiffer
     expr: min by (job, namespace, app) (alertmanager_config_hash) != max by (job, namespace, app) (alertmanager_config_hash)
     for: 20m
     labels: {severity: warning}
     annotations:
-      summary: "The members of {{ $labels.job }} have different configurations"
-      description: "One of them has not been reloaded. They group alerts in other ways, and tell the same twice."
+      summary: "The peers of {{ $labels.job }} have different configurations"
+      description: "One of them has not been reloaded. They may group alerts differently and send duplicate notifications."
   - alert: AlertmanagerToldTwice
     expr: sum by (job) (increase(tocsin_notifications_suspected_duplicates_total[1h])) > 0
     labels: {severity: info}
     annotations:
-      summary: "{{ $labels.job }} seems to have told {{ $value | humanize }} notifications twice within an hour"
+      summary: "{{ $labels.job }} appears to have sent {{ $value | humanize }} duplicate notifications within an hour"
   - alert: AlertmanagerTemplateFails
     expr: sum by (job, receiver, template) (increase(tocsin_notification_template_failures_total[15m])) > 0
     labels: {severity: warning}
     annotations:
-      summary: "Messages to {{ $labels.receiver }} lack the text of the template {{ $labels.template }}"
+      summary: "Notifications to {{ $labels.receiver }} lack the text of the template {{ $labels.template }}"
 
 - name: vmalert
   rules:
@@ -79,20 +79,20 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: "Rules of {{ $labels.group }} cannot be evaluated by {{ $labels.instance }}"
-      description: "The page of the group says which ones, and why. What fired before goes on; nothing new is noticed."
+      description: "The web UI shows which rules fail, and why. Firing alerts are resent, but no new alert can fire."
   - alert: VmalertEvaluationsMissed
     expr: sum by (job, instance, group) (increase(vmalert_iteration_missed_total[5m])) > 0
     for: 10m
     labels: {severity: warning}
     annotations:
       summary: "{{ $labels.group }} takes longer than its interval in {{ $labels.instance }}"
-      description: "Give it a longer interval, a higher `concurrency`, or less to do."
+      description: "Give it a longer interval, a higher `concurrency`, or fewer rules."
   - alert: VmalertNotifierFails
     expr: sum by (job, instance, addr) (increase(vmalert_alerts_send_errors_total[5m])) > 0
     for: 10m # longer than the window, or the restart of a peer would be enough
     labels: {severity: warning}
     annotations:
-      summary: "{{ $labels.instance }} cannot tell {{ $labels.addr }} about alerts"
+      summary: "{{ $labels.instance }} cannot send alerts to {{ $labels.addr }}"
   - alert: DiscoveryFails
     expr: sum by (job, instance) (increase(tocsin_discovery_errors_total[5m])) > 0
     for: 10m
@@ -124,8 +124,8 @@ groups:
     for: 5m
     labels: {severity: warning}
     annotations:
-      summary: "{{ $labels.instance }} goes on with its old rules"
-      description: "The new ones are wrong: `vmalert -dryRun -rule=…` says where."
+      summary: "{{ $labels.instance }} failed to reload its rules"
+      description: "The previous ones stay active. `vmalert -dryRun -rule=…` shows the error."
   - alert: VmalertStateNotSaved
     expr: tocsin_state_unsaved_seconds > 300
     labels: {severity: warning}

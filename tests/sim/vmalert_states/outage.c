@@ -32,7 +32,7 @@ static void expect_truth_again(struct scene *s, dur_ns delay)
     sim_run(s->world, delay + 2 * INTERVAL);
     assert_string_equal(scene_told(s), "bc");
     assert_int_equal(scene_logged(s, "is evaluated again"), 1);
-    assert_false(has(scene_get(s, "/api/v1/rules"), "notifiers are told"));
+    assert_false(has(scene_get(s, "/api/v1/rules"), "are resent unchanged"));
     scene_done(s);
 }
 
@@ -43,9 +43,9 @@ static void errors_end_no_alert(void **state)
     start(&s, NULL);
     s.status = 503;
     scene_expect_firing(&s, "ab", DUR_MINUTES(10));
-    assert_int_equal(scene_logged(&s, "notifiers are told of firing alerts as they were"), 1);
-    assert_true(has(scene_get(&s, "/api/v1/rules"),
-                    "; notifiers are told of its alerts as of 2026-01-05T00:00:"));
+    assert_int_equal(scene_logged(&s, "its firing alerts are resent unchanged"), 1);
+    assert_true(
+        has(scene_get(&s, "/api/v1/rules"), "; its alerts are resent as of 2026-01-05T00:00:"));
     expect_truth_again(&s, 0);
 }
 
@@ -56,9 +56,9 @@ static void silence_ends_no_alert(void **state)
     start(&s, "-datasource.queryTimeout=2m");
     s.fate = SIM_HTTP_NEVER;
     scene_expect_firing(&s, "ab", DUR_MINUTES(10));
-    assert_int_equal(scene_logged(&s, "notifiers are told of firing alerts as they were"), 1);
-    assert_true(has(scene_get(&s, "/api/v1/rules"),
-                    "; notifiers are told of its alerts as of 2026-01-05T00:00:"));
+    assert_int_equal(scene_logged(&s, "its firing alerts are resent unchanged"), 1);
+    assert_true(
+        has(scene_get(&s, "/api/v1/rules"), "; its alerts are resent as of 2026-01-05T00:00:"));
     expect_truth_again(&s, DUR_MINUTES(2));
 }
 
@@ -87,7 +87,7 @@ static void after_the_time_of_the_flag_they_end(void **state)
     scene_expect_firing(&s, "ab", DUR_MINUTES(5));
     sim_run(s.world, 4 * INTERVAL);
     assert_string_equal(scene_told(&s), "");
-    assert_false(has(scene_get(&s, "/api/v1/rules"), "notifiers are told"));
+    assert_false(has(scene_get(&s, "/api/v1/rules"), "are resent unchanged"));
     scene_done(&s);
 }
 

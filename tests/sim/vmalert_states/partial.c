@@ -33,7 +33,7 @@ static void a_partial_answer_starts_alerts_and_ends_none(void **state)
     assert_true(has(scene_get(&s, "/api/v1/rules"), "\"partialSince\":\"2026-"));
     assert_true(has(scene_get(&s, "/metrics"),
                     "tocsin_group_partial_answers_total{group=\"g\", file=\"/rules/a.yml\"} 54"));
-    assert_int_equal(scene_logged(&s, "1 of 1 rules got a partial answer"), 1);
+    assert_int_equal(scene_logged(&s, "1 of 1 rules got a partial response"), 1);
 
     s.is_partial = false;
     s.hot = "ac";

@@ -229,12 +229,12 @@ static void check_opsgenie(const char *api_url, const char *want)
     fake_env_done(&fake);
 }
 
-static void the_end_of_opsgenie_is_near(void **state)
+static void opsgenie_warns_of_its_shutdown(void **state)
 {
     (void)state;
     check_opsgenie("https://api.opsgenie.com/",
                    "api_url https://api.atlassian.com/jsm/ops/integration/ and");
-    check_opsgenie("https://api.eu.opsgenie.com", "ends on 5 April 2027");
+    check_opsgenie("https://api.eu.opsgenie.com", "shuts down on 5 April 2027");
     check_opsgenie("https://api.atlassian.com/jsm/ops/integration", "");
 }
 
@@ -244,7 +244,7 @@ int test_paging_receivers(void)
         cmocka_unit_test(errors_are_upstreams),
         cmocka_unit_test(defaults_are_printed),
         cmocka_unit_test(a_token_file_must_be_there_when_it_is_taken_into_service),
-        cmocka_unit_test(the_end_of_opsgenie_is_near),
+        cmocka_unit_test(opsgenie_warns_of_its_shutdown),
     };
     return run_group("alertmanager/receivers: pagers", tests);
 }

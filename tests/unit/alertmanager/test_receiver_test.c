@@ -150,7 +150,7 @@ static void silence_is_waited_for_so_long(void **state)
     receiver_world_pass(&w, DUR_SECONDS(1));
     check_reply(&w, 200,
                 "[{\"integration\":\"slack[0]\",\"status\":\"firing\",\"delivered\":false,"
-                "\"milliseconds\":20000,\"error\":\"no answer within 20s\"}]\n");
+                "\"milliseconds\":20000,\"error\":\"no response within 20s\"}]\n");
     receiver_world_stop(&w);
 }
 
@@ -165,7 +165,7 @@ static void a_reload_and_the_end_are_not_held_up(void **state)
     assert_true(am_reload(w.api.am, &err));
     receiver_world_pass(&w, DUR_SECONDS(1));
     assert_true(w.api.is_answered);
-    assert_true(has(buf_str(&w.api.body), "another configuration came into force"));
+    assert_true(has(buf_str(&w.api.body), "the configuration was reloaded before"));
     ask(&w, "receiver=team", ALERT);
     assert_false(w.api.is_answered);
     receiver_world_stop(&w);

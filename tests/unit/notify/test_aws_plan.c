@@ -214,7 +214,7 @@ static void profiles_that_lead_nowhere(void **state)
                   "EcsContainer was specified as the credential_source, but "
                   "'AWS_CONTAINER_CREDENTIALS_RELATIVE_URI' was not set");
     check_default("role_arn=r\nmfa_serial=m\n",
-                  "assume role with MFA enabled, but nobody is here to be asked for a token");
+                  "assume role with MFA enabled, but a token cannot be entered here");
     check_default("sso_session=x\n", "profile default: single sign-on is not supported");
     check_default("credential_process=x\n", "profile default: credential_process is not supported");
     check_default("web_identity_token_file=/f\n", "role ARN is not set");

@@ -209,13 +209,14 @@ static void an_answer_must_be_understood(void **state)
 {
     (void)state;
     check_search_answer("", "failed to look up existing issues: unexpected end of JSON input");
-    check_search_answer("[]", "failed to look up existing issues: the answer is no list of issues");
+    check_search_answer("[]",
+                        "failed to look up existing issues: the response is not a list of issues");
     check_search_answer("{\"issues\":3}",
-                        "failed to look up existing issues: the answer is no list of issues");
+                        "failed to look up existing issues: the response is not a list of issues");
     check_search_answer("{\"issues\":[{\"key\":7}]}",
-                        "failed to look up existing issues: the issue in the answer has no key");
+                        "failed to look up existing issues: the issue in the response has no key");
     check_search_answer("{\"issues\":[null]}",
-                        "failed to look up existing issues: the issue in the answer has no key");
+                        "failed to look up existing issues: the issue in the response has no key");
 }
 
 static void check_transitions_answer(int status, const char *body, const char *error, bool retried,

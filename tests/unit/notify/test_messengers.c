@@ -400,7 +400,7 @@ static void wechats_answers(void **state)
                  FAILURE_OTHER);
     check_wechat(200, "{} x", "invalid character 'x' after top-level value at byte 3", true,
                  FAILURE_OTHER);
-    check_wechat(200, "{\"errcode\":\"0\"}", "json: cannot unmarshal the answer", true,
+    check_wechat(200, "{\"errcode\":\"0\"}", "json: cannot unmarshal the response", true,
                  FAILURE_OTHER);
 }
 

@@ -370,7 +370,7 @@ static void a_role_is_assumed(void **state)
     check_failed(&r, "unexpected status code 403: no", false, FAILURE_AUTH);
     attempt_rig_start(&r);
     attempt_rig_answer(&r, 200, "<x/>");
-    check_failed(&r, "get credentials: operation error STS: AssumeRole, the answer holds no keys",
+    check_failed(&r, "get credentials: operation error STS: AssumeRole, the response has no keys",
                  true, FAILURE_OTHER);
     attempt_rig_done(&r);
 }

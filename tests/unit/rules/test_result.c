@@ -68,7 +68,7 @@ static void graphite_answers_with_a_list(void **state)
     struct query_result got;
     struct err err = ERR_INIT;
     assert_false(result_parse_graphite(S("{\"a\":1}"), &mem, &(struct quota){0}, &got, &err));
-    check_err(&err, "failed to decode response: the answer must be an array");
+    check_err(&err, "failed to decode response: the response must be an array");
     err_clear(&err);
     assert_true(result_parse_graphite(
         S("[{\"tags\":{\"a\":\"b\"},\"datapoints\":[[1,10],[2,20],[null,30]]},"

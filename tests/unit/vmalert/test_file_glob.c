@@ -144,7 +144,7 @@ static void endless_folders_are_an_error(void **state)
     str *paths;
     size_t count;
     assert_false(file_glob(&env, S("d/**/x"), &mem, &paths, &count, &err));
-    check_err(&err, "more than 40 folders inside of each other");
+    check_err(&err, "more than 40 nested directories");
     assert_false(file_glob(&env, S("**/a/**/b/**/c/**/d"), &mem, &paths, &count, &err));
     arena_done(&mem);
 }

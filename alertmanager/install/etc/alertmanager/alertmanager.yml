@@ -1,8 +1,8 @@
-# Who is told about which alerts. `amtool check-config` checks this file, and
-# `systemctl reload alertmanager` puts it in force.
+# Which receivers are notified of which alerts. `amtool check-config` checks this file, and
+# `systemctl reload alertmanager` activates it.
 
 route:
-  # Alerts with the same values of these labels make one message.
+  # Alerts with the same values of these labels make one notification.
   group_by: [alertname]
   group_wait: 30s      # how long a new group collects alerts before its first message
   group_interval: 5m   # the least time between two messages about changes of a group
@@ -22,11 +22,11 @@ receivers:
   #       from: alertmanager@example.org
   #       smarthost: localhost:25
 
-# While an alert of the first kind fires, those of the second kind with equal labels are not told.
+# While an alert of the first kind fires, those of the second kind with equal labels are not notified.
 inhibit_rules:
   - source_matchers: ['severity="critical"']
     target_matchers: ['severity="warning"']
     equal: [alertname, instance]
 
-# Files with templates for messages.
+# Files with notification templates.
 templates: ['templates/*.tmpl']

@@ -1,10 +1,10 @@
 # Rules that vmalert evaluates; `vmalert -dryRun -rule=…` checks them, and
-# `systemctl reload vmalert` puts them in force. Any *.yml beside this file is read as well.
+# `systemctl reload vmalert` activates them. Any *.yml beside this file is read as well.
 groups:
   - name: first
     interval: 1m
     rules:
-      # What a dead man's switch waits for: it always fires, so its silence says that something
+      # What a dead man's switch waits for: it always fires, so its absence shows that something
       # between here and you is broken. Delete it if nothing listens for it.
       - alert: Watchdog
         expr: vector(1)
