@@ -23,11 +23,11 @@ enum matcher_mode amtool_matcher_mode(const struct amtool *t)
 static void put_for_terminal(struct buf *to, const struct amtool *t)
 {
     defer(buf_done) struct buf plain = {0};
-    if (t->has_table) {
+    if (t->style == STYLE_TABLE) {
         terminal_put_painted(to, buf_str(&t->out));
         return;
     }
-    bool is_painted = t->is_report && t->world->has_colours;
+    bool is_painted = t->style == STYLE_REPORT && t->world->has_colours;
     buf_put_without_controls(is_painted ? &plain : to, buf_str(&t->out), CONTROLS_KEEP_LINES);
     terminal_put_report(to, buf_str(&plain));
 }
@@ -160,7 +160,7 @@ bool amtool_run(struct amtool *t, int argc, char *const *argv, struct err *err)
         return true;
     }
     warn_of_typo(t, &flags, &chosen);
-    t->is_report = command.run == cmd_check_config || command.run == cmd_routes_test;
+    t->style = command.style;
     if (t->verbose && t->env->log.sink)
         t->env->log.sink->level = LOG_DEBUG;
     if (command.needs_url && !t->has_url) {

@@ -9,9 +9,10 @@
 // stderr; both are written when it ends, or earlier by amtool_flush. It returns whether it went
 // well; its error goes to stderr behind "amtool: error: ", and the process ends with 1.
 //
-// Files: amtool.c, commands.[ch] (the tables), config_file.c, args.[ch] (arguments to matchers,
+// Files: amtool.c, commands*.[ch] (the tables), config_file.c, args.[ch] (arguments to matchers,
 // labels, times), client.[ch] and client_open.c (requests), model.[ch] (the API's objects),
-// output.[ch], table.[ch] and route_tree.[ch] (what is printed), and the commands: cmd_*.c.
+// output*.[ch], cells.[ch], table.[ch] and route_tree.[ch] (what is printed), and the commands:
+// cmd_*.c.
 #pragma once
 #include "alertmanager/options.h"
 #include "base/core/arena.h"
@@ -47,13 +48,18 @@ struct silence_flags {
     struct flag_strs annotations;
 };
 
+enum amtool_style { // of what a command prints
+    STYLE_TEXT,
+    STYLE_TABLE,  // it has its colours already, and only escaped data
+    STYLE_REPORT, // it has verdicts, which get their colours when it is written
+};
+
 struct amtool {
     const struct amtool_world *world;
     struct env *env;  // the world's
     struct arena mem; // lives as long as the process
     struct buf out, notes;
-    bool has_table;       // `out` has colours already, and only escaped data
-    bool is_report;       // `out` has verdicts, which get their colours when it is written
+    enum amtool_style style;
     bool has_plain_error; // no empty line behind it: upstream has one behind most
 
     // Global flags.
@@ -97,6 +103,15 @@ struct amtool {
         str config_file, expected;
         bool with_tree;
     } routes;
+    struct {
+        str author, duration, comment;
+        bool needs_comment, is_quiet;
+    } ack;
+    struct {
+        str from, to, receiver;
+        struct flag_strs kinds;
+        uint64_t limit, top;
+    } history;
     struct flag_strs args; // of the command, whichever it is
 };
 
@@ -106,10 +121,10 @@ void amtool_done(struct amtool *t);
 void amtool_flush(struct amtool *t); // writes what is in out and notes
 
 typedef bool amtool_command_fn(struct amtool *t, struct err *err);
-amtool_command_fn cmd_alert_add, cmd_alert_query, cmd_check_config, cmd_cluster_show,
-    cmd_config_show, cmd_receivers_test, cmd_routes_show, cmd_routes_test, cmd_silence_add,
-    cmd_silence_expire, cmd_silence_import, cmd_silence_query, cmd_silence_update,
-    cmd_template_render, cmd_why;
+amtool_command_fn cmd_ack_add, cmd_ack_query, cmd_ack_undo, cmd_alert_add, cmd_alert_query,
+    cmd_check_config, cmd_cluster_show, cmd_config_show, cmd_history_query, cmd_history_summary,
+    cmd_receivers_test, cmd_routes_show, cmd_routes_test, cmd_silence_add, cmd_silence_expire,
+    cmd_silence_import, cmd_silence_query, cmd_silence_update, cmd_template_render, cmd_why;
 
 // The matchers' grammar that --enable-feature chose.
 enum matcher_mode amtool_matcher_mode(const struct amtool *t);

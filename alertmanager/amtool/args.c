@@ -91,6 +91,14 @@ void args_warn(struct amtool *t, str doubtful, size_t found)
                  LOG_STR("argument", doubtful));
 }
 
+struct url_params args_filters(struct amtool *t, size_t extra)
+{
+    struct url_params p = {.items = arena_array(&t->mem, struct url_param, t->args.count + extra)};
+    for (; p.count < t->args.count; p.count++)
+        p.items[p.count] = (struct url_param){S("filter"), t->args.items[p.count]};
+    return p;
+}
+
 // Each matcher of a set as a text of its own.
 static bool take_apart(struct amtool *t, str set, struct flag_strs *ret, struct err *err)
 {

@@ -24,6 +24,9 @@ str args_complete_query(struct amtool *t, struct flag_strs *args);
 // Says so where the query found nothing.
 void args_warn(struct amtool *t, str doubtful, size_t found);
 
+// A query with the parameter `filter` for each argument, and room for `extra` more parameters.
+struct url_params args_filters(struct amtool *t, size_t extra);
+
 // The matchers of all arguments, in their order; the first one has been logged by args_complete.
 // They live in t->mem; the caller calls matchers_done, also after an error. Errors: ERR_SYNTAX.
 bool args_matchers(struct amtool *t, const struct flag_strs *args, struct matchers *ret,

@@ -17,34 +17,37 @@ struct operation {
     const struct model *model; // of the answer; NULL: nothing is read
     bool is_list;
     struct failure failures[2];
+    const char *feature; // that upstream lacks; its errors are not worded like upstream's
 };
 
 static const struct operation OPERATIONS[] = {
-    [CLIENT_GET_ALERTS] =
-        {"GET", "/alerts", "getAlerts", &MODEL_ALERT, true, {{400, true}, {500, true}}},
-    [CLIENT_POST_ALERTS] =
-        {"POST", "/alerts", "postAlerts", NULL, false, {{400, true}, {500, true}}},
-    [CLIENT_GET_SILENCES] =
-        {"GET", "/silences", "getSilences", &MODEL_SILENCE, true, {{400, true}, {500, true}}},
-    [CLIENT_POST_SILENCES] =
-        {"POST", "/silences", "postSilences", &MODEL_SILENCE_ID, false, {{400, true}, {404, true}}},
-    [CLIENT_GET_SILENCE] = {"GET",
-                            "/silence/{silenceID}",
-                            "getSilence",
-                            &MODEL_SILENCE,
-                            false,
-                            {{404, false}, {500, true}}},
-    [CLIENT_DELETE_SILENCE] = {"DELETE",
-                               "/silence/{silenceID}",
-                               "deleteSilence",
-                               NULL,
-                               false,
-                               {{404, false}, {500, true}}},
-    [CLIENT_GET_STATUS] = {"GET", "/status", "getStatus", &MODEL_STATUS, false, {{0}}},
-    [CLIENT_GET_DECISIONS] =
-        {"GET", "/decisions", "getDecisions", &MODEL_DECIDED, true, {{400, true}, {404, false}}},
-    [CLIENT_TEST_RECEIVER] =
-        {"POST", "/receivers/test", "testReceiver", &MODEL_TRIAL, true, {{400, true}, {503, true}}},
+    [CLIENT_GET_ALERTS] = {"GET", "/alerts", "getAlerts", &MODEL_ALERT, true,
+                           .failures = {{400, true}, {500, true}}},
+    [CLIENT_POST_ALERTS] = {"POST", "/alerts", "postAlerts", NULL, false,
+                            .failures = {{400, true}, {500, true}}},
+    [CLIENT_GET_SILENCES] = {"GET", "/silences", "getSilences", &MODEL_SILENCE, true,
+                             .failures = {{400, true}, {500, true}}},
+    [CLIENT_POST_SILENCES] = {"POST", "/silences", "postSilences", &MODEL_SILENCE_ID, false,
+                              .failures = {{400, true}, {404, true}}},
+    [CLIENT_GET_SILENCE] = {"GET", "/silence/{silenceID}", "getSilence", &MODEL_SILENCE, false,
+                            .failures = {{404, false}, {500, true}}},
+    [CLIENT_DELETE_SILENCE] = {"DELETE", "/silence/{silenceID}", "deleteSilence", NULL, false,
+                               .failures = {{404, false}, {500, true}}},
+    [CLIENT_GET_STATUS] = {"GET", "/status", "getStatus", &MODEL_STATUS, false, .failures = {{0}}},
+    [CLIENT_GET_DECISIONS] = {"GET", "/decisions", "getDecisions", &MODEL_DECIDED, true,
+                              .failures = {{400, true}, {404, false}}},
+    [CLIENT_TEST_RECEIVER] = {"POST", "/receivers/test", "testReceiver", &MODEL_TRIAL, true,
+                              .failures = {{400, true}, {503, true}}},
+    [CLIENT_GET_ACKS] = {"GET", "/acknowledgements", "getAcknowledgements", &MODEL_ACK, true,
+                         .feature = "acknowledgements"},
+    [CLIENT_POST_ACKS] = {"POST", "/acknowledgements", "postAcknowledgements", &MODEL_ACK_RESULT,
+                          .feature = "acknowledgements"},
+    [CLIENT_DELETE_ACK] = {"DELETE", "/acknowledgement/{id}", "deleteAcknowledgement",
+                           .feature = "acknowledgements"},
+    [CLIENT_GET_HISTORY] = {"GET", "/history", "getHistory", &MODEL_HISTORY_PAGE,
+                            .feature = "history"},
+    [CLIENT_GET_SUMMARY] = {"GET", "/history/summary", "getHistorySummary", &MODEL_HISTORY_SUMMARY,
+                            .feature = "history"},
 };
 
 static const char *status_name(int status)
@@ -142,6 +145,21 @@ static bool read_failure(struct client_call *call, const struct http_response *r
     return f->has_text;
 }
 
+// Tocsin explains a failure in a JSON string. False: the response comes from something else.
+static bool read_feature_failure(struct client_call *call, const struct http_response *r,
+                                 const struct operation *op)
+{
+    const json *v = json_parse(r->body, false, call->mem, NULL);
+    if (json_is_string(v))
+        err_set(&call->err, r->status == 404 ? ERR_NOT_FOUND : ERR_INVALID, "%.*s",
+                STR(json_str(v)));
+    else if (r->status == 404)
+        err_set(&call->err, ERR_UNSUPPORTED,
+                "this Alertmanager has no %s: upstream and Tocsin 0.1 lack the feature",
+                op->feature);
+    return call->err.code != ERR_NONE;
+}
+
 static void read_success(struct client_call *call, const struct http_response *r,
                          const struct operation *op)
 {
@@ -171,6 +189,8 @@ static void read_answer(struct client_call *call, const struct http_response *r)
         read_success(call, r, op);
         return;
     }
+    if (op->feature && read_feature_failure(call, r, op))
+        return;
     for (size_t i = 0; i < ARRAY_LEN(op->failures); i++) {
         if (op->failures[i].status == r->status) {
             if (!read_failure(call, r, op, &op->failures[i]))

@@ -7,6 +7,7 @@
 //
 // Errors read as upstream's generated client words them: "[GET /alerts][400] getAlertsBadRequest
 // "bad matcher format: x"", and for a server that is not there "Get "http://…": dial tcp …".
+// For acknowledgements and the history the error is the server's own sentence, or ERR_UNSUPPORTED.
 #pragma once
 #include "alertmanager/amtool/amtool.h"
 #include "alertmanager/amtool/model.h"
@@ -20,8 +21,14 @@ enum client_op {
     CLIENT_GET_SILENCE,
     CLIENT_DELETE_SILENCE,
     CLIENT_GET_STATUS,
-    CLIENT_GET_DECISIONS, // ours
-    CLIENT_TEST_RECEIVER, // ours
+    // Only Tocsin has these.
+    CLIENT_GET_DECISIONS,
+    CLIENT_TEST_RECEIVER,
+    CLIENT_GET_ACKS,
+    CLIENT_POST_ACKS,
+    CLIENT_DELETE_ACK,
+    CLIENT_GET_HISTORY,
+    CLIENT_GET_SUMMARY,
 };
 
 #define CLIENT_ANSWER_BYTES_MAX ((size_t)1 << 30) // a list of a million alerts
@@ -40,7 +47,7 @@ bool client_open(struct client *c, struct amtool *t, struct err *err);
 // One request and its answer. Zeroed but for the first part.
 struct client_call {
     enum client_op op;
-    str id; // of the silence, where the operation has one
+    str id; // of the silence or acknowledgement, where the operation has one
     struct url_params query;
     str body;
     struct arena *mem;                     // keeps the answer

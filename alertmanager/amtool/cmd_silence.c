@@ -52,10 +52,7 @@ bool cmd_silence_query(struct amtool *t, struct err *err)
     struct client client;
     struct client_call call = {.op = CLIENT_GET_SILENCES};
     str doubtful = args_complete_query(t, &t->args);
-    call.query.items = arena_array(&t->mem, struct url_param, t->args.count);
-    for (; call.query.count < t->args.count; call.query.count++)
-        call.query.items[call.query.count] =
-            (struct url_param){S("filter"), t->args.items[call.query.count]};
+    call.query = args_filters(t, 0);
     if (!client_open(&client, t, err) || !client_do(&client, &call, err))
         return false;
     struct output o = output_of(t);

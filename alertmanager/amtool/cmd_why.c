@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// amtool why: what an Alertmanager decided about groups. Ours alone know.
+// amtool why: what an Alertmanager decided about groups. Only Tocsin records that.
 #include "alertmanager/amtool/args.h"
 #include "alertmanager/amtool/client.h"
 #include "alertmanager/amtool/output.h"
 
 static struct url_params query_params(struct amtool *t)
 {
-    struct url_params p = {.items = arena_array(&t->mem, struct url_param, t->args.count + 1)};
+    struct url_params p = args_filters(t, 1);
     if (t->alerts.receiver.n)
         p.items[p.count++] = (struct url_param){S("receiver"), t->alerts.receiver};
-    for (size_t i = 0; i < t->args.count; i++)
-        p.items[p.count++] = (struct url_param){S("filter"), t->args.items[i]};
     return p;
 }
 

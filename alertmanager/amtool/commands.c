@@ -1,58 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/amtool/commands.h"
+#include "alertmanager/amtool/commands_internal.h"
 
 #define ABOUT                                                                                      \
-    "Shows and changes what an Alertmanager knows: its alerts, silences and configuration.\n\n"    \
-    "Defaults for flags are read from $HOME/.config/amtool/config.yml and "                        \
+    "Command-line client for Alertmanager: alerts, silences, acknowledgements, history and "       \
+    "configuration.\n\nDefaults for flags are read from $HOME/.config/amtool/config.yml and "      \
     "/etc/amtool/config.yml, one \"name: value\" per line, for instance alertmanager.url, "        \
-    "author, "                                                                                     \
-    "require-comment, output, date.format or http.config.file."
-#define GROUPS_HELP                                                                                \
-    "Each argument is one matcher: name=value, name!=value, name=~regex or name!~regex. A first "  \
-    "argument that is none of these is the value of alertname."
-#define RFC3339_HELP " As RFC 3339, for instance 2006-01-02T15:04:05-07:00."
-
-#define F(name_, type_, member, default_, help_, ...)                                              \
-    {                                                                                              \
-        .name = (name_), .type = (type_), .to = &t->member, .default_text = (default_),            \
-        .help = (help_), __VA_ARGS__                                                               \
-    }
-
-static const struct flag *copy_flags(const struct flag *items, size_t count, struct arena *mem)
-{
-    struct flag *copy = arena_array(mem, struct flag, count);
-    memcpy(copy, items, count * sizeof(*items));
-    return copy;
-}
-
-// A command's flags, as the initialiser of items and count.
-#define FLAGS(...)                                                                                 \
-    .items = copy_flags((const struct flag[]){__VA_ARGS__},                                        \
-                        ARRAY_LEN(((const struct flag[]){__VA_ARGS__})), mem),                     \
-    .count = ARRAY_LEN(((const struct flag[]){__VA_ARGS__}))
-
-static const struct flags_arg *make_arg(struct amtool *t, const char *name, const char *help,
-                                        bool is_repeated, struct arena *mem)
-{
-    struct flags_arg *arg = arena_new(mem, struct flags_arg);
-    *arg =
-        (struct flags_arg){.name = name, .help = help, .to = &t->args, .is_repeated = is_repeated};
-    return arg;
-}
-
-#define ARGS(name_, help_)    .args = make_arg(t, (name_), (help_), true, mem), .arg_count = 1
-#define ONE_ARG(name_, help_) .args = make_arg(t, (name_), (help_), false, mem), .arg_count = 1
-
-static const struct flags_command *copy_commands(const struct flags_command *items, size_t count,
-                                                 struct arena *mem)
-{
-    struct flags_command *copy = arena_array(mem, struct flags_command, count);
-    memcpy(copy, items, count * sizeof(*items));
-    return copy;
-}
-
-#define COMMANDS(list)                                                                             \
-    .commands = copy_commands((list), ARRAY_LEN(list), mem), .command_count = ARRAY_LEN(list)
+    "author, require-comment, output, date.format or http.config.file."
 
 // ---- the commands ------------------------------------------------------------------------------
 
@@ -79,14 +32,14 @@ static struct flags_command alert_command(struct amtool *t, struct arena *mem)
                .short_name = 'u'),
              F("receiver", FLAG_STR, alerts.receiver, NULL,
                "Show alerts for receivers that match this regular expression.", .short_name = 'r')),
-         ARGS("matcher-groups", "Matchers that alerts must meet.")},
+         ARGS("matcher-groups", "Matchers that select the alerts.")},
         {.name = "add",
-         .help = "Post an alert. Each argument is one label: name=value. A first argument that is "
-                 "none is the value of alertname.",
+         .help = "Post an alert. Each argument is one label: name=value. A first argument without "
+                 "= is the value of alertname.",
          FLAGS(
-             F("generator-url", FLAG_STR, alert.generator_url, NULL, "Where the alert comes from."),
-             F("start", FLAG_STR, alert.start, NULL, "When the alert began." RFC3339_HELP),
-             F("end", FLAG_STR, alert.end, NULL, "When the alert is over." RFC3339_HELP),
+             F("generator-url", FLAG_STR, alert.generator_url, NULL, "URL of the alert's source."),
+             F("start", FLAG_STR, alert.start, NULL, "When the alert started firing." RFC3339_HELP),
+             F("end", FLAG_STR, alert.end, NULL, "When the alert resolves." RFC3339_HELP),
              F("annotation", FLAG_STRS, alert.annotations, NULL,
                "An annotation: name=value. Repeatable.")),
          ARGS("labels", "Labels of the alert.")},
@@ -100,16 +53,18 @@ static struct flags_command silence_add_command(struct amtool *t, struct arena *
     return (struct flags_command){
         .name = "add",
         .help = "Add a silence. " GROUPS_HELP,
-        FLAGS(F("author", FLAG_STR, silence.author, user, "Who is silencing.", .short_name = 'a',
-                .placeholder = "<user>"),
+        FLAGS(F("author", FLAG_STR, silence.author, user, "Who creates the silence.",
+                .short_name = 'a', .placeholder = "<user>"),
               F("require-comment", FLAG_BOOL, silence.needs_comment, "true",
-                "Refuse a silence without a comment.", .is_hidden = true),
-              F("duration", FLAG_STR, silence.duration, "1h", "How long, from the start on.",
+                "Reject a silence without a comment.", .is_hidden = true),
+              F("duration", FLAG_STR, silence.duration, "1h", "How long the silence lasts.",
                 .short_name = 'd'),
-              F("start", FLAG_STR, silence.start, NULL, "When to start; now." RFC3339_HELP),
+              F("start", FLAG_STR, silence.start, NULL,
+                "When the silence starts; now by default." RFC3339_HELP),
               F("end", FLAG_STR, silence.end, NULL,
-                "When to end; goes before the duration." RFC3339_HELP),
-              F("comment", FLAG_STR, silence.comment, NULL, "Why.", .short_name = 'c'),
+                "When the silence expires; overrides --duration." RFC3339_HELP),
+              F("comment", FLAG_STR, silence.comment, NULL, "The reason for the silence.",
+                .short_name = 'c'),
               F("annotation", FLAG_STRS, silence.annotations, NULL,
                 "An annotation: name=value. Repeatable.")),
         ARGS("matcher-groups", "Matchers of the alerts to silence.")};
@@ -119,33 +74,33 @@ static struct flags_command silence_query_command(struct amtool *t, struct arena
 {
     return (struct flags_command){
         .name = "query",
-        .help = "Show silences that have not ended. " GROUPS_HELP,
+        .help = "Show silences that have not expired. " GROUPS_HELP,
         .is_default = true,
-        FLAGS(
-            F("expired", FLAG_BOOL, silences.expired, NULL, "Show those that have ended instead."),
-            F("quiet", FLAG_BOOL, silences.is_quiet, NULL, "Print nothing but their ids.",
-              .short_name = 'q'),
-            F("created-by", FLAG_STR, silences.created_by, NULL, "Only those by this author."),
-            F("id", FLAG_STR, silences.id, NULL, "Only the one with this id."),
-            F("within", FLAG_DUR, silences.within, NULL,
-              "Only those that end, or have ended, within this time.")),
-        ARGS("matcher-groups", "Matchers that silences must hold.")};
+        FLAGS(F("expired", FLAG_BOOL, silences.expired, NULL, "Show expired silences instead."),
+              F("quiet", FLAG_BOOL, silences.is_quiet, NULL, "Print only the IDs.",
+                .short_name = 'q'),
+              F("created-by", FLAG_STR, silences.created_by, NULL, "Only silences by this author."),
+              F("id", FLAG_STR, silences.id, NULL, "Only the silence with this ID."),
+              F("within", FLAG_DUR, silences.within, NULL,
+                "Only silences that expire, or have expired, within this time.")),
+        ARGS("matcher-groups", "Matchers that select the silences.")};
 }
 
 static struct flags_command silence_update_command(struct amtool *t, struct arena *mem)
 {
     return (struct flags_command){
         .name = "update",
-        .help = "Change silences.",
-        FLAGS(F("quiet", FLAG_BOOL, silence.is_quiet, NULL, "Print nothing but their ids.",
-                .short_name = 'q'),
-              F("duration", FLAG_STR, silence.duration, NULL, "How long, from the start on.",
-                .short_name = 'd'),
-              F("start", FLAG_STR, silence.start, NULL, "When to start." RFC3339_HELP),
-              F("end", FLAG_STR, silence.end, NULL,
-                "When to end; goes before the duration." RFC3339_HELP),
-              F("comment", FLAG_STR, silence.comment, NULL, "Why.", .short_name = 'c')),
-        ARGS("update-ids", "Ids of the silences.")};
+        .help = "Update silences.",
+        FLAGS(
+            F("quiet", FLAG_BOOL, silence.is_quiet, NULL, "Print only the IDs.", .short_name = 'q'),
+            F("duration", FLAG_STR, silence.duration, NULL, "How long the silence lasts.",
+              .short_name = 'd'),
+            F("start", FLAG_STR, silence.start, NULL, "When the silence starts." RFC3339_HELP),
+            F("end", FLAG_STR, silence.end, NULL,
+              "When the silence expires; overrides --duration." RFC3339_HELP),
+            F("comment", FLAG_STR, silence.comment, NULL, "The reason for the silence.",
+              .short_name = 'c')),
+        ARGS("update-ids", "IDs of the silences.")};
 }
 
 static struct flags_command silence_command(struct amtool *t, struct arena *mem)
@@ -153,21 +108,21 @@ static struct flags_command silence_command(struct amtool *t, struct arena *mem)
     const struct flags_command list[] = {
         silence_add_command(t, mem),
         {.name = "expire",
-         .help = "End silences now.",
-         ARGS("silence-ids", "Ids of the silences.")},
+         .help = "Expire silences now.",
+         ARGS("silence-ids", "IDs of the silences.")},
         {.name = "import",
-         .help = "Add silences from JSON, as `amtool silence query -o json` prints it. Those that "
-                 "the server does not know by their ids are created.",
+         .help = "Add silences from JSON, as `amtool silence query -o json` prints it. A silence "
+                 "whose ID the server does not know is created.",
          FLAGS(F("force", FLAG_BOOL, import.is_forced, NULL,
-                 "Create all of them, whatever their ids.", .short_name = 'f'),
-               F("worker", FLAG_INT, import.workers, "8", "How many requests are made at once.",
+                 "Create every silence anew, ignoring its ID.", .short_name = 'f'),
+               F("worker", FLAG_INT, import.workers, "8", "Number of concurrent requests.",
                  .short_name = 'w')),
-         ONE_ARG("input-file", "File with the silences; standard input.")},
+         ONE_ARG("input-file", "File with the silences; standard input by default.")},
         silence_query_command(t, mem),
         silence_update_command(t, mem),
     };
     return (struct flags_command){
-        .name = "silence", .help = "Show, add, change or end silences.", COMMANDS(list)};
+        .name = "silence", .help = "Show, add, update or expire silences.", COMMANDS(list)};
 }
 
 static struct flags_command config_command(struct amtool *t, struct arena *mem)
@@ -175,8 +130,8 @@ static struct flags_command config_command(struct amtool *t, struct arena *mem)
     const struct flags_command routes[] = {
         {.name = "show", .help = "Draw the routing tree.", .is_default = true},
         {.name = "test",
-         .help = "Show which receivers an alert with these labels goes to, in the order of the "
-                 "tree.",
+         .help =
+             "Show which receivers an alert with these labels goes to, in the order of the tree.",
          FLAGS(F("verify.receivers", FLAG_STR, routes.expected, NULL,
                  "Fail unless these are the receivers, comma separated."),
                F("tree", FLAG_BOOL, routes.with_tree, NULL, "Draw the routes that match.")),
@@ -184,13 +139,13 @@ static struct flags_command config_command(struct amtool *t, struct arena *mem)
     };
     const struct flags_command list[] = {
         {.name = "show",
-         .help = "Show the configuration that is in force; with -o extended also when the server "
-                 "was started and its version.",
+         .help = "Show the loaded configuration; with -o extended also when the server was started "
+                 "and its version.",
          .is_default = true},
         {.name = "routes",
-         .help = "Look into the routing tree of a file or of the server.",
+         .help = "Inspect the routing tree of a file or of the server.",
          FLAGS(F("config.file", FLAG_STR, routes.config_file, NULL,
-                 "Configuration file; goes before the server.")),
+                 "Configuration file; overrides --alertmanager.url.")),
          COMMANDS(routes)},
     };
     return (struct flags_command){
@@ -209,15 +164,14 @@ static struct flags_command receivers_command(struct amtool *t, struct arena *me
     memcpy(copy, args, sizeof(args));
     const struct flags_command list[] = {
         {.name = "test",
-         .help =
-             "Send a test message to a receiver and show what each of its integrations was "
-             "answered. The server allows it with --web.enable-receiver-tests. Labels are given "
-             "as to `amtool alert add`.",
+         .help = "Send a test notification to a receiver and show the response for each "
+                 "integration. The server needs --web.enable-receiver-tests. Labels are given as "
+                 "to `amtool alert add`.",
          FLAGS(F("firing", FLAG_BOOL, test.is_firing, NULL,
-                 "Of an alert that fires; so it is without --resolved."),
-               F("resolved", FLAG_BOOL, test.is_resolved, NULL, "Of an alert that is over."),
+                 "Send a firing notification; the default without --resolved."),
+               F("resolved", FLAG_BOOL, test.is_resolved, NULL, "Send a resolved notification."),
                F("integration", FLAG_STR, test.integration, NULL,
-                 "Only this one, for instance slack[0]."),
+                 "Only this integration, for instance slack[0]."),
                F("annotation", FLAG_STRS, alert.annotations, NULL,
                  "An annotation: name=value. Repeatable.")),
          .args = copy,
@@ -240,28 +194,17 @@ static struct flags_command template_command(struct amtool *t, struct arena *mem
         {.name = "render",
          .help = "Render a template text in place of a receiver's field, for trying out template "
                  "files.",
-         FLAGS(F("template.glob", FLAG_STRS, render.globs, NULL,
-                 "Pattern of template files. Repeatable.", .is_required = true),
-               F("template.text", FLAG_STR, render.text, NULL, "The text to render.",
-                 .is_required = true),
-               F("template.type", FLAG_ENUM, render.type, "text",
-                 "The engine: html escapes values for where they stand.", .choices = "html, text"),
-               F("template.data", FLAG_STR, render.data, NULL,
-                 "JSON file with the data, as webhooks get it. Default: a sample of two "
-                 "alerts."))}};
+         FLAGS(
+             F("template.glob", FLAG_STRS, render.globs, NULL,
+               "Pattern of template files. Repeatable.", .is_required = true),
+             F("template.text", FLAG_STR, render.text, NULL, "The text to render.",
+               .is_required = true),
+             F("template.type", FLAG_ENUM, render.type, "text",
+               "The engine: html escapes values for their context.", .choices = "html, text"),
+             F("template.data", FLAG_STR, render.data, NULL,
+               "JSON file with the data, as webhooks get it. Default: a sample of two alerts."))}};
     return (struct flags_command){
         .name = "template", .help = "Work with notification templates.", COMMANDS(list)};
-}
-
-static struct flags_command why_command(struct amtool *t, struct arena *mem)
-{
-    return (struct flags_command){
-        .name = "why",
-        .help = "Show what was decided lately about the groups that an alert can be in: who was "
-                "told, or was not, when and why. " GROUPS_HELP,
-        FLAGS(F("receiver", FLAG_STR, alerts.receiver, NULL,
-                "Only for receivers that match this regular expression.", .short_name = 'r')),
-        ARGS("matcher-groups", "Matchers of the alert's labels.")};
 }
 
 // ---- the whole ---------------------------------------------------------------------------------
@@ -272,20 +215,19 @@ static const struct flag *global_flags(struct amtool *t, struct arena *mem, size
         FLAGS_ASKED_SWITCHES(&t->asked),
         F("date.format", FLAG_STR, date_format, "2006-01-02 15:04:05 MST",
           "How times are printed, as a Go time layout."),
-        F("verbose", FLAG_BOOL, verbose, "false", "Say more about what is done.",
-          .short_name = 'v'),
+        F("verbose", FLAG_BOOL, verbose, "false", "Log details.", .short_name = 'v'),
         {.name = "alertmanager.url",
          .type = FLAG_CUSTOM,
          .to = t,
          .parse = parse_url,
-         .help = "The Alertmanager to talk to."},
+         .help = "URL of the Alertmanager."},
         F("output", FLAG_ENUM, output, "simple", "How results are printed.", .short_name = 'o',
           .choices = "simple, extended, json"),
-        F("timeout", FLAG_DUR, timeout, "30s", "The longest that a command may take."),
+        F("timeout", FLAG_DUR, timeout, "30s", "Maximum duration of a command."),
         F("http.config.file", FLAG_STR, http_config_file, NULL,
           "File with the settings of the HTTP client.", .placeholder = "<filename>"),
         F("version-check", FLAG_BOOL, version_check, "true",
-          "Compare versions with the Alertmanager that is talked to."),
+          "Warn if the Alertmanager's version differs."),
         F("enable-feature", FLAG_STR, enable_feature, "",
           "Comma separated features, as the server has them: classic-mode, utf8-strict-mode.",
           .choices = "classic-mode, utf8-strict-mode"),
@@ -301,11 +243,12 @@ struct flags amtool_flags(struct amtool *t, struct arena *mem)
         {.name = "help", .help = "Show help.", ARGS("command", "Show help for this command.")},
         alert_command(t, mem),
         silence_command(t, mem),
+        ack_command(t, mem),
+        history_command(t, mem),
         {.name = "check-config",
-         .help =
-             "Check configuration files the way the server reads them, and the templates in them "
-             "and in the files they name: each templated field is rendered with sample alerts. "
-             "Without a file, standard input is checked.",
+         .help = "Check configuration files the way the server reads them, and the templates in "
+                 "them and in the files they name: each templated field is rendered with sample "
+                 "alerts. Without a file, standard input is checked.",
          ARGS("check-files", "Files to check.")},
         cluster_command(mem),
         config_command(t, mem),
@@ -326,26 +269,31 @@ struct amtool_command amtool_command_find(const struct flags_chosen *chosen)
         size_t depth;
         struct amtool_command command;
     } TABLE[] = {
-        {"alert", "query", 2, {cmd_alert_query, true}},
-        {"alert", "add", 2, {cmd_alert_add, true}},
-        {"silence", "add", 2, {cmd_silence_add, true}},
-        {"silence", "expire", 2, {cmd_silence_expire, true}},
-        {"silence", "import", 2, {cmd_silence_import, true}},
-        {"silence", "query", 2, {cmd_silence_query, true}},
-        {"silence", "update", 2, {cmd_silence_update, true}},
-        {"check-config", "check-config", 1, {cmd_check_config, false}},
-        {"cluster", "show", 2, {cmd_cluster_show, true}},
-        {"config", "show", 2, {cmd_config_show, true}},
-        {"config", "show", 3, {cmd_routes_show, false}},
-        {"config", "test", 3, {cmd_routes_test, false}},
-        {"receivers", "test", 2, {cmd_receivers_test, true}},
-        {"template", "render", 2, {cmd_template_render, false}},
-        {"why", "why", 1, {cmd_why, true}},
+        {"ack", "add", 2, {cmd_ack_add, true, STYLE_TEXT}},
+        {"ack", "query", 2, {cmd_ack_query, true, STYLE_TABLE}},
+        {"ack", "undo", 2, {cmd_ack_undo, true, STYLE_TEXT}},
+        {"history", "query", 2, {cmd_history_query, true, STYLE_TABLE}},
+        {"history", "summary", 2, {cmd_history_summary, true, STYLE_TABLE}},
+        {"alert", "query", 2, {cmd_alert_query, true, STYLE_TABLE}},
+        {"alert", "add", 2, {cmd_alert_add, true, STYLE_TEXT}},
+        {"silence", "add", 2, {cmd_silence_add, true, STYLE_TEXT}},
+        {"silence", "expire", 2, {cmd_silence_expire, true, STYLE_TEXT}},
+        {"silence", "import", 2, {cmd_silence_import, true, STYLE_TEXT}},
+        {"silence", "query", 2, {cmd_silence_query, true, STYLE_TABLE}},
+        {"silence", "update", 2, {cmd_silence_update, true, STYLE_TABLE}},
+        {"check-config", "check-config", 1, {cmd_check_config, false, STYLE_REPORT}},
+        {"cluster", "show", 2, {cmd_cluster_show, true, STYLE_TABLE}},
+        {"config", "show", 2, {cmd_config_show, true, STYLE_TEXT}},
+        {"config", "show", 3, {cmd_routes_show, false, STYLE_TEXT}},
+        {"config", "test", 3, {cmd_routes_test, false, STYLE_REPORT}},
+        {"receivers", "test", 2, {cmd_receivers_test, true, STYLE_TABLE}},
+        {"template", "render", 2, {cmd_template_render, false, STYLE_TEXT}},
+        {"why", "why", 1, {cmd_why, true, STYLE_TABLE}},
     };
     for (size_t i = 0; chosen->depth && i < ARRAY_LEN(TABLE); i++) {
         if (TABLE[i].depth == chosen->depth && strcmp(TABLE[i].first, chosen->path[0]->name) == 0 &&
             strcmp(TABLE[i].last, chosen->path[chosen->depth - 1]->name) == 0)
             return TABLE[i].command;
     }
-    return (struct amtool_command){NULL, false};
+    return (struct amtool_command){0};
 }

@@ -11,6 +11,7 @@ struct flags amtool_flags(struct amtool *t, struct arena *mem);
 struct amtool_command {
     amtool_command_fn *run;
     bool needs_url; // upstream refuses to run it without --alertmanager.url
+    enum amtool_style style;
 };
 
 // What a chosen command does; run is NULL for one that needs another.

@@ -91,19 +91,20 @@ const struct model MODEL_STATUS = {
                                                        {"versionInfo", MODEL_OBJECT, &VERSION},
                                                        {0}}};
 
-static const struct model DECISION = {"Decision",
-                                      (const struct model_field[]){{"at", MODEL_TIME, NULL},
-                                                                   {"since", MODEL_TIME, NULL},
-                                                                   {"times", MODEL_COUNT, NULL},
-                                                                   {"decision", MODEL_STR, NULL},
-                                                                   {"reason", MODEL_TEXT, NULL},
-                                                                   {"meaning", MODEL_STR, NULL},
-                                                                   {"member", MODEL_TEXT, NULL},
-                                                                   {"firing", MODEL_COUNT, NULL},
-                                                                   {"resolved", MODEL_COUNT, NULL},
-                                                                   {"attempts", MODEL_COUNT, NULL},
-                                                                   {"error", MODEL_TEXT, NULL},
-                                                                   {0}}};
+static const struct model DECISION = {
+    "Decision", (const struct model_field[]){{"at", MODEL_TIME, NULL},
+                                             {"since", MODEL_TIME, NULL},
+                                             {"times", MODEL_COUNT, NULL},
+                                             {"decision", MODEL_STR, NULL},
+                                             {"reason", MODEL_TEXT, NULL},
+                                             {"meaning", MODEL_STR, NULL},
+                                             {"member", MODEL_TEXT, NULL},
+                                             {"firing", MODEL_COUNT, NULL},
+                                             {"resolved", MODEL_COUNT, NULL},
+                                             {"acknowledged", MODEL_COUNT, NULL},
+                                             {"attempts", MODEL_COUNT, NULL},
+                                             {"error", MODEL_TEXT, NULL},
+                                             {0}}};
 
 const struct model MODEL_DECIDED = {
     "Decided", (const struct model_field[]){{"groupKey", MODEL_STR, NULL},
@@ -122,6 +123,30 @@ const struct model MODEL_TRIAL = {"Trial",
                                                                {"error", MODEL_TEXT, NULL},
                                                                {"leftOut", MODEL_TEXT, NULL},
                                                                {0}}};
+
+const struct model MODEL_ACK = {"Acknowledgement",
+                                (const struct model_field[]){{"id", MODEL_STR, NULL},
+                                                             {"labels", MODEL_LABELS, NULL},
+                                                             {"endsAt", MODEL_TIME, NULL},
+                                                             {0}}};
+
+const struct model MODEL_ACK_RESULT = {
+    "AcknowledgementResult", (const struct model_field[]){{"id", MODEL_STR, NULL},
+                                                          {"endsAt", MODEL_TIME, NULL},
+                                                          {"acknowledged", MODEL_COUNT, NULL},
+                                                          {"unsupportedPeers", MODEL_STRS, NULL},
+                                                          {0}}};
+
+static const struct model EVENT = {
+    "Event",
+    (const struct model_field[]){{"kind", MODEL_STR, NULL}, {"time", MODEL_TIME, NULL}, {0}}};
+
+const struct model MODEL_HISTORY_PAGE = {
+    "HistoryPage",
+    (const struct model_field[]){{"events", MODEL_LIST, &EVENT}, {"next", MODEL_TEXT, NULL}, {0}}};
+
+const struct model MODEL_HISTORY_SUMMARY = {
+    "HistorySummary", (const struct model_field[]){{"gaps", MODEL_COUNT, NULL}, {0}}};
 
 // ---- times -------------------------------------------------------------------------------------
 
@@ -218,8 +243,8 @@ bool model_check(const struct model *m, const json *v, struct err *err)
                        "json: cannot unmarshal %s into Go value of type models.%s", json_kind(v),
                        m->name);
     for (const struct model_field *f = m->fields; f->name; f++) {
-        const json *member = json_get_nocase(v, str_c(f->name));
-        if (!json_is_null(member) && !check_field(&(struct place){m, f}, member, err))
+        const json *value = member(v, f->name);
+        if (!json_is_null(value) && !check_field(&(struct place){m, f}, value, err))
             return false;
     }
     return true;
@@ -355,9 +380,9 @@ void model_put(struct json_writer *w, const struct model *m, const json *v,
     }
     json_object_begin(w);
     for (const struct model_field *f = m->fields; f->name; f++) {
-        const json *member = json_get_nocase(v, str_c(f->name));
+        const json *value = member(v, f->name);
         const struct model_change *change = find_change(changes, change_count, f->name);
-        if (!change && is_left_out(f, member))
+        if (!change && is_left_out(f, value))
             continue;
         if (change && str_eq(change->text, S("\"\"")) && f->kind == MODEL_TEXT)
             continue;
@@ -365,7 +390,7 @@ void model_put(struct json_writer *w, const struct model *m, const json *v,
         if (change)
             json_put_raw(w, change->text);
         else
-            put_field(w, f, member);
+            put_field(w, f, value);
     }
     json_object_end(w);
 }

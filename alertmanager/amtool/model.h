@@ -37,6 +37,19 @@ struct model {
 
 extern const struct model MODEL_ALERT, MODEL_SILENCE, MODEL_NEW_SILENCE, MODEL_STATUS,
     MODEL_CLUSTER, MODEL_SILENCE_ID, MODEL_DECIDED, MODEL_TRIAL;
+// These are printed as the server sent them, so they name only what the commands depend on.
+extern const struct model MODEL_ACK, MODEL_ACK_RESULT, MODEL_HISTORY_PAGE, MODEL_HISTORY_SUMMARY;
+
+// Member names match in any case, as in upstream's client.
+static inline const json *member(const json *v, const char *name)
+{
+    return json_get_nocase(v, str_c(name));
+}
+
+static inline str member_text(const json *v, const char *name)
+{
+    return json_str(member(v, name));
+}
 
 // Is it such an object, or null? Errors: ERR_INVALID, worded as Go's decoder does.
 bool model_check(const struct model *m, const json *v, struct err *err);

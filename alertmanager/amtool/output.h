@@ -10,10 +10,10 @@ struct output {
     enum output_kind kind;
     str date_format; // Go's time layout
     bool has_colours;
-    bool is_terminal; // control codes in cells are shown as text
+    bool escapes_controls; // control codes in cells are shown as text
 };
 
-struct output output_of(struct amtool *t); // as --output and --date.format say
+struct output output_of(const struct amtool *t); // as --output and --date.format say
 
 // Alerts and silences to print; tables sort the list in place, JSON keeps its order.
 struct json_list {
@@ -29,3 +29,8 @@ void output_decisions(struct buf *out, const struct output *o, const struct json
 void output_trials(struct buf *out, const struct output *o, const struct json_list *trials);
 void output_status(struct buf *out, const struct output *o, const json *status);
 void output_cluster(struct buf *out, const struct output *o, const json *cluster);
+
+// output_acks.c and output_history.c. Their tables have one line per item, in a pipe too.
+void output_acks(struct buf *out, struct output o, struct json_list *acks); // by end
+void output_events(struct buf *out, struct output o, const struct json_list *events);
+void output_summary(struct buf *out, struct output o, const json *summary);

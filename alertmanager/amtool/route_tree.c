@@ -41,6 +41,8 @@ static void put_text(struct tree *t, const struct route *r, bool is_end)
         buf_put(t->out, S("default-route"));
     if (r->is_continue && !t->labels)
         buf_put(t->out, S("  continue: true"));
+    if (r->is_escalation && (is_end || !t->labels))
+        buf_put(t->out, S("  escalation: true"));
     if (is_end || !t->labels)
         buf_printf(t->out, "  receiver: %.*s", STR(r->receiver->name));
     buf_put_c(t->out, '\n');

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+// amtool history query, history summary.
+#include "alertmanager/amtool/args.h"
+#include "alertmanager/amtool/client.h"
+#include "alertmanager/amtool/output.h"
+#include "alertmanager/history/history_query.h"
+#include "base/core/controls.h"
+
+#define RANGE_DEFAULT DUR_DAYS(1)
+#define FIXED_PARAMS  6 // from, to, receiver, the kind "gap", limit, cursor
+
+struct inquiry {
+    struct client client;
+    struct url_params query;
+    time_ns from;
+};
+
+// ---- the request -------------------------------------------------------------------------------
+
+static void add_param(struct url_params *p, const char *name, str value)
+{
+    p->items[p->count++] = (struct url_param){str_c(name), value};
+}
+
+static str time_text(time_ns time, struct arena *mem)
+{
+    struct buf text = {.mem = mem};
+    buf_put_time(&text, time, 0, FRACTION_SHORTEST);
+    return buf_str(&text);
+}
+
+// *ret stays if the flag was not given.
+static bool read_time(const char *flag, str text, time_ns now, time_ns *ret, struct err *err)
+{
+    struct zoned_time time;
+    dur_ns ago;
+    if (text.n == 0)
+        return true;
+    if (time_parse_rfc3339(text, &time))
+        *ret = time.t;
+    else if (dur_parse_prometheus(text, &ago, NULL))
+        *ret = sub_saturated(now, ago);
+    else
+        return err_set(err, ERR_SYNTAX,
+                       "invalid --%s \"%.*s\": expected a time such as 2026-03-01T02:00:00Z or a "
+                       "duration such as 90m",
+                       flag, STR(text));
+    return true;
+}
+
+// The times are sent as absolute ones, so that all pages have the same range. Without --to it is
+// open, since the server's clock may be ahead.
+static bool inquiry_open(struct inquiry *q, struct amtool *t, struct err *err)
+{
+    time_ns now = env_now(t->env), to = now;
+    if (!args_complete(t, &t->args, err) || !read_time("to", t->history.to, now, &to, err))
+        return false;
+    q->from = sub_saturated(to, RANGE_DEFAULT);
+    if (!read_time("from", t->history.from, now, &q->from, err))
+        return false;
+    if (q->from >= to)
+        return err_set(err, ERR_INVALID, "--from must be before %s",
+                       t->history.to.n ? "--to" : "now");
+    q->query = args_filters(t, FIXED_PARAMS + t->history.kinds.count);
+    add_param(&q->query, "from", time_text(q->from, &t->mem));
+    if (t->history.to.n)
+        add_param(&q->query, "to", time_text(to, &t->mem));
+    if (t->history.receiver.n)
+        add_param(&q->query, "receiver", t->history.receiver);
+    return client_open(&q->client, t, err);
+}
+
+// ---- what the response may lack ----------------------------------------------------------------
+
+static void warn_with(struct amtool *t, const char *sentence, str data)
+{
+    buf_printf(&t->notes, "Warning: %s: ", sentence);
+    buf_put_without_controls(&t->notes, data, CONTROLS_ONE_LINE);
+    buf_put_c(&t->notes, '\n');
+}
+
+static void warn_of_status(const struct inquiry *q, const json *status)
+{
+    struct amtool *t = q->client.t;
+    struct gotime pruned = model_time(member(status, "prunedUntil")),
+                  from = gotime_from_ns(q->from);
+    str error = member_text(status, "writeError");
+    if (gotime_cmp(&from, &pruned) < 0) {
+        buf_put(&t->notes, S("Warning: the history does not keep events from before "));
+        buf_put_gotime(&t->notes, &pruned, t->date_format);
+        buf_put(&t->notes, S(".\n"));
+    }
+    if (error.n)
+        warn_with(t, "recent events are missing, because the history cannot be written", error);
+    json_each (peer, member(status, "unsharedPeers"))
+        warn_with(t, "only successful notifications are known of a peer that shares no history",
+                  json_str(peer));
+}
+
+static void warn_of_gaps(struct amtool *t, double count)
+{
+    if (count > 0)
+        buf_printf(&t->notes,
+                   "Warning: this range has %.0f %s in which events may have been lost.\n", count,
+                   count == 1 ? "gap" : "gaps");
+}
+
+// ---- the commands ------------------------------------------------------------------------------
+
+// Appends the events as pointers, newest first. *ret_last is the last response.
+static bool fetch_pages(struct inquiry *q, struct buf *events, const json **ret_last,
+                        struct err *err)
+{
+    struct amtool *t = q->client.t;
+    uint64_t left = t->history.limit ? t->history.limit : UINT64_MAX;
+    str cursor = S("");
+    do {
+        struct client_call call = {.op = CLIENT_GET_HISTORY, .query = q->query};
+        add_param(&call.query, "limit",
+                  arena_printf(&t->mem, "%d", (int)MIN(left, (uint64_t)HISTORY_PAGE_EVENTS_MAX)));
+        if (cursor.n)
+            add_param(&call.query, "cursor", cursor);
+        if (!client_do(&q->client, &call, err))
+            return false;
+        const json *page = member(call.value, "events");
+        json_each (event, page)
+            buf_put(events, str_from(&event, sizeof(const json *)));
+        left -= MIN(left, (uint64_t)json_count(page));
+        cursor = member_text(call.value, "next");
+        *ret_last = call.value;
+    } while (cursor.n && left > 0);
+    return true;
+}
+
+bool cmd_history_query(struct amtool *t, struct err *err)
+{
+    struct inquiry q;
+    defer(buf_done) struct buf fetched = {0};
+    const json *last = NULL;
+    if (!inquiry_open(&q, t, err))
+        return false;
+    for (size_t i = 0; i < t->history.kinds.count; i++)
+        add_param(&q.query, "kind", t->history.kinds.items[i]);
+    if (t->history.kinds.count > 0)
+        add_param(&q.query, "kind", S("gap"));
+    if (!fetch_pages(&q, &fetched, &last, err))
+        return false;
+
+    size_t count = fetched.n / sizeof(const json *), gap_count = 0;
+    struct json_list events = {arena_array(&t->mem, const json *, count), count};
+    for (size_t i = 0; i < count; i++) {
+        events.items[i] = ((const json **)fetched.p)[count - 1 - i];
+        gap_count += str_eq(member_text(events.items[i], "kind"), S("gap"));
+    }
+    output_events(&t->out, output_of(t), &events);
+    if (member_text(last, "next").n)
+        buf_printf(&t->notes, "Warning: older events are not shown; --limit is %zu.\n", count);
+    warn_of_gaps(t, (double)gap_count);
+    warn_of_status(&q, member(last, "status"));
+    return true;
+}
+
+bool cmd_history_summary(struct amtool *t, struct err *err)
+{
+    struct inquiry q;
+    if (!inquiry_open(&q, t, err))
+        return false;
+    add_param(&q.query, "top", arena_printf(&t->mem, "%llu", (unsigned long long)t->history.top));
+    struct client_call call = {.op = CLIENT_GET_SUMMARY, .query = q.query};
+    if (!client_do(&q.client, &call, err))
+        return false;
+    output_summary(&t->out, output_of(t), call.value);
+    warn_of_gaps(t, json_number(member(call.value, "gaps")));
+    warn_of_status(&q, member(call.value, "status"));
+    return true;
+}

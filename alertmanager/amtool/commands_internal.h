@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// commands_internal.h: how the tables of commands are written. The macros use the variables `t` and
+// `mem` of the function that they are in.
+#pragma once
+#include "alertmanager/amtool/commands.h"
+
+#define GROUPS_HELP                                                                                \
+    "Each argument is one matcher: name=value, name!=value, name=~regex or name!~regex. A first "  \
+    "argument that is none of these is the value of alertname."
+#define RFC3339_HELP " As RFC 3339, for instance 2006-01-02T15:04:05-07:00."
+
+#define F(name_, type_, member, default_, help_, ...)                                              \
+    {                                                                                              \
+        .name = (name_), .type = (type_), .to = &t->member, .default_text = (default_),            \
+        .help = (help_), __VA_ARGS__                                                               \
+    }
+
+static inline const struct flag *copy_flags(const struct flag *items, size_t count,
+                                            struct arena *mem)
+{
+    struct flag *copy = arena_array(mem, struct flag, count);
+    memcpy(copy, items, count * sizeof(*items));
+    return copy;
+}
+
+// A command's flags, as the initialiser of items and count.
+#define FLAGS(...)                                                                                 \
+    .items = copy_flags((const struct flag[]){__VA_ARGS__},                                        \
+                        ARRAY_LEN(((const struct flag[]){__VA_ARGS__})), mem),                     \
+    .count = ARRAY_LEN(((const struct flag[]){__VA_ARGS__}))
+
+static inline const struct flags_arg *make_arg(struct amtool *t, const char *name, const char *help,
+                                               bool is_repeated, struct arena *mem)
+{
+    struct flags_arg *arg = arena_new(mem, struct flags_arg);
+    *arg =
+        (struct flags_arg){.name = name, .help = help, .to = &t->args, .is_repeated = is_repeated};
+    return arg;
+}
+
+#define ARGS(name_, help_)    .args = make_arg(t, (name_), (help_), true, mem), .arg_count = 1
+#define ONE_ARG(name_, help_) .args = make_arg(t, (name_), (help_), false, mem), .arg_count = 1
+
+static inline const struct flags_command *copy_commands(const struct flags_command *items,
+                                                        size_t count, struct arena *mem)
+{
+    struct flags_command *copy = arena_array(mem, struct flags_command, count);
+    memcpy(copy, items, count * sizeof(*items));
+    return copy;
+}
+
+#define COMMANDS(list)                                                                             \
+    .commands = copy_commands((list), ARRAY_LEN(list), mem), .command_count = ARRAY_LEN(list)
+
+// commands_on_call.c
+struct flags_command ack_command(struct amtool *t, struct arena *mem);
+struct flags_command history_command(struct amtool *t, struct arena *mem);
+struct flags_command why_command(struct amtool *t, struct arena *mem);

@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: Apache-2.0
+// The tables of amtool history. The members of each kind of event are listed in docs/history.md.
+#include "alertmanager/amtool/cells.h"
+
+// The last column of an event: its subject, a colon, and clauses separated by semicolons. It is not
+// aligned, so one long label or error does not widen the other lines.
+struct details {
+    struct buf text; // as the server sent it; control codes are escaped in the table
+    const struct output *o;
+    const json *event;
+    const char *separator; // before the next clause
+};
+
+// ---- clauses -----------------------------------------------------------------------------------
+
+// Disk{instance="db-1"}
+static void put_labels(struct buf *text, const json *labels)
+{
+    const json *name = json_get(labels, S("alertname"));
+    size_t count = 0;
+    buf_put(text, json_str(name));
+    json_each (v, labels) {
+        if (v != name)
+            buf_printf(text, "%c%.*s=\"%.*s\"", count++ ? ',' : '{', STR(json_key(v)),
+                       STR(json_str(v)));
+    }
+    buf_put(text, count ? S("}") : S(""));
+}
+
+static struct buf *begin_clause(struct details *d, const char *words)
+{
+    buf_printf(&d->text, "%s%s", d->text.n ? d->separator : "", words);
+    d->separator = "; ";
+    return &d->text;
+}
+
+// The add_ functions add no clause if the event lacks the member.
+static void add_text(struct details *d, const char *words, const char *name)
+{
+    str text = member_text(d->event, name);
+    if (text.n)
+        buf_put(begin_clause(d, words), text);
+}
+
+static void add_labels(struct details *d, const char *words, const json *labels)
+{
+    if (json_count(labels) > 0)
+        put_labels(begin_clause(d, words), labels);
+}
+
+static void add_count(struct details *d, const char *name, double min)
+{
+    double count = json_number(member(d->event, name));
+    if (count >= min)
+        buf_printf(begin_clause(d, ""), "%.0f %s", count, name);
+}
+
+static void add_time(struct details *d, const char *words, const char *name)
+{
+    struct gotime time = model_time(member(d->event, name));
+    if (!gotime_is_zero(&time))
+        buf_put_gotime(begin_clause(d, words), &time, d->o->date_format);
+}
+
+static void put_seconds(struct buf *text, dur_ns duration)
+{
+    buf_put_dur_prometheus(text, MAX(duration, 0) / DUR_SECONDS(1) * DUR_SECONDS(1));
+}
+
+static void add_duration(struct details *d, const char *words, const char *from_name,
+                         const char *to_name)
+{
+    struct gotime from = model_time(member(d->event, from_name));
+    struct gotime to = model_time(member(d->event, to_name));
+    if (!gotime_is_zero(&from) && !gotime_is_zero(&to))
+        put_seconds(begin_clause(d, words), gotime_sub(&to, &from));
+}
+
+static void add_author(struct details *d)
+{
+    add_text(d, "by ", "createdBy");
+    if (!str_eq(member_text(d->event, "user"), member_text(d->event, "createdBy")))
+        add_text(d, "authenticated as ", "user");
+    add_time(d, "until ", "endsAt");
+    add_text(d, "comment: ", "comment");
+}
+
+static bool has_outcome(const struct details *d, const char *outcome)
+{
+    return str_eq(member_text(d->event, "outcome"), str_c(outcome));
+}
+
+// ---- the kinds of event ------------------------------------------------------------------------
+
+static void describe_firing(struct details *d)
+{
+    const json *annotations = member(d->event, "annotations");
+    str summary = json_str(json_get(annotations, S("summary")));
+    if (d->o->kind == OUTPUT_EXTENDED) {
+        add_labels(d, "annotations ", annotations);
+        add_text(d, "source ", "generatorURL");
+    } else if (summary.n) {
+        buf_put(begin_clause(d, ""), summary);
+    }
+    if (has_outcome(d, "firing"))
+        begin_clause(d, "still firing");
+    else if (has_outcome(d, "unknown"))
+        begin_clause(d, "its resolution was not recorded");
+    else
+        add_duration(d, has_outcome(d, "expired") ? "expired after " : "resolved after ", "time",
+                     "resolvedAt");
+}
+
+static void describe_resolved(struct details *d)
+{
+    add_duration(d, "fired for ", "firedAt", "time");
+    if (has_outcome(d, "expired"))
+        begin_clause(d, "expired without a resolution from its sender");
+}
+
+static void describe_muted(struct details *d)
+{
+    add_text(d, "", "cause");
+    add_labels(d, "by ", member(d->event, "inhibitedBy"));
+    add_text(d, "", "timeIntervals");
+    add_author(d);
+}
+
+// The subject has only the labels that the alerts of a notification share.
+static void add_alerts(struct details *d)
+{
+    const json *alerts = member(d->event, "alerts");
+    if (d->o->kind != OUTPUT_EXTENDED || json_count(alerts) < 2)
+        return;
+    json_each (alert, alerts)
+        add_labels(d, str_eq(member_text(alert, "status"), S("resolved")) ? "resolved " : "firing ",
+                   member(alert, "labels"));
+}
+
+static void describe_delivered(struct details *d)
+{
+    add_count(d, "firing", 1);
+    add_count(d, "resolved", 1);
+    add_text(d, "", "cause");
+    add_count(d, "attempts", 2);
+    add_alerts(d);
+}
+
+static void describe_failed(struct details *d)
+{
+    if (member(d->event, "deliveredAt"))
+        add_duration(d, "delivered after ", "time", "deliveredAt");
+    else // without a response, the receiver may have it
+        begin_clause(d, has_outcome(d, "no response") ? "DELIVERY UNKNOWN" : "NOT DELIVERED");
+    describe_delivered(d);
+    add_text(d, "error: ", "error");
+}
+
+static void describe_action(struct details *d)
+{
+    add_text(d, "", "outcome");
+    struct gotime made = model_time(member(d->event, "time")),
+                  start = model_time(member(d->event, "startsAt"));
+    if (gotime_sub(&start, &made) > DUR_SECONDS(1))
+        add_time(d, "from ", "startsAt");
+    add_author(d);
+}
+
+static void describe_gap(struct details *d)
+{
+    add_time(d, "events may be missing since ", "since");
+    add_text(d, "peer ", "peer");
+    add_text(d, "", "cause");
+    add_count(d, "lost", 1);
+}
+
+struct kind {
+    const char *name;
+    void (*describe)(struct details *);
+    enum paint paint;
+};
+
+// The last one stands for a kind that a later release adds.
+static const struct kind KINDS[] = {
+    {"firing", describe_firing, PAINT_YELLOW},
+    {"resolved", describe_resolved, PAINT_NONE},
+    {"muted", describe_muted, PAINT_DIM},
+    {"delivered", describe_delivered, PAINT_GREEN},
+    {"failed", describe_failed, PAINT_RED},
+    {"gap", describe_gap, PAINT_RED},
+    {"acknowledgement", describe_action, PAINT_NONE},
+    {"silence", describe_action, PAINT_NONE},
+};
+
+// ---- the tables --------------------------------------------------------------------------------
+
+static void put_details(struct buf *text, const struct output *o, const json *event,
+                        const struct kind *kind)
+{
+    struct details d = {.o = o, .event = event, .separator = ": "};
+    buf_put(&d.text, member_text(event, "matchers"));
+    if (d.text.n == 0)
+        put_labels(&d.text, member(event, "labels"));
+    kind->describe(&d);
+    cell_put_data(text, o, buf_str(&d.text));
+    buf_done(&d.text);
+}
+
+static void put_event_row(struct buf *text, const struct output *o, const json *event)
+{
+    str name = member_text(event, "kind"), id = member_text(event, "id");
+    str integration = member_text(event, "integration");
+    const struct kind *kind = KINDS;
+    while (kind + 1 < KINDS + ARRAY_LEN(KINDS) && !str_eq(name, str_c(kind->name)))
+        kind++;
+    cell_put_time(text, o, event, "time");
+    size_t from = text->n;
+    cell_put(text, o, name);
+    cell_paint(text, o, from, kind->paint);
+    cell_put_data(text, o, member_text(event, "receiver"));
+    buf_put(text, integration.n ? S("/") : S(""));
+    cell_put(text, o, integration);
+    if (o->kind == OUTPUT_EXTENDED) {
+        cell_put(text, o, member_text(event, "peer"));
+        cell_put(text, o, id.n ? id : member_text(event, "fingerprint"));
+    }
+    put_details(text, o, event, kind);
+    buf_put_c(text, '\n');
+}
+
+void output_events(struct buf *out, struct output o, const struct json_list *events)
+{
+    if (o.kind == OUTPUT_JSON) {
+        cells_put_json_list(out, events);
+        return;
+    }
+    defer(buf_done) struct buf text = {0};
+    o.escapes_controls = true;
+    buf_put(&text, o.kind == OUTPUT_EXTENDED ? S("Time\tEvent\tReceiver\tPeer\tID\tDetails\n")
+                                             : S("Time\tEvent\tReceiver\tDetails\n"));
+    for (size_t i = 0; i < events->count; i++)
+        put_event_row(&text, &o, events->items[i]);
+    cells_put_table(out, &o, buf_str(&text));
+}
+
+static void put_noisiest(struct buf *out, const struct output *o, str titles, const json *list)
+{
+    defer(buf_done) struct buf text = {0};
+    buf_put(&text, titles);
+    json_each (v, list) {
+        cell_put(&text, o, member_text(v, "name"));
+        if (member(v, "episodes")) {
+            double seconds = json_number(member(v, "firingSeconds"));
+            buf_printf(&text, "%.0f\t", json_number(member(v, "episodes")));
+            put_seconds(&text,
+                        seconds > 0 ? DUR_SECONDS(MIN(seconds, dur_to_seconds(TIME_MAX) - 1)) : 0);
+            buf_put_c(&text, '\t');
+        }
+        buf_printf(&text, "%.0f\t%.0f\n", json_number(member(v, "delivered")),
+                   json_number(member(v, "failed")));
+    }
+    cells_put_table(out, o, buf_str(&text));
+}
+
+void output_summary(struct buf *out, struct output o, const json *summary)
+{
+    if (o.kind == OUTPUT_JSON) {
+        cells_put_json(out, summary);
+        return;
+    }
+    o.escapes_controls = true;
+    put_noisiest(out, &o, S("Alertname\tEpisodes\tFired For\tDelivered\tFailed\n"),
+                 member(summary, "alerts"));
+    buf_put_c(out, '\n');
+    put_noisiest(out, &o, S("Receiver\tDelivered\tFailed\n"), member(summary, "receivers"));
+}

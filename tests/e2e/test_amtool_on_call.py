@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`amtool ack` and `amtool history` against a running Alertmanager."""
+
+import json
+import subprocess
+import unittest
+
+from harness import wait_for
+from on_call import OnCall
+
+
+class AmtoolOnCall(OnCall):
+    def run_amtool(self, *args, status=0):
+        run = subprocess.run([self.world.program("amtool"), "--alertmanager.url=http://" + self.am.address, *args],
+                             capture_output=True, encoding="utf-8", timeout=60, check=False)
+        self.assertEqual(run.returncode, status, run.stderr)
+        return run
+
+    def amtool(self, *args):
+        return self.run_amtool(*args).stdout
+
+    def wait_for_line(self, text, *args):
+        return wait_for(text, lambda: text in (out := self.amtool(*args)) and out, alive=[self.am])
+
+    def test_a_night_on_call(self):
+        self.am = self.single(self.config(repeat="1h", escalate_after="1h"))
+        self.assertIn('{alertname="Down"}  escalation: true  receiver: boss', self.amtool("config", "routes"))
+        self.sink.answers["/hook/team"] = 503
+        self.fire(self.am, "h1", "h2")
+        self.wait_for_line("NOT DELIVERED", "history", "--receiver=team")
+        self.sink.answers["/hook/team"] = 200
+        self.wait_for_line("delivered after", "history", "--kind=failed")
+
+        self.amtool("silence", "add", "-a", "ann", "-c", "planned", "host=h2")
+        before = self.amtool("-o", "json", "alert", "query")
+        made = self.run_amtool("ack", "add", "-a", "ann", "-c", "on\nit\x1b[2J", "-d", "1h", "Down")
+        self.assertIn("Acknowledged 2 alerts until ", made.stderr)
+        self.assertEqual(self.amtool("-o", "json", "alert", "query"), before)
+        self.assertEqual(self.amtool("ack", "-q"), made.stdout)
+        self.assertRegex(self.amtool("ack", "host=h1"), r'Comment\n\S+ +alertname="Down" host="h1" .* ann +on\\nit\\x1b\[2J\n$')
+        self.amtool("ack", "undo", "-a", "bob", made.stdout.strip())
+        self.assertEqual(self.acknowledged(self.am), [])
+        self.assertIn("no active acknowledgement", self.run_amtool("ack", "undo", made.stdout.strip(), status=1).stderr)
+
+        self.resolve(self.am, "h1")
+        table = self.wait_for_line("1 resolved", "history", "host=h1")
+        self.assertEqual([line.split()[3] for line in table.splitlines()[1:]],
+                         ["firing", "failed", "delivered", "acknowledgement", "acknowledgement", "resolved", "delivered"])
+        self.assertIn('Down{host="h1"}: undone; by bob', table)
+        self.assertIn('firing Down{host="h2"}', self.amtool("-o", "extended", "history", "--kind=delivered"))
+        self.assertEqual(json.loads(self.amtool("-o", "json", "history", "host=h1")), self.events(self.am, filter="host=h1"))
+        self.assertRegex(self.amtool("history", "summary"), r"(?s)\nDown +2 .*\nteam +\d +1\n")
+        self.assertIn("does not keep events from before", self.run_amtool("history", "--from=31d").stderr)
+
+    def test_more_alerts_than_a_request_or_a_page_takes(self):
+        self.am = self.single(self.config(repeat="1h", escalate_after="1h").replace('"0s"', '"1h"'))
+        self.fire(self.am, *(f"h{i}" for i in range(2100)))
+        made = self.run_amtool("ack", "add", "-a", "ann", "Down")
+        self.assertIn("Acknowledged 2100 alerts", made.stderr)
+        self.assertEqual(len(made.stdout.split()), 2)
+        wait_for("all events", lambda: len(set(self.amtool("history", "-k", "firing", "--limit=0").splitlines())) == 2101)
+        self.amtool("ack", "undo", *made.stdout.split())
+        self.assertEqual(self.acknowledged(self.am), [])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
