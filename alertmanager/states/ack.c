@@ -96,6 +96,13 @@ static void broadcast(const struct acks *acks, str records)
         acks->opt.out.broadcast(acks->opt.out.owner, records);
 }
 
+static void write_records(struct acks *acks, str records, file_done_fn *on_done, void *owner)
+{
+    for (str record; pb_take_record(&records, SIZE_MAX, &record, NULL) == PB_RECORD;)
+        journal_add(acks->store.journal, record);
+    journal_commit(acks->store.journal, on_done, owner);
+}
+
 // ---- life --------------------------------------------------------------------------------------
 
 static void commit_resolutions(void *owner)
@@ -104,7 +111,7 @@ static void commit_resolutions(void *owner)
     env_timer_cancel(acks->opt.env, &acks->timer);
     if (acks->resolutions.n == 0)
         return;
-    journal_commit(acks->store.journal, NULL, NULL);
+    write_records(acks, buf_str(&acks->resolutions), NULL, NULL);
     broadcast(acks, buf_str(&acks->resolutions));
     buf_done(&acks->resolutions);
 }
@@ -213,10 +220,7 @@ static void commit(struct acks *acks, struct buf *records /* takes */, file_done
     *c = (struct change){.acks = acks, .records = *records, .on_done = on_done, .owner = owner};
     *records = (struct buf){0};
     list_append(&acks->changes, &c->node);
-    str record, rest = buf_str(&c->records);
-    while (pb_take_record(&rest, SIZE_MAX, &record, NULL) == PB_RECORD)
-        journal_add(acks->store.journal, record);
-    journal_commit(acks->store.journal, on_durable, c);
+    write_records(acks, buf_str(&c->records), on_durable, c);
 }
 
 // Gives `ack` a version that wins against the stored one, and appends it with its length.
@@ -321,7 +325,6 @@ void acks_resolve(struct acks *acks, const struct alert *resolved)
     ended.comment = S("");
     defer(buf_done) struct buf record = {0};
     ack_encode(&ended, &record);
-    journal_add(acks->store.journal, buf_str(&record));
     buf_put(&acks->resolutions,
             store_write(&acks->store, ack_decode(buf_str(&record), acks->opt.labels, NULL)));
     if (!timer_is_set(&acks->timer))
