@@ -125,8 +125,11 @@ static void report_change(struct alerts *s, const struct alert_update *u)
 {
     struct alert *a = u->next, *known = (struct alert *)u->known;
     bool was_firing = alert_update_is_firing(u, known), is_firing = alert_update_is_firing(u, a);
-    if (was_firing && is_firing)
+    if (was_firing && is_firing) {
+        if (u->history.phase == PHASE_ENDING)
+            report_episode(s, a, OUTCOME_CONTESTED, alert_changed_at(known, TIME_MIN), 0);
         return;
+    }
     if (known && !was_firing)
         report_expiry(s, known);
     time_ns changed_at = alert_changed_at(a, is_firing ? TIME_MIN : u->now);

@@ -277,7 +277,8 @@ static void on_episode(void *owner, struct alert *a, struct alert_episode episod
         return;
     if (am->acks && episode.outcome != OUTCOME_FIRING)
         acks_resolve(am->acks, a);
-    am_history_episode(am, a, episode);
+    if (episode.outcome != OUTCOME_CONTESTED)
+        am_history_episode(am, a, episode);
 }
 
 struct alerts_start {

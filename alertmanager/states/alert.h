@@ -34,7 +34,12 @@ struct alert {
 // By how much a sender's times may lie before its posts; vmalert's default is half of it.
 #define ALERT_EVALUATION_DELAY_MAX DUR_MINUTES(1)
 
-enum alert_outcome { OUTCOME_FIRING, OUTCOME_RESOLVED, OUTCOME_EXPIRED };
+enum alert_outcome {
+    OUTCOME_FIRING,
+    OUTCOME_RESOLVED,
+    OUTCOME_EXPIRED,
+    OUTCOME_CONTESTED, // a sender has resolved it, but it fires on in case another one disagrees
+};
 
 struct alert_episode { // as this peer has seen it, by its own clock
     enum alert_outcome outcome;

@@ -54,6 +54,20 @@ class Acknowledgements(OnCall):
         self.sink.wait(1, peer="boss", status="firing")
         self.assertEqual(self.acknowledged(am), [])
 
+    def test_a_contested_resolution_ends_it(self):
+        """A sender that reuses startsAt looks like two that disagree, so its second resolution is delayed."""
+        am = self.single(self.config(escalate_after="1h"))
+        self.fire(am, "h1")
+        self.resolve(am, "h1")
+        self.expect_quiet(2)
+        alert_again = {**self.firing["h1"], "endsAt": rfc3339(3600)}
+        am.post_alerts([alert_again])
+        self.acknowledge(am, "h1")
+        self.resolve(am, "h1")
+        self.assertEqual(len(am.alerts()), 1)
+        am.post_alerts([alert_again])
+        self.assertEqual(self.acknowledged(am), [])
+
     def test_an_expiry_ends_it(self):
         am = self.single(self.config().replace('"1s"', '"1h"'))  # no flush sees it
         self.firing["h1"] = alert("Down", 3600, host="h1")
