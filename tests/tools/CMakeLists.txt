@@ -63,9 +63,9 @@ endforeach()
 tocsin_preset_test(sim_alertmanager_opt opt COMMAND ${builds}/opt/bin/sim_alertmanager)
 tocsin_preset_test(sim_alertmanager_opt_long opt NIGHTLY
   COMMAND ${builds}/opt/bin/sim_alertmanager --first 2001 --seeds 18000)
-# Rare interleavings that the first 2,000 seeds do not reach.
+# Rare interleavings that the first 2,000 seeds do not reach. A line may add options to its seed.
 tocsin_preset_test(sim_alertmanager_rare opt
-  COMMAND sh -c "xargs -n 1 ${builds}/opt/bin/sim_alertmanager --seeds 1 --first <tests/sim/alertmanager/rare_seeds.txt")
+  COMMAND sh -c "xargs -L 1 ${builds}/opt/bin/sim_alertmanager --seeds 1 --first <tests/sim/alertmanager/rare_seeds.txt")
 tocsin_preset_test(sim_alertmanager_long dev NIGHTLY COMMAND sim_alertmanager)
 tocsin_preset_test(sim_vmalert_long dev NIGHTLY COMMAND sim_vmalert)
 tocsin_preset_test(gossip_lab_opt opt COMMAND ${builds}/opt/bin/gossip_lab --quick --check)

@@ -25,6 +25,8 @@ void checker_run(struct checker *c, const struct plan *plan, const struct histor
         checker_check_content(c, in);
         checker_check_reasons(c, in);
         checker_check_arrival(c, in);
+        if (in->route->is_escalation)
+            checker_check_escalation(c, in);
     }
 }
 

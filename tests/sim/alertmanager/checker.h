@@ -33,3 +33,8 @@ void checker_report(struct checker *c, const struct inbox *in, mono_ns at, const
 void checker_check_content(struct checker *c, const struct inbox *in); // is each request true?
 void checker_check_reasons(struct checker *c, const struct inbox *in); // was each one needed?
 void checker_check_arrival(struct checker *c, const struct inbox *in); // is one lost or late?
+void checker_check_escalation(struct checker *c,
+                              const struct inbox *in); // despite an acknowledgement?
+
+// Whether n's peer surely knew an acknowledgement of every alert that n lists as firing.
+bool checker_is_all_acknowledged(const struct inbox *in, const struct notification *n);

@@ -7,7 +7,7 @@
 #include "tests/sim/alertmanager/due.h"
 #include "tests/sim/alertmanager/excuse.h"
 
-#define UNMUTE_TIME DUR_SECONDS(5) // from the end of a silence or time interval to its flush
+#define UNMUTE_TIME DUR_SECONDS(5) // from the end of what withholds an alert to its flush
 
 struct expectation {
     const char *what; // firing, resolved or repeat
@@ -85,8 +85,8 @@ static mono_ns firing_arrived(const struct inbox *in, size_t alert, size_t episo
     return arrived;
 }
 
-// An alert that a flush has found muted by a silence or a time interval, and by nothing else, gets
-// an extra flush when that ends.
+// An alert that a flush has found withheld by a silence, a time interval or an acknowledgement, and
+// by nothing else, gets an extra flush when that ends.
 static mono_ns firing_flush(const struct inbox *in, size_t alert, struct period firing,
                             mono_ns unmuted)
 {
@@ -98,16 +98,17 @@ static mono_ns firing_flush(const struct inbox *in, size_t alert, struct period 
                : MAX(regular, unmuted + UNMUTE_TIME + in->truth->plan->kind->clock_error_max);
 }
 
-// The episode may resolve before the deadline. Only muting or an edit cancels the notification.
+// The episode may resolve before the deadline. Only muting, an edit or, on an escalation, an
+// acknowledgement cancels the notification.
 static void check_firing(struct checker *c, const struct inbox *in, size_t alert, size_t episode)
 {
-    const struct periods *notifiable = &in->alerts[alert].notifiable.surely;
+    struct periods notifiable = inbox_notifiable(in, alert, episode);
     struct period firing = in->truth->alerts[alert].episodes[episode].surely;
-    struct periods states = periods_within(notifiable, firing);
+    struct periods states = periods_within(&notifiable, firing);
     for (size_t i = 0; i < states.count; i++) {
         struct period state = states.items[i];
         mono_ns due = first_due(in, UINT32_MAX, state, firing_flush(in, alert, firing, state.from));
-        if (due < FOREVER && periods_cover(notifiable, (struct period){state.from, due})) {
+        if (due < FOREVER && periods_cover(&notifiable, (struct period){state.from, due})) {
             expect(c, in,
                    (struct expectation){"firing", alert, episode, due,
                                         firing_arrived(in, alert, episode)});
@@ -171,6 +172,7 @@ static void check_resolved(struct checker *c, const struct inbox *in, size_t ind
     }
 }
 
+// A repeat that an acknowledgement withholds is due at the first flush after that.
 static void check_repeat(struct checker *c, const struct inbox *in, size_t index, size_t alert)
 {
     const struct plan *p = in->truth->plan;
@@ -179,13 +181,19 @@ static void check_repeat(struct checker *c, const struct inbox *in, size_t index
     mono_ns logged = n->answered_at;
     if (p->kind->interrupts_peers || excuse_is_log_in_doubt(in, n)) // the entry may be newer
         logged = due_delivery(in, n->peer, (struct period){n->at, n->at});
-    struct period state = {logged + in->route->repeat_interval + 2 * p->clock_error,
-                           in->truth->alerts[alert].episodes[episode].surely.until};
-    mono_ns due = first_due(in, UINT32_MAX, state, state.from + in->route->group_interval);
+    const struct truth_alert *a = &in->truth->alerts[alert];
+    struct periods states = {0};
+    periods_add(&states, (struct period){logged + in->route->repeat_interval + 2 * p->clock_error,
+                                         a->episodes[episode].surely.until});
+    states = truth_unacknowledged(a, episode, states);
     mono_ns next = index + 1 < in->accepted_count ? in->accepted[index + 1]->at : FOREVER;
-    if (due < state.until &&
-        periods_cover(&in->alerts[alert].notifiable.surely, (struct period){n->at, due}))
-        expect(c, in, (struct expectation){"repeat", alert, episode, due, next});
+    for (size_t i = 0; i < states.count; i++) {
+        struct period state = states.items[i];
+        mono_ns due = first_due(in, UINT32_MAX, state, state.from + in->route->group_interval);
+        if (due < state.until &&
+            periods_cover(&in->alerts[alert].notifiable.surely, (struct period){n->at, due}))
+            expect(c, in, (struct expectation){"repeat", alert, episode, due, next});
+    }
 }
 
 // ---- what follows accepted[index], which lists the alert as resolved ---------------------------
@@ -204,7 +212,8 @@ static void expect_firing_again(struct checker *c, const struct inbox *in, size_
 {
     mono_ns due = first_due(in, UINT32_MAX, state, due_regular_flush(in, state.from));
     struct period pending = {in->accepted[index]->at, due};
-    if (due < state.until && periods_cover(&in->alerts[alert].notifiable.surely, pending))
+    struct periods notifiable = inbox_notifiable(in, alert, episode);
+    if (due < state.until && periods_cover(&notifiable, pending))
         expect(c, in,
                (struct expectation){"firing", alert, episode, due,
                                     firing_again_arrived(in, index, alert)});

@@ -3,8 +3,6 @@
 #include "tests/sim/alertmanager/checker.h"
 #include "tests/sim/alertmanager/excuse.h"
 
-#define CONNECT_TIMEOUT DUR_SECONDS(30)
-
 struct request {
     struct checker *checker;
     const struct inbox *inbox;
@@ -12,22 +10,6 @@ struct request {
     struct period composed; // when the peer may have looked at its alerts
     bool is_informed;       // the peer knew the state of every alert then
 };
-
-static struct period composed_within(const struct inbox *in, const struct notification *n)
-{
-    struct period composed = {n->at - TRANSIT_TIME, n->at};
-    history_each_fault (f, in->truth->history) {
-        if (!mask_has(f->peers, n->peer) || n->at < f->period.from)
-            continue;
-        if (f->kind == FAULT_NO_CONNECTION && n->at < f->period.until + CONNECT_TIMEOUT)
-            composed.from -= CONNECT_TIMEOUT;
-        if (f->kind == FAULT_DISK_HANGS && composed.from < f->period.until)
-            composed.from -= DISK_TIMEOUT;
-        if (f->kind == FAULT_PAUSED && composed.from < f->period.until)
-            composed.from = f->period.from - TRANSIT_TIME;
-    }
-    return composed;
-}
 
 static void report(const struct request *r, const char *rule, size_t alert, const char *text)
 {
@@ -113,7 +95,7 @@ static bool is_closed(const struct request *r, size_t alert, size_t episode)
     if (!last || last->alerts[alert].status != AS_RESOLVED ||
         last->alerts[alert].episode < episode || last->at >= r->composed.from)
         return false;
-    mono_ns resolved = composed_within(r->inbox, last).from + TRANSIT_TIME;
+    mono_ns resolved = inbox_composed_within(r->inbox, last).from + TRANSIT_TIME;
     return resolved >= r->inbox->truth->alerts[alert].episodes[episode].last_start;
 }
 
@@ -193,12 +175,28 @@ static bool may_await_first_flush(const struct request *r, size_t alert)
     return !surely_fires(&earlier, alert);
 }
 
+// An escalation that has the alert keeps it in its notifications after an acknowledgement.
+static bool is_surely_notifiable(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    const struct notification *last = inbox_last_listing(in, r->n, alert);
+    bool has_it =
+        !was_left_out(r, alert) && !excuse_find(in, r->n) &&
+        truth_surely_fires(&in->truth->alerts[alert].episodes[last->alerts[alert].episode],
+                           r->composed) &&
+        last->answered_at + TRANSIT_TIME < r->composed.from && !excuse_is_log_in_doubt(in, last) &&
+        !truth_may_fire_again(in->truth, alert, last->alerts[alert].episode,
+                              (struct period){last->at, r->n->at});
+    struct periods notifiable =
+        has_it ? in->alerts[alert].notifiable.surely : inbox_notifiable(in, alert, 0);
+    return periods_cover(&notifiable, r->composed);
+}
+
 static void check_alert(const struct request *r, size_t alert)
 {
     if (r->n->alerts[alert].status == NOT_LISTED) {
         if (surely_fires(r, alert) && is_part_of_incident(r, alert) &&
-            !may_await_first_flush(r, alert) &&
-            periods_cover(&r->inbox->alerts[alert].notifiable.surely, r->composed))
+            !may_await_first_flush(r, alert) && is_surely_notifiable(r, alert))
             report(r, "incomplete", alert, "fires unmuted and is not listed");
     } else if (!belongs_here(r, alert)) {
         report(r, "misrouted", alert, "does not belong to this group and destination");
@@ -213,7 +211,7 @@ void checker_check_content(struct checker *c, const struct inbox *in)
 {
     for (size_t i = 0; i < in->request_count; i++) {
         const struct notification *n = in->requests[i];
-        struct period composed = composed_within(in, n);
+        struct period composed = inbox_composed_within(in, n);
         const struct request r = {c, in, n, composed,
                                   !periods_overlap(&in->truth->uninformed[n->peer], composed)};
         if (!periods_overlap(&in->configured.possibly, composed))

@@ -175,7 +175,11 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
     bool is_repeat = previous && lists_firing(n) && n->at - previous->at >= repeat_min;
     bool has_same_key = previous && str_eq(n->idempotency_key, previous->idempotency_key);
     const char *excuse = excuse_is_log_misdated(in, n) ? "a wrong clock" : excuse_find(in, n);
-    if (has_news(in, previous, n) || is_repeat) {
+    bool is_news = has_news(in, previous, n);
+    if (is_repeat && !is_news && !excuse && checker_is_all_acknowledged(in, n))
+        checker_report(c, in, n->at, "acknowledged-repeat", "am-%zu repeats acknowledged alerts",
+                       n->peer);
+    if (is_news || is_repeat) {
         if (has_same_key && !(excuse && is_dispensable(in, previous, n)))
             checker_report(c, in, n->at, "key-reused", "the previous notification had this key");
     } else if (!previous || !excuse) {
@@ -233,7 +237,7 @@ static bool has_only_regular_flushes(const struct inbox *in)
     const struct plan *p = in->truth->plan;
     return p->peer_count == 1 && p->version_count == 1 && p->silence_count == 0 &&
            p->response_time_max == 0 && in->route->schedule == ALWAYS_ACTIVE &&
-           in->truth->history->fault_count == 0;
+           !in->route->is_escalation && in->truth->history->fault_count == 0;
 }
 
 static void check_group_interval(struct checker *c, const struct inbox *in,

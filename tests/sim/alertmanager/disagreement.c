@@ -28,6 +28,9 @@ static void find_contest(const struct spread *s, size_t alert, size_t episode,
         is_contested |=
             begun_by > 0 || (r->has_former_start && post->at < e->firing.from + TRANSIT_TIME);
         next_due = read_at + 2 * (gap + read_at - post->at);
+        if (r->has_former_start && plan_has(p, WITH_REUSED_START))
+            next_due =
+                FOREVER; // the spacing that a peer observes includes the gap between episodes
         until = MAX(until, MIN(next_due, r->ends_at));
     }
     if (is_contested && !e->expires) {

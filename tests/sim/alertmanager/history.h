@@ -58,12 +58,26 @@ struct notification { // one request to a destination
     struct mention alerts[PLAN_ALERTS_MAX];
 };
 
+struct api_call {
+    enum { CALL_VOID, CALL_UNANSWERED, CALL_ACCEPTED } outcome; // void: not made, or rejected
+    size_t peer;
+    mono_ns sent_at, answered_at; // FOREVER: no response
+};
+
+struct acknowledgement {
+    struct api_call post, undo;
+    unsigned alerts;                  // in the request
+    size_t episodes[PLAN_ALERTS_MAX]; // that the person saw
+    bool has_skipped;                 // the peer left out some of the alerts
+};
+
 struct history {
     struct fault faults[HISTORY_FAULTS_MAX]; // in order of their start
     size_t fault_count;
     struct post *first_post, *last_post;
     struct notification *first, *last; // in order of arrival
     size_t notification_count;
+    struct acknowledgement acks[PLAN_ACKS_MAX]; // in the order of the plan
     mono_ns end;
 };
 
@@ -89,6 +103,10 @@ static inline bool fault_is_wrong_clock(const struct fault *f)
 
 #define history_each_post(post, history)                                                           \
     for (const struct post *post = (history)->first_post; post; post = post->next)
+
+#define history_each_ack(ack, history)                                                             \
+    for (const struct acknowledgement *ack = (history)->acks;                                      \
+         ack < (history)->acks + PLAN_ACKS_MAX; ack++)
 
 #define history_each_fault(f, history)                                                             \
     for (const struct fault *f = (history)->faults;                                                \

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/alertmanager/inbox.h"
 
+#define CONNECT_TIMEOUT DUR_SECONDS(30)
+
 static void add_time_interval(const struct inbox *in, struct bounds *muted)
 {
     struct period interval = in->route->time_interval;
@@ -132,6 +134,30 @@ bool inbox_owns(const struct inbox *in, const struct notification *n)
             return true;
     }
     return false;
+}
+
+struct period inbox_composed_within(const struct inbox *in, const struct notification *n)
+{
+    struct period composed = {n->at - TRANSIT_TIME, n->at};
+    history_each_fault (f, in->truth->history) {
+        if (!mask_has(f->peers, n->peer) || n->at < f->period.from)
+            continue;
+        if (f->kind == FAULT_NO_CONNECTION && n->at < f->period.until + CONNECT_TIMEOUT)
+            composed.from -= CONNECT_TIMEOUT;
+        if (f->kind == FAULT_DISK_HANGS && composed.from < f->period.until)
+            composed.from -= DISK_TIMEOUT;
+        if (f->kind == FAULT_PAUSED && composed.from < f->period.until)
+            composed.from = f->period.from - TRANSIT_TIME;
+    }
+    return composed;
+}
+
+struct periods inbox_notifiable(const struct inbox *in, size_t alert, size_t episode)
+{
+    const struct periods *unmuted = &in->alerts[alert].notifiable.surely;
+    return in->route->is_escalation
+               ? truth_unacknowledged(&in->truth->alerts[alert], episode, *unmuted)
+               : *unmuted;
 }
 
 const struct notification *inbox_last_listing(const struct inbox *in, const struct notification *n,

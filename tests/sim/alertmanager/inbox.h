@@ -32,6 +32,12 @@ struct inbox {
 struct inbox *inboxes_build(const struct truth *truth, struct arena *mem);
 bool inbox_owns(const struct inbox *in, const struct notification *n);
 
+// When the peer may have looked at its alerts for this request.
+struct period inbox_composed_within(const struct inbox *in, const struct notification *n);
+// When nothing can withhold the episode's first notification: it is routed here, is not muted, and
+// on an escalation is not acknowledged.
+struct periods inbox_notifiable(const struct inbox *in, size_t alert, size_t episode);
+
 // The last accepted notification before n that lists the alert, or NULL.
 const struct notification *inbox_last_listing(const struct inbox *in, const struct notification *n,
                                               size_t alert);

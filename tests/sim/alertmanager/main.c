@@ -5,6 +5,7 @@
 //   --seed N       also prints the configuration and the timeline of the first violation's group
 //   --all-groups   with --seed: the timeline of every group
 //   --posts        with --seed: the timeline also has the senders' posts
+//   --no-acks      leaves acknowledgements and escalations out of the worlds that have them
 //   --world KIND   skips the seeds of other kinds (faults.c)
 //
 // Exit status: 0 no violation, 1 a seed crashed, 2 bad options, 3 violations and no crash.
@@ -22,6 +23,7 @@
 
 struct batch { // in memory that the processes of all jobs share
     const char *world;
+    bool omits_acks;
     bool prints_timeline, prints_all_groups, prints_posts;
     atomic_ullong seeds, violating_seeds, requests, excused_duplicates;
 };
@@ -42,7 +44,7 @@ static void check_seed(uint64_t seed, void *owner)
     struct batch *batch = owner;
     if (batch->world && strcmp(batch->world, world_kind_of(seed)->name) != 0)
         return;
-    struct run *run = run_new(seed);
+    struct run *run = run_new(seed, !batch->omits_acks);
     run_play(run);
     defer(checker_done) struct checker checker = {0};
     checker_run(&checker, &run->plan, &run->history);
@@ -72,6 +74,8 @@ static int take_options(struct batch *batch, int argc, char **argv)
             batch->prints_all_groups = true;
         else if (str_eq(name, S("--posts")))
             batch->prints_posts = true;
+        else if (str_eq(name, S("--no-acks")))
+            batch->omits_acks = true;
         else if (str_eq(name, S("--world")) && i + 1 < argc)
             batch->world = argv[++i];
         else

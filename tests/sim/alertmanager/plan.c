@@ -30,6 +30,8 @@ static const struct {
     [WITH_RULE_EDITS] = {"rule-edits"},
     [WITH_VMALERT_RESTARTS] = {"vmalert-restarts"},
     [WITH_SHARDS] = {"shards"},
+    [WITH_ACKS] = {"acks"},
+    [WITH_REUSED_START] = {"reused-start"},
 };
 
 static void draw_features(struct plan *p, struct rand *r)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// plan.h: the world of one seed: peers, configurations, alerts and silences.
+// plan.h: the world of one seed: peers, configurations, alerts, silences, acknowledgements.
 //
 // A world has one kind of fault (faults.c) and a random subset of the features. Each feature is
 // absent from most worlds, so a defect usually shows in a small world too.
@@ -14,6 +14,7 @@
 #define PLAN_ALERTS_MAX   8
 #define PLAN_EPISODES_MAX 4
 #define PLAN_SILENCES_MAX 3
+#define PLAN_ACKS_MAX     4
 #define PLAN_VERSIONS_MAX 4
 #define PLAN_REPLICAS     2 // of vmalert
 #define PLAN_CHANGES_MAX  3 // of one vmalert
@@ -44,6 +45,9 @@ enum plan_feature {
     WITH_RULE_EDITS,
     WITH_VMALERT_RESTARTS,
     WITH_SHARDS, // the vmalerts are members of a cluster, and one of them evaluates
+
+    WITH_ACKS,         // and escalation routes
+    WITH_REUSED_START, // the scripted sender gives all episodes of an alert one startsAt
     PLAN_FEATURES
 };
 
@@ -81,6 +85,13 @@ struct plan_silence {
         CREATED_LIVE,    // created on one peer when it starts
         DELETED_LIVE,    // the same, and deleted before its endsAt
     } handling;
+};
+
+struct plan_ack {
+    unsigned alerts;     // of these, the ones that fire at `peer` are acknowledged there
+    mono_ns at, undo_at; // 0: it is not undone
+    size_t peer, undo_peer;
+    dur_ns duration;
 };
 
 struct plan_change {
@@ -123,10 +134,14 @@ struct plan {
     struct plan_version versions[PLAN_VERSIONS_MAX];
     struct plan_alert alerts[PLAN_ALERTS_MAX];
     struct plan_silence silences[PLAN_SILENCES_MAX];
-    size_t version_count, alert_count, silence_count;
+    struct plan_ack acks[PLAN_ACKS_MAX];
+    size_t version_count, alert_count, silence_count, ack_count;
 };
 
 void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, struct rand *r);
+
+// Adds acknowledgements to some plans. It has a generator of its own, and leaves the rest as it is.
+void plan_draw_acks(struct plan *p);
 
 // Parts of plan_draw, in plan_versions.c and plan_senders.c.
 void plan_draw_versions(struct plan *p, struct rand *r);

@@ -26,8 +26,8 @@ static void draw_timers(const struct plan *p, struct rand *r, struct setup_route
 {
     if (plan_has(p, WITH_DEFAULT_TIMERS))
         return;
-    bool is_escalation = draw_chance(r, 15);
-    route->group_wait = draw_seconds(r, 0, is_escalation ? 3 * p->pace : DUR_SECONDS(15));
+    bool waits_long = draw_chance(r, 15);
+    route->group_wait = draw_seconds(r, 0, waits_long ? 3 * p->pace : DUR_SECONDS(15));
     route->group_interval = group_interval;
     route->repeat_interval =
         draw_chance(r, 30) ? DUR_HOURS(1) : draw_seconds(r, 2 * group_interval, 5 * group_interval);

@@ -6,17 +6,20 @@
 #define API_TIMEOUT DUR_SECONDS(10)
 #define COOL_DOWN   DUR_MINUTES(2) // longer than any retry backoff
 
-struct run *run_new(uint64_t seed)
+struct run *run_new(uint64_t seed, bool may_have_acks)
 {
     struct run *run = mem_new(struct run);
     uint64_t dice = seed >> 1 | seed << 63; // even and odd seeds each count from 0
     rand_seed(&run->rand, dice);
     plan_draw(&run->plan, seed, world_kind_of(seed), &run->rand);
+    if (may_have_acks)
+        plan_draw_acks(&run->plan);
     run->world = sim_world_new(&(struct sim_options){.seed = dice, .log_level = seeds_log_level()});
     run->client = sim_node_new(run->world, "client", "10.0.1.1");
     run_add_receiver(run);
     run_add_peers(run);
     run_add_silences(run);
+    run_add_acks(run);
     if (plan_has(&run->plan, WITH_VMALERT))
         run_add_vmalerts(run);
     else

@@ -5,6 +5,7 @@
 // include their headers.
 #pragma once
 #include "base/core/alloc.h"
+#include "base/text/json.h"
 #include "tests/sim/alertmanager/history.h"
 #include "tests/sim/sim_env.h"
 
@@ -63,7 +64,7 @@ struct run {
 };
 
 // run.c
-struct run *run_new(uint64_t seed);
+struct run *run_new(uint64_t seed, bool may_have_acks);
 void run_play(struct run *run);
 void run_free(struct run *run);
 void run_until(struct run *run, mono_ns at);
@@ -82,11 +83,13 @@ void run_peer_disable_claims(struct run_peer *p);
 void run_peer_back_up(struct run_peer *p);
 void run_peer_replace_disk(struct run_peer *p); // by the backup, which is empty until one is made
 
-// run_receiver.c, run_sender.c, run_silences.c, run_vmalert.c, run_datasource.c
+// run_receiver.c, run_sender.c, run_silences.c, run_acks.c, run_vmalert.c, run_datasource.c
 void run_add_receiver(struct run *run);
+size_t run_identify_alert(const struct run *run, const json *alert, size_t *ret_episode);
 void run_add_sender(struct run *run);
 void run_stop_sender(struct run *run); // for good: in the plan, its alerts expire
 void run_add_silences(struct run *run);
+void run_add_acks(struct run *run);
 void run_add_vmalerts(struct run *run);
 void run_finish_vmalerts(struct run *run); // runs until they agree; the plan gets what they saw
 void run_kill_vmalerts(struct run *run);

@@ -23,17 +23,24 @@ static size_t read_index(str text, str prefix, size_t count)
 }
 
 // Senders number the episodes in an annotation, because startsAt does not identify one.
-static void read_alert(struct run *run, const json *alert, struct notification *n)
+size_t run_identify_alert(const struct run *run, const json *alert, size_t *ret_episode)
 {
     str instance = json_str(json_get(json_get(alert, S("labels")), S("instance")));
     str episode = json_str(json_get(json_get(alert, S("annotations")), S("episode")));
     size_t index = read_index(instance, S("a"), run->plan.alert_count);
+    *ret_episode = read_index(episode, S("e"), run->plan.alerts[index].episode_count);
+    return index;
+}
+
+static void read_alert(struct run *run, const json *alert, struct notification *n)
+{
+    size_t episode, index = run_identify_alert(run, alert, &episode);
     if (n->alerts[index].status != NOT_LISTED)
-        panic("a notification lists %.*s twice", STR(instance));
+        panic("a notification lists a%zu twice", index);
     n->alerts[index] = (struct mention){
         .status =
             str_eq(json_str(json_get(alert, S("status"))), S("firing")) ? AS_FIRING : AS_RESOLVED,
-        .episode = read_index(episode, S("e"), run->plan.alerts[index].episode_count),
+        .episode = episode,
         .starts_at = arena_str(&run->mem, json_str(json_get(alert, S("startsAt")))),
     };
 }

@@ -16,10 +16,11 @@ static struct report report_now(const struct run *run, const struct plan_alert *
     const struct plan_episode *e = &a->episodes[started - 1];
     if (now >= e->firing.until + (e->expires ? 0 : p->resolved_resend_time))
         return (struct report){0};
+    bool has_former_start = started > 1 && plan_has(p, WITH_REUSED_START);
     if (now >= e->firing.until) // in the past by every peer's clock
-        return (struct report){SEEN_RESOLVED, started - 1,
+        return (struct report){SEEN_RESOLVED, started - 1, has_former_start,
                                .ends_at = e->firing.until - p->kind->clock_error_max};
-    return (struct report){SEEN_FIRING, started - 1,
+    return (struct report){SEEN_FIRING, started - 1, has_former_start,
                            .ends_at =
                                MIN(now + p->lifetime, e->expires ? e->firing.until : FOREVER)};
 }
@@ -27,7 +28,8 @@ static struct report report_now(const struct run *run, const struct plan_alert *
 static void put_alert(struct buf *out, struct run *run, const struct plan_alert *a,
                       const struct report *report)
 {
-    str from = run_timestamp(run, a->episodes[report->episode].firing.from);
+    size_t first = report->has_former_start ? 0 : report->episode;
+    str from = run_timestamp(run, a->episodes[first].firing.from);
     str until = run_timestamp(run, report->ends_at);
     buf_printf(out, "%c{\"labels\":", out->n ? ',' : '[');
     setup_put_labels_json(out, &a->labels);

@@ -29,7 +29,7 @@ struct setup_matcher {
 struct setup_route {
     size_t parent; // has a lower number; the root is route 0
     struct setup_matcher matcher;
-    bool continues;
+    bool continues, is_escalation;
     size_t receiver;
     unsigned group_by;
     dur_ns group_wait, group_interval, repeat_interval;

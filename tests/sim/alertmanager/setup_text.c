@@ -101,6 +101,8 @@ static void put_route(struct buf *out, const struct setup *s, size_t index, int 
     put_timer(out, indent, "repeat_interval", r->repeat_interval, parent->repeat_interval);
     if (r->continues)
         buf_printf(out, "%*scontinue: true\n", indent, "");
+    if (r->is_escalation != parent->is_escalation)
+        buf_printf(out, "%*sescalation: %s\n", indent, "", r->is_escalation ? "true" : "false");
     if (r->schedule != ALWAYS_ACTIVE)
         buf_printf(out, "%*s%s_time_intervals: [t%zu]\n", indent, "",
                    r->schedule == MUTED_DURING ? "mute" : "active", index);

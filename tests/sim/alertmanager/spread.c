@@ -94,6 +94,43 @@ mono_ns spread_known_at(const struct spread *s, struct fact fact, size_t peer, m
     return known;
 }
 
+// ---- stored changes ----------------------------------------------------------------------------
+
+// A peer keeps a change until it loses its disk, or restarts before it has written it.
+static struct period kept_by(const struct spread *s, size_t peer, mono_ns known, mono_ns written)
+{
+    history_each_fault (f, s->history) {
+        if (fault_is_restart(f) && mask_has(f->peers, peer) && f->period.until > known &&
+            (f->disk != SAME_DISK || f->period.from < written))
+            return (struct period){known, f->period.from};
+    }
+    return (struct period){known, FOREVER};
+}
+
+static void relay_stored(const struct spread *s, size_t from, size_t to, struct periods *holds)
+{
+    struct periods open = periods_intersect(&holds[from], &s->links[from][to]);
+    for (size_t i = 0; i < open.count; i++) {
+        mono_ns known = open.items[i].from + s->relay_time;
+        if (known <= open.items[i].until)
+            periods_add(&holds[to], kept_by(s, to, known, known + TRANSIT_TIME));
+    }
+}
+
+void spread_stored(const struct spread *s, const struct api_call *accepted,
+                   struct periods ret[PLAN_PEERS_MAX])
+{
+    size_t count = s->plan->peer_count;
+    memset(ret, 0, PLAN_PEERS_MAX * sizeof(*ret));
+    periods_add(&ret[accepted->peer], kept_by(s, accepted->peer, accepted->answered_at, 0));
+    for (size_t hop = 0; hop < count; hop++) {
+        for (size_t pair = 0; pair < count * count; pair++) {
+            if (pair / count != pair % count)
+                relay_stored(s, pair / count, pair % count, ret);
+        }
+    }
+}
+
 // ---- expiry ------------------------------------------------------------------------------------
 
 struct periods spread_may_expire(const struct spread *s, size_t alert, size_t episode, size_t peer)

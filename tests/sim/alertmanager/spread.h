@@ -36,6 +36,10 @@ mono_ns spread_known_at(const struct spread *s, struct fact fact, size_t peer, m
 // When the episode fires, and no endsAt that the peer has or can ask for surely lies ahead.
 struct periods spread_may_expire(const struct spread *s, size_t alert, size_t episode, size_t peer);
 
+// When each peer surely has a change that one has accepted and stored, such as an acknowledgement.
+void spread_stored(const struct spread *s, const struct api_call *accepted,
+                   struct periods ret[PLAN_PEERS_MAX]);
+
 // Whether a peer that knows better runs when the interruption ends. True if it never ends.
 bool spread_has_witness(const struct spread *s, const struct fault *interruption);
 

@@ -80,6 +80,30 @@ static void add_silence(struct timeline *t, const struct plan_silence *s)
         add_period(t, s->active, &what);
 }
 
+static void add_call(struct timeline *t, const struct api_call *call, const char *verb,
+                     const struct buf *what)
+{
+    static const char *const OUTCOMES[] = {
+        [CALL_VOID] = "rejected", [CALL_UNANSWERED] = "no response", [CALL_ACCEPTED] = "200"};
+    if (call->sent_at > 0)
+        buf_printf(line_at(t, call->sent_at), "%s%.*s on am-%zu: %s", verb, STR(buf_str(what)),
+                   call->peer, OUTCOMES[call->outcome]);
+}
+
+static void add_ack(struct timeline *t, const struct acknowledgement *ack, dur_ns duration)
+{
+    defer(buf_done) struct buf what = {0};
+    for (size_t i = 0; i < t->plan->alert_count; i++) {
+        if (shows_alert(t, i) && mask_has(ack->alerts, i))
+            buf_printf(&what, " a%zu#%zu", i, ack->episodes[i]);
+    }
+    if (what.n == 0)
+        return;
+    add_call(t, &ack->undo, "undo the acknowledgement of", &what);
+    buf_printf(&what, " until %.3f", dur_to_seconds(ack->post.sent_at + duration));
+    add_call(t, &ack->post, "acknowledge", &what);
+}
+
 static void add_time_interval(struct timeline *t, size_t route)
 {
     const struct setup_route *r = &t->plan->versions[0].setup.routes[route];
@@ -215,6 +239,8 @@ static void add_outcome(struct timeline *t, const struct checker *c)
 {
     history_each_fault (f, c->truth.history)
         add_fault(t, f);
+    for (size_t i = 0; i < t->plan->ack_count; i++)
+        add_ack(t, &c->truth.history->acks[i], t->plan->acks[i].duration);
     for (size_t peer = 0; peer < t->plan->peer_count; peer++)
         add_uninformed(t, peer, &c->truth.uninformed[peer]);
     for (const struct inbox *in = c->inboxes; in; in = in->next) {
@@ -245,8 +271,9 @@ static void print_settings(const struct plan *p, const struct inbox *focus)
     if (!focus)
         return;
     const struct setup_route *r = focus->route;
-    printf("route %zu %.*s: group_wait %.0f s, group_interval %.0f s, repeat_interval %.0f s\n",
-           focus->route_index, STR(focus->group_labels), dur_to_seconds(r->group_wait),
+    printf("%s %zu %.*s: group_wait %.0f s, group_interval %.0f s, repeat_interval %.0f s\n",
+           r->is_escalation ? "escalation route" : "route", focus->route_index,
+           STR(focus->group_labels), dur_to_seconds(r->group_wait),
            dur_to_seconds(r->group_interval), dur_to_seconds(r->repeat_interval));
     printf("d%zu: send_resolved %d, send_resolved_when_muted %d\n", focus->destination,
            focus->webhook->send_resolved, focus->webhook->send_resolved_when_muted);

@@ -216,6 +216,7 @@ void truth_init(struct truth *t, const struct plan *plan, const struct history *
                 bounds_add(&t->alerts[a].silenced, plan->silences[s].active, t->margin);
         }
     }
+    truth_add_acks(t);
 }
 
 struct bounds truth_versions_loaded(const struct truth *t, unsigned versions)

@@ -16,6 +16,8 @@ struct truth_episode {
     mono_ns last_start;       // until then it may fire again after a resolved notification
     mono_ns remembered_until; // by a replica, whose copy extends later episodes with this number
     mono_ns resolved_as_former_at; // by a replica, with an earlier episode's number; or FOREVER
+    struct periods acknowledged[PLAN_PEERS_MAX]; // surely, as far as that peer knows
+    struct periods may_be_acknowledged;          // on some peer
 };
 
 struct truth_alert {
@@ -47,6 +49,13 @@ size_t truth_episode_meant(const struct truth_alert *a, size_t number, struct pe
 // Whether the episode may fire anew within p, after it was resolved and contested, or had expired
 // at a peer. By G2 that is news.
 bool truth_may_fire_again(const struct truth *t, size_t alert, size_t episode, struct period p);
+
+// truth_acks.c
+void truth_add_acks(struct truth *t); // the last step of truth_init
+// The part of `set` in which no peer takes this episode for acknowledged, nor a later one that
+// stands for it in a backlog.
+struct periods truth_unacknowledged(const struct truth_alert *a, size_t episode,
+                                    struct periods set);
 
 // When the peers ran one of these versions of the configuration.
 struct bounds truth_versions_loaded(const struct truth *t, unsigned versions);

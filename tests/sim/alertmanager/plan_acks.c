@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// Draws acknowledgements and escalation routes.
+#include "tests/sim/alertmanager/plan.h"
+
+#define ACKS_STREAM ((uint64_t)1 << 62)
+
+static void draw_escalations(struct plan *p, struct rand *r)
+{
+    for (size_t route = 0; route < p->versions[0].setup.route_count; route++) {
+        bool is_escalation = draw_chance(r, 45);
+        for (size_t v = 0; v < p->version_count; v++)
+            p->versions[v].setup.routes[route].is_escalation = is_escalation;
+    }
+}
+
+// Most come before the episode's first flush, or race with its resolution.
+static mono_ns draw_moment(const struct plan *p, struct rand *r, struct period firing)
+{
+    if (plan_has(p, WITH_VMALERT))
+        firing.from += draw_duration(r, 0, p->resend_interval);
+    if (draw_chance(r, 50))
+        return firing.from + draw_duration(r, DUR_MS(100), DUR_SECONDS(4));
+    if (draw_chance(r, 20))
+        return firing.until - draw_duration(r, -DUR_MS(50), DUR_MS(200));
+    return draw_duration(r, MIN(firing.from, firing.until), firing.until);
+}
+
+// Repeats stop only if every alert of a group is acknowledged, so half are about all alerts.
+static void draw_ack(const struct plan *p, struct rand *r, struct plan_ack *ack)
+{
+    size_t index = rand_below(r, p->alert_count);
+    const struct plan_alert *a = &p->alerts[index];
+    ack->alerts = draw_chance(r, 50) ? UINT32_MAX : 1U << index;
+    ack->at = draw_moment(p, r, a->episodes[rand_below(r, a->episode_count)].firing);
+    ack->peer = rand_below(r, p->peer_count);
+    ack->duration = draw_chance(r, 65) ? DUR_DAYS(1) : draw_seconds(r, DUR_SECONDS(5), 4 * p->pace);
+    ack->undo_at = draw_chance(r, 25) ? ack->at + draw_duration(r, DUR_SECONDS(1), 4 * p->pace) : 0;
+    ack->undo_peer = rand_below(r, p->peer_count);
+}
+
+// To a peer that misses the resolution, an outage with the former startsAt is no new episode. Peers
+// can tell which outage a log entry is about only by its time, so they may send a duplicate if a
+// flush comes within milliseconds of the post, or a request is retried.
+static bool may_reuse_start(const struct plan *p)
+{
+    if (plan_has(p, WITH_VMALERT) || plan_has(p, WITH_EXPIRY) || p->kind->interrupts_peers ||
+        p->kind->clock_error_max > 0)
+        return false;
+    const struct setup *s = &p->versions[0].setup;
+    bool flushes_at_once = false;
+    for (size_t i = 0; i < s->route_count; i++)
+        flushes_at_once |= s->routes[i].group_wait == 0;
+    return p->peer_count == 1 || (!p->kind->inject && !flushes_at_once);
+}
+
+void plan_draw_acks(struct plan *p)
+{
+    struct rand r;
+    rand_seed(&r, p->seed | ACKS_STREAM);
+    if (!draw_chance(&r, 40))
+        return;
+    p->features |= 1U << WITH_ACKS;
+    p->features |= (unsigned)(draw_chance(&r, 60) && may_reuse_start(p)) << WITH_REUSED_START;
+    draw_escalations(p, &r);
+    p->ack_count = draw_count(&r, 1, PLAN_ACKS_MAX);
+    for (size_t i = 0; i < p->ack_count; i++)
+        draw_ack(p, &r, &p->acks[i]);
+}

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+// When episodes were acknowledged, by the rules of docs/acknowledgements.md.
+#include "tests/sim/alertmanager/truth.h"
+
+struct subject { // one alert of one acknowledgement
+    struct truth *t;
+    const struct acknowledgement *ack;
+    dur_ns duration;
+    size_t alert;
+};
+
+// Each peer compares the end of an acknowledgement with its own clock.
+static dur_ns clock_difference(const struct truth *t)
+{
+    return t->plan->clock_error * (t->plan->kind->has_wrong_clock ? 1 : 2);
+}
+
+// When the peer may have handled the request: a paused one does so when it runs again.
+static struct period handled_within(const struct truth *t, const struct api_call *call)
+{
+    const struct post post = {.at = call->sent_at, .peers = 1U << call->peer};
+    return (struct period){
+        call->sent_at,
+        MIN(call->answered_at, spread_last_read_at(&t->spread, &post) + TRANSIT_TIME)};
+}
+
+static bool is_about(const struct acknowledgement *ack, size_t alert)
+{
+    return ack->post.outcome != CALL_VOID && mask_has(ack->alerts, alert);
+}
+
+static bool has_surely_covered(const struct acknowledgement *ack)
+{
+    return ack->post.outcome == CALL_ACCEPTED && !ack->has_skipped;
+}
+
+// ---- possibly ----------------------------------------------------------------------------------
+
+static bool is_gone(const struct truth *t, size_t peer)
+{
+    history_each_fault (f, t->history) {
+        if (fault_is_restart(f) && mask_has(f->peers, peer) && f->period.until == FOREVER)
+            return true;
+    }
+    return false;
+}
+
+// When every peer that is not gone for good has had the change; or FOREVER.
+static mono_ns known_everywhere_at(const struct truth *t, const struct api_call *call)
+{
+    struct periods holds[PLAN_PEERS_MAX];
+    mono_ns known = call->answered_at;
+    spread_stored(&t->spread, call, holds);
+    for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
+        if (!is_gone(t, peer))
+            known = MAX(known, holds[peer].count ? holds[peer].items[0].from : FOREVER);
+    }
+    return known;
+}
+
+static mono_ns possibly_until(const struct subject *s)
+{
+    const struct truth *t = s->t;
+    mono_ns made = handled_within(t, &s->ack->post).until;
+    mono_ns until = made + s->duration + clock_difference(t);
+    if (s->ack->undo.outcome == CALL_ACCEPTED)
+        until = MIN(until, known_everywhere_at(t, &s->ack->undo));
+    history_each_ack(later, t->history)
+    {
+        if (is_about(later, s->alert) && has_surely_covered(later) &&
+            later->post.sent_at > made + clock_difference(t))
+            until = MIN(until, known_everywhere_at(t, &later->post));
+    }
+    return until;
+}
+
+// By a clock that is behind, an alert may not have expired when its next outage begins.
+static bool may_continue(const struct subject *s, size_t episode)
+{
+    const struct truth_episode *e = &s->t->alerts[s->alert].episodes[episode];
+    history_each_fault (f, s->t->history) {
+        if (f->kind == FAULT_CLOCK_BEHIND && f->period.from < e->possibly.from)
+            return s->t->plan->alerts[s->alert].episodes[episode - 1].expires &&
+                   e[-1].possibly.until > e->possibly.from;
+    }
+    return false;
+}
+
+// It may cover the episodes that the peer may have taken for firing, and no later one.
+static void add_possibly(const struct subject *s)
+{
+    struct truth_alert *a = &s->t->alerts[s->alert];
+    struct period handled = handled_within(s->t, &s->ack->post);
+    mono_ns until = possibly_until(s);
+    bool is_covered = false;
+    for (size_t i = 0; i < a->episode_count; i++) {
+        struct truth_episode *e = &a->episodes[i];
+        is_covered = period_overlaps(e->possibly, handled) || (is_covered && may_continue(s, i));
+        if (is_covered)
+            periods_add(&e->may_be_acknowledged,
+                        (struct period){handled.from, MIN(until, e->possibly.until)});
+    }
+}
+
+// ---- surely ------------------------------------------------------------------------------------
+
+// When another request about the alert may have replaced the acknowledgement; or FOREVER.
+static mono_ns replaced_at(const struct subject *s, const struct api_call *other)
+{
+    bool is_earlier =
+        handled_within(s->t, other).until + clock_difference(s->t) < s->ack->post.sent_at;
+    return other->outcome == CALL_VOID || is_earlier ? FOREVER : other->sent_at;
+}
+
+// Any sender's resolution ends it, and so does an expiry on any peer.
+static mono_ns resolved_at(const struct subject *s, const struct truth_episode *e)
+{
+    const struct truth *t = s->t;
+    mono_ns until = e->surely.until;
+    history_each_post (post, t->history) {
+        if (post->alerts[s->alert].status == SEEN_RESOLVED &&
+            spread_last_read_at(&t->spread, post) + TRANSIT_TIME > s->ack->post.sent_at)
+            until = MIN(until, post->at);
+    }
+    for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
+        struct periods expiring = periods_within(&t->alerts[s->alert].may_expire[peer], e->surely);
+        if (expiring.count > 0)
+            until = MIN(until, expiring.items[0].from);
+    }
+    return until;
+}
+
+static void add_surely(const struct subject *s)
+{
+    struct truth *t = s->t;
+    const struct acknowledgement *ack = s->ack;
+    struct truth_episode *e = &t->alerts[s->alert].episodes[ack->episodes[s->alert]];
+    mono_ns until = MIN(ack->post.sent_at + s->duration - clock_difference(t), resolved_at(s, e));
+    history_each_ack(other, t->history)
+    {
+        if (!is_about(other, s->alert))
+            continue;
+        until = MIN(until, replaced_at(s, &other->undo));
+        until = MIN(until, other == ack ? FOREVER : replaced_at(s, &other->post));
+    }
+    struct periods holds[PLAN_PEERS_MAX];
+    spread_stored(&t->spread, &ack->post, holds);
+    for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
+        struct periods covered = periods_within(&holds[peer], (struct period){0, until});
+        periods_add_all(&e->acknowledged[peer], &covered);
+    }
+}
+
+void truth_add_acks(struct truth *t)
+{
+    for (size_t i = 0; i < t->plan->ack_count; i++) {
+        for (size_t alert = 0; alert < t->plan->alert_count; alert++) {
+            const struct subject s = {t, &t->history->acks[i], t->plan->acks[i].duration, alert};
+            if (!is_about(s.ack, alert))
+                continue;
+            add_possibly(&s);
+            if (has_surely_covered(s.ack))
+                add_surely(&s);
+        }
+    }
+}
+
+struct periods truth_unacknowledged(const struct truth_alert *a, size_t episode, struct periods set)
+{
+    for (size_t e = episode; e < a->episode_count; e++)
+        periods_remove_all(&set, &a->episodes[e].may_be_acknowledged);
+    return set;
+}
