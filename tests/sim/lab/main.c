@@ -4,7 +4,7 @@
 //   gossip_lab [--markdown] [--check] [--quick] [--jobs N] [--trials N] [--seed N]
 //              [--sizes 3,10,100,500] [experiment …]
 //
-//   --markdown  the tables as docs/simulation.md has them
+//   --markdown  the tables in Markdown
 //   --check     also tests the bounds; the exit status tells
 //   --quick     a small part of everything
 //   --trials    so many times the usual number of worlds
