@@ -370,7 +370,8 @@ static const struct world_kind KINDS[] = {
     {"no-claims", disable_claims, 1, .cluster_percent = 100},
     [EVEN_KINDS] = {"holder-dies", kill_holder, 4, .cluster_percent = 100,
                     .features = 1U << WITH_ONE_PEER, .interrupts_peers = true},
-    {"empty-disk", replace_disks, 4, .cluster_percent = 100, .interrupts_peers = true},
+    {"empty-disk", replace_disks, 4, .cluster_percent = 100, .interrupts_peers = true,
+     .loses_disks = true},
     {"old-backup", restore_backup, 4, .cluster_percent = 100, .interrupts_peers = true},
     {"wrong-clock", set_clock_wrong, 4, .cluster_percent = 100, .has_wrong_clock = true},
 };

@@ -32,6 +32,7 @@ static const struct {
     [WITH_SHARDS] = {"shards"},
     [WITH_ACKS] = {"acks"},
     [WITH_REUSED_START] = {"reused-start"},
+    [WITH_LONG_OUTAGE] = {"long-outage"},
 };
 
 static void draw_features(struct plan *p, struct rand *r)

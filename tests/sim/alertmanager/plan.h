@@ -48,6 +48,7 @@ enum plan_feature {
 
     WITH_ACKS,         // and escalation routes
     WITH_REUSED_START, // the scripted sender gives all episodes of an alert one startsAt
+    WITH_LONG_OUTAGE,  // it is acknowledged, and the faults come hours later
     PLAN_FEATURES
 };
 
@@ -63,6 +64,7 @@ struct world_kind {
     bool disturbs_silences;          // a new silence may not reach every peer at once
     dur_ns response_time_max;        // of the destinations
     dur_ns clock_error_max;          // of every peer
+    bool loses_disks;                // a peer restarts with an empty one
     bool has_wrong_clock;            // of one peer, by more than an alert's lifetime
 };
 
@@ -140,7 +142,7 @@ struct plan {
 
 void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, struct rand *r);
 
-// Adds acknowledgements to some plans. It has a generator of its own, and leaves the rest as it is.
+// Adds the last three features to some plans, from a generator of its own.
 void plan_draw_acks(struct plan *p);
 
 // Parts of plan_draw, in plan_versions.c and plan_senders.c.

@@ -3,6 +3,7 @@
 #include "tests/sim/alertmanager/plan.h"
 
 #define ACKS_STREAM ((uint64_t)1 << 62)
+#define LONG_OUTAGE DUR_MINUTES(130) // longer than a log entry is kept without a notification
 
 static void draw_escalations(struct plan *p, struct rand *r)
 {
@@ -53,6 +54,21 @@ static bool may_reuse_start(const struct plan *p)
     return p->peer_count == 1 || (!p->kind->inject && !flushes_at_once);
 }
 
+// A peer with an empty disk then depends on log entries that no repeat has renewed.
+static void add_long_outage(struct plan *p)
+{
+    mono_ns all_started = 0;
+    for (struct plan_alert *a = p->alerts; a < p->alerts + p->alert_count; a++) {
+        struct period *last = &a->episodes[a->episode_count - 1].firing;
+        all_started = MAX(all_started, last->from);
+        last->until = MAX(last->until, p->busy.until) + LONG_OUTAGE;
+    }
+    p->features |= 1U << WITH_LONG_OUTAGE;
+    p->busy = (struct period){p->busy.from + LONG_OUTAGE, p->busy.until + LONG_OUTAGE};
+    p->acks[0] = (struct plan_ack){
+        .alerts = UINT32_MAX, .at = all_started + p->pace, .duration = DUR_DAYS(1)};
+}
+
 void plan_draw_acks(struct plan *p)
 {
     struct rand r;
@@ -65,4 +81,6 @@ void plan_draw_acks(struct plan *p)
     p->ack_count = draw_count(&r, 1, PLAN_ACKS_MAX);
     for (size_t i = 0; i < p->ack_count; i++)
         draw_ack(p, &r, &p->acks[i]);
+    if (p->kind->loses_disks && !plan_has(p, WITH_VMALERT) && draw_chance(&r, 30))
+        add_long_outage(p);
 }
