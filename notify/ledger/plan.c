@@ -83,12 +83,14 @@ static const struct notify_alert *as_seen_by(const struct plan_input *in,
     return copy;
 }
 
-// Without repeats the log entry would expire, and a new peer would send a first notification.
+// Without repeats the log entry would expire. A new peer would then send a first notification of an
+// acknowledged alert, and no resolution of a muted one.
 static bool needs_renewed_entry(const struct plan_input *in, const struct plan *plan)
 {
-    return plan->reason == NOTIFY_NONE && plan->acknowledged_count > 0 &&
-           plan->counts[ROLE_FIRING] > 0 && plan_is_repeat_due(in) &&
-           sub_saturated(plan->made_at, in->record->logged_at) > in->group->repeat_interval / 2;
+    bool is_withheld = plan->acknowledged_count > 0 || plan->counts[ROLE_MUTED] > 0;
+    return plan->reason == NOTIFY_NONE && is_withheld && plan_is_repeat_due(in) &&
+           sub_saturated(plan->made_at, in->record->logged_at) > in->group->repeat_interval / 2 &&
+           has_open_episode(in->record);
 }
 
 struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
