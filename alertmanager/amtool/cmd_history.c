@@ -55,13 +55,14 @@ static bool inquiry_open(struct inquiry *q, struct amtool *t, struct err *err)
     time_ns now = env_now(t->env), to = now;
     if (!args_complete(t, &t->args, err) || !read_time("to", t->history.to, now, &to, err))
         return false;
-    q->from = sub_saturated(to, RANGE_DEFAULT);
+    *q = (struct inquiry){.client.t = t,
+                          .query = args_filters(t, FIXED_PARAMS + t->history.kinds.count),
+                          .from = sub_saturated(to, RANGE_DEFAULT)};
     if (!read_time("from", t->history.from, now, &q->from, err))
         return false;
     if (q->from >= to)
         return err_set(err, ERR_INVALID, "--from must be before %s",
                        t->history.to.n ? "--to" : "now");
-    q->query = args_filters(t, FIXED_PARAMS + t->history.kinds.count);
     add_param(&q->query, "from", time_text(q->from, &t->mem));
     if (t->history.to.n)
         add_param(&q->query, "to", time_text(to, &t->mem));
