@@ -30,6 +30,9 @@ static const struct {
     [WITH_RULE_EDITS] = {"rule-edits"},
     [WITH_VMALERT_RESTARTS] = {"vmalert-restarts"},
     [WITH_SHARDS] = {"shards"},
+    [WITH_ACKS] = {"acks"},
+    [WITH_REUSED_START] = {"reused-start"},
+    [WITH_LONG_OUTAGE] = {"long-outage"},
 };
 
 static void draw_features(struct plan *p, struct rand *r)
