@@ -138,7 +138,7 @@ static const struct yaml_field DOC_FIELDS[] = {
     {0},
 };
 
-static const struct yaml_struct DOC_STRUCT = {
+const struct yaml_struct RULE_DOC_YAML = {
     .type_name = "config.cfgFile", .bytes = sizeof(struct doc_raw), .fields = DOC_FIELDS};
 
 static void on_unknown(struct yaml_binder *b, const struct yaml_struct *type,
@@ -164,7 +164,7 @@ bool doc_raw_bind(const struct rule_document *doc, struct arena *mem, struct doc
 {
     struct yaml_binder binder = {
         .mem = mem, .unknown_keys_are_fine = true, .on_unknown = on_unknown};
-    if (!yaml_bind(&binder, doc->node, &DOC_STRUCT, ret, err))
+    if (!yaml_bind(&binder, doc->node, &RULE_DOC_YAML, ret, err))
         return false;
     return ret->unknown.text.n == 0 ||
            err_set(err, ERR_INVALID, "line %u: unknown fields in config: %.*s", ret->unknown.line,

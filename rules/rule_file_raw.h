@@ -80,3 +80,5 @@ void group_conf_identify(struct group_conf *g);
 
 // The line of a key, or else of the group. 0 is never returned.
 uint32_t group_source_line(const struct group_source *source, const char *key);
+
+extern const struct yaml_struct RULE_DOC_YAML; // a document's keys

@@ -110,7 +110,7 @@ static const struct yaml_field FILE_FIELDS[] = {
     {0},
 };
 
-static const struct yaml_struct FILE_YAML = {
+const struct yaml_struct WEBCONF_YAML = {
     .type_name = "web.Config", .bytes = sizeof(struct web_file), .fields = FILE_FIELDS};
 
 // ---- the file ------------------------------------------------------------------------------
@@ -143,7 +143,7 @@ bool webconf_parse(str text, str dir, struct arena *mem, struct webconf *ret, st
     struct web_file file = {.tls.prefer_server_ciphers = true, .http.http2 = true};
     struct yaml_node *doc;
     if (!yaml_parse(text, &options, mem, &doc, err) ||
-        !yaml_bind(&binder, doc, &FILE_YAML, &file, err) || !check_file(&file, err))
+        !yaml_bind(&binder, doc, &WEBCONF_YAML, &file, err) || !check_file(&file, err))
         return false;
     file.tls.is_server = true;
     tlsconf_join_dir(&file.tls, dir, mem);

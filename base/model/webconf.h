@@ -32,3 +32,5 @@ bool webconf_parse(str text, str dir, struct arena *mem, struct webconf *ret, st
 
 // "$2y$10$" and 53 characters more.
 bool webconf_is_bcrypt(str hash);
+
+extern const struct yaml_struct WEBCONF_YAML; // the file's keys

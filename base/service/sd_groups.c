@@ -14,7 +14,7 @@ static const struct yaml_field FIELDS[] = {
     {0},
 };
 
-static const struct yaml_struct GROUP_YAML = {
+const struct yaml_struct SD_GROUP_YAML = {
     .type_name = "promscrape.StaticConfig", .bytes = sizeof(struct target_group), .fields = FIELDS};
 
 static bool add_group(const struct target_group *g, struct label origin, struct sd_targets *out,
@@ -67,7 +67,7 @@ static bool add_yaml(str text, struct label origin, struct sd_targets *out, stru
     yaml_each (i, groups) {
         struct yaml_binder binder = {.mem = &out->mem};
         struct target_group g = {0};
-        if (!yaml_bind(&binder, groups->items[i], &GROUP_YAML, &g, err) ||
+        if (!yaml_bind(&binder, groups->items[i], &SD_GROUP_YAML, &g, err) ||
             !add_group(&g, origin, out, err))
             return false;
     }

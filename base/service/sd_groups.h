@@ -9,3 +9,5 @@
 bool sd_groups_parse(str text, struct label origin, struct sd_targets *targets, struct err *err);
 
 #define SD_GROUP_LABELS_MAX ((size_t)256)
+
+extern const struct yaml_struct SD_GROUP_YAML; // a group's keys

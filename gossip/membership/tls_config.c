@@ -11,7 +11,7 @@ static const struct yaml_field FILE_FIELDS[] = {
     {0},
 };
 
-static const struct yaml_struct FILE_YAML = {.type_name = "cluster.TLSTransportConfig",
+const struct yaml_struct CLUSTER_TLS_YAML = {.type_name = "cluster.TLSTransportConfig",
                                              .bytes = sizeof(struct tls_file),
                                              .fields = FILE_FIELDS};
 
@@ -23,7 +23,7 @@ bool cluster_tls_parse(str text, str dir, struct arena *mem, struct cluster_tls 
     struct tls_file file = {.client = arena_new(mem, struct tlsconf)}; // absent: nothing special
     struct yaml_node *doc;
     if (!yaml_parse(text, &options, mem, &doc, err) ||
-        !yaml_bind(&binder, doc, &FILE_YAML, &file, err))
+        !yaml_bind(&binder, doc, &CLUSTER_TLS_YAML, &file, err))
         return false;
     if (!file.server)
         return err_set(err, ERR_INVALID,

@@ -19,3 +19,5 @@ bool cluster_tls_parse(str text, str dir, struct arena *mem, struct cluster_tls 
 // Reads the file; names in it are relative to its folder.
 bool cluster_tls_read(struct env *env, str path, struct arena *mem, struct cluster_tls *ret,
                       struct err *err);
+
+extern const struct yaml_struct CLUSTER_TLS_YAML; // the file's keys

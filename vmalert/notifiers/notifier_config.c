@@ -24,7 +24,7 @@ static const struct yaml_field FIELDS[] = {
     {0},
 };
 
-static const struct yaml_struct CONFIG_YAML = {
+const struct yaml_struct NOTIFIER_CONFIG_YAML = {
     .type_name = "notifier.config", .bytes = sizeof(struct notifier_config), .fields = FIELDS};
 
 // ---- life --------------------------------------------------------------------------------------
@@ -63,7 +63,7 @@ static void note_unknown(struct yaml_binder *b, const struct yaml_struct *type,
 {
     struct buf *names = b->user;
     (void)to;
-    if (type != &CONFIG_YAML)
+    if (type != &NOTIFIER_CONFIG_YAML)
         return; // inside of sections nobody looks
     if (names->n)
         buf_put(names, S(", "));
@@ -78,7 +78,7 @@ static bool bind(struct notifier_config *c, str text, struct buf *unknown, struc
     if (!yaml_parse(text, &options, &c->mem, &root, err))
         return false;
     c->is_empty = root->kind == YAML_NULL;
-    return yaml_bind(&binder, root, &CONFIG_YAML, c, err);
+    return yaml_bind(&binder, root, &NOTIFIER_CONFIG_YAML, c, err);
 }
 
 static bool compile(struct notifier_config *c, struct err *err)

@@ -47,3 +47,5 @@ bool notifier_config_prepare(struct notifier_config *c, const struct sd_environm
                              struct err *err);
 
 struct notifier_target_rules notifier_config_rules(const struct notifier_config *c);
+
+extern const struct yaml_struct NOTIFIER_CONFIG_YAML; // the file's keys

@@ -107,7 +107,7 @@ static const struct yaml_field FILE_FIELDS[] = {
                YAML_SEEN(struct unittest_file, has_fuzzy_compare)),
     {0},
 };
-static const struct yaml_struct FILE_STRUCT = {.type_name = "unittest.unitTestFile",
+const struct yaml_struct UNITTEST_FILE_YAML = {.type_name = "unittest.unitTestFile",
                                                .bytes = sizeof(struct unittest_file),
                                                .fields = FILE_FIELDS};
 
@@ -148,7 +148,7 @@ bool unittest_file_parse(str text, bool needs_group_names, struct arena *mem,
     struct yaml_binder binder = {.mem = mem};
     *ret = (struct unittest_file){0};
     if (!yaml_parse(text, &(struct yaml_options){0}, mem, &doc, err) ||
-        !yaml_bind(&binder, doc, &FILE_STRUCT, ret, err))
+        !yaml_bind(&binder, doc, &UNITTEST_FILE_YAML, ret, err))
         return err_wrap(err, "failed to unmarshal file");
     ret->dialect = find_dialect(ret, needs_group_names);
     for (size_t i = 0; i < ret->tests.count; i++)

@@ -67,3 +67,5 @@ struct unittest_file { // unittest.unitTestFile
 // needs_group_names: vmalert-tool's own alert cases would have a `groupname`.
 bool unittest_file_parse(str text, bool needs_group_names, struct arena *mem,
                          struct unittest_file *ret, struct err *err);
+
+extern const struct yaml_struct UNITTEST_FILE_YAML; // the file's keys
