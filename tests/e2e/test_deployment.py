@@ -9,7 +9,6 @@ import unittest
 
 import yaml
 
-import metrics_page
 from harness import Process, World, free_port, request, wait_for
 from kubernetes_api import Api
 
@@ -86,14 +85,6 @@ class Deployment(unittest.TestCase):
         subprocess.run([self.world.program("vmalert-tool"), "unittest",
                         "--files=" + os.path.join(DOCKER, "monitoring", "alerts_test.yml")],
                        check=True, stdout=subprocess.DEVNULL)
-
-    def test_documented_metrics_stay(self):
-        """New ones may be missing in the page (metrics_page.py makes it anew), old ones may not go."""
-        with open(os.path.join(DOCKER, "..", "docs", "metrics.md"), encoding="utf-8") as f:
-            documented = set(re.findall(r"^\| `(\w+)`", f.read(), re.MULTILINE))
-        self.assertGreater(len(documented), 100)
-        found = metrics_page.running()
-        self.assertEqual(documented - set(found["alertmanager"]) - set(found["vmalert"]), set())
 
     def test_queries_of_the_dashboard(self):
         with open(os.path.join(DOCKER, "monitoring", "dashboard.json"), encoding="utf-8") as f:

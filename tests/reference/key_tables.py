@@ -1,0 +1,206 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The configuration keys: what the parsers' tables say (keys.c), joined with the sentences in pages/.
+
+A page is Markdown in which a block, up to the next empty line, becomes the table of its heading:
+
+    @keys alertmanager.route.routes [like OTHER.PATH]
+    key, other_key [attribute; attribute]: A sentence. $BASE is the key's name without _file.
+
+The path leads from a file to the table. A table whose keys are merged into its parent is named `+` and
+its first key. `like` takes the lines for missing keys from an earlier block, and a block `@shared`, which prints
+nothing, has lines for all later blocks of its page.
+
+Attributes add what the parser's table does not know: `required`, `secret`, `templated`, `plain` (not templated),
+`type T` (of a custom binder), `one of A B` and `default TEXT` (applied after parsing).
+"""
+import dataclasses
+import json
+import re
+import subprocess
+
+import yaml
+
+import sources
+
+SCALAR = ["string", "number", "boolean", "null"]  # the parsers read any scalar as a string, and null as "not set"
+STRINGS = {"type": ["array", "null"], "items": {"type": SCALAR}}
+DURATION = {"type": ["string", "number", "null"]}
+
+
+def mapping_of(values):
+    return {"type": ["object", "null"], "additionalProperties": values}
+
+
+# {type: (its name in the pages, its JSON Schema)}
+TYPES = {
+    "string": ("string", {"type": SCALAR}),
+    "boolean": ("boolean", {"type": ["boolean", "null"]}),
+    "integer": ("integer", {"type": ["integer", "null"]}),
+    "number": ("number", {"type": ["number", "null"]}),
+    "url": ("URL", {"type": ["string", "null"]}),
+    "host:port": ("host:port", {"type": ["string", "null"]}),
+    "duration": ("[duration](README.md#types)", DURATION),
+    "go-duration": ("[Go duration](README.md#types)", DURATION),
+    "vm-duration": ("[rule duration](README.md#types)", DURATION),
+    "strings": ("list of strings", STRINGS),
+    "string-or-strings": ("string or list of strings", {**STRINGS, "type": [*SCALAR, "array"]}),
+    "matchers": ("list of [matchers](README.md#matchers)", STRINGS),
+    "map": ("map of strings", mapping_of({"type": SCALAR})),
+    "map-of-lists": ("map of lists of strings", mapping_of(STRINGS)),
+    "any-map": ("map", mapping_of({})),
+    "any": ("any", {}),
+}
+# The same for keys that hold a table, as functions of the link and the reference to it.
+NESTED_TYPES = {
+    "table": ("{}", lambda table: {"allOf": [table]}),
+    "tables": ("list of {}", lambda table: {"type": ["array", "null"], "items": table}),
+    "named-tables": ("map of {}", mapping_of),
+    "string-or-table": ("string or {}", lambda table: {"anyOf": [{"type": SCALAR}, table]}),
+}
+BLOCK = re.compile(r"^@(keys|shared) ?(\S*)(?: like (\S+))?\n((?:.+\n)*)\n?", re.MULTILINE)
+LINE = re.compile(r"([\w, ]+?)(?: \[(.*?)\])?: (.+\.)")
+ATTRIBUTE = re.compile(r"(required|secret|templated|plain|type|one of|default) ?(.*)")
+
+
+class Incomplete(Exception):
+    """The pages do not describe exactly what the parsers accept."""
+
+
+@dataclasses.dataclass
+class Key:
+    name: str
+    type: str
+    secret: bool
+    templated: bool
+    table: int = None
+    default: object = None  # of the parser
+    stated_default: str = ""  # of the page, in Markdown
+    required: bool = False
+    choices: list = None
+    sentence: str = ""
+
+    def describe(self, attributes: dict, sentence: str, is_in_template: bool) -> None:
+        if "default" in attributes and self.default is not None:
+            raise Incomplete(f"{self.name}: the parser has a default, so the page must not state one")
+        self.type = attributes.get("type", self.type)
+        if not self.type:
+            raise Incomplete(f"{self.name} has a custom binder, so the page must state its type")
+        self.stated_default = attributes.get("default", "")
+        self.required = "required" in attributes
+        self.secret |= "secret" in attributes
+        self.templated |= "templated" in attributes or (is_in_template and self.type == "string")
+        self.templated &= "plain" not in attributes
+        self.choices = attributes.get("one of", "").split()
+        self.sentence = sentence.replace("$BASE", "`%s`" % self.name.removesuffix("_file"))
+
+
+@dataclasses.dataclass
+class Table:
+    keys: list
+    page: str = ""
+    title: str = ""
+    lines: dict = None  # {key's name: (attributes, sentence)}
+
+    @property
+    def anchor(self) -> str:
+        return sources.anchor(self.title)
+
+
+def read_key(printed: dict) -> Key:
+    printed["default"] = yaml.safe_load(printed.get("default", "{}")).get(printed["name"])
+    if printed["type"] == "string-or-table" and printed["default"]:
+        printed["default"], = printed["default"].values()  # printed as the table
+    return Key(**printed)
+
+
+def read_lines(block: str) -> dict:
+    lines = {}
+    for line in re.sub(r"\n +", " ", block).splitlines():
+        if not (match := LINE.fullmatch(line)):
+            raise Incomplete(f"cannot read the line {line!r}")
+        attributes = dict(ATTRIBUTE.fullmatch(a).groups() for a in match[2].split("; ")) if match[2] else {}
+        lines |= dict.fromkeys(match[1].split(", "), (attributes, match[3]))
+    return lines
+
+
+class KeyTables:
+    def __init__(self, program: str, pages: dict):
+        """pages: {file name: text}. Raises Incomplete."""
+        printed = json.loads(subprocess.run([program], stdout=subprocess.PIPE, check=True).stdout)
+        self.roots = printed["roots"]
+        self.tables = [Table([read_key(key) for key in keys]) for keys in printed["tables"]]
+        for name, text in pages.items():
+            self._read_page(name, text)
+        for table in self.tables:
+            if not table.title:
+                raise Incomplete(f"no page describes the table of {', '.join(key.name for key in table.keys)}")
+
+    def find(self, path: str) -> tuple:
+        """The table, and whether a templated key leads to it."""
+        root, *steps = path.split(".")
+        table, is_in_template = self.tables[self.roots[root]], False
+        for step in steps:
+            key = next((key for key in table.keys if key.table is not None and self._step(key) == step), None)
+            if not key:
+                raise Incomplete(f"{path}: no table is named {step}")
+            table, is_in_template = self.tables[key.table], is_in_template or key.templated
+        return table, is_in_template
+
+    def _step(self, key: Key) -> str:
+        return key.name or "+" + self.flat_keys(self.tables[key.table])[0].name
+
+    def flat_keys(self, table: Table) -> list:
+        return [flat for key in table.keys for flat in ([key] if key.name else self.flat_keys(self.tables[key.table]))]
+
+    def _read_page(self, page: str, text: str) -> None:
+        shared, used = {}, set()
+        for block in BLOCK.finditer(text):
+            own = read_lines(block[4])
+            if block[1] == "shared":
+                shared |= own
+                continue
+            table, is_in_template = self.find(block[2])
+            table.page, table.title = page, re.findall(r"^#+ (.*)", text[:block.start()], re.MULTILINE)[-1]
+            table.lines = (self.find(block[3])[0].lines if block[3] else {}) | own
+            lines, names = shared | table.lines, {key.name for key in table.keys if key.name}
+            if missing := names - set(lines):
+                raise Incomplete(f"pages/{page}: {block[2]} has no sentence for {', '.join(sorted(missing))}")
+            if unknown := set(own) - names:
+                raise Incomplete(f"pages/{page}: {block[2]} has no key {', '.join(sorted(unknown))}")
+            used |= names - set(table.lines)
+            for key in table.keys:
+                if key.name:
+                    key.describe(*lines[key.name], is_in_template)
+        if unused := set(shared) - used:
+            raise Incomplete(f"pages/{page}: no table uses the shared sentence for {', '.join(sorted(unused))}")
+
+    # ---- Markdown ------------------------------------------------------------------------------
+
+    def expand(self, page: str, text: str) -> str:
+        return BLOCK.sub(lambda block: self._markdown(page, self.find(block[2])[0]) if block[2] else "", text)
+
+    def _link(self, page: str, key: Key) -> str:
+        table = self.tables[key.table]
+        return f"[{table.title}]({'' if table.page == page else table.page}#{table.anchor})"
+
+    def _row(self, page: str, key: Key) -> str:
+        kind = TYPES[key.type][0] if key.table is None else NESTED_TYPES[key.type][0].format(self._link(page, key))
+        kind += "".join(f", {mark}" for mark in ("templated", "secret") if getattr(key, mark))
+        cells = (f"`{key.name}`", kind, "**required**" if key.required else default_text(key), full_sentence(key))
+        return "| " + " | ".join(cell.replace("|", "\\|") for cell in cells) + " |\n"
+
+    def _markdown(self, page: str, table: Table) -> str:
+        rows = "".join(self._row(page, key) for key in table.keys if key.name)
+        merged = "".join(f"The keys of {self._link(page, key)} are accepted at the same level.\n\n"
+                         for key in table.keys if not key.name)
+        return f"| Key | Type | Default | Description |\n| --- | --- | --- | --- |\n{rows}\n{merged}"
+
+
+def default_text(key: Key) -> str:
+    if key.default is not None:
+        return f"`{key.default if isinstance(key.default, str) else json.dumps(key.default)}`"
+    return key.stated_default or ("`false`" if key.type == "boolean" else "")
+
+
+def full_sentence(key: Key) -> str:
+    return key.sentence + (f" One of {', '.join(f'`{choice}`' for choice in key.choices)}." if key.choices else "")
