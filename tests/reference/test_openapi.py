@@ -96,7 +96,7 @@ class OpenApi(unittest.TestCase):
 
     def test_routes_of_vmalert(self):
         tables = route_table("vmalert/web/web.c") + route_table("vmalert/web/web_pages.c")
-        routes = {*re.findall(r'\{"\*?(/[^"]*)",', tables), "/vmalert/static/{path}"}
+        routes = {*re.findall(r'\{"\*?(/[^"]*)",', tables), "/vmalert/static/{path}", "/vmalert/manual/{path}"}
         self.assertEqual({path for _, path in Api("vmalert").operations}, routes)
 
     def test_decision_values(self):

@@ -286,6 +286,13 @@ paths:
       parameters: [{$ref: '#/components/parameters/path'}]
       responses:
         default: {description: Not specified.}
+  '/manual/{path}':
+    get:
+      summary: Serves this manual; unstable
+      x-unstable: true
+      parameters: [{$ref: '#/components/parameters/path'}]
+      responses:
+        default: {description: Not specified.}
   /ui:
     get: {summary: Serves the web UI; unstable, x-unstable: true, responses: {default: {description: Not specified.}}}
   '/ui/{path}':

@@ -234,6 +234,13 @@ paths:
       parameters: [{$ref: '#/components/parameters/path'}]
       responses:
         default: {description: Not specified.}
+  '/vmalert/manual/{path}':
+    get:
+      summary: Serves this manual; unstable
+      x-unstable: true
+      parameters: [{$ref: '#/components/parameters/path'}]
+      responses:
+        default: {description: Not specified.}
 components:
   securitySchemes:
     basic: {type: http, scheme: basic}
