@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// lint_live.h: the checks of rules that query a datasource. Manual: docs/lint-live.md.
+// lint_live.h: the checks of rules that query a datasource. Manual: docs/lint.md.
 //
 // A run has at most `concurrency` queries under way, and sends no query twice. It uses the
 // parameters, headers and tenant of each group. A datasource that fails gives one LINT_DATASOURCE
