@@ -16,6 +16,7 @@ endfunction()
 
 tocsin_lint(layers check_layers.py)
 tocsin_lint(banned check_banned.sh)
+tocsin_lint(docs check_docs.py)
 tocsin_lint(format check_format.sh CONFIGURATIONS lint nightly)
 tocsin_lint(shell check_shell.sh CONFIGURATIONS lint nightly)
 tocsin_lint(python check_python.sh CONFIGURATIONS lint nightly)
