@@ -114,7 +114,7 @@ static struct flags_command silence_command(struct amtool *t, struct arena *mem)
          .help = "Add silences from JSON, as `amtool silence query -o json` prints it. A silence "
                  "whose ID the server does not know is created.",
          FLAGS(F("force", FLAG_BOOL, import.is_forced, NULL,
-                 "Create every silence anew, ignoring its ID.", .short_name = 'f'),
+                 "Create a new silence for each one, ignoring its ID.", .short_name = 'f'),
                F("worker", FLAG_INT, import.workers, "8", "Number of concurrent requests.",
                  .short_name = 'w')),
          ONE_ARG("input-file", "File with the silences; standard input by default.")},

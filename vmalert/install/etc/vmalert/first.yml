@@ -4,8 +4,8 @@ groups:
   - name: first
     interval: 1m
     rules:
-      # What a dead man's switch waits for: it always fires, so its absence shows that something
-      # between here and you is broken. Delete it if nothing listens for it.
+      # For a dead man's switch: it always fires, so its absence shows that vmalert, Alertmanager or
+      # the receiver is broken. It is resent while the datasource is down. Delete it if unused.
       - alert: Watchdog
         expr: vector(1)
         labels: {severity: none}
@@ -14,7 +14,7 @@ groups:
 
       - alert: TargetDown
         expr: up == 0
-        for: 5m # how long it has to last before anybody is told
+        for: 5m # how long the condition must hold before the alert fires
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }} on {{ $labels.instance }} does not answer.'
+          summary: '{{ $labels.job }} on {{ $labels.instance }} does not respond.'
