@@ -65,6 +65,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .is_resolved = is_resolved,
         .has_expired = is_resolved && !alert_is_resolution(a),
         .is_acknowledged = !is_resolved && is_acknowledged(g, a, now),
+        .follows_acknowledged = !is_resolved && acks_precede(g->dispatcher->opt.acks, a),
         .evidence = wait ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
 }

@@ -58,8 +58,9 @@ struct notify_alert {
     // Not NULL: an edit has routed the alert elsewhere, and only this record still needs it.
     const struct ledger_record *only_for;
     bool is_resolved;
-    bool has_expired;     // no sender has resolved it
-    bool is_acknowledged; // it fires, and a person has acknowledged this episode
+    bool has_expired;          // no sender has resolved it
+    bool is_acknowledged;      // it fires, and a person has acknowledged this episode
+    bool follows_acknowledged; // it fires, and a person had acknowledged an earlier episode
     enum notify_evidence evidence : 8;
     enum notify_mute mute : 8; // set by mute_alerts
     enum notify_role role : 8; // set by plan_make

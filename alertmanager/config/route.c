@@ -3,6 +3,8 @@
 
 #include "alertmanager/config/config.h"
 #include "base/core/alloc.h"
+#include "base/core/hash.h"
+#include "base/core/map.h"
 #include "base/model/matcher_index.h"
 #include "base/text/unicode.h"
 
@@ -14,6 +16,7 @@ struct compiler {
     const struct route_names *names;
     struct arena *mem;
     size_t count;
+    struct map by_log_key; // the first route of each key and receiver
     struct err *err;
 };
 
@@ -94,6 +97,28 @@ static void name_route(struct route *r, size_t place, struct arena *mem)
     r->id = arena_printf(mem, "%.*s/%.*s/%zu", STR(r->parent->id), STR(own), place);
 }
 
+static bool has_same_log_key(const void *route, const void *other)
+{
+    const struct route *a = route, *b = other;
+    return a->receiver == b->receiver && str_eq(a->key, b->key);
+}
+
+// Routes with one key and one receiver share their entries in the notification log, so the later
+// notification would count as a duplicate.
+static bool check_escalation(struct compiler *c, struct route *r)
+{
+    uint64_t hash = hash_mix(xxh64(r->key), xxh64(r->receiver->name));
+    const struct route *twin = map_find(&c->by_log_key, hash, has_same_log_key, r);
+    if (!twin)
+        map_insert(&c->by_log_key, hash, r);
+    else if (twin->is_escalation || r->is_escalation)
+        return err_set(c->err, ERR_INVALID,
+                       "two routes with the matchers %.*s have the receiver \"%.*s\", so the "
+                       "escalation would be dropped as a duplicate: give it a receiver of its own",
+                       STR(r->key), STR(r->receiver->name));
+    return true;
+}
+
 static bool compile(struct compiler *c, const struct config_route *written,
                     const struct route *parent, size_t place, struct route **ret)
 {
@@ -119,6 +144,8 @@ static bool compile(struct compiler *c, const struct config_route *written,
     r->mute_intervals = resolve(c, &r->mute_names);
     r->active_intervals = resolve(c, &r->active_names);
     name_route(r, place, c->mem);
+    if (!check_escalation(c, r))
+        return false;
 
     r->child_count = written->routes.count;
     struct route **children = arena_array(c->mem, struct route *, r->child_count);
@@ -146,7 +173,9 @@ bool route_compile(const struct config_route *root, const struct route_names *na
 {
     struct compiler c = {.names = names, .mem = mem, .err = err};
     struct route *made;
-    if (!compile(&c, root, NULL, 0, &made))
+    bool ok = compile(&c, root, NULL, 0, &made);
+    map_done(&c.by_log_key);
+    if (!ok)
         return false;
     route_walk(made, index_children, NULL);
     *ret = made;

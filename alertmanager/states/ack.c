@@ -346,6 +346,13 @@ const struct ack *acks_covering(const struct acks *acks, const struct alert *fir
     return covers ? ack : NULL;
 }
 
+bool acks_precede(const struct acks *acks, const struct alert *firing)
+{
+    const struct ack *ack = acks ? find(acks, firing->labels) : NULL;
+    return ack && (ack->state == ACK_RESOLVED ||
+                   (ack->state == ACK_ACTIVE && firing->starts_at.t > ack->started_by));
+}
+
 const struct ack *acks_walk(struct acks *acks, struct map_walk *walk)
 {
     return map_walk_next(&acks->store.items, walk);

@@ -96,6 +96,8 @@ bool acks_merge(struct acks *acks, str records, size_t *ret_changed, struct err 
 
 // The acknowledgement that covers a firing alert now, or NULL. `acks` may be NULL.
 const struct ack *acks_covering(const struct acks *acks, const struct alert *firing, time_ns now);
+// Did an acknowledged episode of this firing alert come before the current one?
+bool acks_precede(const struct acks *acks, const struct alert *firing);
 const struct ack *acks_walk(struct acks *acks,
                             struct map_walk *walk); // in any state; NULL: no more
 

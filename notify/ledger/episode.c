@@ -77,6 +77,8 @@ static void observe_firing(struct ledger_episode *e, const struct notify_alert *
     case EPISODE_SENT:
         if (e->starts_at == TIME_UNSET)
             e->starts_at = a->starts_at.t;
+        else if (a->follows_acknowledged && a->starts_at.t > e->starts_at)
+            owe_firing(e, a, now);
         return;
     case EPISODE_NONE:
     case EPISODE_OPEN:

@@ -2,7 +2,8 @@
 // episode.h: what one destination has received, and is still owed, about one alert.
 //
 // An episode is one firing period of a label set. A resolution that a flush has seen separates two
-// episodes; a different startsAt does not, because replicas of a sender disagree about it.
+// episodes; a different startsAt does not, because replicas of a sender disagree about it. After an
+// acknowledged episode a later startsAt is enough: the person may believe that the outage is over.
 //
 //          fires          delivered           resolves                delivered
 //   NONE ─────────► OWED ───────────► SENT ──────────────► RESOLVING ───────────► CLOSED

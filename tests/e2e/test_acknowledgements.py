@@ -54,6 +54,30 @@ class Acknowledgements(OnCall):
         self.sink.wait(1, peer="boss", status="firing")
         self.assertEqual(self.acknowledged(am), [])
 
+    def test_an_episode_that_follows_between_two_flushes_is_notified_once(self):
+        config = json.loads(self.config(repeat="1h", escalate_after="1h"))
+        config["route"]["group_interval"] = "3s"
+        peers = self.cluster("ab", json.dumps(config))
+        self.fire(peers[0], "h1")
+        self.sink.wait(1, peer="team")
+        self.acknowledge(peers[0], "h1")
+        wait_for("the other peer to have it", lambda: self.acknowledged(peers[1]))
+        self.resolve(peers[0], "h1")
+        self.fire(peers[0], "h1")
+        peers[1].post_alerts([self.firing["h1"]])
+        self.sink.wait(2, peer="team", status="firing")
+        holds("two notifications", lambda: len(self.sink.find(status="firing")) == 2, 4, seen=lambda: self.sink.messages)
+
+    def test_an_escalation_that_would_be_deduplicated_away_is_rejected(self):
+        am = self.single()
+        config = json.loads(self.config())
+        config["route"]["routes"][1]["receiver"] = "team"
+        with open(am.config_path, "w") as file:
+            json.dump(config, file)
+        reply = request("POST", am.address, "/-/reload")
+        self.assertEqual(reply.status, 500)
+        self.assertIn('routes with the matchers {}/{alertname="Down"} have the receiver "team"', reply.text)
+
     def test_a_contested_resolution_ends_it(self):
         """A sender that reuses startsAt looks like two that disagree, so its second resolution is delayed."""
         am = self.single(self.config(escalate_after="1h"))
