@@ -34,6 +34,7 @@ static const char *const SCHEMA[] = {
     " other_time INTEGER, signature INTEGER, source INTEGER, details BLOB)",
     "CREATE INDEX events_by_time ON events (time, subject, kind, signature, other_time)",
     "CREATE INDEX events_by_subject ON events (subject, kind, time)",
+    "CREATE INDEX gaps ON events (time) WHERE " IS_GAP,
     "CREATE TABLE alerts (fingerprint INTEGER UNIQUE, labels BLOB)",
     "CREATE TABLE cursors (source INTEGER PRIMARY KEY, seq INTEGER, time INTEGER)",
     "CREATE TABLE state (id INTEGER, pruned_until INTEGER)",
@@ -188,7 +189,7 @@ static void open_db(struct history_db *db)
     if (db->error_code != SQLITE_OK) {
         history_db_close(db);
     } else if (db->has_lost_file) {
-        history_db_write_gap(db, db->now, S("damaged database"));
+        history_db_write_gap(db, history_db_complete_since(db), S("damaged database"));
         db->has_lost_file = false;
     } else if (has_crashed) {
         time_ns last = history_sql_number(db, history_sql(db, "SELECT max(time) FROM events"));

@@ -6,6 +6,9 @@
 #include "alertmanager/history/history_db.h"
 
 // The columns that history_db_row reads.
+#define IS_GAP "kind = 8" // a partial index needs the number in the text
+static_assert(HISTORY_GAP == 8, "IS_GAP");
+
 #define EVENT_COLUMNS "seq, kind, subject, time, other_time, details"
 
 struct history_db {

@@ -136,6 +136,21 @@ static uint64_t required_signature(const struct history_filter *filter, struct h
     return bits;
 }
 
+// A gap is recorded when it ends, which may be after the range that it reaches into.
+static void visit_later_gap(struct history_scan *scan, struct history_db *db)
+{
+    sqlite3_stmt *s = history_sql(db,
+                                  "SELECT seq FROM events INDEXED BY gaps WHERE " IS_GAP
+                                  " AND time >= ?1 AND other_time < ?1 ORDER BY time LIMIT 1",
+                                  scan->filter.to);
+    if (!history_sql_next(db, s))
+        return;
+    struct history_event e = {.kind = HISTORY_GAP};
+    scan->seq = sqlite3_column_int64(s, 0);
+    read_details(scan, db, &scan->row_mem, &e);
+    scan->visit(scan, db, &e);
+}
+
 void history_scan_run(struct history_scan *scan, struct history_db *db)
 {
     const struct history_filter *filter = &scan->filter;
@@ -143,6 +158,8 @@ void history_scan_run(struct history_scan *scan, struct history_db *db)
     unsigned kinds = filter->kinds;
     if (filter->receiver.n > 0)
         kinds &= HISTORY_KINDS_NOTIFICATION | HISTORY_KIND_BIT(HISTORY_GAP);
+    if (at->kind == 0 && (kinds & HISTORY_KIND_BIT(HISTORY_GAP)))
+        visit_later_gap(scan, db);
     if (at->kind == 0 || at->time >= filter->to)
         *at = (struct history_position){filter->to, INT64_MIN, HISTORY_FIRING};
     int64_t signature = (int64_t)required_signature(filter, db);

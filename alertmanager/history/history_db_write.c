@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Merging events into the history, and exporting them to peers.
 //
-// A merge only ever widens a row, and ignores differences of SAME_TIME_WITHIN. So a row that peers
-// pass to each other soon stops changing.
+// A merge only ever widens a row, so a row that peers pass to each other soon stops changing. It
+// then has the same time on all of them, which lets any peer continue another's cursor.
 #include "alertmanager/history/history_db_internal.h"
 #include "alertmanager/states/alert.h"
 #include "base/text/pb.h"
 
-#define SAME_TIME_WITHIN     DUR_SECONDS(2) // peers see an alert change at slightly different times
 #define FAILURE_UPDATE_EVERY DUR_SECONDS(10)
 #define CANDIDATES_MAX       64 // earlier rows of a subject that an event is compared with
 #define TRANSACTION_SHARE    64 // of the size limit, so that the write-ahead log stays small
@@ -16,7 +15,8 @@
 struct writer {
     struct history_db *db;
     uint64_t source;
-    struct arena mem; // of one event
+    time_ns given_time, given_other_time; // of the event that is being written, before any merge
+    struct arena mem;                     // of one event
     struct buf details;
 };
 
@@ -38,14 +38,17 @@ static str details_of(struct writer *w, struct history_event e)
     return buf_str(&w->details);
 }
 
+// A row is not exported to its source, so one that a merge has widened counts as this peer's own.
 static void insert(struct writer *w, const struct history_event *e)
 {
     struct history_db *db = w->db;
+    uint64_t source =
+        e->time == w->given_time && e->other_time == w->given_other_time ? w->source : 0;
     uint64_t signature =
         e->kind == HISTORY_GAP ? UINT64_MAX : e->signature | history_signature(e->labels);
     sqlite3_stmt *s = history_sql(db, "INSERT INTO events VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
                                   (int64_t)++db->status.last_seq, e->kind, (int64_t)e->subject,
-                                  e->time, e->other_time, (int64_t)signature, (int64_t)w->source);
+                                  e->time, e->other_time, (int64_t)signature, (int64_t)source);
     history_sql_bind(s, 8, details_of(w, *e));
     history_sql_run(db, s);
     if (history_kind_is_of_alert(e->kind) && e->kind != HISTORY_RESOLVED) {
@@ -99,17 +102,18 @@ static bool is_same_episode(const struct history_event *a, const struct history_
 
 static bool widens(const struct history_event *e, const struct history_event *known)
 {
-    if (e->time < sub_saturated(known->time, SAME_TIME_WITHIN))
+    if (e->time < known->time)
         return true;
     if (!e->other_time || !known->other_time)
         return e->other_time != 0;
-    return !is_start_unseen(e) &&
-           e->other_time > add_saturated(known->other_time, SAME_TIME_WITHIN);
+    return !is_start_unseen(e) && e->other_time > known->other_time;
 }
 
-// The annotations are those of the episode's start.
+// The annotations are those of the episode's start. Two resolutions without a start do not make
+// one.
 static void absorb(struct history_event *e, const struct history_event *known)
 {
+    bool stays_unseen = is_start_unseen(e) && is_start_unseen(known);
     if (known->time <= e->time) {
         e->time = known->time;
         e->annotations = known->annotations;
@@ -120,6 +124,8 @@ static void absorb(struct history_event *e, const struct history_event *known)
         e->ends_at = known->ends_at;
         e->outcome = known->outcome;
     }
+    if (stays_unseen)
+        e->other_time = e->time;
 }
 
 static void remove_episode(struct writer *w, const struct stored *episode)
@@ -193,7 +199,7 @@ static bool is_duplicate(const struct history_event *e, const struct history_eve
 // Merges `known` into its duplicate `e`. False: `e` has nothing new.
 static bool merge_duplicate(struct history_event *e, const struct history_event *known)
 {
-    bool is_earlier = e->time < sub_saturated(known->time, SAME_TIME_WITHIN);
+    bool is_earlier = e->time < known->time;
     if (e->kind != HISTORY_FAILED) // only the peer that had the request knows who expired a silence
         return is_earlier || (e->user.n > 0 && known->user.n == 0);
     bool is_later = e->other_time > add_saturated(known->other_time, FAILURE_UPDATE_EVERY);
@@ -240,6 +246,8 @@ static bool write_record(struct writer *w, str record)
     if (is_too_old(w, &e))
         return true;
     arena_clear(&w->mem);
+    w->given_time = e.time;
+    w->given_other_time = e.other_time;
     (e.kind == HISTORY_FIRING ? write_episode : write_event)(w, &e);
     return true;
 }

@@ -50,6 +50,20 @@ class History(OnCall):
         self.settle([b.start(), c.start()])
         self.expect_kinds([b, c], story)
 
+    def test_a_cursor_continues_on_another_peer(self):
+        peers = self.cluster("ab", self.quiet_config())
+        names = [f"h{i}" for i in range(30)]
+        self.fire(peers[0], *names)
+        peers[1].post_alerts(list(self.firing.values()))
+
+        def hosts_of_alternating_pages():
+            found, page = [], {"next": ""}
+            while "next" in page:
+                page = self.history(peers[len(found) // 10 % 2], kind="firing", limit=10, cursor=page["next"])
+                found += [e["labels"]["host"] for e in page["events"]]
+            return sorted(found)
+        wait_for("each event once", lambda: hosts_of_alternating_pages() == sorted(names), alive=peers)
+
     def test_failed_attempts_are_one_event_that_names_the_delivery(self):
         am = self.single(self.quiet_config())
         self.sink.answers["/hook/team"] = 503
@@ -131,6 +145,8 @@ class History(OnCall):
         wait_for("a new history", lambda: am.metric("tocsin_history_events_written_total") == 2)
         self.assertEqual(sorted(kinds(self.events(am))), ["delivered", "firing", "gap"])
         self.assertTrue(os.path.exists(path + ".corrupt"))
+        self.assertEqual([e["cause"] for e in self.events(am, to="1h", limit=1)], ["damaged database"])
+        self.assertEqual(self.history(am, "/summary", to="1h")["gaps"], 1)
 
     def test_a_hanging_history_delays_neither_notifications_nor_the_shutdown(self):
         am = self.world.alertmanager("a", self.quiet_config(), cluster=False)

@@ -132,7 +132,7 @@ static void observe(struct peer *p, struct rand *rand, size_t index, bool sees_a
 
 static void peers_agree_on_each_episode_once(UNUSED void **state)
 {
-    for (uint64_t seed = 1; seed <= 20; seed++) {
+    for (uint64_t seed = 1; seed <= 40; seed++) {
         struct rand rand;
         struct peer peers[PEERS];
         rand_seed(&rand, seed);
@@ -150,6 +150,8 @@ static void peers_agree_on_each_episode_once(UNUSED void **state)
             for (size_t i = 0; i < (size_t)PEERS * PEERS; i++)
                 has_changed |= i / PEERS != i % PEERS && pull(&peers[i / PEERS], &peers[i % PEERS]);
         }
+        struct collector of_first;
+        find(&peers[0], HISTORY_FIRING, &of_first);
         for (size_t i = 0; i < PEERS; i++) {
             struct collector fired, resolved;
             find(&peers[i], HISTORY_FIRING, &fired);
@@ -160,6 +162,8 @@ static void peers_agree_on_each_episode_once(UNUSED void **state)
                 assert_in_range(fired.found[k].time - start_of(EPISODES - 1 - k), 0,
                                 DUR_SECONDS(5));
                 assert_int_equal(fired.found[k].other_time, resolved.found[k].time);
+                assert_int_equal(fired.found[k].time, of_first.found[k].time);
+                assert_int_equal(fired.found[k].other_time, of_first.found[k].other_time);
             }
             peer_done(&peers[i]);
         }
