@@ -108,7 +108,7 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "0: -memory.allowedPercent decides"),
         F("memory.allowedPercent", FLAG_FLOAT, memory_allowed_percent, "60",
           "Memory budget as a percentage of the cgroup's limit, GOMEMLIMIT or the machine's "
-          "memory. It applies only if it is given; otherwise the budget is 90 percent"),
+          "memory. Without this flag the budget is 90 percent; upstream's default is not used"),
         F("metrics.exposeMetadata", FLAG_BOOL, metrics_expose_metadata, "false",
           "Whether to write HELP and TYPE lines at /metrics"),
         F("notifier.blackhole", FLAG_BOOL, notifier_blackhole, "false",

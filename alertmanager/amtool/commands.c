@@ -41,7 +41,7 @@ static struct flags_command alert_command(struct amtool *t, struct arena *mem)
              F("start", FLAG_STR, alert.start, NULL, "When the alert started firing." RFC3339_HELP),
              F("end", FLAG_STR, alert.end, NULL, "When the alert resolves." RFC3339_HELP),
              F("annotation", FLAG_STRS, alert.annotations, NULL,
-               "An annotation: name=value. Repeatable.")),
+               "An annotation: name=value or name=\"two words\". Repeatable.")),
          ARGS("labels", "Labels of the alert.")},
     };
     return (struct flags_command){.name = "alert", .help = "Show or post alerts.", COMMANDS(list)};
@@ -66,7 +66,7 @@ static struct flags_command silence_add_command(struct amtool *t, struct arena *
               F("comment", FLAG_STR, silence.comment, NULL, "The reason for the silence.",
                 .short_name = 'c'),
               F("annotation", FLAG_STRS, silence.annotations, NULL,
-                "An annotation: name=value. Repeatable.")),
+                "An annotation: name=value or name=\"two words\". Repeatable.")),
         ARGS("matcher-groups", "Matchers of the alerts to silence.")};
 }
 
@@ -173,7 +173,7 @@ static struct flags_command receivers_command(struct amtool *t, struct arena *me
                F("integration", FLAG_STR, test.integration, NULL,
                  "Only this integration, for instance slack[0]."),
                F("annotation", FLAG_STRS, alert.annotations, NULL,
-                 "An annotation: name=value. Repeatable.")),
+                 "An annotation: name=value or name=\"two words\". Repeatable.")),
          .args = copy,
          .arg_count = ARRAY_LEN(args)},
     };

@@ -170,7 +170,7 @@ void output_decisions(struct buf *out, const struct output *o, const struct json
     }
     defer(buf_done) struct buf text = {0};
     buf_put(&text, o->kind == OUTPUT_EXTENDED
-                       ? S("Decided At\tSince\tPeer\tIntegration\tReceiver\tGroup\tDecision\t\n")
+                       ? S("Decided At\tSince\tMember\tIntegration\tReceiver\tGroup\tDecision\t\n")
                        : S("Decided At\tReceiver\tGroup\tDecision\t\n"));
     for (size_t i = 0; i < groups->count; i++) {
         json_each (v, member(groups->items[i], "decisions"))
