@@ -42,8 +42,8 @@ LOAD_FACTOR_MAX = 10
 LOG_TAIL_BYTES = 4000
 
 # What sanitizers and our own panic print: never acceptable, whatever the exit code is.
-CRASH = re.compile(r"ERROR: AddressSanitizer|ERROR: LeakSanitizer|runtime error:|Assertion .* failed|^panic: ",
-                   re.MULTILINE)
+CRASH = re.compile(r"ERROR: AddressSanitizer|ERROR: LeakSanitizer|WARNING: ThreadSanitizer|runtime error:"
+                   r"|Assertion .* failed|^panic: ", re.MULTILINE)
 
 # Keys and settings of whoever runs the tests are not for the programs under test.
 for _name in [name for name in os.environ if name.startswith("AWS_")]:

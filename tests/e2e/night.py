@@ -109,11 +109,11 @@ class Night:
         go("#/alerts", "failing since")
         page.wait("document.querySelector('.strip i')")
         page.click("Comment…", ".card", having="CPU above")
-        page.fill("#creator", "ben")
+        page.fill("#creator", "web-on-call")
         page.fill("#comment", "Scaling out the web pool")
         yield "acknowledging"
         page.click("Acknowledge", "dialog")
-        page.wait_text("Acknowledged by ben")
+        page.wait_text("Acknowledged by web-on-call")
         page.click("×", ".notices")
         page.click("PostgreSQL")
         yield "alerts"
@@ -210,7 +210,7 @@ def take_pictures(folder):
         night = Night(world, 3)
         add_past(night)
         page = chromium.open(night.url)
-        page.wait("document.querySelector('nav') && !localStorage.setItem('defaultCreator', 'ben')")
+        page.wait("document.querySelector('nav') && !localStorage.setItem('defaultCreator', 'web-on-call')")
         for name in itertools.chain(night.tour(page), tour_of_the_past(night, page)):
             for width, size in (("narrow", browser.NARROW), ("wide", browser.WIDE)):
                 for colours in ("dark", "light"):

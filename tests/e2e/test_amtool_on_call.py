@@ -38,7 +38,7 @@ class AmtoolOnCall(OnCall):
         self.assertEqual(self.amtool("-o", "json", "alert", "query"), before)
         self.assertEqual(self.amtool("ack", "-q"), made.stdout)
         self.assertRegex(self.amtool("ack", "host=h1"), r'Comment\n\S+ +alertname="Down" host="h1" .* ann +on\\nit\\x1b\[2J\n$')
-        self.amtool("ack", "undo", "-a", "bob", made.stdout.strip())
+        self.amtool("ack", "undo", "-a", "lead", made.stdout.strip())
         self.assertEqual(self.acknowledged(self.am), [])
         self.assertIn("no active acknowledgement", self.run_amtool("ack", "undo", made.stdout.strip(), status=1).stderr)
 
@@ -46,7 +46,7 @@ class AmtoolOnCall(OnCall):
         table = self.wait_for_line("1 resolved", "history", "host=h1")
         self.assertEqual([line.split()[3] for line in table.splitlines()[1:]],
                          ["firing", "failed", "delivered", "acknowledgement", "acknowledgement", "resolved", "delivered"])
-        self.assertIn('Down{host="h1"}: undone; by bob', table)
+        self.assertIn('Down{host="h1"}: undone; by lead', table)
         self.assertIn('firing Down{host="h2"}', self.amtool("-o", "extended", "history", "--kind=delivered"))
         self.assertEqual(json.loads(self.amtool("-o", "json", "history", "host=h1")), self.events(self.am, filter="host=h1"))
         self.assertRegex(self.amtool("history", "summary"), r"(?s)\nDown +2 .*\nteam +\d +1\n")

@@ -246,7 +246,7 @@ class Ui(PageTest):
         page = self.page
         self.go("")
         self.wait_cards(*FIRING)
-        page.evaluate("localStorage.defaultCreator = 'ben'")
+        page.evaluate("localStorage.defaultCreator = 'web-on-call'")
         page.press("?")
         page.wait_text("Acknowledge the group", "dialog")
         page.press("Escape")
@@ -277,7 +277,7 @@ class Ui(PageTest):
         post(3600)
         self.addCleanup(post, 0)
 
-    def show_card(self, count, search="", creator="ben"):
+    def show_card(self, count, search="", creator="web-on-call"):
         """The card of the alerts named Ack, with live updates paused."""
         self.go(f"#/alerts?filter={quote('{alertname=Ack}')}&search={search}")
         self.page.wait_text(f"{count} alerts in 1 group")
@@ -320,7 +320,7 @@ class Ui(PageTest):
         self.show_card(8, search="wanted")
         self.fire(shown[8])
         self.page.click("Acknowledge")
-        self.page.wait_text("8 of 9 acknowledged by ben")
+        self.page.wait_text("8 of 9 acknowledged by web-on-call")
         self.assert_acknowledged(shown[:8])
         self.page.click("Undo", ".notices")
         self.page.wait_gone("acknowledged")

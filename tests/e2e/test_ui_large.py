@@ -98,7 +98,7 @@ class Large(unittest.TestCase):
 
         page = self.browser.open(f"http://{am.address}/#/alerts?group=&customGrouping")
         page.wait_text(f"{ALERTS:,} alerts in 1 group")
-        page.evaluate("localStorage.defaultCreator = 'ben'")
+        page.evaluate("localStorage.defaultCreator = 'web-on-call'")
         print("acknowledging all, then the history:")
         self.timed(am, page, lambda: page.click("Acknowledge"),
                    "document.querySelector('.card').innerText.includes('Acknowledged by')")

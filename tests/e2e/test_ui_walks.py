@@ -30,12 +30,12 @@ class Walks(PageTest):
         page.click("Copy link")
         page.click("Silence", ".card")
         page.wait_text("3 alerts will be silenced", "dialog")
-        page.type("ben")  # once for each browser
+        page.type("web-on-call")  # once for each browser
         page.click("Create silence", "dialog")
         page.wait_text("21 suppressed")
         self.assertEqual(page.clicks, 4)
         page.go(page.evaluate("copied"))
-        page.wait_text("Silenced by ben until", ".body")
+        page.wait_text("Silenced by web-on-call until", ".body")
         page.click("Undo", ".notices")
         page.wait_gone("Silenced by")
 
