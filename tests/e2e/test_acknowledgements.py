@@ -82,7 +82,9 @@ class Acknowledgements(OnCall):
         """A sender that reuses startsAt looks like two that disagree, so its second resolution is delayed."""
         am = self.single(self.config(escalate_after="1h"))
         self.fire(am, "h1")
+        self.sink.wait(1, peer="team", status="firing")
         self.resolve(am, "h1")
+        self.sink.wait(1, peer="team", status="resolved")
         self.expect_quiet(2)
         alert_again = {**self.firing["h1"], "endsAt": rfc3339(3600)}
         am.post_alerts([alert_again])
