@@ -99,6 +99,11 @@ struct url_params args_filters(struct amtool *t, size_t extra)
     return p;
 }
 
+void args_add_param(struct url_params *p, const char *name, str value)
+{
+    p->items[p->count++] = (struct url_param){str_c(name), value};
+}
+
 // Each matcher of a set as a text of its own.
 static bool take_apart(struct amtool *t, str set, struct flag_strs *ret, struct err *err)
 {

@@ -26,6 +26,7 @@ void args_warn(struct amtool *t, str doubtful, size_t found);
 
 // A query with the parameter `filter` for each argument, and room for `extra` more parameters.
 struct url_params args_filters(struct amtool *t, size_t extra);
+void args_add_param(struct url_params *p, const char *name, str value); // into that room
 
 // The matchers of all arguments, in their order; the first one has been logged by args_complete.
 // They live in t->mem; the caller calls matchers_done, also after an error. Errors: ERR_SYNTAX.

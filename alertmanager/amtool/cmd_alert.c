@@ -6,11 +6,6 @@
 
 #define FIXED_PARAMS 5
 
-static void add_param(struct url_params *p, const char *name, str value)
-{
-    p->items[p->count++] = (struct url_param){str_c(name), value};
-}
-
 static str bool_text(bool b)
 {
     return b ? S("true") : S("false");
@@ -23,14 +18,14 @@ static struct url_params query_params(struct amtool *t)
         .items = arena_array(&t->mem, struct url_param, t->args.count + FIXED_PARAMS)};
     bool has_state =
         t->alerts.active || t->alerts.silenced || t->alerts.inhibited || t->alerts.unprocessed;
-    add_param(&p, "active", bool_text(t->alerts.active || !has_state));
-    add_param(&p, "inhibited", bool_text(t->alerts.inhibited));
-    add_param(&p, "silenced", bool_text(t->alerts.silenced));
-    add_param(&p, "unprocessed", bool_text(t->alerts.unprocessed));
+    args_add_param(&p, "active", bool_text(t->alerts.active || !has_state));
+    args_add_param(&p, "inhibited", bool_text(t->alerts.inhibited));
+    args_add_param(&p, "silenced", bool_text(t->alerts.silenced));
+    args_add_param(&p, "unprocessed", bool_text(t->alerts.unprocessed));
     if (t->alerts.receiver.n)
-        add_param(&p, "receiver", t->alerts.receiver);
+        args_add_param(&p, "receiver", t->alerts.receiver);
     for (size_t i = 0; i < t->args.count; i++)
-        add_param(&p, "filter", t->args.items[i]);
+        args_add_param(&p, "filter", t->args.items[i]);
     return p;
 }
 

@@ -17,11 +17,6 @@ struct inquiry {
 
 // ---- the request -------------------------------------------------------------------------------
 
-static void add_param(struct url_params *p, const char *name, str value)
-{
-    p->items[p->count++] = (struct url_param){str_c(name), value};
-}
-
 static str time_text(time_ns time, struct arena *mem)
 {
     struct buf text = {.mem = mem};
@@ -63,11 +58,11 @@ static bool inquiry_open(struct inquiry *q, struct amtool *t, struct err *err)
     if (q->from >= to)
         return err_set(err, ERR_INVALID, "--from must be before %s",
                        t->history.to.n ? "--to" : "now");
-    add_param(&q->query, "from", time_text(q->from, &t->mem));
+    args_add_param(&q->query, "from", time_text(q->from, &t->mem));
     if (t->history.to.n)
-        add_param(&q->query, "to", time_text(to, &t->mem));
+        args_add_param(&q->query, "to", time_text(to, &t->mem));
     if (t->history.receiver.n)
-        add_param(&q->query, "receiver", t->history.receiver);
+        args_add_param(&q->query, "receiver", t->history.receiver);
     return client_open(&q->client, t, err);
 }
 
@@ -117,10 +112,11 @@ static bool fetch_pages(struct inquiry *q, struct buf *events, const json **ret_
     str cursor = S("");
     do {
         struct client_call call = {.op = CLIENT_GET_HISTORY, .query = q->query};
-        add_param(&call.query, "limit",
-                  arena_printf(&t->mem, "%d", (int)MIN(left, (uint64_t)HISTORY_PAGE_EVENTS_MAX)));
+        args_add_param(
+            &call.query, "limit",
+            arena_printf(&t->mem, "%d", (int)MIN(left, (uint64_t)HISTORY_PAGE_EVENTS_MAX)));
         if (cursor.n)
-            add_param(&call.query, "cursor", cursor);
+            args_add_param(&call.query, "cursor", cursor);
         if (!client_do(&q->client, &call, err))
             return false;
         const json *page = member(call.value, "events");
@@ -141,9 +137,9 @@ bool cmd_history_query(struct amtool *t, struct err *err)
     if (!inquiry_open(&q, t, err))
         return false;
     for (size_t i = 0; i < t->history.kinds.count; i++)
-        add_param(&q.query, "kind", t->history.kinds.items[i]);
+        args_add_param(&q.query, "kind", t->history.kinds.items[i]);
     if (t->history.kinds.count > 0)
-        add_param(&q.query, "kind", S("gap"));
+        args_add_param(&q.query, "kind", S("gap"));
     if (!fetch_pages(&q, &fetched, &last, err))
         return false;
 
@@ -166,7 +162,8 @@ bool cmd_history_summary(struct amtool *t, struct err *err)
     struct inquiry q;
     if (!inquiry_open(&q, t, err))
         return false;
-    add_param(&q.query, "top", arena_printf(&t->mem, "%llu", (unsigned long long)t->history.top));
+    args_add_param(&q.query, "top",
+                   arena_printf(&t->mem, "%llu", (unsigned long long)t->history.top));
     struct client_call call = {.op = CLIENT_GET_SUMMARY, .query = q.query};
     if (!client_do(&q.client, &call, err))
         return false;

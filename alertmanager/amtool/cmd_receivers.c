@@ -7,9 +7,9 @@
 static struct url_params query_params(struct amtool *t)
 {
     struct url_params p = {.items = arena_array(&t->mem, struct url_param, 2)};
-    p.items[p.count++] = (struct url_param){S("receiver"), t->test.receiver.items[0]};
+    args_add_param(&p, "receiver", t->test.receiver.items[0]);
     if (t->test.integration.n)
-        p.items[p.count++] = (struct url_param){S("integration"), t->test.integration};
+        args_add_param(&p, "integration", t->test.integration);
     return p;
 }
 

@@ -8,7 +8,7 @@ static struct url_params query_params(struct amtool *t)
 {
     struct url_params p = args_filters(t, 1);
     if (t->alerts.receiver.n)
-        p.items[p.count++] = (struct url_param){S("receiver"), t->alerts.receiver};
+        args_add_param(&p, "receiver", t->alerts.receiver);
     return p;
 }
 
