@@ -29,15 +29,6 @@ static bool check_templates(const struct rule_file_options *opt, const struct ya
     return err_list_end(&problems, ERR_SYNTAX, err);
 }
 
-static bool has_name_label(const struct yaml_str_map *labels)
-{
-    for (size_t i = 0; i < labels->count; i++) {
-        if (str_eq(labels->items[i].key, S("__name__")))
-            return true;
-    }
-    return false;
-}
-
 // *line is that of the rule, and may become a more exact one. So in the following functions.
 static bool check_rule_keys(const struct rule_raw *raw, uint32_t *line, struct err *err)
 {
@@ -45,7 +36,7 @@ static bool check_rule_keys(const struct rule_raw *raw, uint32_t *line, struct e
         return err_set(err, ERR_INVALID, "either `record` or `alert` must be set");
     if (raw->expr.n == 0)
         return err_set(err, ERR_INVALID, "expression can't be empty");
-    if (has_name_label(&raw->labels))
+    if (yaml_str_map_find(&raw->labels, S("__name__")))
         return err_set(err, ERR_INVALID, "invalid rule label __name__");
     if (raw->unknown.text.n == 0)
         return true;

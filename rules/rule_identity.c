@@ -51,26 +51,18 @@ struct fit {
     const struct labels *alert;
 };
 
-static bool find_value(const struct yaml_str_map *labels, str name, str *ret)
-{
-    for (size_t i = 0; i < labels->count; i++) {
-        if (str_eq(labels->items[i].key, name)) {
-            *ret = labels->items[i].value;
-            return true;
-        }
-    }
-    return false;
-}
-
 // In the order of precedence of alerting_labels. `value` is the lowest one's.
 static bool label_fits(const struct fit *f, str name, str value)
 {
+    const str *written = yaml_str_map_find(&f->conf->labels, name);
+    if (!written)
+        written = yaml_str_map_find(&f->group->labels, name);
     if (str_eq(name, S("alertname")))
         value = f->conf->name;
     else if (str_eq(name, S("alertgroup")) && !f->shared->no_alertgroup_label)
         value = f->group->name;
-    else if (!find_value(&f->conf->labels, name, &value))
-        find_value(&f->group->labels, name, &value);
+    else if (written)
+        value = *written;
     return rule_text_is_template(value) || str_eq(value, labels_value(f->alert, name, NULL));
 }
 

@@ -41,28 +41,6 @@ static void inherit(struct route *r, const struct config_route *written, const s
         written->is_escalation.is_set ? written->is_escalation.value : from->is_escalation;
 }
 
-// Both lists are sorted; of equal names the child's value counts.
-static struct yaml_str_map merge_labels(const struct yaml_str_map *parent,
-                                        const struct yaml_str_map *own, struct arena *mem)
-{
-    if (!parent || parent->count == 0)
-        return *own;
-    if (own->count == 0)
-        return *parent;
-    struct yaml_str_map merged = {
-        .items = arena_array(mem, struct yaml_str_pair, parent->count + own->count)};
-    size_t p = 0, o = 0;
-    while (p < parent->count || o < own->count) {
-        int order = p == parent->count ? 1
-                    : o == own->count  ? -1
-                                       : str_cmp(parent->items[p].key, own->items[o].key);
-        merged.items[merged.count++] = order < 0 ? parent->items[p] : own->items[o];
-        p += order <= 0;
-        o += order >= 0;
-    }
-    return merged;
-}
-
 static struct str_list sorted(const struct str_list *list, struct arena *mem)
 {
     struct str_list copy = {arena_array(mem, str, list->count), list->count};
@@ -138,7 +116,8 @@ static bool compile(struct compiler *c, const struct config_route *written,
     inherit(r, written, parent);
     if (written->has_group_by)
         r->group_by = sorted(&r->group_by, c->mem);
-    r->labels = merge_labels(parent ? &parent->labels : NULL, &written->labels, c->mem);
+    r->labels =
+        parent ? yaml_str_map_merge(parent->labels, written->labels, c->mem) : written->labels;
     r->mute_names = written->mute_intervals;
     r->active_names = written->active_intervals;
     r->mute_intervals = resolve(c, &r->mute_names);

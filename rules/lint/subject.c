@@ -9,23 +9,6 @@
 
 #define EXCERPT_BYTES_MAX 120
 
-// Both are sorted by name; `over` wins.
-static struct yaml_str_map merge_labels(struct arena *mem, struct yaml_str_map under,
-                                        struct yaml_str_map over)
-{
-    struct yaml_str_map merged = {
-        .items = arena_array(mem, struct yaml_str_pair, under.count + over.count + 1)};
-    size_t i = 0, j = 0;
-    while (i < under.count || j < over.count) {
-        int order = i == under.count  ? 1
-                    : j == over.count ? -1
-                                      : str_cmp(under.items[i].key, over.items[j].key);
-        merged.items[merged.count++] = order < 0 ? under.items[i] : over.items[j++];
-        i += order <= 0;
-    }
-    return merged;
-}
-
 static struct yaml_str_map external_labels(const struct subject *s)
 {
     const struct rule_template_env *te = s->templates;
@@ -51,8 +34,8 @@ void subject_analyse(struct subject *s)
     s->flow = (struct flow){.mem = s->mem, .find_recorded = find_recorded, .owner = s};
     s->expr = group->type == RULE_PROMETHEUS ? mql_parse(rule->expr, s->mem, NULL) : NULL;
     s->result = s->expr ? flow_follow(&s->flow, s->expr) : shapes_of(s->mem, SHAPE_UNKNOWN);
-    s->labels =
-        merge_labels(s->mem, merge_labels(s->mem, external_labels(s), group->labels), rule->labels);
+    s->labels = yaml_str_map_merge(external_labels(s), group->labels, s->mem);
+    s->labels = yaml_str_map_merge(s->labels, rule->labels, s->mem);
 }
 
 void subject_warn(const struct subject *s, enum lint_check check, struct lint_span span,

@@ -181,15 +181,6 @@ static bool find_text(str lines, str key, str value, struct lint_span span, str 
 
 // ---- findings ----------------------------------------------------------------------------------
 
-static const str *find_value(const struct yaml_str_map *map, str key)
-{
-    for (size_t i = 0; i < map->count; i++) {
-        if (str_eq(map->items[i].key, key))
-            return &map->items[i].value;
-    }
-    return NULL;
-}
-
 static bool find_name(str lines, const struct rule_conf *rule, str *ret)
 {
     return find_text(lines, rule->is_recording ? S("record") : S("alert"), rule->name,
@@ -206,12 +197,12 @@ static bool find_span(const struct lint_source *source, const struct lint_findin
     case LINT_IN_EXPR:
         return find_text(lines, S("expr"), f->rule->expr, f->span, ret);
     case LINT_IN_ANNOTATION:
-        value = find_value(&f->rule->annotations, key);
+        value = yaml_str_map_find(&f->rule->annotations, key);
         break;
     case LINT_IN_LABEL:
-        value = find_value(&f->rule->labels, key);
+        value = yaml_str_map_find(&f->rule->labels, key);
         if (!value) {
-            value = find_value(&f->group->labels, key);
+            value = yaml_str_map_find(&f->group->labels, key);
             lines = text_of_lines(source, f->group->lines);
         }
         break;

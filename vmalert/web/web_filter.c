@@ -192,12 +192,8 @@ static str alert_label(const void *labels, str name)
 
 static str rule_label(const void *labels, str name)
 {
-    const struct yaml_str_map *m = labels;
-    for (size_t i = 0; i < m->count; i++) {
-        if (str_eq(m->items[i].key, name))
-            return m->items[i].value;
-    }
-    return (str){0};
+    const str *value = yaml_str_map_find(labels, name);
+    return value ? *value : (str){0};
 }
 
 static bool contains_nocase(str text, str part)

@@ -58,15 +58,6 @@ static bool read_range(const struct url_params *params, dur_ns *ret, struct err 
            err_set(err, ERR_INVALID, "range must be a duration from 1m to 7d");
 }
 
-static bool has_key(const struct yaml_str_map *map, str key)
-{
-    for (size_t i = 0; i < map->count; i++) {
-        if (str_eq(map->items[i].key, key))
-            return true;
-    }
-    return false;
-}
-
 // Those labels of the alert that its series is sure to have.
 static size_t series_labels(const struct subject *s, struct label ret[ONLY_LABELS_MAX])
 {
@@ -76,7 +67,7 @@ static size_t series_labels(const struct subject *s, struct label ret[ONLY_LABEL
                           labels_value_at(s->alert->labels, i)};
         bool is_added = str_eq(l.name, S("alertname")) || str_eq(l.name, S("alertgroup")) ||
                         str_starts(l.name, S("exported_")) ||
-                        has_key(&s->alerting->rule.labels, l.name);
+                        yaml_str_map_find(&s->alerting->rule.labels, l.name);
         if (!is_added && label_name_is_valid(NAME_CLASSIC, l.name))
             ret[count++] = l;
     }

@@ -14,15 +14,6 @@ static void set_defaults(struct yaml_binder *b, void *to)
 
 // ---- headers ------------------------------------------------------------------------------------
 
-static bool has_header(const struct email_conf *c, str name)
-{
-    for (size_t i = 0; i < c->headers.count; i++) {
-        if (str_eq(c->headers.items[i].key, name))
-            return true;
-    }
-    return false;
-}
-
 // Names count without regard to case; from here on they are canonical.
 static bool check_headers_unique(struct yaml_binder *b, struct email_conf *c)
 {
@@ -45,7 +36,7 @@ static bool check_threading(struct yaml_binder *b, const struct email_conf *c)
     if (!c->threading.is_enabled)
         return true;
     for (size_t i = 0; i < ARRAY_LEN(OURS); i++) {
-        if (has_header(c, str_c(OURS[i])))
+        if (yaml_str_map_find(&c->headers, str_c(OURS[i])))
             return yaml_fail(b,
                              "conflicting configuration: threading.enabled conflicts with custom "
                              "%s header",
@@ -80,7 +71,7 @@ static void complete(void *conf, struct arena *mem)
     if (h.count)
         memcpy(h.items, c->headers.items, h.count * sizeof(*h.items));
     for (size_t i = 0; i < ARRAY_LEN(usual); i++) {
-        if (!has_header(c, usual[i].key))
+        if (!yaml_str_map_find(&c->headers, usual[i].key))
             h.items[h.count++] = usual[i];
     }
     yaml_str_map_sort(&h);

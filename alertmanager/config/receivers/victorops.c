@@ -15,22 +15,13 @@ static void set_defaults(struct yaml_binder *b, void *to)
     c->monitoring_tool = S("{{ template \"victorops.default.monitoring_tool\" . }}");
 }
 
-static bool has_field(const struct yaml_str_map *fields, str name)
-{
-    for (size_t i = 0; i < fields->count; i++) {
-        if (str_eq(fields->items[i].key, name))
-            return true;
-    }
-    return false;
-}
-
 static bool check_custom_fields(struct yaml_binder *b, const struct yaml_str_map *fields)
 {
     static const char *const RESERVED[] = {
         "routing_key",     "message_type", "state_message", "entity_display_name",
         "monitoring_tool", "entity_id",    "entity_state"};
     for (size_t i = 0; i < ARRAY_LEN(RESERVED); i++) {
-        if (has_field(fields, str_c(RESERVED[i])))
+        if (yaml_str_map_find(fields, str_c(RESERVED[i])))
             return yaml_fail(b,
                              "victorOps config contains custom field %s which cannot be used as it "
                              "conflicts with the fixed/static fields",

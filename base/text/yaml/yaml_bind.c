@@ -124,6 +124,34 @@ void yaml_str_map_sort(struct yaml_str_map *map)
         qsort(map->items, map->count, sizeof(*map->items), compare_pairs);
 }
 
+const str *yaml_str_map_find(const struct yaml_str_map *map, str key)
+{
+    for (size_t i = 0; i < map->count; i++) {
+        if (str_eq(map->items[i].key, key))
+            return &map->items[i].value;
+    }
+    return NULL;
+}
+
+struct yaml_str_map yaml_str_map_merge(struct yaml_str_map under, struct yaml_str_map over,
+                                       struct arena *mem)
+{
+    if (under.count == 0 || over.count == 0)
+        return under.count ? under : over;
+    struct yaml_str_map merged = {
+        .items = arena_array(mem, struct yaml_str_pair, under.count + over.count)};
+    size_t u = 0, o = 0;
+    while (u < under.count || o < over.count) {
+        int order = u == under.count  ? 1
+                    : o == over.count ? -1
+                                      : str_cmp(under.items[u].key, over.items[o].key);
+        merged.items[merged.count++] = order < 0 ? under.items[u] : over.items[o];
+        u += order <= 0;
+        o += order >= 0;
+    }
+    return merged;
+}
+
 // What the map held already, for a key that stands in the file twice, goes in beside the new pairs.
 static void add_pairs(struct yaml_binder *b, const struct yaml_str_map *held,
                       struct yaml_str_map *to)

@@ -49,6 +49,11 @@ struct yaml_str_map {
 };
 
 void yaml_str_map_sort(struct yaml_str_map *map); // for those that fill one themselves
+// The value, or NULL. A linear search, so the map need not be sorted yet.
+const str *yaml_str_map_find(const struct yaml_str_map *map, str key);
+// Both are sorted, and `over` wins. The result may share its items with either.
+struct yaml_str_map yaml_str_map_merge(struct yaml_str_map under, struct yaml_str_map over,
+                                       struct arena *mem);
 
 struct yaml_list {
     void *items; // count structs (LIST) or pointers to structs (PTR_LIST) of sub->bytes
