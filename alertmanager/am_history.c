@@ -18,13 +18,13 @@ static void on_changed(void *owner)
 void am_history_start(struct am *am)
 {
     const struct am_options *o = &am->opt;
-    if (!o->has_real_files || o->history_retention <= 0)
+    if (!(o->has_real_files || o->has_history_in_memory) || o->history_retention <= 0)
         return;
     struct am_history *h = am->history = mem_new(struct am_history);
     h->peer = o->cluster_name.n ? o->cluster_name : o->hostname;
     h->store = history_new(&(struct history_options){
         .env = am->env,
-        .db = {.directory = arena_c(&am->mem, o->storage_path),
+        .db = {.directory = o->has_real_files ? arena_c(&am->mem, o->storage_path) : NULL,
                .peer = h->peer,
                .retention = o->history_retention,
                .bytes_max = (uint64_t)o->history_bytes_max,

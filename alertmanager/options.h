@@ -63,7 +63,8 @@ struct am_options {
     const struct aws_environment *aws; // what the environment says about AWS; NULL: nothing
     const char *(*env_find)(void *owner, const char *name); // the environment; NULL: none
     const struct outlets *outlets; // for events (base/outlet.h); NULL: none
-    bool has_real_files;           // SQLite needs them, so a simulation has no history
+    bool has_real_files;           // SQLite needs them for a history on disk
+    bool has_history_in_memory;    // for simulations; without either there is no history
     struct log_sink *sink;         // NULL: none
 };
 

@@ -82,7 +82,7 @@ static uint64_t bytes_of(const struct history_db *db, enum file file)
 {
     defer(arena_done) struct arena mem = {0};
     struct stat st;
-    return stat(path_of(db, file, &mem), &st) == 0 ? (uint64_t)st.st_size : 0;
+    return db->opt.directory && stat(path_of(db, file, &mem), &st) == 0 ? (uint64_t)st.st_size : 0;
 }
 
 static void remove_file(const struct history_db *db, enum file file)
@@ -97,7 +97,7 @@ static void measure(struct history_db *db)
     struct statvfs v;
     s->bytes = bytes_of(db, FILE_MAIN) + bytes_of(db, FILE_WAL);
     s->bytes_max = db->opt.bytes_max;
-    if (statvfs(db->opt.directory, &v) == 0 && v.f_blocks > 0) {
+    if (db->opt.directory && statvfs(db->opt.directory, &v) == 0 && v.f_blocks > 0) {
         uint64_t volume = (uint64_t)v.f_blocks * v.f_frsize;
         uint64_t free = (uint64_t)v.f_bavail * v.f_frsize;
         uint64_t reserve = MIN(volume / RESERVE_SHARE, RESERVE_BYTES_MAX);
@@ -122,7 +122,8 @@ struct history_db *history_db_new(const struct history_db_options *opt)
 {
     struct history_db *db = mem_new(struct history_db);
     db->opt = *opt;
-    db->path = arena_printf(&db->mem, "%s/history.db", opt->directory).p;
+    db->path =
+        opt->directory ? arena_printf(&db->mem, "%s/history.db", opt->directory).p : ":memory:";
     return db;
 }
 
@@ -156,7 +157,8 @@ static void create_schema(struct history_db *db)
 static void read_state(struct history_db *db)
 {
     char host[256] = "";
-    gethostname(host, sizeof(host) - 1);
+    if (db->opt.directory)
+        gethostname(host, sizeof(host) - 1);
     uint64_t place = xxh64(str_c(host)) ^ xxh64(str_c(sqlite3_db_filename(db->sqlite, "main")));
     int64_t id = history_sql_number(db, history_sql(db, "SELECT id FROM state"));
     int64_t seq = history_sql_number(db, history_sql(db, "SELECT max(seq) FROM events"));

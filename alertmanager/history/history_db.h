@@ -25,7 +25,7 @@
 struct history_db;
 
 struct history_db_options {
-    const char *directory;
+    const char *directory; // NULL: the database is in memory, and ends with the process
     str peer;
     dur_ns retention;
     uint64_t bytes_max;
