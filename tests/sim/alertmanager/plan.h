@@ -131,6 +131,7 @@ struct plan {
     dur_ns pace;        // the root route's group_interval; other durations are drawn in proportion
     struct period busy; // in which episodes, silences, reloads and faults start
     dur_ns clock_error; // the largest of any peer
+    uint64_t budget_bytes; // of each peer
     struct plan_replica replicas[PLAN_REPLICAS];
 
     struct plan_version versions[PLAN_VERSIONS_MAX];
@@ -144,6 +145,9 @@ void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, str
 
 // Adds the last three features to some plans, from a generator of its own.
 void plan_draw_acks(struct plan *p);
+
+// Adds integrations and the memory budget, also from a generator of its own.
+void plan_draw_load(struct plan *p);
 
 // Parts of plan_draw, in plan_versions.c and plan_senders.c.
 void plan_draw_versions(struct plan *p, struct rand *r);

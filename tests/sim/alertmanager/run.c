@@ -14,12 +14,15 @@ struct run *run_new(uint64_t seed, bool may_have_acks)
     plan_draw(&run->plan, seed, world_kind_of(seed), &run->rand);
     if (may_have_acks)
         plan_draw_acks(&run->plan);
-    run->world = sim_world_new(&(struct sim_options){.seed = dice, .log_level = seeds_log_level()});
+    plan_draw_load(&run->plan);
+    const char *log_level = seeds_log_level() ? seeds_log_level() : "info";
+    run->world = sim_world_new(&(struct sim_options){.seed = dice, .log_level = log_level});
     run->client = sim_node_new(run->world, "client", "10.0.1.1");
     run_add_receiver(run);
     run_add_peers(run);
     run_add_silences(run);
     run_add_acks(run);
+    run_add_readers(run);
     if (plan_has(&run->plan, WITH_VMALERT))
         run_add_vmalerts(run);
     else
@@ -72,17 +75,23 @@ void run_record_post(struct run *run, const struct post *post)
     h->last_post = copy;
 }
 
-void run_call_api(struct run_peer *p, str method, str path, str body, http_done_fn *on_done,
-                  void *owner)
+void run_call(struct run *run, str method, str url, str body, http_done_fn *on_done, void *owner)
 {
     const struct http_header type = {S("Content-Type"), S("application/json")};
     const struct http_request request = {
         .method = method,
-        .url = arena_printf(&p->run->mem, "http://%.*s:9093/api/v2/%.*s", STR(p->ip), STR(path)),
+        .url = url,
         .headers = &type,
         .header_count = 1,
         .body = body,
         .timeout = API_TIMEOUT,
     };
-    env_http(sim_node_env(p->run->client), &request, on_done, owner);
+    env_http(sim_node_env(run->client), &request, on_done, owner);
+}
+
+void run_call_api(struct run_peer *p, str method, str path, str body, http_done_fn *on_done,
+                  void *owner)
+{
+    str url = arena_printf(&p->run->mem, "http://%.*s:9093/api/v2/%.*s", STR(p->ip), STR(path));
+    run_call(p->run, method, url, body, on_done, owner);
 }

@@ -5,6 +5,7 @@
 // include their headers.
 #pragma once
 #include "base/core/alloc.h"
+#include "base/core/budget.h"
 #include "base/text/json.h"
 #include "tests/sim/alertmanager/history.h"
 #include "tests/sim/sim_env.h"
@@ -14,6 +15,7 @@ struct run_peer {
     size_t index;
     str name, ip;
     struct sim_node *machine;
+    struct budget budget;
     struct am *am;  // NULL: it is down
     size_t version; // of the configuration on its disk
     bool is_stopping, is_paused;
@@ -32,6 +34,7 @@ struct run_vmalert {
     struct run *run;
     const struct plan_replica *planned;
     struct sim_node *machine;
+    struct budget budget;
     struct vmalert *app;               // NULL: it is down
     unsigned changes_made;             // a bit for each of the plan's
     const struct plan_change *restart; // under way; NULL: none
@@ -70,6 +73,7 @@ void run_free(struct run *run);
 void run_until(struct run *run, mono_ns at);
 str run_timestamp(struct run *run, mono_ns at); // RFC 3339
 void run_record_post(struct run *run, const struct post *post);
+void run_call(struct run *run, str method, str url, str body, http_done_fn *on_done, void *owner);
 void run_call_api(struct run_peer *p, str method, str path, str body, http_done_fn *on_done,
                   void *owner);
 
@@ -83,13 +87,15 @@ void run_peer_disable_claims(struct run_peer *p);
 void run_peer_back_up(struct run_peer *p);
 void run_peer_replace_disk(struct run_peer *p); // by the backup, which is empty until one is made
 
-// run_receiver.c, run_sender.c, run_silences.c, run_acks.c, run_vmalert.c, run_datasource.c
+// run_receiver.c, run_sender.c, run_silences.c, run_acks.c, run_readers.c, run_vmalert.c,
+// run_datasource.c
 void run_add_receiver(struct run *run);
 size_t run_identify_alert(const struct run *run, const json *alert, size_t *ret_episode);
 void run_add_sender(struct run *run);
 void run_stop_sender(struct run *run); // for good: in the plan, its alerts expire
 void run_add_silences(struct run *run);
 void run_add_acks(struct run *run);
+void run_add_readers(struct run *run);
 void run_add_vmalerts(struct run *run);
 void run_finish_vmalerts(struct run *run); // runs until they agree; the plan gets what they saw
 void run_kill_vmalerts(struct run *run);

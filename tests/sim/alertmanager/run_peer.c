@@ -8,6 +8,11 @@
 #define PEERS_DNS     "alertmanagers.example"
 #define SHUTDOWN_TIME DUR_SECONDS(10) // containers are killed after that
 
+// From the sizing table in docs/memory.md.
+#define IDLE_BYTES      ((uint64_t)12 << 20)
+#define ALERT_BYTES     400
+#define LOG_ENTRY_BYTES 1800
+
 static str address_of(const struct run_peer *p, int port)
 {
     return arena_printf(&p->run->mem, "%.*s:%d", STR(p->ip), port);
@@ -22,13 +27,31 @@ static void list_peers(struct run *run, struct flag_strs *ret)
             run->plan.has_peer_dns ? S(PEERS_DNS ":9094") : address_of(&run->peers[i], 9094);
 }
 
+// The heap is shared by all peers and differs between builds, so memory is derived from counts.
+static uint64_t measure_memory(void *owner)
+{
+    const struct run_peer *p = owner;
+    if (!p->am)
+        return IDLE_BYTES;
+    return IDLE_BYTES + alerts_stats(p->am->alerts).count * ALERT_BYTES +
+           nflog_stats(p->am->nflog)->store.count * LOG_ENTRY_BYTES;
+}
+
 static void start(struct run_peer *p)
 {
     const struct plan *plan = &p->run->plan;
+    struct env *env = sim_node_env(p->machine);
+    p->budget = (struct budget){.bytes = plan->budget_bytes,
+                                .load_bytes = plan->budget_bytes,
+                                .measure = measure_memory,
+                                .owner = p};
+    budget_measure(&p->budget);
+    env->budget = &p->budget;
     struct am_options opt = am_options_default(&p->run->mem);
     opt.config_file = S(CONFIG_PATH);
     opt.storage_path = S(DATA_PATH);
     opt.hostname = p->name;
+    opt.has_history_in_memory = true;
     opt.web_listen.items[0] = address_of(p, 9093);
     opt.cluster_listen = plan->peer_count > 1 ? address_of(p, 9094) : S("");
     opt.cluster_name = plan->has_peer_names ? p->name : S("");
@@ -36,7 +59,7 @@ static void start(struct run_peer *p)
     opt.cluster_probe_interval = plan->probe_interval;
     list_peers(p->run, &opt.cluster_peers);
     struct err err = ERR_INIT;
-    p->am = am_new(sim_node_env(p->machine), &opt, &err);
+    p->am = am_new(env, &opt, &err);
     if (!p->am)
         panic("%.*s does not start: %.*s", STR(p->name), STR(err_str(&err)));
 }
@@ -90,10 +113,18 @@ void run_add_peers(struct run *run)
         start(&run->peers[i]);
 }
 
+static void free_program(struct run_peer *p)
+{
+    am_free(take(&p->am));
+    if (p->budget.reserved != 0)
+        panic("%.*s never releases %llu reserved bytes", STR(p->name),
+              (unsigned long long)p->budget.reserved);
+}
+
 void run_peer_kill(struct run_peer *p)
 {
     sim_node_crash(p->machine);
-    am_free(take(&p->am));
+    free_program(p);
 }
 
 static void on_stopped(void *owner)
@@ -113,7 +144,7 @@ void run_peer_stop(struct run_peer *p)
     dur_ns limit = SHUTDOWN_TIME + (p->run->plan.peer_count > 1 ? AM_LEAVE_MAX : 0);
     if (!sim_run_until(p->run->world, has_stopped, p, limit))
         panic("%.*s does not shut down", STR(p->name));
-    am_free(take(&p->am));
+    free_program(p);
 }
 
 void run_peer_restart(struct run_peer *p)

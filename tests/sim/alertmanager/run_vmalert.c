@@ -5,6 +5,8 @@
 #include "vmalert/app.h"
 
 #define CHANGE_RETRY DUR_MS(500)
+#define IDLE_BYTES   ((uint64_t)11 << 20) // docs/memory.md
+#define BUDGET_BYTES ((uint64_t)64 << 20)
 
 static size_t index_of(const struct run_vmalert *v)
 {
@@ -36,6 +38,11 @@ static void write_rules(const struct run_vmalert *v)
     sim_disk_put(v->machine, rule_file(v), buf_str(&text));
 }
 
+static uint64_t measure_memory(UNUSED void *owner)
+{
+    return IDLE_BYTES;
+}
+
 static void start(struct run_vmalert *v)
 {
     struct run *run = v->run;
@@ -59,12 +66,20 @@ static void start(struct run_vmalert *v)
     }
     struct err err = ERR_INIT;
     struct vmalert_options *opt = arena_new(mem, struct vmalert_options);
-    struct flags flags = vmalert_flags(opt, mem);
-    if (!flags_parse(&flags, argc, argv, mem, NULL, &err))
+    struct flags *flags = arena_new(mem, struct flags);
+    *flags = vmalert_flags(opt, mem);
+    if (!flags_parse(flags, argc, argv, mem, NULL, &err))
         panic("vmalert rejects its flags: %.*s", STR(err_str(&err)));
     opt->hostname = str_c(sim_node_name(v->machine));
     opt->mem = mem;
-    v->app = vmalert_new(sim_node_env(v->machine), opt, &err);
+    opt->flags = flags;
+    opt->evaluates_rules = true;
+    struct env *env = sim_node_env(v->machine);
+    v->budget = (struct budget){
+        .bytes = BUDGET_BYTES, .load_bytes = BUDGET_BYTES, .measure = measure_memory};
+    budget_measure(&v->budget);
+    env->budget = &v->budget;
+    v->app = vmalert_new(env, opt, &err);
     if (!v->app)
         panic("vmalert does not start: %.*s", STR(err_str(&err)));
 }

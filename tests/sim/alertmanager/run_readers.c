@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+// What reads from the programs at any site: a scraper, the web UI and amtool. A request may get no
+// response, but a response must be a success, and valid JSON where it is from the API.
+#include "tests/sim/alertmanager/run.h"
+
+#define READERS_STREAM ((uint64_t)1 << 60)
+#define READ_COUNT     8 // in a run
+
+static const char *const PATHS[] = {
+    "metrics",
+    "api/v2/status",
+    "api/v2/troubles",
+    "api/v2/receivers",
+    "api/v2/decisions",
+    "api/v2/alerts?filter=team%3Ddb&silenced=false&inhibited=false&receiver=r.*",
+    "api/v2/alerts/groups",
+    "api/v2/alerts/groups?filter=severity%3Dwarning&muted=false&silenced=false",
+    "api/v2/silences",
+    "api/v2/silences?filter=team%3Ddb",
+    "api/v2/acknowledgements",
+    "api/v2/history",
+    "api/v2/history?filter=alertname%3DDown&limit=5",
+    "api/v2/history/summary",
+    "api/v2/pages/changes",
+    "api/v2/pages/alerts",
+    "api/v2/pages/silences",
+    "api/v2/pages/routes",
+    "api/v2/pages/members",
+    "api/v2/pages/failures",
+};
+
+static const char *const VMALERT_PATHS[] = {"metrics", "api/v1/alerts", "api/v1/rules"};
+
+struct read {
+    struct run *run;
+    struct run_peer *peer; // NULL: a vmalert
+    str url;
+};
+
+static void on_response(void *owner, const struct http_response *response,
+                        UNUSED const struct err *err)
+{
+    const struct read *r = owner;
+    if (!response || (response->status == 503 && r->peer && (r->peer->is_stopping || !r->peer->am)))
+        return;
+    defer(arena_done) struct arena scratch = {0};
+    bool is_json = str_find_str(r->url, S("/api/")) != STR_NONE;
+    if (response->status != 200 || (is_json && !json_parse(response->body, false, &scratch, NULL)))
+        panic("%.*s responds with %d: %.*s", STR(r->url), response->status, STR(response->body));
+}
+
+static void request(void *owner)
+{
+    struct read *r = owner;
+    run_call(r->run, S("GET"), r->url, S(""), on_response, r);
+}
+
+static struct read draw_read(struct run *run, struct rand *r)
+{
+    if (plan_has(&run->plan, WITH_VMALERT) && draw_chance(r, 25)) {
+        size_t replica = rand_below(r, PLAN_REPLICAS);
+        const char *path = VMALERT_PATHS[rand_below(r, ARRAY_LEN(VMALERT_PATHS))];
+        return (struct read){
+            run, NULL, arena_printf(&run->mem, "http://10.0.4.%zu:8880/%s", replica + 1, path)};
+    }
+    struct run_peer *p = &run->peers[rand_below(r, run->plan.peer_count)];
+    const char *path = PATHS[rand_below(r, ARRAY_LEN(PATHS))];
+    return (struct read){run, p, arena_printf(&run->mem, "http://%.*s:9093/%s", STR(p->ip), path)};
+}
+
+void run_add_readers(struct run *run)
+{
+    struct rand r;
+    rand_seed(&r, run->plan.seed | READERS_STREAM);
+    for (size_t i = 0; i < READ_COUNT; i++) {
+        struct read *read = arena_new(&run->mem, struct read);
+        *read = draw_read(run, &r);
+        sim_at(run->world, draw_duration(&r, run->plan.busy.from, run->plan.busy.until), request,
+               read);
+    }
+}
