@@ -28,7 +28,7 @@ void group_reserve(struct group *g)
     uint64_t record_bytes = DELIVERY_RECORD_BYTES + 2 * g->notify.group_key.n;
     set_reservation(g,
                     unstarted * DELIVERY_WAITING_BYTES + g->entry_count * DELIVERY_ALERT_BYTES +
-                        (deliveries - r->logged_count) * record_bytes +
+                        r->unlogged_count * record_bytes +
                         (episodes - MIN(episodes, r->episode_count)) * EPISODE_BYTES +
                         (episodes - MIN(episodes, r->logged_episode_count)) * LOGGED_EPISODE_BYTES);
 }
@@ -39,11 +39,9 @@ void group_reserve_recount(struct group *g)
     *r = (struct group_reservation){.bytes = r->bytes};
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *record = group_own_record(g, i);
-        if (!record)
-            continue;
-        bool is_logged = record->last.version != 0;
-        r->episode_count += record->count;
-        r->logged_count += is_logged;
+        bool is_logged = record && record->last.version != 0;
+        r->unlogged_count += !is_logged;
+        r->episode_count += record ? record->count : 0;
         r->logged_episode_count += is_logged ? record->count : 0;
     }
     group_reserve(g);

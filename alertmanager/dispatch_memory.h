@@ -15,12 +15,13 @@ struct group;
 
 struct group_reservation {
     uint64_t bytes;
-    // What the ledger had at the last count, and what of that was in the notification log.
-    uint32_t episode_count, logged_count, logged_episode_count;
+    // These are as of the last group_reserve_recount.
+    uint32_t unlogged_count; // integrations without an entry in the notification log
+    uint32_t episode_count, logged_episode_count; // in the ledger, and also in that log
 };
 
 void group_reserve(struct group *g);         // its entries or flushes have changed
-void group_reserve_recount(struct group *g); // its ledger records may have changed, too
+void group_reserve_recount(struct group *g); // so may its integrations or ledger records
 void group_reserve_end(struct group *g);
 
 // What alerts would need under a routing tree.

@@ -109,6 +109,7 @@ static struct orphan *orphan_get(struct dispatcher *d, struct ledger_record *r,
     o->group->notify.receiver = o->integration ? o->integration->receiver : r->key.receiver;
     o->group->notify.integrations = &o->integration;
     o->group->notify.integration_count = o->integration != NULL;
+    group_reserve_recount(o->group);
     r->refs++;
     map_insert(&d->orphans.all, hash, o);
     map_insert(&d->orphans.by_record, hash_mix((uintptr_t)r, 0), o);

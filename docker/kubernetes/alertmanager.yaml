@@ -81,7 +81,7 @@ spec:
         whenUnsatisfiable: ScheduleAnyway
       containers:
       - name: alertmanager
-        image: localhost/tocsin/alertmanager:0.2.0
+        image: localhost/tocsin/alertmanager:0.2.1
         imagePullPolicy: IfNotPresent
         # Loading a large state may take minutes.
         startupProbe: {httpGet: {path: /-/healthy, port: web}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 300}

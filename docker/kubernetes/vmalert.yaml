@@ -74,7 +74,7 @@ spec:
         whenUnsatisfiable: ScheduleAnyway
       containers:
       - name: vmalert
-        image: localhost/tocsin/vmalert:0.2.0
+        image: localhost/tocsin/vmalert:0.2.1
         imagePullPolicy: IfNotPresent
         # Loading a large state may take minutes.
         startupProbe: {httpGet: {path: /health, port: web}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 300}

@@ -7,12 +7,14 @@
 #include "base/core/alloc.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/support/test_budget.h"
 #include "tests/unit/alertmanager/ledger_rig.h"
 
 #define TICK DUR_MS(500)
 
 struct world {
     struct fake_env fake;
+    struct test_budget budget;
     time_ns epoch;
     struct label_store labels;
     struct alerts *alerts;
@@ -142,17 +144,22 @@ static inline struct config *load_config(struct world *w, const char *text)
         config_load(str_c(text), S("am.yml"), &(struct config_options){.env = &w->fake.env}, &err);
     check_err(&err, "");
     // Each receiver gets an integration of the test's own; the first letter is its destination.
+    // The receiver "pair" gets two.
     for (size_t i = 0; i < c->receiver_count; i++) {
         struct config_receiver *r = &c->receivers[i];
-        struct integration *in = arena_new(&c->mem, struct integration);
-        const struct integration **list = arena_new(&c->mem, const struct integration *);
-        *in = (struct integration){.ops = &TEST_OPS,
-                                   .receiver = r->name,
-                                   .destination = (uint8_t)r->name.p[0],
-                                   .send_resolved = true};
-        *list = in;
+        r->integration_count = str_eq(r->name, S("pair")) ? 2 : 1;
+        const struct integration **list =
+            arena_array(&c->mem, const struct integration *, r->integration_count);
+        for (uint32_t k = 0; k < r->integration_count; k++) {
+            struct integration *in = arena_new(&c->mem, struct integration);
+            *in = (struct integration){.ops = &TEST_OPS,
+                                       .receiver = r->name,
+                                       .idx = k,
+                                       .destination = (uint8_t)r->name.p[k],
+                                       .send_resolved = true};
+            list[k] = in;
+        }
         r->integrations = list;
-        r->integration_count = 1;
     }
     return c;
 }
@@ -173,6 +180,7 @@ static inline void world_init_with(struct world *w, const char *text, dur_ns sta
     ops = *w->fake.env.ops;
     ops.utc_offset_s = utc_offset_s;
     w->fake.env.ops = &ops;
+    w->fake.env.budget = test_budget_init(&w->budget, (uint64_t)1 << 30);
     w->epoch = w->fake.now;
     label_store_init(&w->labels, 3);
     w->alerts = alerts_new(&(struct alerts_options){
@@ -259,6 +267,7 @@ static inline void world_done(struct world *w)
     assert_int_equal(w->attempts_open, 0);
     inhibitor_free(w->inhibitor);
     alerts_free(w->alerts);
+    assert_int_equal(w->budget.budget.reserved, 0);
     config_unref(w->config);
     label_store_done(&w->labels);
     buf_done(&w->told);

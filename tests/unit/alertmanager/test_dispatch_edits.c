@@ -6,6 +6,9 @@
     "route: {receiver: q, group_wait: 2s, group_interval: 4s, routes: [" routes "]}\n"
 #define FIRST   ROUTES("{receiver: r, matchers: [a=1]}") RECEIVERS
 #define OLD_KEY "{}/{a=\"1\"}:{}"
+#define TO_PAIR(routes)                                                                            \
+    "route: {receiver: pair, group_wait: 2s, group_interval: 4s, routes: [" routes "]}\n"          \
+    "receivers: [{name: pair}, {name: q}]"
 
 static void edit(struct world *w, const char *text)
 {
@@ -87,6 +90,19 @@ static void a_destination_that_returns_gets_the_next_outage(UNUSED void **state)
     world_done(&w);
 }
 
+static void a_rerouted_alert_resolves_at_both_former_integrations(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, TO_PAIR(""), 0);
+    put(&w, "n=1", 0, 9);
+    run_until(&w, 3);
+    check_told(&w, "2.0: 1; 2.0: 1; ");
+    edit(&w, TO_PAIR("{receiver: q, matchers: [n=1]}"));
+    run_until(&w, 20);
+    check_told(&w, "3.0: 1; 10.0: -1; 10.0: -1; 11.0: -1; ");
+    world_done(&w);
+}
+
 int test_dispatch_edits(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -96,6 +112,7 @@ int test_dispatch_edits(void)
         cmocka_unit_test(a_rerouted_alert_does_not_keep_its_former_group_firing),
         cmocka_unit_test(a_removed_route_still_closes_its_incident),
         cmocka_unit_test(a_destination_that_returns_gets_the_next_outage),
+        cmocka_unit_test(a_rerouted_alert_resolves_at_both_former_integrations),
     };
     return run_group("dispatch_edits", tests);
 }
