@@ -14,7 +14,7 @@ static bool has_inbox(const struct checker *c, const struct notification *n)
 
 void checker_run(struct checker *c, const struct plan *plan, const struct history *history)
 {
-    truth_init(&c->truth, plan, history);
+    truth_init(&c->truth, plan, history, &c->mem);
     c->inboxes = inboxes_build(&c->truth, &c->mem);
     for (const struct notification *n = history->first; n; n = n->next) {
         if (!has_inbox(c, n))
@@ -28,6 +28,8 @@ void checker_run(struct checker *c, const struct plan *plan, const struct histor
         if (in->route->is_escalation)
             checker_check_escalation(c, in);
     }
+    if (plan_has(plan, WITH_STORM))
+        checker_check_storm(c);
 }
 
 void checker_done(struct checker *c)

@@ -35,6 +35,7 @@ void checker_check_reasons(struct checker *c, const struct inbox *in); // was ea
 void checker_check_arrival(struct checker *c, const struct inbox *in); // is one lost or late?
 void checker_check_escalation(struct checker *c,
                               const struct inbox *in); // despite an acknowledgement?
+void checker_check_storm(struct checker *c);
 
 // Whether n's peer surely knew an acknowledgement of every alert that n lists as firing.
 bool checker_is_all_acknowledged(const struct inbox *in, const struct notification *n);

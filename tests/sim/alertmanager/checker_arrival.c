@@ -90,7 +90,7 @@ static mono_ns firing_arrived(const struct inbox *in, size_t alert, size_t episo
 static mono_ns firing_flush(const struct inbox *in, size_t alert, struct period firing,
                             mono_ns unmuted)
 {
-    struct periods waiting = periods_within(&in->alerts[alert].routed.surely, firing);
+    struct periods waiting = periods_within(&in->alerts[alert]->routed.surely, firing);
     periods_remove_all(&waiting, &in->truth->alerts[alert].inhibited.possibly);
     mono_ns since = periods_find(&waiting, unmuted)->from, regular = due_regular_flush(in, since);
     return since == unmuted
@@ -161,7 +161,7 @@ static void check_resolved(struct checker *c, const struct inbox *in, size_t ind
             first_due(in, is_backlog ? 1U << n->peer : peers_that_know(in, n), gap, flush);
         struct period pending = {earliest_end(a, e), MIN(due, gap.until)};
         if (!in->webhook->send_resolved_when_muted &&
-            periods_overlap(&in->alerts[alert].muted.possibly, pending))
+            periods_overlap(&in->alerts[alert]->muted.possibly, pending))
             return;
         if (due < gap.until && periods_cover(&in->configured.surely, pending)) {
             expect(c, in,
@@ -191,7 +191,7 @@ static void check_repeat(struct checker *c, const struct inbox *in, size_t index
         struct period state = states.items[i];
         mono_ns due = first_due(in, UINT32_MAX, state, state.from + in->route->group_interval);
         if (due < state.until &&
-            periods_cover(&in->alerts[alert].notifiable.surely, (struct period){n->at, due}))
+            periods_cover(&in->alerts[alert]->notifiable.surely, (struct period){n->at, due}))
             expect(c, in, (struct expectation){"repeat", alert, episode, due, next});
     }
 }
@@ -241,6 +241,8 @@ static void check_firing_again(struct checker *c, const struct inbox *in, size_t
 void checker_check_arrival(struct checker *c, const struct inbox *in)
 {
     for (size_t alert = 0; alert < in->truth->plan->alert_count; alert++) {
+        if (!inbox_may_have(in, alert))
+            continue;
         for (size_t e = 0; e < in->truth->alerts[alert].episode_count; e++)
             check_firing(c, in, alert, e);
         for (size_t i = 0; i < in->accepted_count; i++) {

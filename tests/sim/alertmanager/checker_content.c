@@ -47,9 +47,10 @@ static bool completes_flush(const struct request *r)
     dur_ns flush_time = 2 * MAX(in->route->group_interval, DUR_SECONDS(10)); // queued, then trying
     struct period flush = {r->composed.from - flush_time - plan_peer_wait(in->truth->plan),
                            r->n->at};
-    for (size_t a = 0; a < PLAN_ALERTS_MAX && in->route->schedule != ALWAYS_ACTIVE; a++) {
+    for (size_t a = 0; a < in->truth->plan->alert_count && in->route->schedule != ALWAYS_ACTIVE;
+         a++) {
         const struct mention *m = &r->n->alerts[a];
-        struct periods unmuted = periods_within(&in->alerts[a].notifiable.possibly, flush);
+        struct periods unmuted = periods_within(&in->alerts[a]->notifiable.possibly, flush);
         if (m->status == AS_FIRING && unmuted.count > 0 &&
             in->truth->alerts[a].episodes[0].possibly.from <
                 unmuted.items[unmuted.count - 1].until &&
@@ -63,7 +64,7 @@ static bool completes_flush(const struct request *r)
 // An uninformed peer may not know an inhibiting alert, and a former route has no time intervals.
 static bool is_surely_muted(const struct request *r, size_t alert)
 {
-    const struct inbox_alert *a = &r->inbox->alerts[alert];
+    const struct inbox_alert *a = r->inbox->alerts[alert];
     if (!r->is_informed || !periods_cover(&a->routed.surely, r->composed))
         return is_surely_silenced(r, alert);
     if (completes_flush(r))
@@ -81,7 +82,7 @@ static void check_backlog(const struct request *r, size_t alert, size_t episode)
         report(r, "false-firing", alert, "has resolved, and was notified as firing before");
     else if (is_surely_silenced(r, alert))
         report(r, "muted", alert, "is in a backlog despite a silence");
-    else if (!periods_overlap(&in->alerts[alert].notifiable.possibly,
+    else if (!periods_overlap(&in->alerts[alert]->notifiable.possibly,
                               (struct period){in->truth->alerts[alert].episodes[0].possibly.from,
                                               fired.until}) &&
              !periods_overlap(&in->truth->uninformed[r->n->peer], fired))
@@ -136,7 +137,7 @@ static bool belongs_here(const struct request *r, size_t alert)
     if (last && last->alerts[alert].status == AS_RESOLVED &&
         r->n->alerts[alert].status == AS_FIRING && !excuse_find(in, r->n))
         since.from = in->truth->alerts[alert].episodes[last->alerts[alert].episode].possibly.from;
-    return periods_overlap(&in->alerts[alert].routed.possibly, since);
+    return periods_overlap(&in->alerts[alert]->routed.possibly, since);
 }
 
 static bool is_open_under_other_key(const struct request *r, size_t alert)
@@ -165,9 +166,9 @@ static bool is_part_of_incident(const struct request *r, size_t alert)
 static bool may_await_first_flush(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
-    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
         if (r->n->alerts[a].status != NOT_LISTED &&
-            periods_cover(&in->alerts[a].routed.surely, r->composed))
+            periods_cover(&in->alerts[a]->routed.surely, r->composed))
             return false;
     }
     struct request earlier = *r;
@@ -188,15 +189,16 @@ static bool is_surely_notifiable(const struct request *r, size_t alert)
         !truth_may_fire_again(in->truth, alert, last->alerts[alert].episode,
                               (struct period){last->at, r->n->at});
     struct periods notifiable =
-        has_it ? in->alerts[alert].notifiable.surely : inbox_notifiable(in, alert, 0);
+        has_it ? in->alerts[alert]->notifiable.surely : inbox_notifiable(in, alert, 0);
     return periods_cover(&notifiable, r->composed);
 }
 
 static void check_alert(const struct request *r, size_t alert)
 {
     if (r->n->alerts[alert].status == NOT_LISTED) {
-        if (surely_fires(r, alert) && is_part_of_incident(r, alert) &&
-            !may_await_first_flush(r, alert) && is_surely_notifiable(r, alert))
+        if (inbox_may_have(r->inbox, alert) && surely_fires(r, alert) &&
+            is_part_of_incident(r, alert) && !may_await_first_flush(r, alert) &&
+            is_surely_notifiable(r, alert))
             report(r, "incomplete", alert, "fires unmuted and is not listed");
     } else if (!belongs_here(r, alert)) {
         report(r, "misrouted", alert, "does not belong to this group and destination");

@@ -6,9 +6,9 @@
 
 #define FLUSH_TO_REQUEST DUR_SECONDS(1) // within it, repeat_interval counts from the flush
 
-static bool lists_firing(const struct notification *n)
+static bool lists_firing(const struct inbox *in, const struct notification *n)
 {
-    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
         if (n->alerts[a].status == AS_FIRING)
             return true;
     }
@@ -16,9 +16,10 @@ static bool lists_firing(const struct notification *n)
 }
 
 // Whether `whole` says everything that `part` says.
-static bool contains(const struct notification *whole, const struct notification *part)
+static bool contains(const struct inbox *in, const struct notification *whole,
+                     const struct notification *part)
 {
-    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
         const struct mention *x = &part->alerts[a], *y = &whole->alerts[a];
         if (x->status != NOT_LISTED && (x->status != y->status || x->episode != y->episode ||
                                         !str_eq(x->starts_at, y->starts_at)))
@@ -43,7 +44,7 @@ static bool is_firing_news(const struct inbox *in, const struct notification *pr
         previous->alerts[alert].episode != n->alerts[alert].episode ||
         episode_meant(in, previous, alert) != episode_meant(in, n, alert))
         return true;
-    const struct inbox_alert *a = &in->alerts[alert];
+    const struct inbox_alert *a = in->alerts[alert];
     struct period between = {previous->at, n->at};
     return !periods_cover(&a->routed.surely, between) ||
            truth_may_fire_again(in->truth, alert, n->alerts[alert].episode, between);
@@ -66,7 +67,7 @@ static bool may_have_got_firing(const struct inbox *in, size_t alert, struct per
             continue;
         struct period unsure = {f->period.from - TRANSIT_TIME,
                                 f->kind == FAULT_KILLED ? f->period.from : f->period.until};
-        struct periods sending = periods_within(&in->alerts[alert].notifiable.possibly, unsure);
+        struct periods sending = periods_within(&in->alerts[alert]->notifiable.possibly, unsure);
         for (size_t e = 0; e < a->episode_count; e++) {
             if (periods_overlap(&sending, a->episodes[e].possibly))
                 return true;
@@ -114,7 +115,7 @@ static bool is_resolved_news(const struct inbox *in, const struct notification *
 static bool has_news(const struct inbox *in, const struct notification *previous,
                      const struct notification *n)
 {
-    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
         if (n->alerts[a].status == AS_FIRING && is_firing_news(in, previous, n, a))
             return true;
         if (n->alerts[a].status == AS_RESOLVED && is_resolved_news(in, n, a))
@@ -147,17 +148,19 @@ static bool have_same_history(const struct inbox *in, size_t i)
 static bool is_dispensable(const struct inbox *in, const struct notification *previous,
                            const struct notification *n)
 {
+    struct mention mentions[PLAN_ALERTS_MAX];
     struct notification needed = *n;
-    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+    needed.alerts = memcpy(mentions, n->alerts, in->truth->plan->alert_count * sizeof(*mentions));
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
         if (n->alerts[a].status == AS_RESOLVED && !inbox_last_listing(in, n, a))
             needed.alerts[a].status = NOT_LISTED;
     }
-    return contains(previous, &needed) || !has_news(in, previous, n);
+    return contains(in, previous, &needed) || !has_news(in, previous, n);
 }
 
 static void report_needless(struct checker *c, const struct inbox *in, const struct notification *n)
 {
-    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
         if (n->alerts[a].status == AS_RESOLVED && is_first_listing(in, n, a)) {
             checker_report(c, in, n->at, "needless-resolved", "a%zu was never sent here as firing",
                            a);
@@ -172,7 +175,7 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
     const struct notification *n = in->accepted[i], *previous = i ? in->accepted[i - 1] : NULL;
     dur_ns repeat_min = in->route->repeat_interval - 2 * in->truth->plan->kind->clock_error_max -
                         FLUSH_TO_REQUEST - TRANSIT_TIME;
-    bool is_repeat = previous && lists_firing(n) && n->at - previous->at >= repeat_min;
+    bool is_repeat = previous && lists_firing(in, n) && n->at - previous->at >= repeat_min;
     bool has_same_key = previous && str_eq(n->idempotency_key, previous->idempotency_key);
     const char *excuse = excuse_is_log_misdated(in, n) ? "a wrong clock" : excuse_find(in, n);
     bool is_news = has_news(in, previous, n);
@@ -186,7 +189,7 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
         report_needless(c, in, n);
     } else {
         c->excused_count++;
-        if (!has_same_key && contains(previous, n) && contains(n, previous) &&
+        if (!has_same_key && contains(in, previous, n) && contains(in, n, previous) &&
             have_same_history(in, i))
             checker_report(c, in, n->at, "key-changed", "a duplicate has a new key (%s)", excuse);
     }
@@ -194,18 +197,19 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
 
 static void check_group_key(struct checker *c, const struct inbox *in, const struct notification *n)
 {
-    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
+        if (n->alerts[a].status == NOT_LISTED)
+            continue;
         const struct notification *last = inbox_last_listing(in, n, a);
         bool is_open = last && last->alerts[a].status == AS_FIRING &&
-                       n->alerts[a].status != NOT_LISTED &&
                        n->alerts[a].episode == last->alerts[a].episode &&
                        !truth_may_fire_again(in->truth, a, n->alerts[a].episode,
                                              (struct period){last->at, n->at});
         // An alert that edits route away and back is notified anew, in the group that has it now.
         if (is_open && n->alerts[a].status == AS_FIRING &&
-            periods_cover(&in->alerts[a].routed.possibly, (struct period){n->at, n->at + 1}))
+            periods_cover(&in->alerts[a]->routed.possibly, (struct period){n->at, n->at + 1}))
             is_open =
-                periods_cover(&in->alerts[a].routed.possibly, (struct period){last->at, n->at});
+                periods_cover(&in->alerts[a]->routed.possibly, (struct period){last->at, n->at});
         const struct notification *here = inbox_last_listing_under_key(in, n, a);
         if (is_open && !(here && here->alerts[a].status == AS_FIRING) && !excuse_find(in, n) &&
             !excuse_is_log_in_doubt(in, last))
@@ -245,7 +249,8 @@ static void check_group_interval(struct checker *c, const struct inbox *in,
 {
     dur_ns gap = n->at - previous->at;
     bool ends_backlog = gap < TRANSIT_TIME;
-    if (lists_firing(previous) && !ends_backlog && gap < in->route->group_interval - TRANSIT_TIME)
+    if (lists_firing(in, previous) && !ends_backlog &&
+        gap < in->route->group_interval - TRANSIT_TIME)
         checker_report(c, in, n->at, "early", "group_interval ends after %.1f s",
                        dur_to_seconds(gap));
 }

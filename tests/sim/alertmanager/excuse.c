@@ -113,7 +113,7 @@ static const char *excuse_by(const struct inbox *in, const struct notification *
 // A peer that cannot know of a request may send its alerts again in several notifications.
 static bool resends_unknown(const struct inbox *in, const struct notification *n)
 {
-    for (size_t a = 0; a < PLAN_ALERTS_MAX; a++) {
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
         const struct notification *last = inbox_last_listing(in, n, a);
         if (last && last->alerts[a].status == n->alerts[a].status &&
             last->alerts[a].episode == n->alerts[a].episode &&

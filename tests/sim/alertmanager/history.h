@@ -53,9 +53,17 @@ struct notification { // one request to a destination
     struct notification *next;
     mono_ns at, answered_at;
     size_t peer, destination;
-    enum { GOT_200, GOT_503, GOT_NOTHING } response;
+    enum { GOT_200, GOT_413, GOT_503, GOT_NOTHING } response;
     str group_key, idempotency_key;
-    struct mention alerts[PLAN_ALERTS_MAX];
+    struct mention *alerts; // one for each alert of the plan, or of its storm
+};
+
+#define STORM_BATCH 100 // alerts in one post
+
+struct storm_post { // with firing alerts, and a response
+    struct storm_post *next;
+    mono_ns at;
+    size_t batch, accepted_count;
 };
 
 struct api_call {
@@ -66,7 +74,7 @@ struct api_call {
 
 struct acknowledgement {
     struct api_call post, undo;
-    unsigned alerts;                  // in the request
+    bool has_alert[PLAN_ALERTS_MAX];  // in the request
     size_t episodes[PLAN_ALERTS_MAX]; // that the person saw
     bool has_skipped;                 // the peer left out some of the alerts
 };
@@ -77,7 +85,9 @@ struct history {
     struct post *first_post, *last_post;
     struct notification *first, *last; // in order of arrival
     size_t notification_count;
-    struct acknowledgement acks[PLAN_ACKS_MAX]; // in the order of the plan
+    struct storm_post *storm_posts;                // the newest first
+    struct notification *storm_first, *storm_last; // not among the others
+    struct acknowledgement acks[PLAN_ACKS_MAX];    // in the order of the plan
     mono_ns end;
 };
 

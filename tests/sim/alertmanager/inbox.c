@@ -3,6 +3,8 @@
 
 #define CONNECT_TIMEOUT DUR_SECONDS(30)
 
+static const struct inbox_alert OF_ANOTHER_GROUP = {0};
+
 static void add_time_interval(const struct inbox *in, struct bounds *muted)
 {
     struct period interval = in->route->time_interval;
@@ -14,11 +16,12 @@ static void add_time_interval(const struct inbox *in, struct bounds *muted)
     }
 }
 
-static void add_alert(struct inbox *in, size_t alert, unsigned group_by)
+static void add_alert(struct inbox *in, size_t alert, unsigned group_by, struct arena *mem)
 {
     const struct plan *p = in->truth->plan;
     const struct truth_alert *truth = &in->truth->alerts[alert];
-    struct inbox_alert *a = &in->alerts[alert];
+    struct inbox_alert *a = arena_new(mem, struct inbox_alert);
+    in->alerts[alert] = a;
     unsigned versions = 0;
     for (size_t v = 0; v < p->version_count; v++) {
         const struct setup *s = &p->versions[v].setup;
@@ -56,8 +59,11 @@ static void add_versions(struct inbox *in, struct arena *mem)
 static void add_requests(struct inbox *in, struct arena *mem)
 {
     const struct history *h = in->truth->history;
-    in->requests = arena_array(mem, const struct notification *, h->notification_count + 1);
-    in->accepted = arena_array(mem, const struct notification *, h->notification_count + 1);
+    size_t count = 0;
+    for (const struct notification *n = h->first; n; n = n->next)
+        count += inbox_owns(in, n);
+    in->requests = arena_array(mem, const struct notification *, count + 1);
+    in->accepted = arena_array(mem, const struct notification *, count + 1);
     for (const struct notification *n = h->first; n; n = n->next) {
         if (!inbox_owns(in, n))
             continue;
@@ -99,7 +105,9 @@ static void ensure_inbox(struct builder *b, const struct setup *s, size_t route,
     b->first = in;
     for (size_t a = 0; a < p->alert_count; a++) {
         if (setup_labels_agree(labels, &p->alerts[a].labels, group_by))
-            add_alert(in, a, group_by);
+            add_alert(in, a, group_by, b->mem);
+        else
+            in->alerts[a] = &OF_ANOTHER_GROUP;
     }
     add_versions(in, b->mem);
     add_requests(in, b->mem);
@@ -125,6 +133,11 @@ struct inbox *inboxes_build(const struct truth *truth, struct arena *mem)
             route_alert(&b, &p->versions[v].setup, &p->alerts[a].labels);
     }
     return b.first;
+}
+
+bool inbox_may_have(const struct inbox *in, size_t alert)
+{
+    return in->alerts[alert]->routed.possibly.count > 0;
 }
 
 bool inbox_owns(const struct inbox *in, const struct notification *n)
@@ -154,7 +167,7 @@ struct period inbox_composed_within(const struct inbox *in, const struct notific
 
 struct periods inbox_notifiable(const struct inbox *in, size_t alert, size_t episode)
 {
-    const struct periods *unmuted = &in->alerts[alert].notifiable.surely;
+    const struct periods *unmuted = &in->alerts[alert]->notifiable.surely;
     return in->route->is_escalation
                ? truth_unacknowledged(&in->truth->alerts[alert], episode, *unmuted)
                : *unmuted;

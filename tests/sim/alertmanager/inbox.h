@@ -21,7 +21,7 @@ struct inbox {
     const struct setup_route *route; // for its timers and time interval
     const struct setup_webhook *webhook;
     struct bounds configured; // the destination is in the configuration
-    struct inbox_alert alerts[PLAN_ALERTS_MAX];
+    const struct inbox_alert *alerts[PLAN_ALERTS_MAX];
     mono_ns first_alert_at; // the group cannot exist earlier
 
     const struct notification **requests, **accepted; // all, and those answered with 200
@@ -30,6 +30,7 @@ struct inbox {
 
 // Every inbox of every version of the configuration, as a list in mem.
 struct inbox *inboxes_build(const struct truth *truth, struct arena *mem);
+bool inbox_may_have(const struct inbox *in, size_t alert); // in some version
 bool inbox_owns(const struct inbox *in, const struct notification *n);
 
 // When the peer may have looked at its alerts for this request.

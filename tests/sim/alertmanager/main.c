@@ -6,6 +6,7 @@
 //   --all-groups   with --seed: the timeline of every group
 //   --posts        with --seed: the timeline also has the senders' posts
 //   --no-acks      leaves acknowledgements and escalations out of the worlds that have them
+//   --small        leaves the hundreds of alerts out of the worlds that have them
 //   --world KIND   skips the seeds of other kinds (faults.c)
 //
 // Exit status: 0 no violation, 1 a seed crashed, 2 bad options, 3 violations and no crash.
@@ -23,7 +24,7 @@
 
 struct batch { // in memory that the processes of all jobs share
     const char *world;
-    bool omits_acks;
+    struct run_options options;
     bool prints_timeline, prints_all_groups, prints_posts;
     atomic_ullong seeds, violating_seeds, requests, excused_duplicates;
 };
@@ -44,7 +45,7 @@ static void check_seed(uint64_t seed, void *owner)
     struct batch *batch = owner;
     if (batch->world && strcmp(batch->world, world_kind_of(seed)->name) != 0)
         return;
-    struct run *run = run_new(seed, !batch->omits_acks);
+    struct run *run = run_new(seed, batch->options);
     run_play(run);
     defer(checker_done) struct checker checker = {0};
     checker_run(&checker, &run->plan, &run->history);
@@ -75,7 +76,9 @@ static int take_options(struct batch *batch, int argc, char **argv)
         else if (str_eq(name, S("--posts")))
             batch->prints_posts = true;
         else if (str_eq(name, S("--no-acks")))
-            batch->omits_acks = true;
+            batch->options.omits_acks = true;
+        else if (str_eq(name, S("--small")))
+            batch->options.is_small = true;
         else if (str_eq(name, S("--world")) && i + 1 < argc)
             batch->world = argv[++i];
         else

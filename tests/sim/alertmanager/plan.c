@@ -33,6 +33,9 @@ static const struct {
     [WITH_ACKS] = {"acks"},
     [WITH_REUSED_START] = {"reused-start"},
     [WITH_LONG_OUTAGE] = {"long-outage"},
+    [WITH_HISTORY] = {"history"},
+    [WITH_COPIES] = {"copies"},
+    [WITH_STORM] = {"storm"},
 };
 
 static void draw_features(struct plan *p, struct rand *r)
@@ -138,7 +141,7 @@ void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, str
     draw_timers(p, r);
     plan_draw_lag(p, r);
     plan_draw_versions(p, r);
-    p->alert_count = draw_count(r, 1, PLAN_ALERTS_MAX);
+    p->alert_count = p->original_count = draw_count(r, 1, PLAN_ORIGINALS_MAX);
     for (size_t i = 0; i < p->alert_count; i++)
         draw_alert(p, r, i);
     p->silence_count = plan_has(p, WITH_SILENCES) ? draw_count(r, 1, PLAN_SILENCES_MAX) : 0;

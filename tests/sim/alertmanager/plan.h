@@ -10,14 +10,17 @@
 #include "tests/sim/alertmanager/draw.h"
 #include "tests/sim/alertmanager/setup.h"
 
-#define PLAN_PEERS_MAX    5
-#define PLAN_ALERTS_MAX   8
-#define PLAN_EPISODES_MAX 4
-#define PLAN_SILENCES_MAX 3
-#define PLAN_ACKS_MAX     4
-#define PLAN_VERSIONS_MAX 4
-#define PLAN_REPLICAS     2 // of vmalert
-#define PLAN_CHANGES_MAX  3 // of one vmalert
+#define PLAN_PEERS_MAX        5
+#define PLAN_ORIGINALS_MAX    8 // alerts with episodes of their own
+#define PLAN_ALERTS_MAX       SETUP_INSTANCES_MAX
+#define PLAN_EPISODES_MAX     4
+#define PLAN_SILENCES_MAX     3
+#define PLAN_ACKS_MAX         4
+#define PLAN_VERSIONS_MAX     4
+#define PLAN_STORM_ALERTS_MAX 600
+#define PLAN_IDLE_BYTES       ((uint64_t)12 << 20) // of a peer, as in docs/memory.md
+#define PLAN_REPLICAS         2                    // of vmalert
+#define PLAN_CHANGES_MAX      3                    // of one vmalert
 
 enum plan_feature {
     WITH_ROUTES,
@@ -49,6 +52,10 @@ enum plan_feature {
     WITH_ACKS,         // and escalation routes
     WITH_REUSED_START, // the scripted sender gives all episodes of an alert one startsAt
     WITH_LONG_OUTAGE,  // it is acknowledged, and the faults come hours later
+
+    WITH_HISTORY,
+    WITH_COPIES, // of the original alerts, hundreds in all
+    WITH_STORM,  // and a budget that has no room for all of it
     PLAN_FEATURES
 };
 
@@ -111,6 +118,15 @@ struct plan_replica {       // what happens to one vmalert
     size_t change_count;
 };
 
+// Alerts of one more name, with a route and destinations of their own.
+struct plan_storm {
+    size_t alert_count;
+    struct period firing;
+    size_t request_alerts_max; // its last destination responds 413 to more
+    struct period pressure;    // in which every peer uses at least pressure_bytes
+    uint64_t pressure_bytes;
+};
+
 struct plan_version { // of the configuration
     struct setup setup;
     const char *edit;      // how it differs from the one before; NULL: not at all
@@ -132,6 +148,7 @@ struct plan {
     struct period busy; // in which episodes, silences, reloads and faults start
     dur_ns clock_error; // the largest of any peer
     uint64_t budget_bytes; // of each peer
+    struct plan_storm storm;
     struct plan_replica replicas[PLAN_REPLICAS];
 
     struct plan_version versions[PLAN_VERSIONS_MAX];
@@ -139,15 +156,18 @@ struct plan {
     struct plan_silence silences[PLAN_SILENCES_MAX];
     struct plan_ack acks[PLAN_ACKS_MAX];
     size_t version_count, alert_count, silence_count, ack_count;
+    size_t original_count; // the first alerts; the others have the episodes of one of these
 };
 
 void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, struct rand *r);
 
-// Adds the last three features to some plans, from a generator of its own.
+// Adds acknowledgements, a reused startsAt or a long outage to some plans, from a generator of its
+// own.
 void plan_draw_acks(struct plan *p);
 
-// Adds integrations and the memory budget, also from a generator of its own.
-void plan_draw_load(struct plan *p);
+// Adds integrations, the memory budget and the last three features, also from a generator of its
+// own. Without may_be_large it adds neither copies nor a storm.
+void plan_draw_load(struct plan *p, bool may_be_large);
 
 // Parts of plan_draw, in plan_versions.c and plan_senders.c.
 void plan_draw_versions(struct plan *p, struct rand *r);
@@ -164,6 +184,12 @@ static inline bool plan_seed_is_odd(uint64_t seed)
 static inline bool plan_has(const struct plan *p, enum plan_feature feature)
 {
     return mask_has(p->features, feature);
+}
+
+// A plan's masks of alerts repeat beyond their width.
+static inline bool plan_selects(unsigned alerts, size_t alert)
+{
+    return mask_has(alerts, alert % 32);
 }
 
 static inline bool plan_posts_to_every_peer(const struct plan *p)

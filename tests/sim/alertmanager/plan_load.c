@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Draws what a plan costs the peers: further integrations, and the memory budget.
+// Draws what a plan costs the peers: further integrations, the history, hundreds of alerts, and the
+// memory budget.
 #include "tests/sim/alertmanager/plan.h"
 
 #define LOAD_STREAM ((uint64_t)1 << 61)
+
+// Of the seeds. A history doubles the cost of one, and hundreds of alerts multiply it.
+#define HISTORY_PERCENT 25
+#define COPIES_PERCENT  2
+#define STORM_PERCENT   3
 
 static bool is_first_of_receiver(const struct setup *s, size_t webhook)
 {
@@ -44,7 +50,41 @@ static void draw_integrations(struct plan *p, struct rand *r)
     }
 }
 
-void plan_draw_load(struct plan *p)
+// A copy has another instance, may have another team, and may lack the last episodes.
+static void draw_copies(struct plan *p, struct rand *r)
+{
+    p->features |= 1U << WITH_COPIES;
+    p->alert_count = draw_count(r, PLAN_ALERTS_MAX / 2, PLAN_ALERTS_MAX);
+    for (size_t i = p->original_count; i < p->alert_count; i++) {
+        struct plan_alert *a = &p->alerts[i];
+        *a = p->alerts[rand_below(r, p->original_count)];
+        a->labels.values[INSTANCE] = i;
+        if (draw_chance(r, 20))
+            a->labels.values[TEAM] = rand_below(r, SETUP_VALUES);
+        a->episode_count = draw_count(r, 1, a->episode_count);
+    }
+}
+
+// A large name is admitted up to 85 % of the budget. The pressure stays below 100 %, where the
+// other alerts would be rejected too.
+static void draw_storm(struct plan *p, struct rand *r)
+{
+    struct plan_storm *s = &p->storm;
+    enum setup_storm grouping = draw_chance(r, 75) ? STORM_IN_ONE_GROUP : STORM_IN_OWN_GROUPS;
+    p->features |= 1U << WITH_STORM;
+    for (size_t v = 0; v < p->version_count; v++)
+        p->versions[v].setup.storm = grouping;
+    p->budget_bytes = (PLAN_IDLE_BYTES + (draw_count(r, 100, 700) << 10)) / 85 * 100;
+    s->alert_count = draw_count(r, PLAN_STORM_ALERTS_MAX / 2, PLAN_STORM_ALERTS_MAX);
+    s->firing.from = draw_duration(r, p->busy.from, p->busy.from + 6 * p->pace);
+    s->firing.until = s->firing.from + draw_duration(r, p->pace, 6 * p->pace);
+    s->request_alerts_max = draw_chance(r, 30) ? draw_count(r, 50, 200) : SIZE_MAX;
+    s->pressure.from = s->firing.from + draw_duration(r, -p->pace, p->pace);
+    s->pressure.until = s->pressure.from + draw_duration(r, 0, 10 * p->pace);
+    s->pressure_bytes = p->budget_bytes / 100 * draw_count(r, 85, 98);
+}
+
+void plan_draw_load(struct plan *p, bool may_be_large)
 {
     struct rand r;
     rand_seed(&r, p->seed | LOAD_STREAM);
@@ -52,4 +92,11 @@ void plan_draw_load(struct plan *p)
     p->budget_bytes = (uint64_t)(draw_chance(&r, 50) ? 64 : 4096) << 20;
     if (!plan_has(p, WITH_INTEGRATIONS))
         draw_integrations(p, &r);
+    p->features |= (unsigned)draw_chance(&r, HISTORY_PERCENT) << WITH_HISTORY;
+    if (!may_be_large || plan_has(p, WITH_LONG_OUTAGE))
+        return;
+    if (draw_chance(&r, COPIES_PERCENT))
+        draw_copies(p, &r);
+    else if (draw_chance(&r, STORM_PERCENT) && p->clock_error == 0)
+        draw_storm(p, &r);
 }

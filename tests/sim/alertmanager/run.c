@@ -6,15 +6,15 @@
 #define API_TIMEOUT DUR_SECONDS(10)
 #define COOL_DOWN   DUR_MINUTES(2) // longer than any retry backoff
 
-struct run *run_new(uint64_t seed, bool may_have_acks)
+struct run *run_new(uint64_t seed, struct run_options options)
 {
     struct run *run = mem_new(struct run);
     uint64_t dice = seed >> 1 | seed << 63; // even and odd seeds each count from 0
     rand_seed(&run->rand, dice);
     plan_draw(&run->plan, seed, world_kind_of(seed), &run->rand);
-    if (may_have_acks)
+    if (!options.omits_acks)
         plan_draw_acks(&run->plan);
-    plan_draw_load(&run->plan);
+    plan_draw_load(&run->plan, !options.is_small);
     const char *log_level = seeds_log_level() ? seeds_log_level() : "info";
     run->world = sim_world_new(&(struct sim_options){.seed = dice, .log_level = log_level});
     run->client = sim_node_new(run->world, "client", "10.0.1.1");
@@ -27,6 +27,8 @@ struct run *run_new(uint64_t seed, bool may_have_acks)
         run_add_vmalerts(run);
     else
         run_add_sender(run);
+    if (plan_has(&run->plan, WITH_STORM))
+        run_add_storm(run);
     return run;
 }
 
@@ -37,6 +39,8 @@ void run_play(struct run *run)
         p->kind->inject(run);
     for (size_t i = 0; i < p->alert_count; i++)
         run_until(run, p->alerts[i].episodes[p->alerts[i].episode_count - 1].firing.until);
+    if (plan_has(p, WITH_STORM))
+        run_until(run, p->storm.firing.until + p->lifetime);
     if (plan_has(p, WITH_VMALERT))
         run_finish_vmalerts(run);
     sim_run(run->world, 2 * plan_flush_wait_max(p) + COOL_DOWN);

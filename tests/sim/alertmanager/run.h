@@ -52,6 +52,11 @@ struct run_observed { // the episodes of an alert that some vmalert has seen
     size_t planned; // the plan's number of the episode that was seen last
 };
 
+struct run_options { // what to leave out of the plan
+    bool omits_acks;
+    bool is_small; // no copies and no storm
+};
+
 struct run {
     struct plan plan;
     struct history history;
@@ -67,7 +72,7 @@ struct run {
 };
 
 // run.c
-struct run *run_new(uint64_t seed, bool may_have_acks);
+struct run *run_new(uint64_t seed, struct run_options options);
 void run_play(struct run *run);
 void run_free(struct run *run);
 void run_until(struct run *run, mono_ns at);
@@ -88,13 +93,15 @@ void run_peer_back_up(struct run_peer *p);
 void run_peer_replace_disk(struct run_peer *p); // by the backup, which is empty until one is made
 
 // run_receiver.c, run_sender.c, run_silences.c, run_acks.c, run_readers.c, run_vmalert.c,
-// run_datasource.c
+// run_datasource.c, run_storm.c
 void run_add_receiver(struct run *run);
 size_t run_identify_alert(const struct run *run, const json *alert, size_t *ret_episode);
 void run_add_sender(struct run *run);
 void run_stop_sender(struct run *run); // for good: in the plan, its alerts expire
 void run_add_silences(struct run *run);
 void run_add_acks(struct run *run);
+void run_add_storm(struct run *run);
+bool run_is_storm_alert(const json *alert);
 void run_add_readers(struct run *run);
 void run_add_vmalerts(struct run *run);
 void run_finish_vmalerts(struct run *run); // runs until they agree; the plan gets what they saw

@@ -68,10 +68,12 @@ static void on_alerts(void *owner, const struct http_response *response,
         return;
     struct buf list = {.mem = &run->mem};
     json_each (alert, read_body(run, response)) {
-        size_t episode, index = run_identify_alert(run, alert, &episode);
-        if (!mask_has(p->planned->alerts, index))
+        if (run_is_storm_alert(alert))
             continue;
-        p->record->alerts |= 1U << index;
+        size_t episode, index = run_identify_alert(run, alert, &episode);
+        if (!plan_selects(p->planned->alerts, index))
+            continue;
+        p->record->has_alert[index] = true;
         p->record->episodes[index] = episode;
         buf_printf(&list, "%s{\"labels\":", list.n ? "," : "");
         setup_put_labels_json(&list, &run->plan.alerts[index].labels);

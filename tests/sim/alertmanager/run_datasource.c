@@ -46,7 +46,7 @@ static struct report evaluate(struct run_vmalert *v, size_t alert, mono_ns at, b
     const struct plan_episode *e =
         episode_at(&p->alerts[alert], sim_now(v->run->world) - v->planned->lag);
     bool was_firing = a->report.status == SEEN_FIRING || a->report.status == REMEMBERED_FIRING;
-    if (e && !(is_blind && mask_has(v->planned->hidden_alerts, alert))) {
+    if (e && !(is_blind && plan_selects(v->planned->hidden_alerts, alert))) {
         size_t episode = observe_firing(o, (size_t)(e - p->alerts[alert].episodes), at);
         a->first_episode = was_firing ? a->first_episode : episode;
         a->report =

@@ -9,7 +9,6 @@
 #define SHUTDOWN_TIME DUR_SECONDS(10) // containers are killed after that
 
 // From the sizing table in docs/memory.md.
-#define IDLE_BYTES      ((uint64_t)12 << 20)
 #define ALERT_BYTES     400
 #define LOG_ENTRY_BYTES 1800
 
@@ -32,9 +31,12 @@ static uint64_t measure_memory(void *owner)
 {
     const struct run_peer *p = owner;
     if (!p->am)
-        return IDLE_BYTES;
-    return IDLE_BYTES + alerts_stats(p->am->alerts).count * ALERT_BYTES +
-           nflog_stats(p->am->nflog)->store.count * LOG_ENTRY_BYTES;
+        return PLAN_IDLE_BYTES;
+    const struct plan_storm *storm = &p->run->plan.storm;
+    uint64_t bytes = PLAN_IDLE_BYTES + alerts_stats(p->am->alerts).count * ALERT_BYTES +
+                     nflog_stats(p->am->nflog)->store.count * LOG_ENTRY_BYTES;
+    return MAX(bytes,
+               period_has(storm->pressure, sim_now(p->run->world)) ? storm->pressure_bytes : 0);
 }
 
 static void start(struct run_peer *p)
@@ -51,7 +53,7 @@ static void start(struct run_peer *p)
     opt.config_file = S(CONFIG_PATH);
     opt.storage_path = S(DATA_PATH);
     opt.hostname = p->name;
-    opt.has_history_in_memory = true;
+    opt.has_history_in_memory = plan_has(plan, WITH_HISTORY);
     opt.web_listen.items[0] = address_of(p, 9093);
     opt.cluster_listen = plan->peer_count > 1 ? address_of(p, 9094) : S("");
     opt.cluster_name = plan->has_peer_names ? p->name : S("");

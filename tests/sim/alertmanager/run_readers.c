@@ -18,15 +18,19 @@ static const char *const PATHS[] = {
     "api/v2/silences",
     "api/v2/silences?filter=team%3Ddb",
     "api/v2/acknowledgements",
-    "api/v2/history",
-    "api/v2/history?filter=alertname%3DDown&limit=5",
-    "api/v2/history/summary",
     "api/v2/pages/changes",
     "api/v2/pages/alerts",
     "api/v2/pages/silences",
     "api/v2/pages/routes",
     "api/v2/pages/members",
     "api/v2/pages/failures",
+};
+
+static const char *const HISTORY_PATHS[] = {
+    "api/v2/history",
+    "api/v2/history?filter=alertname%3DDown&limit=5",
+    "api/v2/history?receiver=r0",
+    "api/v2/history/summary",
 };
 
 static const char *const VMALERT_PATHS[] = {"metrics", "api/v1/alerts", "api/v1/rules"};
@@ -65,6 +69,8 @@ static struct read draw_read(struct run *run, struct rand *r)
     }
     struct run_peer *p = &run->peers[rand_below(r, run->plan.peer_count)];
     const char *path = PATHS[rand_below(r, ARRAY_LEN(PATHS))];
+    if (plan_has(&run->plan, WITH_HISTORY) && draw_chance(r, 30))
+        path = HISTORY_PATHS[rand_below(r, ARRAY_LEN(HISTORY_PATHS))];
     return (struct read){run, p, arena_printf(&run->mem, "http://%.*s:9093/%s", STR(p->ip), path)};
 }
 

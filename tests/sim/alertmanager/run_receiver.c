@@ -32,9 +32,22 @@ size_t run_identify_alert(const struct run *run, const json *alert, size_t *ret_
     return index;
 }
 
+static bool is_of_storm(const struct notification *n)
+{
+    return n->destination >= STORM_STREAMED;
+}
+
+static size_t identify_storm_alert(const struct run *run, const json *alert)
+{
+    str host = json_str(json_get(json_get(alert, S("labels")), S("host")));
+    return read_index(host, S("s"), run->plan.storm.alert_count);
+}
+
 static void read_alert(struct run *run, const json *alert, struct notification *n)
 {
-    size_t episode, index = run_identify_alert(run, alert, &episode);
+    size_t episode = 0;
+    size_t index = is_of_storm(n) ? identify_storm_alert(run, alert)
+                                  : run_identify_alert(run, alert, &episode);
     if (n->alerts[index].status != NOT_LISTED)
         panic("a notification lists a%zu twice", index);
     n->alerts[index] = (struct mention){
@@ -57,10 +70,12 @@ static struct notification *read_request(struct run *run, const struct http_exch
     *n = (struct notification){
         .at = sim_now(run->world),
         .peer = peer_at(run, &x->peer),
-        .destination = read_index(x->path, S("/d"), SETUP_WEBHOOKS_MAX),
+        .destination = read_index(x->path, S("/d"), SETUP_DESTINATIONS_MAX),
         .group_key = arena_str(&run->mem, json_str(json_get(body, S("groupKey")))),
         .idempotency_key = arena_str(&run->mem, key),
     };
+    n->alerts = arena_array(&run->mem, struct mention,
+                            is_of_storm(n) ? run->plan.storm.alert_count : run->plan.alert_count);
     json_each (alert, json_get(body, S("alerts")))
         read_alert(run, alert, n);
     return n;
@@ -76,6 +91,20 @@ static bool suffers(const struct history *h, const struct notification *n, enum 
     return false;
 }
 
+static bool is_too_large(const struct plan_storm *storm, const struct notification *n)
+{
+    size_t count = 0;
+    for (size_t a = 0; a < storm->alert_count && n->destination == STORM_TEMPLATED; a++)
+        count += n->alerts[a].status != NOT_LISTED;
+    return count > storm->request_alerts_max;
+}
+
+static void append(struct notification **first, struct notification **last, struct notification *n)
+{
+    *(*last ? &(*last)->next : first) = n;
+    *last = n;
+}
+
 static void on_request(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
 {
     struct run *run = owner;
@@ -89,9 +118,14 @@ static void on_request(void *owner, const struct http_exchange *x, struct sim_ht
     } else if (suffers(h, n, FAULT_NO_RESPONSE)) {
         n->response = GOT_NOTHING;
         answer->fate = SIM_HTTP_NEVER;
+    } else if (is_too_large(&run->plan.storm, n)) {
+        n->response = GOT_413;
+        answer->status = 413;
     }
-    *(h->last ? &h->last->next : &h->first) = n;
-    h->last = n;
+    if (is_of_storm(n))
+        append(&h->storm_first, &h->storm_last, n);
+    else
+        append(&h->first, &h->last, n);
     h->notification_count++;
 }
 

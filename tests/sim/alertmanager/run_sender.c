@@ -116,7 +116,8 @@ void run_add_sender(struct run *run)
     for (struct run_peer *p = run->peers; p < run->peers + plan->peer_count; p++) {
         dur_ns offset = draw_duration(&run->rand, 0, PEER_SPREAD);
         sim_at(run->world, RESEND_PHASE + offset, resend, p);
-        for (const struct plan_alert *a = plan->alerts; a < plan->alerts + plan->alert_count; a++) {
+        for (const struct plan_alert *a = plan->alerts; a < plan->alerts + plan->original_count;
+             a++) {
             for (size_t e = 0; e < a->episode_count; e++) {
                 sim_at(run->world, a->episodes[e].firing.from + offset, post, p);
                 sim_at(run->world, a->episodes[e].firing.until + offset, post, p);

@@ -7,11 +7,16 @@
 #include "base/core/buf.h"
 #include "tests/sim/alertmanager/periods.h"
 
-#define SETUP_ROUTES_MAX   5
-#define SETUP_WEBHOOKS_MAX 24
-#define SETUP_VALUES       2 // of each label but instance
-#define RECEIVER_IP        "10.0.2.1"
-#define RECEIVER_PORT      8080
+#define SETUP_ROUTES_MAX    5
+#define SETUP_WEBHOOKS_MAX  24
+#define SETUP_INSTANCES_MAX 300
+#define SETUP_VALUES        2 // of each label but instance
+#define RECEIVER_IP         "10.0.2.1"
+#define RECEIVER_PORT       8080
+
+// The destinations of a storm come after the others. The first one's requests are streamed. The
+// second has a templated URL, so its notifications need memory for template data.
+enum { STORM_STREAMED = SETUP_WEBHOOKS_MAX, STORM_TEMPLATED, SETUP_DESTINATIONS_MAX };
 
 enum setup_label { ALERTNAME, INSTANCE, SEVERITY, TEAM, SETUP_LABELS }; // sorted by name
 enum { CRITICAL, WARNING };                                             // the values of SEVERITY
@@ -49,6 +54,7 @@ struct setup {
     size_t route_count, receiver_count, webhook_count;
     bool has_inhibit_rule; // critical alerts inhibit warnings
     unsigned inhibit_equal;
+    enum setup_storm { NO_STORM, STORM_IN_ONE_GROUP, STORM_IN_OWN_GROUPS } storm;
 };
 
 extern const struct setup_route SETUP_ROUTE_DEFAULT; // alertmanager's documented timers

@@ -12,13 +12,17 @@ const char *setup_label_name(enum setup_label label)
 
 const char *setup_label_value(enum setup_label label, size_t value)
 {
-    static const char *const VALUES[SETUP_LABELS][8] = {
+    static char instances[SETUP_INSTANCES_MAX][8];
+    static const char *const VALUES[SETUP_LABELS][SETUP_VALUES] = {
         [ALERTNAME] = {"Down", "Slow"},
-        [INSTANCE] = {"a0", "a1", "a2", "a3", "a4", "a5", "a6", "a7"},
         [SEVERITY] = {"critical", "warning"},
         [TEAM] = {"db", "web"},
     };
-    return VALUES[label][value];
+    if (label != INSTANCE)
+        return VALUES[label][value];
+    if (!instances[value][0])
+        snprintf(instances[value], sizeof(instances[value]), "a%zu", value);
+    return instances[value];
 }
 
 void setup_put_labels_json(struct buf *out, const struct setup_labels *labels)
@@ -87,6 +91,27 @@ static void put_timer(struct buf *out, int indent, const char *key, dur_ns value
         buf_printf(out, "%*s%s: %.0fs\n", indent, "", key, dur_to_seconds(value));
 }
 
+static void put_storm_route(struct buf *out, const struct setup *s)
+{
+    buf_printf(
+        out,
+        "  routes:\n"
+        "  - {matchers: [alertname=Storm], receiver: storm, group_by: [%s], escalation: false,\n"
+        "     group_wait: 5s, repeat_interval: 4h}\n",
+        s->storm == STORM_IN_ONE_GROUP ? "alertname" : "'...'");
+}
+
+static void put_storm_receiver(struct buf *out)
+{
+    buf_printf(out,
+               "- name: storm\n"
+               "  webhook_configs:\n"
+               "  - url: 'http://%s:%d/d%d'\n"
+               "  - url: 'http://%s:%d/d%d?status={{ .Status }}'\n",
+               RECEIVER_IP, RECEIVER_PORT, STORM_STREAMED, RECEIVER_IP, RECEIVER_PORT,
+               STORM_TEMPLATED);
+}
+
 // The file leaves out what a route inherits.
 static void put_route(struct buf *out, const struct setup *s, size_t index, int indent)
 {
@@ -106,7 +131,10 @@ static void put_route(struct buf *out, const struct setup *s, size_t index, int 
     if (r->schedule != ALWAYS_ACTIVE)
         buf_printf(out, "%*s%s_time_intervals: [t%zu]\n", indent, "",
                    r->schedule == MUTED_DURING ? "mute" : "active", index);
-    for (size_t i = index + 1, children = 0; i < s->route_count; i++) {
+    size_t children = index == 0 && s->storm != NO_STORM;
+    if (children > 0)
+        put_storm_route(out, s);
+    for (size_t i = index + 1; i < s->route_count; i++) {
         if (s->routes[i].parent != index)
             continue;
         if (children++ == 0)
@@ -156,6 +184,8 @@ void setup_put_yaml(struct buf *out, const struct setup *s)
     buf_put(out, S("receivers:\n"));
     for (size_t i = 0; i < s->receiver_count; i++)
         put_receiver(out, s, i);
+    if (s->storm != NO_STORM)
+        put_storm_receiver(out);
     put_time_intervals(out, s);
     if (s->has_inhibit_rule) {
         buf_put(out, S("inhibit_rules:\n"

@@ -3,6 +3,9 @@
 
 #include "base/core/alloc.h"
 
+static const char *const RESPONSES[] = {
+    [GOT_200] = "200", [GOT_413] = "413", [GOT_503] = "503", [GOT_NOTHING] = "hangs"};
+
 struct line {
     mono_ns at;
     size_t order;
@@ -32,7 +35,7 @@ static void add_period(struct timeline *t, struct period p, const struct buf *wh
 
 static bool shows_alert(const struct timeline *t, size_t alert)
 {
-    return !t->focus || t->focus->alerts[alert].routed.possibly.count > 0;
+    return !t->focus || inbox_may_have(t->focus, alert);
 }
 
 static bool shows_inbox(const struct timeline *t, const struct inbox *in)
@@ -94,7 +97,7 @@ static void add_ack(struct timeline *t, const struct acknowledgement *ack, dur_n
 {
     defer(buf_done) struct buf what = {0};
     for (size_t i = 0; i < t->plan->alert_count; i++) {
-        if (shows_alert(t, i) && mask_has(ack->alerts, i))
+        if (shows_alert(t, i) && ack->has_alert[i])
             buf_printf(&what, " a%zu#%zu", i, ack->episodes[i]);
     }
     if (what.n == 0)
@@ -193,8 +196,6 @@ static void add_replica(struct timeline *t, size_t index)
 
 static void add_request(struct timeline *t, const struct inbox *in, const struct notification *n)
 {
-    static const char *const RESPONSES[] = {
-        [GOT_200] = "200", [GOT_503] = "503", [GOT_NOTHING] = "hangs"};
     struct buf *out = line_at(t, n->at);
     buf_printf(out, "    am-%zu -> d%zu", n->peer, n->destination);
     for (size_t a = 0; a < t->plan->alert_count; a++) {
@@ -215,6 +216,32 @@ static void add_request(struct timeline *t, const struct inbox *in, const struct
         buf_printf(out, ", groupKey of version %zu", version);
     if (!t->focus)
         buf_printf(out, ", route %zu %.*s", in->route_index, STR(in->group_labels));
+}
+
+static void add_storm_request(struct timeline *t, const struct notification *n)
+{
+    size_t counts[AS_RESOLVED + 1] = {0};
+    for (size_t a = 0; a < t->plan->storm.alert_count; a++)
+        counts[n->alerts[a].status]++;
+    buf_printf(line_at(t, n->at), "    am-%zu -> d%zu %.*s %zu firing, %zu resolved: %s", n->peer,
+               n->destination, STR(n->group_key), counts[AS_FIRING], counts[AS_RESOLVED],
+               RESPONSES[n->response]);
+}
+
+static void add_storm(struct timeline *t, const struct history *h, bool shows_posts)
+{
+    const struct plan_storm *s = &t->plan->storm;
+    buf_printf(line_at(t, s->firing.from), "a storm of %zu alerts fires", s->alert_count);
+    buf_put(line_at(t, s->firing.until), S("the storm resolves"));
+    defer(buf_done) struct buf what = {0};
+    buf_printf(&what, "memory use of %.0f %%",
+               100 * (double)s->pressure_bytes / (double)t->plan->budget_bytes);
+    add_period(t, s->pressure, &what);
+    for (const struct storm_post *p = h->storm_posts; p && shows_posts; p = p->next)
+        buf_printf(line_at(t, p->at), "  post of batch %zu: %zu accepted", p->batch,
+                   p->accepted_count);
+    for (const struct notification *n = h->storm_first; n; n = n->next)
+        add_storm_request(t, n);
 }
 
 static void add_plan(struct timeline *t)
@@ -295,6 +322,8 @@ void timeline_print(const struct checker *c, const struct inbox *focus, bool sho
     add_plan(&t);
     for (const struct post *p = c->truth.history->first_post; p && shows_posts; p = p->next)
         add_post(&t, p);
+    if (plan_has(t.plan, WITH_STORM) && !focus)
+        add_storm(&t, c->truth.history, shows_posts);
     add_outcome(&t, c);
     buf_put(line_at(&t, end), S("the run ends"));
     qsort(t.lines, t.count, sizeof(*t.lines), compare_lines);

@@ -199,10 +199,12 @@ static struct period find_rollout(const struct truth *t, size_t version)
     return period_widen(rollout, TRANSIT_TIME);
 }
 
-void truth_init(struct truth *t, const struct plan *plan, const struct history *history)
+void truth_init(struct truth *t, const struct plan *plan, const struct history *history,
+                struct arena *mem)
 {
     *t = (struct truth){
         .plan = plan, .history = history, .margin = GOSSIP_TIME + plan->kind->clock_error_max};
+    t->alerts = arena_array(mem, struct truth_alert, plan->alert_count);
     for (size_t v = 1; v < plan->version_count; v++)
         t->rollouts[v] = find_rollout(t, v);
     t->rollouts[plan->version_count] = (struct period){FOREVER, FOREVER};

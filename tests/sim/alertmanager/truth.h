@@ -4,6 +4,7 @@
 // Posts and gossip take time, clocks are wrong and peers are down, so each fact has two bounds. The
 // checker demands only what follows from `surely`, and allows all that follows from `possibly`.
 #pragma once
+#include "base/core/arena.h"
 #include "tests/sim/alertmanager/spread.h"
 
 struct bounds {
@@ -32,12 +33,13 @@ struct truth {
     const struct history *history;
     struct spread spread;
     dur_ns margin; // between the bounds of silences and time intervals, and their planned times
-    struct truth_alert alerts[PLAN_ALERTS_MAX];
+    struct truth_alert *alerts;                    // one for each of the plan's
     struct period rollouts[PLAN_VERSIONS_MAX + 1]; // peers may differ in their version
     struct periods uninformed[PLAN_PEERS_MAX];     // the peer may be wrong about some alert
 };
 
-void truth_init(struct truth *t, const struct plan *plan, const struct history *history);
+void truth_init(struct truth *t, const struct plan *plan, const struct history *history,
+                struct arena *mem);
 void bounds_add(struct bounds *b, struct period p, dur_ns margin);
 
 // Whether the episode surely fires throughout p.

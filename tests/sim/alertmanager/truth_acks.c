@@ -26,7 +26,7 @@ static struct period handled_within(const struct truth *t, const struct api_call
 
 static bool is_about(const struct acknowledgement *ack, size_t alert)
 {
-    return ack->post.outcome != CALL_VOID && mask_has(ack->alerts, alert);
+    return ack->post.outcome != CALL_VOID && ack->has_alert[alert];
 }
 
 static bool has_surely_covered(const struct acknowledgement *ack)

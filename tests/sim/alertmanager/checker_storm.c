@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// What peers have accepted of a storm is notified as firing, and then as resolved.
+//
+// A 429 says how many alerts were rejected, but not which, and a notification may be split. So
+// these rules count alerts, and their only deadline is the end of the run.
+#include "tests/sim/alertmanager/checker.h"
+
+#define SETTLE_TIME DUR_SECONDS(30) // a peer that starts waits for the cluster
+
+struct storm_inbox {
+    struct checker *checker;
+    size_t destination;
+    struct mention last[PLAN_STORM_ALERTS_MAX]; // in an accepted notification
+    bool got_firing[PLAN_STORM_ALERTS_MAX];
+};
+
+static void report(const struct storm_inbox *in, mono_ns at, const char *rule, const char *text,
+                   size_t number)
+{
+    checker_report(in->checker, NULL, at, rule, "storm at d%zu: %s %zu", in->destination, text,
+                   number);
+}
+
+// A peer that is down or cut off may miss the resends.
+static bool may_expire(const struct history *h, mono_ns at)
+{
+    history_each_fault (f, h) {
+        if ((fault_is_interruption(f) || f->kind == FAULT_PARTITION) && f->period.from < at)
+            return true;
+    }
+    return false;
+}
+
+static void read_notification(struct storm_inbox *in, const struct notification *n)
+{
+    const struct truth *t = &in->checker->truth;
+    bool has_change = false;
+    for (size_t a = 0; a < t->plan->storm.alert_count; a++) {
+        const struct mention *m = &n->alerts[a];
+        if (m->status == NOT_LISTED)
+            continue;
+        if (m->status == AS_RESOLVED && n->at < t->plan->storm.firing.until &&
+            !may_expire(t->history, n->at))
+            report(in, n->at, "false-resolved", "listed as resolved is alert", a);
+        has_change |= m->status != in->last[a].status;
+        in->got_firing[a] |= m->status == AS_FIRING;
+        in->last[a] = *m;
+    }
+    if (!has_change && t->history->fault_count == 0)
+        report(in, n->at, "duplicate", "nothing new comes from peer", n->peer);
+}
+
+// Whether the peer that accepted the post has flushed its alerts while they fired.
+static bool is_flushed(const struct truth *t, const struct storm_post *post)
+{
+    const struct plan *p = t->plan;
+    struct period pending = {post->at, post->at + p->pace + p->response_time_max + SETTLE_TIME};
+    history_each_fault (f, t->history) {
+        if (fault_is_interruption(f) && period_overlaps(f->period, pending))
+            return false;
+    }
+    return pending.until < p->storm.firing.until;
+}
+
+static void check_firing(const struct storm_inbox *in, const struct storm_post *post)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < STORM_BATCH; i++)
+        count += in->got_firing[post->batch * STORM_BATCH + i];
+    if (count < post->accepted_count)
+        report(in, post->at, "lost-firing",
+               "accepted and never notified:", post->accepted_count - count);
+}
+
+static void check_destination(struct checker *c, size_t destination)
+{
+    const struct history *h = c->truth.history;
+    struct storm_inbox in = {.checker = c, .destination = destination};
+    for (const struct notification *n = h->storm_first; n; n = n->next) {
+        if (n->destination == destination && n->response == GOT_200)
+            read_notification(&in, n);
+    }
+    for (const struct storm_post *post = h->storm_posts; post; post = post->next) {
+        if (is_flushed(&c->truth, post))
+            check_firing(&in, post);
+    }
+    size_t open_count = 0;
+    for (size_t a = 0; a < c->truth.plan->storm.alert_count; a++)
+        open_count += in.last[a].status == AS_FIRING;
+    if (open_count > 0)
+        report(&in, h->end, "lost-resolved", "still firing:", open_count);
+}
+
+void checker_check_storm(struct checker *c)
+{
+    check_destination(c, STORM_STREAMED);
+    check_destination(c, STORM_TEMPLATED);
+}
