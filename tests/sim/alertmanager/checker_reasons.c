@@ -255,10 +255,29 @@ static void check_group_interval(struct checker *c, const struct inbox *in,
                        dur_to_seconds(gap));
 }
 
+// A restart ends the wait, and a request under another groupKey is about another incident.
+static void check_retry_after(struct checker *c, const struct inbox *in, size_t index)
+{
+    const struct notification *n = in->requests[index];
+    struct period wait = {n->answered_at, n->answered_at + n->retry_after};
+    history_each_fault (f, in->truth->history) {
+        if (fault_is_restart(f) && mask_has(f->peers, n->peer) && f->period.until > n->at)
+            wait.until = MIN(wait.until, f->period.until);
+    }
+    for (size_t i = index + 1; i < in->request_count && in->requests[i]->at < wait.until; i++) {
+        const struct notification *next = in->requests[i];
+        if (next->peer == n->peer && str_eq(next->group_key, n->group_key) &&
+            period_has(wait, next->at))
+            checker_report(c, in, next->at, "early", "am-%zu ignores Retry-After", n->peer);
+    }
+}
+
 void checker_check_reasons(struct checker *c, const struct inbox *in)
 {
     if (in->request_count > 0)
         check_group_wait(c, in, in->requests[0]);
+    for (size_t i = 0; i < in->request_count; i++)
+        check_retry_after(c, in, i);
     for (size_t i = 0; i < in->accepted_count; i++) {
         check_reason(c, in, i);
         check_group_key(c, in, in->accepted[i]);

@@ -31,6 +31,12 @@ static bool may_expire(const struct history *h, mono_ns at)
     return false;
 }
 
+// Peers wait only so long for another one, and the parts of a split notification add up.
+static bool may_send_twice(const struct truth *t)
+{
+    return t->history->fault_count > 0 || (t->plan->peer_count > 1 && plan_is_slow(t->plan));
+}
+
 static void read_notification(struct storm_inbox *in, const struct notification *n)
 {
     const struct truth *t = &in->checker->truth;
@@ -46,7 +52,7 @@ static void read_notification(struct storm_inbox *in, const struct notification 
         in->got_firing[a] |= m->status == AS_FIRING;
         in->last[a] = *m;
     }
-    if (!has_change && t->history->fault_count == 0)
+    if (!has_change && !may_send_twice(t))
         report(in, n->at, "duplicate", "nothing new comes from peer", n->peer);
 }
 

@@ -31,6 +31,8 @@ static void find_contest(const struct spread *s, size_t alert, size_t episode,
         if (r->has_former_start && plan_has(p, WITH_REUSED_START))
             next_due =
                 FOREVER; // the spacing that a peer observes includes the gap between episodes
+        if (read_at > post->at && plan_has(p, WITH_SINGLE_RESOLUTION))
+            next_due = FOREVER; // a paused peer may read it after the only resolution
         until = MAX(until, MIN(next_due, r->ends_at));
     }
     if (is_contested && !e->expires) {

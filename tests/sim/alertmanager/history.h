@@ -12,7 +12,7 @@ enum fault_kind {
     FAULT_PAUSED,
     FAULT_PARTITION, // between its peers and the others, in one direction or both
     FAULT_BAD_LINKS,
-    FAULT_REJECTING,     // its destinations answer 503
+    FAULT_REJECTING,     // its destinations respond with 503 or 429
     FAULT_NO_RESPONSE,   // the peer's requests are read, but not processed or answered
     FAULT_NO_CONNECTION, // the peer's connection attempts time out
     FAULT_DISK_HANGS,
@@ -52,8 +52,9 @@ struct mention { // of an alert in a notification
 struct notification { // one request to a destination
     struct notification *next;
     mono_ns at, answered_at;
+    dur_ns retry_after; // of a 429
     size_t peer, destination;
-    enum { GOT_200, GOT_413, GOT_503, GOT_NOTHING } response;
+    enum { GOT_200, GOT_413, GOT_429, GOT_503, GOT_NOTHING } response;
     str group_key, idempotency_key;
     struct mention *alerts; // one for each alert of the plan, or of its storm
 };

@@ -8,6 +8,7 @@
 //   --no-acks      leaves acknowledgements and escalations out of the worlds that have them
 //   --small        leaves the hundreds of alerts out of the worlds that have them
 //   --world KIND   skips the seeds of other kinds (faults.c)
+//   --with NAME    skips the seeds without that feature (plan.c)
 //
 // Exit status: 0 no violation, 1 a seed crashed, 2 bad options, 3 violations and no crash.
 #define BANNED_ALLOW_IMPURE // a test runner
@@ -23,7 +24,7 @@
 #define EXIT_VIOLATION 3
 
 struct batch { // in memory that the processes of all jobs share
-    const char *world;
+    const char *world, *feature;
     struct run_options options;
     bool prints_timeline, prints_all_groups, prints_posts;
     atomic_ullong seeds, violating_seeds, requests, excused_duplicates;
@@ -46,6 +47,10 @@ static void check_seed(uint64_t seed, void *owner)
     if (batch->world && strcmp(batch->world, world_kind_of(seed)->name) != 0)
         return;
     struct run *run = run_new(seed, batch->options);
+    if (batch->feature && !plan_has_named(&run->plan, batch->feature)) {
+        run_free(run);
+        return;
+    }
     run_play(run);
     defer(checker_done) struct checker checker = {0};
     checker_run(&checker, &run->plan, &run->history);
@@ -81,6 +86,8 @@ static int take_options(struct batch *batch, int argc, char **argv)
             batch->options.is_small = true;
         else if (str_eq(name, S("--world")) && i + 1 < argc)
             batch->world = argv[++i];
+        else if (str_eq(name, S("--with")) && i + 1 < argc)
+            batch->feature = argv[++i];
         else
             argv[kept++] = argv[i];
     }

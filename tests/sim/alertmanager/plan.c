@@ -151,6 +151,15 @@ void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, str
     plan_draw_vmalert_changes(p);
 }
 
+bool plan_has_named(const struct plan *p, const char *feature)
+{
+    for (size_t i = 0; i < PLAN_FEATURES; i++) {
+        if (strcmp(FEATURES[i].name, feature) == 0)
+            return mask_has(p->features, i);
+    }
+    return false;
+}
+
 void plan_put_summary(struct buf *out, const struct plan *p)
 {
     const char *separator = "";

@@ -18,9 +18,8 @@
 #define PLAN_ACKS_MAX         4
 #define PLAN_VERSIONS_MAX     4
 #define PLAN_STORM_ALERTS_MAX 600
-#define PLAN_IDLE_BYTES       ((uint64_t)12 << 20) // of a peer, as in docs/memory.md
-#define PLAN_REPLICAS         2                    // of vmalert
-#define PLAN_CHANGES_MAX      3                    // of one vmalert
+#define PLAN_REPLICAS         2 // of vmalert
+#define PLAN_CHANGES_MAX      3 // of one vmalert
 
 enum plan_feature {
     WITH_ROUTES,
@@ -94,6 +93,7 @@ struct plan_silence {
         CREATED_LIVE,    // created on one peer when it starts
         DELETED_LIVE,    // the same, and deleted before its endsAt
     } handling;
+    bool is_regex;
 };
 
 struct plan_ack {
@@ -123,6 +123,7 @@ struct plan_storm {
     size_t alert_count;
     struct period firing;
     size_t request_alerts_max; // its last destination responds 413 to more
+    uint64_t other_bytes;      // that a running peer uses beside its alerts and log entries
     struct period pressure;    // in which every peer uses at least pressure_bytes
     uint64_t pressure_bytes;
 };
@@ -140,6 +141,9 @@ struct plan {
     size_t peer_count;
     dur_ns peer_timeout, probe_interval;
     bool has_peer_names, has_peer_dns;
+    bool has_changing_annotations; // of the scripted sender, with each post
+    bool has_retry_after;          // destinations reject with 429 and that header, not with 503
+    bool has_invalid_file;         // a reload fails before each one that succeeds
     dur_ns response_time_max;
     dur_ns resend_interval;
     dur_ns lifetime;             // from a post to its endsAt
@@ -169,6 +173,9 @@ void plan_draw_acks(struct plan *p);
 // own. Without may_be_large it adds neither copies nor a storm.
 void plan_draw_load(struct plan *p, bool may_be_large);
 
+// Adds what changes no expected notification, from a third generator.
+void plan_draw_details(struct plan *p);
+
 // Parts of plan_draw, in plan_versions.c and plan_senders.c.
 void plan_draw_versions(struct plan *p, struct rand *r);
 void plan_draw_sender_features(struct plan *p, struct rand *r);
@@ -186,6 +193,11 @@ static inline bool plan_has(const struct plan *p, enum plan_feature feature)
     return mask_has(p->features, feature);
 }
 
+static inline bool plan_is_slow(const struct plan *p)
+{
+    return p->response_time_max > DUR_SECONDS(1);
+}
+
 // A plan's masks of alerts repeat beyond their width.
 static inline bool plan_selects(unsigned alerts, size_t alert)
 {
@@ -198,6 +210,7 @@ static inline bool plan_posts_to_every_peer(const struct plan *p)
            !plan_has(p, WITH_BALANCER);
 }
 
+bool plan_has_named(const struct plan *p, const char *feature);
 void plan_put_summary(struct buf *out, const struct plan *p);
 dur_ns plan_peer_wait(const struct plan *p);      // of the peer in the last position
 dur_ns plan_flush_wait_max(const struct plan *p); // the longest group_wait or group_interval

@@ -70,18 +70,21 @@ static void draw_copies(struct plan *p, struct rand *r)
 static void draw_storm(struct plan *p, struct rand *r)
 {
     struct plan_storm *s = &p->storm;
-    enum setup_storm grouping = draw_chance(r, 75) ? STORM_IN_ONE_GROUP : STORM_IN_OWN_GROUPS;
+    // With slow destinations hundreds of groups would queue for longer than a run lasts.
+    enum setup_storm grouping =
+        draw_chance(r, 75) || plan_is_slow(p) ? STORM_IN_ONE_GROUP : STORM_IN_OWN_GROUPS;
     p->features |= 1U << WITH_STORM;
     for (size_t v = 0; v < p->version_count; v++)
         p->versions[v].setup.storm = grouping;
-    p->budget_bytes = (PLAN_IDLE_BYTES + (draw_count(r, 100, 700) << 10)) / 85 * 100;
+    p->budget_bytes = (uint64_t)24 << 20;
+    s->other_bytes = p->budget_bytes / 100 * 85 - (draw_count(r, 100, 700) << 10);
     s->alert_count = draw_count(r, PLAN_STORM_ALERTS_MAX / 2, PLAN_STORM_ALERTS_MAX);
     s->firing.from = draw_duration(r, p->busy.from, p->busy.from + 6 * p->pace);
     s->firing.until = s->firing.from + draw_duration(r, p->pace, 6 * p->pace);
     s->request_alerts_max = draw_chance(r, 30) ? draw_count(r, 50, 200) : SIZE_MAX;
     s->pressure.from = s->firing.from + draw_duration(r, -p->pace, p->pace);
     s->pressure.until = s->pressure.from + draw_duration(r, 0, 10 * p->pace);
-    s->pressure_bytes = p->budget_bytes / 100 * draw_count(r, 85, 98);
+    s->pressure_bytes = p->budget_bytes / 100 * draw_count(r, 90, 98);
 }
 
 void plan_draw_load(struct plan *p, bool may_be_large)

@@ -15,6 +15,7 @@ struct run *run_new(uint64_t seed, struct run_options options)
     if (!options.omits_acks)
         plan_draw_acks(&run->plan);
     plan_draw_load(&run->plan, !options.is_small);
+    plan_draw_details(&run->plan);
     const char *log_level = seeds_log_level() ? seeds_log_level() : "info";
     run->world = sim_world_new(&(struct sim_options){.seed = dice, .log_level = log_level});
     run->client = sim_node_new(run->world, "client", "10.0.1.1");

@@ -9,6 +9,7 @@
 #define SHUTDOWN_TIME DUR_SECONDS(10) // containers are killed after that
 
 // From the sizing table in docs/memory.md.
+#define IDLE_BYTES      ((uint64_t)12 << 20)
 #define ALERT_BYTES     400
 #define LOG_ENTRY_BYTES 1800
 
@@ -31,9 +32,10 @@ static uint64_t measure_memory(void *owner)
 {
     const struct run_peer *p = owner;
     if (!p->am)
-        return PLAN_IDLE_BYTES;
+        return IDLE_BYTES;
     const struct plan_storm *storm = &p->run->plan.storm;
-    uint64_t bytes = PLAN_IDLE_BYTES + alerts_stats(p->am->alerts).count * ALERT_BYTES +
+    uint64_t bytes = MAX(IDLE_BYTES, storm->other_bytes) +
+                     alerts_stats(p->am->alerts).count * ALERT_BYTES +
                      nflog_stats(p->am->nflog)->store.count * LOG_ENTRY_BYTES;
     return MAX(bytes,
                period_has(storm->pressure, sim_now(p->run->world)) ? storm->pressure_bytes : 0);
@@ -73,17 +75,32 @@ static void write_config(struct run_peer *p)
     sim_disk_put(p->machine, CONFIG_PATH, buf_str(&text));
 }
 
+static bool is_running(const struct run_peer *p)
+{
+    return p->am && !p->is_stopping && !p->is_paused;
+}
+
 static void reload(struct run_peer *p)
 {
     struct err err = ERR_INIT;
     p->is_reload_pending = p->is_paused;
-    if (p->am && !p->is_stopping && !p->is_paused && !am_reload(p->am, &err))
+    if (is_running(p) && !am_reload(p->am, &err))
         panic("%.*s does not reload: %.*s", STR(p->name), STR(err_str(&err)));
+}
+
+static void reload_invalid_file(struct run_peer *p)
+{
+    struct err err = ERR_INIT;
+    sim_disk_put(p->machine, CONFIG_PATH, S("route: {receiver: unknown}"));
+    if (is_running(p) && am_reload(p->am, &err))
+        panic("%.*s loads an invalid file", STR(p->name));
 }
 
 static void on_next_version(void *owner)
 {
     struct run_peer *p = owner;
+    if (p->run->plan.has_invalid_file)
+        reload_invalid_file(p);
     p->version++;
     write_config(p);
     reload(p);

@@ -8,6 +8,7 @@
 
 static const char *const PATHS[] = {
     "metrics",
+    "-/ready",
     "api/v2/status",
     "api/v2/troubles",
     "api/v2/receivers",
@@ -20,6 +21,9 @@ static const char *const PATHS[] = {
     "api/v2/acknowledgements",
     "api/v2/pages/changes",
     "api/v2/pages/alerts",
+    "api/v2/pages/alerts?group=team&filter=severity%3Dcritical",
+    "api/v2/pages/why?route=%7B%7D&name=alertname&value=Down&name=team&value=db",
+    "api/v2/pages/routes?name=alertname&value=Down&name=team&value=db",
     "api/v2/pages/silences",
     "api/v2/pages/routes",
     "api/v2/pages/members",

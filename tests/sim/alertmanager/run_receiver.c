@@ -3,6 +3,8 @@
 #include "base/text/json.h"
 #include "tests/sim/alertmanager/run.h"
 
+#define RETRY_AFTER_MAX DUR_SECONDS(30)
+
 static size_t peer_at(const struct run *run, const struct addr *from)
 {
     for (size_t i = 0; i < run->plan.peer_count; i++) {
@@ -81,14 +83,29 @@ static struct notification *read_request(struct run *run, const struct http_exch
     return n;
 }
 
-static bool suffers(const struct history *h, const struct notification *n, enum fault_kind kind)
+static const struct fault *find_fault(const struct history *h, const struct notification *n,
+                                      enum fault_kind kind)
 {
     history_each_fault (f, h) {
         if (f->kind == kind && period_has(f->period, n->at) && mask_has(f->peers, n->peer) &&
             mask_has(f->destinations, n->destination))
-            return true;
+            return f;
     }
-    return false;
+    return NULL;
+}
+
+// Retry-After grows with the fault, as a backoff does, so the same deadlines hold.
+static void reject(struct run *run, const struct fault *f, struct notification *n,
+                   struct sim_http_answer *answer)
+{
+    n->response = run->plan.has_retry_after ? GOT_429 : GOT_503;
+    answer->status = run->plan.has_retry_after ? 429 : 503;
+    if (!run->plan.has_retry_after)
+        return;
+    long long seconds = MIN(n->at - f->period.from, RETRY_AFTER_MAX) / DUR_SECONDS(1);
+    n->retry_after = DUR_SECONDS(seconds);
+    answer->header =
+        (struct http_header){S("Retry-After"), arena_printf(&run->mem, "%lld", seconds)};
 }
 
 static bool is_too_large(const struct plan_storm *storm, const struct notification *n)
@@ -109,13 +126,17 @@ static void on_request(void *owner, const struct http_exchange *x, struct sim_ht
 {
     struct run *run = owner;
     struct history *h = &run->history;
+    if (str_eq(x->path, S(CHAT_PATH))) {
+        answer->body = S("ok");
+        return;
+    }
     struct notification *n = read_request(run, x);
     answer->delay = (dur_ns)sim_random_below(run->world, (uint64_t)run->plan.response_time_max + 1);
     n->answered_at = n->at + answer->delay;
-    if (suffers(h, n, FAULT_REJECTING)) {
-        n->response = GOT_503;
-        answer->status = 503;
-    } else if (suffers(h, n, FAULT_NO_RESPONSE)) {
+    const struct fault *rejecting = find_fault(h, n, FAULT_REJECTING);
+    if (rejecting) {
+        reject(run, rejecting, n, answer);
+    } else if (find_fault(h, n, FAULT_NO_RESPONSE)) {
         n->response = GOT_NOTHING;
         answer->fate = SIM_HTTP_NEVER;
     } else if (is_too_large(&run->plan.storm, n)) {

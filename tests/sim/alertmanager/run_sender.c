@@ -33,7 +33,8 @@ static void put_alert(struct buf *out, struct run *run, const struct plan_alert 
     str until = run_timestamp(run, report->ends_at);
     buf_printf(out, "%c{\"labels\":", out->n ? ',' : '[');
     setup_put_labels_json(out, &a->labels);
-    buf_printf(out, ",\"annotations\":{\"episode\":\"e%zu\"}", report->episode);
+    buf_printf(out, ",\"annotations\":{\"episode\":\"e%zu\",\"value\":\"%.0f\"}", report->episode,
+               run->plan.has_changing_annotations ? dur_to_seconds(run->sender.round_at) : 0);
     buf_printf(out, ",\"startsAt\":\"%.*s\",\"endsAt\":\"%.*s\"}", STR(from), STR(until));
 }
 

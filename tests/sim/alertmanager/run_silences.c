@@ -6,7 +6,7 @@
 struct posted_silence {
     const struct plan_silence *planned;
     struct run_peer *peer;
-    str id;
+    str id; // empty until it is created
 };
 
 static void expect_success(void *owner, const struct http_response *response, const struct err *err)
@@ -17,6 +17,9 @@ static void expect_success(void *owner, const struct http_response *response, co
         panic("%.*s fails a request about a silence: %.*s", STR(s->peer->name), STR(why));
 }
 
+static void post_silence(void *owner);
+
+// A scheduled silence is posted a second time, as an edit of its comment.
 static void on_created(void *owner, const struct http_response *response, const struct err *err)
 {
     struct posted_silence *s = owner;
@@ -24,9 +27,11 @@ static void on_created(void *owner, const struct http_response *response, const 
     expect_success(s, response, err);
     const json *body = json_parse(arena_str(mem, response->body), false, mem, NULL);
     s->id = json_str(json_get(body, S("silenceID")));
+    if (s->planned->handling == SCHEDULED_AHEAD)
+        post_silence(s);
 }
 
-static void create_silence(void *owner)
+static void post_silence(void *owner)
 {
     struct posted_silence *s = owner;
     struct run *run = s->peer->run;
@@ -35,11 +40,12 @@ static void create_silence(void *owner)
     str until = run_timestamp(run, p->handling == DELETED_LIVE ? FOREVER : p->active.until);
     str body = arena_printf(
         &run->mem,
-        "{\"matchers\":[{\"name\":\"%s\",\"value\":\"%s\",\"isRegex\":false}],"
-        "\"startsAt\":\"%.*s\",\"endsAt\":\"%.*s\",\"createdBy\":\"test\",\"comment\":\"test\"}",
-        setup_label_name(p->matcher.label), setup_label_value(p->matcher.label, p->matcher.value),
-        STR(from), STR(until));
-    run_call_api(s->peer, S("POST"), S("silences"), body, on_created, s);
+        "{\"id\":\"%.*s\",\"matchers\":[{\"name\":\"%s\",\"value\":\"%s%s\",\"isRegex\":%s}],"
+        "\"startsAt\":\"%.*s\",\"endsAt\":\"%.*s\",\"createdBy\":\"test\",\"comment\":\"%s\"}",
+        STR(s->id), setup_label_name(p->matcher.label),
+        setup_label_value(p->matcher.label, p->matcher.value), p->is_regex ? "|x.*" : "",
+        p->is_regex ? "true" : "false", STR(from), STR(until), s->id.n ? "edited" : "test");
+    run_call_api(s->peer, S("POST"), S("silences"), body, s->id.n ? expect_success : on_created, s);
 }
 
 static void delete_silence(void *owner)
@@ -53,7 +59,7 @@ static void schedule(struct run *run, const struct plan_silence *p, size_t peer,
 {
     struct posted_silence *s = arena_new(&run->mem, struct posted_silence);
     *s = (struct posted_silence){.planned = p, .peer = &run->peers[peer]};
-    sim_at(run->world, at, create_silence, s);
+    sim_at(run->world, at, post_silence, s);
     if (p->handling == DELETED_LIVE)
         sim_at(run->world, p->active.until, delete_silence, s);
 }

@@ -3,6 +3,11 @@
 // batch a peer has accepted.
 #include "tests/sim/alertmanager/run.h"
 
+// With as many labels as usual, a few hundred alerts need more than 128 KiB of template data.
+#define OTHER_LABELS                                                                               \
+    "\"a\":\"1\",\"b\":\"1\",\"c\":\"1\",\"d\":\"1\",\"e\":\"1\",\"f\":\"1\",\"g\":\"1\",\"h\":"   \
+    "\"1\""
+
 struct batch {
     struct run_peer *peer;
     size_t index, alert_count;
@@ -50,7 +55,7 @@ static void post_batch(struct run_peer *p, size_t index)
     defer(buf_done) struct buf body = {0};
     for (size_t i = first; i < first + b->alert_count; i++)
         buf_printf(&body,
-                   "%c{\"labels\":{\"alertname\":\"Storm\",\"host\":\"s%zu\"},"
+                   "%c{\"labels\":{\"alertname\":\"Storm\",\"host\":\"s%zu\"," OTHER_LABELS "},"
                    "\"startsAt\":\"%.*s\",\"endsAt\":\"%.*s\"}",
                    body.n ? ',' : '[', i, STR(from), STR(until));
     buf_put_c(&body, ']');

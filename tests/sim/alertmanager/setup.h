@@ -13,6 +13,7 @@
 #define SETUP_VALUES        2 // of each label but instance
 #define RECEIVER_IP         "10.0.2.1"
 #define RECEIVER_PORT       8080
+#define CHAT_PATH           "/chat"
 
 // The destinations of a storm come after the others. The first one's requests are streamed. The
 // second has a templated URL, so its notifications need memory for template data.
@@ -52,6 +53,7 @@ struct setup {
     struct setup_route routes[SETUP_ROUTES_MAX];
     struct setup_webhook webhooks[SETUP_WEBHOOKS_MAX];
     size_t route_count, receiver_count, webhook_count;
+    bool has_chat;         // every receiver also posts to Slack, which the checker ignores
     bool has_inhibit_rule; // critical alerts inhibit warnings
     unsigned inhibit_equal;
     enum setup_storm { NO_STORM, STORM_IN_ONE_GROUP, STORM_IN_OWN_GROUPS } storm;

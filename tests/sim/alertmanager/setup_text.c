@@ -148,7 +148,17 @@ static void put_route(struct buf *out, const struct setup *s, size_t index, int 
 
 static void put_receiver(struct buf *out, const struct setup *s, size_t receiver)
 {
-    buf_printf(out, "- name: r%zu\n  webhook_configs:\n", receiver);
+    buf_printf(out, "- name: r%zu\n", receiver);
+    if (s->has_chat)
+        buf_printf(out,
+                   "  slack_configs:\n"
+                   "  - api_url: 'http://%s:%d%s'\n"
+                   "    send_resolved: true\n"
+                   "    text: '%s'\n",
+                   RECEIVER_IP, RECEIVER_PORT, CHAT_PATH,
+                   "{{ range .Alerts }}{{ .Status | toUpper }} {{ .Labels.instance }} since "
+                   "{{ .StartsAt }}: {{ .Annotations.Values | join \", \" }}{{ end }}");
+    buf_put(out, S("  webhook_configs:\n"));
     for (size_t i = s->webhook_count; i-- > 0;) {
         const struct setup_webhook *w = &s->webhooks[i];
         if (w->receiver == receiver && !w->is_removed)

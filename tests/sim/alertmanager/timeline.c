@@ -3,8 +3,11 @@
 
 #include "base/core/alloc.h"
 
-static const char *const RESPONSES[] = {
-    [GOT_200] = "200", [GOT_413] = "413", [GOT_503] = "503", [GOT_NOTHING] = "hangs"};
+static const char *const RESPONSES[] = {[GOT_200] = "200",
+                                        [GOT_413] = "413",
+                                        [GOT_429] = "429",
+                                        [GOT_503] = "503",
+                                        [GOT_NOTHING] = "hangs"};
 
 struct line {
     mono_ns at;
@@ -126,7 +129,7 @@ static void add_fault(struct timeline *t, const struct fault *f)
         [FAULT_PAUSED] = "paused",
         [FAULT_PARTITION] = "partitioned",
         [FAULT_BAD_LINKS] = "bad links",
-        [FAULT_REJECTING] = "some destinations answer 503",
+        [FAULT_REJECTING] = "some destinations reject requests",
         [FAULT_NO_RESPONSE] = "requests hang",
         [FAULT_NO_CONNECTION] = "connection attempts hang",
         [FAULT_DISK_HANGS] = "disk hangs",
@@ -220,12 +223,18 @@ static void add_request(struct timeline *t, const struct inbox *in, const struct
 
 static void add_storm_request(struct timeline *t, const struct notification *n)
 {
-    size_t counts[AS_RESOLVED + 1] = {0};
-    for (size_t a = 0; a < t->plan->storm.alert_count; a++)
-        counts[n->alerts[a].status]++;
-    buf_printf(line_at(t, n->at), "    am-%zu -> d%zu %.*s %zu firing, %zu resolved: %s", n->peer,
-               n->destination, STR(n->group_key), counts[AS_FIRING], counts[AS_RESOLVED],
-               RESPONSES[n->response]);
+    struct buf *out = line_at(t, n->at);
+    buf_printf(out, "    am-%zu -> d%zu", n->peer, n->destination);
+    for (size_t from = 0, until = 0; from < t->plan->storm.alert_count; from = until) {
+        const struct mention *m = &n->alerts[from];
+        while (until < t->plan->storm.alert_count && n->alerts[until].status == m->status)
+            until++;
+        if (m->status != NOT_LISTED)
+            buf_printf(out, " s%zu-%zu=%s", from, until - 1,
+                       m->status == AS_FIRING ? "firing" : "resolved");
+    }
+    buf_printf(out, ": %s after %.3f s", RESPONSES[n->response],
+               dur_to_seconds(n->answered_at - n->at));
 }
 
 static void add_storm(struct timeline *t, const struct history *h, bool shows_posts)
