@@ -76,7 +76,7 @@ void alerts_free(struct alerts *s)
     struct alert *a;
     for (size_t i = 0; (a = alerts_next(s, &i)) != NULL;)
         alert_unref(a);
-    budget_release(s->quota.budget, s->reserved_bytes);
+    budget_set_reserved(s->quota.budget, &s->reserved_bytes, 0);
     alert_quota_done(&s->quota);
     labels_map_done(&s->alerts);
     mem_free(s->bits);

@@ -110,7 +110,7 @@ void dispatch_restore_begin(struct dispatch_restore *r)
 void dispatch_restore_end(struct dispatch_restore *r)
 {
     alerts_unsubscribe(r->alerts, &r->subscriber);
-    budget_release(r->budget, r->reserved_bytes);
+    budget_set_reserved(r->budget, &r->reserved_bytes, 0);
     forecast_done(&r->forecast);
 }
 

@@ -37,8 +37,7 @@ struct inhibitor {
     struct matcher_table *by_source, *by_target; // the rules
     struct map known;                            // by labels
     struct map sets;                             // of all rules, by rule and values
-    size_t source_count;
-    uint32_t *matching;  // scratch: rules that an alert is a source of
+    uint32_t *matching;                          // scratch: rules that an alert is a source of
     struct label *equal; // scratch: as long as the longest list of equal labels
 };
 
@@ -126,7 +125,6 @@ static void source_remove(struct inhibitor *in, struct source *source)
 {
     struct source_set *set = source->set;
     list_remove(&source->node);
-    in->source_count--;
     if (--set->count > 0)
         return;
     map_remove_item(&in->sets, set_hash((struct set_key){set->rule, set->values}), set);
@@ -165,7 +163,6 @@ static struct known *known_new(struct inhibitor *in, struct labels *labels)
             .firing = is_target ? &set->both_sides : &set->only_source, .set = set, .known = k};
         set->count++;
     }
-    in->source_count += count;
     map_insert(&in->known, labels_hash(labels), k);
     return k;
 }
@@ -264,7 +261,7 @@ bool inhibitor_mutes(struct inhibitor *in, const struct labels *labels, time_ns 
                      struct inhibit_hit *ret)
 {
     alerts_walk_finish(&in->loading);
-    if (in->source_count == 0)
+    if (in->known.count == 0)
         return false;
     struct matcher_rows rules = matcher_table_candidates(in->by_target, labels);
     for (size_t i = 0; i < rules.count; i++) {
@@ -284,5 +281,8 @@ bool inhibitor_mutes(struct inhibitor *in, const struct labels *labels, time_ns 
 
 struct inhibitor_stats inhibitor_stats(const struct inhibitor *in)
 {
-    return (struct inhibitor_stats){in->opt.rule_count, in->source_count};
+    size_t source_count = 0;
+    map_each (const struct source_set, set, &in->sets)
+        source_count += set->count;
+    return (struct inhibitor_stats){in->opt.rule_count, source_count};
 }

@@ -456,7 +456,7 @@ const struct cluster_stats *cluster_stats(struct cluster *c)
     st->position = cluster_position(c);
     st->health_score = s->awareness;
     st->messages_queued = s->user_queue.count + c->replication.acked_packets.count;
-    st->failed_peers = c->discovery.failed_count;
+    st->failed_peers = list_length(&c->discovery.failed);
     st->messages_sent[CLUSTER_UPDATE] = s->user_sent;
     st->messages_sent_bytes[CLUSTER_UPDATE] = s->user_sent_bytes;
     st->messages_pruned = s->user_queue.pruned;

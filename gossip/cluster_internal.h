@@ -82,13 +82,10 @@ struct discovery {
     size_t host_count;
     struct peer_search *searches;
     size_t search_count;
-    struct list failed; // oldest first
-    size_t failed_count;
+    struct list failed;      // oldest first
     struct addr unnamed[64]; // a ring: members that still responded when their name dropped them
     size_t unnamed_count;
     struct list dials;
-    size_t dial_count;
-    size_t dials_under_way;
     struct timer refresh_timer;
     struct timer reconnect_timer;
     mono_ns joined_at;    // when joining began

@@ -73,11 +73,11 @@ struct delivery_retries {
 };
 
 struct delivery_memory {
-    size_t alert_count;  // of the group, when it was last collected
-    size_t alerts_max;   // since a message could not be rendered with more; 0: no limit
-    uint64_t reserved;   // in the budget, for template data that is yet to be made
-    mono_ns shortens_at; // from then on a part of the memory will do; 0: it has not waited
-    bool is_large;       // counted in pipeline.large_count
+    size_t alert_count;   // of the group, when it was last collected
+    size_t alerts_max;    // since a message could not be rendered with more; 0: no limit
+    uint64_t reserved;    // in the budget, for template data that is yet to be made
+    mono_ns shortens_at;  // from then on a part of the memory will do; 0: it has not waited
+    struct list in_large; // pipeline.large
 };
 
 struct delivery_report {

@@ -47,13 +47,13 @@ mono_ns delivery_memory_wait(struct delivery *d, mono_ns now)
         return 0;
     if (has_room(d, list_bytes + data_bytes)) {
         delivery_memory_reserve(d, data_bytes);
-    } else if (d->opt.pipeline->large_count > 0) {
+    } else if (!list_is_empty(&d->opt.pipeline->large)) {
         m->shortens_at = m->shortens_at ? m->shortens_at : now + WAIT_MAX;
         if (now < m->shortens_at || !has_room(d, list_bytes))
             return now + LOOK_AGAIN_AFTER;
     }
-    m->is_large = true;
-    d->opt.pipeline->large_count++;
+    list_remove(&m->in_large);
+    list_append(&d->opt.pipeline->large, &m->in_large);
     return 0;
 }
 
@@ -73,6 +73,5 @@ size_t delivery_memory_alerts_max(struct delivery *d, const struct notify_messag
 void delivery_memory_release(struct delivery *d)
 {
     delivery_memory_reserve(d, 0);
-    d->opt.pipeline->large_count -= d->memory.is_large;
-    d->memory.is_large = false;
+    list_remove(&d->memory.in_large);
 }

@@ -35,6 +35,7 @@ struct pipeline *pipeline_new(const struct pipeline_options *opt)
     struct pipeline *p = mem_new(struct pipeline);
     p->opt = *opt;
     list_init(&p->deliveries);
+    list_init(&p->large);
     slots_init(&p->slots, opt->env->budget, delivery_wake);
     return p;
 }
@@ -43,7 +44,7 @@ void pipeline_free(struct pipeline *p)
 {
     if (!p)
         return;
-    assert(list_is_empty(&p->deliveries) && p->large_count == 0);
+    assert(list_is_empty(&p->deliveries));
     slots_done(&p->slots);
     mem_free(p);
 }

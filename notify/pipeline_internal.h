@@ -9,7 +9,7 @@ struct pipeline {
     struct pipeline_options opt;
     struct list deliveries; // under way
     struct slots slots;
-    size_t large_count; // deliveries that hold the memory of a large notification
+    struct list large; // deliveries that hold the memory of a large notification
 };
 
 uint32_t pipeline_position(const struct pipeline *p); // how many peers go first

@@ -424,8 +424,7 @@ static bool reserve_growth(struct alerting_rule *r, size_t series_count, struct 
         if (forgotten == 0 || !take_growth(r, series_count, m))
             return quota_explain(&m->quota, "the alerts", err);
     }
-    m->reserved_bytes = m->growth_bytes;
-    budget_reserve(m->quota.budget, m->reserved_bytes);
+    budget_set_reserved(m->quota.budget, &m->reserved_bytes, m->growth_bytes);
     return true;
 }
 
@@ -434,9 +433,8 @@ static void release_growth(struct alert_moves *m, size_t inputs_left)
 {
     if (m->reserved_bytes == 0)
         return;
-    uint64_t bytes = m->reserved_bytes / inputs_left;
-    budget_release(m->quota.budget, bytes);
-    m->reserved_bytes -= bytes;
+    budget_set_reserved(m->quota.budget, &m->reserved_bytes,
+                        m->reserved_bytes - m->reserved_bytes / inputs_left);
 }
 
 // ---- the steps ---------------------------------------------------------------------------------

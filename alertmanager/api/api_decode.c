@@ -256,15 +256,13 @@ bool api_decoding_begin(struct api_decoding *d, enum api_decoder decoder, str bo
                      (count_of(body, '{') + count_of(body, '[')) * BYTES[decoder].container;
     if (bytes > API_DECODING_BYTES_FREE && !budget_take(d->budget, BUDGET_WORK, bytes))
         return false;
-    budget_reserve(d->budget, bytes);
-    d->bytes += bytes;
+    budget_set_reserved(d->budget, &d->bytes, d->bytes + bytes);
     return true;
 }
 
 void api_decoding_end(struct api_decoding *d)
 {
-    budget_release(d->budget, d->bytes);
-    d->bytes = 0;
+    budget_set_reserved(d->budget, &d->bytes, 0);
 }
 
 // ---- silences ----------------------------------------------------------------------------------

@@ -29,7 +29,6 @@ struct webhook {
     struct parcel *filling; // NULL: none
     struct timer timer;     // when it leaves at the latest
     struct list queued, posted;
-    int64_t posted_count;
     size_t count, bytes; // of all records
 };
 
@@ -49,11 +48,10 @@ static void parcel_free(struct parcel *p)
 
 static void post_queued(struct webhook *w)
 {
-    while (w->posted_count < MIN(w->conf->workers, OUTLET_WEBHOOK_WORKERS_MAX) &&
+    while ((int64_t)list_length(&w->posted) < MIN(w->conf->workers, OUTLET_WEBHOOK_WORKERS_MAX) &&
            !list_is_empty(&w->queued)) {
         struct parcel *p = list_item(list_take_first(&w->queued), struct parcel, node);
         list_append(&w->posted, &p->node);
-        w->posted_count++;
         env_timer_after(w->env, &p->timer, 0);
     }
 }
@@ -76,7 +74,6 @@ static void on_answer(void *owner, const struct http_response *response, const s
         }
     }
     parcel_free(p);
-    w->posted_count--;
     post_queued(w);
 }
 

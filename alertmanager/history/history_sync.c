@@ -24,7 +24,7 @@ struct message {
 struct history_sync {
     struct history_sync_options opt;
     struct list sources;
-    size_t source_count, export_count;
+    size_t export_count;
     struct timer timer;
     struct buf have;
 };
@@ -105,7 +105,6 @@ static void source_free(struct source *source)
 {
     env_timer_cancel(source->sync->opt.env, &source->timer);
     list_remove(&source->node);
-    source->sync->source_count--;
     buf_done(&source->events);
     mem_free(source->peer);
     mem_free(source);
@@ -186,7 +185,7 @@ static void on_have(struct history_sync *s, str peer, const struct message *m)
         source->last_seq = m->seq;
         return;
     }
-    if (s->source_count == HISTORY_SYNC_PEERS_MAX)
+    if (list_length(&s->sources) == HISTORY_SYNC_PEERS_MAX)
         return;
     source = mem_new(struct source);
     *source = (struct source){.sync = s,
@@ -196,7 +195,6 @@ static void on_have(struct history_sync *s, str peer, const struct message *m)
                               .task = {.run = run_import, .on_done = on_imported}};
     timer_init(&source->timer, on_no_response, source);
     list_append(&s->sources, &source->node);
-    s->source_count++;
     start_import(source);
 }
 

@@ -54,25 +54,9 @@ bool budget_take_leaving(struct budget *b, enum budget_class class, uint64_t byt
     return true;
 }
 
-void budget_reserve(struct budget *b, uint64_t bytes)
-{
-    if (b)
-        b->reserved += bytes;
-}
-
-void budget_release(struct budget *b, uint64_t bytes)
-{
-    if (!b)
-        return;
-    assert(b->reserved >= bytes);
-    b->reserved -= bytes;
-}
-
 void budget_set_reserved(struct budget *b, uint64_t *held, uint64_t bytes)
 {
-    if (bytes > *held)
-        budget_reserve(b, bytes - *held);
-    else if (bytes < *held)
-        budget_release(b, *held - bytes);
+    if (b && bytes != *held)
+        b->reserved += bytes - *held; // modulo 2^64, so this also subtracts
     *held = bytes;
 }

@@ -45,11 +45,9 @@ static inline bool budget_take(struct budget *b, enum budget_class class, uint64
     return budget_take_leaving(b, class, bytes, 0);
 }
 
-// For memory that is certain to be allocated later. Until it is released it counts as used, except
-// for BUDGET_ESSENTIAL: a reservation must not keep out what it was made for.
-void budget_reserve(struct budget *b, uint64_t bytes);
-void budget_release(struct budget *b, uint64_t bytes);
-// Changes a reservation of *held bytes to `bytes`.
+// Changes a reservation of *held bytes, 0 at first, to `bytes`. It is for memory that is certain to
+// be allocated later, and counts as used until it is set to 0. BUDGET_ESSENTIAL ignores it: a
+// reservation must not keep out what it was made for.
 void budget_set_reserved(struct budget *b, uint64_t *held, uint64_t bytes);
 
 uint64_t budget_measure(struct budget *b); // the bytes in use or reserved; 0 for NULL

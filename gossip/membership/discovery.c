@@ -85,9 +85,6 @@ bool discovery_init(struct cluster *c, const struct cluster_options *options, st
 
 static void dial_free(struct dial *d)
 {
-    struct discovery *p = &d->cluster->discovery;
-    p->dials_under_way -= d->session != NULL;
-    p->dial_count--;
     session_cancel(d->session);
     env_timer_cancel(d->cluster->env, &d->deadline);
     list_remove(&d->link);
@@ -107,10 +104,9 @@ void discovery_stop(struct cluster *c)
         dial_free(list_item(p->dials.next, struct dial, link));
 }
 
-static void failed_free(struct cluster *c, struct failed_peer *f)
+static void failed_free(struct failed_peer *f)
 {
     list_remove(&f->link);
-    c->discovery.failed_count--;
     mem_free(f);
 }
 
@@ -118,7 +114,7 @@ void discovery_done(struct cluster *c)
 {
     discovery_stop(c);
     while (!list_is_empty(&c->discovery.failed))
-        failed_free(c, list_item(c->discovery.failed.next, struct failed_peer, link));
+        failed_free(list_item(c->discovery.failed.next, struct failed_peer, link));
     for (size_t i = 0; i < c->discovery.host_count; i++)
         host_free(c->discovery.hosts[i]);
     mem_free(c->discovery.hosts);
@@ -170,20 +166,19 @@ static void failed_add(struct cluster *c, const struct addr *a)
     struct discovery *p = &c->discovery;
     if (failed_find(c, a) || members_find_addr(&c->swim->members, a))
         return;
-    if (p->failed_count >= CLUSTER_PEERS_MAX)
-        failed_free(c, list_item(p->failed.next, struct failed_peer, link));
+    if (list_length(&p->failed) >= CLUSTER_PEERS_MAX)
+        failed_free(list_item(p->failed.next, struct failed_peer, link));
     struct failed_peer *f = mem_new(struct failed_peer);
     f->addr = *a;
     f->since = env_mono(c->env);
     list_append(&p->failed, &f->link);
-    p->failed_count++;
 }
 
 static void failed_remove(struct cluster *c, const struct addr *a)
 {
     struct failed_peer *f = failed_find(c, a);
     if (f)
-        failed_free(c, f);
+        failed_free(f);
 }
 
 // The address counts, whatever name lives there now: a restart under another name is no failure.
@@ -267,7 +262,6 @@ static void dial_done(void *owner, const struct err *err)
     struct cluster *c = d->cluster;
     bool is_join = d->purpose == DIAL_JOIN;
     d->session = NULL;
-    c->discovery.dials_under_way--;
     if (d->purpose == DIAL_LAST_CALL && err->code != ERR_NONE) {
         last_call_failed(d);
         return;
@@ -281,17 +275,16 @@ static void dial_done(void *owner, const struct err *err)
     dials_pump(c);
 }
 
+// The oldest DIALS_MAX dials are under way.
 static void dials_pump(struct cluster *c)
 {
-    struct discovery *p = &c->discovery;
-    list_each (node, &p->dials) {
+    size_t count = 0;
+    list_each (node, &c->discovery.dials) {
         struct dial *d = list_item(node, struct dial, link);
-        if (p->dials_under_way >= DIALS_MAX)
+        if (count++ == DIALS_MAX)
             return;
-        if (d->session)
-            continue;
-        d->session = swim_pushpull(c->swim, &d->addr, true, dial_done, d);
-        p->dials_under_way++;
+        if (!d->session)
+            d->session = swim_pushpull(c->swim, &d->addr, true, dial_done, d);
     }
 }
 
@@ -309,7 +302,7 @@ static struct dial *dial_find(const struct cluster *c, const struct addr *to)
 static void discovery_dial(struct cluster *c, const struct addr *to, enum dial_purpose purpose)
 {
     struct discovery *p = &c->discovery;
-    if (dial_find(c, to) || p->dial_count >= (size_t)2 * CLUSTER_PEERS_MAX)
+    if (dial_find(c, to) || list_length(&p->dials) >= (size_t)2 * CLUSTER_PEERS_MAX)
         return;
     struct dial *d = mem_new(struct dial);
     *d = (struct dial){.cluster = c, .addr = *to, .purpose = purpose};
@@ -317,7 +310,6 @@ static void discovery_dial(struct cluster *c, const struct addr *to, enum dial_p
     if (purpose == DIAL_LAST_CALL)
         env_timer_after(c->env, &d->deadline, CLUSTER_LAST_CALL);
     list_append(&p->dials, &d->link);
-    p->dial_count++;
     p->joins_pending += purpose == DIAL_JOIN;
     dials_pump(c);
 }
@@ -561,7 +553,7 @@ static void discovery_reconnect(void *owner)
             defer(buf_done) struct buf addr = {0};
             buf_put_addr(&addr, &f->addr);
             log_debug(&c->log, "failed peer has timed out", LOG_STR("addr", buf_str(&addr)));
-            failed_free(c, f);
+            failed_free(f);
         } else {
             discovery_dial(c, &f->addr, DIAL_RECONNECT);
         }
@@ -573,7 +565,7 @@ const struct cluster_absent *cluster_absent_peers(const struct cluster *c, struc
 {
     const struct discovery *p = &c->discovery;
     struct cluster_absent *absent = arena_array(
-        mem, struct cluster_absent, p->failed_count + p->host_count + p->search_count + 1);
+        mem, struct cluster_absent, list_length(&p->failed) + p->host_count + p->search_count + 1);
     size_t count = 0;
     list_each (node, &p->failed) {
         const struct failed_peer *f = list_item(node, struct failed_peer, link);

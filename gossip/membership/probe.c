@@ -300,7 +300,6 @@ static void relay_drop(struct swim *s, struct list *node)
     struct relay *r = list_item(node, struct relay, link);
     env_timer_cancel(s->env, &r->timer);
     list_remove(&r->link);
-    s->relay_count--;
     mem_free(r);
 }
 
@@ -322,7 +321,7 @@ void probe_on_indirect_ping(struct swim *s, const struct addr *from, str body)
     struct addr target;
     if (!message_decode(MSG_INDIRECT_PING, body, &msg, &s->scratch, NULL) ||
         !addr_from_bytes(msg.target, msg.port ? msg.port : s->self->addr.port, &target) ||
-        s->relay_count >= RELAYS_MAX || s->is_leaving) {
+        list_length(&s->relays) >= RELAYS_MAX || s->is_leaving) {
         s->packets_refused++;
         return;
     }
@@ -335,7 +334,6 @@ void probe_on_indirect_ping(struct swim *s, const struct addr *from, str body)
         .wants_nack = msg.nack,
     };
     list_append(&s->relays, &r->link);
-    s->relay_count++;
     timer_init(&r->timer, relay_expired, r);
     env_timer_after(s->env, &r->timer, s->options.probe_timeout);
     defer(buf_done) struct buf ping = {0};

@@ -133,7 +133,6 @@ struct swim {
     bool is_probe_due; // a tick came while a probe was under way
     size_t probe_index;
     struct list relays; // pings on behalf of others
-    size_t relay_count;
 
     struct timer pushpull_timer;
     struct timer sync_timer; // exchanges with members that came or came back

@@ -140,9 +140,11 @@ static bool send_in_packets(struct channel *ch, str records, uint64_t origin)
 
 static bool has_receivers(const struct channel *ch, uint64_t origin)
 {
-    if (ch->cursor_count != 1 || origin == 0)
-        return ch->cursor_count > 0;
-    return cursor_at(ch->cursors.next)->peer->meta.instance != origin;
+    list_each (node, &ch->cursors) {
+        if (origin == 0 || cursor_at(node)->peer->meta.instance != origin)
+            return true;
+    }
+    return false;
 }
 
 static void send_update(struct channel *ch, str records, uint64_t origin)
@@ -200,7 +202,7 @@ void channel_send_datagram(struct channel *ch, str peer, str message)
 
 size_t channel_peer_count(const struct channel *ch)
 {
-    return ch->cursor_count;
+    return list_length(&ch->cursors);
 }
 
 bool channel_has_peer(const struct channel *ch, str name)

@@ -56,7 +56,7 @@ struct link *link_dial(struct links *all, struct swim *s, struct peer *peer,
 void link_accept(struct links *all, struct swim *s, struct stream *stream, const struct addr *from,
                  str head)
 {
-    if (all->anonymous_count >= LINKS_ANONYMOUS_MAX) {
+    if (list_length(&all->anonymous) >= LINKS_ANONYMOUS_MAX) {
         s->streams_refused++;
         env_stream_close(s->env, stream);
         return;
@@ -64,22 +64,15 @@ void link_accept(struct links *all, struct swim *s, struct stream *stream, const
     struct link *l = link_new(all, s, LINK_GREETING, from);
     l->stream = stream;
     list_append(&all->anonymous, &l->node);
-    all->anonymous_count++;
     env_stream_events(s->env, stream, &LINK_EVENTS, l);
     on_data(l, head);
-}
-
-static void leave_anonymous(struct link *l)
-{
-    l->links->anonymous_count -= list_is_linked(&l->node);
-    list_remove(&l->node);
 }
 
 void link_close(struct link *l)
 {
     if (!l)
         return;
-    leave_anonymous(l);
+    list_remove(&l->node);
     env_timer_cancel(l->swim->env, &l->deadline);
     if (l->stream)
         env_stream_close(l->swim->env, l->stream);
@@ -156,7 +149,7 @@ void link_open(struct link *l, struct peer *peer, const struct member *member)
     defer(buf_done) struct buf out = {0};
     assert(l->state == LINK_GREETING && l->replies_owed == 1);
     bool is_accepted = list_is_linked(&l->node);
-    leave_anonymous(l);
+    list_remove(&l->node);
     l->state = LINK_OPEN;
     l->peer = peer;
     l->peer_name = member->name;

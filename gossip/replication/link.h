@@ -33,7 +33,6 @@ struct links {
     const struct link_events *events;
     void *owner;
     struct list anonymous;
-    size_t anonymous_count;
     uint64_t frames_refused; // malformed, oversized or out of turn; each ends its link
 };
 

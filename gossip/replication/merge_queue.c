@@ -88,6 +88,14 @@ static enum merge_lane first_lane(const struct merge_queue *q)
     return lane;
 }
 
+static size_t queued_bytes(const struct merge_queue *q)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < LANE_COUNT; i++)
+        bytes += q->lane_bytes[i];
+    return bytes;
+}
+
 // Of the updates in this lane and in those that are merged before it.
 static size_t bytes_ahead(const struct merge_queue *q, enum merge_lane lane)
 {
@@ -100,7 +108,6 @@ static size_t bytes_ahead(const struct merge_queue *q, enum merge_lane lane)
 static void merge_dequeue(struct merge_queue *q, struct merge *m)
 {
     list_remove(&m->node);
-    q->bytes -= sizeof(*m) + m->bytes.n;
     q->lane_bytes[m->lane] -= sizeof(*m) + m->bytes.n;
     buf_done(&m->bytes);
 }
@@ -162,7 +169,6 @@ static struct merge *merge_enqueue(struct cluster *c, enum merge_lane lane, cons
     list_init(&m->waiters);
     list_append(&q->lanes[lane], &m->node);
     m->lane = lane;
-    q->bytes += sizeof(*m) + m->bytes.n;
     q->lane_bytes[lane] += sizeof(*m) + m->bytes.n;
     if (!timer_is_set(&q->timer))
         env_timer_after(c->env, &q->timer, 0);
@@ -191,7 +197,7 @@ bool merge_queue_add(struct channel *ch, const struct peer *from, str records,
             merged->on_done(merged->owner);
         return true;
     }
-    if (q->bytes + records.n > MERGE_QUEUE_BYTES_MAX ||
+    if (queued_bytes(q) + records.n > MERGE_QUEUE_BYTES_MAX ||
         !allowance_admits(ch->cluster->env->budget, bytes_ahead(q, lane), records.n, GRANTED_BYTES))
         return err_set(err, ERR_LIMIT, "too many records are waiting to be merged");
     struct buf copy = {0};
@@ -213,7 +219,7 @@ bool merge_queue_add_state(struct cluster *c, const struct peer *from, str full_
             merge_and_gossip(ch, from, records, STATE_WARNING);
         return true;
     }
-    if (c->replication.merge_queue.bytes + home->n > MERGE_QUEUE_BYTES_MAX)
+    if (queued_bytes(&c->replication.merge_queue) + home->n > MERGE_QUEUE_BYTES_MAX)
         return false;
     merge_enqueue(c, LANE_PUSHPULL, from, home)->parts = full_state;
     return true;

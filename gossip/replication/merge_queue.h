@@ -20,7 +20,7 @@ enum merge_lane { LANE_HIGH, LANE_NORMAL, LANE_PUSHPULL, LANE_LOW, LANE_COUNT };
 
 struct merge_queue {
     struct list lanes[LANE_COUNT];
-    size_t bytes, lane_bytes[LANE_COUNT];
+    size_t lane_bytes[LANE_COUNT];
     struct timer timer;
 };
 

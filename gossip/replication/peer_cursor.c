@@ -60,7 +60,6 @@ void peer_cursor_open(struct peer_cursor *pc, struct peer *p, struct channel *ch
     };
     change_log_seal(&ch->log, pc->sent);
     list_append(&ch->cursors, &pc->node);
-    ch->cursor_count++;
     cursor_enter(pc, CURSOR_IDLE);
     if (channel_needs_link(ch))
         peer_cursor_resync(pc);
@@ -91,7 +90,6 @@ void peer_cursor_close(struct peer_cursor *pc)
     list_remove(&pc->merged.node);
     list_remove(&pc->node);
     *pc = (struct peer_cursor){0};
-    ch->cursor_count--;
     channel_trim(ch);
 }
 

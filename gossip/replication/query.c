@@ -13,11 +13,19 @@
 
 // ---- asking --------------------------------------------------------------------------------
 
+static bool awaits_any(const struct channel *ch)
+{
+    list_each (node, &ch->cursors) {
+        if (list_item(node, struct peer_cursor, node)->query.is_awaited)
+            return true;
+    }
+    return false;
+}
+
 static void query_clear(struct channel *ch)
 {
     list_each (node, &ch->cursors)
         query_forget(list_item(node, struct peer_cursor, node));
-    assert(ch->query.awaited_count == 0);
     env_timer_cancel(ch->cluster->env, &ch->query.timer);
     buf_done(&ch->query.records);
 }
@@ -25,7 +33,7 @@ static void query_clear(struct channel *ch)
 static void on_end(void *owner)
 {
     struct channel *ch = owner;
-    ch->stats.queries_incomplete += ch->query.awaited_count > 0;
+    ch->stats.queries_incomplete += awaits_any(ch);
     query_clear(ch);
     waiters_wake(&ch->query.waiters);
 }
@@ -52,7 +60,7 @@ bool channel_query(struct channel *ch, str records, struct waiter *w)
     struct query *q = &ch->query;
     assert(channel_needs_link(ch) && records.n <= CHANNEL_QUERY_BYTES_MAX);
     assert(list_is_empty(&q->waiters));
-    if (ch->cursor_count == 0)
+    if (list_is_empty(&ch->cursors))
         return true;
     query_clear(ch);
     q->id++;
@@ -64,11 +72,10 @@ bool channel_query(struct channel *ch, str records, struct waiter *w)
         pc->query = (struct peer_query){.state = QUERY_DUE,
                                         .is_awaited = peer_is_responsive(pc->peer),
                                         .merged = {.on_done = on_response_merged, .owner = pc}};
-        q->awaited_count += pc->query.is_awaited;
         if (peer_is_linked(pc->peer))
             query_send(pc);
     }
-    env_timer_after(ch->cluster->env, &q->timer, q->awaited_count ? CHANNEL_QUERY_TIME_MAX : 0);
+    env_timer_after(ch->cluster->env, &q->timer, awaits_any(ch) ? CHANNEL_QUERY_TIME_MAX : 0);
     return false;
 }
 
@@ -96,7 +103,7 @@ void query_stop_waiting(struct peer_cursor *pc)
         return;
     struct channel *ch = pc->channel;
     pc->query.is_awaited = false;
-    if (--ch->query.awaited_count == 0)
+    if (!awaits_any(ch))
         env_timer_after(ch->cluster->env, &ch->query.timer, 0);
 }
 

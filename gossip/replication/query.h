@@ -10,10 +10,9 @@ struct peer_cursor;
 // The latest query of a channel.
 struct query {
     uint32_t id;
-    struct buf records;   // until it ends
-    struct list waiters;  // one, or none if it was removed
-    size_t awaited_count; // peers
-    struct timer timer;   // its end; set while it runs
+    struct buf records;  // until it ends
+    struct list waiters; // one, or none if it was removed
+    struct timer timer;  // its end; set while it runs
 };
 
 enum peer_query_state {

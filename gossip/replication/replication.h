@@ -47,7 +47,6 @@ struct channel {
     void *owner;
     struct change_log log;
     struct list cursors; // of the capable peers
-    size_t cursor_count;
     struct query query;
     struct cluster_channel_stats stats;
 };

@@ -122,7 +122,7 @@ static void talk(struct still *w, struct cluster *c, struct channel *alerts, str
     if (!w->stream.is_closed)
         w->stream.events->on_close(w->stream.owner, &(struct err){0});
     list_remove(&waiter.node);
-    assert(c->swim->held_bytes == 0 && c->replication.links.anonymous_count == 0);
+    assert(c->swim->held_bytes == 0 && list_is_empty(&c->replication.links.anonymous));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);

@@ -109,7 +109,7 @@ struct inquiry *inquiry_new(struct inquiries *all, str text, void (*on_done)(voi
                             void *owner)
 {
     assert(text.n > 0 && text.n <= INQUIRY_TEXT_BYTES_MAX);
-    if (all->count == INQUIRIES_MAX)
+    if (list_length(&all->ours) == INQUIRIES_MAX)
         return NULL;
     struct inquiry *i = mem_new(struct inquiry);
     i->all = all;
@@ -118,7 +118,6 @@ struct inquiry *inquiry_new(struct inquiries *all, str text, void (*on_done)(voi
     i->answers[i->answer_count++].member = all->name;
     i->on_done = on_done;
     i->owner = owner;
-    all->count++;
     list_append(&all->ours, &i->node);
     timer_init(&i->timer, on_round, i);
     env_timer_after(all->env, &i->timer, 0);
@@ -127,7 +126,6 @@ struct inquiry *inquiry_new(struct inquiries *all, str text, void (*on_done)(voi
 
 void inquiry_free(struct inquiry *i)
 {
-    i->all->count--;
     list_remove(&i->node);
     env_timer_cancel(i->all->env, &i->timer);
     for (size_t k = 0; k < i->answer_count; k++)
@@ -210,7 +208,7 @@ void inquiries_init(struct inquiries *all, struct env *env, str name,
 
 void inquiries_done(struct inquiries *all)
 {
-    assert(all->count == 0);
+    assert(list_is_empty(&all->ours));
     list_each_safe (node, &all->questions)
         question_free(list_item(node, struct question, node));
 }

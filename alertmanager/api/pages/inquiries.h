@@ -39,7 +39,6 @@ struct inquiries {
     struct inquiries_out out;
     str name; // ours; borrowed
     struct list ours, questions;
-    size_t count; // of ours
     mono_ns second_ends_at;
     size_t heard; // questions in this second
 };

@@ -219,10 +219,10 @@ static void pings_for_others_are_relayed_or_refused_in_time(void **state)
     assert_int_equal(count_sent(w, MSG_NACK), 0);
     still_run(w, DUR_MS(2));
     assert_int_equal(count_sent(w, MSG_NACK), 1);
-    assert_int_equal(w->swim->relay_count, 0);
+    assert_int_equal(list_length(&w->swim->relays), 0);
     for (int i = 0; i < 1000; i++)
         receive(w, MSG_INDIRECT_PING, &request);
-    assert_int_equal(w->swim->relay_count, RELAYS_MAX);
+    assert_int_equal(list_length(&w->swim->relays), RELAYS_MAX);
     still_free(w);
 }
 

@@ -37,11 +37,12 @@ static void reservations_count_until_they_are_released(UNUSED void **state)
 {
     struct test_budget t;
     struct budget *b = test_budget_init(&t, 100 * MB);
-    budget_reserve(b, 85 * MB);
+    uint64_t held = 0;
+    budget_set_reserved(b, &held, 85 * MB);
     assert_int_equal(budget_measure(b), 85 * MB);
     assert_false(budget_take(b, BUDGET_STATE, 1));
     assert_true(budget_take(b, BUDGET_ESSENTIAL, 20 * MB));
-    budget_release(b, 85 * MB);
+    budget_set_reserved(b, &held, 0);
     assert_true(budget_take(b, BUDGET_STATE, 1));
 }
 
