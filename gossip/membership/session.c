@@ -6,8 +6,12 @@
 
 #define PIECE_BYTES       ((size_t)256 << 10) // handed to the stream in one turn
 #define PENDING_BYTES_MAX ((size_t)1 << 20)   // handed to it and not sent yet; then we pause
-#define GRANTED_BYTES     ((size_t)16 << 10)  // received, whatever the memory budget says
 #define WRITE_PAUSE       DUR_MS(5)
+
+// These are received whatever the memory budget says. The second is twice what a peer sends
+// that has no free memory either, so that two such peers can join.
+#define GRANTED_BYTES     ((size_t)16 << 10)  // by each session
+#define GRANTED_BYTES_ALL ((size_t)256 << 10) // by all together
 
 static const struct stream_events SESSION_EVENTS;
 static void session_on_deadline(void *owner);
@@ -292,7 +296,8 @@ static void session_on_open(void *owner)
 
 bool session_may_hold(const struct session *n, size_t bytes, struct err *err)
 {
-    return allowance_admits(n->swim->env->budget, n->held_bytes, bytes, GRANTED_BYTES) ||
+    return n->swim->held_bytes + bytes <= GRANTED_BYTES_ALL ||
+           allowance_admits(n->swim->env->budget, n->held_bytes, bytes, GRANTED_BYTES) ||
            err_set(err, ERR_LIMIT, "no room for a stream message in the memory budget");
 }
 

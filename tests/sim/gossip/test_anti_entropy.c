@@ -284,6 +284,7 @@ static void a_state_without_room_is_rejected_and_learned_later(void **state)
     struct test_budget budget;
     struct lab *lab = lab_with_rich(4, 2, 1);
     struct node *poor = &lab->nodes[1];
+    lab->nodes[0].cluster->options.state_bytes_max = 2 * STATE_BYTES_MAX; // more than is granted
     node_start(poor, "1");
     poor->filling_bytes = FILLING;
     poor->cluster->env->budget = test_budget_init(&budget, 20 << 20);
