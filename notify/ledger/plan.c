@@ -174,6 +174,8 @@ void plan_defer_truncated(struct notify_alerts *alerts, const struct notify_mess
             next++;
         else if (a->role < ROLE_FIRING)
             a->role = ROLE_DEFERRED;
+        else if (a->role == ROLE_RESOLVED)
+            a->role = ROLE_OMITTED;
     }
 }
 

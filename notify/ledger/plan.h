@@ -36,7 +36,8 @@ bool plan_can_omit_backlog(const struct plan_input *in, const struct plan *plan)
 // many they are. alerts->count also includes those in ROLE_UNWANTED, which follow them.
 size_t plan_arrange(struct notify_alerts *alerts);
 
-// The arranged notification was shortened to `sent`: the news that it lacks stays owed.
+// The arranged notification was shortened to `sent`: the news that it lacks stays owed, and
+// nothing that it lacks is logged as resolved.
 void plan_defer_truncated(struct notify_alerts *alerts, const struct notify_message *sent);
 
 // notify_message.key, in mem, from what all peers know alike: the record's key, its previous

@@ -1831,6 +1831,22 @@ static void a_message_that_cannot_be_made_is_split_without_a_failure(UNUSED void
     rig_free(r);
 }
 
+// A peer that still owes "firing" would take the entry for its own alert's resolved notification.
+static void a_resolved_alert_that_is_left_out_is_not_logged(UNUSED void **state)
+{
+    struct rig *r = rig_new();
+    set_alert(r, 1, false);
+    set_alert(r, 2, true);
+    flush_to(r, 1);
+    finish(r, 0, &(struct notify_result){.is_too_large = true});
+    assert_int_equal(r->attempts[1].alert_count, 1);
+    deliver(r, 1);
+    sync_log(r, 0, NULL);
+    assert_done(r, true);
+    assert_int_equal(r->log[0].resolved_count, 0);
+    rig_free(r);
+}
+
 // The budget has room for the template data of one integration.
 static struct rig *rig_with_large_group(struct test_budget *budget)
 {
@@ -1920,6 +1936,7 @@ int test_pipeline(void)
         cmocka_unit_test(a_busy_receiver_is_left_alone_for_as_long_as_it_wishes),
         cmocka_unit_test(its_wish_outlives_the_flush),
         cmocka_unit_test(a_notification_that_is_too_large_is_halved),
+        cmocka_unit_test(a_resolved_alert_that_is_left_out_is_not_logged),
         cmocka_unit_test(a_peer_that_cannot_connect_hands_over_after_a_peer_timeout),
         cmocka_unit_test(a_peer_whose_request_hung_is_waited_for_again_after_a_success),
         cmocka_unit_test(nobody_tells_before_the_cluster_has_settled),
