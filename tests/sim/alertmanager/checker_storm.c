@@ -10,8 +10,8 @@
 struct storm_inbox {
     struct checker *checker;
     size_t destination;
-    struct mention last[PLAN_STORM_ALERTS_MAX]; // in an accepted notification
-    bool got_firing[PLAN_STORM_ALERTS_MAX];
+    const struct notification *last[PLAN_STORM_ALERTS_MAX]; // accepted one that lists the alert
+    bool is_notified[PLAN_STORM_ALERTS_MAX];
 };
 
 static void report(const struct storm_inbox *in, mono_ns at, const char *rule, const char *text,
@@ -48,9 +48,10 @@ static void read_notification(struct storm_inbox *in, const struct notification 
         if (m->status == AS_RESOLVED && n->at < t->plan->storm.firing.until &&
             !may_expire(t->history, n->at))
             report(in, n->at, "false-resolved", "listed as resolved is alert", a);
-        has_change |= m->status != in->last[a].status;
-        in->got_firing[a] |= m->status == AS_FIRING;
-        in->last[a] = *m;
+        has_change |= !in->last[a] || m->status != in->last[a]->alerts[a].status;
+        // A peer that rejected the alert may list it as resolved while another owes "firing".
+        in->is_notified[a] |= m->status == AS_FIRING || t->plan->peer_count > 1;
+        in->last[a] = n;
     }
     if (!has_change && !may_send_twice(t))
         report(in, n->at, "duplicate", "nothing new comes from peer", n->peer);
@@ -72,10 +73,21 @@ static void check_firing(const struct storm_inbox *in, const struct storm_post *
 {
     size_t count = 0;
     for (size_t i = 0; i < STORM_BATCH; i++)
-        count += in->got_firing[post->batch * STORM_BATCH + i];
+        count += in->is_notified[post->batch * STORM_BATCH + i];
     if (count < post->accepted_count)
         report(in, post->at, "lost-firing",
                "accepted and never notified:", post->accepted_count - count);
+}
+
+// The guarantees need a peer that knows the alert, and the others may have rejected it.
+static bool is_sender_lost(const struct history *h, const struct notification *n)
+{
+    history_each_fault (f, h) {
+        if (fault_is_restart(f) && mask_has(f->peers, n->peer) && f->period.until > n->at &&
+            (f->period.until == FOREVER || f->disk != SAME_DISK))
+            return true;
+    }
+    return false;
 }
 
 static void check_destination(struct checker *c, size_t destination)
@@ -92,7 +104,8 @@ static void check_destination(struct checker *c, size_t destination)
     }
     size_t open_count = 0;
     for (size_t a = 0; a < c->truth.plan->storm.alert_count; a++)
-        open_count += in.last[a].status == AS_FIRING;
+        open_count += in.last[a] && in.last[a]->alerts[a].status == AS_FIRING &&
+                      !is_sender_lost(h, in.last[a]);
     if (open_count > 0)
         report(&in, h->end, "lost-resolved", "still firing:", open_count);
 }
