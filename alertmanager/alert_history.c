@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 
 struct item {
     uint64_t fingerprint;
@@ -53,7 +54,7 @@ static struct item *find(const struct alert_histories *all, uint64_t fingerprint
 
 static void set_tombstone(struct alert_histories *all, struct item *item, time_ns until)
 {
-    all->tombstone_count -= item->tombstone_until != TIME_UNSET;
+    tally_subtract(all->tombstone_count, item->tombstone_until != TIME_UNSET);
     all->tombstone_count += until != TIME_UNSET;
     item->tombstone_until = until;
 }

@@ -4,6 +4,7 @@
 // run ahead of the clock, so an expiry is late only while a peer does not respond or after a pause.
 #include "alertmanager/alert_replication_internal.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 
 #define QUERY_BYTES     ((size_t)64 << 10)
 #define SCAN_STEPS_MAX  1024            // of a slice
@@ -23,7 +24,11 @@ static uint32_t seconds_of(time_ns t)
 static void enter(struct alert_replication *r, enum expiry_state state, mono_ns until)
 {
     struct expiry *x = &r->expiry;
-    assert((state == EXPIRY_QUERYING) == list_is_linked(&x->waiter.node));
+    if (!invariant((state == EXPIRY_QUERYING) == list_is_linked(&x->waiter.node))) {
+        list_remove(&x->waiter.node);
+        state = EXPIRY_WAITING;
+        until = env_mono(r->opt.env) + EXPIRY_ROUND_INTERVAL;
+    }
     x->state = state;
     if (until == MONO_NEVER)
         env_timer_cancel(r->opt.env, &x->timer);

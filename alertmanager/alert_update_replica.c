@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a peer's replica makes of the known state.
 #include "alertmanager/alert_update.h"
+#include "base/core/invariant.h"
 
 #define COMPARE(a, b) (((a) > (b)) - ((a) < (b)))
 
@@ -18,7 +19,8 @@ static int compare_ends(struct state a, struct state b)
 {
     if (a.history->phase == PHASE_RESOLVED || b.history->phase == PHASE_RESOLVED)
         return COMPARE(a.history->phase != PHASE_RESOLVED, b.history->phase != PHASE_RESOLVED);
-    assert(a.alert && b.alert); // a tombstone is resolved
+    if (!invariant(a.alert && b.alert)) // a tombstone is resolved
+        return COMPARE(a.alert != NULL, b.alert != NULL);
     int order = COMPARE(alert_posted_end(a.alert, a.history), alert_posted_end(b.alert, b.history));
     dur_ns later_by = sub_saturated(alert_promised_end(a.alert), alert_promised_end(b.alert));
     if (order != 0)

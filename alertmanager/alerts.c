@@ -4,6 +4,7 @@
 #include "alertmanager/alert_limit.h"
 #include "alertmanager/states/alert_quota.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/model/labels_map.h"
 
 #define GC_PER_TURN                4096 // alerts looked at in one loop turn
@@ -324,7 +325,7 @@ static bool store_update(struct alerts *s, const struct alert_update *u)
             alert_quota_add(&s->quota, a);
             alert_quota_remove(&s->quota, known);
         }
-        s->stats.unconfirmed -= known->is_restored;
+        tally_subtract(s->stats.unconfirmed, known->is_restored);
         labels_map_set(&s->alerts, a->labels, alert_ref(a));
         s->stats.merged++;
     } else {
@@ -583,7 +584,7 @@ static void drop(struct alerts *s, struct alert *a)
     if (a->has_history)
         alert_histories_drop_alert(&s->histories, a->labels, env_now(s->opt.env));
     reserve_histories(s);
-    s->stats.unconfirmed -= a->is_restored;
+    tally_subtract(s->stats.unconfirmed, a->is_restored);
     s->stats.dropped_end = MAX(s->stats.dropped_end, a->ends_at.t);
     list_each_safe (node, &s->subscribers) {
         struct alerts_subscriber *sub = list_item(node, struct alerts_subscriber, node);

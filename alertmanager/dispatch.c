@@ -4,6 +4,7 @@
 
 #include "alertmanager/dispatch_internal.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 
 #define FORGET_SLICE 1024 // alerts that a replaced dispatcher gives back per loop turn
 #define TIMED_ONE_IN 61   // looking at the clock costs more than a heartbeat; prime, unlike batches
@@ -98,7 +99,8 @@ bool dispatcher_is_running(const struct dispatcher *d)
 static void on_start(void *owner)
 {
     struct dispatcher *d = owner;
-    assert(d->state == DISPATCHER_DELAYED);
+    if (!invariant(d->state == DISPATCHER_DELAYED))
+        return;
     d->state = DISPATCHER_RUNNING;
     env_timer_after(d->opt.env, &d->flush_timer, 0);
 }
@@ -189,7 +191,7 @@ static void report_if_drained(struct dispatcher *d)
 
 void dispatcher_flush_ended(struct dispatcher *d)
 {
-    d->flushes_open--;
+    tally_subtract(d->flushes_open, 1);
     report_if_drained(d);
 }
 
@@ -268,7 +270,7 @@ void dispatcher_free(struct dispatcher *d)
     env_timer_cancel(d->opt.env, &d->drained_timer);
     map_done(&d->groups);
     map_done(&d->keys);
-    assert(d->placements.count == 0);
+    invariant(d->placements.count == 0);
     labels_map_done(&d->placements);
     route_list_done(&d->scratch);
     config_unref(d->opt.config);

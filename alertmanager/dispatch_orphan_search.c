@@ -2,6 +2,7 @@
 // Finds the orphans of the ledger, their alerts and their heirs.
 #include "alertmanager/dispatch_orphans.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "notify/delivery.h"
 #include "notify/ledger/ledger_log.h"
 
@@ -314,7 +315,7 @@ void orphans_stop(struct dispatcher *d)
 
 void orphans_done(struct dispatcher *d)
 {
-    assert(d->orphans.all.count == 0);
+    invariant(d->orphans.all.count == 0);
     map_done(&d->orphans.all);
     map_done(&d->orphans.by_record);
     map_done(&d->orphans.by_alert);

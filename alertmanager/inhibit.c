@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 #include "base/model/matcher_index.h"
 
 // The sources of one rule that agree in the equal labels.
@@ -219,7 +220,7 @@ void inhibitor_free(struct inhibitor *in)
     map_each (struct known, k, &in->known)
         known_free(in, k);
     map_done(&in->known);
-    assert(in->sets.count == 0);
+    invariant(in->sets.count == 0);
     map_done(&in->sets);
     matcher_table_free(in->by_source);
     matcher_table_free(in->by_target);

@@ -2,6 +2,7 @@
 #include "gossip/cluster.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
 
 const double cluster_ping_bounds_s[CLUSTER_PING_BUCKETS] = {.005, .01, .025, .05, .1, .25, .5};
@@ -329,7 +330,7 @@ static void leave_step(void *owner)
 void cluster_leave(struct cluster *c, dur_ns timeout,
                    void (*on_done)(void *owner, const struct err *err), void *owner)
 {
-    assert(c->leave_state == LEAVE_NONE);
+    invariant(c->leave_state == LEAVE_NONE);
     log_info(&c->log, "leaving cluster");
     c->leave_state = LEAVE_DRAINING;
     c->on_left = on_done;

@@ -2,6 +2,7 @@
 // A delivery's life, and what it waits for before a request.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 #include "notify/delivery_internal.h"
 #include "notify/ledger/ledger_log.h"
 
@@ -56,12 +57,16 @@ static void clear_attempt(struct delivery *d)
     *a = (struct delivery_attempt){0};
 }
 
+static void stop_being_sender(struct delivery *d);
+
 void delivery_enter(struct delivery *d, enum delivery_state state, mono_ns until)
 {
-    assert((state >= AWAIT_RETRY) == (d->opt.record->sender == d));
     assert((state == LOGGING) == (d->write != NULL));
-    assert(state >= AWAIT_RETRY || d->claim.state == CLAIM_RELEASED);
-    assert(state >= CONNECTING || !d->is_draining);
+    assert(state >= CONNECTING || !d->is_draining); // the runtime's inhibitor is freed
+    bool is_sender = d->opt.record->sender == d;
+    invariant(state < AWAIT_RETRY || is_sender); // the worst result is a duplicate
+    if (!invariant(state >= AWAIT_RETRY || (!is_sender && d->claim.state == CLAIM_RELEASED)))
+        stop_being_sender(d);
     if (is_waiting(state) || state == LOGGING)
         clear_attempt(d);
     if (!may_have_slot(state))
@@ -77,8 +82,8 @@ void delivery_enter(struct delivery *d, enum delivery_state state, mono_ns until
 void delivery_wake(void *delivery)
 {
     struct delivery *d = delivery;
-    assert(is_waiting(d->state));
-    delivery_enter(d, d->state, env_mono(delivery_env(d)));
+    if (invariant(is_waiting(d->state)))
+        delivery_enter(d, d->state, env_mono(delivery_env(d)));
 }
 
 static void stop_being_sender(struct delivery *d)
@@ -498,7 +503,8 @@ struct delivery *delivery_start(const struct delivery_options *opt, struct notif
 
 void delivery_move_record(struct ledger_record *to, struct ledger_record *from)
 {
-    assert(!to->sender || !from->sender);
+    if (!invariant(!to->sender || !from->sender))
+        return;
     for (struct list *node; (node = list_take_first(&from->deliveries)) != NULL;) {
         list_item(node, struct delivery, in_record)->opt.record = to;
         list_append(&to->deliveries, node);

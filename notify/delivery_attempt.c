@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A delivery's attempts: the request, its outcome and the log entry.
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "notify/backoff.h"
 #include "notify/delivery_internal.h"
 #include "notify/ledger/ledger_log.h"
@@ -197,7 +198,10 @@ static void cut_off(struct delivery *d)
 void delivery_attempt_on_timer(struct delivery *d)
 {
     mono_ns now = env_mono(delivery_env(d));
-    assert(d->attempt.request);
+    if (!invariant(d->attempt.request != NULL)) {
+        try_again(d, now);
+        return;
+    }
     if (now >= hand_over_at(d, d->state)) {
         claim_end(&d->claim);
         if (d->state == SENDING && delivery_egress(d)->responded_at <= d->attempt.started_at)
@@ -260,7 +264,7 @@ void delivery_attempt_start(struct delivery *d)
 {
     struct delivery_attempt *a = &d->attempt;
     const struct integration *in = d->opt.integration;
-    assert(a->plan.reason != NOTIFY_NONE && !a->request);
+    assert(!a->request);
     a->started_at = env_mono(delivery_env(d));
     a->respond_by = MAX(response_deadline(d), d->opt.deadline);
     struct notify_message message = {
@@ -274,7 +278,10 @@ void delivery_attempt_start(struct delivery *d)
         .is_wanted = on_connected,
         .wanted_owner = d,
     };
-    assert(message.alert_count > 0);
+    if (!invariant(message.reason != NOTIFY_NONE && message.alert_count > 0)) {
+        delivery_end(d, NULL); // the next flush plans again
+        return;
+    }
     message.key = a->key =
         plan_idempotency_key(d->opt.record, message.alerts, message.alert_count, &a->mem);
     if (message.reason != NOTIFY_FIRST)

@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 #include "base/env.h"
 
 #define ATTEMPT_BYTES ((uint64_t)32 << 10) // allocated at once; the connection follows later
@@ -32,7 +33,7 @@ void slots_init(struct slots *all, struct budget *budget, void (*on_granted)(voi
 
 void slots_done(struct slots *all)
 {
-    assert(all->queues.count == 0 && all->flows.count == 0);
+    invariant(all->queues.count == 0 && all->flows.count == 0);
     map_done(&all->queues);
     map_done(&all->flows);
 }
@@ -145,7 +146,7 @@ static void grant_next(struct slots *all, enum slot_kind kind)
     bool has_waited = slot->state == SLOT_WAITING;
     slot->state = SLOT_HELD;
     slot->kind = kind;
-    all->waiting--;
+    tally_subtract(all->waiting, 1);
     all->held[kind]++;
     q->held++;
     f->held++;
@@ -185,12 +186,12 @@ void slot_release(struct slots *all, struct slot *slot)
     if (!f)
         return;
     if (slot->state == SLOT_HELD) {
-        all->held[slot->kind]--;
-        f->queue->held--;
+        tally_subtract(all->held[slot->kind], 1);
+        tally_subtract(f->queue->held, 1);
         if (--f->held == 0)
             list_remove(&f->in_queue); // its next slot is a first one
     } else {
-        all->waiting--;
+        tally_subtract(all->waiting, 1);
         list_remove(&slot->node);
     }
     slot->state = SLOT_NONE;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/quota.h"
 
+#include "base/core/invariant.h"
+
 #define MIB               (1024.0 * 1024.0)
 #define TABLE_ENTRY_BYTES 16
 
@@ -29,7 +31,7 @@ bool quota_take_queued(struct budget *b, uint64_t queued_bytes, uint64_t bytes)
 
 bool quota_explain(const struct quota *q, const char *what, struct err *err)
 {
-    assert(q->is_exceeded);
+    invariant(q->is_exceeded);
     return err_set(
         err, ERR_BUDGET,
         "memory limit reached: no room for %s (%.1f MiB or more) in the memory budget of "

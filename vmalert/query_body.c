@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/query_body.h"
 
+#include "base/core/invariant.h"
+
 #define ARRAY_DEPTH 3 // of data.result
 
 // ---- scanning ----------------------------------------------------------------------------------
@@ -94,7 +96,7 @@ static void begin_skipping(struct query_body *b, str piece)
     struct buf head = {0};
     buf_put(&head, str_slice(buf_str(&b->text), 0, b->array_at));
     buf_put(&head, str_slice(piece, 0, b->array_at - head.n));
-    b->quota.bytes -= b->text.n;
+    tally_subtract(b->quota.bytes, b->text.n);
     buf_done(&b->text);
     b->text = head;
     b->state = QUERY_BODY_SKIPPING;
@@ -129,7 +131,8 @@ static str scan(struct query_body *b, str piece)
 
 bool query_body_put(struct query_body *b, str piece)
 {
-    assert(b->state < QUERY_BODY_UNCOUNTED);
+    if (!invariant(b->state < QUERY_BODY_UNCOUNTED))
+        return false;
     b->received_bytes += piece.n;
     if (b->series_max && b->state != QUERY_BODY_SKIPPED)
         piece = scan(b, piece);
@@ -143,7 +146,7 @@ bool query_body_put(struct query_body *b, str piece)
 
 bool query_body_explain_size(const struct query_body *b, struct err *err)
 {
-    assert(b->state == QUERY_BODY_TOO_LARGE);
+    invariant(b->state == QUERY_BODY_TOO_LARGE);
     if (b->quota.is_exceeded)
         return quota_explain(&b->quota, "the response", err);
     return err_set(err, ERR_LIMIT, "response body is larger than %zu bytes", BUF_BYTES_MAX);

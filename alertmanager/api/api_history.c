@@ -4,6 +4,7 @@
 #include "alertmanager/api/api.h"
 #include "alertmanager/history/history_query.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/text/cursor.h"
 #include "base/text/encode.h"
 
@@ -277,7 +278,7 @@ static void put_status(struct json_writer *w, struct web_request *r)
 static void call_free(void *owner)
 {
     struct history_call *c = owner;
-    c->r->am->api->history_query_count--;
+    tally_subtract(c->r->am->api->history_query_count, 1);
     env_timer_cancel(c->r->am->env, &c->timer);
     history_query_free(c->query);
     mem_free(c);

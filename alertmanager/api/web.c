@@ -5,6 +5,7 @@
 
 #include "alertmanager/api/pages/pages.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/core/utf8.h"
 #include "base/text/encode.h"
 #include "notify/truncate.h"
@@ -37,7 +38,7 @@ str web_user(const struct web_request *r)
 static void release_slot(struct web_request *r)
 {
     if (r->has_slot)
-        r->am->api_counts.gets_open--;
+        tally_subtract(r->am->api_counts.gets_open, 1);
     r->has_slot = false;
 }
 

@@ -4,6 +4,7 @@
 
 #include "alertmanager/config/config_httpconf.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 
 #define ANSWER_BYTES_MAX ((size_t)1 << 20)
 
@@ -35,8 +36,8 @@ struct webhook {
 static void parcel_free(struct parcel *p)
 {
     struct webhook *w = p->webhook;
-    w->count -= p->count;
-    w->bytes -= p->bytes;
+    tally_subtract(w->count, p->count);
+    tally_subtract(w->bytes, p->bytes);
     env_http_cancel(w->env, p->call);
     env_timer_cancel(w->env, &p->timer);
     list_remove(&p->node);

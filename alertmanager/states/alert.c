@@ -2,6 +2,7 @@
 #include "alertmanager/states/alert.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/core/utf8.h"
 #include "base/text/unicode.h"
 
@@ -218,7 +219,8 @@ static struct zoned_time merged_end(const struct alert *older, const struct aler
 
 void alert_merge(const struct alert *known, struct alert *news, time_ns now)
 {
-    assert(news->refs == 1 && known->labels == news->labels);
+    if (!invariant(news->refs == 1 && known->labels == news->labels))
+        return;
     bool is_news_newer = news->updated_at >= known->updated_at;
     struct zoned_time start =
         known->starts_at.t < news->starts_at.t ? known->starts_at : news->starts_at;

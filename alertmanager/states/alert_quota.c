@@ -2,6 +2,7 @@
 #include "alertmanager/states/alert_quota.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 
 #define ALERT_BYTES 256 // the version, and its places in the store and in a group
 #define LABEL_BYTES 24  // beside its value
@@ -96,8 +97,9 @@ void alert_quota_remove(struct alert_quota *q, const struct alert *a)
     str text = alert_name(a);
     struct name *name = find(q, text);
     uint64_t bytes = alert_quota_bytes(a);
-    assert(name && name->usage.bytes >= bytes);
-    name->usage.bytes -= bytes;
+    if (!invariant(name != NULL))
+        return;
+    tally_subtract(name->usage.bytes, bytes);
     if (--name->usage.count > 0)
         return;
     map_remove_item(&q->names, hash_seeded(q->seed, text), name);

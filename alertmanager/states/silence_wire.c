@@ -3,6 +3,7 @@
 
 #include "alertmanager/states/silence.pb-c.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/core/utf8.h"
 #include "base/text/pb.h"
 
@@ -167,7 +168,8 @@ static str text_in_record(const struct silence_stored *s, str text)
     size_t at = str_find_str(s->record, str_slice(text, 0, MIN(text.n, TEXT_PREFIX_BYTES)));
     if (!str_starts(str_skip(s->record, at), text))
         at = str_find_str(s->record, text);
-    assert(at != STR_NONE);
+    if (!invariant(at != STR_NONE))
+        return S("");
     return str_slice(s->record, at, at + text.n);
 }
 

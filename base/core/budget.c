@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/budget.h"
 
+#include "base/core/invariant.h"
+
+#define RESERVATION_BYTES_MAX ((uint64_t)1 << 48) // more comes from a subtraction that wrapped
+
 static uint64_t share_of(const struct budget *b, enum budget_class class)
 {
     static const unsigned PERCENT[] = {
@@ -56,6 +60,8 @@ bool budget_take_leaving(struct budget *b, enum budget_class class, uint64_t byt
 
 void budget_set_reserved(struct budget *b, uint64_t *held, uint64_t bytes)
 {
+    if (!invariant(bytes <= RESERVATION_BYTES_MAX))
+        bytes = 0;
     if (b && bytes != *held)
         b->reserved += bytes - *held; // modulo 2^64, so this also subtracts
     *held = bytes;

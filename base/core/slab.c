@@ -2,6 +2,7 @@
 #include "base/core/slab.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 
 // Aligned to its size, so that an object's address tells its chunk. Large enough to be mapped: what
 // of it was never used takes no memory.
@@ -101,7 +102,7 @@ void slab_done(struct slab *s)
     for (size_t i = 0; i < SLAB_CLASSES; i++) {
         for (struct list *node; (node = list_take_first(&s->classes[i].chunks)) != NULL;) {
             struct chunk *c = list_item(node, struct chunk, node);
-            assert(c->used == 0);
+            invariant(c->used == 0);
             mem_free(c);
         }
     }

@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 #include "base/core/utf8.h"
 #include "base/text/unicode.h"
 
@@ -23,7 +24,7 @@ void label_store_init(struct label_store *s, uint64_t seed)
 
 void label_store_done(struct label_store *s)
 {
-    assert(s->sets.count == 0);
+    invariant(s->sets.count == 0);
     intern_done(&s->sets);
     intern_done(&s->names);
     buf_done(&s->free_numbers);

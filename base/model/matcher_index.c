@@ -2,6 +2,7 @@
 #include "base/model/matcher_index.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/text/regex_set.h"
 
 #define EXPRESSION_HANDICAP 4 // an equality is preferred until so many more share it
@@ -36,7 +37,7 @@ void matcher_index_init(struct matcher_index *x, uint64_t seed)
 
 void matcher_index_done(struct matcher_index *x)
 {
-    assert(x->count == 0);
+    invariant(x->count == 0);
     map_done(&x->names);
     map_done(&x->buckets);
 }

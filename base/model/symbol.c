@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 
 struct symbol_recent {
     uint64_t hash;
@@ -11,7 +12,7 @@ struct symbol_recent {
 
 void symbol_table_done(struct symbol_table *t)
 {
-    assert(t->bytes == 0);
+    invariant(t->bytes == 0);
     intern_done(&t->table);
     mem_free(t->recent);
     slab_done(&t->slab);

@@ -2,6 +2,7 @@
 #include "base/service/balancer.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/core/list.h"
 #include "base/model/httpconf.h"
 
@@ -95,7 +96,7 @@ static void server_release(struct server *s)
 {
     if (!s)
         return;
-    s->request_count--;
+    tally_subtract(s->request_count, 1);
     server_free_if_unused(s);
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/service/spool_internal.h"
 
 #define SEGMENTS_MIN       16 // within the limit: what goes at once is a small part
@@ -102,8 +103,8 @@ static void discard_first(struct spool *s)
 {
     struct segment *g = spool_first(s);
     s->confirmed = MAX(s->confirmed, g->end_row);
-    s->bytes -= g->bytes;
-    s->unwritten_bytes -= g->bytes - g->written_bytes;
+    tally_subtract(s->bytes, g->bytes);
+    tally_subtract(s->unwritten_bytes, g->bytes - g->written_bytes);
     g->written_bytes = g->bytes;
     segment_unload(g);
     list_remove(&g->link);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Makes the folder follow the queue: removes, loads and writes, one thing at a time.
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/service/spool_internal.h"
 
 #define RETRY_PAUSE       DUR_MS(500)
@@ -132,7 +133,7 @@ static void on_written(void *owner, const struct err *err)
     if (err->code == ERR_NONE) {
         size_t bytes = MIN(s->writing_bytes, g->bytes - g->written_bytes); // none, in the trash
         g->written_bytes += bytes;
-        s->unwritten_bytes -= bytes;
+        tally_subtract(s->unwritten_bytes, bytes);
         s->written_row = s->writing_row;
         spool_unload_if_idle(s, g);
         end_failing(s);

@@ -2,6 +2,7 @@
 // Finding the others: the peer list is looked up again and again, because pods come late and move;
 // addresses that failed are tried until they have failed for too long.
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/advertise.h"
 
@@ -214,7 +215,8 @@ static void log_join_errors(struct cluster *c)
 static void join_ended(struct cluster *c)
 {
     struct discovery *p = &c->discovery;
-    assert(p->joins_pending > 0);
+    if (!invariant(p->joins_pending > 0))
+        return;
     if (--p->joins_pending > 0 || !p->is_joining)
         return;
     p->is_joining = false;

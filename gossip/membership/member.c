@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 
 static bool member_has_name(const void *item, const void *key)
 {
@@ -115,7 +116,7 @@ void members_remove(struct members *m, struct member *member)
 {
     members_swap(m, member->index, m->count - 1);
     m->count--;
-    m->live_count -= member_is_live(member);
+    tally_subtract(m->live_count, member_is_live(member));
     m->bits_used &= ~member->bit;
     members_forget_addr(m, member);
     map_remove_item(&m->by_name, hash_seeded(m->seed, member->name), member);
@@ -124,7 +125,7 @@ void members_remove(struct members *m, struct member *member)
 
 void members_set_state(struct members *m, struct member *member, enum member_state state)
 {
-    m->live_count -= member_is_live(member);
+    tally_subtract(m->live_count, member_is_live(member));
     member->state = state;
     m->live_count += member_is_live(member);
 }

@@ -2,6 +2,7 @@
 #include "gossip/membership/session.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "gossip/membership/allowance.h"
 
 #define PIECE_BYTES       ((size_t)256 << 10) // handed to the stream in one turn
@@ -35,7 +36,7 @@ static void session_free(struct session *n)
     if (n->stream)
         env_stream_close(s->env, n->stream);
     if (n->kind == SESSION_SERVER)
-        s->accepted_count--;
+        tally_subtract(s->accepted_count, 1);
     session_hold(n, 0);
     list_remove(&n->link);
     list_remove(&n->local.waiter.node);

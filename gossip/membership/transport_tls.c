@@ -7,6 +7,7 @@
 // again with the next packet, after a pause that grows. Incoming packet connections are read until
 // they end. What looks like a stream (the first frame says so) is handed over.
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/core/list.h"
 #include "base/core/map.h"
 #include "gossip/membership/tls_config.h"
@@ -207,7 +208,7 @@ static void in_free(struct in *i)
     env_timer_cancel(t->env, &i->timer);
     env_stream_close(t->env, i->stream);
     list_remove(&i->link);
-    t->in_count--;
+    tally_subtract(t->in_count, 1);
     buf_done(&i->bytes);
     mem_free(i);
 }

@@ -2,6 +2,7 @@
 #include "gossip/replication/acked_packets.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
 
 #define BURST_MAX   8          // updates that get packets in a BURST_TIME
@@ -28,7 +29,7 @@ static void update_free(struct packet_update *u)
     struct cluster *c = u->channel->cluster;
     env_timer_cancel(c->env, &u->timer);
     list_remove(&u->node);
-    c->replication.acked_packets.count--;
+    tally_subtract(c->replication.acked_packets.count, 1);
     buf_done(&u->message);
     mem_free(u);
 }

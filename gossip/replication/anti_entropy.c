@@ -2,6 +2,7 @@
 #include "gossip/replication/anti_entropy.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
 
 #define ROUND_SPACING DUR_MINUTES(1)  // between two rounds with one peer, at least
@@ -79,7 +80,8 @@ static void on_timer(void *owner)
     struct cluster *c = owner;
     struct anti_entropy *a = &c->replication.anti_entropy;
     struct peer *p = next_peer(c);
-    assert(a->state == ROUND_IDLE);
+    if (!invariant(a->state == ROUND_IDLE))
+        return;
     if (c->leave_state != LEAVE_NONE)
         return;
     if (!p || p->anti_entropy.not_before > env_mono(c->env)) {
@@ -153,7 +155,11 @@ static void on_own_summary(void *owner)
 static void round_continue(struct cluster *c)
 {
     struct anti_entropy *a = &c->replication.anti_entropy;
-    assert(a->state == ROUND_MERGING && a->from);
+    if (!invariant(a->state == ROUND_MERGING && a->from)) {
+        round_clear(a);
+        round_schedule(c);
+        return;
+    }
     if (c->leave_state != LEAVE_NONE) {
         round_clear(a);
     } else if (!a->theirs) {

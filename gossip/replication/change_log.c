@@ -2,6 +2,7 @@
 #include "gossip/replication/change_log.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 
 #define RING_CAPACITY_MIN  16
 #define RING_CAPACITY_KEPT 1024                        // a larger ring is freed when it is empty
@@ -63,7 +64,8 @@ void change_log_seal(struct change_log *log, uint64_t position)
 
 void change_log_trim(struct change_log *log, uint64_t first)
 {
-    assert(log->first <= first && first <= log->end);
+    if (!invariant(log->first <= first && first <= log->end))
+        return;
     for (; log->first < first; log->first++)
         buf_done(&change_log_at(log, log->first)->records);
     change_log_seal(log, first);

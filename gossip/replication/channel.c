@@ -2,6 +2,7 @@
 #include "gossip/channel.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
 
 #define DATAGRAM_PENDING_BYTES_MAX ((size_t)1 << 20) // on a link; behind more it would be stale
@@ -183,7 +184,8 @@ static bool travels_on_link(const struct channel *ch, const struct peer *p)
 void channel_send_datagram(struct channel *ch, str peer, str message)
 {
     defer(buf_done) struct buf packet = {0};
-    assert(message.n <= CHANNEL_MESSAGE_BYTES_MAX);
+    if (!invariant(message.n <= CHANNEL_MESSAGE_BYTES_MAX))
+        return;
     buf_put_c(&packet, MSG_USER);
     part_put(&packet, &(struct part){ch->key, message});
     list_each (node, &ch->cursors) {

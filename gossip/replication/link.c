@@ -2,6 +2,7 @@
 #include "gossip/replication/link.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "gossip/membership/allowance.h"
 
 #define GRANTED_BYTES ((size_t)1 << 20) // received, whatever the memory budget says: a usual batch
@@ -76,7 +77,7 @@ void link_close(struct link *l)
     env_timer_cancel(l->swim->env, &l->deadline);
     if (l->stream)
         env_stream_close(l->swim->env, l->stream);
-    l->swim->held_bytes -= l->in.n;
+    tally_subtract(l->swim->held_bytes, l->in.n);
     buf_done(&l->in);
     mem_free(l);
 }
@@ -147,7 +148,7 @@ static void on_connected(void *owner)
 void link_open(struct link *l, struct peer *peer, const struct member *member)
 {
     defer(buf_done) struct buf out = {0};
-    assert(l->state == LINK_GREETING && l->replies_owed == 1);
+    invariant(l->state == LINK_GREETING && l->replies_owed == 1);
     bool is_accepted = list_is_linked(&l->node);
     list_remove(&l->node);
     l->state = LINK_OPEN;
@@ -161,7 +162,8 @@ void link_open(struct link *l, struct peer *peer, const struct member *member)
 void link_send(struct link *l, struct frame f)
 {
     defer(buf_done) struct buf out = {0};
-    assert(l->state == LINK_OPEN);
+    if (!invariant(l->state == LINK_OPEN))
+        return;
     write_frame(l, &out, f);
     bool needs_reply = f.type == FRAME_BATCH || f.type == FRAME_QUERY;
     if (needs_reply && l->replies_owed++ == 0)
@@ -220,7 +222,7 @@ static bool read_data(struct link *l, str data, struct err *err)
     if (!handle_frames(l, &rest, err))
         return false;
     size_t handled = l->in.n - rest.n;
-    s->held_bytes -= handled;
+    tally_subtract(s->held_bytes, handled);
     if (rest.n == 0)
         buf_done(&l->in);
     else if (handled > 0)

@@ -2,6 +2,7 @@
 #include "gossip/replication/merge_queue.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/allowance.h"
 
@@ -108,7 +109,7 @@ static size_t bytes_ahead(const struct merge_queue *q, enum merge_lane lane)
 static void merge_dequeue(struct merge_queue *q, struct merge *m)
 {
     list_remove(&m->node);
-    q->lane_bytes[m->lane] -= sizeof(*m) + m->bytes.n;
+    tally_subtract(q->lane_bytes[m->lane], sizeof(*m) + m->bytes.n);
     buf_done(&m->bytes);
 }
 
@@ -117,7 +118,8 @@ static void on_timer(void *owner)
     struct cluster *c = owner;
     struct merge_queue *q = &c->replication.merge_queue;
     enum merge_lane lane = first_lane(q);
-    assert(lane < LANE_COUNT);
+    if (!invariant(lane < LANE_COUNT))
+        return;
     struct merge *m = list_item(q->lanes[lane].next, struct merge, node);
     if (m->records.n == 0)
         m->channel = next_part(c, &m->parts, &m->records);

@@ -2,6 +2,7 @@
 #include "gossip/replication/peer.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/text/cursor.h"
 #include "gossip/cluster_internal.h"
 
@@ -55,7 +56,8 @@ static bool shares_channel(const struct peer *p, const struct channel *ch)
 
 void peer_new(struct cluster *c, struct member *m)
 {
-    assert(!m->peer && m != c->swim->self);
+    if (!invariant(!m->peer && m != c->swim->self))
+        return;
     struct peer *p = m->peer = mem_new(struct peer);
     p->cluster = c;
     p->member = m;
@@ -282,7 +284,7 @@ static bool on_channel_frame(struct peer_cursor *pc, const struct frame *f, stru
     case FRAME_HELLO:
         break;
     }
-    panic("a hello on an open link");
+    return err_set(err, ERR_INVALID, "a hello on an open link");
 }
 
 static bool on_frame(void *owner, struct link *l, const struct frame *f, struct err *err)

@@ -4,6 +4,7 @@
 // the full state, which are the newest, come last.
 #include "gossip/replication/peer_cursor.h"
 
+#include "base/core/invariant.h"
 #include "base/text/pb.h"
 #include "gossip/cluster_internal.h"
 
@@ -24,11 +25,23 @@ static struct env *env_of(const struct peer_cursor *pc)
     return pc->channel->cluster->env;
 }
 
+static void batch_clear(struct batch *batch)
+{
+    buf_done(&batch->records);
+    *batch = (struct batch){0};
+}
+
 static void cursor_enter(struct peer_cursor *pc, enum cursor_state state)
 {
     const struct change_log *log = &pc->channel->log;
-    assert(log->first <= pc->acked && pc->acked <= pc->sent && pc->sent <= log->end);
-    assert(state != CURSOR_IDLE || (pc->acked == pc->sent && pc->batch.records.n == 0));
+    if (!invariant(log->first <= pc->acked && pc->acked <= pc->sent && pc->sent <= log->end)) {
+        pc->sent = CLAMP(pc->sent, log->first, log->end);
+        pc->acked = CLAMP(pc->acked, log->first, pc->sent);
+    }
+    if (!invariant(state != CURSOR_IDLE || (pc->acked == pc->sent && pc->batch.records.n == 0))) {
+        pc->sent = pc->acked; // the changes are sent again
+        batch_clear(&pc->batch);
+    }
     assert((state == CURSOR_ON_STREAM) == (pc->stream != NULL));
     assert(state != CURSOR_ON_LINK || peer_is_linked(pc->peer));
     pc->state = state;
@@ -38,12 +51,6 @@ static bool is_needed(const struct peer_cursor *pc, const struct change *change)
 {
     bool is_origin = change->origin != 0 && change->origin == pc->peer->meta.instance;
     return !is_origin && !(change->acked_by & pc->peer->member->bit);
-}
-
-static void batch_clear(struct batch *batch)
-{
-    buf_done(&batch->records);
-    *batch = (struct batch){0};
 }
 
 // ---- life ----------------------------------------------------------------------------------
@@ -95,7 +102,8 @@ void peer_cursor_close(struct peer_cursor *pc)
 
 void peer_cursor_restart(struct peer_cursor *pc)
 {
-    assert(pc->state == CURSOR_IDLE || pc->state == CURSOR_RETRY);
+    if (!invariant(pc->state == CURSOR_IDLE || pc->state == CURSOR_RETRY))
+        return;
     batch_clear(&pc->batch);
     map_walk_end(&pc->walk);
     pc->transfer = TRANSFER_NONE;

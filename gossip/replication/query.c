@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gossip/replication/query.h"
 
+#include "base/core/invariant.h"
 #include "base/text/pb_wire.h"
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/allowance.h"
@@ -58,9 +59,9 @@ static void on_response_merged(void *owner)
 bool channel_query(struct channel *ch, str records, struct waiter *w)
 {
     struct query *q = &ch->query;
-    assert(channel_needs_link(ch) && records.n <= CHANNEL_QUERY_BYTES_MAX);
-    assert(list_is_empty(&q->waiters));
-    if (list_is_empty(&ch->cursors))
+    if (!invariant(channel_needs_link(ch) && records.n <= CHANNEL_QUERY_BYTES_MAX))
+        return true;
+    if (list_is_empty(&ch->cursors) || !invariant(list_is_empty(&q->waiters)))
         return true;
     query_clear(ch);
     q->id++;

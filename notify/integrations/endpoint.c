@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/endpoint.h"
 
+#include "base/core/invariant.h"
 #include "base/text/url.h"
 
 static struct url parse(str base, struct arena *mem)
 {
     struct url u;
-    bool ok = url_parse(base, mem, &u, NULL);
-    assert(ok);
-    return u;
+    return invariant(url_parse(base, mem, &u, NULL)) ? u : (struct url){0};
 }
 
 static str print(const struct url *u, struct arena *mem)

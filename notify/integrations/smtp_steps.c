@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The dialogue with an SMTP server: what each reply leads to.
+#include "base/core/invariant.h"
 #include "notify/integrations/smtp_internal.h"
 
 #define AUTH_ROUNDS_MAX 8 // challenges of one authentication; LOGIN needs two
@@ -95,7 +96,7 @@ static void send_message(struct smtp *c)
 {
     defer(buf_done) struct buf data = {0};
     buf_put_smtp_data(&data, c->mail.message);
-    assert(!data.is_full); // a message has SMTP_MESSAGE_BYTES_MAX bytes at most
+    invariant(!data.is_full); // a message has SMTP_MESSAGE_BYTES_MAX bytes at most
     c->state = SMTP_BODY;
     if (c->stream) // else its end, which is being told, fails this step
         env_stream_write(c->opt.env, c->stream, buf_str(&data));

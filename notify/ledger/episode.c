@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/ledger/episode.h"
 
+#include "base/core/invariant.h"
+
 bool episode_owes_firing(const struct ledger_episode *e)
 {
     return e->state == EPISODE_OWED || e->state == EPISODE_OWED_RESOLVED;
@@ -65,8 +67,8 @@ static void owe_firing(struct ledger_episode *e, const struct notify_alert *a, t
 
 void episode_cancel_firing(struct ledger_episode *e)
 {
-    assert(episode_owes_firing(e));
-    e->state = e->may_be_open ? EPISODE_OPEN : EPISODE_NONE;
+    if (invariant(episode_owes_firing(e)))
+        e->state = e->may_be_open ? EPISODE_OPEN : EPISODE_NONE;
 }
 
 static void observe_firing(struct ledger_episode *e, const struct notify_alert *a, time_ns now)

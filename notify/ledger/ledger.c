@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 #include "base/core/sort.h"
 
 #define SLICE_RECORDS 1024
@@ -20,7 +21,8 @@ void ledger_init(struct ledger *l, const struct ledger_options *opt)
 
 static void record_free(struct ledger_record *r)
 {
-    assert(r->refs == 0 && !r->sender && list_is_empty(&r->deliveries));
+    if (!invariant(r->refs == 0 && !r->sender && list_is_empty(&r->deliveries)))
+        return; // a leak is better than a dangling pointer
     list_remove(&r->unsaved);
     mem_free(r->episodes);
     mem_free((char *)r->memos.p);
@@ -195,7 +197,8 @@ static bool is_later(const struct ledger_notification *a, const struct ledger_no
 
 void ledger_move(struct ledger_record *to, struct ledger_record *from)
 {
-    assert(to != from && to->destination == from->destination && !from->sender);
+    if (!invariant(to != from && to->destination == from->destination && !from->sender))
+        return;
     struct ledger_edit edit = {.record = to};
     for (size_t i = 0; i < from->count; i++) {
         struct ledger_episode *moved = &from->episodes[i], *e = ledger_edit(&edit, moved->hash);

@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 #include "base/text/cursor.h"
 
 #define MAGIC S("TCM") // and the format's digit
@@ -41,7 +42,7 @@ void report_clear(struct report *r)
 
 void report_add_group(struct report *r, const struct report_group *g)
 {
-    assert(r->format == REPORT_FORMAT_2);
+    invariant(r->format == REPORT_FORMAT_2);
     const struct wire_group wire = {g->key,  (uint8_t)g->flags, (uint8_t)g->health, g->file,
                                     g->name, g->checksum,       g->taken_from};
     buf_put(&r->groups, str_from(&wire, sizeof(wire)));

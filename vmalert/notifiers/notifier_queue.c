@@ -2,6 +2,7 @@
 #include "vmalert/notifiers/notifier_queue.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "vmalert/notifiers/notifier_hold.h"
 #include "vmalert/notifiers/notifier_request.h"
 
@@ -225,8 +226,8 @@ static void on_gap_over(void *owner)
 
 static void end_request(struct notifier_request *r)
 {
-    r->destination->request_count--;
-    r->destination->queue->request_count--;
+    tally_subtract(r->destination->request_count, 1);
+    tally_subtract(r->destination->queue->request_count, 1);
     list_remove(&r->link);
     notifier_request_free(r);
 }
@@ -249,7 +250,7 @@ static void on_request_done(struct notifier_request *r)
 
 void notifier_queue_drain(struct notifier_queue *q)
 {
-    assert(q->all->on_drained);
+    invariant(q->all->on_drained != NULL);
     free_holds(q);
     map_each (struct destination, d, &q->destinations)
         notifier_queue_send(d);

@@ -2,6 +2,7 @@
 // spec: vmalert HTTP §2–§6.
 #include "vmalert/web/web_api.h"
 
+#include "base/core/invariant.h"
 #include "base/text/unicode.h"
 #include "vmalert/web/web_cluster.h"
 #include "vmalert/web/web_json.h"
@@ -70,7 +71,8 @@ static void count_state(struct state_counts *c, str state)
     while (i < c->count && !str_eq(c->names[i], state))
         i++;
     if (i == c->count) {
-        assert(i < ARRAY_LEN(c->names));
+        if (!invariant(i < ARRAY_LEN(c->names)))
+            return;
         c->names[c->count++] = state;
     }
     c->counts[i]++;

@@ -2,6 +2,7 @@
 #include "vmalert/web/web_cluster.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "vmalert/cluster/shares.h"
 #include "vmalert/web/web_api.h"
 #include "vmalert/web/web_merge.h"
@@ -167,7 +168,7 @@ static void on_list(void *owner, const struct http_response *response, const str
     struct gathering *g = q->gathering;
     struct err err = *why;
     q->call = NULL;
-    g->open_count--;
+    tally_subtract(g->open_count, 1);
     if (!roster_check_response(response, &err) || !web_merge_add(&g->merge, response->body, &err))
         web_merge_warn(&g->merge, explain(q, &err));
     answer_if_complete(g);

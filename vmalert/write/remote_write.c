@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "vmalert/write/remote_write_internal.h"
 #include "vmalert/write/write_request.h"
 
@@ -30,8 +31,8 @@ static struct batch *take_from_memory(struct remote_write *w, bool even_small)
     if (!even_small && !is_full(w, b))
         return NULL;
     list_remove(&b->link);
-    w->queued -= b->rows;
-    w->queued_bytes -= b->bytes.n;
+    tally_subtract(w->queued, b->rows);
+    tally_subtract(w->queued_bytes, b->bytes.n);
     w->is_flush_due &= w->queued > 0;
     return b;
 }

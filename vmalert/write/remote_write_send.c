@@ -6,6 +6,7 @@
 //   rejected    split it; if that is not possible, drop it. With a folder a probe has to be
 //               accepted first, or else the rejection counts as a failure.
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/service/client_auth.h"
 #include "base/text/compress.h"
 #include "base/text/retry_after.h"
@@ -40,7 +41,7 @@ void sender_cancel(struct sender *s)
     balancer_cancel(w->env, &s->call);
     env_timer_cancel(w->env, &s->timer);
     batch_free(take(&s->batch));
-    w->busy--;
+    tally_subtract(w->busy, 1);
 }
 
 static void end_batch(struct sender *s)

@@ -5,6 +5,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 #include "base/text/cursor.h"
 
 enum message_kind { MESSAGE_QUESTION = 1, MESSAGE_PIECE = 2 };
@@ -108,7 +109,8 @@ static void on_round(void *owner)
 struct inquiry *inquiry_new(struct inquiries *all, str text, void (*on_done)(void *owner),
                             void *owner)
 {
-    assert(text.n > 0 && text.n <= INQUIRY_TEXT_BYTES_MAX);
+    if (!invariant(text.n > 0 && text.n <= INQUIRY_TEXT_BYTES_MAX))
+        return NULL;
     if (list_length(&all->ours) == INQUIRIES_MAX)
         return NULL;
     struct inquiry *i = mem_new(struct inquiry);

@@ -2,6 +2,7 @@
 // GET /api/v2/pages/alerts: a survey as JSON; and the queue of surveys.
 #include "alertmanager/api/pages/survey.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 
 struct survey_request {
     struct list node; // in pages->surveys
@@ -183,7 +184,7 @@ static void request_free(void *owner)
 {
     struct survey_request *q = owner;
     struct pages *p = q->pages;
-    p->survey_count--;
+    tally_subtract(p->survey_count, 1);
     list_remove(&q->node);
     env_timer_cancel(p->am->env, &q->timer);
     survey_done(&q->survey);

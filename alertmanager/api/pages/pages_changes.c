@@ -6,6 +6,7 @@
 #include "alertmanager/api/pages/pages.h"
 #include "alertmanager/troubles.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/text/assets.h"
 
 #define WAIT_MAX   DUR_SECONDS(20) // below what proxies usually allow
@@ -25,7 +26,7 @@ struct watcher {
 static void watcher_free(void *owner)
 {
     struct watcher *w = owner;
-    w->pages->watcher_count--;
+    tally_subtract(w->pages->watcher_count, 1);
     list_remove(&w->waiter.node);
     env_timer_cancel(w->pages->am->env, &w->timer);
     mem_free(w);

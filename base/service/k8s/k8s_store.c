@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 #include "base/text/json_writer.h"
 
 // ---- what is kept of an object -----------------------------------------------------------------
@@ -120,7 +121,7 @@ static bool objects_put(struct k8s_store *s, struct k8s_objects *set, const json
     s->changes += set == &s->objects && !(old && str_eq(old->text, o->text));
     set->bytes += o->text.n;
     if (old) {
-        set->bytes -= old->text.n;
+        tally_subtract(set->bytes, old->text.n);
         map_replace_item(&set->map, hash, old, o);
         mem_free(old);
     } else {
@@ -137,7 +138,7 @@ static void objects_remove(struct k8s_store *s, const json *metadata)
     if (!old)
         return;
     s->changes++;
-    s->objects.bytes -= old->text.n;
+    tally_subtract(s->objects.bytes, old->text.n);
     mem_free(old);
 }
 

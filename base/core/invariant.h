@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// invariant.h: checks of bookkeeping, whose failure must not stop a server.
+//
+// Use assert where going on is unsafe: the next line would touch freed memory, leave an array, or
+// write a corrupt file. Use invariant where the program can repair its state or skip the step:
+//
+//     if (!invariant(b->reserved >= bytes))
+//         bytes = b->reserved;
+//
+// A failure is a bug in both cases. It aborts the process until invariants_tolerate is called, so
+// every test stops at it. The servers make that call, and then count and report failures.
+//
+// Thread: any. Like assert, this belongs to the process and not to an env.
+#pragma once
+#include <stdatomic.h>
+
+#include "base/core/log.h"
+
+struct invariant { // one check in the source
+    const char *where, *condition;
+    _Atomic uint64_t failure_count;
+    struct invariant *next; // in the list of failed ones
+    bool is_logged;
+};
+
+// Yields the condition.
+#define invariant(condition)                                                                       \
+    ({                                                                                             \
+        static struct invariant check_ = {LOG_WHERE, #condition, 0, NULL, false};                  \
+        invariant_check(&check_, (condition));                                                     \
+    })
+
+// Subtracts from an unsigned sum that is kept by hand. A sum that wrapped would keep its limit
+// exceeded for good, so it stops at 0.
+#define tally_subtract(tally, amount)                                                              \
+    do {                                                                                           \
+        static struct invariant check_ = {LOG_WHERE, #tally " >= " #amount, 0, NULL, false};       \
+        typeof(tally) amount_ = (amount);                                                          \
+        (tally) -= invariant_check(&check_, (tally) >= amount_) ? amount_ : (tally);               \
+    } while (0)
+
+void invariant_fail(struct invariant *check);
+
+static inline bool invariant_check(struct invariant *check, bool holds)
+{
+    if (__builtin_expect(!holds, 0))
+        invariant_fail(check);
+    return holds;
+}
+
+void invariants_tolerate(bool is_tolerant); // before any other thread exists
+
+const struct invariant *invariants_failed(void); // the first of a list, newest first; NULL: none
+uint64_t invariants_failure_count(void);
+
+// Logs each failed check once. Only the core thread calls this, because the log is not thread-safe.
+void invariants_log(const struct log *log);
