@@ -70,7 +70,7 @@ struct am {
     struct ledger ledger;
     struct ledger_file *ledger_file; // NULL: it cannot be read; the ledger is in memory only
     struct silences *silences;
-    struct acks *acks;           // NULL: their files cannot be read
+    struct acks *acks;           // NULL: their files cannot be read, or in safe mode
     struct alert_log *alert_log; // NULL: its files can't be read, alerts live in memory only
     struct alerts *alerts;
     struct alert_replication *replication; // NULL: alerts stay on this peer

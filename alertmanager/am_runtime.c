@@ -169,6 +169,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .ledger = &am->ledger,
         .acks = am->acks,
         .start_at = add_saturated(am->started_mono, am->opt.dispatch_start_delay),
+        .is_safe_mode = am->opt.safe_mode != SAFE_MODE_OFF,
         .stats = &am->dispatch_stats,
         .on_flush_failed = on_flush_failed,
         .render_labels = render_labels,

@@ -6,6 +6,7 @@
 #include "alertmanager/am_traces.h"
 #include "alertmanager/api/api.h"
 #include "alertmanager/dispatch_memory.h"
+#include "alertmanager/troubles.h"
 #include "alertmanager/version.h"
 #include "base/core/alloc.h"
 #include "base/model/webconf.h"
@@ -150,8 +151,7 @@ static void report_set_aside(struct am *am, const char *component, const char *f
         log_error(&log, "Stored state exceeds the memory budget; what is not loaded is set aside",
                   LOG_INT("records", stats->left_out), LOG_STR("files", files));
     else if (stats->set_aside > 0)
-        log_warn(&log, "State that an earlier start set aside is not loaded",
-                 LOG_STR("files", files));
+        log_warn(&log, "State that was set aside is not loaded", LOG_STR("files", files));
 }
 
 static void on_maintenance(void *owner)
@@ -223,6 +223,7 @@ static void open_alert_log(struct am *am, const struct config *config)
         .labels = &am->labels,
         .path = arena_printf(&am->mem, "%.*s/alerts.state", STR(folder)),
         .retention = am->opt.data_retention,
+        .safe_mode = am->opt.safe_mode,
         .resolve_timeout = config->global->resolve_timeout,
     };
     am->alert_log = alert_log_open(&options, &report, &err);
@@ -239,7 +240,8 @@ static void open_ledger_file(struct am *am, struct task beside)
     struct err err = ERR_INIT;
     str folder = str_trim_right(am->opt.storage_path, '/');
     str path = arena_printf(&am->mem, "%.*s/ledger.state", STR(folder));
-    am->ledger_file = ledger_file_open(&am->ledger, path, beside, &report, &err);
+    enum journal_start start = am->opt.safe_mode ? JOURNAL_SET_ASIDE : JOURNAL_LOAD;
+    am->ledger_file = ledger_file_open(&am->ledger, path, start, beside, &report, &err);
     if (!am->ledger_file) {
         log_error(&am->log, "The ledger cannot be read; a restart will forget owed notifications",
                   LOG_ERR(&err));
@@ -314,7 +316,7 @@ static void start_alerts(void *job)
 
 static void start_replication(struct am *am)
 {
-    if (!am->cluster || !am->opt.cluster_replicate_alerts)
+    if (!am->cluster || !am->opt.cluster_replicate_alerts || am->opt.safe_mode)
         return;
     if (!am_may_gossip_alerts(am)) {
         log_warn(&am->log, "Alerts are not replicated, because the API is protected and gossip is "
@@ -385,8 +387,13 @@ static bool start(struct am *am, struct err *err)
         am_runtime_free(first);
         return false;
     }
-    open_acks(am);
-    am_history_start(am);
+    if (am->opt.safe_mode) {
+        log_write(&am->log, LOG_ERROR, LOG_WHERE, safe_mode_meaning(am->opt.safe_mode),
+                  LOG_ATTRS());
+    } else {
+        open_acks(am);
+        am_history_start(am);
+    }
     open_ledger_file(am, (struct task){start_alerts, &(struct alerts_start){am, first->config}});
     start_replication(am);
     am_cluster_join(am);

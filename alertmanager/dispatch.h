@@ -42,6 +42,9 @@ struct dispatcher_options {
     struct ledger *ledger;     // the pipeline's
     const struct acks *acks;   // may be NULL
     mono_ns start_at;          // no flush begins before (--dispatch.start-delay)
+    // In safe mode, incidents do not follow an edit of the routes. An expiry is not notified while
+    // there are peers, since one of them may get the resends.
+    bool is_safe_mode;
     struct dispatch_stats *stats;
 
     // A flush failed: to be logged. NULL: not wanted.

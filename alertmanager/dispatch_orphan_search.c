@@ -226,6 +226,8 @@ static void index_record(struct dispatcher *d, struct ledger_record *r)
 // False: the slice is over.
 static bool index_episodes(struct dispatcher *d)
 {
+    if (d->opt.is_safe_mode)
+        return true; // no episode is indexed, so no orphan is found
     for (struct slice slice = slice_begin(d->opt.env, SEARCH_SLICE); slice_goes_on(&slice);) {
         struct ledger_record *r = map_walk_next(&d->opt.ledger->records, &d->orphans.records);
         if (!r)

@@ -22,6 +22,9 @@ static enum notify_evidence evidence_of(const struct group *g, const struct aler
 {
     const struct alert_restored *r = alert_restored(a);
     const struct pipeline *pipeline = g->dispatcher->opt.pipeline;
+    if (g->dispatcher->opt.is_safe_mode && alert_is_resolved(a, now) && !alert_is_resolution(a) &&
+        (pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline)))
+        return EVIDENCE_LOCAL;
     if (!r)
         return EVIDENCE_OBSERVED;
     bool is_unconfirmed = alert_is_resolved(a, now)

@@ -74,8 +74,9 @@ static bool marshal(void *owner, bool is_first, struct buf *out)
     return true;
 }
 
-struct ledger_file *ledger_file_open(struct ledger *ledger, str path, struct task beside,
-                                     struct journal_report *report, struct err *err)
+struct ledger_file *ledger_file_open(struct ledger *ledger, str path, enum journal_start start,
+                                     struct task beside, struct journal_report *report,
+                                     struct err *err)
 {
     struct ledger_file *f = mem_new(struct ledger_file);
     f->ledger = ledger;
@@ -85,6 +86,7 @@ struct ledger_file *ledger_file_open(struct ledger *ledger, str path, struct tas
         .kind = S("ledger"),
         .meanwhile = "a restart forgets notifications that are still owed",
         .is_framed = true,
+        .start = start,
         .hooks = {.load = load, .marshal = marshal, .owner = f},
         .beside = beside,
     };

@@ -12,8 +12,9 @@ struct ledger_file;
 
 // Loads the records and becomes the ledger's store. `beside` runs meanwhile and must not use the
 // ledger. Errors (NULL): see journal_open.
-struct ledger_file *ledger_file_open(struct ledger *ledger, str path, struct task beside,
-                                     struct journal_report *report, struct err *err);
+struct ledger_file *ledger_file_open(struct ledger *ledger, str path, enum journal_start start,
+                                     struct task beside, struct journal_report *report,
+                                     struct err *err);
 void ledger_file_compact(struct ledger_file *f);
 void ledger_file_close(struct ledger_file *f, file_done_fn *on_done, void *owner); // see journal.h
 void ledger_file_free(struct ledger_file *f); // before ledger_done; NULL is fine

@@ -7,6 +7,8 @@
 
 #include "alertmanager/app.h"
 #include "alertmanager/version.h"
+#include "base/core/invariant.h"
+#include "base/io/crash.h"
 #include "base/io/env_uv.h"
 #include "base/io/folder_lock.h"
 #include "base/io/interfaces.h"
@@ -171,15 +173,18 @@ static void on_signal(void *owner, int signum)
 static void on_turn(void *owner, dur_ns busy)
 {
     struct program *p = owner;
+    invariants_log(&p->env->log);
     if (p->turns)
         histogram_observe(p->turns, dur_to_seconds(busy));
 }
 
-static void run(struct program *p, const struct am_options *opt)
+static void run(struct program *p, struct am_options *opt)
 {
     struct err err = ERR_INIT;
-    if (await_storage(p->env, opt->storage_path, &err))
+    if (await_storage(p->env, opt->storage_path, &err)) {
+        opt->safe_mode = crash_file_open(opt->storage_path);
         p->am = am_new(p->env, opt, &err);
+    }
     if (!p->am) {
         log_error(&p->env->log, "alertmanager exited with error", LOG_ERR(&err));
         exit(1); // what is under way on the disk ends with the process
@@ -188,6 +193,7 @@ static void run(struct program *p, const struct am_options *opt)
     struct process_metrics *process = process_metrics_new(registry, PROCESS_METRICS_CLIENT_GOLANG);
     p->turns = process_metrics_turns(registry);
     process_budget_expose(p->budget, registry);
+    crash_expose(registry);
     env_uv_expose_dns(p->env, registry);
     env_uv_on_signal(p->env, SIGHUP, on_signal, p);
     env_uv_on_signal(p->env, SIGTERM, on_signal, p);
@@ -196,11 +202,13 @@ static void run(struct program *p, const struct am_options *opt)
     env_uv_run(p->env);
     if (p->am->is_disk_lost)
         _exit(1); // what follows would wait for it
+    crash_file_close();
     if (p->am->is_history_stuck)
         _exit(0); // the same; all states are on the disk
     p->turns = NULL;
     am_free(p->am);
     process_metrics_free(process);
+    invariants_log(&p->env->log);
     log_info(&p->env->log, "Received shutdown signal, exiting gracefully...");
 }
 
@@ -254,6 +262,7 @@ int main(int argc, char **argv)
         arena_done(&mem);
         return status;
     }
+    crash_catch("alertmanager");
     if (!opt.storage_fold)
         service_catch_signals();
     read_interfaces(&opt, &mem);

@@ -2,6 +2,7 @@
 // options.h: alertmanager's command line, as values (spec: Alertmanager process §1, §2).
 #pragma once
 #include "base/core/flags_extra.h"
+#include "base/core/safe_mode.h"
 #include "base/model/matcher.h"
 #include "gossip/cluster.h"
 
@@ -55,6 +56,7 @@ struct am_options {
     const char *program;         // the name that this one was started by; NULL: alertmanager
     size_t socket_count;         // those that systemd passed on, AM_SOCKETS_FIRST and up
     struct am_features features; // am_options_check fills it
+    enum safe_mode safe_mode;
     str hostname;
     const char *tz;                             // the variable TZ; NULL: not set
     size_t cpus;                                // usable ones; 0: unknown

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/troubles.h"
 
+#include "base/core/invariant.h"
+
 str trouble_kind_str(enum trouble_kind kind)
 {
     switch (kind) {
@@ -12,6 +14,10 @@ str trouble_kind_str(enum trouble_kind kind)
         return S("peer");
     case TROUBLE_MEMORY:
         return S("memory");
+    case TROUBLE_INTERNAL:
+        return S("internal");
+    case TROUBLE_SAFE_MODE:
+        return S("safe_mode");
     case TROUBLE_CONFIGURATION:
     case TROUBLE_KIND_COUNT:
         break;
@@ -82,7 +88,7 @@ static void add_states(const struct am *am, struct troubles *ret)
             ret, S("alerts"),
             S("Alerts are notified, but kept in memory only: after a restart they are unknown "
               "until they are sent again, and resolved notifications may be lost."));
-    if (!am->acks || acks_journal_stats(am->acks)->is_broken)
+    if (am->acks ? acks_journal_stats(am->acks)->is_broken : !am->opt.safe_mode)
         add_state(ret, S("acks"),
                   S("Acknowledgements cannot be stored: this peer rejects new ones, and a restart "
                     "may forget those of its peers."));
@@ -139,6 +145,43 @@ static void add_shed_names(const struct am *am, struct arena *mem, struct troubl
     }
 }
 
+static void add_internal_errors(struct troubles *ret)
+{
+    for (const struct invariant *check = invariants_failed(); check; check = check->next) {
+        struct trouble *t = add(ret, TROUBLE_INTERNAL);
+        if (!t)
+            continue;
+        t->name = str_c(check->where);
+        t->error = str_c(check->condition);
+        t->meaning = S("An internal check has failed, and notifications continue. Please report "
+                       "this bug. A restart clears this problem.");
+    }
+}
+
+#define SAFE_MODE_EFFECT                                                                           \
+    "Posted alerts are notified. Acknowledgements, the history and alert replication are off, "    \
+    "and in a cluster an expired alert gets no resolved notification. To leave safe mode, "        \
+    "restart the process with SIGTERM."
+
+str safe_mode_meaning(enum safe_mode mode)
+{
+    return mode == SAFE_MODE_EMPTY
+               ? S("Safe mode, after repeated crashes. All stored alerts were set "
+                   "aside. " SAFE_MODE_EFFECT)
+               : S("Safe mode, after repeated crashes. Of the stored alerts, only the firing ones "
+                   "were loaded. " SAFE_MODE_EFFECT);
+}
+
+static void add_safe_mode(const struct am *am, struct troubles *ret)
+{
+    struct trouble *t = am->opt.safe_mode ? add(ret, TROUBLE_SAFE_MODE) : NULL;
+    if (!t)
+        return;
+    t->name = am->opt.storage_path;
+    t->since = am->started_at;
+    t->meaning = safe_mode_meaning(am->opt.safe_mode);
+}
+
 struct troubles troubles_now(struct am *am, struct arena *mem)
 {
     struct troubles ret = {.items = arena_array(mem, struct trouble, TROUBLES_MAX)};
@@ -147,5 +190,7 @@ struct troubles troubles_now(struct am *am, struct arena *mem)
     add_peers(am, mem, &ret);
     add_configuration(am, &ret);
     add_shed_names(am, mem, &ret);
+    add_internal_errors(&ret);
+    add_safe_mode(am, &ret);
     return ret;
 }

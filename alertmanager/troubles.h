@@ -12,10 +12,13 @@ enum trouble_kind {
     TROUBLE_PEER,          // nobody answers where a peer should be
     TROUBLE_CONFIGURATION, // the last one read was bad
     TROUBLE_MEMORY,        // new alerts of a name are rejected
+    TROUBLE_INTERNAL,      // an invariant has failed
+    TROUBLE_SAFE_MODE,     // the process has started after repeated crashes
     TROUBLE_KIND_COUNT
 };
 
 str trouble_kind_str(enum trouble_kind kind); // "receiver", "state", …
+str safe_mode_meaning(enum safe_mode mode);   // its effect, and how to leave it
 
 struct trouble {
     enum trouble_kind kind;

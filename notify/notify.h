@@ -25,6 +25,7 @@ enum notify_evidence {
     EVIDENCE_OBSERVED,    // a sender posted this version, here or to a peer
     EVIDENCE_RESTORED,    // from the disk; senders have had time to correct it
     EVIDENCE_UNCONFIRMED, // no reason for a notification until senders or peers have had time
+    EVIDENCE_LOCAL, // it has expired here, and the peers cannot be asked; "resolved" is not sent
 };
 
 enum notify_mute { MUTE_NONE, MUTE_BY_CONFIG /* inhibition, time interval */, MUTE_SILENCED };

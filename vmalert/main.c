@@ -8,8 +8,10 @@
 
 #include "base/core/alloc.h"
 #include "base/core/flags_extra.h"
+#include "base/core/invariant.h"
 #include "base/core/version.h"
 #include "base/io/console.h"
+#include "base/io/crash.h"
 #include "base/io/env_uv.h"
 #include "base/io/folder_lock.h"
 #include "base/io/process_budget.h"
@@ -104,6 +106,7 @@ static void write_stdout(void *owner, enum log_level level, str line)
 static void on_turn(void *owner, dur_ns busy)
 {
     struct program *p = owner;
+    invariants_log(&p->env->log);
     if (p->turns)
         histogram_observe(p->turns, dur_to_seconds(busy));
 }
@@ -203,6 +206,8 @@ static bool start(struct program *p, struct vmalert_options *opt, struct err *er
     bool ok = opt->dry_run && vmalert_check(p->env, opt, err);
     if (!opt->dry_run && hold_folder(p->env, opt->remote_write_tmp_data_path, err) &&
         lock_storage(p->env, opt, err)) {
+        if (opt->storage_data_path.n && opt->replay_from.n == 0)
+            opt->safe_mode = crash_file_open(opt->storage_data_path);
         p->app = opt->replay_from.n ? vmalert_new_for_replay(p->env, opt, err)
                                     : vmalert_new(p->env, opt, err);
         ok = p->app != NULL;
@@ -262,6 +267,7 @@ static int run(struct program *p, struct vmalert_options *opt)
     struct process_metrics *process = process_metrics_new(p->app->metrics, PROCESS_METRICS_VM);
     p->turns = process_metrics_turns(p->app->metrics);
     process_budget_expose(p->budget, p->app->metrics);
+    crash_expose(p->app->metrics);
     env_uv_expose_dns(p->env, p->app->metrics);
     env_uv_on_signal(p->env, SIGHUP, on_signal, p);
     env_uv_on_signal(p->env, SIGTERM, on_signal, p);
@@ -271,7 +277,9 @@ static int run(struct program *p, struct vmalert_options *opt)
     env_uv_run(p->env);
     p->turns = NULL;
     free_app(p);
+    crash_file_close();
     process_metrics_free(process);
+    invariants_log(&p->env->log);
     log_printf(&p->env->log, LOG_INFO, LOG_WHERE, "successfully shut down");
     return 0;
 }
@@ -329,6 +337,7 @@ int main(int argc, char **argv)
     struct program p = {0};
     struct err err = ERR_INIT;
     if (status < 0) {
+        crash_catch("vmalert");
         if (!opt.dry_run && opt.replay_from.n == 0)
             service_catch_signals();
         p.env = env_uv_new(

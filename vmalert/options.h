@@ -3,6 +3,7 @@
 #pragma once
 #include "base/core/flags.h"
 #include "base/core/log.h"
+#include "base/core/safe_mode.h"
 #include "rules/tenant.h"
 #include "vmalert/ignored_flags.h"
 #include "vmalert/options_auth.h"
@@ -93,7 +94,8 @@ struct vmalert_options {
     bool version;
 
     // Not flags.
-    bool evaluates_rules;  // false for vmalert-tool, which accepts `tenant` without -clusterMode
+    bool evaluates_rules; // false for vmalert-tool, which accepts `tenant` without -clusterMode
+    enum safe_mode safe_mode;
     str hostname;          // of this machine
     uint32_t cpus;         // of this machine
     str os_release;        // "6.1.0-32-amd64"; empty: not known

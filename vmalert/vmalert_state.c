@@ -28,12 +28,17 @@ void vmalert_state_init(struct vmalert *v)
         .shared = &v->shared,
         .directory = v->opt->storage_data_path,
         .lookback = v->opt->remote_read_lookback,
+        .safe_mode = v->opt->safe_mode,
         .metrics = v->metrics,
         .add_rules = add_rules,
         .owner = v,
     };
     if (options.directory.n == 0)
         return;
+    if (options.safe_mode)
+        log_printf(&v->env->log, LOG_ERROR, LOG_WHERE,
+                   "safe mode, after repeated crashes: the stored alerts are set aside. To leave "
+                   "safe mode, restart the process with SIGTERM");
     v->state = state_file_open(&options, v->hooks.orphans);
     v->shared.on_alerts_changed = state_file_note_change;
     v->shared.alerts_owner = v->state;

@@ -321,7 +321,9 @@ static struct history_call *call_new(struct web_request *r, struct url_params *r
 {
     struct am *am = r->am;
     if (!am->history) {
-        api_reply_text(r, 404, S("the history is disabled by --history.retention=0"));
+        api_reply_text(r, 404,
+                       am->opt.safe_mode ? S("the history is off in safe mode")
+                                         : S("the history is disabled by --history.retention=0"));
         return NULL;
     }
     if (am->api->history_query_count == QUERIES_MAX) {

@@ -66,6 +66,9 @@ void alert_log_fold(struct alert_log *log)
 struct alert_log *alert_log_open(const struct alert_log_options *opt, struct journal_report *report,
                                  struct err *err)
 {
+    static const enum journal_start STARTS[] = {[SAFE_MODE_OFF] = JOURNAL_LOAD,
+                                                [SAFE_MODE_ON] = JOURNAL_LOAD_AND_SET_ASIDE,
+                                                [SAFE_MODE_EMPTY] = JOURNAL_SET_ASIDE};
     struct alert_log *log = mem_new(struct alert_log);
     log->opt = *opt;
     log->log = log_with(&opt->env->log, LOG_C("component", "alerts"));
@@ -77,6 +80,7 @@ struct alert_log *alert_log_open(const struct alert_log_options *opt, struct jou
         .kind = S("alerts"),
         .meanwhile = "a restart forgets new alerts and unsent resolved notifications",
         .is_framed = true,
+        .start = STARTS[opt->safe_mode],
         .hooks = {.load = alert_log_load, .marshal = fold_part, .owner = log},
     };
     log->journal = journal_open(opt->env, &journal, report, err);

@@ -14,6 +14,9 @@
 // out, the files are set aside. No later start merges them unasked: it could not tell which of
 // their alerts have been resolved and dropped since.
 //
+// Safe mode sets the files aside too. At its first level the unexpired firing alerts come back as
+// if a sender had just posted them.
+//
 // While the disk takes nothing alerts live in memory only, and nobody waits for it for longer than
 // JOURNAL_ANSWER_MAX.
 //
@@ -21,6 +24,7 @@
 // Thread: core. Memory: nothing per alert once they are restored.
 #pragma once
 #include "alertmanager/states/journal.h"
+#include "base/core/safe_mode.h"
 #include "base/core/waiter.h"
 
 struct alert;
@@ -33,8 +37,9 @@ struct label_store;
 struct alert_log_options {
     struct env *env;
     struct label_store *labels;
-    str path;               // "<storage.path>/alerts.state"; empty: nothing is kept on disk
-    dur_ns retention;       // an end that nobody could be told is owed so long
+    str path;         // "<storage.path>/alerts.state"; empty: nothing is kept on disk
+    dur_ns retention; // an end that nobody could be told is owed so long
+    enum safe_mode safe_mode;
     dur_ns resolve_timeout; // stands for the lifetime of alerts that had ended
 };
 

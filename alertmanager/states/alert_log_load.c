@@ -203,6 +203,19 @@ static bool extend_after_restart(const struct alert_log *log, struct alert_resto
     return true;
 }
 
+// NULL: it does not fire. The extended endsAt stays, since the stored one lacks the latest resends.
+static struct alert *as_plain_post(struct alert_restored *takes, time_ns now)
+{
+    defer(alert_unref_p) struct alert *stored = &takes->alert;
+    if (takes->promised_end <= MAX(now, stored->updated_at))
+        return NULL;
+    struct alert *a = alert_copy(stored);
+    a->updated_at = now;
+    a->is_remembered = false;
+    alert_set_changed_at(a, now);
+    return a;
+}
+
 // False: the holder has no room for it.
 static bool restore(struct alert_log *log, struct alert_restored *takes, time_ns now)
 {
@@ -210,7 +223,10 @@ static bool restore(struct alert_log *log, struct alert_restored *takes, time_ns
         version_free(takes);
         return true;
     }
-    bool is_taken = log->holder.restore(log->holder.owner, &takes->alert, NULL);
+    struct alert *a = log->opt.safe_mode ? as_plain_post(takes, now) : &takes->alert;
+    if (!a)
+        return true;
+    bool is_taken = log->holder.restore(log->holder.owner, a, NULL);
     log->stats.restored += is_taken;
     return is_taken;
 }

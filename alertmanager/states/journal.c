@@ -286,7 +286,7 @@ struct journal *journal_open(struct env *env, const struct journal_options *opt,
     j->asides.merged_for = opt->set_aside_merged_for;
     for (unsigned i = 0; i < JOURNAL_FILES; i++)
         j->files[i].path = path_with(opt->path, JOURNAL_SUFFIXES[1 + i]);
-    if (journal_load(j, opt->beside, report, err))
+    if (journal_load(j, opt, report, err))
         return j;
     journal_free(j);
     return NULL;

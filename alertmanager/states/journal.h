@@ -7,7 +7,7 @@
 //   <path>.journal     journals: frames with a checksum, of records accepted since the snapshot;
 //   <path>.journal.1   one is being written, the other is empty or waits to be folded
 //   <path>.corrupt.<unix time>, <path>.journal.corrupt.<unix time>: copies of damaged files
-//   <path>.set-aside.<1 or 2>…: copies of all three files, when they did not fit into memory
+//   <path>.set-aside.<1 or 2>…: copies of all three files, for lack of memory or in safe mode
 //
 // No file is ever in memory as a whole: each is read, written and copied in pieces.
 //
@@ -70,6 +70,13 @@ struct journal_hooks {
     void *owner;
 };
 
+// What a start does with the stored records.
+enum journal_start {
+    JOURNAL_LOAD,
+    JOURNAL_LOAD_AND_SET_ASIDE, // the owner keeps only some of them
+    JOURNAL_SET_ASIDE,          // hooks.load is not called
+};
+
 struct journal_options {
     str path; // "<storage.path>/nflog"
     str kind; // names the format in the journals' headers: "nflog"; at most FRAMES_KIND_BYTES
@@ -78,6 +85,7 @@ struct journal_options {
     // For so long a later start merges files that were set aside. It must end before the owner can
     // have forgotten a newer version of one of their records.
     dur_ns set_aside_merged_for;
+    enum journal_start start;
     struct journal_hooks hooks;
     // Optional, with a path: runs inside journal_open, while another thread calls hooks.load.
     struct task beside;

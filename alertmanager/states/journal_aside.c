@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copies of state files: of one that is damaged, and of all three when their records did not fit
-// into memory. The next fold makes them before it replaces anything, so a crash loses nothing.
+// into memory or safe mode does not use them. The next fold makes them before it replaces anything,
+// so a crash loses nothing.
 //
 //   <path>.set-aside.<n>, ….journal, ….journal.1   the copies
 //   <path>.set-aside.<n>.until                     a Unix time; a start before it merges the copies
 //
 // The last file is written last and removed last: a copy without it does not count.
 #include "alertmanager/states/journal_internal.h"
+#include "base/core/invariant.h"
 
 #define UNTIL_SUFFIX    ".until"
 #define UNTIL_BYTES_MAX 32
@@ -113,11 +115,16 @@ void journal_asides_plan(struct journal *j, size_t own_left_out, bool are_all_me
 
 void journal_leave_out(struct journal *j, size_t count)
 {
-    struct journal_asides *a = &j->asides;
     j->stats.left_out += count;
-    if (count == 0 || a->is_planned)
+    if (count > 0)
+        journal_set_aside(j);
+}
+
+void journal_set_aside(struct journal *j)
+{
+    struct journal_asides *a = &j->asides;
+    if (a->is_planned || !invariant(j->path && j->step == FOLD_NONE))
         return;
-    assert(j->path && j->step == FOLD_NONE);
     unsigned which = a->states[0] != ASIDE_NONE;
     a->is_planned = true;
     list_init(&a->after);

@@ -139,11 +139,12 @@ str journal_aside_path(struct journal *j, unsigned which, const char *suffix);
 void journal_aside_damaged(struct journal *j, str path);
 // After loading. own_left_out: records of the state's own files that did not fit.
 void journal_asides_plan(struct journal *j, size_t own_left_out, bool are_all_merged);
+void journal_set_aside(struct journal *j); // plans a copy of the state's own files, once
 // Takes the steps of the fold's present phase; on_done comes with the first error, or at the end.
 void journal_asides_run(struct journal *j, file_done_fn *on_done);
 
 // ---- journal_load.c -----------------------------------------------------------------------------
 
 // Loads all files through the hooks and begins to append, if that can be.
-bool journal_load(struct journal *j, struct task beside, struct journal_report *report,
-                  struct err *err);
+bool journal_load(struct journal *j, const struct journal_options *opt,
+                  struct journal_report *report, struct err *err);

@@ -11,6 +11,8 @@
 
 struct loader {
     struct journal *journal;
+    enum journal_start start;
+    bool has_records;
     struct journal_loading loading;
     struct journal_report *report;
     struct err read_err;
@@ -41,7 +43,8 @@ static bool load_record(void *owner, str record, struct err *err)
 {
     struct loader *l = owner;
     const struct journal_hooks *hooks = &l->journal->hooks;
-    return hooks->load(hooks->owner, &l->loading, record, err);
+    l->has_records = true;
+    return l->start == JOURNAL_SET_ASIDE || hooks->load(hooks->owner, &l->loading, record, err);
 }
 
 // Returns the size of the file.
@@ -168,15 +171,16 @@ static void load_files(void *job)
     }
 }
 
-bool journal_load(struct journal *j, struct task beside, struct journal_report *report,
-                  struct err *err)
+bool journal_load(struct journal *j, const struct journal_options *opt,
+                  struct journal_report *report, struct err *err)
 {
-    struct loader l = {.journal = j, .loading.budget = j->env->budget, .report = report};
+    struct loader l = {
+        .journal = j, .start = opt->start, .loading.budget = j->env->budget, .report = report};
     env_file_tidy(j->env, str_c(j->path));
     for (unsigned i = 0; i < JOURNAL_FILES; i++)
         env_file_tidy(j->env, str_c(j->files[i].path));
-    if (beside.run)
-        env_work_beside(j->env, (struct task){load_files, &l}, beside);
+    if (opt->beside.run)
+        env_work_beside(j->env, (struct task){load_files, &l}, opt->beside);
     else
         load_files(&l);
     if (l.read_err.code != ERR_NONE)
@@ -184,6 +188,8 @@ bool journal_load(struct journal *j, struct task beside, struct journal_report *
     choose_file(j, l.cut, &report->damage);
     j->stats.left_out = l.loading.left_out - l.own_left_out;
     journal_asides_plan(j, l.own_left_out, l.loading.left_out == 0);
+    if (l.start != JOURNAL_LOAD && l.has_records)
+        journal_set_aside(j);
     journal_schedule_fold(j);
     return true;
 }

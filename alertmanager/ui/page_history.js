@@ -120,7 +120,8 @@ export class HistoryPage {
         const problem = (!isNoisiest && this.events.problem) || this.summary.problem;
         if (server.pulse && !server.pulse.hasHistory) {
             return [h("h1.spoken", null, "History"),
-                empty("other", "The history is disabled", ["This peer runs with ", h("code", null, "--history.retention=0"), "."])];
+                empty("other", "The history is disabled",
+                    ["This peer runs with ", h("code", null, "--history.retention=0"), ", or in safe mode."])];
         }
         return h("div.stack", null,
             h("div.title", null, h("h1", null, "History"), h("p.pills", null,

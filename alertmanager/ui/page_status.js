@@ -21,6 +21,8 @@ const PROBLEMS = {
     peer: { title: (name) => `Peer ${name} is unreachable`, summary: (n) => counted(n, "peer") + " unreachable" },
     configuration: { title: (name) => `Reloading ${name} failed`, summary: () => "Reload failed" },
     memory: { title: (name) => `Too many alerts named ${name}`, summary: () => "Rejecting alerts" },
+    internal: { title: (name) => `Internal error at ${name}`, summary: (n) => counted(n, "internal error") },
+    safe_mode: { title: () => "This peer runs in safe mode", summary: () => "Safe mode" },
 };
 
 /** "1 integration failing"; empty if this peer has no health problem. */

@@ -6,6 +6,7 @@
 #include <sched.h>
 
 #include "base/core/alloc.h"
+#include "base/io/crash.h"
 #include "base/io/io.h"
 
 struct side_loop {
@@ -23,10 +24,15 @@ uint32_t env_uv_cpus(void)
     return sched_getaffinity(0, sizeof(set), &set) == 0 ? (uint32_t)CPU_COUNT(&set) : 1;
 }
 
+static void run_loop(void *env)
+{
+    env_uv_run(env);
+}
+
 static void run(void *env)
 {
     pthread_setname_np(pthread_self(), "http");
-    env_uv_run(env);
+    crash_run_thread(run_loop, env);
 }
 
 static struct side_loop *side_loop_new(void)

@@ -5,6 +5,7 @@
 #include <pthread.h>
 
 #include "base/core/alloc.h"
+#include "base/io/crash.h"
 #include "base/io/io.h"
 
 #define THREADS_MAX WORK_DISK_THREADS_MAX // the largest of them
@@ -46,7 +47,7 @@ static void on_job_done(void *owner);
 
 // ---- the threads ---------------------------------------------------------------------------
 
-static void thread_run(void *owner)
+static void take_jobs(void *owner)
 {
     struct pool *p = owner;
     struct workers *w = p->workers;
@@ -70,6 +71,11 @@ static void thread_run(void *owner)
         loop_queue_send(&j->env->queue, &j->message, on_job_done, j);
     }
     uv_mutex_unlock(&w->lock);
+}
+
+static void thread_run(void *pool)
+{
+    crash_run_thread(take_jobs, pool);
 }
 
 static int thread_add(struct pool *p)

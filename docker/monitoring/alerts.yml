@@ -139,3 +139,18 @@ groups:
     annotations:
       summary: "The rule {{ $labels.rule }} of group {{ $labels.group }} does not fit into the memory of {{ $labels.instance }}"
       description: "Its alerts neither start nor resolve. Aggregate its expression, or give vmalert more memory."
+
+- name: tocsin
+  rules:
+  - alert: TocsinSafeMode
+    expr: tocsin_safe_mode > 0
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.instance }} runs in safe mode after repeated crashes"
+      description: "It still alerts, with part of its stored state set aside. Report the backtrace in its log. To leave safe mode, restart it with SIGTERM."
+  - alert: TocsinInternalError
+    expr: tocsin_internal_errors_total > 0
+    labels: {severity: warning}
+    annotations:
+      summary: "An internal check has failed in {{ $labels.instance }}"
+      description: "It continues to run. Report the log line that begins with `Internal error`. A restart clears this alert."

@@ -7,6 +7,8 @@ tests:
   input_series:
   - {series: 'alertmanager_cluster_members{job="am", instance="a"}', values: "2x60"}
   - {series: 'alertmanager_cluster_members{job="am", instance="b"}', values: "2x60"}
+  - {series: 'tocsin_safe_mode{job="am", instance="a"}', values: "0x60"}
+  - {series: 'tocsin_internal_errors_total{job="am", instance="a"}', values: "0x60"}
   - {series: 'alertmanager_config_hash{job="am", instance="a"}', values: "7x60"}
   - {series: 'alertmanager_config_hash{job="am", instance="b"}', values: "7x60"}
   - {series: 'alertmanager_config_last_reload_successful{job="am", instance="a"}', values: "1x60"}
@@ -27,6 +29,8 @@ tests:
   - {series: 'tocsin_trouble_since_timestamp_seconds{job="am", instance="a", kind="peer", name="10.0.0.7:9094"}', values: "946685400x60"}
   - {series: 'alertmanager_cluster_members{job="am", instance="a"}', values: "2x60"}
   - {series: 'alertmanager_cluster_members{job="am", instance="b"}', values: "1x60"}
+  - {series: 'tocsin_safe_mode{job="am", instance="a"}', values: "1x60"}
+  - {series: 'tocsin_internal_errors_total{job="va", instance="a"}', values: "3x60"}
   - {series: 'tocsin_shed_name_alerts{job="am", instance="a", name="Storm"}', values: "40000x60"}
   - {series: 'tocsin_state_records_not_loaded{job="am", instance="a", state="alerts"}', values: "7x60"}
   - {series: 'tocsin_rule_memory_exceeded{job="va", instance="a", group="g", rule="x"}', values: "1x60"}
@@ -46,6 +50,8 @@ tests:
     eval_time: 45m
     exp_samples:
     - {labels: '{alertname="AlertmanagerReceiverFails"}', value: 1}
+    - {labels: '{alertname="TocsinSafeMode"}', value: 1}
+    - {labels: '{alertname="TocsinInternalError"}', value: 1}
     - {labels: '{alertname="AlertmanagerRejectsAlerts"}', value: 1}
     - {labels: '{alertname="AlertmanagerStateNotLoaded"}', value: 1}
     - {labels: '{alertname="VmalertRuleTooLarge"}', value: 1}

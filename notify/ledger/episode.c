@@ -108,7 +108,8 @@ static enum episode_state state_after_resolution(const struct ledger_episode *e,
 {
     if (!policy->send_resolved)
         return EPISODE_CLOSED;
-    if (sub_saturated(now, a->changed_at) > policy->resolved_owed_max)
+    if (a->evidence == EVIDENCE_LOCAL ||
+        sub_saturated(now, a->changed_at) > policy->resolved_owed_max)
         return EPISODE_SUPPRESSED;
     if (a->mute == MUTE_NONE || policy->send_resolved_when_muted)
         return EPISODE_RESOLVING;

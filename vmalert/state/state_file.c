@@ -35,29 +35,25 @@ struct state_file {
 
 // ---- reading -----------------------------------------------------------------------------------
 
-// The next write would replace the file, with the alerts that were not loaded. One copy is kept, so
-// that restarts cannot fill the volume.
-static void set_aside(struct state_file *f)
+// The next write would replace the file, with the alerts that were not loaded. One copy is kept for
+// each suffix, so that restarts cannot fill the volume.
+static void set_aside(struct state_file *f, const char *suffix, const char *why)
 {
     struct err err = ERR_INIT;
-    str to = arena_printf(&f->mem, "%.*s.set-aside", STR(f->path));
+    str to = arena_printf(&f->mem, "%.*s.set-aside%s", STR(f->path), suffix);
     if (env_file_rename(f->env, f->path, to, &err))
-        log_printf(&f->env->log, LOG_ERROR, LOG_WHERE,
-                   "memory limit reached: alerts of the largest rules are not restored; the state "
-                   "file is kept as \"%.*s\"",
-                   STR(to));
+        log_printf(&f->env->log, LOG_ERROR, LOG_WHERE, "%s; the state file is kept as \"%.*s\"",
+                   why, STR(to));
     else
         log_printf(&f->env->log, LOG_ERROR, LOG_WHERE,
-                   "memory limit reached: alerts of the largest rules are not restored, and the "
-                   "state file cannot be set aside: %.*s",
-                   STR(err_str(&err)));
+                   "%s, and the state file cannot be set aside: %.*s", why, STR(err_str(&err)));
 }
 
-static bool is_missing(const struct state_file *f)
+static bool is_missing(const struct state_file *f, str path)
 {
     defer(buf_done) struct buf first = {0};
     struct err err = ERR_INIT;
-    return !env_file_read_at(f->env, f->path, 0, 1, &first, &err) && err.code == ERR_NOT_FOUND;
+    return !env_file_read_at(f->env, path, 0, 1, &first, &err) && err.code == ERR_NOT_FOUND;
 }
 
 static void load(struct state_file *f, struct orphans *into)
@@ -66,8 +62,13 @@ static void load(struct state_file *f, struct orphans *into)
     struct state_report report;
     env_dir_make(f->env, f->opt.directory, NULL); // the first write reports a failure
     env_file_tidy(f->env, f->path);
-    if (is_missing(f))
+    if (is_missing(f, f->path))
         return;
+    if (f->opt.safe_mode) { // the first copy is never replaced
+        bool is_first = is_missing(f, arena_printf(&f->mem, "%.*s.set-aside.1", STR(f->path)));
+        set_aside(f, is_first ? ".1" : ".2", "safe mode: no alerts are restored");
+        return;
+    }
     defer(file_reader_done) struct file_reader file = file_reader_open(f->env, f->path);
     state_decode(&file, f->opt.shared, f->opt.lookback, into, &report);
     if (file.err.code != ERR_NONE)
@@ -82,7 +83,7 @@ static void load(struct state_file *f, struct orphans *into)
                STR(f->path),
                report.outdated ? ", which was not written within -remoteRead.lookback" : "");
     if (report.is_too_large)
-        set_aside(f);
+        set_aside(f, "", "memory limit reached: alerts of the largest rules are not restored");
 }
 
 // ---- writing -----------------------------------------------------------------------------------

@@ -14,6 +14,7 @@
 // No failure of the disk stops anything: it is logged, counted and retried.
 // Thread: core. Memory: during a write, one piece of the file and 24 bytes for each alert.
 #pragma once
+#include "base/core/safe_mode.h"
 #include "vmalert/state/state_codec.h"
 
 #define STATE_FILE_NAME        "vmalert.state"
@@ -28,6 +29,7 @@ struct state_file_options {
     const struct rules_shared *shared;
     str directory;
     dur_ns lookback;
+    enum safe_mode safe_mode; // the file is set aside unread
     struct metrics *metrics;
     void (*add_rules)(void *owner, struct state_encoder *e); // all that have alerts
     void *owner;

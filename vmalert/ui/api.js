@@ -70,6 +70,8 @@ export const isProxied = facts.proxied === "true"; // others than the operator m
 export const server = {
     reloadError: facts.reloadError,
     skippedFiles: facts.skippedFiles, // their errors, one per line
+    safeMode: facts.safeMode, // empty: a normal start
+    internalError: facts.internalError, // the place of the latest failed check
     /** What the last list lacks: the groups of unreachable members. @type {string[]} */
     warnings: [],
 };
@@ -95,8 +97,9 @@ async function request(url, method = "GET") {
 /** The server writes its state into every page. */
 export async function loadServer() {
     const { response, text } = await request(link(""));
-    const { reloadError, skippedFiles } = new DOMParser().parseFromString(text, "text/html").documentElement.dataset;
-    response.ok && Object.assign(server, { reloadError, skippedFiles });
+    const { reloadError, skippedFiles, safeMode, internalError } =
+        new DOMParser().parseFromString(text, "text/html").documentElement.dataset;
+    response.ok && Object.assign(server, { reloadError, skippedFiles, safeMode, internalError });
 }
 
 /** Null: the server does not know it.

@@ -29,7 +29,12 @@ function viewContent() {
     return live.failure ? [h("h1.spoken", null, page.title), empty("warning", "This cannot be shown", live.failure)] : h("p.soft", null, "Loading…");
 }
 
-const viewProblems = ({ reloadError, skippedFiles, warnings } = api.server) => [
+const viewProblems = ({ reloadError, skippedFiles, safeMode, internalError, warnings } = api.server) => [
+    safeMode && verdict("critical", "vmalert runs in safe mode",
+        "After repeated crashes, the stored alerts were set aside. Rules are evaluated and alerts are sent. " +
+        "To leave safe mode, restart the process with SIGTERM."),
+    internalError && verdict("warning", `Internal error at ${internalError}`,
+        "An internal check has failed, and evaluation continues. Please report this bug."),
     reloadError && verdict("critical", "The configuration failed to reload", "The previous one stays active.",
         h("code.prose", null, reloadError)),
     skippedFiles && verdict("critical", "Invalid rule files were skipped",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pages for people: one file of ui/ into which the server writes which page it is, and the
 // scripts and styles beside it (spec: vmalert HTTP §9).
+#include "base/core/invariant.h"
 #include "base/text/assets.h"
 #include "base/text/encode.h"
 #include "vmalert/web/web_api.h"
@@ -32,6 +33,7 @@ static void serve_shell(struct vmalert *v, struct http_exchange *x, str page, st
     bool is_proxied = http_header_find(x->headers, x->header_count, S("X-Forwarded-For")).n > 0;
     struct buf skipped = {.mem = x->mem};
     buf_put_skipped_files(&skipped, &v->skipped_files);
+    const struct invariant *failed = invariants_failed();
     const struct placeholder values[] = {
         {S("BASE"), base},
         {S("PAGE"), page},
@@ -39,6 +41,8 @@ static void serve_shell(struct vmalert *v, struct http_exchange *x, str page, st
         {S("PROXIED"), is_proxied ? S("true") : S("false")},
         {S("RELOAD_ERROR"), str_c(v->reload_error)},
         {S("SKIPPED_FILES"), buf_str(&skipped)},
+        {S("SAFE_MODE"), v->opt->safe_mode ? S("true") : S("")},
+        {S("INTERNAL_ERROR"), failed ? str_c(failed->where) : S("")},
     };
     struct buf out = {.mem = x->mem};
     put_expanded(&out, asset_find(VMALERT_UI, S("index.html"))->raw, values, ARRAY_LEN(values));

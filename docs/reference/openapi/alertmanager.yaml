@@ -696,8 +696,8 @@ components:
       description: A health problem of this peer.
       required: [kind, name, meaning]
       properties:
-        kind: {type: string, enum: [receiver, state, peer, memory, configuration]}
-        name: {type: string, description: 'The failing integration, state file, peer, alert name or configuration file.'}
+        kind: {type: string, enum: [receiver, state, peer, memory, configuration, internal, safe_mode]}
+        name: {type: string, description: 'The failing integration, state file, peer, alert name, configuration file, source line or data directory.'}
         since: {type: string, format: date-time}
         meaning: {type: string, description: 'Effect on notifications, for people; its wording may change.'}
         error: {type: string}

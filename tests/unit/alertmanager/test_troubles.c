@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What does not work, as the API and the metrics say it.
+#include "base/core/invariant.h"
+#include "tests/support/forked.h"
 #include "tests/unit/alertmanager/api_world.h"
 
 #define CONFIG                                                                                     \
@@ -103,9 +105,26 @@ static void a_full_disk_is_told(void **state)
     api_world_stop(&w);
 }
 
+static void fail_an_invariant(void)
+{
+    struct api_world w;
+    api_world_start(&w, CONFIG);
+    invariants_tolerate(true);
+    invariant(w.am->is_stopping);
+    check_metric(&w, "tocsin_troubles{kind=\"internal\"} 1");
+    api_world_ask(&w, "GET", "/api/v2/troubles", NULL);
+    assert_true(str_find_str(buf_str(&w.body), S("\"name\":\"test_troubles.c:")) != STR_NONE);
+}
+
+static void a_failed_invariant_is_a_health_problem(UNUSED void **state)
+{
+    assert_int_equal(run_forked(fail_an_invariant), 0);
+}
+
 int test_troubles(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_failed_invariant_is_a_health_problem),
         cmocka_unit_test(a_receiver_that_fails_is_told_until_it_works),
         cmocka_unit_test(an_outage_outlives_a_reload_but_not_its_receiver),
         cmocka_unit_test(a_bad_configuration_is_told_since_the_first_time),

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/core/safe_mode.h"
+
+void crash_series_add(struct crash_series *t, time_ns crashed_at)
+{
+    memmove(t->latest + 1, t->latest, sizeof(t->latest) - sizeof(*t->latest));
+    t->latest[0] = crashed_at;
+    time_ns oldest = t->latest[SAFE_MODE_CRASHES - 1];
+    if (t->mode != SAFE_MODE_OFF)
+        t->mode = SAFE_MODE_EMPTY;
+    else if (oldest != 0 && sub_saturated(crashed_at, oldest) / SAFE_MODE_WINDOW == 0)
+        t->mode = SAFE_MODE_ON; // the clock may have been set back, so the difference has any sign
+}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// safe_mode.h: how much stored state a server trusts after repeated crashes.
+//
+// Stored state may lead every start into the same bug, and peers share their state. A server that
+// keeps crashing therefore starts with less of it. docs/crashes.md says what each level leaves
+// out.
+#pragma once
+#include "base/core/time.h"
+
+#define SAFE_MODE_CRASHES 3
+#define SAFE_MODE_WINDOW  DUR_MINUTES(10)
+
+enum safe_mode { // the numbers are those of the metric tocsin_safe_mode
+    SAFE_MODE_OFF,
+    SAFE_MODE_ON,    // after SAFE_MODE_CRASHES crashes within SAFE_MODE_WINDOW
+    SAFE_MODE_EMPTY, // after a further crash: Alertmanager loads no alerts either
+};
+
+struct crash_series {
+    enum safe_mode mode;
+    time_ns latest[SAFE_MODE_CRASHES]; // newest first; 0: none
+};
+
+// Takes the crashes in their order. The mode never goes down.
+void crash_series_add(struct crash_series *t, time_ns crashed_at);
