@@ -38,18 +38,19 @@ def cut_off(*_: object) -> None:
 
 
 def run_peer(load: Load, programs: str, peer: str, seconds: int) -> None:
-    with harness.World(programs) as world:
-        signal.signal(signal.SIGALRM, cut_off)
-        signal.alarm(seconds)
-        try:
-            load.run(Trial(load, world, peer))
-        except CutOff:
-            load.peer_failure = f"cut off after {seconds} s"
-        except (harness.Failure, OSError) as failure:
-            print(f"  the peer failed: {failure}", flush=True)
-            load.peer_failure = "failed"
-        finally:
-            signal.alarm(0)
+    signal.signal(signal.SIGALRM, cut_off)
+    try:
+        with harness.World(programs) as world:
+            signal.alarm(seconds)
+            try:
+                load.run(Trial(load, world, peer))
+            except CutOff:
+                load.peer_failure = f"cut off after {seconds} s"
+            finally:
+                signal.alarm(0)
+    except (harness.Failure, OSError) as failure:
+        print(f"  the peer failed: {failure}", flush=True)
+        load.peer_failure = "failed"
 
 
 def peer_of(load: Load, options: argparse.Namespace) -> str | None:

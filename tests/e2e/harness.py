@@ -5,6 +5,9 @@ Everything a World starts lives in its temporary folder and its process table, a
 when the World is closed: on success, on failure, on Ctrl-C and on SIGTERM. Children also die with
 the process that started them (setpriv --pdeathsig), so that even kill -9 leaves nothing behind.
 
+A process that exits by itself fails the test, at the latest when the World is closed. A test that
+expects an exit calls wait_exit().
+
 Nothing here sleeps for luck: wait_for() polls a condition until a deadline and says what it waited
 for when that passes. Start processes from the main thread only: the kernel ties the death signal to
 the thread that forked.
@@ -14,7 +17,6 @@ that stands beside them (otherwise the packaged one of Debian), which makes ever
 with that version: UPSTREAM_ALERTMANAGER=~/alertmanager-0.34/alertmanager ctest --preset dev -L interop
 """
 
-import contextlib
 import http.client
 import http.server
 import json
@@ -41,9 +43,12 @@ STOP_SECONDS = 20
 LOAD_FACTOR_MAX = 10
 LOG_TAIL_BYTES = 4000
 
-# What sanitizers and our own panic print: never acceptable, whatever the exit code is.
+# Sanitizers, asserts, panic() and the handler of fatal signals print this. It fails a test whatever the exit code is.
 CRASH = re.compile(r"ERROR: AddressSanitizer|ERROR: LeakSanitizer|WARNING: ThreadSanitizer|runtime error:"
-                   r"|Assertion .* failed|^panic: ", re.MULTILINE)
+                   r"|Assertion .* failed|^panic: |^fatal: |^fatal signal", re.MULTILINE)
+
+# A bookkeeping error, which a release only logs, aborts every program that a test starts.
+os.environ.setdefault("TOCSIN_ABORT_ON_BUG", "1")
 
 # Keys and settings of whoever runs the tests are not for the programs under test.
 for _name in [name for name in os.environ if name.startswith("AWS_")]:
@@ -201,6 +206,12 @@ def turn_quantile(q, before, after):
 
 # ---- processes ---------------------------------------------------------------------------------
 
+def check_exit(name: str, code: int, output: str) -> None:
+    """Fails if a program of ours that has exited outside a World died of a signal or reported a crash."""
+    if code < 0 or CRASH.search(output):
+        raise Failure(f"{name} crashed with code {code}\n{output[-LOG_TAIL_BYTES:]}")
+
+
 class Process:
     """A program with its log file. `ours`: must survive everything and exit with 0 on SIGTERM."""
 
@@ -208,9 +219,14 @@ class Process:
         self.world, self.name, self.argv, self.ours = world, name, argv, ours
         self.log_path = os.path.join(world.folder, name + ".log")
         self.popen = None
+        self.log_offset = 0  # The output of the latest start begins at this byte.
 
     def start(self, pass_fds=()):
+        if self in self.world.running:
+            self.check_alive()
+            raise Failure(f"{self.name} is already running")
         with open(self.log_path, "ab") as log:
+            self.log_offset = log.tell()
             self.popen = subprocess.Popen(
                 ["setpriv", "--pdeathsig", "KILL", *self.argv], stdin=subprocess.DEVNULL, stdout=log,
                 stderr=log, cwd=self.world.folder, start_new_session=True, pass_fds=pass_fds)
@@ -221,8 +237,9 @@ class Process:
     def pid(self):
         return self.popen.pid
 
-    def log(self):
+    def log(self, offset=0):
         with open(self.log_path, encoding="utf-8", errors="replace") as f:
+            f.seek(offset)
             return f.read()
 
     def log_tail(self):
@@ -230,11 +247,14 @@ class Process:
 
     def check_alive(self):
         if self.popen.poll() is not None:
-            raise Failure(f"{self.name} ended with code {self.popen.returncode}\n{self.log_tail()}")
+            raise self._unexpected_exit()
         self.check_sound()
 
+    def _unexpected_exit(self) -> Failure:
+        return Failure(f"{self.name} ended by itself with code {self.popen.returncode}\n{self.log_tail()}")
+
     def check_sound(self):
-        if self.ours and CRASH.search(self.log()):
+        if self.ours and CRASH.search(self.log(self.log_offset)):
             raise Failure(f"{self.name} crashed\n{self.log_tail()}")
 
     def _forget(self):
@@ -242,12 +262,22 @@ class Process:
             self.world.running.remove(self)
 
     def kill(self, signum=signal.SIGKILL):
-        """Ends the process at once, like a power cut (the kernel's buffers survive)."""
-        with contextlib.suppress(ProcessLookupError):
+        """Ends the process at once, like a power cut (the kernel's buffers survive). Fails if it has exited by itself.
+
+        Another signal than SIGKILL is a deliberate crash, whose report does not fail the test.
+        """
+        if self not in self.world.running:
+            return
+        try:
+            self.check_alive()
+        finally:
             self.popen.send_signal(signum)
-        self.popen.wait()
-        self._forget()
-        self.check_sound()
+            self.popen.wait()
+            self._forget()
+        if signum == signal.SIGKILL:
+            if self.popen.returncode != -signum:  # It exited between the check and the signal.
+                raise self._unexpected_exit()
+            self.check_sound()
 
     def stop(self):
         """Asks the process to end and requires that it does so soon and in order."""
@@ -271,13 +301,15 @@ class Process:
             raise Failure(f"{self.name} ended with code {code} on SIGTERM\n{self.log_tail()}")
 
     def wait_exit(self, seconds=START_SECONDS):
-        """For processes that are expected to give up. Returns the exit code."""
+        """For a process that is expected to exit or to get SIGKILL. Returns the exit code; a crash still fails."""
         try:
             code = self.popen.wait(under_load(seconds))
         except subprocess.TimeoutExpired:
             raise Failure(f"{self.name} is still running after {seconds} s\n{self.log_tail()}")
         self._forget()
         self.check_sound()
+        if self.ours and code < 0 and code != -signal.SIGKILL:
+            raise self._unexpected_exit()
         return code
 
     def memory_kb(self):
@@ -515,10 +547,14 @@ class World:
         return self
 
     def __exit__(self, _kind, error, _trace):
-        if isinstance(error, Exception):  # not for Ctrl-C and SIGTERM
+        if isinstance(error, Exception):
             for process in list(self.running):
                 sys.stderr.write(process.log_tail())
-        self.close()
+        try:
+            self.close()
+        except Failure:
+            if not isinstance(error, (KeyboardInterrupt, SystemExit)):
+                raise
         return False
 
     def program(self, name):
@@ -558,13 +594,19 @@ class World:
             process.stop()
 
     def close(self):
+        """Removes everything, and then fails if a process had exited by itself or reported a crash."""
+        failures = []
         for process in list(reversed(self.running)):
-            with contextlib.suppress(Failure):
+            try:
                 process.kill()
+            except Failure as failure:
+                failures.append(str(failure))
         for sink in self.sinks:
             sink.close()
         if not self.keep:
             shutil.rmtree(self.folder, ignore_errors=True)
+        if failures:
+            raise Failure("\n".join(failures))
 
 
 def exit_on_sigterm():

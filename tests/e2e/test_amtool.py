@@ -16,7 +16,7 @@ import tempfile
 import threading
 import urllib.parse
 
-from harness import CRASH, Failure, Process, World, under_load, wait_for
+from harness import Failure, Process, World, check_exit, under_load, wait_for
 
 REFERENCE = os.environ.get("UPSTREAM_AMTOOL") or "/usr/bin/amtool"
 CONFIG = "route: {receiver: a}\nreceivers: [{name: a, webhook_configs: [{url: 'http://h/'}]}]\n"
@@ -41,13 +41,12 @@ class Amtool:
         self.checks = 0
 
     def run(self, *args, **more):
-        environment = {"HOME": self.folder, "TZ": "UTC", **more.pop("env", {})}
+        environment = {"HOME": self.folder, "TZ": "UTC", "TOCSIN_ABORT_ON_BUG": "1", **more.pop("env", {})}
         if "input" not in more:
             more.setdefault("stdin", subprocess.DEVNULL)
         run = subprocess.run([more.pop("program", self.program), *args], env=environment, cwd=self.folder, capture_output=True,
                              timeout=under_load(60), encoding="utf-8", **more)
-        if CRASH.search(run.stderr):
-            raise Failure("amtool %s crashed: %s" % (args, run.stderr))
+        check_exit(f"amtool {args}", run.returncode, run.stderr)
         return run
 
     def expect(self, args, exit_code, stdout=None, error=None, **more):

@@ -5,7 +5,7 @@ import json
 import subprocess
 import unittest
 
-from harness import wait_for
+from harness import check_exit, wait_for
 from on_call import OnCall
 
 
@@ -13,6 +13,7 @@ class AmtoolOnCall(OnCall):
     def run_amtool(self, *args, status=0):
         run = subprocess.run([self.world.program("amtool"), "--alertmanager.url=http://" + self.am.address, *args],
                              capture_output=True, encoding="utf-8", timeout=60, check=False)
+        check_exit("amtool", run.returncode, run.stderr)
         self.assertEqual(run.returncode, status, run.stderr)
         return run
 

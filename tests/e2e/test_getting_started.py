@@ -14,7 +14,7 @@ import subprocess
 import unittest
 
 import private_network
-from harness import VICTORIA_METRICS, World, wait_for
+from harness import CRASH, VICTORIA_METRICS, World, wait_for
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/getting-started.md"
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
@@ -65,9 +65,10 @@ class GettingStarted(unittest.TestCase):
                      lambda: words(self.shell.run(commands)) == words(expected), seconds=60, every=0.5)
 
     def test_the_commands_end_with_a_firing_and_a_resolved_notification(self):
-        commands = output = ""
+        commands = output = running = ""
         for language, text in BLOCK.findall(PAGE.read_text(encoding="utf-8")):
             if language == "sh":
+                running = self.shell.run("jobs -pr")
                 commands, output = text, self.shell.run(text)
             elif language == "text":
                 self.expect(commands, output, text)
@@ -75,6 +76,8 @@ class GettingStarted(unittest.TestCase):
                 name = text.partition("\n")[0].removeprefix("# ")
                 self.shell.run(f"cat >{name} <<'END'\n{text}END")
         notifications = self.shell.run("wait; cat notifications.txt").splitlines()
+        self.assertEqual(len(running.split()), 4, "the processes that ran until the last block")
+        self.assertNotRegex(self.shell.run("cat alertmanager.log vmalert.log"), CRASH)
         self.assertEqual([line.split()[0] for line in (notifications[0], notifications[-1])], ["firing", "resolved"])
 
 

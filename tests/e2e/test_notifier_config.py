@@ -200,6 +200,7 @@ class Dns(Case):
             v.start()
         except Failure:
             if "mount" in v.log() or "unshare" in v.log():
+                v.wait_exit()
                 self.skipTest("no mount namespaces here")
             raise
         wait_for("alerts", lambda: self.one.alerts, alive=[v, dns])

@@ -5,7 +5,7 @@ import json
 import subprocess
 import unittest
 
-from harness import World
+from harness import World, check_exit
 from mail_server import MailServer
 
 CONFIG = """\
@@ -33,7 +33,9 @@ class ReceiverTests(unittest.TestCase):
 
     def amtool(self, am, *args):
         command = [self.world.program("amtool"), "--alertmanager.url=http://" + am.address, "receivers", "test", *args]
-        return subprocess.run(command, capture_output=True, encoding="utf-8", timeout=60, check=False)
+        run = subprocess.run(command, capture_output=True, encoding="utf-8", timeout=60, check=False)
+        check_exit("amtool", run.returncode, run.stderr)
+        return run
 
     def test_a_message_arrives(self):
         am = self.start("--web.enable-receiver-tests")

@@ -41,6 +41,7 @@ class Repetitions(unittest.TestCase):
         for member in members:
             member.post_alerts([firing])
         first, second = sink.wait(2, alive=members[1:])
+        members[0].wait_exit()
         self.assertRegex(first.headers["Idempotency-Key"], '^"[0-9a-f]{32}"$')
         self.assertEqual(first.headers["Idempotency-Key"], second.headers["Idempotency-Key"])
 

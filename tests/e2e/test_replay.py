@@ -11,7 +11,7 @@ import threading
 import unittest
 import urllib.parse
 
-from harness import CRASH
+from harness import check_exit
 
 RULES = """\
 groups:
@@ -82,7 +82,7 @@ class Replay(unittest.TestCase):
                                   "-external.label=dc=x", *flags],
                                  cwd=folder, capture_output=True, timeout=60, encoding="utf-8",
                                  stdin=subprocess.DEVNULL, check=False)
-        self.assertIsNone(CRASH.search(run.stderr), run.stderr)
+        check_exit("vmalert", run.returncode, run.stderr)
         return run
 
     def test_success(self):

@@ -12,7 +12,7 @@ import unittest
 
 import test_replay
 import test_vmalert_tool
-from harness import CRASH, World, alert
+from harness import World, alert, check_exit
 
 COLOUR = re.compile("\033\\[\\d+m")
 
@@ -25,14 +25,14 @@ class Terminal(unittest.TestCase):
         ours, its = ends
         env = {**os.environ, "TERM": "xterm", "NO_COLOR": "", "HOME": self.world.folder, **variables}
         with subprocess.Popen([self.world.program(program), *args], stdin=subprocess.DEVNULL, stdout=its, stderr=its, env=env,
-                              cwd=self.world.folder):
+                              cwd=self.world.folder) as run:
             os.close(its)
             said = b""
             with contextlib.suppress(OSError):  # a terminal's end of file
                 while piece := os.read(ours, 1 << 16):
                     said += piece
         os.close(ours)
-        self.assertNotRegex(said.decode(), CRASH)
+        check_exit(program, run.returncode, said.decode())
         return said.decode()
 
     def seen(self, program, *args, **variables):

@@ -12,7 +12,7 @@ import tempfile
 import threading
 import unittest
 
-from harness import CRASH, under_load
+from harness import check_exit, under_load
 
 WARNS = """\
 groups:
@@ -55,7 +55,7 @@ class Lint(unittest.TestCase):
     def lint(self, *args):
         run = subprocess.run([self.program, "lint", *args], cwd=self.folder, capture_output=True, encoding="utf-8",
                              timeout=under_load(60), stdin=subprocess.DEVNULL, check=False)
-        self.assertIsNone(CRASH.search(run.stderr), run.stderr)
+        check_exit("vmalert", run.returncode, run.stderr)
         return run
 
     def report(self, *args):

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import CRASH, wait_for
+from harness import check_exit, wait_for
 
 RULES = """\
 groups:
@@ -55,7 +55,7 @@ class VmalertTool(unittest.TestCase):
     def run_tool(self, *args):
         run = subprocess.run([self.program, *args], cwd=self.folder, capture_output=True, timeout=60, encoding="utf-8",
                              stdin=subprocess.DEVNULL, check=False)
-        self.assertIsNone(CRASH.search(run.stderr), run.stderr)
+        check_exit("vmalert-tool", run.returncode, run.stderr)
         return run
 
     def test_success(self):

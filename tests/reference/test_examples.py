@@ -168,7 +168,7 @@ class Examples(unittest.TestCase):
                             ("relabel_configs: [{action: forget}]", "unknown `action`"),
                             ("basic_auth_users: {a: b}", "bcrypt"),
                             ("services: {}", "not validated")):
-            with World() as world, self.assertRaisesRegex(Failure, error):
+            with self.assertRaisesRegex(Failure, error), World() as world:
                 kind, whole = recognise(yaml.safe_load(text))
                 Validators(world).check(kind, whole, yaml.safe_dump(whole))
 

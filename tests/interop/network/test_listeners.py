@@ -103,7 +103,10 @@ def observe_vmalert(side, setups):
         Process.start(program)
         wait_for("the listener or the exit", lambda p=program, n=port: p.popen.poll() is not None or reachable(n))
         outcomes[setup.name] = reachable(port) or REJECTED
-        program.kill()
+        if outcomes[setup.name] == REJECTED:
+            program.wait_exit()
+        else:
+            program.kill()
     return outcomes
 
 
