@@ -9,12 +9,13 @@
 
 bool api_require_acks(struct web_request *r)
 {
-    if (!r->am->acks)
-        api_reply_text(r, 503,
-                       r->am->opt.safe_mode
-                           ? S("acknowledgements are off in safe mode")
-                           : S("this peer cannot read its acknowledgements; see its log"));
-    return r->am->acks != NULL;
+    if (r->am->acks)
+        return true;
+    api_reply_text(r, 503,
+                   r->am->opt.safe_mode
+                       ? S("acknowledgements are off in safe mode")
+                       : S("this peer cannot read its acknowledgements; see its log"));
+    return false;
 }
 
 // The stored alert with these labels if it fires, or NULL.
