@@ -4,6 +4,7 @@
 #include "alertmanager/api/api.h"
 #include "alertmanager/history/history_query.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/text/cursor.h"
 #include "base/text/encode.h"
 
@@ -277,7 +278,7 @@ static void put_status(struct json_writer *w, struct web_request *r)
 static void call_free(void *owner)
 {
     struct history_call *c = owner;
-    c->r->am->api->history_query_count--;
+    tally_subtract(c->r->am->api->history_query_count, 1);
     env_timer_cancel(c->r->am->env, &c->timer);
     history_query_free(c->query);
     mem_free(c);
@@ -320,7 +321,9 @@ static struct history_call *call_new(struct web_request *r, struct url_params *r
 {
     struct am *am = r->am;
     if (!am->history) {
-        api_reply_text(r, 404, S("the history is disabled by --history.retention=0"));
+        api_reply_text(r, 404,
+                       am->opt.safe_mode ? S("the history is off in safe mode")
+                                         : S("the history is disabled by --history.retention=0"));
         return NULL;
     }
     if (am->api->history_query_count == QUERIES_MAX) {
