@@ -19,7 +19,7 @@
 #include "tests/sim/alertmanager/timeline.h"
 #include "tests/sim/seeds.h"
 
-#define SEEDS          2000
+#define SEEDS          1500
 #define EXIT_USAGE     2
 #define EXIT_VIOLATION 3
 

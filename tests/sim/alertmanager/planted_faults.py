@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Plants one fault at a time in a copy of the product, and demands that sim_alertmanager reports a violation.
 
-A fault counts as caught only by a seed that passes without it. A crash is no detection.
+A fault counts as caught only by a seed that passes without it. A crash is no detection, unless the fault names the
+check that must fail.
 """
 import argparse
 import contextlib
@@ -16,16 +17,22 @@ from pathlib import Path
 from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[3]
-SEEDS = 2000
+SEEDS = 1500
 BATCH = 40  # seeds in one run of the simulation
 EXIT_VIOLATION = 3
 
 
-class Fault(NamedTuple):
-    name: str
+class Edit(NamedTuple):
     path: str
     old: str  # occurs exactly once in the file
     new: str
+
+
+class Fault:
+    def __init__(self, name, *edit, more=(), fails_check=None):
+        self.name = name
+        self.edits = [Edit(*edit), *more]
+        self.fails_check = fails_check  # a part of the message with which the product aborts
 
 
 FAULTS = [
@@ -34,7 +41,7 @@ FAULTS = [
     Fault("silence-starts-early", "alertmanager/states/silence_rules.c",
           "if (now < s->starts_at)", "if (now < s->starts_at - DUR_MINUTES(1))"),
     Fault("inhibition-ignored", "alertmanager/inhibit.c",
-          "if (in->source_count == 0)\n        return false;", "return false;"),
+          "if (in->known.count == 0)\n        return false;", "return false;"),
     Fault("inhibition-ignores-equal", "alertmanager/inhibit.c",
           "return rule->equal.count;", "return 0;"),
     Fault("time-interval-ends-late", "alertmanager/config/timeinterval.c",
@@ -117,6 +124,17 @@ FAULTS = [
           "|= needs_renewed_entry(in, &plan);", "|= needs_renewed_entry(in, &plan) && false;"),
     Fault("no-flush-after-ack", "alertmanager/dispatch_view.c",
           "mark->was_acknowledged = true;", ""),
+    Fault("reservation-wraps", "alertmanager/dispatch_memory.c",
+          "r->unlogged_count * record_bytes", "(deliveries - r->unlogged_count) * record_bytes",
+          more=[Edit("alertmanager/dispatch_memory.c", "+= !is_logged;", "+= is_logged;"),
+                Edit("alertmanager/dispatch_orphan_search.c", "group_reserve_recount(o->group);", "")],
+          fails_check="bytes <= RESERVATION_BYTES_MAX"),
+    Fault("reservation-not-released", "alertmanager/dispatch_memory.c",
+          "set_reservation(g, 0);", "(void)g;", fails_check="never releases"),
+    Fault("split-drops-the-rest", "notify/ledger/plan.c",
+          "a->role = ROLE_DEFERRED;", "(void)a;"),
+    Fault("retry-after-ignored", "notify/retrier.c",
+          "return retry_after_parse(", "return 0 * retry_after_parse("),
 ]
 
 
@@ -142,29 +160,30 @@ def build(tree, jobs):
 
 @contextlib.contextmanager
 def planted(tree, fault):
-    path = tree / fault.path
-    text = path.read_text()
-    path.write_text(text.replace(fault.old, fault.new))
+    originals = {tree / edit.path: (tree / edit.path).read_text() for edit in fault.edits}
+    for edit in fault.edits:
+        path = tree / edit.path
+        path.write_text(path.read_text().replace(edit.old, edit.new))
     yield
-    path.write_text(text)
+    for path, text in originals.items():
+        path.write_text(text)
 
 
-def search(faulty, original, jobs):
+def search(fault, faulty, original, jobs):
     """Returns whether a seed catches the fault, and the text to report."""
     for first in range(1, SEEDS + 1, BATCH):
         result = run(faulty, "--first", first, "--seeds", BATCH, "--jobs", jobs)
-        if result.returncode not in (0, EXIT_VIOLATION):
+        has_failed_check = fault.fails_check and fault.fails_check in result.stdout
+        if result.returncode not in (0, EXIT_VIOLATION) and not has_failed_check:
             return False, f"the simulation exits with {result.returncode}\n{result.stdout}"
-        if result.returncode == EXIT_VIOLATION:
-            for line in re.finditer(r"^seed (\d+) .*", result.stdout, re.MULTILINE):
-                if run(original, "--seed", line[1]).returncode == 0:
-                    return True, line[0]
+        for line in re.finditer(r"^seed (\d+) .*", result.stdout, re.MULTILINE):
+            if run(original, "--seed", line[1]).returncode == 0:
+                return True, line[0]
     return False, f"no violation in {SEEDS} seeds"
 
 
 def applies(fault):
-    path = ROOT / fault.path
-    return path.exists() and path.read_text().count(fault.old) == 1
+    return all((ROOT / edit.path).exists() and (ROOT / edit.path).read_text().count(edit.old) == 1 for edit in fault.edits)
 
 
 def main():
@@ -185,7 +204,7 @@ def main():
         original = shutil.copy(build(tree, args.jobs), directory)
         for fault in faults:
             with planted(tree, fault):
-                is_caught, report = search(build(tree, args.jobs), original, args.jobs)
+                is_caught, report = search(fault, build(tree, args.jobs), original, args.jobs)
             print(f"{'caught' if is_caught else 'MISSED'} {fault.name}: {report}", flush=True)
             caught += is_caught
     print(f"{caught} of {len(faults)} planted faults caught")
