@@ -3,6 +3,8 @@
 #include "tests/sim/alertmanager/checker.h"
 #include "tests/sim/alertmanager/excuse.h"
 
+#define EXCHANGE_WAIT DUR_SECONDS(10)
+
 struct request {
     struct checker *checker;
     const struct inbox *inbox;
@@ -193,12 +195,34 @@ static bool is_surely_notifiable(const struct request *r, size_t alert)
     return periods_cover(&notifiable, r->composed);
 }
 
+// Peers hold different parts of a storm, so an exchange of all alerts also brings replicas to a
+// peer that has missed nothing. Its other replicas then wait for the last batch.
+static bool may_await_last_batch(const struct request *r, size_t alert)
+{
+    const struct truth *t = r->inbox->truth;
+    if (!plan_has(t->plan, WITH_STORM) || t->plan->peer_count == 1 || !was_left_out(r, alert))
+        return false;
+    struct periods exchanges = {0};
+    history_each_fault (f, t->history) {
+        dur_ns delay = f->kind == FAULT_PARTITION ? REJOIN_TIME : 0;
+        if (fault_is_interruption(f) || f->kind == FAULT_PARTITION)
+            periods_add(&exchanges,
+                        (struct period){f->period.until, f->period.until + delay + EXCHANGE_WAIT});
+    }
+    for (size_t v = 1; v < t->plan->version_count; v++) {
+        if (t->plan->versions[v].edit)
+            periods_add(&exchanges,
+                        (struct period){t->rollouts[v].from, t->rollouts[v].until + EXCHANGE_WAIT});
+    }
+    return periods_overlap(&exchanges, r->composed);
+}
+
 static void check_alert(const struct request *r, size_t alert)
 {
     if (r->n->alerts[alert].status == NOT_LISTED) {
         if (inbox_may_have(r->inbox, alert) && surely_fires(r, alert) &&
             is_part_of_incident(r, alert) && !may_await_first_flush(r, alert) &&
-            is_surely_notifiable(r, alert))
+            !may_await_last_batch(r, alert) && is_surely_notifiable(r, alert))
             report(r, "incomplete", alert, "fires unmuted and is not listed");
     } else if (!belongs_here(r, alert)) {
         report(r, "misrouted", alert, "does not belong to this group and destination");

@@ -51,6 +51,18 @@ static bool was_in_rollout(const struct inbox *in, const struct notification *n)
     return false;
 }
 
+// An attempt during a rollout may open the incident under one key, which its retries then keep.
+static bool is_retry_from_rollout(const struct inbox *in, const struct notification *n)
+{
+    for (size_t i = 0; in->requests[i] != n; i++) {
+        const struct notification *attempt = in->requests[i];
+        if (attempt->response != GOT_200 && attempt->peer == n->peer &&
+            str_eq(attempt->idempotency_key, n->idempotency_key) && was_in_rollout(in, attempt))
+            return true;
+    }
+    return false;
+}
+
 // The log keeps one of two entries that peers write for requests that were open at the same time.
 static bool was_concurrent(const struct inbox *in, const struct notification *n, mono_ns before)
 {
@@ -101,6 +113,9 @@ static const char *excuse_by(const struct inbox *in, const struct notification *
         return "a peer was killed or paused inside a request";
     if (earlier->peer != n->peer && (was_in_rollout(in, earlier) || was_in_rollout(in, n)))
         return "the peers had different configurations";
+    if (earlier->peer != n->peer && !str_eq(earlier->group_key, n->group_key) &&
+        (is_retry_from_rollout(in, earlier) || is_retry_from_rollout(in, n)))
+        return "peers with different routes opened the incident under two keys";
     if (was_concurrent(in, earlier, n->at))
         return "two peers had requests open at once";
     if (has_stopped_waiting(in, earlier, n))
