@@ -487,7 +487,9 @@ struct delivery *delivery_start(const struct delivery_options *opt, struct notif
     const struct plan_input in = delivery_plan_input(opt);
     struct plan plan = plan_make(&in, alerts);
     delivery_report_plan(opt, &plan, alerts);
-    ledger_log_amendment(opt->record, opt->group);
+    // Peers would take an incident under a former key for closed, and notify under the new one too.
+    if (plan.reason == NOTIFY_NONE || str_eq(opt->record->key.group_key, opt->group->group_key))
+        ledger_log_amendment(opt->record, opt->group);
     if (plan.reason == NOTIFY_NONE ? !may_be_contradicted(opt)
                                    : !plan.has_changed && is_under_way(opt))
         return NULL;
