@@ -170,7 +170,7 @@ static void on_durable(void *owner, const struct err *err)
     struct silence_call *c = owner;
     struct web_request *r = c->r;
     if (err->code != ERR_NONE) {
-        log_failure(r, c->is_expiry ? "Failed to expire silence" : "Failed to create silence", err);
+        log_failure(r, "Failed to create silence", err);
         api_reply_text(r, 500, err_str(err));
         mem_free(c);
         return;

@@ -23,7 +23,7 @@ struct acks {
 struct change {
     struct list node;
     struct acks *acks;
-    struct buf records;
+    struct buf records;    // empty: they have taken effect already
     file_done_fn *on_done; // NULL: cancelled
     void *owner;
 };
@@ -142,6 +142,7 @@ struct acks *acks_new(const struct acks_options *opt, struct journal_report *rep
         .meanwhile = "no alert can be acknowledged on this peer",
         .count_max = ACKS_STORED_MAX,
         .item_bytes = ACK_BYTES,
+        .edit_bytes_free = STORE_EDIT_BYTES_FREE,
     };
     if (store_open(&acks->store, opt->env, &store, &acks->stats, report, err))
         return acks;
@@ -197,30 +198,39 @@ static void apply(struct acks *acks, str record)
     on_changed(acks, ack);
 }
 
+static void change_apply(struct change *c)
+{
+    if (c->records.n == 0)
+        return;
+    str record, rest = buf_str(&c->records);
+    while (pb_take_record(&rest, SIZE_MAX, &record, NULL) == PB_RECORD)
+        apply(c->acks, record);
+    broadcast(c->acks, buf_str(&c->records));
+    buf_done(&c->records);
+}
+
 static void on_durable(void *owner, const struct err *err)
 {
     struct change *c = owner;
-    if (err->code == ERR_NONE) {
-        str record, rest = buf_str(&c->records);
-        while (pb_take_record(&rest, SIZE_MAX, &record, NULL) == PB_RECORD)
-            apply(c->acks, record);
-        broadcast(c->acks, buf_str(&c->records));
-    }
+    bool has_failed = err->code != ERR_NONE && c->records.n > 0;
+    if (!has_failed)
+        change_apply(c);
     file_done_fn *on_done = c->on_done;
     owner = c->owner;
     change_free(c);
     if (on_done)
-        on_done(owner, err);
+        on_done(owner, has_failed ? err : &(struct err)ERR_INIT);
 }
 
-static void commit(struct acks *acks, struct buf *records /* takes */, file_done_fn *on_done,
-                   void *owner)
+static struct change *commit(struct acks *acks, struct buf *records /* takes */,
+                             file_done_fn *on_done, void *owner)
 {
     struct change *c = mem_new(struct change);
     *c = (struct change){.acks = acks, .records = *records, .on_done = on_done, .owner = owner};
     *records = (struct buf){0};
     list_append(&acks->changes, &c->node);
     write_records(acks, buf_str(&c->records), on_durable, c);
+    return c;
 }
 
 // Gives `ack` a version that wins against the stored one, and appends it with its length.
@@ -253,6 +263,7 @@ bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn
     assert(request->alert_count > 0 && request->alert_count <= ACK_ALERTS_MAX);
     defer(buf_done) struct buf records = {0};
     size_t count = acks->store.items.count;
+    bool shortens = false;
     for (size_t i = 0; i < request->alert_count; i++) {
         const struct alert *a = request->alerts[i];
         const struct ack *old = find(acks, a->labels);
@@ -268,6 +279,8 @@ bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn
         };
         size_t bytes = put_successor(acks, ack, &records);
         count += !old;
+        const struct ack *covering = acks_covering(acks, a, env_now(acks->opt.env));
+        shortens |= covering && ack.ends_at < covering->ends_at;
         if (bytes > STORE_RECORD_BYTES_MAX)
             return err_set(err, ERR_LIMIT, "the labels of an alert exceed %zu bytes",
                            STORE_RECORD_BYTES_MAX);
@@ -277,7 +290,9 @@ bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn
         if (!store_admits(&acks->store, old, bytes, err))
             return false;
     }
-    commit(acks, &records, on_done, owner);
+    struct change *c = commit(acks, &records, on_done, owner);
+    if (shortens)
+        change_apply(c);
     return true;
 }
 
@@ -298,7 +313,7 @@ bool acks_undo(struct acks *acks, str id, const uint64_t *fingerprint, struct ac
     }
     if (records.n == 0)
         return err_set(err, ERR_NOT_FOUND, "no active acknowledgement has this ID");
-    commit(acks, &records, on_done, owner);
+    change_apply(commit(acks, &records, on_done, owner));
     return true;
 }
 

@@ -76,11 +76,13 @@ struct ack_request {
 };
 
 // on_done comes once: when the change is on the disk, active and broadcast; or with the error, and
-// then nothing has changed. False: no callback comes. Errors: ERR_LIMIT, ERR_BUDGET.
+// then nothing has changed. A change that shortens an acknowledgement takes effect at once: its
+// on_done also waits for the disk, but never has an error.
+// False: no callback comes. Errors: ERR_LIMIT, ERR_BUDGET.
 bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn *on_done,
               void *owner, struct err *err);
-// Undoes what is active of `id`; only for one alert if fingerprint is not NULL. The callback is as
-// above. Error: ERR_NOT_FOUND.
+// Undoes what is active of `id`; only for one alert if fingerprint is not NULL. That shortens it,
+// as above. Error: ERR_NOT_FOUND.
 bool acks_undo(struct acks *acks, str id, const uint64_t *fingerprint, struct ack_author author,
                file_done_fn *on_done, void *owner, struct err *err);
 void acks_cancel(struct acks *acks, const void *owner); // the change is made without a callback

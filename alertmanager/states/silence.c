@@ -139,10 +139,11 @@ struct silences *silences_new(struct env *env, const struct silences_options *op
         .owner = s,
         .path = opt->path,
         .kind = S("silences"),
-        .meanwhile =
-            "no silence can be made or changed here, and a restart forgets peers' new ones",
+        .meanwhile = "no silence can be made or extended here, and a restart forgets changes",
+        .must_be_readable = true,
         .count_max = opt->stored_max ? opt->stored_max : SILENCES_STORED_MAX,
         .item_bytes = SILENCE_BYTES,
+        .edit_bytes_free = STORE_EDIT_BYTES_FREE,
         .retention = opt->retention,
     };
     if (store_open(&s->store, env, &store, &s->stats.store, report, err))

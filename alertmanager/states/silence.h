@@ -131,14 +131,18 @@ struct silence_input {
 // still change: of an active one the end (not before now), of a pending one also the start.
 bool silence_can_update(const struct silence *s, const struct silence_input *in, time_ns now);
 
+// May such an edit or replacement leave an alert unmuted that the silence would still mute?
+bool silence_is_lifted_by(const struct silence *s, const struct silence_input *in, time_ns now);
+
 // The store's rules for new silences, without prefix: "at least one matcher set required" …
 bool silence_check(const struct silence_input *in, enum name_mode names, struct err *err);
 
 // Creates, updates in place or replaces. An update in place keeps the id: the same matchers, and
 // only times that may still change. Otherwise a new silence is made and the one named expires.
 // on_done comes once: when the change is on the disk, in force and broadcast; or with the error,
-// and then everything is as before. Returns what will be stored, borrowed until then (its id is the
-// answer to the client). NULL, with no callback to come:
+// and then everything is as before. A change that lifts a silence (silence_is_lifted_by) takes
+// effect at once: its on_done also waits for the disk, but never has an error. Returns what will be
+// stored, borrowed until the next call (its id is the response). NULL, with no callback to come:
 //   ERR_NOT_FOUND "silence not found"
 //   ERR_INVALID   "invalid silence: …"
 //   ERR_LIMIT     "exceeded maximum number of silences: …", "silence exceeded maximum size: …"
@@ -146,8 +150,9 @@ bool silence_check(const struct silence_input *in, enum name_mode names, struct 
 const struct silence *silences_set(struct silences *s, const struct silence_input *in,
                                    file_done_fn *on_done, void *owner, struct err *err);
 
-// Ends a silence now, whatever the limits; on_done as above. Already expired: fine, nothing
-// changes, on_done comes. False, with no callback to come: ERR_NOT_FOUND "silence not found".
+// Lifts a silence now, whatever the limits and the disk; on_done as above. Already expired: fine,
+// nothing changes, on_done comes. False, with no callback to come: ERR_NOT_FOUND "silence not
+// found".
 bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *owner,
                      struct err *err);
 // No on_done for that owner any more; the change is made all the same.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Local changes. One is in force, and told to the peers, once it is on the disk: who was refused
-// finds what was there before.
+// Local changes. One that only mutes more takes effect, here and at the peers, once it is on the
+// disk, so a client that gets an error finds what was there before. One that lifts any muting takes
+// effect at once and cannot fail: the journal writes it when the disk is back.
 #include "alertmanager/states/silence_internal.h"
 #include "base/core/alloc.h"
 
@@ -8,7 +9,7 @@ struct silence_change {
     struct list link; // silences.changes
     struct silences *silences;
     struct silence_stored *versions[2]; // what is replaced ends, and what replaces it
-    size_t count;                       // 0: only the answer is waited for
+    size_t count;                       // 0: they have taken effect already
     file_done_fn *on_done;              // NULL: nobody waits
     void *owner;
 };
@@ -22,19 +23,33 @@ static struct silence_change *change_new(struct silences *s, file_done_fn *on_do
     return c;
 }
 
+static void change_apply(struct silence_change *c)
+{
+    size_t count = c->count;
+    c->count = 0;
+    for (size_t i = 0; i < count; i++)
+        silences_accept(c->silences, c->versions[i]);
+}
+
+static void change_free(struct silence_change *c)
+{
+    list_remove(&c->link);
+    for (size_t i = 0; i < c->count; i++)
+        silence_stored_free(c->versions[i]);
+    mem_free(c);
+}
+
 static void on_durable(void *owner, const struct err *err)
 {
-    struct silence_change c = *(struct silence_change *)owner;
-    list_remove(&((struct silence_change *)owner)->link);
-    mem_free(owner);
-    for (size_t i = 0; i < c.count; i++) {
-        if (err->code == ERR_NONE)
-            silences_accept(c.silences, c.versions[i]);
-        else
-            silence_stored_free(c.versions[i]);
-    }
-    if (c.on_done)
-        c.on_done(c.owner, err);
+    struct silence_change *c = owner;
+    bool has_failed = err->code != ERR_NONE && c->count > 0;
+    if (!has_failed)
+        change_apply(c);
+    file_done_fn *on_done = c->on_done;
+    owner = c->owner;
+    change_free(c);
+    if (on_done)
+        on_done(owner, has_failed ? err : &(struct err)ERR_INIT);
 }
 
 static void change_start(struct silence_change *c)
@@ -65,12 +80,8 @@ void silences_cancel(struct silences *s, const void *owner)
 
 void silences_forget_changes(struct silences *s)
 {
-    for (struct list *node; (node = list_take_first(&s->changes)) != NULL;) {
-        struct silence_change *c = list_item(node, struct silence_change, link);
-        for (size_t i = 0; i < c->count; i++)
-            silence_stored_free(c->versions[i]);
-        mem_free(c);
-    }
+    list_each_safe (node, &s->changes)
+        change_free(list_item(node, struct silence_change, link));
 }
 
 // ---- what is changed ----------------------------------------------------------------------------
@@ -141,6 +152,7 @@ bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *ow
     else
         expire(c, old, now);
     change_start(c);
+    change_apply(c);
     return true;
 }
 
@@ -229,9 +241,15 @@ const struct silence *silences_set(struct silences *s, const struct silence_inpu
     else if (encode_own(s, &wanted, in->id, next_updated_at(s, &old->pub, now), err) &&
              has_room(s, in->id, err))
         made = change_add(c);
-    if (made)
-        change_start(c);
-    else
+    if (!made) {
         mem_free(c);
-    return made;
+        return NULL;
+    }
+    change_start(c);
+    const struct silence_slot *active = old ? silences_slot(s, in->id) : NULL;
+    if (!active || !silence_is_lifted_by(&active->stored->pub, &wanted, now))
+        return made;
+    str id = arena_str(&s->scratch, made->id);
+    change_apply(c);
+    return silences_find(s, id);
 }

@@ -148,6 +148,13 @@ bool silence_can_update(const struct silence *s, const struct silence_input *in,
     return false;
 }
 
+bool silence_is_lifted_by(const struct silence *s, const struct silence_input *in, time_ns now)
+{
+    return silence_state(s, now) != SILENCE_EXPIRED &&
+           (in->starts_at > MAX(s->starts_at, now) || in->ends_at < s->ends_at ||
+            !sets_are_equal(s, in));
+}
+
 // ---- validation ---------------------------------------------------------------------------------
 
 static bool invalid_quoted(struct err *err, const char *what, str text)

@@ -62,7 +62,8 @@ static uint64_t growth_bytes(const struct store *s, const void *old, size_t reco
     if (!old)
         return s->opt.item_bytes + 2 * record_bytes;
     size_t old_bytes = record_of(s, old).bytes.n;
-    return record_bytes > old_bytes + GROWTH_FREE ? 2 * (record_bytes - old_bytes) : 0;
+    size_t free_bytes = MAX(s->opt.edit_bytes_free, (size_t)GROWTH_FREE);
+    return record_bytes > old_bytes + free_bytes ? 2 * (record_bytes - old_bytes) : 0;
 }
 
 static bool has_room(struct store *s, const void *old, size_t record_bytes, struct err *err)

@@ -10,7 +10,7 @@
 // `remove`. Snapshots have upstream's format: each record with its length in front.
 //
 // New items are essential to the memory budget, but a large store leaves room for what else is. A
-// record that is no larger than the one it replaces always fits.
+// record that is at most edit_bytes_free larger than the one it replaces always fits.
 //
 // Thread: core. Memory: 24 bytes per item beside the item.
 #pragma once
@@ -20,6 +20,9 @@
 #define STORE_RECORD_BYTES_MAX ((size_t)4 << 20) // from a peer; a longer one is rejected, never cut
 // A later version is rejected: nothing could ever replace it.
 #define STORE_VERSION_MAX (TIME_MAX - DUR_DAYS(366))
+
+// The record that ends a silence or an acknowledgement may have other texts, or another encoding.
+#define STORE_EDIT_BYTES_FREE ((size_t)16 << 10)
 
 struct store_record {
     str bytes; // borrowed from the item
@@ -45,9 +48,11 @@ struct store_options {
     void *owner;
     str path, kind; // as in journal_options
     const char *meanwhile;
+    bool must_be_readable;
     size_t count_max;  // loading ignores it
     size_t item_bytes; // an estimate of an item's memory, beside twice its record
-    dur_ns retention;  // the least time for which the record that ends an item is kept
+    size_t edit_bytes_free;
+    dur_ns retention; // the least time for which the record that ends an item is kept
 };
 
 struct store_stats {

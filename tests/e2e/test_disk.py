@@ -64,6 +64,22 @@ class Disk(unittest.TestCase):
             holds("one message per alert", lambda: len(sink.find()) == 3, 3, seen=sink.find)
             am.stop()
 
+    def test_a_silence_is_expired_meanwhile(self):
+        with World() as world:
+            sink = world.sink()
+            am, disk = self.start(world, sink)
+            disk.go_on()
+            path = "/api/v2/silence/" + silence(am, "Muted").json()["silenceID"]
+            am.post_alerts([alert("Muted", ends_in=600)])
+            disk.hang()
+            self.assertEqual(request("DELETE", am.address, path).status, 200)
+            sink.wait(1, alive=[am], name="Muted")
+            disk.go_on()
+            wait_for("the disk to have everything", lambda: broken(am) == 0, alive=[am])
+            am.kill()
+            self.assertEqual(am.start().get(path).json()["status"]["state"], "expired")
+            am.stop()
+
     def test_an_end_does_not_wait_for_it(self):
         with World() as world:
             am, _ = self.start(world, world.sink())

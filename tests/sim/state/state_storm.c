@@ -20,6 +20,7 @@ struct storm {
     struct {
         char id[SILENCE_ID_BYTES];
         time_ns updated_at; // said to be durable; TIME_MIN: not yet
+        time_ns expired_at; // the version of an expiry that this process has in memory; 0: none
     } made[SILENCES_MAX];
     size_t made_count;
     unsigned closed;
@@ -110,6 +111,8 @@ static void check_error_has_a_cause(const struct storm *s)
 
 static void stop(struct storm *s)
 {
+    for (size_t i = 0; i < s->made_count; i++)
+        s->made[i].expired_at = 0;
     nflog_free(s->log);
     silences_free(s->silences);
     arena_clear(&s->mem);
@@ -166,8 +169,7 @@ static void write_log(struct storm *s)
     assert_non_null(nflog_record(s->log, &entry, logged, w, NULL));
 }
 
-// What the answer says is so: a silence that was refused is not there, unless as one that an answer
-// behind it has ended.
+// What the answer says is so: a silence that was refused is not there, unless as an expired one.
 static void silenced(void *owner, const struct err *err)
 {
     struct write *w = owner;
@@ -177,7 +179,7 @@ static void silenced(void *owner, const struct err *err)
         silences_find(s->silences, str_from(s->made[w->which].id, SILENCE_ID_BYTES));
     if (err->code == ERR_NONE) {
         assert_non_null(silence);
-        *known = MAX(*known, silence->updated_at);
+        *known = MAX(*known, w->updated_at);
         return;
     }
     check_error_has_a_cause(s);
@@ -201,13 +203,37 @@ static void write_silence(struct storm *s)
     w->updated_at = silence->updated_at;
 }
 
+// An expiry is durable at its response, unless the journal reports a failure.
+static void expired(void *owner, const struct err *err)
+{
+    struct write *w = owner;
+    check_err(err, "");
+    if (!silences_journal_stats(w->storm->silences)->is_broken)
+        w->storm->made[w->which].updated_at =
+            MAX(w->storm->made[w->which].updated_at, w->updated_at);
+}
+
+// Once the journal has recovered, it has the expiries that came meanwhile.
+static void note_recovered_expiries(struct storm *s)
+{
+    assert_false(silences_journal_stats(s->silences)->is_broken);
+    for (size_t i = 0; i < s->made_count; i++) {
+        if (s->made[i].expired_at)
+            s->made[i].updated_at = MAX(s->made[i].updated_at, s->made[i].expired_at);
+    }
+}
+
 static void expire_silence(struct storm *s)
 {
     if (s->made_count == 0)
         return;
     struct write *w = write_new(s, sim_random_below(s->world, s->made_count));
     str id = str_from(s->made[w->which].id, SILENCE_ID_BYTES);
-    silences_expire(s->silences, id, silenced, w, NULL); // one that was refused is not found
+    if (!silences_expire(s->silences, id, expired, w, NULL))
+        return; // one that was refused is not found
+    const struct silence *silence = silences_find(s->silences, id);
+    assert_int_equal(silence_state(silence, env_now(sim_node_env(s->node))), SILENCE_EXPIRED);
+    s->made[w->which].expired_at = w->updated_at = silence->updated_at;
 }
 
 // ---- the storm ----------------------------------------------------------------------------------
@@ -239,7 +265,8 @@ static void weather(struct storm *s)
         break;
     default:
         set_disk(s, NULL);
-        sim_run(s->world, DUR_MINUTES(1)); // what failed before has been answered
+        sim_run(s->world, DUR_MINUTES(5)); // what failed before has been answered
+        note_recovered_expiries(s);
         break;
     }
 }

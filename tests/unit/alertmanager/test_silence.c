@@ -257,8 +257,9 @@ static void what_the_disk_refuses_is_not_in_force(void **state)
     p.fake.now += DUR_SECONDS(1);
     assert_true(peer_try(&p, S(""), "b=1", 0, DUR_HOURS(1), &err));
     assert_true(peer_try(&p, old, "a=1", 0, DUR_HOURS(9), &err)); // longer
-    assert_true(peer_try(&p, old, "c=1", 0, DUR_HOURS(1), &err)); // another one instead
-    assert_true(silences_expire(p.s, old, peer_answer, &p, &err));
+    // Shorter than the edit before it, but longer than what is active.
+    assert_true(peer_try(&p, old, "a=1", -DUR_SECONDS(1), DUR_HOURS(8), &err));
+    assert_true(peer_try(&p, old, "a=1", -DUR_SECONDS(1), DUR_HOURS(5), &err));
     fake_env_settle(&p.fake);
     assert_int_equal(p.answers, 5);
     assert_int_equal(p.errors, 4);
@@ -277,6 +278,98 @@ static void what_the_disk_refuses_is_not_in_force(void **state)
     assert_int_equal(p.errors, 4);
     assert_int_equal(mute_count(&p, "a=1"), 0);
     peer_done(&p);
+}
+
+enum lifting { BY_EXPIRY, BY_EARLIER_END, BY_LATER_START, BY_OTHER_MATCHERS, BY_PEER, LIFTINGS };
+
+// Afterwards the silence p->id does not mute a=1 two minutes from now.
+static void lift(struct peer *p, enum lifting how, struct peer *other)
+{
+    switch (how) {
+    case BY_EXPIRY:
+        peer_expire(p, p->id);
+        return;
+    case BY_EARLIER_END:
+        peer_set(p, p->id, "a=1", -DUR_SECONDS(1), DUR_MINUTES(1));
+        return;
+    case BY_LATER_START:
+        peer_set(p, p->id, "a=1", DUR_HOURS(2), DUR_HOURS(3));
+        return;
+    case BY_OTHER_MATCHERS:
+        peer_set(p, p->id, "a=1 b=2", 0, DUR_HOURS(2));
+        return;
+    case BY_PEER:
+    case LIFTINGS:
+        peer_expire(other, p->id);
+        peer_take(p, buf_str(&other->sent));
+        return;
+    }
+}
+
+static void check_lifted_on_a_bad_disk(enum lifting how, bool is_hanging)
+{
+    struct peer p, other;
+    peer_init(&p);
+    peer_init(&other);
+    peer_set(&p, S(""), "a=1", 0, DUR_HOURS(1));
+    peer_take(&other, buf_str(&p.sent));
+    p.fake.is_disk_hanging = is_hanging;
+    p.fake.is_disk_full = !is_hanging;
+    other.fake.now = p.fake.now += DUR_SECONDS(1);
+    lift(&p, how, &other);
+    peer_take(&other, buf_str(&p.sent));
+    other.fake.now = p.fake.now += DUR_MINUTES(2);
+    assert_int_equal(mute_count(&p, "a=1") + mute_count(&other, "a=1"), 0);
+    for (int i = 0; i < 12; i++)
+        fake_env_advance(&p.fake, JOURNAL_ANSWER_MAX / 10);
+    assert_int_equal(p.answers, how == BY_PEER ? 1 : 2);
+    assert_int_equal(p.errors, 0);
+    p.fake.is_disk_hanging = p.fake.is_disk_full = false;
+    fake_env_advance(&p.fake, JOURNAL_RETRY);
+    peer_crash(&p);
+    assert_int_equal(mute_count(&p, "a=1"), 0);
+    assert_int_equal(mute_count(&p, "a=1 b=2"), how == BY_OTHER_MATCHERS);
+    peer_done(&p);
+    peer_done(&other);
+}
+
+static void what_lifts_a_silence_needs_no_disk(UNUSED void **state)
+{
+    for (enum lifting how = 0; how < LIFTINGS; how++) {
+        check_lifted_on_a_bad_disk(how, false);
+        check_lifted_on_a_bad_disk(how, true);
+    }
+}
+
+// The peer's record is larger, since this peer has missed an edit of the comment.
+static void with_a_full_budget_a_larger_record_still_expires_a_silence(UNUSED void **state)
+{
+    struct peer p, other;
+    struct test_budget budget;
+    peer_init(&p);
+    peer_init(&other);
+    peer_set(&p, S(""), "a=1", 0, DUR_HOURS(1));
+    peer_take(&other, buf_str(&p.sent));
+    char comment[2000];
+    memset(comment, 'x', sizeof(comment));
+    const struct silence_input edit = {
+        .id = p.id,
+        .sets =
+            &(struct silence_matcher_set){&(struct silence_matcher){MATCH_EQ, S("a"), S("1")}, 1},
+        .set_count = 1,
+        .starts_at = p.fake.now,
+        .ends_at = p.fake.now + DUR_HOURS(1),
+        .comment = str_from(comment, sizeof(comment)),
+    };
+    assert_non_null(silences_set(other.s, &edit, NULL, NULL, NULL));
+    fake_env_settle(&other.fake);
+    peer_expire(&other, p.id);
+    p.fake.env.budget = test_budget_init(&budget, 100 << 20);
+    test_budget_use(&budget, 100);
+    assert_int_equal(peer_take(&p, buf_str(&other.sent)), 1);
+    assert_int_equal(mute_count(&p, "a=1"), 0);
+    peer_done(&p);
+    peer_done(&other);
 }
 
 // Two changes of the same silence before the first is on the disk.
@@ -878,6 +971,8 @@ int test_silence(void)
         cmocka_unit_test(ids_are_uuids_of_version_4),
         cmocka_unit_test(a_silence_is_durable_and_told),
         cmocka_unit_test(what_the_disk_refuses_is_not_in_force),
+        cmocka_unit_test(what_lifts_a_silence_needs_no_disk),
+        cmocka_unit_test(with_a_full_budget_a_larger_record_still_expires_a_silence),
         cmocka_unit_test(changes_on_their_way_build_on_each_other),
         cmocka_unit_test(bad_silences_are_refused_with_upstreams_texts),
         cmocka_unit_test(limits_count_expired_ones_and_encoded_bytes),
