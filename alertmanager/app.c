@@ -245,6 +245,7 @@ static void open_ledger_file(struct am *am, struct task beside)
                   LOG_ERR(&err));
         return;
     }
+    ledger_gc(&am->ledger); // of groups that resolved before a long downtime
     report_load(am, "ledger", &report);
     report_set_aside(am, "ledger", "ledger.state", ledger_file_stats(am->ledger_file));
 }

@@ -57,7 +57,7 @@ struct am_metrics {
     struct metric *silence_sizes[3];
     struct metric *journal_bytes[5], *journal_errors[5], *journal_broken[5];
     struct metric *left_out[5], *set_aside[5], *own_rejected[2], *peer_rejected[2];
-    struct metric *unconfirmed, *not_durable;
+    struct metric *unconfirmed, *not_durable, *evicted;
 
     // metrics_history.c
     struct metric *history_written, *history_dropped, *history_errors;

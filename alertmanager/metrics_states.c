@@ -103,6 +103,9 @@ static void register_journals(struct am_metrics *m)
         m->journal_errors[i] = metric_get(errors, &names[i]);
         m->journal_broken[i] = metric_get(broken, &names[i]);
     }
+    m->evicted = metrics_counter(
+        m->registry, "tocsin_nflog_entries_evicted_total",
+        "Notification log entries of long resolved groups that gave way because memory was short.");
     m->unconfirmed =
         metrics_gauge(m->registry, "tocsin_alerts_unconfirmed",
                       "Restored alerts that no sender or peer has confirmed since the start.");
@@ -168,6 +171,7 @@ static void collect_nflog(struct am *am)
     set_journal(s, journal);
     set_queries(s, stats->queries, stats->query_misses);
     metric_set(s->propagated, (double)stats->store.merged);
+    metric_set(am->metrics->evicted, (double)stats->evicted);
     set_own(am->metrics, 0, journal);
     set_rejected(am->metrics, 0, &stats->store);
 }

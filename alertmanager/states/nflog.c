@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/states/nflog.h"
 
+#include "alertmanager/states/nflog_eviction.h"
 #include "alertmanager/states/nflog_wire.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
@@ -11,7 +12,8 @@ struct nflog {
     struct env *env;
     struct nflog_options opt;
     uint64_t seed;
-    struct store store;   // of struct nflog_entry
+    struct store store; // of struct nflog_entry
+    struct nflog_eviction eviction;
     struct arena scratch; // of one decode or encode
     struct buf encoded;   // the record being written
     struct nflog_stats stats;
@@ -72,6 +74,11 @@ static bool has_same_key(const void *item, const void *other)
     return entry_has_key(item, &(struct nflog_key){nflog_entry_group_key(other), &r});
 }
 
+static bool declines(void *owner, const void *item, enum store_source from)
+{
+    return nflog_eviction_declines(&((struct nflog *)owner)->eviction, item, from);
+}
+
 static void *put(void *owner, void *old, void *item, enum store_source from)
 {
     const struct nflog_out *out = &((struct nflog *)owner)->opt.out;
@@ -108,6 +115,7 @@ struct nflog *nflog_new(struct env *env, const struct nflog_options *opt,
         .record = record_of,
         .hash = entry_hash,
         .has_same_key = has_same_key,
+        .declines = declines,
         .put = put,
         .on_merged = on_merged,
         .remove = remove_entry,
@@ -127,6 +135,7 @@ struct nflog *nflog_new(struct env *env, const struct nflog_options *opt,
         .item_bytes = ENTRY_BYTES,
         .retention = opt->retention,
     };
+    nflog_eviction_init(&log->eviction, env, &log->store, &log->stats);
     if (store_open(&log->store, env, &store, &log->stats.store, report, err))
         return log;
     nflog_free(log);
@@ -141,6 +150,7 @@ void nflog_set_out(struct nflog *log, const struct nflog_out *out)
 void nflog_close(struct nflog *log, file_done_fn *on_done, void *owner)
 {
     nflog_gc(log);
+    nflog_eviction_stop(&log->eviction);
     journal_close(log->store.journal, on_done, owner);
 }
 
@@ -148,6 +158,7 @@ void nflog_free(struct nflog *log)
 {
     if (!log)
         return;
+    nflog_eviction_done(&log->eviction);
     store_done(&log->store);
     arena_done(&log->scratch);
     buf_done(&log->encoded);

@@ -11,6 +11,8 @@
 // of the notification: decisions about repeating it use that one, so a timestamp from the future
 // doesn't delay them.
 //
+// Entries of groups that resolved long ago give way when memory is short (nflog_eviction.h).
+//
 // Durable: each accepted record, own or a peer's, goes to the journal (store.h).
 // Thread: core. Memory: 24 bytes of table, a 72-byte head, 8 bytes per alert and the encoded record
 // per entry: less than 300 bytes for one alert with a usual group key.
@@ -116,6 +118,7 @@ struct nflog_stats {
     uint64_t queries;      // nflog_count_query
     uint64_t query_misses; // upstream counts "not found" as a query error
     uint64_t written;      // nflog_record
+    uint64_t evicted;      // stored entries, also at the start
     uint64_t merge_ahead;  // merged although more than ahead_max ahead of our clock
 };
 

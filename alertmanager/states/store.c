@@ -36,6 +36,12 @@ static bool is_newer(const struct store *s, const void *item, struct place than)
     return !than.old || record_of(s, than.old).version < record_of(s, item).version;
 }
 
+static bool is_declined(const struct store *s, const void *item, struct place at,
+                        enum store_source from)
+{
+    return !at.old && s->opt.ops->declines && s->opt.ops->declines(s->opt.owner, item, from);
+}
+
 static void *put(struct store *s, struct place at, void *item, enum store_source from)
 {
     s->stats->record_bytes += record_of(s, item).bytes.n;
@@ -46,7 +52,7 @@ static void *put(struct store *s, struct place at, void *item, enum store_source
     return item;
 }
 
-static void remove_item(struct store *s, void *item)
+void store_remove(struct store *s, void *item)
 {
     map_remove_item(&s->items, s->opt.ops->hash(s->opt.owner, item), item);
     s->stats->record_bytes -= record_of(s, item).bytes.n;
@@ -94,14 +100,15 @@ static bool load(void *owner, struct journal_loading *l, str record, struct err 
     if (!item)
         return false;
     struct place at = place_of(s, &s->items, item);
-    if (l->from == FROM_SNAPSHOT || is_newer(s, item, at)) {
+    if ((l->from == FROM_SNAPSHOT || is_newer(s, item, at)) &&
+        !is_declined(s, item, at, STORE_FROM_DISK)) {
         uint64_t bytes = growth_bytes(s, at.old, record.n);
         if (at.old ? journal_admits_growth(l, bytes) : journal_admits_new(l, bytes)) {
             put(s, at, item, STORE_FROM_DISK);
             return true;
         }
         if (at.old) // it is outdated
-            remove_item(s, at.old);
+            store_remove(s, at.old);
     }
     s->opt.ops->discard(item);
     return true;
@@ -177,7 +184,7 @@ static bool decode_all(struct store *s, str records, struct map *batch, struct e
 static bool is_accepted(struct store *s, const void *item, struct place at, time_ns now)
 {
     struct store_record r = record_of(s, item);
-    if (r.expires_at < now || !is_newer(s, item, at))
+    if (r.expires_at < now || !is_newer(s, item, at) || is_declined(s, item, at, STORE_FROM_PEER))
         return false;
     if (r.version > STORE_VERSION_MAX) {
         s->stats->merge_refused++;
@@ -229,7 +236,7 @@ size_t store_gc(struct store *s)
     size_t count = s->items.count;
     map_each (void, item, &s->items) {
         if (record_of(s, item).expires_at <= now)
-            remove_item(s, item);
+            store_remove(s, item);
     }
     s->stats->gc_runs++;
     s->stats->gc_removed += count - s->items.count;

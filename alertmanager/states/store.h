@@ -37,6 +37,9 @@ struct store_ops {
     struct store_record (*record)(const void *item);
     uint64_t (*hash)(const void *owner, const void *item); // of its key
     map_eq_fn *has_same_key;                               // of two items
+    // Optional: the owner does not want this item, which has a new key and comes from the disk or a
+    // peer. That counts neither as left out nor as over a limit.
+    bool (*declines)(void *owner, const void *item, enum store_source from);
     // Takes `item` in place of `old` (NULL: none). Returns what stands for the key from now on.
     void *(*put)(void *owner, void *old, void *item, enum store_source from);
     void (*on_merged)(void *owner, const void *item); // a peer's record is stored
@@ -93,4 +96,5 @@ str store_write(struct store *s, void *item /* takes */);
 // All or nothing: malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
 bool store_merge(struct store *s, str records, size_t *ret_changed, struct err *err);
 
-size_t store_gc(struct store *s); // removes the expired items; how many
+void store_remove(struct store *s, void *item); // the disk has it until the next snapshot
+size_t store_gc(struct store *s);               // removes the expired items; how many

@@ -37,6 +37,19 @@ bool ledger_entry_is_amendment(const struct notify_log_entry *entry)
     return incoming_from(entry, 0).summary.last.version != 0;
 }
 
+// An amendment has the timestamp of its notification, so the episodes' times count too.
+time_ns ledger_entry_finished_at(const struct notify_log_entry *entry)
+{
+    if (entry->firing_count > 0)
+        return TIME_MAX;
+    struct incoming in = incoming_from(entry, 0);
+    struct ledger_episode e = ledger_episode_first(&in.summary.last);
+    time_ns at = entry->timestamp;
+    while (in.has_summary && ledger_episode_read(&in.episodes, &e))
+        at = MAX(at, episode_is_open(&e) ? TIME_MAX : e.at);
+    return at;
+}
+
 // ---- whose entry it is -------------------------------------------------------------------------
 
 static bool has_tag(const struct ledger_record *r, const void *incoming)

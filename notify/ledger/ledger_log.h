@@ -27,6 +27,8 @@ bool ledger_sync(struct ledger_record *r, const struct notify_group *group);
 // Was the entry written for this integration's destination? False also where it does not say.
 bool ledger_entry_is_for(const struct notify_log_entry *entry, const struct integration *in);
 bool ledger_entry_is_amendment(const struct notify_log_entry *entry);
+// Since when the destination needs nothing more about any alert of the entry; TIME_MAX: it does.
+time_ns ledger_entry_finished_at(const struct notify_log_entry *entry);
 
 // Logs r->last, which plan_delivered has recorded; see notify_log.write.
 struct notify_log_write *ledger_log_notification(struct ledger_record *r,

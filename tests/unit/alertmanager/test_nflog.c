@@ -3,6 +3,7 @@
 
 #include "base/core/rand.h"
 #include "base/text/pb.h"
+#include "notify/ledger/ledger_wire.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/state_records.h"
@@ -544,6 +545,166 @@ static void an_entry_for_one_alert_is_small(void **state)
     peer_done(&p);
 }
 
+// ---- entries of groups that resolved long ago ---------------------------------------------------
+
+#define RESOLVED_COUNT 450
+
+static const uint64_t ALERT = 7;
+
+static void write_resolved(struct peer *p)
+{
+    for (int i = 0; i < RESOLVED_COUNT; i++) {
+        char key[16];
+        peer_write(p, str_from(key, (size_t)snprintf(key, sizeof(key), "k%d", i)), NULL, 0);
+    }
+}
+
+// An entry without a firing alert, whose one episode was in that state at `at`.
+static void write_episode(struct peer *p, str key, enum episode_state state, time_ns at)
+{
+    defer(buf_done) struct buf ledger = {0};
+    const struct ledger_summary summary = {.last.sent_at = p->fake.now};
+    struct ledger_episode previous = ledger_episode_first(&summary.last);
+    ledger_summary_put(&ledger, &summary);
+    ledger_episode_put(&ledger, &previous,
+                       &(struct ledger_episode){
+                           .hash = ALERT, .at = at, .seen_s = ledger_seconds(at), .state = state});
+    const struct nflog_write w = {
+        .group_key = key, .receiver = RECEIVER, .ledger = buf_str(&ledger)};
+    assert_non_null(nflog_record(p->log, &w, NULL, NULL, NULL));
+}
+
+static size_t entry_count(struct peer *p)
+{
+    return nflog_stats(p->log)->store.count;
+}
+
+static void long_resolved_entries_give_way_as_memory_gets_short(UNUSED void **state)
+{
+    struct peer p;
+    struct test_budget budget;
+    peer_init(&p);
+    p.fake.env.budget = test_budget_init(&budget, 10 << 20);
+    peer_write(&p, S("firing"), &ALERT, 1);
+    write_episode(&p, S("muted"), EPISODE_OPEN, p.fake.now);
+    write_episode(&p, S("amended later"), EPISODE_CLOSED, p.fake.now + DUR_HOURS(2));
+    write_episode(&p, S("closed"), EPISODE_CLOSED, p.fake.now);
+    write_resolved(&p);
+    fake_env_advance(&p.fake, DUR_HOURS(2));
+    peer_write(&p, S("just resolved"), NULL, 0);
+    assert_int_equal(entry_count(&p), RESOLVED_COUNT + 5);
+
+    test_budget_use(&budget, 82);
+    fake_env_advance(&p.fake, DUR_SECONDS(10));
+    assert_in_range(entry_count(&p), 100, RESOLVED_COUNT - 100);
+    assert_null(nflog_find(p.log, S("k0"), &RECEIVER));
+    assert_non_null(nflog_find(p.log, S("k449"), &RECEIVER));
+
+    test_budget_use(&budget, 90);
+    fake_env_advance(&p.fake, DUR_SECONDS(10));
+    assert_int_equal(entry_count(&p), 4);
+    assert_null(nflog_find(p.log, S("closed"), &RECEIVER));
+    peer_done(&p);
+}
+
+static void long_resolved_entries_leave_half_of_the_limit_on_entries(UNUSED void **state)
+{
+    struct peer p;
+    peer_init(&p);
+    write_resolved(&p);
+    for (uint64_t i = 0; i < 100; i++)
+        peer_write(&p, str_from(&i, sizeof(i)), &ALERT, 1);
+    fake_env_advance(&p.fake, DUR_HOURS(2));
+    assert_in_range(entry_count(&p), 499, 500);
+    peer_done(&p);
+}
+
+static void a_start_leaves_long_resolved_entries_out_and_loses_nothing(UNUSED void **state)
+{
+    struct peer p;
+    struct test_budget budget;
+    peer_init(&p);
+    write_resolved(&p);
+    peer_write(&p, S("k449"), &ALERT, 1);
+    defer(buf_done) struct buf outdated = {0};
+    frames_put_header(&outdated, S("nflog"), 1);
+    frames_put(&outdated, nflog_entry_record(nflog_find(p.log, S("k449"), &RECEIVER)));
+    write_resolved(&p);
+    peer_write(&p, S("firing"), &ALERT, 1);
+    nflog_maintain(p.log, NULL, NULL);
+    fake_env_settle(&p.fake);
+    fake_file_set(&p.fake, "/data/nflog.journal", buf_str(&outdated));
+    p.fake.now += DUR_HOURS(2);
+    p.fake.env.budget = test_budget_init(&budget, 1 << 20);
+    test_budget_use(&budget, 50);
+    peer_crash(&p);
+    assert_in_range(entry_count(&p), 2, RESOLVED_COUNT - 100);
+    assert_non_null(nflog_find(p.log, S("firing"), &RECEIVER));
+    assert_null(nflog_find(p.log, S("k449"), &RECEIVER));
+    assert_int_equal(nflog_journal_stats(p.log)->left_out, 0);
+    peer_done(&p);
+}
+
+// The outdated "firing" of a peer that was down would suppress the alert's next episode.
+static void peers_bring_back_neither_an_evicted_entry_nor_an_older_one(UNUSED void **state)
+{
+    struct peer p, large, outdated;
+    struct test_budget budget;
+    peer_init(&p);
+    peer_init(&large);
+    peer_init(&outdated);
+    peer_write(&outdated, S("k0"), &ALERT, 1);
+    peer_write(&outdated, S("still firing"), &ALERT, 1);
+    large.fake.now += DUR_SECONDS(1);
+    write_resolved(&large);
+    assert_int_equal(peer_take(&p, buf_str(&large.sent)), RESOLVED_COUNT);
+    p.fake.env.budget = test_budget_init(&budget, 10 << 20);
+    test_budget_use(&budget, 90);
+    fake_env_advance(&p.fake, DUR_HOURS(2));
+    test_budget_use(&budget, 0);
+    fake_env_advance(&p.fake, DUR_MINUTES(1));
+    assert_int_equal(peer_take(&p, buf_str(&large.sent)), 0);
+    assert_int_equal(peer_take(&p, buf_str(&outdated.sent)), 1);
+    assert_null(nflog_find(p.log, S("k0"), &RECEIVER));
+    assert_int_equal(nflog_stats(p.log)->store.merge_over_limit, 0);
+
+    large.fake.now = p.fake.now;
+    peer_write(&large, S("k0"), &ALERT, 1);
+    assert_int_equal(peer_take(&p, buf_str(&large.sent)), 1);
+    peer_done(&p);
+    peer_done(&large);
+    peer_done(&outdated);
+}
+
+static void after_a_long_downtime_peers_bring_what_fires_and_nothing_outdated(UNUSED void **state)
+{
+    struct peer p, other, outdated;
+    struct test_budget budget;
+    peer_init(&p);
+    peer_init(&other);
+    peer_init(&outdated);
+    write_resolved(&p);
+    fake_env_settle(&p.fake);
+    peer_write(&outdated, S("resolved meanwhile"), &ALERT, 1);
+    other.fake.now += DUR_HOURS(1);
+    peer_write(&other, S("k449"), &ALERT, 1);
+    other.fake.now += DUR_HOURS(1);
+    defer(buf_done) struct buf fired_again = other.sent;
+    other.sent = (struct buf){0};
+    peer_write(&other, S("resolved meanwhile"), NULL, 0);
+    p.fake.now += DUR_HOURS(4);
+    p.fake.env.budget = test_budget_init(&budget, 1 << 20);
+    test_budget_use(&budget, 50);
+    peer_crash(&p);
+    assert_null(nflog_find(p.log, S("k449"), &RECEIVER));
+    assert_int_equal(peer_take(&p, buf_str(&other.sent)), 0);
+    assert_int_equal(peer_take(&p, buf_str(&outdated.sent)), 0);
+    assert_int_equal(peer_take(&p, buf_str(&fired_again)), 1);
+    peer_done(&p);
+    peer_done(&other);
+    peer_done(&outdated);
+}
+
 int test_nflog(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -564,6 +725,11 @@ int test_nflog(void)
         cmocka_unit_test(a_failing_disk_is_reported_but_the_peers_know),
         cmocka_unit_test(replicas_converge),
         cmocka_unit_test(an_entry_for_one_alert_is_small),
+        cmocka_unit_test(long_resolved_entries_give_way_as_memory_gets_short),
+        cmocka_unit_test(long_resolved_entries_leave_half_of_the_limit_on_entries),
+        cmocka_unit_test(a_start_leaves_long_resolved_entries_out_and_loses_nothing),
+        cmocka_unit_test(peers_bring_back_neither_an_evicted_entry_nor_an_older_one),
+        cmocka_unit_test(after_a_long_downtime_peers_bring_what_fires_and_nothing_outdated),
     };
     return run_group("nflog", tests);
 }
