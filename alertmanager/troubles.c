@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/troubles.h"
 
+#include "alertmanager/am_history.h"
+
+#define LOSS_SHOWN_FOR DUR_HOURS(24)
+#define LOSS_ENDS      " This problem ends 24 hours after the loss, or with a restart."
+
 str trouble_kind_str(enum trouble_kind kind)
 {
     switch (kind) {
@@ -8,6 +13,8 @@ str trouble_kind_str(enum trouble_kind kind)
         return S("receiver");
     case TROUBLE_STATE:
         return S("state");
+    case TROUBLE_LOSS:
+        return S("loss");
     case TROUBLE_PEER:
         return S("peer");
     case TROUBLE_MEMORY:
@@ -55,41 +62,126 @@ static void add_receivers(const struct am *am, struct arena *mem, struct trouble
     }
 }
 
-static void add_state(struct troubles *ret, str name, str meaning)
+// stats is NULL for a state whose files could not be opened.
+static void add_state(const struct am *am, struct troubles *ret, str name,
+                      const struct journal_stats *stats, str meaning)
 {
-    struct trouble *t = add(ret, TROUBLE_STATE);
+    struct trouble *t = !stats || stats->is_broken ? add(ret, TROUBLE_STATE) : NULL;
     if (!t)
         return;
     t->name = name;
+    t->since = stats ? stats->broken_since : am->started_at;
     t->meaning = meaning;
+}
+
+static void add_unwritten_history(const struct history *h, struct troubles *ret)
+{
+    time_ns since = history_failing_since(h);
+    struct trouble *t = since == TIME_UNSET ? NULL : add(ret, TROUBLE_STATE);
+    if (!t)
+        return;
+    t->name = S("history");
+    t->since = since;
+    t->error = err_str(&history_stats(h)->error);
+    t->meaning = S("The history cannot be written: events wait in memory, and are dropped when too "
+                   "many do. Notifications are not affected. This problem ends when a write "
+                   "succeeds; --history.retention=0 disables the history.");
 }
 
 static void add_states(const struct am *am, struct troubles *ret)
 {
     if (am->are_states_closed)
         return;
-    if (nflog_journal_stats(am->nflog)->is_broken)
-        add_state(ret, S("nflog"),
-                  S("The notification log cannot be written to disk: a restart may cause duplicate "
-                    "notifications."));
-    if (silences_journal_stats(am->silences)->is_broken)
-        add_state(
-            ret, S("silences"),
-            S("Silences cannot be written to disk: new ones may be rejected, and a restart may "
-              "lose recent ones."));
-    if (!am->alert_log || alert_log_journal_stats(am->alert_log)->is_broken)
-        add_state(
-            ret, S("alerts"),
-            S("Alerts are notified, but kept in memory only: after a restart they are unknown "
-              "until they are sent again, and resolved notifications may be lost."));
-    if (!am->acks || acks_journal_stats(am->acks)->is_broken)
-        add_state(ret, S("acks"),
-                  S("Acknowledgements cannot be stored: this peer rejects new ones, and a restart "
-                    "may forget those of its peers."));
-    if (!am->ledger_file || ledger_file_stats(am->ledger_file)->is_broken)
-        add_state(ret, S("ledger"),
-                  S("Delivery state is kept in memory only: a restart may lose notifications about "
-                    "alerts that resolved while their receiver was failing."));
+    add_state(am, ret, S("nflog"), nflog_journal_stats(am->nflog),
+              S("The notification log cannot be written to disk: a restart may cause duplicate "
+                "notifications."));
+    add_state(am, ret, S("silences"), silences_journal_stats(am->silences),
+              S("Silences cannot be written to disk: they can be expired, but new ones are "
+                "rejected, and a restart may undo recent changes."));
+    add_state(am, ret, S("alerts"), am->alert_log ? alert_log_journal_stats(am->alert_log) : NULL,
+              S("Alerts are notified, but kept in memory only: after a restart they are unknown "
+                "until they are sent again, and resolved notifications may be lost."));
+    add_state(am, ret, S("acks"), am->acks ? acks_journal_stats(am->acks) : NULL,
+              S("Acknowledgements cannot be stored: this peer rejects new ones, and a restart "
+                "may undo recent changes."));
+    add_state(am, ret, S("ledger"), am->ledger_file ? ledger_file_stats(am->ledger_file) : NULL,
+              S("Delivery state is kept in memory only: a restart may lose notifications about "
+                "alerts that resolved while their receiver was failing."));
+    if (am->history)
+        add_unwritten_history(am->history->store, ret);
+}
+
+static void add_loss(struct troubles *ret, str name, time_ns since, str meaning, str error)
+{
+    struct trouble *t = add(ret, TROUBLE_LOSS);
+    if (t)
+        *t = (struct trouble){TROUBLE_LOSS, name, since, error, meaning};
+}
+
+static bool is_recent_loss(const struct am *am, time_ns at)
+{
+    return at != 0 && env_now(am->env) - at < LOSS_SHOWN_FOR;
+}
+
+static void add_state_losses(const struct am *am, struct arena *mem, struct troubles *ret, str name,
+                             const struct journal_stats *stats, const char *effect)
+{
+    if (stats->damage.code != ERR_NONE && is_recent_loss(am, am->started_at))
+        add_loss(ret, name, am->started_at,
+                 arena_printf(mem,
+                              "A file was damaged or unreadable at the start, and is kept under "
+                              "another name. %s" LOSS_ENDS,
+                              effect),
+                 err_str(&stats->damage));
+    if (stats->left_out > 0)
+        add_loss(ret, name, am->started_at,
+                 arena_printf(mem,
+                              "The start had no memory for %llu stored records, and set them "
+                              "aside. %s This problem ends with a start that loads all it finds.",
+                              (unsigned long long)stats->left_out, effect),
+                 S(""));
+}
+
+static void add_history_losses(const struct am *am, struct arena *mem, struct troubles *ret)
+{
+    const struct history_stats *stats = history_stats(am->history->store);
+    if (is_recent_loss(am, stats->db.damaged_at))
+        add_loss(ret, S("history"), stats->db.damaged_at,
+                 S("The history was damaged or unreadable, and a new one has begun. It lacks the "
+                   "earlier events that no peer has. Notifications are not affected." LOSS_ENDS),
+                 S(""));
+    if (is_recent_loss(am, stats->dropped_at))
+        add_loss(ret, S("history"), stats->dropped_at,
+                 arena_printf(mem,
+                              "The history has dropped %llu events since the start, because they "
+                              "came faster than they could be written. Notifications are not "
+                              "affected." LOSS_ENDS,
+                              (unsigned long long)stats->dropped),
+                 S(""));
+}
+
+static void add_losses(const struct am *am, struct arena *mem, struct troubles *ret)
+{
+    if (am->are_states_closed)
+        return;
+    add_state_losses(am, mem, ret, S("nflog"), nflog_journal_stats(am->nflog),
+                     "Notifications may be sent again.");
+    add_state_losses(
+        am, mem, ret, S("silences"), silences_journal_stats(am->silences),
+        "Check the silences: unless a peer has them, some may be missing or outdated.");
+    if (am->alert_log)
+        add_state_losses(am, mem, ret, S("alerts"), alert_log_journal_stats(am->alert_log),
+                         "Missing alerts are not notified, not even as resolved, until they are "
+                         "sent again.");
+    if (am->acks)
+        add_state_losses(am, mem, ret, S("acks"), acks_journal_stats(am->acks),
+                         "Check the acknowledgements: unless a peer has them, some may be missing "
+                         "or outdated.");
+    if (am->ledger_file)
+        add_state_losses(am, mem, ret, S("ledger"), ledger_file_stats(am->ledger_file),
+                         "Notifications that were owed about resolved alerts may be lost.");
+    if (am->history)
+        add_history_losses(am, mem, ret);
 }
 
 static void add_peers(const struct am *am, struct arena *mem, struct troubles *ret)
@@ -144,6 +236,7 @@ struct troubles troubles_now(struct am *am, struct arena *mem)
     struct troubles ret = {.items = arena_array(mem, struct trouble, TROUBLES_MAX)};
     add_receivers(am, mem, &ret);
     add_states(am, &ret);
+    add_losses(am, mem, &ret);
     add_peers(am, mem, &ret);
     add_configuration(am, &ret);
     add_shed_names(am, mem, &ret);

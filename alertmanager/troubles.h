@@ -8,7 +8,8 @@
 
 enum trouble_kind {
     TROUBLE_RECEIVER,      // an integration does not take notifications
-    TROUBLE_STATE,         // one of the states can't be written to the disk
+    TROUBLE_STATE,         // one of the states, or the history, can't be written to the disk
+    TROUBLE_LOSS,          // stored data was damaged, unreadable, left out or dropped
     TROUBLE_PEER,          // nobody answers where a peer should be
     TROUBLE_CONFIGURATION, // the last one read was bad
     TROUBLE_MEMORY,        // new alerts of a name are rejected

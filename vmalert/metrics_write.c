@@ -54,6 +54,10 @@ static void put_target(struct vmalert *v, const struct write_target *t)
          (double)t->opt.disk_bytes_max},
         {METRIC_GAUGE, "tocsin_remotewrite_disk_failing",
          "Whether the queue continues in memory because its disk fails", s.is_disk_failing},
+        {METRIC_GAUGE, "tocsin_remotewrite_disk_damage_timestamp_seconds",
+         "When a file of the queue was last found damaged or unreadable, in Unix seconds; "
+         "otherwise 0",
+         dur_to_seconds(s.disk_damaged_at)},
         {METRIC_GAUGE, "tocsin_remotewrite_unsaved_rows",
          "Pending samples that are not on the disk yet", (double)s.at_risk},
     };

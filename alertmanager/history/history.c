@@ -7,6 +7,7 @@
 
 #define WRITE_DELAY DUR_MS(100)
 #define RETRY_DELAY DUR_SECONDS(10)
+#define WRITE_SLOW  DUR_SECONDS(10)
 #define PRUNE_EVERY DUR_SECONDS(10) // also notices that the volume is filling up
 
 #define QUEUE_BUDGET_SHARE 32
@@ -47,6 +48,7 @@ struct history {
     uint64_t event_bytes, episode_count;
     struct history_event gap; // not yet queued, if lost_count > 0
 
+    mono_ns batch_taken_at;
     struct list tasks;
     struct timer write_timer, prune_timer, stop_timer;
     file_done_fn *on_closed;
@@ -99,7 +101,7 @@ static void on_task_done(void *job)
     h->stats.db = h->status;
     h->stats.errors += error.code != ERR_NONE;
     if (h->status.damaged_count > before.damaged_count)
-        log_error(&h->log, "The history is damaged; it was set aside, and a new one begins",
+        log_error(&h->log, "The history is damaged or unreadable; it was set aside and replaced",
                   LOG_ERR(&error));
     struct history_task *task = take(&h->running);
     task->on_done(task, &error);
@@ -131,7 +133,7 @@ static void count_dropped(struct history *h, size_t count, const char *cause)
         h->gap.other_time = now;
         h->gap.cause = str_c(cause);
     }
-    h->gap.time = now;
+    h->gap.time = h->stats.dropped_at = now;
     h->gap.lost_count += count;
     h->stats.dropped += count;
 }
@@ -248,6 +250,7 @@ static struct event_chunk *take_batch(struct history *h)
     struct event_chunk *batch =
         first ? list_item(first, struct event_chunk, node) : mem_new(struct event_chunk);
     h->event_bytes -= batch->records.n;
+    h->batch_taken_at = env_mono(h->opt.env);
     for (size_t count = 0;
          count < BATCH_EPISODES && batch->records.n < BATCH_BYTES && !list_is_empty(&h->episodes);
          count += CHUNK_EPISODES) {
@@ -454,4 +457,11 @@ void history_free(struct history *h)
 const struct history_stats *history_stats(const struct history *h)
 {
     return &h->stats;
+}
+
+time_ns history_failing_since(const struct history *h)
+{
+    dur_ns waited = env_mono(h->opt.env) - h->batch_taken_at;
+    bool is_failing = h->batch && (h->stats.error.code != ERR_NONE || waited > WRITE_SLOW);
+    return is_failing ? env_now(h->opt.env) - waited : TIME_UNSET;
 }

@@ -30,6 +30,7 @@ struct history_options {
 struct history_stats {
     struct history_db_status db;
     uint64_t written, dropped; // own events
+    time_ns dropped_at;        // the last time; 0: never
     uint64_t errors;           // tasks that failed
     size_t queued;
     struct err error; // of the last write, if that has failed
@@ -41,6 +42,8 @@ struct history *history_new(const struct history_options *opt);
 void history_close(struct history *h, file_done_fn *on_closed, void *owner);
 void history_free(struct history *h); // NULL is fine
 const struct history_stats *history_stats(const struct history *h);
+// Since when events wait for a write that has failed or gets no response; TIME_UNSET: none do.
+time_ns history_failing_since(const struct history *h);
 
 // ---- recording ---------------------------------------------------------------------------------
 

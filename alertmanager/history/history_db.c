@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The history's file: its schema, its size, and what happens when it is damaged.
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -16,6 +19,8 @@
 #define SHRINK_SHARE      8 // with less than this part of the reserve free, it gives space back
 #define WAL_BYTES_MAX     ((uint64_t)16 << 20) // counts towards the size
 #define WAL_SHARE         4
+
+#define COPY_PIECE_BYTES ((size_t)4 << 20) // between two syncs
 
 #define PRUNE_ROWS       256 // in one transaction
 #define PRUNE_ROUNDS_MAX 32  // in one use
@@ -70,11 +75,12 @@ static void run_pragma(struct history_db *db, const char *name, int64_t value)
 
 // ---- files -------------------------------------------------------------------------------------
 
-enum file { FILE_MAIN, FILE_WAL, FILE_DAMAGED };
+enum file { FILE_MAIN, FILE_WAL, FILE_DAMAGED, FILE_UNREADABLE, FILE_UNREADABLE_WAL, FILE_COPY };
 
 static const char *path_of(const struct history_db *db, enum file file, struct arena *mem)
 {
-    static const char *const SUFFIXES[] = {"", "-wal", ".corrupt"};
+    static const char *const SUFFIXES[] = {
+        "", "-wal", ".corrupt", ".unreadable", ".unreadable-wal", ".copy"};
     return arena_printf(mem, "%s%s", db->path, SUFFIXES[file]).p;
 }
 
@@ -91,18 +97,71 @@ static void remove_file(const struct history_db *db, enum file file)
     unlink(path_of(db, file, &mem));
 }
 
+static bool rename_file(const struct history_db *db, enum file from, enum file to)
+{
+    defer(arena_done) struct arena mem = {0};
+    return rename(path_of(db, from, &mem), path_of(db, to, &mem)) == 0;
+}
+
+static bool is_denied(const struct history_db *db, enum file file, int mode)
+{
+    defer(arena_done) struct arena mem = {0};
+    return faccessat(AT_FDCWD, path_of(db, file, &mem), mode, AT_EACCESS) != 0 && errno == EACCES;
+}
+
+static void note_lost_file(struct history_db *db)
+{
+    db->status.damaged_count++;
+    db->status.damaged_at = db->now;
+    db->has_lost_file = true;
+}
+
+static void rename_unreadable(struct history_db *db)
+{
+    bool is_lost = is_denied(db, FILE_MAIN, R_OK) && rename_file(db, FILE_MAIN, FILE_UNREADABLE);
+    if (is_lost || is_denied(db, FILE_WAL, R_OK))
+        is_lost |= rename_file(db, FILE_WAL, FILE_UNREADABLE_WAL);
+    if (is_lost)
+        note_lost_file(db);
+}
+
+static bool copy_file(const struct history_db *db, enum file from, enum file to)
+{
+    defer(arena_done) struct arena mem = {0};
+    int in = open(path_of(db, from, &mem), O_RDONLY | O_CLOEXEC);
+    if (in < 0)
+        return false;
+    int out = open(path_of(db, to, &mem), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    ssize_t bytes = out < 0 ? -1 : 1;
+    while (bytes > 0)
+        bytes = fsync(out) == 0 ? sendfile(out, in, NULL, COPY_PIECE_BYTES) : -1;
+    close(in);
+    return out >= 0 && close(out) == 0 && bytes == 0;
+}
+
+// SQLite would open such a file for reading only. The copy leaves the volume's reserve alone.
+static void replace_if_read_only(struct history_db *db, enum file file)
+{
+    if (!is_denied(db, file, W_OK) || bytes_of(db, file) > db->spare_bytes)
+        return;
+    remove_file(db, FILE_COPY);
+    if (!copy_file(db, file, FILE_COPY) || !rename_file(db, FILE_COPY, file))
+        remove_file(db, FILE_COPY);
+}
+
 static void measure(struct history_db *db)
 {
     struct history_db_status *s = &db->status;
     struct statvfs v;
     s->bytes = bytes_of(db, FILE_MAIN) + bytes_of(db, FILE_WAL);
-    s->bytes_max = db->opt.bytes_max;
+    s->bytes_max = db->spare_bytes = db->opt.bytes_max;
     if (statvfs(db->opt.directory, &v) == 0 && v.f_blocks > 0) {
         uint64_t volume = (uint64_t)v.f_blocks * v.f_frsize;
         uint64_t free = (uint64_t)v.f_bavail * v.f_frsize;
         uint64_t reserve = MIN(volume / RESERVE_SHARE, RESERVE_BYTES_MAX);
         uint64_t kept_free = CLAMP(free, reserve / SHRINK_SHARE, reserve);
         uint64_t affordable = s->bytes + free - MIN(s->bytes + free, kept_free);
+        db->spare_bytes = free - MIN(free, kept_free);
         s->bytes_max = MIN(s->bytes_max, MIN(volume / VOLUME_SHARE, affordable));
     }
     uint64_t damaged_bytes = bytes_of(db, FILE_DAMAGED);
@@ -167,8 +226,11 @@ static void read_state(struct history_db *db)
 
 static void open_db(struct history_db *db)
 {
+    rename_unreadable(db);
     bool has_crashed = bytes_of(db, FILE_WAL) > 0;
     measure(db);
+    replace_if_read_only(db, FILE_MAIN);
+    replace_if_read_only(db, FILE_WAL);
     if (db->status.bytes == 0)
         require_room(db);
     if (db->error_code != SQLITE_OK)
@@ -177,6 +239,8 @@ static void open_db(struct history_db *db)
     int code = sqlite3_open_v2(db->path, &db->sqlite, flags, NULL);
     if (code != SQLITE_OK)
         fail(db, code, sqlite3_errstr(code));
+    else if (sqlite3_db_readonly(db->sqlite, "main") || is_denied(db, FILE_WAL, W_OK))
+        fail(db, SQLITE_READONLY, "it can be neither written nor replaced");
     run_all(db, SETTINGS, ARRAY_LEN(SETTINGS));
     run_pragma(db, "cache_size", -HISTORY_DB_CACHE_KIB);
     int64_t format = history_sql_number(db, history_sql(db, "PRAGMA user_version"));
@@ -207,13 +271,11 @@ void history_db_begin(struct history_db *db, time_ns now)
 
 static void set_aside(struct history_db *db)
 {
-    defer(arena_done) struct arena mem = {0};
     history_db_close(db);
-    if (rename(db->path, path_of(db, FILE_DAMAGED, &mem)) != 0)
+    if (!rename_file(db, FILE_MAIN, FILE_DAMAGED))
         return;
     remove_file(db, FILE_WAL);
-    db->status.damaged_count++;
-    db->has_lost_file = true;
+    note_lost_file(db);
 }
 
 time_ns history_db_complete_since(const struct history_db *db)

@@ -37,15 +37,17 @@ struct history_db_status {
     uint64_t last_seq; // of its newest row
     uint64_t bytes, bytes_max;
     time_ns complete_since; // older events were dropped for their age or the size
-    uint64_t damaged_count; // files that were set aside
+    uint64_t damaged_count; // files that were set aside, as damaged or unreadable
+    time_ns damaged_at;     // the last time; 0: never
 };
 
 struct history_db *history_db_new(const struct history_db_options *opt); // opens nothing yet
 void history_db_close(struct history_db *db);
 void history_db_free(struct history_db *db); // after history_db_close
 
-// Every use lies between these two. The first opens the database if need be. The second sets a
-// damaged one aside, so that the next use starts a new one.
+// Every use lies between these two. The first opens the database if need be, after replacing files
+// that it may not write or read. The second sets a damaged one aside, so that the next use starts a
+// new one.
 void history_db_begin(struct history_db *db, time_ns now);
 bool history_db_end(struct history_db *db, struct history_db_status *ret, struct err *err);
 

@@ -19,6 +19,7 @@ struct history_db {
     struct map statements; // by the address of their SQL
     time_ns now;
     struct history_db_status status;
+    uint64_t spare_bytes; // that the volume has for another file
     time_ns pruned_until; // the time of the newest event that was dropped for the size
     bool has_lost_file;   // no gap has been written for it yet
 

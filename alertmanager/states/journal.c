@@ -65,12 +65,12 @@ void journal_check_health(struct journal *j)
         return;
     j->stats.is_broken = is_broken;
     if (is_broken) {
-        j->broken_at = env_mono(j->env);
+        j->stats.broken_since = env_now(j->env);
         log_error(&j->log, "Disk write failed; keeping state in memory and retrying",
                   LOG_C("meanwhile", j->meanwhile), LOG_ERR(&j->why));
     } else {
         log_info(&j->log, "The disk has everything again",
-                 LOG_DUR("after", env_mono(j->env) - j->broken_at));
+                 LOG_DUR("after", env_now(j->env) - j->stats.broken_since));
     }
 }
 
@@ -271,6 +271,7 @@ struct journal *journal_open(struct env *env, const struct journal_options *opt,
     j->env = env;
     j->hooks = opt->hooks;
     j->is_framed = opt->is_framed;
+    j->must_be_readable = opt->must_be_readable;
     j->kind = mem_dup(opt->kind);
     j->meanwhile = opt->meanwhile;
     j->log = log_with(&env->log, LOG_C("component", j->kind));

@@ -7,6 +7,7 @@
 //   <path>.journal     journals: frames with a checksum, of records accepted since the snapshot;
 //   <path>.journal.1   one is being written, the other is empty or waits to be folded
 //   <path>.corrupt.<unix time>, <path>.journal.corrupt.<unix time>: copies of damaged files
+//   <path>.unreadable.<unix time>, and the same for journals: files that could not be read
 //   <path>.set-aside.<1 or 2>…: copies of all three files, when they did not fit into memory
 //
 // No file is ever in memory as a whole: each is read, written and copied in pieces.
@@ -75,6 +76,7 @@ struct journal_options {
     str kind; // names the format in the journals' headers: "nflog"; at most FRAMES_KIND_BYTES
     const char *meanwhile; // for the log: what it means when the disk takes nothing
     bool is_framed;        // the snapshot too: marshal appends frames
+    bool must_be_readable; // else a file that cannot be read is renamed, and counts as damaged
     // For so long a later start merges files that were set aside. It must end before the owner can
     // have forgotten a newer version of one of their records.
     dur_ns set_aside_merged_for;
@@ -104,14 +106,16 @@ struct journal_stats {
     uint64_t journal_bytes;  // in both journals
     uint64_t left_out;       // records that did not fit into memory at the start
     unsigned set_aside;      // copies of the files, found or made at the start and still needed
+    struct err damage;       // as in journal_report
     bool is_broken;          // something accepted is in memory only
+    time_ns broken_since;    // while is_broken
     bool is_silent;          // the disk has not answered for JOURNAL_ANSWER_MAX
 };
 
 // Loads the snapshot and both journals through hooks.load, then opens a journal for writing. Damage
 // is not an error: what is good is loaded, a copy of what was bad is set aside, and a fold follows
 // at once. What a kill left half written is removed. The files are also set aside if a
-// record was left out. Error (NULL): ERR_IO: a file that is there can't be read.
+// record was left out. Error (NULL): ERR_IO: a file can be neither read nor renamed.
 struct journal *journal_open(struct env *env, const struct journal_options *opt,
                              struct journal_report *report, struct err *err);
 

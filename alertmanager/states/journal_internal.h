@@ -63,7 +63,7 @@ struct journal {
     char *path; // owned; NULL: nothing is kept on disk
     char *kind; // owned
     const char *meanwhile;
-    bool is_framed;
+    bool is_framed, must_be_readable;
     struct journal_hooks hooks;
     struct journal_stats stats;
     struct log log;
@@ -82,7 +82,6 @@ struct journal {
 
     struct err why;    // of the last trouble
     bool has_gap;      // something accepted is in memory only
-    mono_ns broken_at; // while stats.is_broken
     struct timer kick; // begins the next fold, outside of any caller's stack
     mono_ns retry_at;  // not before that, unless somebody asks for a fold
 

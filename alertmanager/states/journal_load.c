@@ -9,12 +9,18 @@
 // may use half of it, so that the next start does not set them aside again.
 #define MARGIN_SHARE 8
 
+struct unreadable {
+    struct unreadable *next;
+    str path;
+    struct err err;
+};
+
 struct loader {
     struct journal *journal;
     struct journal_loading loading;
     struct journal_report *report;
-    struct err read_err;
-    uint64_t cut[JOURNAL_FILES]; // where a journal can be appended to; 0: it must begin anew
+    struct unreadable *unreadable; // in journal->asides.mem
+    uint64_t cut[JOURNAL_FILES];   // where a journal can be appended to; 0: it must begin anew
     size_t own_left_out;
 };
 
@@ -47,8 +53,11 @@ static bool load_record(void *owner, str record, struct err *err)
 // Returns the size of the file.
 static uint64_t end_reading(struct loader *l, struct file_reader *file)
 {
-    if (l->read_err.code == ERR_NONE)
-        l->read_err = file->err;
+    if (file->err.code != ERR_NONE) {
+        struct unreadable *u = arena_new(&l->journal->asides.mem, struct unreadable);
+        *u = (struct unreadable){l->unreadable, file->path, file->err};
+        l->unreadable = u;
+    }
     file_reader_done(file);
     return file->offset;
 }
@@ -168,6 +177,25 @@ static void load_files(void *job)
     }
 }
 
+// What was read of such a file before the error is in memory only, so a fold follows.
+static bool rename_unreadable(struct loader *l, struct err *err)
+{
+    struct journal *j = l->journal;
+    for (const struct unreadable *u = l->unreadable; u; u = u->next) {
+        str to = arena_printf(&j->asides.mem, "%.*s.unreadable.%lld", STR(u->path),
+                              (long long)(env_now(j->env) / DUR_SECONDS(1)));
+        if (j->must_be_readable || !env_file_rename(j->env, u->path, to, NULL))
+            return err_set(err, u->err.code, "%.*s", STR(err_str(&u->err)));
+        for (unsigned i = 0; i < JOURNAL_FILES; i++) {
+            if (str_eq(u->path, str_c(j->files[i].path)))
+                l->cut[i] = 0;
+        }
+        l->report->damage = u->err;
+        j->has_gap = true;
+    }
+    return true;
+}
+
 bool journal_load(struct journal *j, struct task beside, struct journal_report *report,
                   struct err *err)
 {
@@ -179,8 +207,9 @@ bool journal_load(struct journal *j, struct task beside, struct journal_report *
         env_work_beside(j->env, (struct task){load_files, &l}, beside);
     else
         load_files(&l);
-    if (l.read_err.code != ERR_NONE)
-        return err_set(err, l.read_err.code, "%.*s", STR(err_str(&l.read_err)));
+    if (!rename_unreadable(&l, err))
+        return false;
+    j->stats.damage = report->damage;
     choose_file(j, l.cut, &report->damage);
     j->stats.left_out = l.loading.left_out - l.own_left_out;
     journal_asides_plan(j, l.own_left_out, l.loading.left_out == 0);

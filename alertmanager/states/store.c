@@ -136,6 +136,7 @@ bool store_open(struct store *s, struct env *env, const struct store_options *op
         .path = opt->path,
         .kind = opt->kind,
         .meanwhile = opt->meanwhile,
+        .must_be_readable = opt->must_be_readable,
         .set_aside_merged_for = opt->retention,
         .hooks = {.load = load, .marshal = compact, .owner = s},
     };

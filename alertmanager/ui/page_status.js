@@ -18,6 +18,7 @@ const VERSION_FIELDS = [["version", "Version"], ["revision", "Revision"], ["bran
 const PROBLEMS = {
     receiver: { title: (name) => `Notifications to ${name} are failing`, summary: (n) => counted(n, "integration") + " failing" },
     state: { title: (name) => `Cannot write ${name} to disk`, summary: () => "Disk writes failing" },
+    loss: { title: (name) => `Stored data was lost: ${name}`, summary: () => "Stored data lost" },
     peer: { title: (name) => `Peer ${name} is unreachable`, summary: (n) => counted(n, "peer") + " unreachable" },
     configuration: { title: (name) => `Reloading ${name} failed`, summary: () => "Reload failed" },
     memory: { title: (name) => `Too many alerts named ${name}`, summary: () => "Rejecting alerts" },

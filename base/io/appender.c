@@ -5,6 +5,8 @@
 // Group commit: while a worker has the file, further appends wait; when it comes back, all of them
 // share one sync. The first error stays: what follows a hole would be of no use, so later appends
 // fail with it.
+//
+// A file without write permission is replaced by a copy, for which the directory's is enough.
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -14,6 +16,7 @@
 #include "base/io/files.h"
 
 #define JOINED_BYTES_MAX ((size_t)64 << 10) // short appends share a write
+#define COPY_PIECE_BYTES ((size_t)256 << 10)
 
 struct append {
     struct list link; // appender.waiting or .writing
@@ -25,7 +28,7 @@ struct append {
 
 struct appender {
     struct env_uv *env;
-    char *path;
+    char *path, *temporary;
     struct list waiting;
     size_t pending_bytes; // of both lists
     bool is_closing;
@@ -42,9 +45,36 @@ struct appender {
 
 // ---- on the worker -------------------------------------------------------------------------
 
+static bool copy_kept_bytes(const struct appender *a, int to)
+{
+    defer(buf_done) struct buf piece = {0};
+    for (uint64_t at = 0; at < a->bytes_kept; at += COPY_PIECE_BYTES) {
+        buf_clear(&piece);
+        if (!files_read_at(NULL, str_c(a->path), at, COPY_PIECE_BYTES, &piece, NULL) ||
+            !file_write_all(to, buf_str(&piece)) || fdatasync(to) != 0)
+            return false;
+    }
+    return true;
+}
+
+// Returns the descriptor of the copy, or -1 with errno.
+static int replace_by_copy(const struct appender *a)
+{
+    int fd = open(a->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, FILE_MODE);
+    if (fd < 0 || (copy_kept_bytes(a, fd) && rename(a->temporary, a->path) == 0))
+        return fd;
+    int errnum = errno;
+    unlink(a->temporary);
+    close(fd);
+    errno = errnum;
+    return -1;
+}
+
 static bool file_open(struct appender *a)
 {
     a->fd = open(a->path, O_WRONLY | O_CREAT | O_CLOEXEC, FILE_MODE);
+    if (a->fd < 0 && errno == EACCES)
+        a->fd = replace_by_copy(a);
     if (a->fd < 0)
         return err_os(&a->err, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "open %s", a->path);
     struct stat st;
@@ -119,6 +149,7 @@ static void group_done(void *job)
     if (a->on_closed)
         a->on_closed(a->owner, &a->err);
     mem_free(a->path);
+    mem_free(a->temporary);
     mem_free(a);
 }
 
@@ -136,6 +167,7 @@ struct appender *appender_open(struct env *env, str path, uint64_t bytes_kept)
     struct appender *a = mem_new(struct appender);
     a->env = env_uv_of(env);
     a->path = mem_dup(path);
+    a->temporary = file_temporary_path(env, path);
     a->fd = -1;
     a->bytes_kept = bytes_kept;
     list_init(&a->waiting);

@@ -190,6 +190,15 @@ bool file_write_all(int fd, str data)
     return true;
 }
 
+char *file_temporary_path(struct env *env, str path)
+{
+    defer(buf_done) struct buf temporary = {0};
+    buf_put(&temporary, path);
+    buf_put_c(&temporary, '.');
+    buf_put_hex64(&temporary, env_random(env));
+    return mem_dup(buf_str(&temporary));
+}
+
 // The folder that holds path, and the name in it.
 static char *dir_c(str path, str *ret_name)
 {

@@ -35,5 +35,6 @@ void appender_close(struct appender *a, file_done_fn *fn, void *owner);
 // ---- shared with appender.c and replacement.c ----------------------------------------------
 
 enum err_code file_error_code(int errnum);
-bool file_write_all(int fd, str data); // false: errno says why
-bool dir_sync(const char *path);       // syncs the directory that holds path
+char *file_temporary_path(struct env *env, str path); // heap; one that files_tidy removes
+bool file_write_all(int fd, str data);                // false: errno says why
+bool dir_sync(const char *path);                      // syncs the directory that holds path

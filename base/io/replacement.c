@@ -120,14 +120,10 @@ static void piece_done(void *job)
 
 static struct replacement *replacement_new(struct env *env, str path, str temporary_of)
 {
-    defer(buf_done) struct buf temporary = {0};
-    buf_put(&temporary, temporary_of);
-    buf_put_c(&temporary, '.');
-    buf_put_hex64(&temporary, env_random(env));
     struct replacement *r = mem_new(struct replacement);
     r->env = env_uv_of(env);
     r->path = mem_dup(path);
-    r->temporary = mem_dup(buf_str(&temporary));
+    r->temporary = file_temporary_path(env, temporary_of);
     r->fd = -1;
     return r;
 }

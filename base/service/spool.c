@@ -51,6 +51,7 @@ struct spool_stats spool_stats(const struct spool *s)
         .put = put,
         .unwritten_rows = put - MAX(s->written_row, s->confirmed),
         .dropped_rows = s->dropped_rows,
+        .damaged_at = s->damaged_at,
         .bytes = s->bytes,
         .is_failing = s->is_failing,
         .is_busy = s->subject != NULL,

@@ -41,6 +41,7 @@ struct spool_stats {
     uint64_t confirmed, taken, put; // row numbers
     uint64_t unwritten_rows;        // that a crash would lose
     uint64_t dropped_rows;          // in this life: no room, or damaged
+    time_ns damaged_at;             // when a file was last found damaged or unreadable; 0: never
     uint64_t bytes;
     bool is_failing; // the disk refuses or does not answer
     bool is_busy;    // it is being asked

@@ -24,6 +24,14 @@ static void warn(const struct spool *s, const struct err *err)
                    STR(err_str(err)));
 }
 
+// Rows at the end of the last file are lost uncounted: nothing says how many there were.
+static void note_damage(struct spool *s, const struct err *err)
+{
+    if (err->code != ERR_NONE)
+        s->damaged_at = env_now(s->env);
+    warn(s, err);
+}
+
 static void begin_failing(struct spool *s, str why)
 {
     if (!s->is_failing)
@@ -94,7 +102,7 @@ static void on_loaded(void *owner, const struct err *err)
     } else if (g == spool_front(s)) { // or it was dropped meanwhile
         struct segment_contents contents;
         segment_load(g, &s->loaded, &contents);
-        warn(s, err->code != ERR_NONE ? err : &contents.damage);
+        note_damage(s, err->code != ERR_NONE ? err : &contents.damage);
         s->load_failures = 0;
     }
     buf_done(&s->loaded);
@@ -244,7 +252,7 @@ static bool read_last(struct spool *s, str path, struct err *err)
     segment_load(g, &s->loaded, &contents);
     if (contents.is_newer)
         return refuse_newer(path, err);
-    warn(s, &contents.damage);
+    note_damage(s, &contents.damage);
     s->written_row = g->end_row = contents.end_row;
     s->taken = s->confirmed = MAX(contents.confirmed, spool_first(s)->first_row);
     g->bytes = g->written_bytes = g->data.n;

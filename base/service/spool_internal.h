@@ -11,7 +11,8 @@ struct spool {
     struct list trash;    // segments whose files are to be removed
     uint64_t confirmed, taken, dropped_rows;
     uint64_t bytes, unwritten_bytes; // of the segments
-    mono_ns complain_at;             // of dropping, at the earliest
+    time_ns damaged_at;
+    mono_ns complain_at; // of dropping, at the earliest
 
     // The disk is asked one thing at a time, so that files grow and go in their order.
     struct segment *subject;  // of what it is asked; NULL: nothing

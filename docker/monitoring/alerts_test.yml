@@ -71,6 +71,26 @@ tests:
       exp_annotations:
         summary: "Notifications from a to team/webhook[0] are failing"
         description: "They have failed for 35m 0s. The last error is on the status page and in `amtool why`. Make sure that this alert goes to another receiver."
+- name: stored data is lost
+  interval: 1m
+  input_series:
+  - {series: 'tocsin_trouble_since_timestamp_seconds{instance="a", kind="loss", name="silences"}', values: 946684800x15}
+  - {series: 'tocsin_trouble_since_timestamp_seconds{instance="a", kind="state", name="history"}', values: 946684800x15}
+  - {series: 'tocsin_state_loss_timestamp_seconds{instance="v"}', values: 946684800x15}
+  - {series: 'tocsin_state_loss_timestamp_seconds{instance="never"}', values: 0x15}
+  - {series: 'tocsin_state_loss_timestamp_seconds{instance="yesterday"}', values: 946598400x15}
+  - {series: 'tocsin_state_alerts_dropped{instance="v"}', values: 3x15}
+  - {series: 'tocsin_remotewrite_disk_damage_timestamp_seconds{instance="v"}', values: 946684800x15}
+  - {series: 'tocsin_remotewrite_disk_damage_timestamp_seconds{instance="never"}', values: 0x15}
+  metricsql_expr_test:
+  - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+    eval_time: 12m
+    exp_samples:
+    - {labels: '{alertname="AlertmanagerDataLost", instance="a"}', value: 1}
+    - {labels: '{alertname="AlertmanagerHistoryNotSaved", instance="a"}', value: 1}
+    - {labels: '{alertname="VmalertStateLost", instance="v"}', value: 1}
+    - {labels: '{alertname="VmalertStateIncomplete", instance="v"}', value: 1}
+    - {labels: '{alertname="VmalertQueueDamaged", instance="v"}', value: 1}
 - name: a target of remote write is away
   interval: 1m
   input_series:

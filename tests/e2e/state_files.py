@@ -6,6 +6,18 @@ import os
 import time
 import uuid
 
+# In front of a command: also a process of root obeys the files' permissions.
+OBEYING_PERMISSIONS = [] if os.geteuid() else [
+    "setpriv", "--inh-caps=-all", "--bounding-set=-dac_override,-dac_read_search"]
+
+
+def set_permissions(directory, mode, prefixes=("",)):
+    """Of all files below the directory whose names start with one of the prefixes."""
+    for parent, _, names in os.walk(directory):
+        for name in names:
+            if name.startswith(prefixes):
+                os.chmod(os.path.join(parent, name), mode)
+
 
 def varint(n):
     out = bytearray()

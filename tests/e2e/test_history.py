@@ -135,6 +135,7 @@ class History(OnCall):
         self.expect_kinds([am], ["firing", "delivered"])
         am.kill()
         self.assertEqual([e["cause"] for e in self.events(am.start(), kind="gap")], ["unclean shutdown"])
+        self.assertEqual(am.metric("tocsin_troubles"), 0)
         am.stop()
         path = os.path.join(am.data, "history.db")
         with open(path, "r+b") as file:
@@ -145,6 +146,7 @@ class History(OnCall):
         wait_for("a new history", lambda: am.metric("tocsin_history_events_written_total") == 2)
         self.assertEqual(sorted(kinds(self.events(am))), ["delivered", "firing", "gap"])
         self.assertTrue(os.path.exists(path + ".corrupt"))
+        self.assertTrue(am.metric("tocsin_trouble_since_timestamp_seconds", kind="loss"))
         self.assertEqual([e["cause"] for e in self.events(am, to="1h", limit=1)], ["damaged database"])
         self.assertEqual(self.history(am, "/summary", to="1h")["gaps"], 1)
 
@@ -161,8 +163,24 @@ class History(OnCall):
         self.resolve(am, "h1")
         self.sink.wait(1, status="resolved")
         self.assertEqual(am.metric("tocsin_history_events_written_total"), 0)
+        wait_for("the health problem", lambda: am.metric("tocsin_troubles", kind="state") == 1, alive=[am])
         am.stop()
         self.assertIn("The last history events are lost", am.log())
+
+    def test_dropped_events_are_a_health_problem(self):
+        am = self.world.alertmanager("a", "{route: {receiver: none}, receivers: [{name: none}]}", cluster=False,
+                                     flags=["--auto-gomemlimit.ratio=0.9"])
+        disk = HangingDisk(self.world, am, below="history.db")
+        self.addCleanup(disk.go_on)
+        am.argv = ["env", "GOMEMLIMIT=512MiB", *am.argv]
+        self.history(am.start())
+        disk.hang()
+
+        def flap():
+            am.post_alerts([alert("Flapping", ends_in=ends_in, starts_in=0) for ends_in in (600, 0)] * 5000)
+            return am.metric("tocsin_history_events_dropped_total")
+        wait_for("dropped events", flap, alive=[am])
+        self.assertEqual(am.metric("tocsin_troubles", kind="loss"), 1)
 
     def test_the_size_limit_drops_the_oldest(self):
         am = self.single("{route: {receiver: none}, receivers: [{name: none}]}", ["--history.max-size=2MiB"])

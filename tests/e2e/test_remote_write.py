@@ -17,6 +17,7 @@ import urllib.parse
 import zlib
 
 from harness import Process, World, metrics, request, wait_for
+from state_files import OBEYING_PERMISSIONS, set_permissions
 
 OUTAGE_SECONDS = 600 if os.environ.get("TOCSIN_NIGHTLY") == "1" else 9
 RULES = "groups: [{name: g, interval: %s, rules: [{record: r, expr: x}, {alert: A, expr: y}]}]"
@@ -229,6 +230,24 @@ class RemoteWrite(unittest.TestCase):
         shutil.copytree(FIRST_FORMAT, *glob.glob(self.world.folder + "/queues/queue-*"), dirs_exist_ok=True)
         v.start()
         wait_for("its samples", lambda: of_target(v, "sent_rows_total") == 9, alive=[v])
+        v.stop()
+
+    def test_a_queue_that_is_read_only_is_replaced_and_damage_is_reported(self):
+        source = Server(self)
+        v = self.vmalert(source, [source.address], FOLDER, rules="groups: []")
+        v.argv = OBEYING_PERMISSIONS + v.argv
+        v.start().stop()
+        queue, = glob.glob(self.world.folder + "/queues/queue-*")
+        shutil.copytree(FIRST_FORMAT, queue, dirs_exist_ok=True)
+        set_permissions(queue, 0o444)
+        v.start()
+        wait_for("its samples", lambda: of_target(v, "sent_rows_total") == 9, alive=[v])
+        self.assertEqual(of_target(v, "disk_damage_timestamp_seconds"), 0)
+        v.stop()
+        self.assertNotIn("continues in memory", v.log())
+        with open(*glob.glob(queue + "/*.spool"), "wb") as f:
+            f.write(b"\xff" * 100)
+        self.assertGreater(of_target(v.start(), "disk_damage_timestamp_seconds"), 0)
         v.stop()
 
     def noted(self):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The data directory: one process at a time, and stored state that exceeds the memory budget."""
+"""The data directory: one process at a time, files without permissions, and stored state that exceeds the memory budget."""
 
 import glob
 import os
@@ -7,6 +7,8 @@ import signal
 import unittest
 
 from harness import Process, World, alert, am_config, request, rfc3339, wait_for
+from on_call import OnCall
+from state_files import OBEYING_PERMISSIONS, set_permissions
 
 NO_ROOM = ["env", "GOMEMLIMIT=1MiB"]  # less than the process needs without any state
 
@@ -19,6 +21,10 @@ def silence(am, name):
 
 def silenced(am):
     return sorted(s["comment"] for s in am.get("/api/v2/silences").json())
+
+
+def problems(am):
+    return sorted((p["kind"], p["name"]) for p in am.get("/api/v2/troubles").json())
 
 
 class Storage(unittest.TestCase):
@@ -52,7 +58,8 @@ class Storage(unittest.TestCase):
             am.stop()
 
             am.argv = NO_ROOM + argv
-            am.start().stop()
+            self.assertEqual(problems(am.start()), [("loss", name) for name in ("alerts", "ledger", "nflog", "silences")])
+            am.stop()
             self.assertEqual(am.log().count("what is not loaded is set aside"), 4)
             code, said = world.run("fold", [*NO_ROOM, world.program("alertmanager"), "--storage.fold",
                                             f"--storage.path={am.data}"])
@@ -84,6 +91,68 @@ class Storage(unittest.TestCase):
             sink.wait(1, alive=[am], name="Other")
             am.stop()
             self.assertEqual(sink.find(status="resolved"), [])
+
+
+class Permissions(OnCall):
+    """As after a run as root, or a restore from a backup."""
+
+    def use(self, am, host):
+        """Writes to every state and to the history."""
+        self.fire(am, host)
+        wait_for("the notification", lambda: any(host in str(m.body) for m in self.sink.find()), alive=[am])
+        self.acknowledge(am, host)
+        self.assertEqual(silence(am, host).status, 200)
+        wait_for("the history", lambda: am.metric("tocsin_history_events_queued") == 0, alive=[am])
+
+    def used(self):
+        am = self.world.alertmanager("a", self.config(repeat="4h", escalate_after="1h"), cluster=False)
+        am.argv = OBEYING_PERMISSIONS + am.argv
+        self.use(am.start(), "h1")
+        am.stop()
+        self.use(am.start(), "h2")
+        am.kill()
+        return am
+
+    def test_files_that_cannot_be_written_are_replaced(self):
+        am = self.used()
+        set_permissions(am.data, 0o444)
+        self.use(am.start(), "h3")
+        self.assertEqual(problems(am), [])
+        am.kill()
+        hosts = ["h1", "h2", "h3"]
+        self.assertEqual(silenced(am.start()), hosts)
+        self.assertEqual(self.acknowledged(am), hosts)
+        self.assertEqual([e["labels"]["host"] for e in self.events(am, kind="firing")], hosts)
+        am.stop()
+
+    def test_files_that_cannot_be_read_are_kept_and_replaced(self):
+        am = self.used()
+        set_permissions(am.data, 0, ("alerts", "ledger", "acks", "history"))
+        self.use(am.start(), "h3")
+        self.assertEqual(problems(am), [("loss", name) for name in ("acks", "alerts", "history", "ledger")])
+        for name in ("alerts.state", "ledger.state", "acks.state.journal.1", "history.db"):
+            self.assertTrue(glob.glob(f"{am.data}/{name}.unreadable*"), name)
+        am.kill()
+        self.assertEqual(self.acknowledged(am.start()), ["h3"])
+        self.assertEqual(problems(am), [])
+        am.stop()
+
+    def test_silences_that_cannot_be_read_stop_the_start(self):
+        am = self.used()
+        set_permissions(am.data, 0, ("silences",))
+        self.assertEqual(self.world.run("refused", am.argv)[0], 1)
+
+    def test_a_directory_that_cannot_be_written_is_a_problem_of_every_store(self):
+        am = self.used()
+        set_permissions(am.data, 0o444)
+        os.chmod(am.data, 0o555)
+        self.addCleanup(os.chmod, am.data, 0o755)
+        self.fire(am.start(), "h3")
+        wait_for("the problems", lambda: [kind for kind, _ in problems(am)] == ["state"] * 6, alive=[am])
+        self.assertTrue(am.metric("tocsin_trouble_since_timestamp_seconds", kind="state"))
+        os.chmod(am.data, 0o755)
+        wait_for("their end", lambda: problems(am) == [], alive=[am])
+        am.stop()
 
 
 if __name__ == "__main__":

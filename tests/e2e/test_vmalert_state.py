@@ -12,6 +12,7 @@ import unittest
 
 from hanging_disk import HangingDisk
 from harness import World, free_port, wait_for
+from state_files import OBEYING_PERMISSIONS, set_permissions
 
 DATA = pathlib.Path(__file__).parent / "data"
 RULES = """\
@@ -63,6 +64,20 @@ class State(unittest.TestCase):
             vmalert.stop()
             self.assertNotIn("damaged", vmalert.log())
             self.assertNotIn(b"hunter2", pathlib.Path(vmalert.data, "vmalert.state").read_bytes())
+
+    def test_a_file_that_is_damaged_or_unreadable_is_reported_and_replaced(self):
+        whole = (DATA / "vmalert-1" / "vmalert.state").read_bytes()
+        for content, mode, is_lost in ((whole, 0o444, False), (whole[:-1], 0o644, True), (whole, 0, True)):
+            vmalert = stored(self.world, "vmalert")
+            vmalert.argv = OBEYING_PERMISSIONS + vmalert.argv
+            path = pathlib.Path(vmalert.data, "vmalert.state")
+            path.parent.mkdir(exist_ok=True)
+            path.write_bytes(content)
+            set_permissions(vmalert.data, mode)
+            self.assertEqual(vmalert.start().metric("tocsin_state_loss_timestamp_seconds") > 0, is_lost)
+            vmalert.stop()
+            self.assertNotIn("cannot write", vmalert.log())
+        self.assertEqual(os.path.getsize(f"{path}.unreadable"), len(whole))
 
     def test_a_directory_has_one_process(self):
         first = stored(self.world, "first").start()

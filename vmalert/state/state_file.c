@@ -30,7 +30,7 @@ struct state_file {
     void (*on_closed)(void *owner);
     void *close_owner;
 
-    struct metric *writes, *write_errors, *unsaved, *bytes, *stored, *dropped;
+    struct metric *writes, *write_errors, *unsaved, *bytes, *stored, *dropped, *lost_at;
 };
 
 // ---- reading -----------------------------------------------------------------------------------
@@ -53,6 +53,17 @@ static void set_aside(struct state_file *f)
                    STR(err_str(&err)));
 }
 
+// The next write would replace the file, which somebody with other permissions can still read.
+static void keep_unreadable(struct state_file *f, const struct err *why)
+{
+    str to = arena_printf(&f->mem, "%.*s.unreadable", STR(f->path));
+    bool is_kept = env_file_rename(f->env, f->path, to, NULL);
+    log_printf(&f->env->log, LOG_ERROR, LOG_WHERE,
+               "cannot read the state file; starting without its alerts%s: %.*s",
+               is_kept ? ", and keeping it as " STATE_FILE_NAME ".unreadable" : "",
+               STR(err_str(why)));
+}
+
 static bool is_missing(const struct state_file *f)
 {
     defer(buf_done) struct buf first = {0};
@@ -71,9 +82,7 @@ static void load(struct state_file *f, struct orphans *into)
     defer(file_reader_done) struct file_reader file = file_reader_open(f->env, f->path);
     state_decode(&file, f->opt.shared, f->opt.lookback, into, &report);
     if (file.err.code != ERR_NONE)
-        log_printf(log, LOG_ERROR, LOG_WHERE,
-                   "cannot read the state file; starting without its alerts: %.*s",
-                   STR(err_str(&file.err)));
+        keep_unreadable(f, &file.err);
     else if (report.damage.code != ERR_NONE)
         log_printf(log, LOG_ERROR, LOG_WHERE,
                    "state file \"%.*s\" is damaged; restoring its intact records: %.*s",
@@ -81,8 +90,10 @@ static void load(struct state_file *f, struct orphans *into)
     log_printf(log, LOG_INFO, LOG_WHERE, "restored %zu alerts from \"%.*s\"%s", report.restored,
                STR(f->path),
                report.outdated ? ", which was not written within -remoteRead.lookback" : "");
-    if (report.is_too_large)
+    if (report.is_too_large && file.err.code == ERR_NONE)
         set_aside(f);
+    if (report.is_too_large || file.err.code != ERR_NONE || report.damage.code != ERR_NONE)
+        metric_set(f->lost_at, dur_to_seconds(env_now(f->env)));
 }
 
 // ---- writing -----------------------------------------------------------------------------------
@@ -256,6 +267,9 @@ static void init_metrics(struct state_file *f, struct metrics *m)
     f->stored = metrics_gauge(m, "tocsin_state_alerts", "Alerts in the last state file");
     f->dropped = metrics_gauge(m, "tocsin_state_alerts_dropped",
                                "Alerts that did not fit into the last state file");
+    f->lost_at = metrics_gauge(m, "tocsin_state_loss_timestamp_seconds",
+                               "When the start found the state file damaged, unreadable or too "
+                               "large for the memory budget, in Unix seconds; otherwise 0");
     metrics_on_collect(m, collect, f);
 }
 

@@ -279,6 +279,7 @@ struct remote_write_stats remote_write_stats(const struct remote_write *w)
     stats.at_risk = w->spool ? rows_in_memory(w) + disk.unwritten_rows : stats.pending;
     stats.dropped_samples += disk.dropped_rows;
     stats.disk_bytes = disk.bytes;
+    stats.disk_damaged_at = disk.damaged_at;
     stats.is_disk_failing = disk.is_failing;
     stats.is_disk_busy = disk.is_busy;
     return stats;

@@ -57,7 +57,8 @@ struct remote_write_stats {
     uint64_t pending; // these, and those that senders have
     uint64_t at_risk; // of those, what a crash would lose
     uint64_t disk_bytes;
-    bool is_failing; // the last attempt did
+    time_ns disk_damaged_at; // the last time; 0: never
+    bool is_failing;         // the last attempt did
     bool is_disk_failing, is_disk_busy;
 };
 

@@ -12,11 +12,23 @@ groups:
       summary: "Notifications from {{ $labels.instance }} to {{ $labels.name }} are failing"
       description: "They have failed for {{ $value | humanizeDuration }}. The last error is on the status page and in `amtool why`. Make sure that this alert goes to another receiver."
   - alert: AlertmanagerStateNotSaved
-    expr: time() - tocsin_trouble_since_timestamp_seconds{kind="state"} > 300
+    expr: time() - tocsin_trouble_since_timestamp_seconds{kind="state", name!="history"} > 300
     labels: {severity: critical}
     annotations:
       summary: "{{ $labels.instance }} cannot write {{ $labels.name }} to its disk"
       description: "Alerts are still notified, but new silences are rejected. A restart would forget the latest notifications, so fix the disk first."
+  - alert: AlertmanagerHistoryNotSaved
+    expr: time() - tocsin_trouble_since_timestamp_seconds{kind="state", name="history"} > 300
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} cannot write its history"
+      description: "Notifications are not affected. The error is on the status page."
+  - alert: AlertmanagerDataLost
+    expr: tocsin_trouble_since_timestamp_seconds{kind="loss"}
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} has lost stored data: {{ $labels.name }}"
+      description: "The status page has the cause and the effect, and says when this alert resolves."
   - alert: AlertmanagerRejectsAlerts
     expr: max by (job, name) (tocsin_shed_name_alerts)
     labels: {severity: critical}
@@ -132,6 +144,24 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} cannot write to -storageDataPath"
       description: "A restart may resolve alerts and start their `for` again. The log has the error."
+  - alert: VmalertStateLost
+    expr: time() - (tocsin_state_loss_timestamp_seconds > 0) < 86400
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} could not restore all alerts from -storageDataPath"
+      description: "They may have resolved and started their `for` again. The log has the cause. This alert resolves after 24 hours, or with a restart."
+  - alert: VmalertStateIncomplete
+    expr: tocsin_state_alerts_dropped > 0
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $value | humanize }} alerts of {{ $labels.instance }} do not fit into its state file"
+      description: "A restart would resolve them and start their `for` again."
+  - alert: VmalertQueueDamaged
+    expr: time() - (tocsin_remotewrite_disk_damage_timestamp_seconds > 0) < 86400
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} found its queue for {{ $labels.url }} damaged"
+      description: "Samples were lost. The log names the file. This alert resolves after 24 hours, or with a restart."
   - alert: VmalertRuleTooLarge
     expr: tocsin_rule_memory_exceeded > 0
     for: 5m

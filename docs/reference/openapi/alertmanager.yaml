@@ -80,7 +80,7 @@ paths:
       description: An update that cannot be made in place, such as one of the matchers, expires the silence and returns a new ID.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/PostableSilence'}}}}
       responses:
-        '200': {description: The silence is on disk., content: {application/json: {schema: {$ref: '#/components/schemas/SilenceCreated'}}}}
+        '200': {description: 'The silence is on disk, or lifts an earlier one and is written when the disk is back.', content: {application/json: {schema: {$ref: '#/components/schemas/SilenceCreated'}}}}
         '400': {description: The silence is invalid or exceeds a limit.}
         '404': {description: No silence has this ID., content: {application/json: {schema: {type: string}}}}
         '422': {description: The body does not match the schema., content: {application/json: {schema: {$ref: '#/components/schemas/SchemaError'}}}}
@@ -696,7 +696,7 @@ components:
       description: A health problem of this peer.
       required: [kind, name, meaning]
       properties:
-        kind: {type: string, enum: [receiver, state, peer, memory, configuration]}
+        kind: {type: string, enum: [receiver, state, loss, peer, memory, configuration]}
         name: {type: string, description: 'The failing integration, state file, peer, alert name or configuration file.'}
         since: {type: string, format: date-time}
         meaning: {type: string, description: 'Effect on notifications, for people; its wording may change.'}

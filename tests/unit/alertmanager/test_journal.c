@@ -611,6 +611,7 @@ static void an_unreadable_file_is_an_error(void **state)
     struct journal_options opt = {
         .path = S(SNAPSHOT),
         .kind = S("kv"),
+        .must_be_readable = true,
         .hooks = {.load = kv_load, .marshal = kv_marshal, .owner = &kv},
     };
     struct err err = ERR_INIT;

@@ -98,8 +98,87 @@ static void a_full_disk_is_told(void **state)
     check_metric(&w, "tocsin_troubles{kind=\"state\"} 1");
     api_world_ask(&w, "GET", "/api/v2/troubles", NULL);
     assert_true(str_starts(buf_str(&w.body), S("[{\"kind\":\"state\",\"name\":\"alerts\","
+                                               "\"since\":\"2026-01-05T00:00:00.000Z\","
                                                "\"meaning\":\"Alerts are notified, but")));
     w.fake.is_disk_full = false;
+    api_world_stop(&w);
+}
+
+static bool has_problem(struct api_world *w, const char *kind, const char *name)
+{
+    api_world_ask(w, "GET", "/api/v2/troubles", NULL);
+    str sought = arena_printf(&w->mem, "{\"kind\":\"%s\",\"name\":\"%s\",\"since\"", kind, name);
+    return str_find_str(buf_str(&w->body), sought) != STR_NONE;
+}
+
+static const struct {
+    const char *name, *file;
+} STATES[] = {{"silences", "silences"},
+              {"nflog", "nflog"},
+              {"alerts", "alerts.state"},
+              {"ledger", "ledger.state"},
+              {"acks", "acks.state"}};
+
+static void a_damaged_file_is_a_problem_for_a_day(UNUSED void **state)
+{
+    for (size_t i = 0; i < 2 * ARRAY_LEN(STATES); i++) {
+        struct api_world w;
+        api_world_init(&w, WORLD_CONFIG);
+        str path = arena_printf(&w.mem, "data/%s%s", STATES[i / 2].file, i % 2 ? ".journal" : "");
+        fake_file_set(&w.fake, path.p, S("These bytes are neither a snapshot nor a journal."));
+        api_world_run(&w);
+        fake_env_advance(&w.fake, DUR_HOURS(23));
+        assert_true(has_problem(&w, "loss", STATES[i / 2].name));
+        check_metric(&w, "tocsin_troubles{kind=\"loss\"} 1");
+        fake_env_advance(&w.fake, DUR_HOURS(1));
+        check_answer(&w, "GET", "/api/v2/troubles", NULL, 200, "[]\n");
+        api_world_stop(&w);
+    }
+}
+
+static void a_torn_last_write_is_no_problem(UNUSED void **state)
+{
+    struct api_world w;
+    api_world_init(&w, WORLD_CONFIG);
+    struct buf journal = {.mem = &w.mem};
+    frames_put_header(&journal, S("silences"), 1);
+    frames_put(&journal, S("a record"));
+    fake_file_set(&w.fake, "data/silences.journal", str_slice(buf_str(&journal), 0, journal.n - 1));
+    api_world_run(&w);
+    check_answer(&w, "GET", "/api/v2/troubles", NULL, 200, "[]\n");
+    api_world_stop(&w);
+}
+
+static void acknowledge(struct api_world *w, const char *duration)
+{
+    api_world_ask(w, "POST", "/api/v2/acknowledgements",
+                  arena_printf(&w->mem,
+                               "{\"createdBy\":\"me\",\"duration\":\"%s\",\"alerts\":[{\"labels\":"
+                               "{\"a\":\"1\"},\"startsAt\":\"2026-01-05T00:00:00Z\"}]}",
+                               duration)
+                      .p);
+}
+
+static void on_a_full_disk_an_acknowledgement_is_shortened_and_undone(UNUSED void **state)
+{
+    struct api_world w;
+    api_world_start(&w, WORLD_CONFIG);
+    api_world_ask(&w, "POST", "/api/v2/alerts", "[{\"labels\":{\"a\":\"1\"}}]");
+    const struct alert *a = alerts_next(w.am->alerts, &(size_t){0});
+    acknowledge(&w, "2h");
+    w.fake.is_disk_full = true;
+    acknowledge(&w, "3h");
+    assert_int_equal(w.status, 500);
+    acknowledge(&w, "1h");
+    assert_int_equal(w.status, 200);
+    const struct ack *ack = acks_covering(w.am->acks, a, w.fake.now);
+    assert_int_equal(ack->ends_at, w.fake.now + DUR_HOURS(1));
+    str target = arena_printf(&w.mem, "/api/v2/acknowledgement/%.*s", STR(ack->id));
+    check_answer(&w, "DELETE", target.p, NULL, 200, "");
+    assert_null(acks_covering(w.am->acks, a, w.fake.now));
+    w.fake.is_disk_full = false;
+    fake_env_advance(&w.fake, JOURNAL_RETRY);
+    assert_false(has_problem(&w, "state", "acks"));
     api_world_stop(&w);
 }
 
@@ -110,6 +189,9 @@ int test_troubles(void)
         cmocka_unit_test(an_outage_outlives_a_reload_but_not_its_receiver),
         cmocka_unit_test(a_bad_configuration_is_told_since_the_first_time),
         cmocka_unit_test(a_full_disk_is_told),
+        cmocka_unit_test(a_damaged_file_is_a_problem_for_a_day),
+        cmocka_unit_test(a_torn_last_write_is_no_problem),
+        cmocka_unit_test(on_a_full_disk_an_acknowledgement_is_shortened_and_undone),
     };
     return run_group("troubles", tests);
 }
