@@ -2,6 +2,7 @@
 // Finds the orphans of the ledger, their alerts and their heirs.
 #include "alertmanager/dispatch_orphans.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "notify/delivery.h"
 #include "notify/ledger/ledger_log.h"
 
@@ -225,6 +226,8 @@ static void index_record(struct dispatcher *d, struct ledger_record *r)
 // False: the slice is over.
 static bool index_episodes(struct dispatcher *d)
 {
+    if (d->opt.is_safe_mode)
+        return true; // no episode is indexed, so no orphan is found
     for (struct slice slice = slice_begin(d->opt.env, SEARCH_SLICE); slice_goes_on(&slice);) {
         struct ledger_record *r = map_walk_next(&d->opt.ledger->records, &d->orphans.records);
         if (!r)
@@ -314,7 +317,7 @@ void orphans_stop(struct dispatcher *d)
 
 void orphans_done(struct dispatcher *d)
 {
-    assert(d->orphans.all.count == 0);
+    invariant(d->orphans.all.count == 0);
     map_done(&d->orphans.all);
     map_done(&d->orphans.by_record);
     map_done(&d->orphans.by_alert);

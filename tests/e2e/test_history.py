@@ -168,8 +168,7 @@ class History(OnCall):
         self.assertIn("The last history events are lost", am.log())
 
     def test_dropped_events_are_a_health_problem(self):
-        am = self.world.alertmanager("a", "{route: {receiver: none}, receivers: [{name: none}]}", cluster=False,
-                                     flags=["--auto-gomemlimit.ratio=0.9"])
+        am = self.world.alertmanager("a", "{route: {receiver: none}, receivers: [{name: none}]}", cluster=False)
         disk = HangingDisk(self.world, am, below="history.db")
         self.addCleanup(disk.go_on)
         am.argv = ["env", "GOMEMLIMIT=512MiB", *am.argv]

@@ -77,7 +77,7 @@ class State(unittest.TestCase):
             self.assertEqual(vmalert.start().metric("tocsin_state_loss_timestamp_seconds") > 0, is_lost)
             vmalert.stop()
             self.assertNotIn("cannot write", vmalert.log())
-        self.assertEqual(os.path.getsize(f"{path}.unreadable"), len(whole))
+        self.assertEqual(os.path.getsize(f"{path}.set-aside.unreadable"), len(whole))
 
     def test_a_directory_has_one_process(self):
         first = stored(self.world, "first").start()

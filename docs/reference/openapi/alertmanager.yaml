@@ -103,7 +103,6 @@ paths:
         '200': {description: The silence has expired.}
         '404': {description: No silence has this ID.}
         '422': {description: The ID is not a UUID., content: {application/json: {schema: {$ref: '#/components/schemas/SchemaError'}}}}
-        '500': {description: The change could not be stored., content: {application/json: {schema: {type: string}}}}
   /api/v2/acknowledgements:
     get:
       operationId: getAcknowledgements
@@ -122,7 +121,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/PostableAcknowledgement'}}}}
       responses:
         '200':
-          description: The acknowledgement is on disk.
+          description: The acknowledgement is on disk, or shortens an earlier one and is written when the disk is back.
           content: {application/json: {schema: {$ref: '#/components/schemas/AcknowledgementCreated'}}}
         '400': {description: The request is invalid., content: {application/json: {schema: {type: string}}}}
         '409': {description: None of the alerts is firing on this peer., content: {application/json: {schema: {type: string}}}}
@@ -141,7 +140,6 @@ paths:
         '200': {description: The acknowledgement is undone.}
         '400': {description: A parameter is invalid., content: {application/json: {schema: {type: string}}}}
         '404': {description: No current acknowledgement matches., content: {application/json: {schema: {type: string}}}}
-        '500': {description: The change could not be stored., content: {application/json: {schema: {type: string}}}}
   /api/v2/decisions:
     get:
       operationId: getDecisions
@@ -696,8 +694,8 @@ components:
       description: A health problem of this peer.
       required: [kind, name, meaning]
       properties:
-        kind: {type: string, enum: [receiver, state, loss, peer, memory, configuration]}
-        name: {type: string, description: 'The failing integration, state file, peer, alert name or configuration file.'}
+        kind: {type: string, enum: [receiver, state, loss, peer, memory, configuration, internal, safe_mode]}
+        name: {type: string, description: 'The failing integration, state file, peer, alert name, configuration file, source line or data directory.'}
         since: {type: string, format: date-time}
         meaning: {type: string, description: 'Effect on notifications, for people; its wording may change.'}
         error: {type: string}
