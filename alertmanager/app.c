@@ -194,6 +194,7 @@ static bool start_states(struct am *am, struct err *err)
     am->nflog = nflog_new(am->env,
                           &(struct nflog_options){
                               .path = arena_printf(&am->mem, "%.*s/nflog", STR(folder)),
+                              .finished_at = nflog_adapter_finished_at,
                               .retention = am->opt.data_retention,
                           },
                           &report, err);

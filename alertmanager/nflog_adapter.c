@@ -2,6 +2,7 @@
 #include "alertmanager/nflog_adapter.h"
 
 #include "base/core/alloc.h"
+#include "notify/ledger/ledger_log.h"
 
 struct notify_log_write {
     struct list node;
@@ -52,6 +53,13 @@ struct notify_log_entry nflog_adapter_entry(struct nflog_adapter *a, const struc
     if (e->has_data)
         find_memos(a, e, &entry);
     return entry;
+}
+
+time_ns nflog_adapter_finished_at(const struct nflog_entry *e)
+{
+    return ledger_entry_finished_at(&(struct notify_log_entry){.timestamp = e->timestamp,
+                                                               .firing_count = e->firing_count,
+                                                               .ledger = nflog_entry_ledger(e)});
 }
 
 static bool find_entry(void *owner, const struct notify_log_key *key, struct notify_log_entry *ret)

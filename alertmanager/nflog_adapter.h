@@ -17,3 +17,4 @@ void nflog_adapter_done(struct nflog_adapter *a); // before nflog_free
 // Both borrow from the entry; the memos last until the adapter's next use.
 struct notify_log_key nflog_adapter_key(const struct nflog_entry *e);
 struct notify_log_entry nflog_adapter_entry(struct nflog_adapter *a, const struct nflog_entry *e);
+time_ns nflog_adapter_finished_at(const struct nflog_entry *e); // an nflog_finished_fn

@@ -136,7 +136,7 @@ struct nflog *nflog_new(struct env *env, const struct nflog_options *opt,
         .item_bytes = ENTRY_BYTES,
         .retention = opt->retention,
     };
-    nflog_eviction_init(&log->eviction, env, &log->store, &log->stats);
+    nflog_eviction_init(&log->eviction, env, &log->store, &log->stats, opt->finished_at);
     if (store_open(&log->store, env, &store, &log->stats.store, report, err))
         return log;
     nflog_free(log);

@@ -105,12 +105,16 @@ struct nflog_out {
     void *owner;
 };
 
+// Since when the receiver needs nothing more about the entry's group; TIME_MAX: it still does.
+typedef time_ns nflog_finished_fn(const struct nflog_entry *e);
+
 struct nflog_options {
     str path;           // "<storage.path>/nflog"; empty: nothing is kept on disk
     dur_ns retention;   // --data.retention: the longest an entry lives
     size_t entries_max; // 0: NFLOG_ENTRIES_MAX
     dur_ns ahead_max;   // 0: NFLOG_AHEAD_MAX. A timestamp further ahead of our clock is counted
     struct nflog_out out;
+    nflog_finished_fn *finished_at; // NULL: no entry is evicted
 };
 
 struct nflog_stats {

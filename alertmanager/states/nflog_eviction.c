@@ -4,7 +4,6 @@
 #include "base/core/alloc.h"
 #include "base/core/budget.h"
 #include "base/core/hash.h"
-#include "notify/ledger/ledger_log.h"
 
 #define FREE_SHARE     8
 #define CHECK_INTERVAL DUR_SECONDS(10)
@@ -22,10 +21,7 @@ static bool is_log_large(const struct nflog_eviction *v)
 
 static bool is_long_resolved(const struct nflog_eviction *v, const struct nflog_entry *e)
 {
-    const struct notify_log_entry entry = {.timestamp = e->timestamp,
-                                           .firing_count = e->firing_count,
-                                           .ledger = nflog_entry_ledger(e)};
-    return ledger_entry_finished_at(&entry) < env_now(v->env) - NFLOG_RESOLVED_KEPT_MIN;
+    return v->finished_at && v->finished_at(e) < env_now(v->env) - NFLOG_RESOLVED_KEPT_MIN;
 }
 
 // ---- what was evicted ---------------------------------------------------------------------------
@@ -97,9 +93,10 @@ static void on_timer(void *owner)
 }
 
 void nflog_eviction_init(struct nflog_eviction *v, struct env *env, struct store *store,
-                         struct nflog_stats *stats)
+                         struct nflog_stats *stats, nflog_finished_fn *finished_at)
 {
-    *v = (struct nflog_eviction){.env = env, .store = store, .stats = stats};
+    *v = (struct nflog_eviction){
+        .env = env, .store = store, .stats = stats, .finished_at = finished_at};
     v->bytes_max = budget_available(env->budget, BUDGET_LOAD) / FREE_SHARE;
     timer_init(&v->timer, on_timer, v);
     env_timer_after(env, &v->timer, CHECK_INTERVAL);

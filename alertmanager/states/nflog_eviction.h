@@ -19,6 +19,7 @@ struct nflog_eviction {
     struct env *env;
     struct store *store; // of struct nflog_entry
     struct nflog_stats *stats;
+    nflog_finished_fn *finished_at;
     uint64_t bytes_max; // of a log that keeps long resolved entries; follows the free memory
     struct timer timer;
     struct map_walk walk;
@@ -30,7 +31,7 @@ struct nflog_eviction {
 
 // Before the store is opened.
 void nflog_eviction_init(struct nflog_eviction *v, struct env *env, struct store *store,
-                         struct nflog_stats *stats);
+                         struct nflog_stats *stats, nflog_finished_fn *finished_at);
 void nflog_eviction_stop(struct nflog_eviction *v);
 void nflog_eviction_done(struct nflog_eviction *v);
 

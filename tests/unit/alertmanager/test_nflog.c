@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/states/nflog.h"
 
+#include "alertmanager/nflog_adapter.h"
 #include "base/core/rand.h"
 #include "base/text/pb.h"
 #include "notify/ledger/ledger_wire.h"
@@ -51,6 +52,7 @@ static void peer_open(struct peer *p)
         .path = S("/data/nflog"),
         .retention = DUR_HOURS(120),
         .entries_max = 1000,
+        .finished_at = nflog_adapter_finished_at,
         .out = {.broadcast = peer_broadcast,
                 .on_merged = peer_merged,
                 .on_own_replaced = peer_replaced,

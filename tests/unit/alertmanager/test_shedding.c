@@ -141,6 +141,19 @@ static void metrics_and_troubles_name_the_storm_until_it_is_over(UNUSED void **s
     stop(&w);
 }
 
+static void the_log_entry_of_a_long_resolved_group_gives_way(UNUSED void **state)
+{
+    struct world w;
+    start(&w, WORLD_CONFIG);
+    assert_non_null(nflog_record(w.api.am->nflog, &(struct nflog_write){.group_key = S("{}:{}")},
+                                 NULL, NULL, NULL));
+    test_budget_use(&w.budget, 90);
+    fake_env_advance(&w.api.fake, DUR_HOURS(2));
+    assert_true(response_has(&w, "/metrics", "\ntocsin_nflog_entries_evicted_total 1\n"));
+    check_answer(&w.api, "GET", "/api/v2/troubles", NULL, 200, "[]\n");
+    stop(&w);
+}
+
 static void a_storm_of_names_leaves_room_for_requests(UNUSED void **state)
 {
     struct world w;
@@ -258,6 +271,7 @@ int test_shedding(void)
         cmocka_unit_test(a_new_name_has_room_when_transient_work_has_none),
         cmocka_unit_test(known_alerts_are_refreshed_and_resolved_at_any_use),
         cmocka_unit_test(metrics_and_troubles_name_the_storm_until_it_is_over),
+        cmocka_unit_test(the_log_entry_of_a_long_resolved_group_gives_way),
         cmocka_unit_test(a_storm_of_names_leaves_room_for_requests),
         cmocka_unit_test(groups_that_have_not_been_flushed_count),
         cmocka_unit_test(a_storm_of_many_large_names_leaves_room_for_a_new_one),
