@@ -194,6 +194,7 @@ static bool start_states(struct am *am, struct err *err)
     am->nflog = nflog_new(am->env,
                           &(struct nflog_options){
                               .path = arena_printf(&am->mem, "%.*s/nflog", STR(folder)),
+                              .finished_at = nflog_adapter_finished_at,
                               .retention = am->opt.data_retention,
                           },
                           &report, err);
@@ -247,6 +248,7 @@ static void open_ledger_file(struct am *am, struct task beside)
                   LOG_ERR(&err));
         return;
     }
+    ledger_gc(&am->ledger); // of groups that resolved before a long downtime
     report_load(am, "ledger", &report);
     report_set_aside(am, "ledger", "ledger.state", ledger_file_stats(am->ledger_file));
 }

@@ -11,6 +11,8 @@
 // of the notification: decisions about repeating it use that one, so a timestamp from the future
 // doesn't delay them.
 //
+// Entries of groups that resolved long ago give way when memory is short (nflog_eviction.h).
+//
 // Durable: each accepted record, own or a peer's, goes to the journal (store.h).
 // Thread: core. Memory: 24 bytes of table, a 72-byte head, 8 bytes per alert and the encoded record
 // per entry: less than 300 bytes for one alert with a usual group key.
@@ -103,12 +105,16 @@ struct nflog_out {
     void *owner;
 };
 
+// Since when the receiver needs nothing more about the entry's group; TIME_MAX: it still does.
+typedef time_ns nflog_finished_fn(const struct nflog_entry *e);
+
 struct nflog_options {
     str path;           // "<storage.path>/nflog"; empty: nothing is kept on disk
     dur_ns retention;   // --data.retention: the longest an entry lives
     size_t entries_max; // 0: NFLOG_ENTRIES_MAX
     dur_ns ahead_max;   // 0: NFLOG_AHEAD_MAX. A timestamp further ahead of our clock is counted
     struct nflog_out out;
+    nflog_finished_fn *finished_at; // NULL: no entry is evicted
 };
 
 struct nflog_stats {
@@ -116,6 +122,7 @@ struct nflog_stats {
     uint64_t queries;      // nflog_count_query
     uint64_t query_misses; // upstream counts "not found" as a query error
     uint64_t written;      // nflog_record
+    uint64_t evicted;      // stored entries, also at the start
     uint64_t merge_ahead;  // merged although more than ahead_max ahead of our clock
 };
 

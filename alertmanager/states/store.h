@@ -10,7 +10,7 @@
 // `remove`. Snapshots have upstream's format: each record with its length in front.
 //
 // New items are essential to the memory budget, but a large store leaves room for what else is. A
-// record that is no larger than the one it replaces always fits.
+// record that is at most edit_bytes_free larger than the one it replaces always fits.
 //
 // Thread: core. Memory: 24 bytes per item beside the item.
 #pragma once
@@ -20,6 +20,9 @@
 #define STORE_RECORD_BYTES_MAX ((size_t)4 << 20) // from a peer; a longer one is rejected, never cut
 // A later version is rejected: nothing could ever replace it.
 #define STORE_VERSION_MAX (TIME_MAX - DUR_DAYS(366))
+
+// The record that ends a silence or an acknowledgement may have other texts, or another encoding.
+#define STORE_EDIT_BYTES_FREE ((size_t)16 << 10)
 
 struct store_record {
     str bytes; // borrowed from the item
@@ -34,6 +37,9 @@ struct store_ops {
     struct store_record (*record)(const void *item);
     uint64_t (*hash)(const void *owner, const void *item); // of its key
     map_eq_fn *has_same_key;                               // of two items
+    // Optional: the owner does not want this item, which has a new key and comes from the disk or a
+    // peer. That counts neither as left out nor as over a limit.
+    bool (*declines)(void *owner, const void *item, enum store_source from);
     // Takes `item` in place of `old` (NULL: none). Returns what stands for the key from now on.
     void *(*put)(void *owner, void *old, void *item, enum store_source from);
     void (*on_merged)(void *owner, const void *item); // a peer's record is stored
@@ -45,9 +51,11 @@ struct store_options {
     void *owner;
     str path, kind; // as in journal_options
     const char *meanwhile;
+    bool must_be_readable;
     size_t count_max;  // loading ignores it
     size_t item_bytes; // an estimate of an item's memory, beside twice its record
-    dur_ns retention;  // the least time for which the record that ends an item is kept
+    size_t edit_bytes_free;
+    dur_ns retention; // the least time for which the record that ends an item is kept
 };
 
 struct store_stats {
@@ -88,4 +96,5 @@ str store_write(struct store *s, void *item /* takes */);
 // All or nothing: malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
 bool store_merge(struct store *s, str records, size_t *ret_changed, struct err *err);
 
-size_t store_gc(struct store *s); // removes the expired items; how many
+void store_remove(struct store *s, void *item); // the disk has it until the next snapshot
+size_t store_gc(struct store *s);               // removes the expired items; how many
