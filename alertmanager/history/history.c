@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/budget.h"
+#include "base/core/invariant.h"
 #include "base/text/pb.h"
 
 #define WRITE_DELAY DUR_MS(100)
@@ -174,7 +175,7 @@ static void episode_chunk_free(struct history *h, struct episode_chunk *chunk)
 {
     for (size_t i = 0; i < chunk->count; i++)
         alert_unref(chunk->items[i].alert);
-    h->episode_count -= chunk->count;
+    tally_subtract(h->episode_count, chunk->count);
     list_remove(&chunk->node);
     mem_free(chunk);
 }
@@ -192,7 +193,7 @@ void history_put(struct history *h, const struct history_event *e)
             BATCH_BYTES - HISTORY_EVENT_BYTES_MAX)
         list_append(&h->events, &mem_new(struct event_chunk)->node);
     struct event_chunk *chunk = list_item(h->events.prev, struct event_chunk, node);
-    h->event_bytes -= chunk->records.n;
+    tally_subtract(h->event_bytes, chunk->records.n);
     chunk_add(h, chunk, e);
     h->event_bytes += chunk->records.n;
     write_soon(h);
@@ -249,7 +250,7 @@ static struct event_chunk *take_batch(struct history *h)
     struct list *first = list_take_first(&h->events);
     struct event_chunk *batch =
         first ? list_item(first, struct event_chunk, node) : mem_new(struct event_chunk);
-    h->event_bytes -= batch->records.n;
+    tally_subtract(h->event_bytes, batch->records.n);
     h->batch_taken_at = env_mono(h->opt.env);
     for (size_t count = 0;
          count < BATCH_EPISODES && batch->records.n < BATCH_BYTES && !list_is_empty(&h->episodes);
@@ -299,7 +300,7 @@ static void on_written(struct history_task *task, const struct err *err)
     h->stats.error = *err;
     if (err->code == ERR_NONE) {
         h->stats.written += h->batch->count;
-        h->stats.queued -= h->batch->count;
+        tally_subtract(h->stats.queued, h->batch->count);
         event_chunk_free(take(&h->batch));
         put_gap(h);
     }

@@ -9,6 +9,7 @@
 
 #include "alertmanager/history/history_db_internal.h"
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 
 #define FORMAT     1 // PRAGMA user_version
 #define PAGE_BYTES 4096
@@ -196,7 +197,7 @@ void history_db_close(struct history_db *db)
 
 void history_db_free(struct history_db *db)
 {
-    assert(!db->sqlite);
+    invariant(!db->sqlite);
     map_done(&db->statements);
     arena_done(&db->mem);
     mem_free(db);

@@ -5,6 +5,7 @@
 #include "alertmanager/history/history_sync.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/text/cursor.h"
 #include "base/text/pb.h"
 
@@ -219,7 +220,7 @@ static void run_export(struct history_task *task, struct history_db *db)
 
 static void export_free(struct export *x)
 {
-    x->sync->export_count--;
+    tally_subtract(x->sync->export_count, 1);
     buf_done(&x->events);
     mem_free(x->peer);
     mem_free(x);

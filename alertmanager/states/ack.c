@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/budget.h"
+#include "base/core/invariant.h"
 #include "base/text/pb.h"
 
 #define ACK_BYTES 200 // beside the record
@@ -188,7 +189,8 @@ void acks_free(struct acks *acks)
 static void apply(struct acks *acks, str record)
 {
     struct ack *ack = ack_decode(record, acks->opt.labels, NULL);
-    assert(ack);
+    if (!invariant(ack != NULL))
+        return;
     const struct ack *old = find(acks, ack->labels);
     if (old && old->version >= ack->version) {
         ack_free(ack);

@@ -4,6 +4,7 @@
 #include "alertmanager/states/journal_internal.h"
 #include "base/core/alloc.h"
 #include "base/core/budget.h"
+#include "base/core/invariant.h"
 #include "base/service/frames.h"
 
 // A disk counts as silent when look after look finds no answer. One look is not enough: after a
@@ -119,7 +120,7 @@ static void append_done(void *owner, const struct err *err)
     struct journal_wait *w = owner;
     struct journal *j = w->journal;
     struct journal_file *f = &j->files[j->current];
-    j->appending_bytes -= w->bytes;
+    tally_subtract(j->appending_bytes, w->bytes);
     if (err->code != ERR_NONE) {
         j->stats.append_errors++;
         if (w->generation == f->generation)
@@ -230,7 +231,7 @@ static void leave_to_fold(struct journal *j, file_done_fn *on_done, void *owner)
 
 void journal_commit(struct journal *j, file_done_fn *on_done, void *owner)
 {
-    assert(j->pending_records > 0);
+    invariant(j->pending_records > 0);
     struct journal_file *f = &j->files[j->current];
     j->stats.appended_records += j->pending_records;
     j->pending_records = 0;

@@ -4,6 +4,7 @@
 #include "alertmanager/states/silence_internal.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 
 #define SILENCE_BYTES 4096 // with a compiled regular expression
 
@@ -81,7 +82,7 @@ static void *put(void *owner, void *old, void *item, enum store_source from)
     if (old) {
         struct silence_stored *replaced = slot->stored;
         silence_index_forget(&s->index, slot);
-        s->stats.inert -= replaced->pub.is_inert;
+        tally_subtract(s->stats.inert, replaced->pub.is_inert);
         slot->stored = fresh->stored;
         fresh->stored = replaced;
         slot_free(fresh);
@@ -107,7 +108,7 @@ static void on_changed(void *owner, const void *item)
 static void remove_slot(void *owner, void *item)
 {
     struct silences *s = owner;
-    s->stats.inert -= silence_of(item)->is_inert;
+    tally_subtract(s->stats.inert, silence_of(item)->is_inert);
     s->stats.gc_errors += silence_of(item)->expires_at == TIME_UNSET;
     silence_index_remove(&s->index, item);
     slot_free(item);

@@ -212,8 +212,7 @@ static const struct silence *make_new(struct silence_change *c,
     if (previous && silence_state(&previous->pub, now) != SILENCE_EXPIRED) {
         expire(c, previous, now); // uses s->encoded
         bool is_encoded = encode_own(s, in, id, now, err);
-        assert(is_encoded);
-        (void)is_encoded;
+        assert(is_encoded); // as just before; another record would be stored otherwise
     }
     return change_add(c);
 }

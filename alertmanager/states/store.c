@@ -2,6 +2,7 @@
 #include "alertmanager/states/store.h"
 
 #include "base/core/budget.h"
+#include "base/core/invariant.h"
 #include "base/text/pb.h"
 
 #define MARGIN_SHARE 4  // a store leaves this part of its records' size free in the budget
@@ -45,7 +46,7 @@ static bool is_declined(const struct store *s, const void *item, struct place at
 static void *put(struct store *s, struct place at, void *item, enum store_source from)
 {
     s->stats->record_bytes += record_of(s, item).bytes.n;
-    s->stats->record_bytes -= at.old ? record_of(s, at.old).bytes.n : 0;
+    tally_subtract(s->stats->record_bytes, at.old ? record_of(s, at.old).bytes.n : 0);
     item = s->opt.ops->put(s->opt.owner, at.old, item, from);
     map_put(&s->items, at, item);
     s->stats->count = s->items.count;
@@ -55,7 +56,7 @@ static void *put(struct store *s, struct place at, void *item, enum store_source
 void store_remove(struct store *s, void *item)
 {
     map_remove_item(&s->items, s->opt.ops->hash(s->opt.owner, item), item);
-    s->stats->record_bytes -= record_of(s, item).bytes.n;
+    tally_subtract(s->stats->record_bytes, record_of(s, item).bytes.n);
     s->stats->count = s->items.count;
     s->opt.ops->remove(s->opt.owner, item);
 }
