@@ -12,7 +12,7 @@ enum fault_kind {
     FAULT_PAUSED,
     FAULT_PARTITION, // between its peers and the others, in one direction or both
     FAULT_BAD_LINKS,
-    FAULT_REJECTING,     // its destinations answer 503
+    FAULT_REJECTING,     // its destinations respond with 503 or 429
     FAULT_NO_RESPONSE,   // the peer's requests are read, but not processed or answered
     FAULT_NO_CONNECTION, // the peer's connection attempts time out
     FAULT_DISK_HANGS,
@@ -52,10 +52,19 @@ struct mention { // of an alert in a notification
 struct notification { // one request to a destination
     struct notification *next;
     mono_ns at, answered_at;
+    dur_ns retry_after; // of a 429
     size_t peer, destination;
-    enum { GOT_200, GOT_503, GOT_NOTHING } response;
+    enum { GOT_200, GOT_413, GOT_429, GOT_503, GOT_NOTHING } response;
     str group_key, idempotency_key;
-    struct mention alerts[PLAN_ALERTS_MAX];
+    struct mention *alerts; // one for each alert of the plan, or of its storm
+};
+
+#define STORM_BATCH 100 // alerts in one post
+
+struct storm_post { // with firing alerts, and a response
+    struct storm_post *next;
+    mono_ns at;
+    size_t batch, accepted_count;
 };
 
 struct api_call {
@@ -66,7 +75,7 @@ struct api_call {
 
 struct acknowledgement {
     struct api_call post, undo;
-    unsigned alerts;                  // in the request
+    bool has_alert[PLAN_ALERTS_MAX];  // in the request
     size_t episodes[PLAN_ALERTS_MAX]; // that the person saw
     bool has_skipped;                 // the peer left out some of the alerts
 };
@@ -77,7 +86,9 @@ struct history {
     struct post *first_post, *last_post;
     struct notification *first, *last; // in order of arrival
     size_t notification_count;
-    struct acknowledgement acks[PLAN_ACKS_MAX]; // in the order of the plan
+    struct storm_post *storm_posts;                // the newest first
+    struct notification *storm_first, *storm_last; // not among the others
+    struct acknowledgement acks[PLAN_ACKS_MAX];    // in the order of the plan
     mono_ns end;
 };
 

@@ -10,14 +10,16 @@
 #include "tests/sim/alertmanager/draw.h"
 #include "tests/sim/alertmanager/setup.h"
 
-#define PLAN_PEERS_MAX    5
-#define PLAN_ALERTS_MAX   8
-#define PLAN_EPISODES_MAX 4
-#define PLAN_SILENCES_MAX 3
-#define PLAN_ACKS_MAX     4
-#define PLAN_VERSIONS_MAX 4
-#define PLAN_REPLICAS     2 // of vmalert
-#define PLAN_CHANGES_MAX  3 // of one vmalert
+#define PLAN_PEERS_MAX        5
+#define PLAN_ORIGINALS_MAX    8 // alerts with episodes of their own
+#define PLAN_ALERTS_MAX       SETUP_INSTANCES_MAX
+#define PLAN_EPISODES_MAX     4
+#define PLAN_SILENCES_MAX     3
+#define PLAN_ACKS_MAX         4
+#define PLAN_VERSIONS_MAX     4
+#define PLAN_STORM_ALERTS_MAX 600
+#define PLAN_REPLICAS         2 // of vmalert
+#define PLAN_CHANGES_MAX      3 // of one vmalert
 
 enum plan_feature {
     WITH_ROUTES,
@@ -49,6 +51,10 @@ enum plan_feature {
     WITH_ACKS,         // and escalation routes
     WITH_REUSED_START, // the scripted sender gives all episodes of an alert one startsAt
     WITH_LONG_OUTAGE,  // it is acknowledged, and the faults come hours later
+
+    WITH_HISTORY,
+    WITH_COPIES, // of the original alerts, hundreds in all
+    WITH_STORM,  // and a budget that has no room for all of it
     PLAN_FEATURES
 };
 
@@ -87,6 +93,7 @@ struct plan_silence {
         CREATED_LIVE,    // created on one peer when it starts
         DELETED_LIVE,    // the same, and deleted before its endsAt
     } handling;
+    bool is_regex;
 };
 
 struct plan_ack {
@@ -111,6 +118,16 @@ struct plan_replica {       // what happens to one vmalert
     size_t change_count;
 };
 
+// Alerts of one more name, with a route and destinations of their own.
+struct plan_storm {
+    size_t alert_count;
+    struct period firing;
+    size_t request_alerts_max; // its last destination responds 413 to more
+    uint64_t other_bytes;      // that a running peer uses beside its alerts and log entries
+    struct period pressure;    // in which every peer uses at least pressure_bytes
+    uint64_t pressure_bytes;
+};
+
 struct plan_version { // of the configuration
     struct setup setup;
     const char *edit;      // how it differs from the one before; NULL: not at all
@@ -124,6 +141,9 @@ struct plan {
     size_t peer_count;
     dur_ns peer_timeout, probe_interval;
     bool has_peer_names, has_peer_dns;
+    bool has_changing_annotations; // of the scripted sender, with each post
+    bool has_retry_after;          // destinations reject with 429 and that header, not with 503
+    bool has_invalid_file;         // a reload fails before each one that succeeds
     dur_ns response_time_max;
     dur_ns resend_interval;
     dur_ns lifetime;             // from a post to its endsAt
@@ -131,6 +151,8 @@ struct plan {
     dur_ns pace;        // the root route's group_interval; other durations are drawn in proportion
     struct period busy; // in which episodes, silences, reloads and faults start
     dur_ns clock_error; // the largest of any peer
+    uint64_t budget_bytes; // of each peer
+    struct plan_storm storm;
     struct plan_replica replicas[PLAN_REPLICAS];
 
     struct plan_version versions[PLAN_VERSIONS_MAX];
@@ -138,12 +160,21 @@ struct plan {
     struct plan_silence silences[PLAN_SILENCES_MAX];
     struct plan_ack acks[PLAN_ACKS_MAX];
     size_t version_count, alert_count, silence_count, ack_count;
+    size_t original_count; // the first alerts; the others have the episodes of one of these
 };
 
 void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, struct rand *r);
 
-// Adds the last three features to some plans, from a generator of its own.
+// Adds acknowledgements, a reused startsAt or a long outage to some plans, from a generator of its
+// own.
 void plan_draw_acks(struct plan *p);
+
+// Adds integrations, the memory budget and the last three features, also from a generator of its
+// own. Without may_be_large it adds neither copies nor a storm.
+void plan_draw_load(struct plan *p, bool may_be_large);
+
+// Adds what changes no expected notification, from a third generator.
+void plan_draw_details(struct plan *p);
 
 // Parts of plan_draw, in plan_versions.c and plan_senders.c.
 void plan_draw_versions(struct plan *p, struct rand *r);
@@ -162,12 +193,24 @@ static inline bool plan_has(const struct plan *p, enum plan_feature feature)
     return mask_has(p->features, feature);
 }
 
+static inline bool plan_is_slow(const struct plan *p)
+{
+    return p->response_time_max > DUR_SECONDS(1);
+}
+
+// A plan's masks of alerts repeat beyond their width.
+static inline bool plan_selects(unsigned alerts, size_t alert)
+{
+    return mask_has(alerts, alert % 32);
+}
+
 static inline bool plan_posts_to_every_peer(const struct plan *p)
 {
     return !plan_has(p, WITH_ONE_PEER) && !plan_has(p, WITH_CHANGING_PEERS) &&
            !plan_has(p, WITH_BALANCER);
 }
 
+bool plan_has_named(const struct plan *p, const char *feature);
 void plan_put_summary(struct buf *out, const struct plan *p);
 dur_ns plan_peer_wait(const struct plan *p);      // of the peer in the last position
 dur_ns plan_flush_wait_max(const struct plan *p); // the longest group_wait or group_interval

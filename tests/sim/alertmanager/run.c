@@ -6,24 +6,30 @@
 #define API_TIMEOUT DUR_SECONDS(10)
 #define COOL_DOWN   DUR_MINUTES(2) // longer than any retry backoff
 
-struct run *run_new(uint64_t seed, bool may_have_acks)
+struct run *run_new(uint64_t seed, struct run_options options)
 {
     struct run *run = mem_new(struct run);
     uint64_t dice = seed >> 1 | seed << 63; // even and odd seeds each count from 0
     rand_seed(&run->rand, dice);
     plan_draw(&run->plan, seed, world_kind_of(seed), &run->rand);
-    if (may_have_acks)
+    if (!options.omits_acks)
         plan_draw_acks(&run->plan);
-    run->world = sim_world_new(&(struct sim_options){.seed = dice, .log_level = seeds_log_level()});
+    plan_draw_load(&run->plan, !options.is_small);
+    plan_draw_details(&run->plan);
+    const char *log_level = seeds_log_level() ? seeds_log_level() : "info";
+    run->world = sim_world_new(&(struct sim_options){.seed = dice, .log_level = log_level});
     run->client = sim_node_new(run->world, "client", "10.0.1.1");
     run_add_receiver(run);
     run_add_peers(run);
     run_add_silences(run);
     run_add_acks(run);
+    run_add_readers(run);
     if (plan_has(&run->plan, WITH_VMALERT))
         run_add_vmalerts(run);
     else
         run_add_sender(run);
+    if (plan_has(&run->plan, WITH_STORM))
+        run_add_storm(run);
     return run;
 }
 
@@ -34,6 +40,8 @@ void run_play(struct run *run)
         p->kind->inject(run);
     for (size_t i = 0; i < p->alert_count; i++)
         run_until(run, p->alerts[i].episodes[p->alerts[i].episode_count - 1].firing.until);
+    if (plan_has(p, WITH_STORM))
+        run_until(run, p->storm.firing.until + p->lifetime);
     if (plan_has(p, WITH_VMALERT))
         run_finish_vmalerts(run);
     sim_run(run->world, 2 * plan_flush_wait_max(p) + COOL_DOWN);
@@ -72,17 +80,23 @@ void run_record_post(struct run *run, const struct post *post)
     h->last_post = copy;
 }
 
-void run_call_api(struct run_peer *p, str method, str path, str body, http_done_fn *on_done,
-                  void *owner)
+void run_call(struct run *run, str method, str url, str body, http_done_fn *on_done, void *owner)
 {
     const struct http_header type = {S("Content-Type"), S("application/json")};
     const struct http_request request = {
         .method = method,
-        .url = arena_printf(&p->run->mem, "http://%.*s:9093/api/v2/%.*s", STR(p->ip), STR(path)),
+        .url = url,
         .headers = &type,
         .header_count = 1,
         .body = body,
         .timeout = API_TIMEOUT,
     };
-    env_http(sim_node_env(p->run->client), &request, on_done, owner);
+    env_http(sim_node_env(run->client), &request, on_done, owner);
+}
+
+void run_call_api(struct run_peer *p, str method, str path, str body, http_done_fn *on_done,
+                  void *owner)
+{
+    str url = arena_printf(&p->run->mem, "http://%.*s:9093/api/v2/%.*s", STR(p->ip), STR(path));
+    run_call(p->run, method, url, body, on_done, owner);
 }

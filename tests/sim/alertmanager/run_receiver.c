@@ -3,6 +3,8 @@
 #include "base/text/json.h"
 #include "tests/sim/alertmanager/run.h"
 
+#define RETRY_AFTER_MAX DUR_SECONDS(30)
+
 static size_t peer_at(const struct run *run, const struct addr *from)
 {
     for (size_t i = 0; i < run->plan.peer_count; i++) {
@@ -32,9 +34,22 @@ size_t run_identify_alert(const struct run *run, const json *alert, size_t *ret_
     return index;
 }
 
+static bool is_of_storm(const struct notification *n)
+{
+    return n->destination >= STORM_STREAMED;
+}
+
+static size_t identify_storm_alert(const struct run *run, const json *alert)
+{
+    str host = json_str(json_get(json_get(alert, S("labels")), S("host")));
+    return read_index(host, S("s"), run->plan.storm.alert_count);
+}
+
 static void read_alert(struct run *run, const json *alert, struct notification *n)
 {
-    size_t episode, index = run_identify_alert(run, alert, &episode);
+    size_t episode = 0;
+    size_t index = is_of_storm(n) ? identify_storm_alert(run, alert)
+                                  : run_identify_alert(run, alert, &episode);
     if (n->alerts[index].status != NOT_LISTED)
         panic("a notification lists a%zu twice", index);
     n->alerts[index] = (struct mention){
@@ -57,41 +72,81 @@ static struct notification *read_request(struct run *run, const struct http_exch
     *n = (struct notification){
         .at = sim_now(run->world),
         .peer = peer_at(run, &x->peer),
-        .destination = read_index(x->path, S("/d"), SETUP_WEBHOOKS_MAX),
+        .destination = read_index(x->path, S("/d"), SETUP_DESTINATIONS_MAX),
         .group_key = arena_str(&run->mem, json_str(json_get(body, S("groupKey")))),
         .idempotency_key = arena_str(&run->mem, key),
     };
+    n->alerts = arena_array(&run->mem, struct mention,
+                            is_of_storm(n) ? run->plan.storm.alert_count : run->plan.alert_count);
     json_each (alert, json_get(body, S("alerts")))
         read_alert(run, alert, n);
     return n;
 }
 
-static bool suffers(const struct history *h, const struct notification *n, enum fault_kind kind)
+static const struct fault *find_fault(const struct history *h, const struct notification *n,
+                                      enum fault_kind kind)
 {
     history_each_fault (f, h) {
         if (f->kind == kind && period_has(f->period, n->at) && mask_has(f->peers, n->peer) &&
             mask_has(f->destinations, n->destination))
-            return true;
+            return f;
     }
-    return false;
+    return NULL;
+}
+
+// Retry-After grows with the fault, as a backoff does, so the same deadlines hold.
+static void reject(struct run *run, const struct fault *f, struct notification *n,
+                   struct sim_http_answer *answer)
+{
+    n->response = run->plan.has_retry_after ? GOT_429 : GOT_503;
+    answer->status = run->plan.has_retry_after ? 429 : 503;
+    if (!run->plan.has_retry_after)
+        return;
+    long long seconds = MIN(n->at - f->period.from, RETRY_AFTER_MAX) / DUR_SECONDS(1);
+    n->retry_after = DUR_SECONDS(seconds);
+    answer->header =
+        (struct http_header){S("Retry-After"), arena_printf(&run->mem, "%lld", seconds)};
+}
+
+static bool is_too_large(const struct plan_storm *storm, const struct notification *n)
+{
+    size_t count = 0;
+    for (size_t a = 0; a < storm->alert_count && n->destination == STORM_TEMPLATED; a++)
+        count += n->alerts[a].status != NOT_LISTED;
+    return count > storm->request_alerts_max;
+}
+
+static void append(struct notification **first, struct notification **last, struct notification *n)
+{
+    *(*last ? &(*last)->next : first) = n;
+    *last = n;
 }
 
 static void on_request(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
 {
     struct run *run = owner;
     struct history *h = &run->history;
+    if (str_eq(x->path, S(CHAT_PATH))) {
+        answer->body = S("ok");
+        return;
+    }
     struct notification *n = read_request(run, x);
     answer->delay = (dur_ns)sim_random_below(run->world, (uint64_t)run->plan.response_time_max + 1);
     n->answered_at = n->at + answer->delay;
-    if (suffers(h, n, FAULT_REJECTING)) {
-        n->response = GOT_503;
-        answer->status = 503;
-    } else if (suffers(h, n, FAULT_NO_RESPONSE)) {
+    const struct fault *rejecting = find_fault(h, n, FAULT_REJECTING);
+    if (rejecting) {
+        reject(run, rejecting, n, answer);
+    } else if (find_fault(h, n, FAULT_NO_RESPONSE)) {
         n->response = GOT_NOTHING;
         answer->fate = SIM_HTTP_NEVER;
+    } else if (is_too_large(&run->plan.storm, n)) {
+        n->response = GOT_413;
+        answer->status = 413;
     }
-    *(h->last ? &h->last->next : &h->first) = n;
-    h->last = n;
+    if (is_of_storm(n))
+        append(&h->storm_first, &h->storm_last, n);
+    else
+        append(&h->first, &h->last, n);
     h->notification_count++;
 }
 

@@ -33,7 +33,8 @@ static void put_alert(struct buf *out, struct run *run, const struct plan_alert 
     str until = run_timestamp(run, report->ends_at);
     buf_printf(out, "%c{\"labels\":", out->n ? ',' : '[');
     setup_put_labels_json(out, &a->labels);
-    buf_printf(out, ",\"annotations\":{\"episode\":\"e%zu\"}", report->episode);
+    buf_printf(out, ",\"annotations\":{\"episode\":\"e%zu\",\"value\":\"%.0f\"}", report->episode,
+               run->plan.has_changing_annotations ? dur_to_seconds(run->sender.round_at) : 0);
     buf_printf(out, ",\"startsAt\":\"%.*s\",\"endsAt\":\"%.*s\"}", STR(from), STR(until));
 }
 
@@ -116,7 +117,8 @@ void run_add_sender(struct run *run)
     for (struct run_peer *p = run->peers; p < run->peers + plan->peer_count; p++) {
         dur_ns offset = draw_duration(&run->rand, 0, PEER_SPREAD);
         sim_at(run->world, RESEND_PHASE + offset, resend, p);
-        for (const struct plan_alert *a = plan->alerts; a < plan->alerts + plan->alert_count; a++) {
+        for (const struct plan_alert *a = plan->alerts; a < plan->alerts + plan->original_count;
+             a++) {
             for (size_t e = 0; e < a->episode_count; e++) {
                 sim_at(run->world, a->episodes[e].firing.from + offset, post, p);
                 sim_at(run->world, a->episodes[e].firing.until + offset, post, p);

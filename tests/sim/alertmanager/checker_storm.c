@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+// What peers have accepted of a storm is notified as firing, and then as resolved.
+//
+// A 429 says how many alerts were rejected, but not which, and a notification may be split. So
+// these rules count alerts, and their only deadline is the end of the run.
+#include "tests/sim/alertmanager/checker.h"
+
+#define SETTLE_TIME DUR_SECONDS(30) // a peer that starts waits for the cluster
+
+struct storm_inbox {
+    struct checker *checker;
+    size_t destination;
+    const struct notification *last[PLAN_STORM_ALERTS_MAX]; // accepted one that lists the alert
+    bool is_notified[PLAN_STORM_ALERTS_MAX];
+};
+
+static void report(const struct storm_inbox *in, mono_ns at, const char *rule, const char *text,
+                   size_t number)
+{
+    checker_report(in->checker, NULL, at, rule, "storm at d%zu: %s %zu", in->destination, text,
+                   number);
+}
+
+// A peer that is down or cut off may miss the resends.
+static bool may_expire(const struct history *h, mono_ns at)
+{
+    history_each_fault (f, h) {
+        if ((fault_is_interruption(f) || f->kind == FAULT_PARTITION) && f->period.from < at)
+            return true;
+    }
+    return false;
+}
+
+// Peers wait only so long for another one, and the parts of a split notification add up.
+static bool may_send_twice(const struct truth *t)
+{
+    return t->history->fault_count > 0 || (t->plan->peer_count > 1 && plan_is_slow(t->plan));
+}
+
+static void read_notification(struct storm_inbox *in, const struct notification *n)
+{
+    const struct truth *t = &in->checker->truth;
+    bool has_change = false;
+    for (size_t a = 0; a < t->plan->storm.alert_count; a++) {
+        const struct mention *m = &n->alerts[a];
+        if (m->status == NOT_LISTED)
+            continue;
+        if (m->status == AS_RESOLVED && n->at < t->plan->storm.firing.until &&
+            !may_expire(t->history, n->at))
+            report(in, n->at, "false-resolved", "listed as resolved is alert", a);
+        has_change |= !in->last[a] || m->status != in->last[a]->alerts[a].status;
+        // A peer that rejected the alert may list it as resolved while another owes "firing".
+        in->is_notified[a] |= m->status == AS_FIRING || t->plan->peer_count > 1;
+        in->last[a] = n;
+    }
+    if (!has_change && !may_send_twice(t))
+        report(in, n->at, "duplicate", "nothing new comes from peer", n->peer);
+}
+
+// Whether the peer that accepted the post has flushed its alerts while they fired.
+static bool is_flushed(const struct truth *t, const struct storm_post *post)
+{
+    const struct plan *p = t->plan;
+    struct period pending = {post->at, post->at + p->pace + p->response_time_max + SETTLE_TIME};
+    history_each_fault (f, t->history) {
+        if (fault_is_interruption(f) && period_overlaps(f->period, pending))
+            return false;
+    }
+    return pending.until < p->storm.firing.until;
+}
+
+static void check_firing(const struct storm_inbox *in, const struct storm_post *post)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < STORM_BATCH; i++)
+        count += in->is_notified[post->batch * STORM_BATCH + i];
+    if (count < post->accepted_count)
+        report(in, post->at, "lost-firing",
+               "accepted and never notified:", post->accepted_count - count);
+}
+
+// The guarantees need a peer that knows the alert, and the others may have rejected it.
+static bool is_sender_lost(const struct history *h, const struct notification *n)
+{
+    history_each_fault (f, h) {
+        if (fault_is_restart(f) && mask_has(f->peers, n->peer) && f->period.until > n->at &&
+            (f->period.until == FOREVER || f->disk != SAME_DISK))
+            return true;
+    }
+    return false;
+}
+
+static void check_destination(struct checker *c, size_t destination)
+{
+    const struct history *h = c->truth.history;
+    struct storm_inbox in = {.checker = c, .destination = destination};
+    for (const struct notification *n = h->storm_first; n; n = n->next) {
+        if (n->destination == destination && n->response == GOT_200)
+            read_notification(&in, n);
+    }
+    for (const struct storm_post *post = h->storm_posts; post; post = post->next) {
+        if (is_flushed(&c->truth, post))
+            check_firing(&in, post);
+    }
+    size_t open_count = 0;
+    for (size_t a = 0; a < c->truth.plan->storm.alert_count; a++)
+        open_count += in.last[a] && in.last[a]->alerts[a].status == AS_FIRING &&
+                      !is_sender_lost(h, in.last[a]);
+    if (open_count > 0)
+        report(&in, h->end, "lost-resolved", "still firing:", open_count);
+}
+
+void checker_check_storm(struct checker *c)
+{
+    check_destination(c, STORM_STREAMED);
+    check_destination(c, STORM_TEMPLATED);
+}
