@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: Apache-2.0
+# Random trials of real processes. The fixed seeds together have every sender and every fault.
+tocsin_end_to_end(trial)
+
+set(run ${PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/run.py --bin ${CMAKE_BINARY_DIR}/bin)
+foreach(seed 19 27 104)
+  add_test(NAME trial_seed_${seed} COMMAND ${run} ${seed})
+  set_tests_properties(trial_seed_${seed} PROPERTIES LABELS trial COST 100)
+endforeach()
+
+# Under TOCSIN_NIGHTLY the first seed is another one each time.
+add_test(NAME trial_many COMMAND ${run} --count 60 CONFIGURATIONS nightly)
+set_tests_properties(trial_many PROPERTIES LABELS trial COST 100)

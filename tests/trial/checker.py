@@ -1,0 +1,217 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Judges the record of a trial by docs/delivery.md.
+
+Nothing here is a deadline. What must have happened is judged at checkpoints, for which the trial waits. What must not
+happen is judged against the last checkpoint, at which every peer's API showed the truth: a notification may reflect
+any moment since then.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator
+from typing import NamedTuple
+
+import routes
+from record import Checkpoint, Listed, Notification, Record, Span, State
+from routes import Alert
+
+ROUNDING_SECONDS = 0.001  # A notification has times in whole milliseconds.
+TRANSIT_SECONDS = 3  # Without a stall, a request arrives and its outcome reaches the other peers within this time.
+RECOVERY_SECONDS = 20  # After a stall, peers may take each other for dead for this long.
+STALL_SECONDS_MAX = 15  # In a longer stall alerts may expire, so that only crashes can be judged.
+
+
+class Finding(NamedTuple):
+    kind: str
+    at: float
+    text: str
+    destination: str = ""
+    alerts: tuple[Alert, ...] = ()
+
+
+def overlap(spans: list[Span], since: float, until: float) -> bool:
+    return any(span.overlaps(since, until) for span in spans)
+
+
+def cover(spans: list[Span], since: float, until: float) -> bool:
+    return any(span.covers(since, until) for span in spans)
+
+
+class Checker:
+    def __init__(self, record: Record):
+        self.record = record
+        self.requests = sorted(record.notifications, key=lambda notification: notification.at)
+        self.accepted = [notification for notification in self.requests if notification.is_accepted]
+        self.listings: dict[tuple[str, Alert], list[tuple[Notification, Listed]]] = defaultdict(list)
+        for notification in self.requests:
+            for listed in notification.alerts:
+                self.listings[notification.destination, listed.alert].append((notification, listed))
+
+    def findings(self) -> list[Finding]:
+        found = [Finding("process", at, text) for at, text in self.record.failures]
+        if self.is_conclusive():
+            found += [finding for checkpoint in self.record.checkpoints for finding in self.outstanding(checkpoint)]
+            found += [finding for notification in self.accepted for finding in self.wrong(notification)]
+        return sorted(found, key=lambda finding: finding.at)
+
+    def is_conclusive(self) -> bool:
+        return all(stall.end - stall.start <= STALL_SECONDS_MAX for stall in self.record.stalls)
+
+    # ---- the truth -----------------------------------------------------------------------------
+
+    def episodes(self, alert: Alert) -> list[Span]:
+        return [episode for episode in self.record.episodes if episode.subject == alert]
+
+    def episode_of(self, listed: Listed) -> Span | None:
+        return next((e for e in reversed(self.episodes(listed.alert)) if e.start <= listed.starts_at + ROUNDING_SECONDS), None)
+
+    def suppressions(self, alert: Alert) -> list[Span]:
+        return ([silence for silence in self.record.silences if alert.has(silence.subject)] +
+                [episode for episode in self.record.episodes if episode.subject.inhibits(alert)])
+
+    def acknowledgements(self, alert: Alert) -> list[Span]:
+        return [span for span in self.record.acknowledgements if span.subject == alert]
+
+    def state(self, alert: Alert, at: float) -> State:
+        return State(cover(self.suppressions(alert), at, at), cover(self.acknowledgements(alert), at, at))
+
+    def horizon(self, at: float) -> float:
+        """The earliest moment whose truth a notification that arrives at this time may reflect."""
+        at -= TRANSIT_SECONDS
+        for stall in sorted(self.record.stalls, key=lambda stall: -stall.end):
+            if stall.overlaps(at, at + TRANSIT_SECONDS):
+                at = min(at, stall.start - TRANSIT_SECONDS)
+        return max((checkpoint.at for checkpoint in self.record.checkpoints if checkpoint.at <= at), default=0)
+
+    def round_end(self, at: float, default: float) -> float:
+        return min((checkpoint.at for checkpoint in self.record.checkpoints if checkpoint.at >= at), default=default)
+
+    def history(self, destination: str, alert: Alert, before: float) -> list[tuple[Notification, Listed]]:
+        """Where the destination had accepted the alert until then."""
+        return [(n, listed) for n, listed in self.listings[destination, alert] if n.is_accepted and n.at < before]
+
+    # ---- what must have happened ---------------------------------------------------------------
+
+    def outstanding(self, checkpoint: Checkpoint) -> list[Finding]:
+        return [*self.unnotified(checkpoint), *self.lost_backlog(checkpoint.at), *self.unclosed(checkpoint.at),
+                *self.false_responses(checkpoint)]
+
+    def unnotified(self, checkpoint: Checkpoint) -> Iterator[Finding]:
+        """G1, G2 and G7: an episode that fires and is not suppressed has reached each destination, in its present group."""
+        at = checkpoint.at
+        edits = next(config.subject for config in self.record.configs if config.covers(at, at))
+        for episode in self.record.episodes:
+            alert, state = episode.subject, self.state(episode.subject, at)
+            if not episode.covers(at, at) or state.is_suppressed:
+                continue
+            for destination, group_by in routes.targets(edits, alert):
+                is_escalation = destination in routes.ESCALATING
+                if is_escalation and (state.is_acknowledged or episode.start >= checkpoint.escalated_before):
+                    continue
+                history = [(n, listed) for n, listed in self.history(destination, alert, at) if n.group_by == group_by]
+                if not history or not self.announces(*history[-1], episode):
+                    yield Finding("missing-escalation" if is_escalation else "lost-page", at, "fires", destination, (alert,))
+
+    def announces(self, notification: Notification, listed: Listed, episode: Span) -> bool:
+        """An earlier episode's "firing" also counts, unless a flush of that group is known to have seen it resolved."""
+        resolutions = (n for destination in routes.siblings(notification.destination)
+                       for n, other in self.listings[destination, listed.alert]
+                       if other.status == "resolved" and n.group_key == notification.group_key)
+        return listed.status == "firing" and (self.episode_of(listed) is episode or
+                                              not any(notification.at < n.at < episode.start for n in resolutions))
+
+    def lost_backlog(self, at: float) -> Iterator[Finding]:
+        """G1: an episode whose "firing" was rejected still arrives as firing after it has resolved."""
+        for (destination, alert), listings in list(self.listings.items()):
+            attempts = [(n, self.episode_of(listed)) for n, listed in listings if listed.status == "firing" and n.at < at]
+            excuses = self.suppressions(alert) + (self.acknowledgements(alert) if destination in routes.ESCALATING else [])
+            for episode, last in {episode: n for n, episode in attempts if episode and episode.end < at}.items():
+                is_excused = overlap(excuses, episode.start, self.round_end(max(episode.end, last.at), at))
+                if not is_excused and not any(n.is_accepted for n, other in attempts if other is episode):
+                    yield Finding("lost-page", at, "was rejected, and has resolved since", destination, (alert,))
+
+    def unclosed(self, at: float) -> Iterator[Finding]:
+        """G3: a destination has got "resolved" under each group key under which it got "firing"."""
+        for destination, alert in list(self.listings):
+            if destination in routes.WITHOUT_RESOLVED or cover(self.episodes(alert), at, at):
+                continue
+            for last, listed in {n.group_key: (n, listed) for n, listed in self.history(destination, alert, at)}.values():
+                if listed.status == "resolved" or not (episode := self.episode_of(listed)):
+                    continue
+                since, until = self.horizon(episode.end), self.round_end(max(episode.end, last.at), at)
+                if destination in routes.RESOLVED_WHEN_MUTED or not overlap(self.suppressions(alert), since, until):
+                    yield Finding("unclosed-incident", at, f"is open under {last.group_key}", destination, (alert,))
+
+    def false_responses(self, checkpoint: Checkpoint) -> Iterator[Finding]:
+        at = checkpoint.at
+        truth = {episode.subject: self.state(episode.subject, at) for episode in self.record.episodes if episode.covers(at, at)}
+        for peer, states in checkpoint.states.items():
+            for alert in sorted(truth.keys() | states.keys()):
+                if states.get(alert) != truth.get(alert):
+                    yield Finding("false-state", at, f"is {states.get(alert)} at {peer}, not {truth.get(alert)}", alerts=(alert,))
+
+    # ---- what must not happen ------------------------------------------------------------------
+
+    def wrong(self, notification: Notification) -> Iterator[Finding]:
+        at, destination = notification.at, notification.destination
+        since = self.horizon(at)
+        for listed in notification.alerts:
+            if text := self.falsehood(notification, listed):
+                yield Finding("false-state", at, text, destination, (listed.alert,))
+
+        firing = tuple(listed.alert for listed in notification.alerts if listed.status == "firing")
+        is_acknowledged = firing and all(cover(self.acknowledgements(alert), since, at) for alert in firing)
+        if is_acknowledged and destination in routes.ESCALATING:
+            yield Finding("acknowledged-escalation", at, "is acknowledged", destination, firing)
+        elif any(self.is_change(notification, listed) for listed in notification.alerts) or self.may_duplicate(notification):
+            return
+        elif not (firing and self.is_repeat_due(notification)):
+            alerts = tuple(listed.alert for listed in notification.alerts)
+            yield Finding("duplicate", at, "has not changed", destination, alerts)
+        elif is_acknowledged:
+            yield Finding("acknowledged-repeat", at, "is acknowledged", destination, firing)
+
+    def falsehood(self, notification: Notification, listed: Listed) -> str | None:
+        """G4. The first "firing" of an episode may be a backlog, and senders may disagree once about its resolution."""
+        at, since, episode = notification.at, self.horizon(notification.at), self.episode_of(listed)
+        if not episode or at < episode.start:
+            return "is no episode"
+        if listed.status == "resolved":
+            return "is firing" if at < episode.end or cover(self.episodes(listed.alert), since, at) else None
+        if cover(self.suppressions(listed.alert), since, at):
+            return "is suppressed"
+        statuses = self.statuses(notification, listed)
+        reopenings = list(zip(statuses, statuses[1:] + ["firing"])).count(("resolved", "firing"))
+        if (statuses and episode.end <= since or reopenings > 1) and not self.may_duplicate(notification):
+            return "has resolved"
+        return None
+
+    def statuses(self, notification: Notification, listed: Listed) -> list[str]:
+        """What the destination had accepted of this episode under this group key."""
+        return [other.status for n, other in self.history(notification.destination, listed.alert, notification.at)
+                if n.group_key == notification.group_key and self.episode_of(other) is self.episode_of(listed)]
+
+    def previous(self, notification: Notification) -> Notification | None:
+        return next((n for n in reversed(self.accepted) if n.at < notification.at and
+                     (n.destination, n.group_key) == (notification.destination, notification.group_key)), None)
+
+    def is_change(self, notification: Notification, listed: Listed) -> bool:
+        if listed.status == "resolved":
+            history = self.history(notification.destination, listed.alert, notification.at)
+            return [other.status for n, other in history if n.group_key == notification.group_key][-1:] == ["firing"]
+        previous = self.previous(notification)
+        return not previous or not any(other.status == "firing" and self.episode_of(other) is self.episode_of(listed)
+                                       for other in previous.alerts)
+
+    def is_repeat_due(self, notification: Notification) -> bool:
+        previous = self.previous(notification)
+        return bool(notification.destination in routes.REPEATING and previous and
+                    notification.at - previous.at >= routes.REPEAT_SECONDS - TRANSIT_SECONDS)
+
+    def may_duplicate(self, notification: Notification) -> bool:
+        """G6's exceptions: a stall, or the same idempotency key where a peer died or paused during one of the requests."""
+        if overlap(self.record.stalls, notification.at - RECOVERY_SECONDS, notification.at):
+            return True
+        copies = [n for n in self.accepted if n.at <= notification.at and n.idempotency_key == notification.idempotency_key]
+        return len(copies) > 1 and any(
+            span.subject == n.peer and span.overlaps(n.at - TRANSIT_SECONDS, n.at + TRANSIT_SECONDS)
+            for n in copies for span in self.record.interruptions)

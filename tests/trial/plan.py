@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What happens in a trial. The seed alone decides it.
+
+A plan is a list of rounds. In each, alerts fire and resolve, people silence and acknowledge them, and one fault occurs
+meanwhile. All peers run at the end of a round, and the next one begins when they have notified everything.
+
+Plans have no datasource outage, no `for`, no restart of Prometheus, no wrong times from a sender, and no changed URL.
+"""
+
+import itertools
+import random
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+from routes import DESTINATIONS, EDITS, Alert
+
+PEERS = ("am-0", "am-1", "am-2")
+EVALUATORS = ("sender-0", "sender-1")
+SENDERS = ("script", "vmalert", "prometheus")
+FAULTS = ("rolling-restart", "kill", "kill-all", "empty-volume", "freeze", "reload", "failing-receiver", "sender-restart",
+          *EDITS)
+ROUNDS = 6
+ROUND_SECONDS = 4  # The changes of a round are spread over this time.
+
+SERVICES, NODES = ("db", "web", "queue"), ("n0", "n1", "n2", "n3")
+SEVERITIES = {"HighErrors": "page", "DiskFull": "warning", "SlowQueries": "warning"}
+ALERTS = [*(Alert("NodeDown", "infra", node, "page") for node in NODES[:2]),
+          *(Alert(name, service, node, SEVERITIES[name])
+            for name, service, node in itertools.product(SEVERITIES, SERVICES, NODES))]
+SILENCES = [*(f"service={service}" for service in SERVICES), *(f"node={node}" for node in NODES)]
+
+
+class Step(NamedTuple):
+    """The method `verb` of Trial is called with `arguments`, at least `at` seconds into the round."""
+    at: float
+    verb: str
+    arguments: tuple[Any, ...] = ()
+
+    def __str__(self) -> str:
+        return " ".join(map(str, (self.verb, *self.arguments)))
+
+
+class Round(NamedTuple):
+    fault: str
+    steps: list[Step]
+
+
+@dataclass
+class Plan:
+    sender: str
+    is_memory_tight: bool
+    rounds: list[Round]
+
+
+class Planner:
+    def __init__(self, seed: int):
+        self.random = random.Random(seed)
+        self.firing: list[Alert] = []
+        self.acknowledged: list[Alert] = []
+        self.silences: list[str] = []
+
+    def some(self, items: list[Any], count: int) -> list[Any]:
+        return self.random.sample(items, min(count, len(items)))
+
+    def step(self, verb: str, *arguments: Any, after: float = 0) -> Step:
+        return Step(self.random.uniform(after, ROUND_SECONDS), verb, arguments)
+
+    def round(self, fault: str) -> Round:
+        """Requests go to other peers than the fault's, which may lose them with its volume."""
+        victim, *others = self.random.sample(PEERS, len(PEERS))
+        steps = [*self.alert_steps(others[0]), *self.silence_steps(others[1]), *self.fault_steps(fault, victim)]
+        return Round(fault, sorted(steps, key=lambda step: step.at))
+
+    def alert_steps(self, peer: str) -> list[Step]:
+        starting = self.some([alert for alert in ALERTS if alert not in self.firing], 7 if self.firing else 18)
+        ending = self.some(self.firing, 6)
+        fired = {alert: self.step("fire", alert) for alert in starting}
+        steps = [*fired.values(), *(self.step("resolve", alert) for alert in ending)]
+        brief = starting.pop()
+        steps.append(Step(fired[brief].at + self.random.uniform(1, 5), "resolve", (brief,)))
+        self.firing = [alert for alert in self.firing + starting if alert not in ending]
+
+        undone = self.some([alert for alert in self.acknowledged if alert in self.firing], self.random.randrange(2))
+        seen = self.some([alert for alert in self.firing if alert.severity == "page" and alert not in self.acknowledged], 3)
+        steps += [self.step("undo", alert, peer) for alert in undone]
+        steps += [self.step("acknowledge", alert, peer, after=fired[alert].at if alert in fired else 0) for alert in seen]
+        self.acknowledged = [alert for alert in self.acknowledged + seen if alert in self.firing and alert not in undone]
+        return steps
+
+    def silence_steps(self, peer: str) -> list[Step]:
+        expiring = [matcher for matcher in self.silences if self.random.random() < 0.5]
+        new = self.some([matcher for matcher in SILENCES if matcher not in self.silences], self.random.randrange(2))
+        self.silences = [matcher for matcher in self.silences + new if matcher not in expiring]
+        return [*(self.step("silence", matcher, peer) for matcher in new),
+                *(self.step("expire", matcher, peer) for matcher in expiring)]
+
+    def fault_steps(self, fault: str, victim: str) -> list[Step]:
+        began = self.random.uniform(0, ROUND_SECONDS / 2)
+        ended = began + self.random.choice((1, 4, 10))  # The others find a peer dead after about 7 s.
+
+        def outage(begin: str, end: str, subject: str) -> list[Step]:
+            return [Step(began, begin, (subject,)), Step(ended, end, (subject,))]
+
+        def each_peer(verb: str, gap: float) -> list[Step]:
+            return [Step(began + i * gap, verb, (peer,)) for i, peer in enumerate(self.random.sample(PEERS, len(PEERS)))]
+
+        match fault:
+            case "rolling-restart":
+                return each_peer("restart", 1.5)
+            case "kill":
+                return outage("kill", "start", victim)
+            case "kill-all":
+                return [Step(began, "kill_all")]
+            case "empty-volume":
+                return outage("stop", "start_empty", victim)
+            case "freeze":
+                return outage("freeze", "thaw", victim)
+            case "reload":
+                return each_peer("reload", 0.5)
+            case "failing-receiver":
+                return outage("fail", "recover", self.random.choice(("all", self.random.choice(DESTINATIONS))))
+            case "sender-restart":
+                return outage("kill_sender", "start_sender", self.random.choice(EVALUATORS))
+            case "storm":
+                return [Step(began, "storm")]
+            case _ if fault in EDITS:
+                return [Step(began, "edit", (fault,)), *each_peer("reload", self.random.choice((0, 1.5)))]
+        return []
+
+
+def make_plan(seed: int) -> Plan:
+    planner = Planner(seed)
+    sender, is_memory_tight = SENDERS[seed % len(SENDERS)], seed % 4 == 0
+    possible = [fault for fault in FAULTS if fault != "sender-restart" or sender == "vmalert"]
+    faults = ["storm" if is_memory_tight else "none", *planner.random.choices(possible, k=ROUNDS - 1)]
+    return Plan(sender, is_memory_tight, [planner.round(fault) for fault in faults])

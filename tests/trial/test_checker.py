@@ -1,0 +1,194 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The checker reports each kind of finding in made-up records, and allows what docs/delivery.md allows."""
+
+import math
+import pathlib
+import re
+import unittest
+
+import plan
+import routes
+from checker import Checker
+from record import Checkpoint, Listed, Notification, Record, Span, State
+from routes import Alert
+
+DISK = Alert("DiskFull", "web", "n0", "warning")
+ERRORS = Alert("HighErrors", "web", "n0", "page")
+NODE = Alert("NodeDown", "infra", "n0", "page")
+TEAM = routes.RECEIVERS["team"]
+
+
+class Findings(unittest.TestCase):
+    def setUp(self):
+        self.record = Record(configs=[Span(frozenset(), 0)])
+
+    def fire(self, alert: Alert, start: float = 0, end: float = math.inf) -> None:
+        """The episode begins, and all but its escalation is notified a second later."""
+        self.record.episodes.append(Span(alert, start, end))
+        for destination, _ in routes.targets(frozenset(), alert):
+            if destination not in routes.ESCALATING:
+                self.notify(start + 1, destination, alert)
+
+    def notify(self, at: float, destination: str, alert: Alert, status: str = "firing", key: str = "") -> Notification:
+        start = max((e.start for e in self.record.episodes if e.subject == alert and e.start <= at), default=at)
+        self.record.notifications.append(Notification(
+            at, "am-0", destination, f"group of {alert}", dict(routes.targets(frozenset(), alert))[destination],
+            key or str(at), [Listed(alert, status, start)]))
+        return self.record.notifications[-1]
+
+    def close(self, at: float, alert: Alert) -> None:
+        for destination in ("chat", "ticket"):
+            self.notify(at, destination, alert, "resolved")
+
+    def checkpoint(self, at: float, escalated_before: float = 0) -> dict[Alert, State]:
+        """The API shows the truth, unless the caller changes the result."""
+        states = {e.subject: Checker(self.record).state(e.subject, at) for e in self.record.episodes if e.covers(at, at)}
+        self.record.checkpoints.append(Checkpoint(at, escalated_before, {"am-0": states}))
+        return states
+
+    def expect(self, kind: str = "", *destinations: str) -> None:
+        found = sorted((finding.kind, finding.destination) for finding in Checker(self.record).findings())
+        self.assertEqual(found, [(kind, destination) for destination in sorted(destinations)])
+
+    def test_a_correct_episode(self):
+        self.fire(DISK, end=20)
+        self.checkpoint(10)
+        self.close(21, DISK)
+        self.checkpoint(30)
+        self.expect()
+
+    def test_a_crash_counts_even_after_a_long_stall(self):
+        self.record.episodes.append(Span(DISK, 0))
+        self.checkpoint(100)
+        self.record.stalls.append(Span("am-0", 0, 60))
+        self.record.failures.append((100, "am-0 ended by itself"))
+        self.expect("process", "")
+
+    def test_a_lost_page_unless_inhibited(self):
+        self.record.episodes.append(Span(DISK, 0))
+        self.notify(1, "chat", DISK)
+        self.checkpoint(10)
+        self.expect("lost-page", "mail", "ticket")
+        self.fire(NODE, 5)
+        self.record.checkpoints.clear()
+        self.checkpoint(10)
+        self.expect()
+
+    def test_a_lost_second_episode(self):
+        self.fire(DISK, end=5)
+        self.close(6, DISK)
+        self.record.episodes.append(Span(DISK, 20))
+        self.checkpoint(30)
+        self.expect("lost-page", *TEAM)
+
+    def test_a_lost_backlog(self):
+        self.fire(DISK, end=5)
+        self.close(6, DISK)
+        next(n for n in self.record.notifications if n.destination == "mail").is_accepted = False
+        self.checkpoint(10)
+        self.expect("lost-page", "mail")
+
+    def test_a_page_lost_in_a_new_group(self):
+        self.fire(DISK)
+        self.record.configs = [Span(frozenset(), 0, 5), Span(frozenset({"sub-route"}), 5)]
+        self.checkpoint(10)
+        self.expect("lost-page", *TEAM)
+
+    def test_an_unclosed_incident_unless_muted(self):
+        self.fire(DISK, end=5)
+        self.checkpoint(10)
+        self.expect("unclosed-incident", "chat", "ticket")
+        self.record.silences.append(Span("node=n0", 4))
+        self.expect("unclosed-incident", "ticket")
+
+    def test_an_incident_closed_under_another_key(self):
+        self.fire(DISK, end=5)
+        self.notify(2, "chat", DISK).group_key = "former"
+        self.close(6, DISK)
+        self.checkpoint(10)
+        self.expect("unclosed-incident", "chat")
+
+    def test_a_false_resolution(self):
+        self.fire(DISK)
+        self.notify(5, "chat", DISK, "resolved")
+        self.expect("false-state", "chat")
+
+    def test_firing_after_the_resolution_is_confirmed(self):
+        self.fire(DISK, end=5)
+        self.close(6, DISK)
+        self.checkpoint(10)
+        self.notify(20, "chat", DISK)
+        self.expect("false-state", "chat")
+
+    def test_senders_may_disagree_once(self):
+        self.fire(DISK, end=5)
+        self.notify(6, "chat", DISK, "resolved")
+        self.notify(7, "chat", DISK)
+        self.notify(8, "chat", DISK, "resolved")
+        self.expect()
+        self.notify(9, "chat", DISK)
+        self.expect("false-state", "chat")
+
+    def test_a_silenced_alert_is_notified(self):
+        self.record.episodes.append(Span(DISK, 0))
+        self.record.silences.append(Span("service=web", 0))
+        self.checkpoint(10)
+        self.notify(20, "chat", DISK)
+        self.expect("false-state", "chat")
+
+    def test_a_false_api_response(self):
+        self.fire(DISK)
+        self.checkpoint(10).clear()
+        self.expect("false-state", "")
+
+    def test_a_repeat_only_without_an_acknowledgement(self):
+        self.fire(ERRORS)
+        self.notify(20, "pager", ERRORS)
+        self.expect()
+        self.record.acknowledgements.append(Span(ERRORS, 2))
+        self.checkpoint(10)
+        self.expect("acknowledged-repeat", "pager")
+
+    def test_an_acknowledged_escalation_unless_it_was_under_way(self):
+        self.fire(ERRORS)
+        self.record.acknowledgements.append(Span(ERRORS, 2))
+        self.checkpoint(10, escalated_before=5)
+        self.notify(20, "lead-sms", ERRORS)
+        self.expect("acknowledged-escalation", "lead-sms")
+        self.record.stalls.append(Span("am-0", 9, 19))
+        self.expect()
+
+    def test_a_missing_escalation_after_an_undo(self):
+        self.fire(ERRORS)
+        self.record.acknowledgements.append(Span(ERRORS, 2, 20))
+        self.checkpoint(30, escalated_before=15)
+        self.expect("missing-escalation", *routes.ESCALATING)
+
+    def test_an_early_repeat_is_a_duplicate(self):
+        self.fire(ERRORS)
+        self.notify(3, "pager", ERRORS)
+        self.expect("duplicate", "pager")
+
+    def test_a_duplicate_needs_a_kill_and_the_same_key(self):
+        self.fire(DISK)
+        duplicate = self.notify(10, "chat", DISK, key="1")
+        self.expect("duplicate", "chat")
+        self.record.interruptions.append(Span("am-0", 1.1, 5))
+        self.expect()
+        duplicate.idempotency_key = "another"
+        self.expect("duplicate", "chat")
+
+
+class Plans(unittest.TestCase):
+    def test_a_seed_fixes_the_plan(self):
+        self.assertEqual(plan.make_plan(1), plan.make_plan(1))
+
+    def test_the_fixed_seeds_have_every_sender_and_fault(self):
+        seeds = re.findall(r"foreach\(seed (.*)\)", pathlib.Path(__file__).with_name("CMakeLists.txt").read_text())[0]
+        plans = [plan.make_plan(int(seed)) for seed in seeds.split()]
+        self.assertEqual({p.sender for p in plans}, set(plan.SENDERS))
+        self.assertEqual({round_.fault for p in plans for round_ in p.rounds}, {*plan.FAULTS, "storm", "none"})
+
+
+if __name__ == "__main__":
+    unittest.main()
