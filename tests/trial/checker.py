@@ -4,6 +4,9 @@
 Nothing here is a deadline. What must have happened is judged at checkpoints, for which the trial waits. What must not
 happen is judged against the last checkpoint, at which every peer's API showed the truth: a notification may reflect
 any moment since then.
+
+A thawed peer reads the posts that waited for it, and may notify an episode that has resolved meanwhile as firing once
+more. The checker takes that for the pair that senders who disagree may cause.
 """
 
 from collections import defaultdict
@@ -198,9 +201,17 @@ class Checker:
         if listed.status == "resolved":
             history = self.history(notification.destination, listed.alert, notification.at)
             return [other.status for n, other in history if n.group_key == notification.group_key][-1:] == ["firing"]
-        previous = self.previous(notification)
-        return not previous or not any(other.status == "firing" and self.episode_of(other) is self.episode_of(listed)
-                                       for other in previous.alerts)
+        previous, episode = self.previous(notification), self.episode_of(listed)
+        is_known = previous and any(other.status == "firing" and self.episode_of(other) is episode for other in previous.alerts)
+        return not is_known or self.may_be_contested(notification, listed)
+
+    def may_be_contested(self, notification: Notification, listed: Listed) -> bool:
+        """Without send_resolved, the pair of a contested episode is one more "firing" after a first that may be late."""
+        episode = self.episode_of(listed)
+        if notification.destination not in routes.WITHOUT_RESOLVED or not episode or notification.at < episode.end:
+            return False
+        return sum(n.at > episode.end and n.group_key == notification.group_key
+                   for n, _ in self.history(notification.destination, listed.alert, notification.at)) <= 1
 
     def is_repeat_due(self, notification: Notification) -> bool:
         previous = self.previous(notification)

@@ -129,6 +129,13 @@ class Findings(unittest.TestCase):
         self.notify(9, "chat", DISK)
         self.expect("false-state", "chat")
 
+    def test_a_disagreement_without_send_resolved(self):
+        self.fire(DISK, end=0.5)
+        self.notify(7, "mail", DISK)
+        self.expect()
+        self.notify(9, "mail", DISK)
+        self.expect("duplicate", "mail")
+
     def test_a_silenced_alert_is_notified(self):
         self.record.episodes.append(Span(DISK, 0))
         self.record.silences.append(Span("service=web", 0))
