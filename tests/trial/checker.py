@@ -30,6 +30,9 @@ class Finding(NamedTuple):
     destination: str = ""
     alerts: tuple[Alert, ...] = ()
 
+    def __str__(self) -> str:
+        return " ".join(filter(None, (f"{self.kind}:", self.destination, *map(str, self.alerts), self.text)))
+
 
 def overlap(spans: list[Span], since: float, until: float) -> bool:
     return any(span.overlaps(since, until) for span in spans)

@@ -9,40 +9,41 @@ import argparse
 import contextlib
 import functools
 import http.client
+import math
 import multiprocessing
 import os
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
+from datetime import datetime, timezone
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "e2e"))
 
 import harness  # noqa: E402
-from checker import Checker, Finding  # noqa: E402
-from plan import make_plan  # noqa: E402
+from checker import Checker  # noqa: E402
+from plan import ALERTS, make_plan  # noqa: E402
 from record import Record  # noqa: E402
+from routes import Alert  # noqa: E402
 from trial import Trial  # noqa: E402
 
 FINDINGS_SHOWN = 10
 
 
-def timeline(record: Record, finding: Finding) -> list[tuple[float, str]]:
-    """What happened until the finding, without the alerts and destinations that it is not about."""
-    names = [str(alert) for alert in finding.alerts] + ["NodeDown"]
-    lines = [(at, text) for at, text in record.steps if "/" not in text or any(name in text for name in names)]
+def timeline(record: Record, alerts: Collection[Alert], destination: str = "", until: float = math.inf) -> str:
+    """The faults, and what concerns these alerts at one destination or at all."""
+    others = [str(other) for other in ALERTS if not any(other == alert or other.inhibits(alert) for alert in alerts)]
+    lines = [(at, text) for at, text in record.steps if not any(other in text for other in others)]
     lines += [(checkpoint.at, "checkpoint") for checkpoint in record.checkpoints]
     lines += [(stall.start, f"{stall.subject} stalls for {stall.end - stall.start:.1f} s") for stall in record.stalls]
     lines += [(n.at, f"  {n}") for n in record.notifications
-              if finding.destination in ("", n.destination) and any(listed.alert in finding.alerts for listed in n.alerts)]
-    return sorted(line for line in lines if line[0] <= finding.at)
+              if destination in ("", n.destination) and any(listed.alert in alerts for listed in n.alerts)]
+    return "\n".join(f"{clock(at)} {text}" for at, text in sorted(lines) if at <= until)
 
 
-def describe(record: Record, findings: list[Finding], began: float) -> list[str]:
-    lines = [f"{f.at - began:7.2f} {f.kind}: {' '.join(filter(None, (f.destination, *map(str, f.alerts), f.text)))}"
-             for f in findings[:FINDINGS_SHOWN]]
-    lines.append(f"The timeline of the first of {len(findings)} findings:")
-    return lines + [f"{at - began:7.2f} {text}" for at, text in timeline(record, findings[0])]
+def clock(at: float) -> str:
+    """The time of day in UTC, as the logs of the programs have it."""
+    return datetime.fromtimestamp(at, timezone.utc).time().isoformat("milliseconds")
 
 
 @contextlib.contextmanager
@@ -66,11 +67,14 @@ def run(seed: int, programs: str, keep: bool) -> tuple[bool, str]:
     if not checker.is_conclusive():
         lines.append(f"SKIPPED: seed {seed} is only checked for crashes, since the machine stalled for too long")
     if findings:
-        lines += describe(record, findings, began)
-        lines.append(f"Replay: {os.path.relpath(__file__)} --bin {programs} --keep {seed}")
+        first = findings[0]
+        lines += [f"{clock(finding.at)} {finding}" for finding in findings[:FINDINGS_SHOWN]]
+        lines += [f"The timeline of the first of {len(findings)} findings:",
+                  timeline(record, first.alerts, first.destination, first.at),
+                  f"Replay: {os.path.abspath(__file__)} {seed} --bin {world.programs} --keep"]
     if keep:
-        import pickle; pickle.dump((record, began), open(world.folder + "/record", "wb"))  # DEBUG
-        lines.append(f"The logs are in {world.folder}")
+        world.write("timeline", timeline(record, ALERTS) + "\n")
+        lines.append(f"The logs and the whole timeline are in {world.folder}")
     return not findings, "\n".join(lines)
 
 

@@ -40,7 +40,7 @@ def run_script(record: Record, peer: Alertmanager, closing: threading.Event) -> 
 
 
 class Datasource(http.server.ThreadingHTTPServer):
-    """Each firing alert is a series with its name. vmalert queries these, and Prometheus scrapes them."""
+    """Each alert is a series that is 1 while it fires. vmalert queries these, and Prometheus scrapes them."""
 
     def __init__(self, record: Record):
         super().__init__(("127.0.0.1", 0), Query)
@@ -64,13 +64,17 @@ class Query(http.server.BaseHTTPRequestHandler):
         return [episode.subject for episode in self.server.record.episodes if episode.covers(at, at)]
 
     def do_GET(self) -> None:
-        self.respond("".join(f'{a.alertname}{{service="{a.service}",node="{a.node}",severity="{a.severity}"}} 1\n'
-                             for a in self.firing(time.time())))
+        """Samples have timestamps, so that a scrape that times out does not make them stale and resolve their alerts."""
+        now = time.time()
+        firing = self.firing(now)
+        self.respond("".join(f'{a.alertname}{{service="{a.service}",node="{a.node}",severity="{a.severity}"}} '
+                             f'{int(a in firing)} {math.ceil(now * 1000)}\n' for a in ALERTS))
 
     def do_POST(self) -> None:
         parameters = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(self.path).query))
         at = datetime.fromisoformat(parameters["time"]).timestamp()
-        result = [{"metric": a._asdict(), "value": [at, "1"]} for a in self.firing(at) if a.alertname == parameters["query"]]
+        name = parameters["query"].split()[0]
+        result = [{"metric": alert._asdict(), "value": [at, "1"]} for alert in self.firing(at) if alert.alertname == name]
         self.respond(json.dumps({"status": "success", "data": {"resultType": "vector", "result": result}}))
 
     def respond(self, body: str) -> None:
@@ -88,7 +92,7 @@ class Evaluator(Process):
 
     def __init__(self, world: World, name: str, kind: str, datasource: Datasource, peers: list[str]):
         self.address = f"127.0.0.1:{free_port()}"
-        rules = [{"alert": alertname, "expr": alertname} for alertname in sorted({alert.alertname for alert in ALERTS})]
+        rules = [{"alert": alertname, "expr": f"{alertname} == 1"} for alertname in sorted({alert.alertname for alert in ALERTS})]
         rules_path = world.write(f"{name}.rules", json.dumps({"groups": [{"name": "trial", "interval": "1s", "rules": rules}]}))
         resend = f"{LIFETIME_SECONDS // 4}s"
         if kind == "vmalert":
