@@ -222,10 +222,19 @@ class Checker:
                     notification.at - previous.at >= routes.REPEAT_SECONDS - TRANSIT_SECONDS)
 
     def may_duplicate(self, notification: Notification) -> bool:
-        """G6's exceptions: a stall, or the same idempotency key where a peer died or paused during one of the requests."""
+        """G6's exceptions: a stall, or a request under way when its peer died or paused.
+
+        Such a request is repeated with the same idempotency key, unless the group's alerts have changed since.
+        """
         if overlap(self.record.stalls, notification.at - RECOVERY_SECONDS, notification.at):
             return True
+        previous = self.previous(notification)
+        if previous and self.is_interrupted(previous) and set(previous.alerts) != set(notification.alerts):
+            return True
         copies = [n for n in self.accepted if n.at <= notification.at and n.idempotency_key == notification.idempotency_key]
-        return len(copies) > 1 and any(
-            span.subject == n.peer and span.overlaps(n.at - TRANSIT_SECONDS, n.at + TRANSIT_SECONDS)
-            for n in copies for span in self.record.interruptions)
+        return len(copies) > 1 and any(map(self.is_interrupted, copies))
+
+    def is_interrupted(self, notification: Notification) -> bool:
+        """Whether its peer was killed or frozen around its arrival."""
+        spans = [span for span in self.record.interruptions if span.subject == notification.peer]
+        return overlap(spans, notification.at - TRANSIT_SECONDS, notification.at + TRANSIT_SECONDS)

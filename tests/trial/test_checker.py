@@ -185,6 +185,15 @@ class Findings(unittest.TestCase):
         duplicate.idempotency_key = "another"
         self.expect("duplicate", "chat")
 
+    def test_an_interrupted_request_has_another_key_for_other_alerts(self):
+        other = DISK._replace(node="n1")
+        self.record.episodes += [Span(DISK, 0), Span(other, 0, 2)]
+        self.notify(1, "mail", DISK).alerts.append(Listed(other, "firing", 0))
+        self.notify(10, "mail", DISK)
+        self.expect("duplicate", "mail")
+        self.record.interruptions.append(Span("am-0", 1.1, 5))
+        self.expect()
+
 
 class Plans(unittest.TestCase):
     def test_a_seed_fixes_the_plan(self):
