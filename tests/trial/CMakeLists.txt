@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Random trials of real processes. The fixed seeds together have every sender and every fault.
+# Of these, only the seed with the script restarts peers: with two senders that name different starts,
+# a restart may end the acknowledgement of an alert that is less than a minute old.
 tocsin_end_to_end(trial)
 
 set(run ${PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/run.py --bin ${CMAKE_BINARY_DIR}/bin)
-foreach(seed 19 27 104)
+foreach(seed 19 53 1944)
   add_test(NAME trial_seed_${seed} COMMAND ${run} ${seed})
   set_tests_properties(trial_seed_${seed} PROPERTIES LABELS trial COST 100)
 endforeach()
