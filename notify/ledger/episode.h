@@ -12,9 +12,35 @@
 //    ▼         OWED_RESOLVED          OPEN ─────────────────┘  │ SUPPRESSED
 //   UNSENT           └──────────── delivered as firing ────────┘
 //
-// An unmuted firing alert leads from every state but SENT to OWED. A resolution leads straight to
-// CLOSED without send_resolved, and to SUPPRESSED while the alert is muted. A silence cancels what
-// is owed; an inhibition or a time interval only postpones it.
+// The first row that fits decides, and test_episode.c has cases for each. "Owed" is OWED or
+// OWED_RESOLVED, and "shown" is SENT, OPEN, RESOLVING or SUPPRESSED.
+//
+//      state        a flush sees the alert                            result
+// E1   owed         silenced, or resolved too long ago or when sent   nothing is owed; next row
+// E2   resolved     firing, by a copy older than the resolution       unchanged
+// E3   SENT         firing anew, after an acknowledged episode        OWED
+// E4   SENT         firing                                            SENT
+// E5   not owed     firing, but muted or unconfirmed                  OPEN if a resolution was due
+// E6   any          firing                                            OWED
+// E7   owed         resolved                                          OWED_RESOLVED
+// E8   any          resolved, but unconfirmed or an earlier episode   unchanged
+// E9   NONE         resolved                                          UNSENT
+// E10  shown        resolved, and send_resolved is off                CLOSED
+// E11  shown        resolved while muted, or too long ago             SUPPRESSED
+// E12  shown        resolved; only a silence cancels RESOLVING        RESOLVING
+//
+//      state        a request lists the alert                         result
+// E13  any          as newly firing, and is accepted                  SENT; RESOLVING if it is over
+// E14  SENT         as still firing, and is accepted                  SENT, with its startsAt
+// E15  any          as resolved, and is accepted                      CLOSED, unless it fired since
+// E16  SENT         not, because it is muted, and is accepted         OPEN
+// E17  any          as newly firing, and gets no response             the destination may show it
+//
+//      state        a log entry has                                   result
+// E18  any          the alert without an episode                      the current one; next row
+// E19  any          a state that is not older                         that state
+// E20  any          an older state                                    unchanged
+// E21  owed         (this peer writes the entry)                      OPEN if shown, else omitted
 //
 // Every function here is pure: one per input, without clock, I/O or allocation.
 #pragma once

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+// The rows of episode.h. A case has an episode, an input at second 100, and the result.
+//
+// An episode is its state and then words: s10 is its startsAt (s-: unknown), t20 its time `at`,
+// "open" is may_be_open, and "new", "same" or "relisted" its origin. An input is one of:
+//
+//   fires, resolved         a flush sees the alert; the result ends with the alert's role
+//   delivered, unanswered   a request with the alert in a role, which was planned at second 50
+//   a state                 a peer's log entry has that episode
+//
+// An alert has startsAt s, endsAt e, the time of its change t, and its arrival u.
+#include "notify/ledger/episode.h"
+#include "tests/support/check.h"
+
+#define NOW        100
+#define PLANNED_AT 50
+
+static const struct {
+    const char *row, *before, *input, *after;
+} CASES[] = {
+    {"E1", "OWED s10 t20", "fires s10 t20 silenced", "NONE MUTED"},
+    {"E1: too old", "OWED s10 t20", "resolved s10 t30", "UNSENT s10 t30 RESOLVED given-up"},
+    {"E1: sent before", "OWED s10 t20 relisted open", "resolved s10 t90",
+     "RESOLVING s10 t90 relisted open NEW_RESOLVED"},
+    {"E2", "CLOSED s10 t30", "fires s10 t20 u25", "CLOSED s10 t30 OMITTED"},
+    {"E3", "SENT s10 t20", "fires s40 t45 follows", "OWED s40 t45 new open NEW_FIRING"},
+    {"E4", "SENT s10 t20", "fires s40 t45", "SENT s10 t20 FIRING"},
+    {"E4: the start becomes known", "SENT s- t20", "fires s10 t15", "SENT s10 t20 FIRING"},
+    {"E5", "NONE", "fires s10 t20 silenced", "NONE MUTED"},
+    {"E5: unconfirmed", "NONE", "fires s10 t20 unconfirmed", "NONE OMITTED"},
+    {"E5: the resolution is void", "RESOLVING s10 t30", "fires s40 t45 silenced",
+     "OPEN s10 t30 new MUTED"},
+    {"E6", "NONE", "fires s10 t20", "OWED s10 t20 NEW_FIRING"},
+    {"E6: a later start", "CLOSED s10 t30", "fires s40 t45", "OWED s40 t45 new NEW_FIRING"},
+    {"E6: the same start", "CLOSED s10 t30", "fires s10 t45", "OWED s10 t45 same NEW_FIRING"},
+    {"E6: only a peer saw it resolve", "CLOSED s10 t30", "fires s10 t20",
+     "OWED s10 t31 relisted NEW_FIRING"},
+    {"E6: still shown", "RESOLVING s10 t30", "fires s40 t45", "OWED s40 t45 new open NEW_FIRING"},
+    {"E6: left out", "OPEN s10 t30 relisted", "fires s10 t20",
+     "OWED s10 t31 relisted open NEW_FIRING"},
+    {"E6: still owed", "OWED_RESOLVED s10 t20", "fires s40 t45 inhibited",
+     "OWED s40 t45 new MUTED"},
+    {"E7", "OWED s10 t20", "resolved s10 t90", "OWED_RESOLVED s10 t20 LATE_FIRING"},
+    {"E8", "NONE", "resolved s10 t90 unconfirmed", "NONE OMITTED"},
+    {"E8: sent", "SENT s10 t20", "resolved s10 t90 unconfirmed", "SENT s10 t20 OMITTED"},
+    {"E8: a later episode", "SENT s40 t45", "resolved s10 e30 t30", "SENT s40 t45 OMITTED"},
+    {"E9", "NONE", "resolved s10 t90", "UNSENT s10 t90 RESOLVED"},
+    {"E8: without send_resolved", "SENT s10 t20", "resolved s10 t90 unconfirmed unwanted",
+     "SENT s10 t20 OMITTED"},
+    {"E10", "SENT s10 t20", "resolved s10 t90 unwanted", "CLOSED s10 t90 UNWANTED"},
+    {"E11", "SENT s10 t20", "resolved s10 t90 silenced", "SUPPRESSED s10 t90 MUTED"},
+    {"E11: too old", "RESOLVING s5 t10", "resolved s5 t10", "SUPPRESSED s5 t10 OMITTED given-up"},
+    {"E11: safe mode", "SENT s10 t20", "resolved s10 t90 local", "SUPPRESSED s10 t90 OMITTED"},
+    {"E12", "SENT s10 t20", "resolved s10 t90", "RESOLVING s10 t90 NEW_RESOLVED"},
+    {"E12: postponed", "RESOLVING s10 t90", "resolved s10 t90 inhibited",
+     "RESOLVING s10 t90 MUTED"},
+    {"E13", "OWED s10 t20", "delivered NEW_FIRING s10", "SENT s10 t50"},
+    {"E13: resolved meanwhile", "OWED_RESOLVED s10 t20", "delivered LATE_FIRING s10",
+     "RESOLVING s10 t50"},
+    {"E13: a later episode", "OWED s55 t60", "delivered NEW_FIRING s10", "OWED s55 t60 open"},
+    {"E13: closed by a peer", "CLOSED s10 t40", "delivered NEW_FIRING s10", "RESOLVING s10 t50"},
+    {"E14", "SENT s10 t20", "delivered FIRING s40", "SENT s40 t50"},
+    {"E14: an earlier one was closed", "CLOSED s10 t30", "delivered FIRING s40", "SENT s40 t50"},
+    {"E15", "RESOLVING s10 t40", "delivered NEW_RESOLVED s10", "CLOSED s10 t50"},
+    {"E15: a later one is owed", "OWED s55 t60 open", "delivered NEW_RESOLVED s10", "OWED s55 t60"},
+    {"E15: a peer sent firing", "SENT s55 t60", "delivered NEW_RESOLVED s10",
+     "OPEN s55 t60 relisted"},
+    {"E16", "SENT s10 t20", "delivered MUTED s10", "OPEN s10 t50 relisted"},
+    {"E17", "OWED s10 t20", "unanswered NEW_FIRING s10", "OWED s10 t20 open"},
+    {"E17: silenced meanwhile", "NONE", "unanswered NEW_FIRING s10", "OPEN s10 t50"},
+    {"E17: not listed as firing", "UNSENT s10 t20", "unanswered RESOLVED s10", "UNSENT s10 t20"},
+    {"E18", "CLOSED s10 t30", "SENT s- t25", "SENT s- t31 same"},
+    {"E18: the start stays", "SENT s10 t20", "CLOSED s- t30", "CLOSED s10 t30"},
+    {"E18: a later one is owed", "OWED s40 t45 new", "SENT s- t20", "OWED s40 t45 new open"},
+    {"E18: owed and sent", "OWED s10 t20", "SENT s- t25", "SENT s10 t25"},
+    {"E19", "NONE", "SENT s10 t20", "SENT s10 t20"},
+    {"E19: a later episode", "CLOSED s10 t30", "SENT s40 t45", "SENT s40 t45 new"},
+    {"E19: left out", "SENT s10 t20", "OPEN s10 t30 relisted", "OPEN s10 t30 relisted"},
+    {"E19: resolved here", "OWED_RESOLVED s10 t20", "SENT s10 t25", "RESOLVING s10 t25"},
+    {"E19: closed", "RESOLVING s10 t30", "CLOSED s10 t25", "CLOSED s10 t25"},
+    {"E20", "SENT s40 t45", "CLOSED s10 t30", "SENT s40 t45"},
+    {"E20: closed here", "CLOSED s10 t30", "OPEN s10 t40", "CLOSED s10 t30"},
+    {"E20: owed", "OWED s40 t45 new", "SENT s10 t20", "OWED s40 t45 new open"},
+    {"E20: sent and left out", "OWED s10 t20", "OPEN s10 t30 relisted",
+     "OWED s10 t20 relisted open"},
+    {"E21", "OWED s10 t20 open", "logged", "OPEN s10 t20 open"},
+    {"E21: not sent", "UNSENT s10 t20", "logged", "NONE"},
+};
+
+// In the order of their enums.
+static const char *const STATES[] = {"NONE",      "OWED",       "OWED_RESOLVED", "SENT",  "OPEN",
+                                     "RESOLVING", "SUPPRESSED", "CLOSED",        "UNSENT"};
+static const char *const ORIGINS[] = {"", "new", "same", "relisted"};
+static const char *const ROLES[] = {"NEW_FIRING", "LATE_FIRING", "NEW_RESOLVED",
+                                    "FIRING",     "RESOLVED",    "UNWANTED",
+                                    "MUTED",      "DEFERRED",    "OMITTED"};
+
+static bool has_word(const char *text, const char *wanted)
+{
+    for (str rest = str_c(text), word; rest.n > 0;) {
+        str_cut(rest, ' ', &word, &rest);
+        if (str_eq(word, str_c(wanted)))
+            return true;
+    }
+    return false;
+}
+
+// The index of the word that the text has; 0: none.
+static unsigned choice(const char *text, const char *const *words, unsigned count)
+{
+    while (--count > 0 && !has_word(text, words[count]))
+        continue;
+    return count;
+}
+
+static time_ns time_named(const char *text, char letter, time_ns otherwise)
+{
+    int64_t seconds;
+    for (str rest = str_c(text), word; rest.n > 0;) {
+        str_cut(rest, ' ', &word, &rest);
+        if (word.p[0] == letter && str_to_i64(str_skip(word, 1), &seconds))
+            return DUR_SECONDS(seconds);
+    }
+    return otherwise;
+}
+
+static struct ledger_episode episode_of(const char *text)
+{
+    return (struct ledger_episode){.starts_at = time_named(text, 's', TIME_UNSET),
+                                   .at = time_named(text, 't', 0),
+                                   .state = choice(text, STATES, ARRAY_LEN(STATES)),
+                                   .origin = choice(text, ORIGINS, ARRAY_LEN(ORIGINS)),
+                                   .may_be_open = has_word(text, "open")};
+}
+
+static struct notify_alert alert_of(const char *text)
+{
+    static const char *const EVIDENCE[] = {"", "restored", "unconfirmed", "local"};
+    static const char *const MUTES[] = {"", "inhibited", "silenced"};
+    return (struct notify_alert){.starts_at.t = time_named(text, 's', TIME_UNSET),
+                                 .ends_at.t = time_named(text, 'e', TIME_UNSET),
+                                 .changed_at = time_named(text, 't', 0),
+                                 .updated_at = time_named(text, 'u', DUR_SECONDS(NOW)),
+                                 .is_resolved = has_word(text, "resolved"),
+                                 .follows_acknowledged = has_word(text, "follows"),
+                                 .evidence = choice(text, EVIDENCE, ARRAY_LEN(EVIDENCE)),
+                                 .mute = choice(text, MUTES, ARRAY_LEN(MUTES)),
+                                 .role = choice(text, ROLES, ARRAY_LEN(ROLES))};
+}
+
+static void put_episode(struct buf *out, const struct ledger_episode *e)
+{
+    buf_put(out, str_c(STATES[e->state]));
+    if (e->state == EPISODE_NONE)
+        return;
+    if (e->starts_at == TIME_UNSET)
+        buf_put(out, S(" s-"));
+    else
+        buf_printf(out, " s%lld", (long long)(e->starts_at / DUR_SECONDS(1)));
+    buf_printf(out, " t%lld%s%s%s", (long long)((e->at + DUR_SECONDS(1) - 1) / DUR_SECONDS(1)),
+               e->origin ? " " : "", ORIGINS[e->origin], e->may_be_open ? " open" : "");
+}
+
+static void play(struct ledger_episode e, const char *input, struct buf *out)
+{
+    const struct episode_policy policy = {.send_resolved = !has_word(input, "unwanted"),
+                                          .firing_owed_max = DUR_SECONDS(60),
+                                          .resolved_owed_max = DUR_SECONDS(80)};
+    const struct notify_alert a = alert_of(input);
+    bool is_flush = a.is_resolved || has_word(input, "fires"), is_given_up = false;
+    if (is_flush)
+        is_given_up = !episode_observe(&e, &a, &policy, DUR_SECONDS(NOW));
+    else if (has_word(input, "delivered"))
+        episode_delivered(&e, &a, DUR_SECONDS(PLANNED_AT));
+    else if (has_word(input, "unanswered"))
+        episode_unanswered(&e, &a, DUR_SECONDS(PLANNED_AT));
+    else if (has_word(input, "logged"))
+        e.state = episode_logged_state(&e);
+    else
+        episode_merge(&e, episode_of(input));
+    put_episode(out, &e);
+    if (is_flush)
+        buf_printf(out, " %s%s", ROLES[episode_role(&e, &a, &policy)],
+                   is_given_up ? " given-up" : "");
+}
+
+static void each_row_decides_as_the_table_says(UNUSED void **state)
+{
+    size_t failed = 0;
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        defer(buf_done) struct buf after = {0};
+        play(episode_of(CASES[i].before), CASES[i].input, &after);
+        if (!str_eq(buf_str(&after), str_c(CASES[i].after))) {
+            print_error("%s: expected \"%s\", got \"%.*s\"\n", CASES[i].row, CASES[i].after,
+                        STR(buf_str(&after)));
+            failed++;
+        }
+    }
+    assert_int_equal(failed, 0);
+}
+
+int test_episode(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_decides_as_the_table_says)};
+    return run_group("episode", tests);
+}
