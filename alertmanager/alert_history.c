@@ -11,16 +11,19 @@ struct item {
     struct alert_history history;
 };
 
+static time_ns implied_version(const struct alert *a)
+{
+    return MIN(a->starts_at.t, a->updated_at);
+}
+
 struct alert_history alert_history_implied(const struct alert *a)
 {
     struct alert_history h = {
-        .version = a ? a->starts_at.t : TIME_UNSET,
+        .version = a ? implied_version(a) : TIME_UNSET,
         .phase = PHASE_FIRING,
         .resolved_at = TIME_UNSET,
         .promised_until = TIME_UNSET,
-        .firing_seen_at = TIME_UNSET,
         .resolution_seen_at = TIME_UNSET,
-        .late_posts_until = TIME_UNSET,
         .remembered_until = TIME_UNSET,
     };
     if (a && alert_is_resolution(a)) {
@@ -33,7 +36,7 @@ struct alert_history alert_history_implied(const struct alert *a)
 
 bool alert_history_is_implied(const struct alert_history *h, const struct alert *a)
 {
-    return h->phase == PHASE_FIRING && h->version == a->starts_at.t && h->clock_shift == 0 &&
+    return h->phase == PHASE_FIRING && h->version == implied_version(a) && h->clock_shift == 0 &&
            h->resolved_at == TIME_UNSET && h->remembered_until == TIME_UNSET &&
            !alert_is_resolution(a);
 }
@@ -108,11 +111,10 @@ void alert_histories_drop_alert(struct alert_histories *all, const struct labels
     struct item *item = find(all, labels->fingerprint);
     if (!item)
         return;
-    if (!alert_history_has_resolution(&item->history)) {
+    if (item->history.phase != PHASE_RESOLVED) {
         remove_item(all, item);
         return;
     }
-    item->history.phase = PHASE_RESOLVED;
     set_tombstone(all, item,
                   CLAMP(item->history.promised_until, add_saturated(now, TOMBSTONE_KEPT_MIN),
                         add_saturated(now, TOMBSTONE_KEPT_MAX)));

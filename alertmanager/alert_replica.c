@@ -10,8 +10,8 @@ enum {
     FLAG_ONLY_COMPARED = 1,
     FLAG_REMEMBERED = 2,
     FLAG_EXPIRED = 4,
-    FLAG_RESOLUTION = 8, // the times of a resolution and of a contest follow
-    FLAG_SPACING_MEASURED = 16,
+    FLAG_RESOLUTION = 8, // the times of a resolution follow
+    // 16 is written by earlier releases only
     FLAG_ROLLOUT = 32,
     FLAGS_KNOWN = 63,
 };
@@ -29,8 +29,7 @@ static uint8_t flags_of(const struct alert_replica *r)
     const struct alert_history *h = &r->history;
     return (r->is_only_compared ? FLAG_ONLY_COMPARED : 0) | (r->is_rollout ? FLAG_ROLLOUT : 0) |
            (a->is_remembered ? FLAG_REMEMBERED : 0) | (a->has_expired ? FLAG_EXPIRED : 0) |
-           (h->resolution_seen_at != TIME_UNSET ? FLAG_RESOLUTION : 0) |
-           (h->is_spacing_measured ? FLAG_SPACING_MEASURED : 0);
+           (h->resolution_seen_at != TIME_UNSET ? FLAG_RESOLUTION : 0);
 }
 
 void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct buf *out)
@@ -49,9 +48,9 @@ void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct b
     if (head[1] & FLAG_RESOLUTION) {
         put_time(out, h->resolved_at);
         put_time(out, h->promised_until);
-        put_time(out, h->firing_seen_at);
+        put_time(out, TIME_UNSET); // unused
         put_time(out, h->resolution_seen_at);
-        put_time(out, h->spacing);
+        put_time(out, 0); // unused
     }
     alert_record_encode(&posted, 0, out);
 }
@@ -73,10 +72,9 @@ static void take_resolution(struct cursor *c, dur_ns skew, time_ns now, struct a
 {
     h->resolved_at = take_time(c);
     h->promised_until = take_time(c);
-    h->firing_seen_at = take_arrival(c, skew, now);
+    take_time(c);
     h->resolution_seen_at = take_arrival(c, skew, now);
-    dur_ns spacing = take_time(c);
-    h->spacing = CLAMP(spacing, 0, CONTEST_SPACING_MAX);
+    take_time(c);
 }
 
 // Where the clocks agree, endsAt stays the sender's to the nanosecond. An alert that was over when
@@ -109,8 +107,7 @@ bool alert_replica_decode(const struct alert_replica_reader *reader, str record,
     struct alert_history h = alert_history_implied(NULL);
     uint64_t routes = cursor_u64le(&c);
     dur_ns skew = sub_saturated(reader->epoch, take_time(&c));
-    h.phase = (enum alert_phase)phase;
-    h.is_spacing_measured = flags & FLAG_SPACING_MEASURED;
+    h.phase = phase == PHASE_RESOLVED ? PHASE_RESOLVED : PHASE_FIRING;
     h.version = take_time(&c);
     h.clock_shift = take_time(&c);
     uint64_t age_ms = cursor_uvarint(&c);
@@ -121,7 +118,7 @@ bool alert_replica_decode(const struct alert_replica_reader *reader, str record,
     if (!alert_record_decode(cursor_rest(&c), reader->scratch, &r, err))
         return false;
     if (r.is_removed || h.version == TIME_UNSET || r.draft.starts_at.t == TIME_UNSET ||
-        (alert_history_has_resolution(&h) && h.resolved_at == TIME_UNSET))
+        (h.phase == PHASE_RESOLVED && h.resolved_at == TIME_UNSET))
         return err_set(err, ERR_SYNTAX, "malformed replicated alert");
     struct labels *labels = alert_draft_labels(reader->labels, &r.draft);
     const struct alert *known = reader->alerts ? alerts_find(reader->alerts, labels) : NULL;

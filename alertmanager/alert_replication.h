@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_replication.h: Tocsin peers share their alerts, so that a sender may post to any one.
 //
-//   post ─► alerts ── start, resolution, contest ──► channel ─► peers: merge, and relay what is new
+//   post ─► alerts ── a start or a resolution ─────► channel ─► peers: merge, and relay what is new
 //             └────── endsAt comes near ─── query ─► channel ─► peers: respond if theirs is later
 //
 // A plain resend is not sent on, so senders that post to every peer cause no traffic between them.

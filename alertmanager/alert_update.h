@@ -1,25 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_update.h: what a post, or a peer's replica, makes of the known state of a label set.
 //
-// Posts follow upstream's merge (alert_merge), with three additions:
+// docs/delivery.md has the principles. In short, one sender is believed as upstream believes it,
+// and no rule estimates how often a sender posts. A report is a post that has not expired; a
+// resolution is one whose endsAt has passed. The first row that fits decides, and
+// test_alert_update.c has cases for each.
 //
-// - Observed beats remembered. A remembered post extends an episode, and never starts it again.
-// - A resent resolution does not end a later episode.
-// - A firing report after the episode's resolution makes the episode contested. A further
-//   resolution then only brings endsAt forward, to twice the spacing of the firing reports.
+//     state        post                                                     result
+// P1  any          its request began before that of an opposite post        ignored
+//
+// F1  resolved by  a report of that episode without a later endsAt, soon    ignored
+//     a peer only  after it, after a pause, or by a clock that is behind
+// F2  any          a remembered report of an episode that is over           ignored
+// F3  firing       a report                                                 merged as upstream
+// F4  not firing   a report                                                 fires
+//
+// R1  paused       it may be a report that expired in the socket            ignored
+// R2  restored     a resolution that does not bring endsAt forward          as R8
+// R3  firing       the same                                                 ignored
+// R4  firing       a resolution from before startsAt, or one that counted   ignored
+//                  before a later endsAt came; unless a time is missing
+// R5  firing       a remembered resolution from before an observed report   ignored
+// R6  firing       a resolution                                             resolves
+// R7  resolved     a later one that is remembered, or cuts no report short  ignored
+// R8  not firing   a resolution                                             stored; no new version
 //
 // Replicas are merged by a total order: version, then endsAt, then content. The merge is therefore
 // commutative, associative and idempotent. A peer whose own sender has reported something that the
-// winner lacks applies that report again, which makes a higher version.
+// winner lacks applies that post again, which makes a higher version.
+//
+//     state        replica                                                  result
+// M1  restored     it fires, or ends no earlier than the restored episode   taken
+// M2  any          it is lower or equal                                     the known state stays
+// M3  posted here  it fires, by a report from before the local resolution   taken; posted again
+// M4  posted here  it is over, since before the local report                taken; posted again
+// M5  posted here  it fires with a later start or an earlier end            taken; local times stay
+// M6  any          it is higher                                             taken
 //
 // These functions use no clock and no I/O. alert_update.c has posts, alert_update_replica.c
 // replicas.
 #pragma once
 #include "alertmanager/alert_history.h"
 
-#define CONTEST_SPACING_MAX                                                                        \
-    DUR_MINUTES(5) // senders whose reports lie further apart do not disagree
-#define LATE_POST_MAX   DUR_MINUTES(1)
+#define LATE_POST_MAX   DUR_SECONDS(5)
 #define CLOCK_TOLERANCE DUR_SECONDS(1) // peers' clocks that differ by less count as equal
 
 struct alert_update {
@@ -27,7 +50,8 @@ struct alert_update {
     struct alert_history history; // of `known`, and afterwards of the result
     struct alert *next;           // the update's own; may be changed or replaced
     time_ns now;
-    time_ns expired_until; // see alert_is_over
+    time_ns expired_until;  // see alert_is_over
+    time_ns resuming_until; // a post that was read before it may have waited through a pause
 };
 
 enum post_effect {

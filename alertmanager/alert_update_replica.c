@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a peer's replica makes of the known state.
+// What a peer's replica makes of the known state. The numbers are the rows in alert_update.h.
 #include "alertmanager/alert_update.h"
-#include "base/core/invariant.h"
 
 #define COMPARE(a, b) (((a) > (b)) - ((a) < (b)))
 
@@ -17,10 +16,8 @@ struct state {
 // by some peer's clock, and orders nothing.
 static int compare_ends(struct state a, struct state b)
 {
-    if (a.history->phase == PHASE_RESOLVED || b.history->phase == PHASE_RESOLVED)
-        return COMPARE(a.history->phase != PHASE_RESOLVED, b.history->phase != PHASE_RESOLVED);
-    if (!invariant(a.alert && b.alert)) // a tombstone is resolved
-        return COMPARE(a.alert != NULL, b.alert != NULL);
+    if (a.history->phase == PHASE_RESOLVED || b.history->phase == PHASE_RESOLVED) // or a tombstone
+        return COMPARE(a.history->phase, b.history->phase);
     int order = COMPARE(alert_posted_end(a.alert, a.history), alert_posted_end(b.alert, b.history));
     dur_ns later_by = sub_saturated(alert_promised_end(a.alert), alert_promised_end(b.alert));
     if (order != 0)
@@ -39,7 +36,6 @@ static int compare(struct state a, struct state b)
 {
     int order = COMPARE(a.history->version, b.history->version);
     order = order ? order : compare_ends(a, b);
-    order = order ? order : COMPARE(a.history->phase, b.history->phase);
     order = order ? order : COMPARE(a.history->resolved_at, b.history->resolved_at);
     if (order || !a.alert || !b.alert)
         return order;
@@ -109,17 +105,18 @@ static void apply_own_report(struct alert_update *u, const struct alert_history 
         bool is_known = own->is_restored && own->ends_at.t <= h->resolved_at;
         if (is_firing && !is_known &&
             (own->updated_at > u->next->updated_at || u->next->is_remembered))
-            repost_own(u, own_history);
+            repost_own(u, own_history); // M3
         return;
     }
     if (own->is_restored || !alert_update_is_firing(u, own))
         return;
     bool is_unresolved = own->updated_at > h->resolution_seen_at ||
-                         (!alert_history_has_resolution(h) && own->starts_at.t >= h->resolved_at);
-    if (is_unresolved && is_firing && h->phase != PHASE_ENDING)
-        extend_by_own(u, own_history);
-    else if (is_unresolved)
-        repost_own(u, own_history);
+                         (h->phase == PHASE_FIRING && own->starts_at.t >= h->resolved_at);
+    bool is_replaced = own->updated_at < u->next->updated_at && !alert_overlaps(own, u->next);
+    if (is_unresolved && !is_firing)
+        repost_own(u, own_history); // M4
+    else if (is_unresolved && !is_replaced)
+        extend_by_own(u, own_history); // M5
 }
 
 // ---- merging -----------------------------------------------------------------------------------
@@ -130,30 +127,24 @@ static enum replica_effect take_replica(struct alert_update *u, const struct ale
     defer(alert_unref_p) struct alert *replica = alert_copy(u->next);
     u->history = *history;
     u->history.remembered_until = own.remembered_until;
-    u->history.late_posts_until = history->resolved_at > own.resolved_at
-                                      ? add_saturated(u->now, LATE_POST_MAX)
-                                      : own.late_posts_until;
+    u->history.is_relayed = own.is_relayed || history->resolved_at > own.resolved_at;
     apply_own_report(u, &own);
     int order = compare((struct state){u->next, &u->history}, (struct state){replica, history});
-    // By a wrong clock, a later report may have expired while our sender's has not.
-    bool outlasts = order < 0 && alert_update_is_firing(u, u->next);
-    if (outlasts)
-        u->history.version = add_saturated(MAX(u->history.version, history->version), 1);
-    return order > 0 || outlasts ? REPLICA_AMENDED : REPLICA_TAKEN;
+    return order > 0 ? REPLICA_AMENDED : REPLICA_TAKEN;
 }
 
 enum replica_effect alert_update_by_replica(struct alert_update *u,
                                             const struct alert_history *history, bool may_take)
 {
-    if (u->known && u->known->is_restored)
+    if (u->known && u->known->is_restored) // M1
         return may_take && replaces_restored(u, history) ? take_replica(u, history) : REPLICA_KNOWN;
     bool is_unknown = u->history.version == TIME_UNSET;
     int order = is_unknown ? 1
                            : compare((struct state){u->next, history},
                                      (struct state){u->known, &u->history});
-    if (order > 0 && may_take)
+    if (order > 0 && may_take) // M3 to M6
         return take_replica(u, history);
-    if (order >= 0)
+    if (order >= 0) // M2, from here on
         return REPLICA_KNOWN;
     if (u->known)
         return history->version < u->history.version ? REPLICA_OUTDATED : REPLICA_SHORTER;

@@ -16,6 +16,7 @@
 #define BACKLOG_GAP_MAX  DUR_SECONDS(1) // between two batches
 #define BACKLOG_WAIT_MAX DUR_SECONDS(10)
 #define EXPIRY_RECHECK   DUR_SECONDS(1)
+#define PAUSE_LAG_MIN    DUR_SECONDS(2) // expired_until lags more only after a pause of the process
 
 struct alerts {
     struct alerts_options opt;
@@ -33,8 +34,8 @@ struct alerts {
     void *post_owner;
     alerts_episode_fn *on_episode;
     void *episode_owner;
-    time_ns expired_until;
-    time_ns epoch; // env_epoch at the last alerts_follow_clock
+    time_ns expired_until, resuming_until; // see struct alert_update
+    time_ns epoch;                         // env_epoch at the last alerts_follow_clock
     time_ns last_put_at;
     mono_ns backlog_began_at, backlog_until;
 
@@ -126,11 +127,8 @@ static void report_change(struct alerts *s, const struct alert_update *u)
 {
     struct alert *a = u->next, *known = (struct alert *)u->known;
     bool was_firing = alert_update_is_firing(u, known), is_firing = alert_update_is_firing(u, a);
-    if (was_firing && is_firing) {
-        if (u->history.phase == PHASE_ENDING)
-            report_episode(s, a, OUTCOME_CONTESTED, alert_changed_at(known, TIME_MIN), 0);
+    if (was_firing && is_firing)
         return;
-    }
     if (known && !was_firing)
         report_expiry(s, known);
     time_ns changed_at = alert_changed_at(a, is_firing ? TIME_MIN : u->now);
@@ -277,6 +275,9 @@ static void begin_update(struct alerts *s, struct alert_update *u, struct alert 
     u->next = next;
     u->now = now;
     u->expired_until = s->expired_until;
+    if (now - PAUSE_LAG_MIN > s->expired_until)
+        s->resuming_until = now + 1;
+    u->resuming_until = s->resuming_until;
 }
 
 static void end_update(struct alert_update *u)
@@ -353,7 +354,8 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
         keep_texts_without_room(s, u.next, known);
     bool was_resolved = u.history.phase == PHASE_RESOLVED;
     enum post_effect effect = alert_update_by_post(&u);
-    s->stats.contested += was_resolved && u.history.phase == PHASE_CONTESTED;
+    s->stats.contested += was_resolved && u.history.phase == PHASE_FIRING &&
+                          u.next->starts_at.t < u.history.resolved_at;
     s->stats.ignored += effect == POST_IGNORED;
     if (effect == POST_IGNORED && known)
         save_history(s, known, &u);
@@ -472,6 +474,7 @@ void alerts_follow_clock(struct alerts *s)
         return;
     s->stats.clock_jumps++;
     move_time(&s->expired_until, jump);
+    move_time(&s->resuming_until, jump);
     struct alert *a;
     for (size_t i = 0; (a = alerts_next(s, &i)) != NULL;) {
         if (a->is_restored || a->ends_at.t <= a->updated_at)
@@ -479,7 +482,6 @@ void alerts_follow_clock(struct alerts *s)
         struct alert_update u = {.known = a, .history = alerts_history(s, a)};
         a->ends_at.t = add_saturated(a->ends_at.t, jump);
         move_time(&a->updated_at, jump);
-        move_time(&u.history.firing_seen_at, jump);
         move_time(&u.history.resolution_seen_at, jump);
         u.history.clock_shift = add_saturated(u.history.clock_shift, jump);
         save_history(s, a, &u);

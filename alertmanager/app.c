@@ -281,8 +281,7 @@ static void on_episode(void *owner, struct alert *a, struct alert_episode episod
         return;
     if (am->acks && episode.outcome != OUTCOME_FIRING)
         acks_resolve(am->acks, a);
-    if (episode.outcome != OUTCOME_CONTESTED)
-        am_history_episode(am, a, episode);
+    am_history_episode(am, a, episode);
 }
 
 struct alerts_start {

@@ -38,7 +38,6 @@ enum alert_outcome {
     OUTCOME_FIRING,
     OUTCOME_RESOLVED,
     OUTCOME_EXPIRED,
-    OUTCOME_CONTESTED, // a sender has resolved it, but it fires on in case another one disagrees
 };
 
 struct alert_episode { // as this peer has seen it, by its own clock
@@ -47,8 +46,8 @@ struct alert_episode { // as this peer has seen it, by its own clock
 };
 
 // An alert that was known before a restart, until its sender confirms or ends it. A firing one is
-// held for one more lifetime, so that a sender that still repeats it is not contradicted; the end
-// that was really promised lies before ends_at then.
+// held for longer (alert_log.h), so that a sender that still repeats it is not contradicted; the
+// end that was really promised lies before ends_at then.
 struct alert_restored {
     struct alert alert;
     time_ns promised_end;

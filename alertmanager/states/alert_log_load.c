@@ -5,8 +5,12 @@
 #include "base/core/hash.h"
 
 #define FULL_NAMES_BITS (1U << 20)
-#define HOLDER_BYTES    8192 // a generous estimate of what the groups of an alert need
-#define LABEL_BYTES     64   // an estimate of what a label needs beside its text
+// A Prometheus that has restarted too may keep the alert pending for ten more minutes. By default a
+// lifetime is four.
+#define HOLD_LIFETIMES 4
+
+#define HOLDER_BYTES 8192 // a generous estimate of what the groups of an alert need
+#define LABEL_BYTES  64   // an estimate of what a label needs beside its text
 
 struct alert_loaded {
     struct labels *labels;
@@ -197,7 +201,8 @@ static bool extend_after_restart(const struct alert_log *log, struct alert_resto
     dur_ns lifetime = MIN(sub_saturated(a->ends_at.t, a->updated_at), ALERT_HOLD_MAX);
     if (a->is_timeout && a->updated_at > now) // our own clock was ahead, and so is the end it made
         a->ends_at.t = v->promised_end = add_saturated(now, lifetime);
-    a->ends_at.t = MAX(a->ends_at.t, add_saturated(now, lifetime));
+    dur_ns hold = a->is_timeout ? lifetime : MIN(HOLD_LIFETIMES * lifetime, ALERT_HOLD_MAX);
+    a->ends_at.t = MAX(a->ends_at.t, add_saturated(now, hold));
     v->confirm_by = add_saturated(now, confirm_within(lifetime));
     v->inhibits_until = MAX(v->promised_end, add_saturated(now, lifetime / 3));
     return true;

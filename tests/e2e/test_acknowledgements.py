@@ -78,8 +78,7 @@ class Acknowledgements(OnCall):
         self.assertEqual(reply.status, 500)
         self.assertIn('routes with the matchers {}/{alertname="Down"} have the receiver "team"', reply.text)
 
-    def test_a_contested_resolution_ends_it(self):
-        """A sender that reuses startsAt looks like two that disagree, so its second resolution is delayed."""
+    def test_a_resolution_ends_it_although_the_start_is_reused(self):
         am = self.single(self.config(escalate_after="1h"))
         self.fire(am, "h1")
         self.sink.wait(1, peer="team", status="firing")
@@ -90,7 +89,7 @@ class Acknowledgements(OnCall):
         am.post_alerts([alert_again])
         self.acknowledge(am, "h1")
         self.resolve(am, "h1")
-        self.assertEqual(len(am.alerts()), 1)
+        self.assertEqual(am.alerts(), [])
         am.post_alerts([alert_again])
         self.assertEqual(self.acknowledged(am), [])
 

@@ -23,13 +23,14 @@ struct peer {
 struct peers {
     struct peer at[PEERS];
     time_ns began_at;
-    int64_t now;
+    int64_t now, resolve_timeout;
 };
 
 struct post {
     int64_t starts, ends;
     bool is_remembered;
     const char *summary;
+    int64_t began_ago; // the request
 };
 
 static inline void peer_on_post(void *owner, const struct alert *known, const struct alert *a,
@@ -62,6 +63,7 @@ static inline void peers_init(struct peers *w)
         peer_init(&w->at[i]);
     w->began_at = w->at[0].fake.now;
     w->now = 0;
+    w->resolve_timeout = 300;
 }
 
 static inline void peers_done(struct peers *w)
@@ -79,27 +81,51 @@ static inline void run_until(struct peers *w, int64_t at)
 
 static inline time_ns time_at(const struct peers *w, int64_t at)
 {
-    return at == NO_TIME ? TIME_UNSET : w->began_at + DUR_SECONDS(at);
+    bool is_extreme = at == TIME_UNSET || at == TIME_MIN || at == TIME_MAX; // NO_TIME is the first
+    return is_extreme ? at : w->began_at + DUR_SECONDS(at);
+}
+
+// labels[0] becomes the alert's label, and labels[1] its annotation.
+static inline struct alert_draft draft_of(const struct peers *w, struct post what, time_ns now,
+                                          struct label labels[2])
+{
+    labels[0] = (struct label){S("alertname"), S("A")};
+    labels[1] = (struct label){S("summary"), str_c(what.summary ? what.summary : "")};
+    struct alert_draft d = {.labels = &labels[0],
+                            .label_count = 1,
+                            .annotations = &labels[1],
+                            .annotation_count = 1,
+                            .starts_at.t = time_at(w, what.starts),
+                            .ends_at.t = time_at(w, what.ends),
+                            .is_remembered = what.is_remembered};
+    assert_true(alert_draft_complete(&d, (struct zoned_time){now, 0},
+                                     DUR_SECONDS(w->resolve_timeout), NAME_UTF8, NULL));
+    return d;
 }
 
 static inline enum post_effect post(struct peers *w, size_t to, struct post what)
 {
     struct peer *p = &w->at[to];
-    struct label name = {S("alertname"), S("A")};
-    struct label summary = {S("summary"), str_c(what.summary ? what.summary : "")};
-    struct alert_draft d = {.labels = &name,
-                            .label_count = 1,
-                            .annotations = &summary,
-                            .annotation_count = 1,
-                            .starts_at.t = time_at(w, what.starts),
-                            .ends_at.t = time_at(w, what.ends),
-                            .is_remembered = what.is_remembered};
+    struct label labels[2];
+    time_ns now = p->fake.now - DUR_SECONDS(what.began_ago);
+    struct alert_draft d = draft_of(w, what, now, labels);
     size_t done;
-    assert_true(alert_draft_complete(&d, (struct zoned_time){p->fake.now, 0}, DUR_MINUTES(5),
-                                     NAME_UTF8, NULL));
     p->effect = POST_IGNORED;
-    assert_true(alerts_put(p->alerts, &d, 1, p->fake.now, &done, NULL));
+    assert_true(alerts_put(p->alerts, &d, 1, now, &done, NULL));
     return p->effect;
+}
+
+// As after a restart, where the disk has a post of this moment.
+static inline void restore(struct peers *w, size_t to, struct post what, int64_t held_until)
+{
+    struct peer *p = &w->at[to];
+    struct label labels[2];
+    struct alert_draft d = draft_of(w, what, p->fake.now, labels);
+    struct alert *a =
+        &alert_restored_new(NULL, alert_draft_labels(&p->labels, &d), &d, p->fake.now)->alert;
+    if (!alert_is_resolution(a))
+        a->ends_at.t = time_at(w, held_until);
+    assert_true(alerts_restore(p->alerts, a, NULL));
 }
 
 static inline enum post_effect report(struct peers *w, size_t to, int64_t starts, int64_t ends)

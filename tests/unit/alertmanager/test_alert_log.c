@@ -199,7 +199,7 @@ static void one_waits_for_what_was_put_before(void **state)
 
 // ---- what becomes of it ------------------------------------------------------------------------
 
-static void a_firing_alert_is_held_for_its_lifetime(void **state)
+static void a_firing_alert_is_held_for_four_lifetimes(void **state)
 {
     (void)state;
     struct world w;
@@ -210,7 +210,7 @@ static void a_firing_alert_is_held_for_its_lifetime(void **state)
     time_ns promised = find(&w, "Short")->ends_at.t;
     world_crash(&w, DUR_SECONDS(1000));
     const struct alert_restored *r = alert_restored(find(&w, "Short"));
-    assert_int_equal(r->alert.ends_at.t, w.fake.now + DUR_SECONDS(240));
+    assert_int_equal(r->alert.ends_at.t, w.fake.now + DUR_SECONDS(4 * 240));
     assert_int_equal(r->promised_end, promised);
     assert_int_equal(r->confirm_by, w.fake.now + DUR_SECONDS(80));
     r = alert_restored(find(&w, "Long"));
@@ -220,7 +220,7 @@ static void a_firing_alert_is_held_for_its_lifetime(void **state)
     world_crash(&w, DUR_HOURS(20)); // what is kept is what was promised
     r = alert_restored(find(&w, "Short"));
     assert_int_equal(r->promised_end, promised);
-    assert_int_equal(r->alert.ends_at.t, w.fake.now + DUR_SECONDS(240));
+    assert_int_equal(r->alert.ends_at.t, w.fake.now + DUR_SECONDS(4 * 240));
     r = alert_restored(find(&w, "Long"));
     assert_int_equal(r->alert.ends_at.t, w.fake.now + ALERT_HOLD_MAX);
     world_done(&w);
@@ -616,7 +616,7 @@ int test_alert_log(void)
         cmocka_unit_test(a_mere_repetition_writes_nothing_and_waits_for_nothing),
         cmocka_unit_test(every_change_is_written),
         cmocka_unit_test(one_waits_for_what_was_put_before),
-        cmocka_unit_test(a_firing_alert_is_held_for_its_lifetime),
+        cmocka_unit_test(a_firing_alert_is_held_for_four_lifetimes),
         cmocka_unit_test(a_resolved_alert_comes_back_until_it_is_collected),
         cmocka_unit_test(nothing_is_owed_past_the_retention),
         cmocka_unit_test(an_expiry_that_was_seen_is_not_undone),

@@ -30,13 +30,13 @@ static void a_post_that_a_resolution_has_overtaken_is_ignored(void **state)
     run_until(w, 61);
     report(w, 0, 0, 61);
     replicate(w, 0, 1);
-    run_until(w, 70);
+    run_until(w, 64);
     assert_int_equal(report(w, 1, 0, 300), POST_IGNORED);
     report(w, 2, 0, 300); // this peer has the post before the resolution
     check_all(w, false);
 }
 
-static void a_report_after_a_peers_resolution_contests_it(void **state)
+static void a_report_after_a_peers_resolution_reopens_the_alert(void **state)
 {
     struct peers *w = *state;
     report(w, 0, 0, 240);
@@ -204,7 +204,7 @@ static void post_at_random(struct peers *w, struct rand *r)
     static const char *const SUMMARIES[] = {"a", "b"};
     int64_t starts = w->now / 40 * 40 - 40 * (int64_t)rand_below(r, 3) - (int64_t)rand_below(r, 2);
     struct post what = {starts, w->now + 10 + 10 * (int64_t)rand_below(r, 8), rand_below(r, 5) == 0,
-                        SUMMARIES[rand_below(r, 2)]};
+                        SUMMARIES[rand_below(r, 2)], 0};
     if (rand_below(r, 3) == 0)
         what.ends = starts + (int64_t)rand_below(r, (uint64_t)(w->now - starts) + 1);
     if (rand_below(r, 8) == 0)
@@ -313,7 +313,7 @@ int test_alert_replica(void)
     const struct CMUnitTest tests[] = {
         peers_test(any_peer_may_get_a_change),
         peers_test(a_post_that_a_resolution_has_overtaken_is_ignored),
-        peers_test(a_report_after_a_peers_resolution_contests_it),
+        peers_test(a_report_after_a_peers_resolution_reopens_the_alert),
         peers_test(a_resolution_may_arrive_before_the_alert),
         peers_test(a_tombstone_answers_an_old_copy),
         peers_test(the_earlier_start_and_the_later_end_count),

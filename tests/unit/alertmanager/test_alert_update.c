@@ -1,217 +1,253 @@
 // SPDX-License-Identifier: Apache-2.0
-// Posts to one peer: remembered alerts, resent resolutions, senders that disagree.
+// The rows of alert_update.h. Each case is a script for three peers:
+//
+//   @60          the time moves on to second 60
+//   0:0..240     a post to peer 0 with startsAt and endsAt; either may be left out
+//   0:~0..240    the same, remembered
+//   0:0..240^5   the same, by a request that began 5 s ago
+//   0:*0..240    peer 0 has restarted, and restores such a post of this moment, held until 1000
+//   0>1          peer 0 sends its replica to peer 1
+//   0?100        peer 0 has asked its peers about expiries up to second 100
+//   2+3600       the clock of peer 2 is an hour ahead; 2-3600: behind
+//
+// The result is that of the last post or replica: its effect, and the peer's alert as posted.
 #include "tests/unit/alertmanager/alert_peers.h"
 
-static void fire_and_resolve(struct peers *w)
+#define HELD_UNTIL 1000
+#define OUTAGE     "0:0..240 @60 0:0..300 @100 0:0..90 " // fires, is resent, and resolves
+
+static const struct {
+    const char *row, *script, *result;
+} CASES[] = {
+    {"P1", "0:0..240 @60 0:0..300 0:0..50^5", "ignored; firing 0..300"},
+    {"P1", OUTAGE "0:0..80 0:0..85^5", "resent; resolved 0..90"},
+
+    {"F1", OUTAGE "0>1 @104 1:0..300", "ignored; resolved 0..90"},
+    {"F1: a later endsAt", OUTAGE "0>1 1:0..301", "changed; firing 0..301"},
+    {"F1: a later episode", OUTAGE "0>1 1:95..300", "changed; firing 95..300"},
+    {"F1: too late", OUTAGE "0>1 @105 1:0..300", "changed; firing 0..300"},
+    {"F1: the order is known", OUTAGE "0>1 1:0..90 1:0..300", "changed; firing 0..300"},
+    {"F1: after a pause", OUTAGE "1?70 @200 0>1 1:0..300", "ignored; resolved 0..90"},
+    {"F1: a clock that is behind", "1-3600 " OUTAGE "0>1 @200 1:0..90", "ignored; resolved"},
+
+    {"F2", OUTAGE "@120 0:~0..360", "ignored; resolved 0..90"},
+    {"F2: expired", "0:0..240 @300 0:~0..540", "ignored; expired 0..240"},
+    {"F2: a later episode fires", OUTAGE "@200 0:190..440 0:~0..500", "ignored; firing 190..440"},
+    {"F2: dropped", OUTAGE "@86400 0:~0..86640", "resent; resolved 0..90"},
+    {"F2: reopened", OUTAGE "0:0..340 @200 0:~0..440", "resent; firing 0..440"},
+
+    {"F3", "0:0..240 @60 0:0..300", "resent; firing 0..300"},
+    {"F3: the later end stays", "0:0..240 @60 0:0..200", "resent; firing 0..240"},
+    {"F3: the earlier start stays", "0:0..240 @60 0:50..300", "resent; firing 0..300"},
+    {"F3: an earlier start", "0:0..240 @60 0:-10..300", "changed; firing -10..300"},
+    {"F3: no endsAt any more", "0:0..400 @60 0:0..", "changed; firing 0..400"},
+    {"F3: remembered", "@200 0:190..440 0:~0..500", "resent; firing 190..500"},
+    {"F3: it missed the gap", OUTAGE "@200 0:190..440 0:0..450", "resent; firing 190..450"},
+    {"F3: a later episode", OUTAGE "0:0..340 @110 0:105..350", "changed; firing 105..350"},
+    {"F3: restored", "0:*0..240 @60 0:0..300", "changed; firing 0..300"},
+    {"F3: a clock that is behind", "1-3600 0:0..240 0>1 @60 1:0..300", "resent; firing 0..300"},
+
+    {"F4", "0:0..240", "changed; firing 0..240"},
+    {"F4: remembered", "0:~0..240", "changed; firing 0..240"},
+    {"F4: expired", "0:0..240 @300 0:0..540", "changed; firing 0..540"},
+    {"F4: overlapping", OUTAGE "0:40..400", "changed; firing 0..400"},
+    {"F4: a later episode", OUTAGE "0:~95..340", "changed; firing 95..340"},
+
+    {"R1", "0:0..8 0>1 1?3 @20 0:0..28 0>1 1:0..12", "ignored; firing 0..28"},
+    {"R1: unknown", "0?3 @20 0:4..12", "ignored; none"},
+    {"R1: a shorter pause", "0:0..240 0?3 @20 0:0..12", "changed; resolved 0..12"},
+
+    {"R2", "0:*0..240 @300 0:0..250", "changed; resolved 0..250"},
+    {"R3: a clock that is ahead", "1+3600 0:0..240 0>1 1:0..238", "ignored; firing 0..240"},
+
+    {"R4", OUTAGE "@120 0:0..360 0:0..90", "ignored; firing 0..360"},
+    {"R4: an earlier episode", "@200 0:190..440 0:0..90", "ignored; firing 190..440"},
+    {"R4: a new resolution", OUTAGE "@120 0:0..360 0:0..110", "changed; resolved 0..110"},
+    {"R4: no later endsAt", OUTAGE "@120 0:0..300 0:0..90", "changed; resolved 0..90"},
+    {"R4: no endsAt", OUTAGE "@120 0:0.. 0:0..90", "changed; resolved 0..90"},
+    {"R4: no startsAt", OUTAGE "@120 0:0..360 0:..90", "changed; resolved"},
+    {"R4: a future start", "0:500..900 @100 0:0..90", "changed; resolved 0..90"},
+
+    {"R5", "@300 0:0..540 0:~0..200", "ignored; firing 0..540"},
+    {"R5: restored", "@300 0:*0..540 0:~0..270", "ignored; firing 0..540"},
+    {"R5: its own delay", "@300 0:0..540 0:~0..270", "changed; resolved 0..270"},
+    {"R5: not observed", "@300 0:~0..540 0:~0..200", "changed; resolved 0..200"},
+
+    {"R6", OUTAGE, "changed; resolved 0..90"},
+    {"R7", OUTAGE "@400 0:0..390", "ignored; resolved 0..90"},
+    {"R7: remembered", OUTAGE "@110 0:~0..105", "ignored; resolved 0..90"},
+    {"R8", "@100 0:0..90", "resent; resolved 0..90"},
+    {"R8: resent", OUTAGE "@160 0:0..90", "resent; resolved 0..90"},
+    {"R8: another replica's", OUTAGE "@110 0:0..105", "changed; resolved 0..105"},
+    {"R8: expired", "0:0..240 @300 0:0..290", "resent; resolved 0..290"},
+
+    {"M1", "@60 0:0..300 1:*30..500 0>1", "taken; firing 0..300"},
+    {"M1: resolved", "1:*0..240 " OUTAGE "0>1", "taken; resolved 0..90"},
+    {"M1: resolved before its start", OUTAGE "@200 1:*190..440 0>1", "known; firing 190..440"},
+    {"M1: expired", "1:*0..200 0:0..240 @300 0>1", "taken; expired 0..240"},
+    {"M1: expired earlier", "0:0..240 1:*0..500 @300 0>1", "known; firing 0..500"},
+    {"M1: restored too", "0:*0..500 1:*0..240 0>1", "known; firing 0..240"},
+
+    {"M2", "0:0..240 1:0..240 0>1", "known; firing 0..240"},
+    {"M2: an earlier end", "0:0..240 1:0..300 0>1", "shorter; firing 0..300"},
+    {"M2: outdated", "1:0..240 " OUTAGE "1>0", "outdated; resolved 0..90"},
+    {"M2: a resolution without a version", "0:0..240 @300 1:0..290 1>0", "shorter; expired 0..240"},
+    {"M2: remembered", "0:~0..240 1:0..240 0>1", "shorter; firing 0..240"},
+    {"M2: restored", "0:*0..500 1:0..240 0>1", "known; firing 0..240"},
+    {"M2: dropped", "1:0..90000 0:0..90000 @100 0:0..90 @86400 1>0", "outdated; resolved 0..90"},
+    {"M2: dropped, and expired", "1:0..86000 0:0..240 @100 0:0..90 @85000 @86400 1>0",
+     "known; none"},
+
+    {"M3", "0:0..240 @30 1:0..30 0>1", "amended; resolved 0..30"},
+    {"M3: an earlier resolution", "@30 1:0..30 @40 0:0..280 0>1", "taken; firing 0..280"},
+    {"M3: remembered", "@30 1:0..30 @40 0:~0..280 0>1", "amended; resolved 0..30"},
+    {"M3: restored and counted", OUTAGE "0:0..300 @101 1:*0..90 0>1", "taken; firing 0..300"},
+
+    {"M4", OUTAGE "@120 1:0..360 0>1", "amended; firing 0..360"},
+    {"M4: the same dates", OUTAGE "@120 1:0..300 0>1", "amended; firing 0..300"},
+    {"M4: a clock that is ahead", "0+200 0:0..240 @50 1:0..230 0>1", "amended; firing 0..230"},
+    {"M4: overtaken", OUTAGE "@101 1:0..300 0>1", "taken; resolved 0..90"},
+    {"M4: an earlier report", "1:0..900 " OUTAGE "0>1", "taken; resolved 0..90"},
+    {"M4: remembered", OUTAGE "@120 1:~0..360 0>1", "taken; resolved 0..90"},
+    {"M4: a replica", OUTAGE "@120 2:0..360 2>1 0>1", "taken; resolved 0..90"},
+
+    {"M5", "1:-20..300 0:-10..240 0>1", "amended; firing -20..300"},
+    {"M5: expired", "1:0..50 @60 0:40..300 0>1", "taken; firing 40..300"},
+    {"M5: replaced", "1:..900 @60 0:..300 0>1", "taken; firing 300..300"},
+    {"M5: without endsAt", "1:0.. @10 0:5..200 0>1", "amended; firing 0..200"},
+    {"M5: a later episode", "1:0..900 " OUTAGE "@110 1:0..900 0:105..350 0>1",
+     "amended; firing 105..900"},
+    {"M5: a clock that is behind", "0-3600 0:0..240 0>1 @200 2:0..250 2>0 1:0..260 0>1",
+     "amended; firing 0..260"},
+
+    {"M6", "0:0..240 0>1", "taken; firing 0..240"},
+    {"M6: a later end", "1:0..240 0:0..300 0>1", "taken; firing 0..300"},
+    {"M6: the far future", "0:..9999999999999 0>1 @10 1:..10 1>0", "taken; resolved 10..10"},
+};
+
+// ---- playing a script --------------------------------------------------------------------------
+
+struct player {
+    struct peers w;
+    size_t last; // the peer of the last post or replica
+    const char *effect;
+};
+
+static int64_t number(str text)
 {
-    assert_int_equal(report(w, 0, 0, 240), POST_CHANGED);
-    run_until(w, 60);
-    assert_int_equal(report(w, 0, 0, 300), POST_RESENT);
-    run_until(w, 100);
-    assert_int_equal(report(w, 0, 0, 90), POST_CHANGED);
-    assert_false(fires(w, 0));
+    int64_t n;
+    if (text.n == 0)
+        return NO_TIME;
+    assert_true(str_to_i64(text, &n));
+    return n > 100 * DAY ? TIME_MAX : n;
 }
 
-static void a_remembered_post_starts_and_extends_an_episode(void **state)
+static void play_post(struct player *p, str text)
 {
-    struct peers *w = *state;
-    remember(w, 0, 0, 240);
-    run_until(w, 200);
-    assert_int_equal(remember(w, 0, 0, 440), POST_RESENT);
-    run_until(w, 400);
-    assert_true(fires(w, 0));
-    assert_true(alerts_inhibits(w->at[0].alerts, alert_of(&w->at[0]), w->at[0].fake.now));
+    static const char *const EFFECTS[] = {"ignored", "resent", "changed"};
+    char mark = text.p[0];
+    str starts, ends, delay;
+    str_cut(str_skip(text, mark == '~' || mark == '*'), '^', &text, &delay);
+    str_cut(text, '.', &starts, &ends);
+    struct post what = {number(starts), number(str_skip(ends, 1)), mark == '~',
+                        .began_ago = delay.n ? number(delay) : 0};
+    if (mark == '*')
+        restore(&p->w, p->last, what, HELD_UNTIL);
+    else
+        p->effect = EFFECTS[post(&p->w, p->last, what)];
 }
 
-static void a_remembered_post_never_restarts_an_episode(void **state)
+static void play_step(struct player *p, str step)
 {
-    struct peers *w = *state;
-    fire_and_resolve(w);
-    for (int64_t at = 120; at < 3 * GC_AFTER; at += 60) {
-        run_until(w, at);
-        assert_int_equal(remember(w, 0, 0, at + 240), POST_IGNORED); // the resolution stays stored
-        assert_false(fires(w, 0));
+    static const char *const EFFECTS[] = {"known", "shorter", "outdated", "taken", "amended"};
+    struct peers *w = &p->w;
+    size_t peer = (size_t)(step.p[0] - '0');
+    if (step.p[0] == '@') {
+        run_until(w, number(str_skip(step, 1)));
+    } else if (step.p[1] == ':') {
+        p->last = peer;
+        play_post(p, str_skip(step, 2));
+    } else if (step.p[1] == '>') {
+        p->last = (size_t)number(str_skip(step, 2));
+        p->effect = EFFECTS[replicate(w, peer, p->last)];
+    } else if (step.p[1] == '?') {
+        alerts_believe_expiries(w->at[peer].alerts, time_at(w, number(str_skip(step, 2))));
+    } else {
+        w->at[peer].fake.now +=
+            DUR_SECONDS(number(str_skip(step, 2))) * (step.p[1] == '+' ? 1 : -1);
     }
-    assert_int_equal(remember(w, 0, 200, w->now + 240), POST_CHANGED); // a later episode
-    assert_true(fires(w, 0));
 }
 
-static void a_tombstone_outlives_the_alert(void **state)
+static void put_result(const struct player *p, struct buf *out)
+{
+    const struct peer *peer = &p->w.at[p->last];
+    const struct alert *a = alert_of(peer);
+    if (!a) {
+        buf_printf(out, "%s; none", p->effect);
+        return;
+    }
+    struct alert_history h = alerts_history(peer->alerts, a);
+    const char *state = fires(&p->w, p->last)       ? "firing"
+                        : h.phase == PHASE_RESOLVED ? "resolved"
+                                                    : "expired";
+    buf_printf(out, "%s; %s %lld..%lld", p->effect, state,
+               (long long)((a->starts_at.t - p->w.began_at) / DUR_SECONDS(1)),
+               (long long)((alert_posted_end(a, &h) - p->w.began_at) / DUR_SECONDS(1)));
+}
+
+static void each_row_decides_as_the_table_says(UNUSED void **state)
+{
+    size_t failed = 0;
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        struct player p = {.effect = ""};
+        defer(buf_done) struct buf result = {0};
+        peers_init(&p.w);
+        for (str rest = str_c(CASES[i].script), step; rest.n > 0; play_step(&p, step))
+            str_cut(rest, ' ', &step, &rest);
+        put_result(&p, &result);
+        peers_done(&p.w);
+        if (!str_starts(buf_str(&result), str_c(CASES[i].result))) {
+            print_error("%s: expected \"%s\", got \"%.*s\"\n", CASES[i].row, CASES[i].result,
+                        STR(buf_str(&result)));
+            failed++;
+        }
+    }
+    assert_int_equal(failed, 0);
+}
+
+// ---- over longer times -------------------------------------------------------------------------
+
+// Replica i sees the outage until second ends[i], and resends its resolution from then on.
+static void disagreeing_replicas_cause_one_pair_each(void **state)
+{
+    static const int64_t ENDS[] = {120, 375, 630, 885};
+    struct peers *w = *state;
+    size_t resolved_count = 0;
+    for (int64_t at = 0; at < 1500; at += 15) {
+        int64_t end = ENDS[at / 15 % 4];
+        run_until(w, at);
+        bool was_firing = fires(w, 0);
+        report(w, 0, 0, at < end ? at + 240 : end);
+        resolved_count += was_firing && !fires(w, 0);
+    }
+    assert_int_equal(resolved_count, ARRAY_LEN(ENDS));
+    assert_int_equal(alerts_stats(w->at[0].alerts).contested, ARRAY_LEN(ENDS) - 1);
+}
+
+static void a_resolution_is_kept_while_a_sender_remembers_its_episode(void **state)
 {
     struct peers *w = *state;
-    fire_and_resolve(w);
+    report(w, 0, 0, 240);
+    for (int64_t at = 100; at < 3 * GC_AFTER; at += 60) {
+        run_until(w, at);
+        at == 100 ? report(w, 0, 0, 90) : remember(w, 0, 0, at + 240);
+        assert_true(alert_is_resolution(alert_of(&w->at[0])));
+    }
     run_until(w, DAY);
-    assert_null(alert_of(&w->at[0]));
     assert_int_equal(alerts_stats(w->at[0].alerts).tombstones, 1);
-    remember(w, 0, 0, w->now + 240);
-    assert_false(fires(w, 0));
     run_until(w, 2 * DAY);
     run_until(w, 4 * DAY);
     assert_int_equal(alerts_stats(w->at[0].alerts).tombstones, 0);
-}
-
-static void a_remembered_post_does_not_restart_an_expired_episode(void **state)
-{
-    struct peers *w = *state;
-    report(w, 0, 0, 240);
-    run_until(w, 300);
-    assert_int_equal(remember(w, 0, 0, 540), POST_IGNORED);
-    assert_int_equal(report(w, 0, 0, 540), POST_CHANGED);
-    assert_true(fires(w, 0));
-}
-
-static void an_earlier_episode_does_not_touch_a_later_one(void **state)
-{
-    struct peers *w = *state;
-    fire_and_resolve(w);
-    run_until(w, 200);
-    report(w, 0, 190, 440);
-    assert_int_equal(report(w, 0, 0, 90), POST_IGNORED);
-    assert_int_equal(remember(w, 0, 0, 95), POST_IGNORED);
-    assert_int_equal(remember(w, 0, 0, 500), POST_IGNORED);
-    report(w, 0, 0, 450); // a sender that has not seen the gap
-    assert_int_equal(report(w, 0, 0, 90), POST_IGNORED);
-    assert_int_equal(alert_of(&w->at[0])->starts_at.t, time_at(w, 190));
-    assert_int_equal(alert_of(&w->at[0])->ends_at.t, time_at(w, 450));
-    report(w, 0, 190, 200);
-    assert_false(fires(w, 0));
-}
-
-static void scripts_resolve_with_any_past_time(void **state)
-{
-    struct peers *w = *state;
-    for (int64_t at = 0; at < 100; at += 20) {
-        run_until(w, at);
-        report(w, 0, NO_TIME, NO_TIME);
-        assert_true(fires(w, 0));
-        run_until(w, at + 10);
-        if (at < 50)
-            report(w, 0, NO_TIME, -1000000);
-        else
-            report(w, 0, at - 600, at - 300);
-        assert_false(fires(w, 0));
-    }
-}
-
-// One sender resolves at 90, and the other one goes on reporting until 600.
-static void a_contested_episode_fires_until_the_reports_stop(void **state)
-{
-    struct peers *w = *state;
-    fire_and_resolve(w);
-    for (int64_t at = 120; at <= 600; at += 60) {
-        run_until(w, at);
-        assert_int_equal(fires(w, 0), at > 120);
-        report(w, 0, 0, at + 240);
-        run_until(w, at + 30);
-        report(w, 0, 0, 90);
-        assert_true(fires(w, 0));
-    }
-    assert_int_equal(remember(w, 0, 0, 900), POST_IGNORED);
-    run_until(w, 719);
-    assert_true(fires(w, 0));
-    run_until(w, 720);
-    assert_false(fires(w, 0));
-    assert_int_equal(remember(w, 0, 0, 960), POST_IGNORED);
-    assert_int_equal(alerts_stats(w->at[0].alerts).contested, 1);
-}
-
-static void the_gap_between_two_senders_is_not_their_spacing(void **state)
-{
-    struct peers *w = *state;
-    report(w, 0, 0, 240);
-    run_until(w, 2);
-    report(w, 0, 0, 1);
-    run_until(w, 3);
-    report(w, 0, 0, 243);
-    run_until(w, 62);
-    report(w, 0, 0, 1);
-    assert_true(fires(w, 0));
-}
-
-// The contesting sender resolves with the same endsAt as the other, or is killed before it does.
-static void a_single_contesting_report_ends_after_two_resend_intervals(void **state)
-{
-    struct peers *w = *state;
-    fire_and_resolve(w);
-    run_until(w, 120);
-    report(w, 0, 0, 360);
-    run_until(w, 160);
-    report(w, 0, 0, 90);
-    run_until(w, 220);
-    report(w, 0, 0, 90);
-    assert_true(fires(w, 0));
-    run_until(w, 280);
-    report(w, 0, 0, 90);
-    assert_false(fires(w, 0));
-}
-
-// The peer has not seen that resolution, or has restarted since.
-static void a_remembered_resolution_does_not_end_a_later_observation(void **state)
-{
-    struct peers *w = *state;
-    run_until(w, 300);
-    report(w, 0, 0, 540);
-    assert_int_equal(remember(w, 0, 0, 200), POST_IGNORED);
-    assert_true(fires(w, 0));
-    assert_int_equal(remember(w, 0, 0, 270), POST_CHANGED); // the same sender's, with its delay
-    assert_false(fires(w, 0));
-}
-
-static void a_contest_ends_without_resolutions(void **state)
-{
-    struct peers *w = *state;
-    fire_and_resolve(w);
-    for (int64_t at = 120; at <= 480; at += 60) {
-        run_until(w, at);
-        report(w, 0, 0, at + 240);
-    }
-    assert_int_equal(report(w, 0, 0, 480), POST_CHANGED);
-    assert_false(fires(w, 0));
-}
-
-static void a_later_episode_is_not_contested(void **state)
-{
-    struct peers *w = *state;
-    fire_and_resolve(w);
-    report(w, 0, 0, 340);
-    run_until(w, 110);
-    report(w, 0, 105, 350);
-    assert_int_equal(alert_of(&w->at[0])->starts_at.t, time_at(w, 105));
-    run_until(w, 120);
-    report(w, 0, 105, 120);
-    assert_false(fires(w, 0));
-}
-
-// Such as a script that posts the result of each check with the same startsAt.
-static void outages_that_reuse_a_start_are_not_contested(void **state)
-{
-    struct peers *w = *state;
-    static const struct {
-        const char *checks; // one every 10 s
-        int64_t lifetime;   // 0: endsAt is always the same
-    } CASES[] = {{"FRFRFR", 0}, {"FRRFFRRFR", 3600}, {"FRFRFR", 15}};
-    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
-        int64_t start = w->now;
-        for (const char *check = CASES[i].checks; *check; check++) {
-            run_until(w, w->now + 10);
-            int64_t end = CASES[i].lifetime ? w->now + CASES[i].lifetime : DAY;
-            report(w, 0, start, *check == 'F' ? end : w->now);
-            assert_int_equal(fires(w, 0), *check == 'F');
-        }
-        run_until(w, w->now + 6 * DAY); // the alert is dropped
-        run_until(w, w->now + 6 * DAY); // and its tombstone
-    }
-    assert_int_equal(alerts_stats(w->at[0].alerts).contested, 0);
-}
-
-static void a_remembered_post_keeps_the_known_start(void **state)
-{
-    struct peers *w = *state;
-    run_until(w, 200);
-    report(w, 0, 190, 440);
-    remember(w, 0, 0, 500);
-    assert_int_equal(alert_of(&w->at[0])->starts_at.t, time_at(w, 190));
-    assert_int_equal(alert_of(&w->at[0])->ends_at.t, time_at(w, 500));
 }
 
 static void an_expiry_waits_for_the_peers(void **state)
@@ -231,20 +267,9 @@ static void an_expiry_waits_for_the_peers(void **state)
 int test_alert_update(void)
 {
     const struct CMUnitTest tests[] = {
-        peers_test(a_remembered_post_starts_and_extends_an_episode),
-        peers_test(a_remembered_post_never_restarts_an_episode),
-        peers_test(a_tombstone_outlives_the_alert),
-        peers_test(a_remembered_post_does_not_restart_an_expired_episode),
-        peers_test(an_earlier_episode_does_not_touch_a_later_one),
-        peers_test(scripts_resolve_with_any_past_time),
-        peers_test(a_contested_episode_fires_until_the_reports_stop),
-        peers_test(a_single_contesting_report_ends_after_two_resend_intervals),
-        peers_test(a_remembered_resolution_does_not_end_a_later_observation),
-        peers_test(the_gap_between_two_senders_is_not_their_spacing),
-        peers_test(a_contest_ends_without_resolutions),
-        peers_test(a_later_episode_is_not_contested),
-        peers_test(outages_that_reuse_a_start_are_not_contested),
-        peers_test(a_remembered_post_keeps_the_known_start),
+        cmocka_unit_test(each_row_decides_as_the_table_says),
+        peers_test(disagreeing_replicas_cause_one_pair_each),
+        peers_test(a_resolution_is_kept_while_a_sender_remembers_its_episode),
         peers_test(an_expiry_waits_for_the_peers),
     };
     return run_group("alert_update", tests);
