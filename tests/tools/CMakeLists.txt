@@ -84,6 +84,8 @@ tocsin_preset_test(tsan tsan COMMAND ${tools}/check_threads.sh)
 set_tests_properties(tsan PROPERTIES COST 500)
 
 # Both make builds of their own.
+tocsin_preset_test(needed_conditions opt NIGHTLY
+  COMMAND ${CMAKE_SOURCE_DIR}/tests/tools/needed_conditions.py)
 tocsin_preset_test(planted_faults opt NIGHTLY
   COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/alertmanager/planted_faults.py)
 tocsin_preset_test(coverage dev NIGHTLY COMMAND ${tools}/coverage.py)
