@@ -68,7 +68,8 @@ static bool is_of_finished_episode(const struct alert_update *u)
     const struct alert_history *h = &u->history;
     if (alert_update_is_firing(u, u->known))
         return is_of_resolved_episode(h, u->next) && !is_of_resolved_episode(h, u->known);
-    return u->next->starts_at.t < (u->known ? u->known->ends_at.t : h->resolved_at);
+    return is_of_resolved_episode(h, u->next) ||
+           (u->known && u->next->starts_at.t < u->known->ends_at.t);
 }
 
 // The resolution stays in the store, and so on the disk, while the sender keeps resending.
@@ -117,7 +118,7 @@ static enum post_effect extend_firing(struct alert_update *u)
 
 static enum post_effect on_firing(struct alert_update *u)
 {
-    if (precedes_peers_resolution(u)) // F1
+    if (u->next->ends_at.t == u->history.resolved_at || precedes_peers_resolution(u)) // F1
         return POST_IGNORED;
     if (u->next->is_remembered && is_of_finished_episode(u)) // F2
         return ignore_remembered(u);

@@ -9,8 +9,8 @@
 //     state        post                                                     result
 // P1  any          its request began before that of an opposite post        ignored
 //
-// F1  resolved by  a report of that episode without a later endsAt, soon    ignored
-//     a peer only  after it, after a pause, or by a clock that is behind
+// F1  resolved     its resolution, which a clock that is behind misreads;   ignored
+//                  or a report that a peer's copy of it may have overtaken
 // F2  any          a remembered report of an episode that is over           ignored
 // F3  firing       a report                                                 merged as upstream
 // F4  not firing   a report                                                 fires

@@ -200,11 +200,12 @@ bool alert_overlaps(const struct alert *known, const struct alert *news)
            (news->starts_at.t > start && news->starts_at.t < end);
 }
 
-// Senders that name no start get the moment of the post.
+// Senders that name no start get the moment of the post. A start from before the last report is
+// that of another replica.
 bool alert_continues(const struct alert *known, const struct alert *news)
 {
-    bool names_later_start =
-        news->starts_at.t > known->starts_at.t && news->starts_at.t != news->updated_at;
+    bool names_later_start = news->starts_at.t > MAX(known->starts_at.t, known->updated_at) &&
+                             news->starts_at.t != news->updated_at;
     return alert_overlaps(known, news) && !(known->is_restored && names_later_start);
 }
 

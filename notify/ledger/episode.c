@@ -3,6 +3,8 @@
 
 #include "base/core/invariant.h"
 
+#define SAME_POST_WITHIN DUR_SECONDS(1)
+
 bool episode_owes_firing(const struct ledger_episode *e)
 {
     return e->state == EPISODE_OWED || e->state == EPISODE_OWED_RESOLVED;
@@ -62,7 +64,10 @@ static void owe_firing(struct ledger_episode *e, const struct notify_alert *a, t
         e->origin = ORIGIN_RELISTED; // only a peer has seen it resolve
     e->state = EPISODE_OWED;
     e->starts_at = a->starts_at.t;
-    e->at = MIN(MAX(a->changed_at, e->at + 1), now);
+    // Only its time identifies such an episode, and a peer may have got the same post a little
+    // earlier.
+    dur_ns doubt = e->origin == ORIGIN_SAME_START ? SAME_POST_WITHIN : 0;
+    e->at = MIN(MAX(sub_saturated(a->changed_at, doubt), e->at + 1), now);
 }
 
 void episode_cancel_firing(struct ledger_episode *e)

@@ -1,43 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/alertmanager/disagreement.h"
 
+// When every peer has a resolution that is posted after `since`, and has a later endsAt than all
+// before. vmalert's replicas may give one evaluation the same time, however late it is.
+static mono_ns new_resolution_known_at(const struct spread *s, size_t alert, size_t episode,
+                                       mono_ns since)
+{
+    dur_ns tolerance = plan_has(s->plan, WITH_VMALERT) ? s->plan->resend_interval / 2 : 0;
+    mono_ns latest = -FOREVER, known = 0;
+    history_each_post (post, s->history) {
+        const struct report *r = &post->alerts[alert];
+        if (r->status != SEEN_RESOLVED)
+            continue;
+        if (post->at <= since || r->ends_at <= latest + tolerance) {
+            latest = MAX(latest, r->ends_at);
+            continue;
+        }
+        for (size_t peer = 0; peer < s->plan->peer_count; peer++)
+            known =
+                MAX(known, spread_known_at(s, (struct fact){alert, episode, true}, peer, post->at));
+        return known;
+    }
+    return FOREVER;
+}
+
 // An observed "firing" that a peer may get after a resolution that it contradicts makes the episode
-// fire again, and delays its next resolution by up to twice the spacing of such reports.
+// fire again, until a new resolution or its endsAt.
 static void find_contest(const struct spread *s, size_t alert, size_t episode,
                          struct disagreement *d)
 {
-    const struct plan *p = s->plan;
-    const struct plan_episode *e = &p->alerts[alert].episodes[episode];
-    bool is_contested = false;
-    mono_ns begun_by = 0, until = 0, next_due = 0;
-    mono_ns reported = FOREVER; // as firing, before this post
+    const struct plan_episode *e = &s->plan->alerts[alert].episodes[episode];
+    mono_ns begun_by = 0, last_read_at = 0, ends_at = 0;
     history_each_post (post, s->history) {
         const struct report *r = &post->alerts[alert];
-        if (r->status == REMEMBERED_FIRING && r->episode == episode) // it moves only the endsAt
-            until = MAX(until, MIN(next_due, r->ends_at));
+        if (!report_is_firing(r) || r->episode != episode)
+            continue;
+        ends_at = MAX(ends_at, r->ends_at);
         if (r->status != SEEN_FIRING)
             continue;
-        dur_ns gap = MAX(post->at - reported, p->resend_interval);
-        reported = post->at;
-        if (r->episode != episode)
-            continue;
         mono_ns read_at = spread_last_read_at(s, post);
+        last_read_at = MAX(last_read_at, read_at);
         if (read_at > e->firing.until - TRANSIT_TIME &&
             begun_by < e->firing.until + s->delay + TRANSIT_TIME)
             begun_by = read_at + s->delay;
-        is_contested |=
-            begun_by > 0 || (r->has_former_start && post->at < e->firing.from + TRANSIT_TIME);
-        next_due = read_at + 2 * (gap + read_at - post->at);
-        if (r->has_former_start && plan_has(p, WITH_REUSED_START))
-            next_due =
-                FOREVER; // the spacing that a peer observes includes the gap between episodes
-        if (read_at > post->at && plan_has(p, WITH_SINGLE_RESOLUTION))
-            next_due = FOREVER; // a paused peer may read it after the only resolution
-        until = MAX(until, MIN(next_due, r->ends_at));
     }
-    if (is_contested && !e->expires) {
+    if (begun_by > 0 && !e->expires) {
         d->contested_by = begun_by;
-        d->held_until = until + s->delay;
+        d->held_until =
+            MIN(ends_at, new_resolution_known_at(s, alert, episode, last_read_at)) + s->delay;
     }
 }
 

@@ -317,11 +317,10 @@ static void restore_backup(struct run *run)
     restart_with_disk(run, p, OLD_DISK);
 }
 
-// To a clock that is behind, the later of two vmalerts' resolutions looks like a firing report.
 static void set_clock_wrong(struct run *run)
 {
     struct run_peer *p = draw_peer(run);
-    bool is_ahead = draw_chance(&run->rand, 60) || plan_has(&run->plan, WITH_VMALERT);
+    bool is_ahead = draw_chance(&run->rand, 60);
     if (draw_chance(&run->rand, 50))
         await_any_moment(run);
     begin(run, is_ahead ? FAULT_CLOCK_AHEAD : FAULT_CLOCK_BEHIND, 1U << p->index);

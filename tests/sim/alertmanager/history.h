@@ -33,7 +33,7 @@ struct report { // about an alert in a post
     enum { NOT_REPORTED, SEEN_FIRING, REMEMBERED_FIRING, SEEN_RESOLVED } status;
     size_t episode;
     bool has_former_start; // its startsAt is that of an earlier episode
-    mono_ns ends_at;       // of a firing one
+    mono_ns ends_at;
 };
 
 struct post { // one request of a sender, whether the peers get it or not

@@ -39,19 +39,11 @@ static void draw_ack(const struct plan *p, struct rand *r, struct plan_ack *ack)
     ack->undo_peer = rand_below(r, p->peer_count);
 }
 
-// To a peer that misses the resolution, an outage with the former startsAt is no new episode. Peers
-// can tell which outage a log entry is about only by its time, so they may send a duplicate if a
-// flush comes within milliseconds of the post, or a request is retried.
+// To a peer that misses the resolution, an outage with the former startsAt is no new episode.
 static bool may_reuse_start(const struct plan *p)
 {
-    if (plan_has(p, WITH_VMALERT) || plan_has(p, WITH_EXPIRY) || p->kind->interrupts_peers ||
-        p->kind->clock_error_max > 0)
-        return false;
-    const struct setup *s = &p->versions[0].setup;
-    bool flushes_at_once = false;
-    for (size_t i = 0; i < s->route_count; i++)
-        flushes_at_once |= s->routes[i].group_wait == 0;
-    return p->peer_count == 1 || (!p->kind->inject && !flushes_at_once);
+    return !plan_has(p, WITH_VMALERT) && !plan_has(p, WITH_EXPIRY) && !p->kind->interrupts_peers &&
+           p->kind->clock_error_max == 0;
 }
 
 // A peer with an empty disk then depends on log entries that no repeat has renewed.

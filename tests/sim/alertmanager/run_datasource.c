@@ -62,7 +62,7 @@ static struct report evaluate(struct run_vmalert *v, size_t alert, mono_ns at, b
     } else if (is_blind || a->resolved_at == 0 || at > a->resolved_at + RESOLVED_RESEND_TIME) {
         return (struct report){0};
     }
-    a->report.ends_at = at + p->lifetime;
+    a->report.ends_at = report_is_firing(&a->report) ? at + p->lifetime : a->resolved_at;
     return a->report;
 }
 

@@ -64,7 +64,12 @@ static mono_ns last_ends_at(const struct truth *t, size_t alert, size_t episode)
     return last;
 }
 
-// A peer that restarts before a flush has seen an alert expire keeps it for one more lifetime, so
+static dur_ns restored_hold(const struct plan *p)
+{
+    return MIN(4 * p->lifetime, DUR_HOURS(1));
+}
+
+// A peer that restarts before a flush has seen an alert expire keeps it for four more lifetimes, so
 // that senders can confirm it. Returns the last such restart, or -FOREVER.
 static mono_ns last_restored(const struct truth *t, size_t alert, size_t episode, mono_ns ends_at)
 {
@@ -72,7 +77,7 @@ static mono_ns last_restored(const struct truth *t, size_t alert, size_t episode
     history_each_fault (f, t->history) {
         if (!fault_is_restart(f) || f->disk == EMPTY_DISK)
             continue;
-        mono_ns expiry = MAX(ends_at, restored + t->plan->lifetime);
+        mono_ns expiry = MAX(ends_at, restored + restored_hold(t->plan));
         mono_ns flushed =
             expiry + plan_flush_wait_max(t->plan) + t->plan->response_time_max + t->margin;
         mono_ns unwatched = spread_has_witness(&t->spread, f) ? f->period.until : f->period.from;
@@ -153,7 +158,7 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
     struct period firing = p->alerts[alert].episodes[episode].firing;
     mono_ns ends_at = last_ends_at(t, alert, episode);
     mono_ns restored = last_restored(t, alert, episode, ends_at);
-    mono_ns expiry = MAX(ends_at, restored + p->lifetime);
+    mono_ns expiry = MAX(ends_at, restored + restored_hold(p));
     expiry += expiry_delay(t, expiry);
     // A restored alert past its endsAt inhibits for a third of its lifetime.
     mono_ns inhibition_expiry = MAX(ends_at, restored + p->lifetime / 3);

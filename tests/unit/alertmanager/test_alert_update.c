@@ -30,6 +30,9 @@ static const struct {
     {"F1: after a pause", OUTAGE "1?70 @200 0>1 1:0..300", "ignored; resolved 0..90"},
     {"F1: a clock that is behind", "1-3600 " OUTAGE "0>1 @200 1:0..90", "ignored; resolved"},
 
+    {"F1: the clock was set back", OUTAGE "0-3600 0:0..90", "ignored; resolved"},
+    {"F1: a new outage after that", OUTAGE "0-3600 0:-3500..-3260", "changed; firing"},
+
     {"F2", OUTAGE "@120 0:~0..360", "ignored; resolved 0..90"},
     {"F2: expired", "0:0..240 @300 0:~0..540", "ignored; expired 0..240"},
     {"F2: a later episode fires", OUTAGE "@200 0:190..440 0:~0..500", "ignored; firing 190..440"},
@@ -45,6 +48,8 @@ static const struct {
     {"F3: it missed the gap", OUTAGE "@200 0:190..440 0:0..450", "resent; firing 190..450"},
     {"F3: a later episode", OUTAGE "0:0..340 @110 0:105..350", "changed; firing 105..350"},
     {"F3: restored", "0:*0..240 @60 0:0..300", "changed; firing 0..300"},
+    {"F3: restored, another replica", "@30 0:*0..240 @60 0:20..300", "changed; firing 0..300"},
+    {"F3: restored, a later episode", "@30 0:*0..240 @60 0:50..300", "changed; firing 50..300"},
     {"F3: a clock that is behind", "1-3600 0:0..240 0>1 @60 1:0..300", "resent; firing 0..300"},
 
     {"F4", "0:0..240", "changed; firing 0..240"},

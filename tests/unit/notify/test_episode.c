@@ -32,7 +32,7 @@ static const struct {
      "OPEN s10 t30 new MUTED"},
     {"E6", "NONE", "fires s10 t20", "OWED s10 t20 NEW_FIRING"},
     {"E6: a later start", "CLOSED s10 t30", "fires s40 t45", "OWED s40 t45 new NEW_FIRING"},
-    {"E6: the same start", "CLOSED s10 t30", "fires s10 t45", "OWED s10 t45 same NEW_FIRING"},
+    {"E6: the same start", "CLOSED s10 t30", "fires s10 t45", "OWED s10 t44 same NEW_FIRING"},
     {"E6: only a peer saw it resolve", "CLOSED s10 t30", "fires s10 t20",
      "OWED s10 t31 relisted NEW_FIRING"},
     {"E6: still shown", "RESOLVING s10 t30", "fires s40 t45", "OWED s40 t45 new open NEW_FIRING"},
