@@ -120,6 +120,12 @@ void alert_histories_drop_alert(struct alert_histories *all, const struct labels
                         add_saturated(now, TOMBSTONE_KEPT_MAX)));
 }
 
+void alert_histories_forget_clock_lag(struct alert_histories *all)
+{
+    map_each (struct item, item, &all->items)
+        item->history.clock_lag = 0;
+}
+
 bool alert_histories_gc(struct alert_histories *all, size_t count, time_ns now)
 {
     size_t tombstones_max = all->tombstones_max ? all->tombstones_max : TOMBSTONES_MAX;

@@ -19,7 +19,7 @@
 #define TOMBSTONE_KEPT_MIN  DUR_HOURS(25)
 #define TOMBSTONE_KEPT_MAX  DUR_HOURS(120)
 #define TOMBSTONES_MAX      250000 // above, the oldest are dropped early
-#define ALERT_HISTORY_BYTES 128    // with its place in the table
+#define ALERT_HISTORY_BYTES 136    // with its place in the table
 
 enum alert_phase {      // the numbers are gossiped
     PHASE_RESOLVED = 0, // by a sender
@@ -41,7 +41,9 @@ struct alert_history {
     dur_ns clock_shift; // the alert's ends_at minus the sender's endsAt; 0 unless a clock is wrong
 
     // Not gossiped.
-    bool is_relayed;          // a peer has sent the resolution, and no sender has posted it here
+    bool is_relayed; // a peer has sent the resolution, and no sender has posted it here
+    dur_ns
+        clock_lag; // behind a peer, if the endsAt of a resolution has shown that the peer is right
     time_ns remembered_until; // a sender resends the resolved episode from memory
 };
 
@@ -70,6 +72,8 @@ void alert_histories_remove(struct alert_histories *all, const struct labels *la
 // The alert leaves the store. Its history becomes a tombstone if it has a resolution.
 void alert_histories_drop_alert(struct alert_histories *all, const struct labels *labels,
                                 time_ns now);
+
+void alert_histories_forget_clock_lag(struct alert_histories *all); // the clock has jumped
 
 // Looks at up to `count` histories, and drops old tombstones. True: that was the last of them.
 bool alert_histories_gc(struct alert_histories *all, size_t count, time_ns now);

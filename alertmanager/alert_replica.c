@@ -83,6 +83,8 @@ static void move_to_our_clock(struct alert *a, struct alert_history *h, dur_ns s
 {
     bool was_over =
         h->phase == PHASE_RESOLVED || add_saturated(a->ends_at.t, h->clock_shift) <= a->updated_at;
+    if (now < h->resolved_at && h->resolved_at < h->promised_until)
+        h->clock_lag = sub_saturated(0, skew);
     h->clock_shift = add_saturated(h->clock_shift, skew);
     if (was_over || (h->clock_shift > -CLOCK_TOLERANCE && h->clock_shift < CLOCK_TOLERANCE))
         h->clock_shift = 0;

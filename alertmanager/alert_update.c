@@ -52,15 +52,23 @@ void alert_update_recall_resolution(struct alert_update *u)
 // ---- firing reports ----------------------------------------------------------------------------
 
 // A sender posts to each peer on a connection of its own, so a peer's copy of the resolution may
-// overtake the last reports. To a clock that is behind, the resolution itself looks like a report.
-static bool precedes_peers_resolution(const struct alert_update *u)
+// overtake the last reports.
+static bool is_overtaken_report(const struct alert_update *u)
 {
     const struct alert_history *h = &u->history;
-    time_ns late_until =
-        MAX(add_saturated(h->resolution_seen_at, LATE_POST_MAX), u->resuming_until);
-    return h->is_relayed && is_of_resolved_episode(h, u->next) &&
-           u->next->ends_at.t <= add_saturated(h->promised_until, SAME_POST_WITHIN) &&
-           u->next->updated_at < MAX(late_until, h->resolved_at);
+    time_ns until = MAX(add_saturated(h->resolution_seen_at, LATE_POST_MAX), u->resuming_until);
+    return u->next->updated_at < until &&
+           u->next->ends_at.t <= add_saturated(h->promised_until, SAME_POST_WITHIN);
+}
+
+// To a clock that is behind, a resolution looks like a report.
+static bool is_covered_by_resolution(const struct alert_update *u)
+{
+    const struct alert_history *h = &u->history;
+    time_ns end = u->next->ends_at.t;
+    bool is_misread = end <= add_saturated(u->now, h->clock_lag);
+    return end == h->resolved_at || (is_of_resolved_episode(h, u->next) &&
+                                     (is_misread || (h->is_relayed && is_overtaken_report(u))));
 }
 
 static bool is_of_finished_episode(const struct alert_update *u)
@@ -118,7 +126,7 @@ static enum post_effect extend_firing(struct alert_update *u)
 
 static enum post_effect on_firing(struct alert_update *u)
 {
-    if (u->next->ends_at.t == u->history.resolved_at || precedes_peers_resolution(u)) // F1
+    if (is_covered_by_resolution(u)) // F1
         return POST_IGNORED;
     if (u->next->is_remembered && is_of_finished_episode(u)) // F2
         return ignore_remembered(u);

@@ -127,6 +127,7 @@ static enum replica_effect take_replica(struct alert_update *u, const struct ale
     defer(alert_unref_p) struct alert *replica = alert_copy(u->next);
     u->history = *history;
     u->history.remembered_until = own.remembered_until;
+    u->history.clock_lag = MAX(history->clock_lag, own.clock_lag);
     u->history.is_relayed = own.is_relayed || history->resolved_at > own.resolved_at;
     apply_own_report(u, &own);
     int order = compare((struct state){u->next, &u->history}, (struct state){replica, history});

@@ -473,6 +473,7 @@ void alerts_follow_clock(struct alerts *s)
     if (s->expired_until == TIME_MAX || jump / CLOCK_TOLERANCE == 0)
         return;
     s->stats.clock_jumps++;
+    alert_histories_forget_clock_lag(&s->histories);
     move_time(&s->expired_until, jump);
     move_time(&s->resuming_until, jump);
     struct alert *a;

@@ -363,8 +363,10 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
         return;
     }
     bool is_sent = logged.state == EPISODE_SENT;
+    // A peer that sent "firing" after the last flush here has seen the alert fire again.
     bool has_resolved = e->state == EPISODE_OWED_RESOLVED
-                            ? logged.starts_at <= e->starts_at
+                            ? logged.starts_at <= e->starts_at &&
+                                  logged.at < DUR_SECONDS(e->seen_s + 1) + SAME_POST_WITHIN
                             : e->state == EPISODE_UNSENT && !is_later(&logged, e);
     if (is_sent && !episode_owes_firing(e) && e->state != EPISODE_SENT)
         e->origin = origin_after(e, logged.starts_at);

@@ -43,7 +43,7 @@ static void draw_ack(const struct plan *p, struct rand *r, struct plan_ack *ack)
 static bool may_reuse_start(const struct plan *p)
 {
     return !plan_has(p, WITH_VMALERT) && !plan_has(p, WITH_EXPIRY) && !p->kind->interrupts_peers &&
-           p->kind->clock_error_max == 0;
+           !p->kind->splits_cluster && !p->kind->has_wrong_clock && p->kind->clock_error_max == 0;
 }
 
 // A peer with an empty disk then depends on log entries that no repeat has renewed.

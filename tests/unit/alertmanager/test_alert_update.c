@@ -30,6 +30,8 @@ static const struct {
     {"F1: after a pause", OUTAGE "1?70 @200 0>1 1:0..300", "ignored; resolved 0..90"},
     {"F1: a clock that is behind", "1-3600 " OUTAGE "0>1 @200 1:0..90", "ignored; resolved"},
 
+    {"F1: another replica's", "1-3600 " OUTAGE "0>1 @900 1:0..890", "ignored; resolved"},
+    {"F1: a report all the same", "1-3600 " OUTAGE "0>1 @900 1:0..1140", "changed; firing"},
     {"F1: the clock was set back", OUTAGE "0-3600 0:0..90", "ignored; resolved"},
     {"F1: a new outage after that", OUTAGE "0-3600 0:-3500..-3260", "changed; firing"},
 

@@ -2,7 +2,8 @@
 // The rows of episode.h. A case has an episode, an input at second 100, and the result.
 //
 // An episode is its state and then words: s10 is its startsAt (s-: unknown), t20 its time `at`,
-// "open" is may_be_open, and "new", "same" or "relisted" its origin. An input is one of:
+// "open" is may_be_open, and "new", "same" or "relisted" its origin. A flush last saw it at 30. An
+// input is one of:
 //
 //   fires, resolved         a flush sees the alert; the result ends with the alert's role
 //   delivered, unanswered   a request with the alert in a role, which was planned at second 50
@@ -77,6 +78,7 @@ static const struct {
     {"E19: a later episode", "CLOSED s10 t30", "SENT s40 t45", "SENT s40 t45 new"},
     {"E19: left out", "SENT s10 t20", "OPEN s10 t30 relisted", "OPEN s10 t30 relisted"},
     {"E19: resolved here", "OWED_RESOLVED s10 t20", "SENT s10 t25", "RESOLVING s10 t25"},
+    {"E19: it fired again", "OWED_RESOLVED s10 t20", "SENT s10 t40", "SENT s10 t40"},
     {"E19: closed", "RESOLVING s10 t30", "CLOSED s10 t25", "CLOSED s10 t25"},
     {"E20", "SENT s40 t45", "CLOSED s10 t30", "SENT s40 t45"},
     {"E20: closed here", "CLOSED s10 t30", "OPEN s10 t40", "CLOSED s10 t30"},
@@ -128,6 +130,7 @@ static struct ledger_episode episode_of(const char *text)
 {
     return (struct ledger_episode){.starts_at = time_named(text, 's', TIME_UNSET),
                                    .at = time_named(text, 't', 0),
+                                   .seen_s = 30,
                                    .state = choice(text, STATES, ARRAY_LEN(STATES)),
                                    .origin = choice(text, ORIGINS, ARRAY_LEN(ORIGINS)),
                                    .may_be_open = has_word(text, "open")};
