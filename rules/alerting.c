@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "rules/alerting_internal.h"
+#include "rules/expr_check.h"
 
 #define SAME_LABELSET                                                                              \
     "result contains metrics with the same labelset during evaluation. See "                       \
@@ -42,6 +43,7 @@ static void take_texts(struct alerting_rule *r)
 {
     r->labels = rule_texts_new(&r->rule.labels);
     r->annotations = rule_texts_new(&r->rule.conf->annotations);
+    r->reads_series = rule_expr_reads_series(r->rule.group->type, r->rule.conf->expr);
 }
 
 struct alerting_rule *alerting_new(const struct rules_shared *shared, struct rule_files *files,
@@ -211,6 +213,7 @@ static struct rule_alert *alert_new(struct alerting_rule *r, const struct alert_
         .last_sent = TIME_UNSET,
         .keep_firing_since = TIME_UNSET,
         .missing_since = TIME_UNSET,
+        .paused_at = TIME_UNSET,
     };
     map_insert(&r->alerts, a->id, a);
     return a;
@@ -252,16 +255,39 @@ static void set_annotations(struct rule_alert *a, const struct rule_texts *texts
     }
 }
 
+void alerting_pause_pending(struct alerting_rule *r)
+{
+    map_each (struct rule_alert, a, &r->alerts) {
+        if (a->state == ALERT_PENDING)
+            a->paused_at = r->rule.good_at;
+    }
+}
+
+// The pause is rounded to whole intervals, and its first one ends with a regular evaluation.
+time_ns alert_resumed_active_at(const struct rule_alert *a, time_ns now, dur_ns interval)
+{
+    if (a->state != ALERT_PENDING || a->paused_at == TIME_UNSET)
+        return a->active_at;
+    int64_t missed = sub_saturated(sub_saturated(now, a->paused_at), interval / 2) / interval;
+    return add_saturated(a->active_at, MAX(missed, 0) * interval);
+}
+
 static void take_input(struct alerting_rule *r, const struct alert_input *in, double value,
                        time_ns ts)
 {
     struct rule_alert *a = in->active ? in->active : alerting_find(r, in->id);
     if (!a)
         a = alert_new(r, in);
-    if (a->state == ALERT_INACTIVE || a->keep_firing_since != TIME_UNSET)
+    // A pending alert changes with every evaluation: it has been observed for longer.
+    if (a->state != ALERT_FIRING || a->keep_firing_since != TIME_UNSET)
         rules_note_alerts_changed(r->rule.shared);
     if (a->copies)
         alert_confirm_copy(a);
+    if (a->paused_at != TIME_UNSET) {
+        time_ns now = env_now(r->rule.shared->env);
+        a->active_at = MIN(alert_resumed_active_at(a, now, r->rule.group->interval), ts);
+        a->paused_at = TIME_UNSET;
+    }
     if (a->state == ALERT_INACTIVE) {
         a->state = ALERT_PENDING;
         a->active_at = ts;

@@ -12,6 +12,9 @@
 // What a partial answer lacks is not absent yet: for shared->partial_answer_hold the alert stays as
 // it is, neither ending nor beginning to fire.
 //
+// A pending alert from the state file or another member is paused: the evaluation that returns it
+// moves active_at forward by the evaluations that nobody made, so they do not count towards `for`.
+//
 // An alert is sent as observed if an evaluation has just produced its state, and as remembered if
 // the rule's query fails or hangs, or if the alert is only missing from a partial answer.
 //
@@ -43,6 +46,8 @@ struct rule_alert {
     // All TIME_UNSET until they have happened.
     time_ns active_at, start, end, resolved_at, last_sent, keep_firing_since;
     time_ns missing_since; // from answers that were all partial
+    // When another process last observed it as pending; TIME_UNSET: this one has since.
+    time_ns paused_at;
     // Its rule is gone, and it is resolved without an evaluation: only where a notifier lists it
     // with an endsAt before this time, which no other sender has then refreshed. 0: not withdrawn.
     time_ns withdrawn_below;
@@ -54,6 +59,7 @@ struct rule_alert {
 struct alerting_rule {
     struct rule rule;
     struct rule_texts labels, annotations;
+    bool reads_series;   // false: a heartbeat such as vector(1), which is never remembered
     struct map alerts;   // by id, in order of creation
     uint64_t unknown_to; // notifiers that have come since alerts were last collected
     size_t send_from;    // the place in `alerts` at which a round begins
@@ -78,6 +84,9 @@ bool alerting_has_had(const struct alerting_rule *r, uint64_t id);
 // An inactive alert with these labels, which it sorts. NULL: there is one already.
 struct rule_alert *alerting_add(struct alerting_rule *r, struct label *labels, size_t count);
 size_t alerting_count(const struct alerting_rule *r, enum rule_alert_state state);
+
+// For alerts that another process has evaluated until the rule's good_at.
+void alerting_pause_pending(struct alerting_rule *r);
 
 // What an alert costs, about.
 uint64_t alert_bytes(const struct label *labels, size_t label_count, uint64_t annotation_bytes);
@@ -202,9 +211,8 @@ struct alert_round alerting_round(struct alerting_rule *r, time_ns now, dur_ns r
 size_t alerting_collect(struct alerting_rule *r, struct alert_round *round, size_t count,
                         struct alert_due *ret);
 
-// Notifiers hold an alert for over when the end that they were promised passes. While a rule cannot
-// be evaluated, its alerts are therefore sent as they were, for shared->failure_hold. Is it so
-// long?
+// Notifiers resolve an alert when its endsAt passes. While a rule that reads series cannot be
+// evaluated, its alerts are therefore resent unchanged, for shared->failure_hold. May they be now?
 bool alerting_may_repeat(const struct alerting_rule *r);
 
 // Until when the episode of a remembered alert is known to have lasted. evaluated_at: the good_at

@@ -106,11 +106,12 @@ bool alerting_may_adopt(const struct alerting_rule *r, uint64_t alert_id)
     return r->complete_at == TIME_UNSET || find_active(r, alert_id) != NULL;
 }
 
-static void take_age(struct rule_alert *own, const struct rule_alert *a)
+static void take_age(const struct rule *r, struct rule_alert *own, const struct rule_alert *a)
 {
     if (a->state == ALERT_INACTIVE)
         return;
-    own->active_at = MIN(own->active_at, a->active_at);
+    own->active_at =
+        MIN(own->active_at, alert_resumed_active_at(a, r->good_at, r->group->interval));
     if (a->state == ALERT_FIRING && own->state == ALERT_PENDING) {
         own->state = ALERT_FIRING;
         own->start = a->start;
@@ -142,7 +143,7 @@ void alerting_adopt(struct alerting_rule *const *heirs, size_t count, struct ale
         if (r->rule.good_at == TIME_UNSET)
             r->rule.good_at = from->rule.good_at;
         if (own) {
-            take_age(own, a);
+            take_age(&r->rule, own, a);
             is_active_elsewhere |= !own->copies || own->copies != a->copies;
         } else if (!is_placed || a->state != ALERT_INACTIVE) {
             put_alert(r, is_placed ? copy_alert(a) : rule_alert_ref(a));

@@ -13,6 +13,9 @@ void alert_confirm_copy(struct rule_alert *a); // its rule has seen it
 // Its rule does not have it. True: another one may, so this copy must not be resolved.
 bool alert_give_up_copy(struct rule_alert *a);
 
+// The alert's active_at, if it is observed at `now` after a pause.
+time_ns alert_resumed_active_at(const struct rule_alert *a, time_ns now, dur_ns interval);
+
 void alerting_delete(struct alerting_rule *r, struct rule_alert *a);
 
 // Deletes one that was resolved ALERT_RETENTION ago. True: it did.

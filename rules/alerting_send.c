@@ -11,7 +11,8 @@ dur_ns alert_resolve_duration(dur_ns interval, dur_ns resend_delay, dur_ns max_d
 bool alerting_may_repeat(const struct alerting_rule *r)
 {
     dur_ns hold = r->rule.shared->failure_hold;
-    return hold > 0 && sub_saturated(env_now(r->rule.shared->env), r->rule.good_at) < hold;
+    return r->reads_series && hold > 0 &&
+           sub_saturated(env_now(r->rule.shared->env), r->rule.good_at) < hold;
 }
 
 time_ns alert_observed_until(const struct rule_alert *a, time_ns evaluated_at)

@@ -190,7 +190,9 @@ static void take_ages(struct alerting_rule *r, const struct map *alerts, bool ar
         if (!ours || ours->state == ALERT_INACTIVE || theirs->state == ALERT_INACTIVE ||
             !(are_recent || has_unknown_start(r, ours)))
             continue;
-        ours->active_at = MIN(ours->active_at, theirs->active_at);
+        time_ns active_at =
+            alert_resumed_active_at(theirs, r->rule.good_at, r->rule.group->interval);
+        ours->active_at = MIN(ours->active_at, active_at);
         if (theirs->state == ALERT_FIRING &&
             (ours->state == ALERT_PENDING || theirs->start < ours->start)) {
             ours->state = ALERT_FIRING;
@@ -202,6 +204,7 @@ static void take_ages(struct alerting_rule *r, const struct map *alerts, bool ar
 // Leaves what `r` had in `other`.
 static void replace(struct alerting_rule *r, struct alerting_rule *other)
 {
+    alerting_pause_pending(r);
     struct map old = r->alerts;
     time_ns old_at = r->rule.good_at;
     r->alerts = other->alerts;
@@ -225,6 +228,7 @@ bool alerting_state_take(struct alerting_rule *r, str state)
         cursor_fail(&c);
     if (quota.is_exceeded)
         log_cut(r, other.alerts.count);
+    alerting_pause_pending(&other);
     dur_ns lag = sub_saturated(other.rule.good_at, r->rule.good_at);
     if (!c.failed && (r->complete_at == TIME_UNSET ? lag > 0 : lag / 3 > interval / 2))
         replace(r, &other);

@@ -28,3 +28,20 @@ bool rule_expr_check(enum rule_type type, str expr, struct err *err)
     return err_set(err, err->code, "bad %s expr: %.*s, err: %.*s", l->name, STR(buf_str(&quoted)),
                    STR(buf_str(&cause)));
 }
+
+static void note_selector(void *has_selector, const struct mql_expr *e,
+                          UNUSED const struct mql_modifier *m)
+{
+    *(bool *)has_selector |= e && e->kind == MQL_SELECTOR;
+}
+
+bool rule_expr_reads_series(enum rule_type type, str expr)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct err err = ERR_INIT;
+    const struct mql_expr *tree = type == RULE_PROMETHEUS ? mql_parse(expr, &mem, &err) : NULL;
+    bool has_selector = false;
+    if (tree)
+        mql_visit(tree, note_selector, &has_selector);
+    return !tree || has_selector;
+}

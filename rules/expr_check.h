@@ -6,3 +6,6 @@
 
 // Errors: `bad MetricsQL expr: "E", err: …`, `bad GraphiteQL expr: …`, `bad LogsQL expr: …`.
 bool rule_expr_check(enum rule_type type, str expr, struct err *err);
+
+// False for valid MetricsQL without a series selector, such as vector(1) or hour() < 25.
+bool rule_expr_reads_series(enum rule_type type, str expr);

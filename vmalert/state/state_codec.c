@@ -46,14 +46,22 @@ void state_encoder_done(struct state_encoder *e)
     *e = (struct state_encoder){0};
 }
 
-static void put_head(struct state_encoder *e, const struct rule *r,
+// The file has no expressions. Without a good evaluation, a firing heartbeat is not resent, even if
+// its rule cannot be loaded.
+static time_ns stored_good_at(const struct alerting_rule *r)
+{
+    return r->reads_series || alerting_count(r, ALERT_PENDING) > 0 ? r->rule.good_at : TIME_UNSET;
+}
+
+static void put_head(struct state_encoder *e, const struct alerting_rule *alerting,
                      const struct rule_identity *given)
 {
+    const struct rule *r = &alerting->rule;
     struct buf *out = &e->heads;
     struct rule_identity identity = given ? *given : rule_identity_of(r->group, r->conf);
     buf_put_c(out, RECORD_ALERTS);
     buf_put_u64le(out, (uint64_t)e->written_at);
-    buf_put_u64le(out, (uint64_t)r->good_at);
+    buf_put_u64le(out, (uint64_t)stored_good_at(alerting));
     for (size_t i = 0; i < IDENTITY_PARTS; i++)
         buf_put_u64le(out, identity.parts[i]);
     buf_put_u64le(out, r->group->id);
@@ -68,7 +76,7 @@ void state_encoder_add(struct state_encoder *e, const struct alerting_rule *r,
     if (r->alerts.count == 0)
         return;
     struct entry entry = {.head_at = e->heads.n};
-    put_head(e, &r->rule, identity);
+    put_head(e, r, identity);
     entry.head_end = e->heads.n;
     map_each (struct rule_alert, a, &r->alerts) {
         if (a->state == ALERT_INACTIVE)
@@ -203,6 +211,7 @@ static bool decode_record(void *owner, str record, struct err *err)
         return err_set(err, ERR_SYNTAX, "malformed alert");
     }
     r->rule.good_at = head.good_at;
+    alerting_pause_pending(r);
     mark_restored(r, head.written_at);
     d->report->is_too_large |= d->quota.is_exceeded;
     d->report->restored += r->alerts.count;

@@ -35,6 +35,27 @@ void frozen_member_keeps_its_alerts(struct fleet *f)
     check_ages(f, fired_by);
 }
 
+// It stops during one short spike, and returns with its state file during another.
+void returning_member_adds_no_pending_time(struct fleet *f)
+{
+    f->has_storage = true;
+    fleet_start(f, &PLAIN);
+    fleet_run(f, 2 * INTERVAL, 3 * INTERVAL);
+    f->is_hot = true;
+    sim_run(f->world, INTERVAL);
+    struct member *m = fleet_pick_holder(f);
+    member_stop(m);
+    f->is_hot = false;
+    fleet_run(f, FOR, 2 * FOR);
+    f->is_hot = true;
+    fleet_run(f, 0, INTERVAL);
+    member_start(m);
+    sim_run(f->world, 2 * INTERVAL);
+    for (size_t i = 0; i < GROUPS; i++)
+        assert_false(fleet_is_firing(f, i));
+    fleet_fire(f);
+}
+
 // When the member with the oldest alerts returns, the owner has just taken over from another one.
 void owner_fetches_from_every_holder(struct fleet *f)
 {

@@ -12,6 +12,7 @@ static void (*const SCENARIOS[])(struct fleet *) = {
     flapping_datasource_resolves_nothing,
     last_healthy_member_evaluates_everything,
     frozen_member_keeps_its_alerts,
+    returning_member_adds_no_pending_time,
     owner_fetches_from_every_holder,
     quick_rolling_restart_keeps_alerts,
     rolling_restart_outruns_discovery,

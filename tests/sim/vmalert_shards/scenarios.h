@@ -15,6 +15,7 @@ void last_healthy_member_evaluates_everything(struct fleet *f);
 
 // handover.c
 void frozen_member_keeps_its_alerts(struct fleet *f);
+void returning_member_adds_no_pending_time(struct fleet *f);
 void owner_fetches_from_every_holder(struct fleet *f);
 void quick_rolling_restart_keeps_alerts(struct fleet *f);
 void rolling_restart_outruns_discovery(struct fleet *f);

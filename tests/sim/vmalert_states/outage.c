@@ -105,11 +105,58 @@ static void without_the_flag_nothing_is_repeated(void **state)
     }
 }
 
+static void put_rule(struct scene *s, const char *expr)
+{
+    str group =
+        arena_printf(&s->mem, "{name: g, interval: 10s, rules: [{alert: Hot, expr: '%s'}]}", expr);
+    scene_put_rules(s, "a", arena_c(&s->mem, group));
+}
+
+static void a_rule_that_reads_no_series_is_not_resent(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *expr, *firing;
+    } CASES[] = {
+        {"vector(1)", ""},
+        {"1", ""},
+        {"hour() < 25", ""},
+        {"WITH (one = vector(1), unused = up) one > 0", ""},
+        {"max_over_time(vector(1)[5m:])", ""},
+        {"absent(up)", "a"},
+        {"WITH (f(x) = x or vector(1)) f(up)", "a"},
+        {"vector(1) @ scalar(up)", "a"},
+    };
+    enum { FAILS, HANGS, RESTARTS, RESTARTS_WITH_INVALID_FILE, OUTAGES };
+    for (size_t i = 0; i < ARRAY_LEN(CASES) * OUTAGES; i++) {
+        const char *flags = "-storageDataPath=/data -rule.skipInvalidFiles";
+        size_t outage = i % OUTAGES;
+        struct scene s;
+        scene_init(&s);
+        s.hot = "a";
+        put_rule(&s, CASES[i / OUTAGES].expr);
+        scene_start(&s, flags);
+        sim_run(s.world, 2 * INTERVAL);
+        assert_string_equal(scene_told(&s), "a");
+        s.fate = outage == HANGS ? SIM_HTTP_NEVER : SIM_HTTP_RESETS;
+        if (outage == RESTARTS_WITH_INVALID_FILE)
+            put_rule(&s, "(");
+        if (outage >= RESTARTS) {
+            scene_stop(&s);
+            scene_start(&s, flags);
+        }
+        sim_run(s.world, 4 * INTERVAL);
+        assert_string_equal(scene_told(&s), CASES[i / OUTAGES].firing);
+        scene_done(&s);
+    }
+}
+
 int test_outage(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(errors_end_no_alert),
         cmocka_unit_test(silence_ends_no_alert),
+        cmocka_unit_test(a_rule_that_reads_no_series_is_not_resent),
         cmocka_unit_test(what_has_ended_is_not_told_for_ever),
         cmocka_unit_test(after_the_time_of_the_flag_they_end),
         cmocka_unit_test(without_the_flag_nothing_is_repeated),

@@ -34,10 +34,87 @@ static void every_state_survives(void **state)
         scene_start(&s, STORAGE);
         check_str(scene_alerts(&s), S("a+ b+ c?"));
         scene_expect_firing(&s, "ab", DUR_SECONDS(35));
-        sim_run(s.world, DUR_SECONDS(20)); // `for` and keep_firing_for have not begun again
+        sim_run(s.world, DUR_SECONDS(40)); // `for` and keep_firing_for have not begun again
         assert_string_equal(scene_told(&s), "bc");
         scene_done(&s);
     }
+}
+
+// Of the two minutes of `for`, 50 s are observed before the downtime.
+static void start_pending(struct scene *s)
+{
+    start(s, FAST, DUR_MINUTES(3));
+    s->hot = "abc";
+    while (!str_ends(scene_alerts(s), S("c?")))
+        sim_run(s->world, DUR_SECONDS(1));
+    sim_run(s->world, DUR_SECONDS(55));
+}
+
+static void expect_pending_for(struct scene *s, dur_ns time)
+{
+    sim_run(s->world, time - INTERVAL - DUR_SECONDS(1));
+    assert_true(str_ends(scene_alerts(s), S("c?")));
+    sim_run(s->world, 2 * INTERVAL);
+    assert_true(str_ends(scene_alerts(s), S("c+")));
+    scene_done(s);
+}
+
+static void only_observed_time_counts_towards_for(void **state)
+{
+    (void)state;
+    void (*const ends[])(struct scene *) = {scene_stop, scene_kill};
+    for (size_t i = 0; i < 2 * ARRAY_LEN(ends); i++) {
+        struct scene s;
+        start_pending(&s);
+        ends[i % 2](&s);
+        sim_run(s.world, DUR_MINUTES(10));
+        if (i / 2)
+            scene_put_rules(&s, "a",
+                            "{name: renamed, interval: 10s, rules: [{alert: Hot, expr: temp, "
+                            "for: 2m, keep_firing_for: 2m, annotations: {a: b}}]}");
+        scene_start(&s, STORAGE);
+        expect_pending_for(&s, DUR_SECONDS(70));
+    }
+}
+
+static void restarts_without_a_datasource_add_no_pending_time(void **state)
+{
+    (void)state;
+    struct scene s;
+    start_pending(&s);
+    s.status = 503;
+    for (int i = 0; i < 3; i++) {
+        scene_stop(&s);
+        scene_start(&s, STORAGE);
+        sim_run(s.world, DUR_MINUTES(2));
+    }
+    s.status = 200;
+    expect_pending_for(&s, DUR_SECONDS(70));
+}
+
+static void pending_time_adds_up_over_crashes(void **state)
+{
+    (void)state;
+    struct scene s;
+    start_pending(&s);
+    for (int i = 0; i < 2; i++) {
+        scene_kill(&s);
+        sim_run(s.world, DUR_MINUTES(11));
+        scene_start(&s, STORAGE);
+        sim_run(s.world, 2 * INTERVAL);
+    }
+    expect_pending_for(&s, DUR_SECONDS(30));
+}
+
+static void a_datasource_outage_counts_towards_for_as_upstream(void **state)
+{
+    (void)state;
+    struct scene s;
+    start_pending(&s);
+    s.status = 503;
+    sim_run(s.world, DUR_SECONDS(40));
+    s.status = 200;
+    expect_pending_for(&s, DUR_SECONDS(30));
 }
 
 static void a_restored_alert_is_remembered_until_it_is_evaluated(void **state)
@@ -223,6 +300,10 @@ int test_restarts(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_state_survives),
+        cmocka_unit_test(only_observed_time_counts_towards_for),
+        cmocka_unit_test(restarts_without_a_datasource_add_no_pending_time),
+        cmocka_unit_test(pending_time_adds_up_over_crashes),
+        cmocka_unit_test(a_datasource_outage_counts_towards_for_as_upstream),
         cmocka_unit_test(a_restored_alert_is_remembered_until_it_is_evaluated),
         cmocka_unit_test(rules_may_change_during_a_restart),
         cmocka_unit_test(a_rule_that_is_removed_during_a_restart_resolves),
