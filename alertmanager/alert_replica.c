@@ -53,7 +53,7 @@ void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct b
         put_time(out, h->resolution_seen_at);
         put_time(out, h->spacing);
     }
-    alert_record_encode(&posted, 0, out);
+    alert_record_encode(&posted, r->recipients, out); // earlier releases ignore a replica's number
 }
 
 // ---- decoding ----------------------------------------------------------------------------------
@@ -131,6 +131,7 @@ bool alert_replica_decode(const struct alert_replica_reader *reader, str record,
     a->has_expired = (flags & FLAG_EXPIRED) != 0;
     a->age_ms = (uint32_t)MIN(age_ms, (uint64_t)ALERT_AGE_MS_MAX);
     move_to_our_clock(a, &h, skew, reader->now);
-    *ret = (struct alert_replica){a, h, routes, flags & FLAG_ONLY_COMPARED, flags & FLAG_ROLLOUT};
+    *ret = (struct alert_replica){
+        a, h, routes, flags & FLAG_ONLY_COMPARED, flags & FLAG_ROLLOUT, r.number};
     return true;
 }

@@ -17,7 +17,10 @@ struct alert_replica {
     uint64_t routes;       // alert_replication's hash of the writer's routes
     bool is_only_compared; // but a resolution may end a restored copy
     bool is_rollout;       // the writer has started or got its routes a short while ago
+    uint64_t recipients;   // its slow hash of everything that may select a recipient
 };
+
+#define RECIPIENTS_NOT_SENT 0 // by an earlier release
 
 void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct buf *out);
 

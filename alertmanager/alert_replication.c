@@ -2,18 +2,15 @@
 // Changes of alerts on their way to the peers, and from them.
 #include "alertmanager/alert_replica.h"
 #include "alertmanager/alert_replication_internal.h"
-#include "alertmanager/config/config.h"
 #include "base/core/alloc.h"
 #include "base/text/pb.h"
-#include "notify/ledger/ledger_wire.h"
 
 // Annotations that show a value change with every resend. Beyond this rate they reach the peers
 // with the next query, unless that is far away.
 #define TEXTS_PER_SECOND_MAX 100
 #define TEXTS_LIFETIME_MAX   DUR_MINUTES(10)
 
-#define ROLLOUT_TIME_MAX DUR_MINUTES(10)
-#define LOG_INTERVAL     DUR_HOURS(1) // of each warning
+#define LOG_INTERVAL DUR_HOURS(1) // of each warning
 
 static bool may_log(const struct alert_replication *r, mono_ns *logged_at)
 {
@@ -26,7 +23,7 @@ static bool may_log(const struct alert_replication *r, mono_ns *logged_at)
 
 static bool is_rollout(const struct alert_replication *r)
 {
-    return env_mono(r->opt.env) < r->rollout_until;
+    return env_mono(r->opt.env) < r->routing.rollout_until;
 }
 
 // ---- to the peers ------------------------------------------------------------------------------
@@ -49,7 +46,8 @@ static str encode_as(struct alert_replication *r, const struct alert *a, enum re
     const struct alert_replica replica = {
         .alert = &copy.alert,
         .history = alerts_history(r->opt.alerts, a),
-        .routes = r->routes,
+        .routes = r->routing.routes,
+        .recipients = r->routing.recipients,
         .is_only_compared = a->is_restored || form != WHOLE,
         .is_rollout = is_rollout(r),
     };
@@ -161,7 +159,8 @@ struct incoming {
 static bool is_routed_alike(const struct alert_replication *r, const struct alert_replica *replica,
                             const struct alert *known)
 {
-    if (replica->routes == r->routes)
+    if (replica->routes == r->routing.routes && (replica->recipients == r->routing.recipients ||
+                                                 replica->recipients == RECIPIENTS_NOT_SENT))
         return true;
     return (replica->is_rollout || is_rollout(r)) && known &&
            (known->is_replica || known->starts_at.t == replica->alert->starts_at.t);
@@ -264,6 +263,7 @@ struct alert_replication *alert_replication_new(const struct alert_replication_o
     static const struct channel_ops OPS = {next_record, on_records, on_query};
     struct alert_replication *r = mem_new(struct alert_replication);
     r->opt = *opt;
+    routing_init(r);
     r->record.max = ALERT_REPLICA_BYTES_MAX;
     r->channel = cluster_channel(opt->cluster, &(struct channel_options){
                                                    .key = S("alr"),
@@ -285,47 +285,11 @@ void alert_replication_free(struct alert_replication *r)
     cluster_unwatch(&r->watch);
     alerts_on_post(r->opt.alerts, NULL, NULL);
     expiry_stop(r);
+    routing_done(r);
     buf_done(&r->record);
     buf_done(&r->framed);
     arena_done(&r->scratch);
     mem_free(r);
-}
-
-static void hash_text(struct xxh64 *hash, str text)
-{
-    xxh64_update(hash, str_from(&(uint64_t){text.n}, sizeof(uint64_t)));
-    xxh64_update(hash, text);
-}
-
-// Everything that decides which destination gets an alert, and in which group. A destination may
-// contain a secret, so only the few bits of its tag count.
-static void hash_route(void *hash, const struct route *route)
-{
-    const uint64_t shape[] = {route->child_count, route->is_continue, route->is_grouped_by_all,
-                              route->group_by.count};
-    xxh64_update(hash, str_from(shape, sizeof(shape)));
-    hash_text(hash, route->key);
-    hash_text(hash, route->receiver->name);
-    for (size_t i = 0; i < route->group_by.count; i++)
-        hash_text(hash, route->group_by.items[i]);
-    for (size_t i = 0; i < route->receiver->integration_count; i++) {
-        uint16_t tag = ledger_tag(route->receiver->integrations[i]->destination);
-        xxh64_update(hash, str_from(&tag, sizeof(tag)));
-    }
-}
-
-void alert_replication_set_routes(struct alert_replication *r, const struct route *root)
-{
-    struct xxh64 hash;
-    xxh64_init(&hash);
-    route_walk(root, hash_route, &hash);
-    uint64_t before = r->routes;
-    r->routes = xxh64_digest(&hash);
-    if (before == r->routes)
-        return;
-    r->rollout_until = env_mono(r->opt.env) + ROLLOUT_TIME_MAX;
-    if (before != 0)
-        channel_resync(r->channel);
 }
 
 const struct alert_replication_stats *alert_replication_stats(const struct alert_replication *r)

@@ -8,12 +8,13 @@
 // A peer that gets no resends asks the others when half of an alert's lifetime is over, and again
 // just before its end. Until that query has its responses, the alert does not count as expired.
 //
-// A peer takes alerts only from peers with the same routes: some clusters share only silences.
+// A peer takes alerts only from peers with the same routes and recipients: some clusters share only
+// silences.
 //
 // Thread: core. Memory: 4 bytes per alert, while there are peers.
 #pragma once
 #include "alertmanager/alerts.h"
-#include "alertmanager/config/route.h"
+#include "alertmanager/config/config.h"
 #include "gossip/cluster.h"
 
 struct alert_replication;
@@ -37,7 +38,8 @@ struct alert_replication_stats {
 struct alert_replication *alert_replication_new(const struct alert_replication_options *opt);
 void alert_replication_free(struct alert_replication *r); // before the cluster; NULL is fine
 
-// The routes of the active configuration. If they have changed, all alerts are exchanged again.
-void alert_replication_set_routes(struct alert_replication *r, const struct route *root);
+// The active configuration. When its routes or recipients change, also by the contents of a file,
+// that costs one slow_hash, and all alerts are exchanged again.
+void alert_replication_set_config(struct alert_replication *r, struct config *config);
 
 const struct alert_replication_stats *alert_replication_stats(const struct alert_replication *r);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// alert_replication_internal.h: what alert_replication.c (changes) and alert_replication_expiry.c
-// (queries before an expiry) share.
+// alert_replication_internal.h: what alert_replication.c (changes), alert_replication_expiry.c
+// (queries before an expiry) and alert_replication_routing.c (which peers are alike) share.
 #pragma once
 #include "alertmanager/alert_replication.h"
+#include "base/text/digest.h"
 
 #define EXPIRY_ROUND_INTERVAL DUR_SECONDS(1)
 #define EXPIRY_LEAD           DUR_SECONDS(3) // a round's interval, and the timeout of its query
@@ -30,12 +31,19 @@ struct expiry {
     struct waiter waiter;
 };
 
+struct routing {
+    struct config *config;        // one reference; NULL: none is active yet
+    uint64_t routes, recipients;  // as in struct alert_replica
+    uint8_t digest[SHA256_BYTES]; // of which `recipients` is the slow hash; never sent
+    mono_ns rollout_until;
+    struct timer timer; // rereads the receivers' files
+};
+
 struct alert_replication {
     struct alert_replication_options opt;
     struct channel *channel;
     struct cluster_watch watch;
-    uint64_t routes; // their hash; 0: no configuration is active yet
-    mono_ns rollout_until;
+    struct routing routing;
     mono_ns other_routes_logged_at, too_large_logged_at; // 0: never
     struct expiry expiry;
     mono_ns texts_second; // in which texts_sent changes of annotations were sent
@@ -50,6 +58,9 @@ struct alert_replication {
 // Appends the stored alert's record for a query, with its length. False: it is too large.
 bool replication_put_query_record(struct alert_replication *r, const struct alert *a,
                                   struct buf *out);
+
+void routing_init(struct alert_replication *r);
+void routing_done(struct alert_replication *r);
 
 void expiry_start(struct alert_replication *r); // running already: nothing
 void expiry_stop(struct alert_replication *r);

@@ -68,7 +68,7 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh)
     am->runtime = fresh;
     am_runtime_start(am, fresh);
     if (am->replication)
-        alert_replication_set_routes(am->replication, fresh->config->route);
+        alert_replication_set_config(am->replication, fresh->config);
     if (old) {
         dispatcher_move_waiters(old->dispatcher, fresh->dispatcher);
         am_runtime_retire(old);

@@ -16,7 +16,8 @@ static const struct integration *integration_in(const struct config_receiver *re
                                                 const struct ledger_record *r)
 {
     for (size_t i = 0; receiver && i < receiver->integration_count; i++) {
-        if (receiver->integrations[i]->destination == r->destination)
+        if (ledger_identity(receiver->integrations[i]->destination) ==
+            ledger_identity(r->destination))
             return receiver->integrations[i];
     }
     return NULL;
@@ -63,7 +64,7 @@ static const struct route *find_home(struct dispatcher *d, const struct ledger_r
 // ---- matching ----------------------------------------------------------------------------------
 
 // The integration that an edit has put in the record's place, with a destination that is new to the
-// group. It may be the same service, behind a URL with another token.
+// group.
 static const struct integration *find_replacement(const struct config *c,
                                                   const struct ledger_record *r)
 {
@@ -194,6 +195,20 @@ static void on_alert(void *owner, struct alert *a)
     orphans_match(owner, a);
 }
 
+// The URL in the record's place has another token, and the former URL has left the receiver. While
+// both are there, the token is what selects the recipient.
+static void follow_rotation(struct dispatcher *d, struct ledger_record *r)
+{
+    if (integration_in(config_find_receiver(d->opt.config, r->key.receiver), r))
+        return;
+    const struct integration *in = find_replacement(d->opt.config, r);
+    if (!in || !ledger_differ_only_in_secrets(in->destination, r->destination))
+        return;
+    const struct ledger_record *known = ledger_find(r->ledger, &r->key, in->destination);
+    if (!known || ledger_is_unsent(known))
+        delivery_move_record(ledger_open(r->ledger, r->key.group_key, in), r);
+}
+
 // Closed episodes follow a renamed receiver too, or a peer's late log entry would reopen them.
 static void follow_rename(struct dispatcher *d, struct ledger_record *r)
 {
@@ -232,6 +247,7 @@ static bool index_episodes(struct dispatcher *d)
         struct ledger_record *r = map_walk_next(&d->opt.ledger->records, &d->orphans.records);
         if (!r)
             return true;
+        follow_rotation(d, r);
         follow_rename(d, r);
         index_record(d, r);
     }

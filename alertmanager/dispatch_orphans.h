@@ -14,6 +14,7 @@
 #pragma once
 #include "alertmanager/dispatch_internal.h"
 #include "base/core/hash.h"
+#include "notify/ledger/ledger_wire.h"
 
 struct orphan {
     struct ledger_record *record;          // a reference
@@ -38,7 +39,7 @@ void orphans_search_soon(struct dispatcher *d);
 
 static inline uint64_t orphan_hash(const struct labels *group_labels, uint64_t destination)
 {
-    return hash_mix(labels_hash(group_labels), destination);
+    return hash_mix(labels_hash(group_labels), ledger_identity(destination));
 }
 
 static inline bool has_record(const void *item, const void *record)

@@ -5,6 +5,7 @@
 #include "base/core/hash.h"
 #include "base/core/invariant.h"
 #include "base/core/sort.h"
+#include "notify/ledger/ledger_wire.h"
 
 #define SLICE_RECORDS 1024
 
@@ -70,7 +71,7 @@ struct ledger_record *ledger_search(const struct ledger *l, const struct notify_
 
 static bool has_destination(const struct ledger_record *r, const void *destination)
 {
-    return r->destination == *(const uint64_t *)destination;
+    return ledger_identity(r->destination) == ledger_identity(*(const uint64_t *)destination);
 }
 
 static bool has_idx(const struct ledger_record *r, const void *idx)
@@ -109,6 +110,10 @@ struct ledger_record *ledger_open(struct ledger *l, str group_key, const struct 
         r = r ? r : ledger_add(l, &key, in->destination);
         r->key.idx = in->idx;
         r->is_log_stale = r->count > 0; // another record may overwrite its former entry
+    }
+    if (r->destination != in->destination) { // an earlier release stored it
+        r->destination = in->destination;
+        ledger_changed(r);
     }
     r->kind_count = in->kind_count;
     return r;
@@ -197,7 +202,7 @@ static bool is_later(const struct ledger_notification *a, const struct ledger_no
 
 void ledger_move(struct ledger_record *to, struct ledger_record *from)
 {
-    if (!invariant(to != from && to->destination == from->destination && !from->sender))
+    if (!invariant(to != from && !from->sender))
         return;
     struct ledger_edit edit = {.record = to};
     for (size_t i = 0; i < from->count; i++) {
@@ -209,6 +214,8 @@ void ledger_move(struct ledger_record *to, struct ledger_record *from)
         moved->state = EPISODE_UNSENT;
     }
     ledger_edit_end(&edit);
+    if (ledger_identity(to->destination) != ledger_identity(from->destination))
+        from->count = 0; // the former token may return while these alerts still fire
     if (is_later(&from->last, &to->last)) {
         str memos = to->memos;
         to->memos = from->memos;

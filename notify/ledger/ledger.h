@@ -118,7 +118,7 @@ struct ledger_edit {
 struct ledger_episode *ledger_edit(struct ledger_edit *edit, uint64_t hash);
 void ledger_edit_end(struct ledger_edit *edit); // drops episodes in EPISODE_NONE, sorts new ones in
 
-// An edit has changed the key: `to` takes over the episodes of `from`, for the same destination.
+// An edit has changed the key, or a token of the destination: `to` takes over `from`'s episodes.
 void ledger_move(struct ledger_record *to, struct ledger_record *from);
 
 // The destination was replaced: `to` is owed what `from` was, and may show what `from` showed.

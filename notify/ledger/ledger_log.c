@@ -72,6 +72,13 @@ static bool had_position(const struct ledger_record *r, const void *incoming)
            r->log_version >= in->entry->version;
 }
 
+// Has a rotated token moved the episodes of `from` to `to`? A peer may still have the former one.
+static bool is_rotated(const struct ledger_record *from, const struct ledger_record *to)
+{
+    return to && ledger_differ_only_in_secrets(from->destination, to->destination) &&
+           from->key.idx == LEDGER_IDX_NONE && from->count == 0;
+}
+
 static struct ledger_record *find_owner(struct ledger *l, const struct notify_log_key *key,
                                         const struct incoming *in)
 {
@@ -80,7 +87,7 @@ static struct ledger_record *find_owner(struct ledger *l, const struct notify_lo
         return at_position;
     struct ledger_record *tagged = ledger_search(l, key, has_tag, in);
     if (tagged)
-        return tagged;
+        return is_rotated(tagged, at_position) ? at_position : tagged;
     return ledger_search(l, key, had_position, in) ? NULL : at_position;
 }
 

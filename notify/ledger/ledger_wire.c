@@ -237,6 +237,7 @@ bool ledger_record_load(struct ledger *l, str bytes, struct err *err)
     mem_free(r->episodes);
     r->episodes = stored.episodes;
     r->count = stored.count;
+    r->destination = stored.destination;
     r->key.idx = stored.key.idx;
     r->merged_idx = stored.merged_idx;
     r->kind_count = stored.kind_count;

@@ -22,6 +22,19 @@ struct ledger_summary {
     time_ns follows; // the version of the notification that the writer knew before; 0: unknown
 };
 
+// The low half of a destination's hash identifies it. The high half leaves out the secret
+// parameters of URLs, so a rotated token keeps it. Release 0.2.0 stored a high half that includes
+// them.
+static inline uint32_t ledger_identity(uint64_t destination)
+{
+    return (uint32_t)destination;
+}
+
+static inline bool ledger_differ_only_in_secrets(uint64_t a, uint64_t b)
+{
+    return a >> 32 == b >> 32;
+}
+
 // Enough bits to tell a receiver's destinations apart, and too few to confirm a guessed secret.
 static inline uint16_t ledger_tag(uint64_t destination)
 {

@@ -104,6 +104,61 @@ class Delivery(unittest.TestCase):
         for path in pathlib.Path(self.am.data).iterdir():
             self.assertNotIn(b"marker", path.read_bytes())
 
+    def rooms(self, *tokens):
+        return [{"url": f"{self.url}?token={token}"} for token in tokens]
+
+    def expect_received(self, *expected):
+        """Since the last call: pairs of token and status."""
+        def received():
+            return sorted((m.peer.partition("=")[2], m.status) for m in self.sink.find())
+        self.sink.wait(len(expected), alive=[self.am])
+        holds(f"only {expected} is notified", lambda: received() == sorted(expected), 1, seen=received)
+        self.sink.messages.clear()
+
+    def test_rotated_token_is_the_same_destination(self):
+        self.start(**self.rooms("first")[0])
+        self.am.post_alerts([alert("A", starts_in=-60)])
+        self.expect_received(("first", "firing"))
+        for token in "second", "first":
+            self.reload(*self.rooms(token))
+            self.expect_received()
+        for token, end in ("third", self.am.stop), ("fourth", self.am.kill):
+            end()
+            self.world.write("am.yml", config(*self.rooms(token)))
+            self.am.start()
+            self.am.post_alerts([alert("A", starts_in=-60)])
+            self.expect_received()
+        self.am.post_alerts([alert("A", starts_in=-60, ends_in=-0.1)])
+        self.expect_received(("fourth", "resolved"))
+        self.am.stop()
+
+    def test_rotated_token_gets_what_was_owed(self):
+        self.start(**self.rooms("expired")[0])
+        self.sink.answers["/hook/am?token=expired"] = 503
+        self.resolve_during_outage()
+        self.reload(*self.rooms("valid"))
+        self.expect_received(("valid", "firing"), ("valid", "resolved"))
+        self.am.stop()
+
+    def test_integrations_that_differ_only_in_the_token_are_all_notified(self):
+        self.start(**self.rooms("a")[0])
+        self.am.post_alerts([alert("A", starts_in=-60)])
+        self.expect_received(("a", "firing"))
+        for tokens, added in ("ba", "b"), ("bac", "c"), ("cba", ""), ("ba", ""), ("ad", "d"):
+            self.reload(*self.rooms(*tokens))
+            self.expect_received(*[(token, "firing") for token in added])
+        self.am.post_alerts([alert("A", starts_in=-60, ends_in=-0.1)])
+        self.expect_received(("a", "resolved"), ("d", "resolved"))
+        self.am.stop()
+
+    def test_other_parameter_is_a_new_destination(self):
+        self.start(url=self.url + "?channel=a&token=x")
+        self.am.post_alerts([alert("A")])
+        self.expect_received(("a&token=x", "firing"))
+        self.reload({"url": self.url + "?channel=b&token=x"})
+        self.expect_received(("b&token=x", "firing"))
+        self.am.stop()
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

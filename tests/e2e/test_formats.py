@@ -16,8 +16,12 @@ format 1. Both were written by peer() below, stopped/ ending with SIGTERM (snaps
     Owed      notified, then resolved; the receiver responded 503
     InDoubt   (marks-1 only) resolved while its firing notification had no response
     Missed    (ledger-1 only) fired and resolved while the receiver responded 503
+
+data/tokens-1 is from commit c927118, written by peer_with_tokens() in the same two ways. Its one alert, Notified, was
+notified to the tokens a and b.
 """
 
+import json
 import pathlib
 import shutil
 import unittest
@@ -38,6 +42,20 @@ def peer(world, sink):
                             flags=[f"--data.retention={CENTURY}", f"--dispatch.give-up-after={CENTURY}"])
     am.argv = [arg.replace(am.config_path, "am.yml") for arg in am.argv]
     return am
+
+
+def config_with_tokens(sink, tokens):
+    """The sink is the proxy, so that the URLs are the same on every port."""
+    return json.dumps({
+        "route": {"receiver": "team", "group_by": ["alertname"], "group_wait": "0s", "group_interval": "200ms",
+                  "repeat_interval": CENTURY},
+        "receivers": [{"name": "team", "webhook_configs": [
+            {"url": f"http://127.0.0.1:1/hook?token={token}", "http_config": {"proxy_url": "http://" + sink.address}}
+            for token in tokens]}]})
+
+
+def peer_with_tokens(world, sink):
+    return world.alertmanager("am", config_with_tokens(sink, "ab"), cluster=False, flags=[f"--data.retention={CENTURY}"])
 
 
 class Formats(unittest.TestCase):
@@ -69,6 +87,31 @@ class Formats(unittest.TestCase):
 
     def test_ledger_killed(self):
         self.check_delivery_continues("ledger-1/killed", Missed=["firing", "resolved"])
+
+    def test_tokens_stopped(self):
+        self.check_tokens_continue("tokens-1/stopped")
+
+    def test_tokens_killed(self):
+        self.check_tokens_continue("tokens-1/killed")
+
+    def check_tokens_continue(self, folder):
+        with World() as world:
+            sink = world.sink()
+            am = peer_with_tokens(world, sink)
+            shutil.copytree(DATA / folder, am.data)
+            am.start()
+            am.post_alerts([alert(name, ends_in=3600) for name in ("Notified", "New")])
+            expected = {"New": ["firing"] * 2}
+            self.check_received(am, sink, expected)
+
+            world.write("am.yml", config_with_tokens(sink, "ac"))
+            self.assertEqual(request("POST", am.address, "/-/reload").status, 200)
+            self.check_received(am, sink, expected)
+
+            am.post_alerts([alert("Notified", ends_in=-0.1)])
+            self.check_received(am, sink, {**expected, "Notified": ["resolved"] * 2})
+            self.assertEqual(sorted(m.peer for m in sink.find(status="resolved")), ["hook?token=a", "hook?token=c"])
+            am.stop()
 
     def check_delivery_continues(self, folder, **also_owed):
         with World() as world:

@@ -154,6 +154,50 @@ class Replication(unittest.TestCase):
             self.call(am, "/-/reload", "")
         self.expect_listed(peers, [am.name for am in peers])
 
+    def site(self, name, peers, url):
+        """A peer with a directory of its own, where the file `url` has that text; None: it is missing."""
+        os.mkdir(os.path.join(self.world.folder, name))
+        if url:
+            self.world.write(name + "/url", url)
+        config = json.loads(self.config())
+        config["receivers"][0]["webhook_configs"] = [{"url_file": "url"}]
+        am = self.world.alertmanager(name, json.dumps(config), peers, flags=FLAGS)
+        shutil.copy(am.config_path, os.path.join(self.world.folder, name, "am.yml"))
+        am.argv = ["env", "-C", name, *[arg.replace(am.config_path, "am.yml") for arg in am.argv]]
+        return am.start()
+
+    def test_peers_share_alerts_only_while_their_files_are_equal(self):
+        peers = []
+        for name, url in {"east": self.sink.url("east"), "token": self.sink.url("east?token=1"),
+                          "unmounted-a": None, "unmounted-b": None}.items():
+            peers.append(self.site(name, peers, url))
+        self.expect_only_silences_shared(self.settle(peers))
+        for am in peers[:2]:
+            self.sink.wait(1, name=am.name, alive=peers)
+        self.assertEqual(sorted((m.names, m.peer) for m in self.sink.find()),
+                         [(["east"], "east"), (["token"], "east?token=1")])
+        for am in peers:
+            self.world.write(am.name + "/url", self.sink.url("east").replace("//", f"//user:{am.name}@") + "\n" * len(am.name))
+        self.expect_listed(peers, [am.name for am in peers])
+
+    def test_a_token_that_is_rotated_peer_by_peer_causes_no_duplicate(self):
+        peers = self.cluster("ab", self.config(site="x?token=old-"))
+        self.post(peers[0], "Down")
+        self.expect_notified(["firing"], peers)
+        self.world.write("b.yml", self.config(site="x?token=new-"))
+        self.call(peers[1], "/-/reload", "")
+        for am in peers:
+            self.post(am, "Later")
+        self.expect_notified(["firing", "firing"], peers)
+        for am in peers:
+            self.post(am, "Down", ends_in=0)
+        self.expect_notified(["firing", "firing", "resolved"], peers)
+        holds("b does not repeat the resolution", lambda: len(self.sink.find()) == 3, 4, seen=self.sink.find)
+        self.world.write("a.yml", self.config(site="x?token=new-"))
+        self.call(peers[0], "/-/reload", "")
+        self.post(peers[1], "Later", ends_in=0)
+        self.expect_notified(["firing", "firing", "resolved", "resolved"], peers)
+
     def check_protected_api(self, web_config):
         web = "--web.config.file=" + self.world.write("web.yml", web_config)
         key = "--cluster.encryption-key-file=" + self.world.write("key", base64.b64encode(secrets.token_bytes(32)).decode())

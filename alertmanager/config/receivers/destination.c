@@ -3,8 +3,10 @@
 // choose the recipient. The hash is stored: a change here notifies every firing alert again.
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/core/alloc.h"
+#include "base/model/httpconf.h"
 #include "base/text/cursor.h"
 #include "base/text/digest.h"
+#include "base/text/shown_url.h"
 #include "base/text/url.h"
 #include "notify/integrations/discord.h"
 #include "notify/integrations/email.h"
@@ -27,74 +29,128 @@
 
 #define SETTINGS_MAX 5
 
+enum setting_type {
+    SETTING_NONE, // ends a list
+    SETTING_TEXT,
+    SETTING_NUMBER,
+    SETTING_URL,
+    SETTING_FILE,
+};
+
 struct setting {
-    void (*put)(struct buf *out, const void *value); // NULL: the end of the list
+    enum setting_type type;
     size_t offset;
 };
 
-static void put_text(struct buf *out, const void *value)
-{
-    buf_put(out, *(const str *)value);
-}
-
-static void put_number(struct buf *out, const void *value)
-{
-    buf_put_i64(out, *(const int64_t *)value);
-}
-
-static void put_url(struct buf *out, const void *value)
-{
-    buf_put(out, url_without_password(((const struct yaml_url *)value)->text, out->mem));
-}
-
 // clang-format off
-#define TEXT(kind, member)   {put_text, offsetof(struct kind##_conf, member)}
-#define NUMBER(kind, member) {put_number, offsetof(struct kind##_conf, member)}
-#define URL(kind, member)    {put_url, offsetof(struct kind##_conf, member)}
+#define TEXT(kind, member)   {SETTING_TEXT, offsetof(struct kind##_conf, member)}
+#define NUMBER(kind, member) {SETTING_NUMBER, offsetof(struct kind##_conf, member)}
+#define URL(kind, member)    {SETTING_URL, offsetof(struct kind##_conf, member)}
+#define PATH(kind, member)   {SETTING_FILE, offsetof(struct kind##_conf, member)}
 // clang-format on
 
 static const struct setting SETTINGS[RECEIVER_KIND_COUNT][SETTINGS_MAX + 1] = {
-    [KIND_WEBHOOK] = {URL(webhook, url), TEXT(webhook, url_file)},
+    [KIND_WEBHOOK] = {URL(webhook, url), PATH(webhook, url_file)},
     [KIND_EMAIL] = {TEXT(email, to)},
     [KIND_PAGERDUTY] = {URL(pagerduty, url), TEXT(pagerduty, service_key),
-                        TEXT(pagerduty, service_key_file), TEXT(pagerduty, routing_key),
-                        TEXT(pagerduty, routing_key_file)},
+                        PATH(pagerduty, service_key_file), TEXT(pagerduty, routing_key),
+                        PATH(pagerduty, routing_key_file)},
     [KIND_OPSGENIE] = {URL(opsgenie, api_url), TEXT(opsgenie, api_key),
-                       TEXT(opsgenie, api_key_file)},
+                       PATH(opsgenie, api_key_file)},
     [KIND_WECHAT] = {TEXT(wechat, corp_id), TEXT(wechat, to_user), TEXT(wechat, to_party),
                      TEXT(wechat, to_tag), TEXT(wechat, agent_id)},
-    [KIND_SLACK] = {URL(slack, api_url), TEXT(slack, api_url_file), TEXT(slack, channel)},
+    [KIND_SLACK] = {URL(slack, api_url), PATH(slack, api_url_file), TEXT(slack, channel)},
     [KIND_VICTOROPS] = {URL(victorops, api_url), TEXT(victorops, routing_key)},
-    [KIND_PUSHOVER] = {TEXT(pushover, user_key), TEXT(pushover, user_key_file),
+    [KIND_PUSHOVER] = {TEXT(pushover, user_key), PATH(pushover, user_key_file),
                        TEXT(pushover, device)},
     [KIND_SNS] = {TEXT(sns, topic_arn), TEXT(sns, phone_number), TEXT(sns, target_arn)},
-    [KIND_TELEGRAM] = {NUMBER(telegram, chat_id), TEXT(telegram, chat_id_file),
+    [KIND_TELEGRAM] = {NUMBER(telegram, chat_id), PATH(telegram, chat_id_file),
                        NUMBER(telegram, message_thread_id)},
-    [KIND_DISCORD] = {URL(discord, webhook_url), TEXT(discord, webhook_url_file)},
+    [KIND_DISCORD] = {URL(discord, webhook_url), PATH(discord, webhook_url_file)},
     [KIND_WEBEX] = {URL(webex, api_url), TEXT(webex, room_id)},
-    [KIND_MSTEAMS] = {URL(msteams, webhook_url), TEXT(msteams, webhook_url_file)},
-    [KIND_MSTEAMSV2] = {URL(msteamsv2, webhook_url), TEXT(msteamsv2, webhook_url_file)},
+    [KIND_MSTEAMS] = {URL(msteams, webhook_url), PATH(msteams, webhook_url_file)},
+    [KIND_MSTEAMSV2] = {URL(msteamsv2, webhook_url), PATH(msteamsv2, webhook_url_file)},
     [KIND_JIRA] = {URL(jira, api_url), TEXT(jira, project)},
-    [KIND_INCIDENTIO] = {URL(incidentio, url), TEXT(incidentio, url_file)},
+    [KIND_INCIDENTIO] = {URL(incidentio, url), PATH(incidentio, url_file)},
     [KIND_ROCKETCHAT] = {URL(rocketchat, api_url), TEXT(rocketchat, channel)},
-    [KIND_MATTERMOST] = {URL(mattermost, webhook_url), TEXT(mattermost, webhook_url_file),
+    [KIND_MATTERMOST] = {URL(mattermost, webhook_url), PATH(mattermost, webhook_url_file),
                          TEXT(mattermost, channel)},
 };
 
+// Credentials that select an account, in which a channel or a routing key names the recipient.
+static const struct setting ACCOUNTS[RECEIVER_KIND_COUNT][SETTINGS_MAX + 1] = {
+    [KIND_SLACK] = {TEXT(slack, app_token), PATH(slack, app_token_file)},
+    [KIND_VICTOROPS] = {TEXT(victorops, api_key), PATH(victorops, api_key_file)},
+};
+
+static str setting_text(const struct setting *s, const void *conf, struct arena *mem)
+{
+    const void *value = (const char *)conf + s->offset;
+    switch (s->type) {
+    case SETTING_TEXT:
+    case SETTING_FILE:
+        return *(const str *)value;
+    case SETTING_NUMBER:
+        return arena_printf(mem, "%lld", (long long)*(const int64_t *)value);
+    case SETTING_URL:
+        return url_without_password(((const struct yaml_url *)value)->text, mem);
+    case SETTING_NONE:
+        break;
+    }
+    panic("unknown type of setting");
+}
+
+static uint64_t hash_of(const struct buf *text)
+{
+    uint8_t digest[SHA256_BYTES];
+    sha256(buf_str(text), digest);
+    struct cursor c = cursor_from(str_from(digest, sizeof(digest)));
+    return cursor_u64le(&c);
+}
+
+// The two halves are described at ledger_identity.
 uint64_t receiver_destination(enum receiver_kind_id kind, str name, const void *conf)
 {
     defer(arena_done) struct arena mem = {0};
-    struct buf text = {.mem = &mem};
-    assert(SETTINGS[kind][0].put);
-    buf_put(&text, name);
-    for (const struct setting *s = SETTINGS[kind]; s->put; s++) {
-        buf_put_c(&text, '\0');
-        s->put(&text, (const char *)conf + s->offset);
+    struct buf whole = {.mem = &mem}, masked = {.mem = &mem};
+    assert(SETTINGS[kind][0].type != SETTING_NONE);
+    buf_put(&whole, name);
+    buf_put(&masked, name);
+    for (const struct setting *s = SETTINGS[kind]; s->type != SETTING_NONE; s++) {
+        str text = setting_text(s, conf, &mem);
+        size_t query_at = s->type == SETTING_URL ? MIN(str_find(text, '?'), text.n) : text.n;
+        buf_put_c(&whole, '\0');
+        buf_put(&whole, text);
+        buf_put_c(&masked, '\0');
+        buf_put(&masked, str_slice(text, 0, query_at));
+        buf_put_shown_url(&masked, str_skip(text, query_at));
     }
-    uint8_t digest[SHA256_BYTES];
-    sha256(buf_str(&text), digest);
-    struct cursor c = cursor_from(str_from(digest, sizeof(digest)));
-    return cursor_u64le(&c);
+    return hash_of(&masked) >> 32 << 32 | (uint32_t)hash_of(&whole);
+}
+
+static void visit_settings(const struct setting *list, const void *conf, receiver_setting_fn *visit,
+                           void *owner)
+{
+    defer(arena_done) struct arena mem = {0};
+    for (const struct setting *s = list; s->type != SETTING_NONE; s++)
+        visit(owner, setting_text(s, conf, &mem), s->type == SETTING_FILE);
+}
+
+// For Slack's Web API, the bot token may also be given in http_config.
+static bool slack_may_use_web_api(const struct slack_conf *conf)
+{
+    return conf->api_url_file.n || str_ends(conf->api_url.text, S("/chat.postMessage"));
+}
+
+void receiver_visit_recipient(enum receiver_kind_id kind, const struct integration_conf *conf,
+                              receiver_setting_fn *visit, void *owner)
+{
+    visit_settings(SETTINGS[kind], conf, visit, owner);
+    visit_settings(ACCOUNTS[kind], conf, visit, owner);
+    if (kind == KIND_SLACK && conf->http && slack_may_use_web_api((const void *)conf)) {
+        visit(owner, conf->http->credentials.text, false);
+        visit(owner, conf->http->credentials.file, true);
+    }
 }
 
 static bool slack_uses_app(const struct slack_conf *conf)

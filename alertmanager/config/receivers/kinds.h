@@ -81,6 +81,11 @@ RECEIVER_KIND(WECHAT)
 // destination.c: a hash of where an integration of this kind and name delivers.
 uint64_t receiver_destination(enum receiver_kind_id kind, str name, const void *conf);
 
+// Visits every setting that may select the recipient, also those that are empty.
+typedef void receiver_setting_fn(void *owner, str value, bool is_path);
+void receiver_visit_recipient(enum receiver_kind_id kind, const struct integration_conf *conf,
+                              receiver_setting_fn *visit, void *owner);
+
 // The server that an integration connects to; at most one is set.
 struct receiver_server {
     str url, url_file;
