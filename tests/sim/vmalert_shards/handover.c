@@ -35,9 +35,12 @@ void frozen_member_keeps_its_alerts(struct fleet *f)
     check_ages(f, fired_by);
 }
 
-// It stops during one short spike, and returns with its state file during another.
+// It stops during one short spike, and returns with its state file during another. The other
+// member has just started, so it has not seen the second one begin.
 void returning_member_adds_no_pending_time(struct fleet *f)
 {
+    fleet_resize(f, 2);
+    f->replicas = 1;
     f->has_storage = true;
     fleet_start(f, &PLAIN);
     fleet_run(f, 2 * INTERVAL, 3 * INTERVAL);
@@ -47,8 +50,11 @@ void returning_member_adds_no_pending_time(struct fleet *f)
     member_stop(m);
     f->is_hot = false;
     fleet_run(f, FOR, 2 * FOR);
+    struct member *other = &f->members[m == f->members];
+    member_stop(other);
     f->is_hot = true;
-    fleet_run(f, 0, INTERVAL);
+    member_start(other);
+    fleet_run(f, INTERVAL, 2 * INTERVAL);
     member_start(m);
     sim_run(f->world, 2 * INTERVAL);
     for (size_t i = 0; i < GROUPS; i++)
