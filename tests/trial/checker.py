@@ -4,9 +4,6 @@
 Nothing here is a deadline. What must have happened is judged at checkpoints, for which the trial waits. What must not
 happen is judged against the last checkpoint, at which every peer's API showed the truth: a notification may reflect
 any moment since then.
-
-A thawed peer reads the posts that waited for it, and may notify an episode that has resolved meanwhile as firing once
-more. The checker takes that for the pair that senders who disagree may cause.
 """
 
 from collections import defaultdict

@@ -46,8 +46,8 @@ static void find_contest(const struct spread *s, size_t alert, size_t episode,
     }
     if (begun_by > 0 && !e->expires) {
         d->contested_by = begun_by;
-        d->held_until =
-            MIN(ends_at, new_resolution_known_at(s, alert, episode, last_read_at)) + s->delay;
+        mono_ns since = last_read_at + TRANSIT_TIME; // a resolution may overtake the report
+        d->held_until = MIN(ends_at, new_resolution_known_at(s, alert, episode, since)) + s->delay;
     }
 }
 

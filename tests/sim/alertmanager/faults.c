@@ -321,7 +321,7 @@ static void set_clock_wrong(struct run *run)
 {
     struct run_peer *p = draw_peer(run);
     bool is_ahead = draw_chance(&run->rand, 60);
-    if (draw_chance(&run->rand, 50))
+    if (draw_chance(&run->rand, 50) && (is_ahead || !plan_has(&run->plan, WITH_VMALERT)))
         await_any_moment(run);
     begin(run, is_ahead ? FAULT_CLOCK_AHEAD : FAULT_CLOCK_BEHIND, 1U << p->index);
     sim_clock_jump(p->machine, is_ahead ? run->plan.clock_error : -run->plan.clock_error);
