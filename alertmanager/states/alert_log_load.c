@@ -201,8 +201,8 @@ static bool extend_after_restart(const struct alert_log *log, struct alert_resto
     dur_ns lifetime = MIN(sub_saturated(a->ends_at.t, a->updated_at), ALERT_HOLD_MAX);
     if (a->is_timeout && a->updated_at > now) // our own clock was ahead, and so is the end it made
         a->ends_at.t = v->promised_end = add_saturated(now, lifetime);
-    dur_ns hold = a->is_timeout ? lifetime : MIN(HOLD_LIFETIMES * lifetime, ALERT_HOLD_MAX);
-    a->ends_at.t = MAX(a->ends_at.t, add_saturated(now, hold));
+    dur_ns hold = a->is_timeout || log->opt.safe_mode ? lifetime : HOLD_LIFETIMES * lifetime;
+    a->ends_at.t = MAX(a->ends_at.t, add_saturated(now, MIN(hold, ALERT_HOLD_MAX)));
     v->confirm_by = add_saturated(now, confirm_within(lifetime));
     v->inhibits_until = MAX(v->promised_end, add_saturated(now, lifetime / 3));
     return true;

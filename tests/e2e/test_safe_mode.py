@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Crash reports and safe mode. A signal from the test stands for a bug."""
 
+import datetime
 import pathlib
 import shutil
 import signal
+import time
 import unittest
 
 import test_vmalert_state
@@ -89,6 +91,13 @@ class Alertmanager(OnCall):
         crash(am, 3)
         self.settle([am])[0].post_alerts([alert("Down", 2, host="a")])
         self.sink.wait(1, status="resolved")
+
+    def test_a_loaded_alert_gets_one_lifetime(self):
+        am = self.single()
+        am.post_alerts([alert("Down", 600, host="a")])
+        crash(am, 3)
+        ends_at = datetime.datetime.fromisoformat(am.alerts()[0]["endsAt"])
+        self.assertLess(ends_at.timestamp(), time.time() + 601)
 
     def test_a_peer_takes_no_alerts_and_notifies_no_expiry(self):
         a, b = self.cluster("ab")
