@@ -52,6 +52,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
     struct alerts *alerts = g->dispatcher->opt.alerts;
     dur_ns wait = alerts_awaits_peers(alerts, a, now);
     bool is_resolved = alerts_is_over(alerts, a, now);
+    const struct alert_restored *r = alert_restored(a);
     if (wait)
         schedule_await_peers(g, wait);
     if (is_resolved)
@@ -67,6 +68,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .changed_at = alert_changed_at(a, is_resolved ? now : TIME_MIN),
         .is_resolved = is_resolved,
         .has_expired = is_resolved && !alert_is_resolution(a),
+        .is_overdue = !is_resolved && r && now >= MAX(r->confirm_by, r->promised_end),
         .is_acknowledged = !is_resolved && is_acknowledged(g, a, now),
         .follows_acknowledged = !is_resolved && acks_precede(g->dispatcher->opt.acks, a),
         .evidence = wait ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),

@@ -60,6 +60,7 @@ struct notify_alert {
     const struct ledger_record *only_for;
     bool is_resolved;
     bool has_expired;          // no sender has resolved it
+    bool is_overdue;           // restored, past its endsAt, and no sender has resent it in time
     bool is_acknowledged;      // it fires, and a person has acknowledged this episode
     bool follows_acknowledged; // it fires, and a person had acknowledged an earlier episode
     enum notify_evidence evidence : 8;

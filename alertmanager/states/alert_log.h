@@ -8,7 +8,7 @@
 // After a restart a firing alert (struct alert_restored) is extended by four lifetimes (one if
 // it has no endsAt), at most ALERT_HOLD_MAX, however old its endsAt is. It causes no new
 // notification before its senders have had time to resend it (ALERT_CONFIRM_MAX), and past its
-// endsAt it inhibits only for a third of its lifetime.
+// endsAt it inhibits only for a third of its lifetime, and is then left out of notifications.
 //
 // A start loads alerts as far as alert_quota.h admits them and the holder has room. If any are left
 // out, the files are set aside. No later start merges them unasked: it could not tell which of

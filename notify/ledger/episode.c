@@ -182,7 +182,7 @@ enum notify_role episode_role(const struct ledger_episode *e, const struct notif
     if (episode_owes_firing(e))
         return a->is_resolved ? ROLE_LATE_FIRING : ROLE_NEW_FIRING;
     if (e->state == EPISODE_SENT && !a->is_resolved)
-        return ROLE_FIRING;
+        return a->is_overdue ? ROLE_OMITTED : ROLE_FIRING;
     if (!is_resolved)
         return ROLE_OMITTED;
     if (!policy->send_resolved)
@@ -265,14 +265,15 @@ void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, t
             resolved_delivered(e, a, planned_at);
         return;
     case ROLE_MUTED:
-        if (e->state == EPISODE_SENT && e->at <= planned_at) {
+    case ROLE_OMITTED:
+        if (e->state == EPISODE_SENT && e->at <= planned_at &&
+            (a->role == ROLE_MUTED || a->is_overdue)) {
             enter(e, EPISODE_OPEN, a, planned_at);
             e->origin = ORIGIN_RELISTED;
         }
         return;
     case ROLE_UNWANTED:
     case ROLE_DEFERRED:
-    case ROLE_OMITTED:
         return;
     }
 }

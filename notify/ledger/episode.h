@@ -33,7 +33,7 @@
 // E13  any          as newly firing, and is accepted                  SENT; RESOLVING if it is over
 // E14  SENT         as still firing, and is accepted                  SENT, with its startsAt
 // E15  any          as resolved, and is accepted                      CLOSED, unless it fired since
-// E16  SENT         not, because it is muted, and is accepted         OPEN
+// E16  SENT         not, as it is muted or overdue, and is accepted   OPEN
 // E17  any          as newly firing, and gets no response             the destination may show it
 //
 //      state        a log entry has                                   result

@@ -69,6 +69,22 @@ class AlertsKept(unittest.TestCase):
             holds("one message per alert", lambda: len(sink.find()) == 20, GROUP_INTERVAL * 2)
             am.stop()
 
+    def test_an_unconfirmed_alert_hides_no_new_outage(self):
+        with World() as world:
+            sink = world.sink()
+            am = start(world, sink)
+            am.post_alerts([alert("Down", ends_in=6, host="a")])
+            sink.wait(1, status="firing", alive=[am])
+            wait_logged(am)
+            am.kill()
+            am.start()
+            holds("no notification until endsAt has passed", lambda: len(sink.find()) == 1, 6)
+            for count, host in enumerate("ba", 2):
+                am.post_alerts([alert("Down", ends_in=600, host=host)])
+                sink.wait(count, status="firing", alive=[am])
+            listed = [sorted(a["labels"]["host"] for a in m.body["alerts"]) for m in sink.find()]
+            self.assertEqual(listed, [["a"], ["b"], ["a", "b"]])
+
     def sender_repeats(self, down):
         """A sender repeats what fires every second, and promises four seconds."""
         with World() as world:
