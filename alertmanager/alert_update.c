@@ -52,13 +52,14 @@ void alert_update_recall_resolution(struct alert_update *u)
 // ---- firing reports ----------------------------------------------------------------------------
 
 // A sender posts to each peer on a connection of its own, so a peer's copy of the resolution may
-// overtake the last reports.
+// overtake the last reports. A peer that is behind has merged the resolution with them.
 static bool is_overtaken_report(const struct alert_update *u)
 {
     const struct alert_history *h = &u->history;
     time_ns until = MAX(add_saturated(h->resolution_seen_at, LATE_POST_MAX), u->resuming_until);
     return u->next->updated_at < until &&
-           u->next->ends_at.t <= add_saturated(h->promised_until, SAME_POST_WITHIN);
+           (u->next->ends_at.t <= add_saturated(h->promised_until, SAME_POST_WITHIN) ||
+            h->clock_lag >= CLOCK_TOLERANCE);
 }
 
 // To a clock that is behind, a resolution looks like a report.
@@ -162,7 +163,8 @@ static enum post_effect confirm_resolved(struct alert_update *u)
     time_ns end = u->next->ends_at.t;
     bool is_further =
         h->phase == PHASE_RESOLVED && is_of_resolved_episode(h, u->next) && end > h->resolved_at;
-    if (is_further && (u->next->is_remembered || end >= h->promised_until)) // R7
+    bool is_earlier = u->known && end < u->known->starts_at.t;
+    if (is_earlier || (is_further && (u->next->is_remembered || end >= h->promised_until))) // R7
         return POST_IGNORED;
     bool is_changed = is_further || alert_update_is_firing(u, u->known);
     enter(u, PHASE_RESOLVED, 0, u->next->starts_at.t); // R8

@@ -22,7 +22,8 @@
 //                  before a later endsAt came; unless a time is missing
 // R5  firing       a remembered resolution from before an observed report   ignored
 // R6  firing       a resolution                                             resolves
-// R7  resolved     a later one that is remembered, or cuts no report short  ignored
+// R7  not firing   one from before startsAt; or a later one that is         ignored
+//                  remembered, or cuts no report short
 // R8  not firing   a resolution                                             stored; no new version
 //
 // Replicas are merged by a total order: version, then endsAt, then content. The merge is therefore

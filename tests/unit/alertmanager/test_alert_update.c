@@ -81,6 +81,8 @@ static const struct {
     {"R5: not observed", "@300 0:~0..540 0:~0..200", "changed; resolved 0..200"},
 
     {"R6", OUTAGE, "changed; resolved 0..90"},
+    {"R7: of an earlier episode", OUTAGE "@200 0:190..440 @260 0:190..250 0:0..90",
+     "ignored; resolved 190..250"},
     {"R7", OUTAGE "@400 0:0..390", "ignored; resolved 0..90"},
     {"R7: remembered", OUTAGE "@110 0:~0..105", "ignored; resolved 0..90"},
     {"R8", "@100 0:0..90", "resent; resolved 0..90"},
@@ -114,6 +116,7 @@ static const struct {
     {"M4: the same dates", OUTAGE "@120 1:0..300 0>1", "amended; firing 0..300"},
     {"M4: a clock that is ahead", "0+200 0:0..240 @50 1:0..230 0>1", "amended; firing 0..230"},
     {"M4: overtaken", OUTAGE "@101 1:0..300 0>1", "taken; resolved 0..90"},
+    {"M4: behind, and merged", "1-3600 " OUTAGE "@101 1:~0..341 1:0..90 0>1", "taken; resolved"},
     {"M4: an earlier report", "1:0..900 " OUTAGE "0>1", "taken; resolved 0..90"},
     {"M4: remembered", OUTAGE "@120 1:~0..360 0>1", "taken; resolved 0..90"},
     {"M4: a replica", OUTAGE "@120 2:0..360 2>1 0>1", "taken; resolved 0..90"},
