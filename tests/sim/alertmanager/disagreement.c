@@ -1,27 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/alertmanager/disagreement.h"
 
-// When every peer has a resolution that is posted after `since`, and has a later endsAt than all
-// before. vmalert's replicas may give one evaluation the same time, however late it is.
-static mono_ns new_resolution_known_at(const struct spread *s, size_t alert, size_t episode,
-                                       mono_ns since)
+// The first post after `since` of a resolution with a later endsAt than all before, or FOREVER.
+// vmalert's replicas may give one evaluation the same time, however late it is.
+static mono_ns new_resolution_posted_at(const struct spread *s, size_t alert, mono_ns since)
 {
     dur_ns tolerance = plan_has(s->plan, WITH_VMALERT) ? s->plan->resend_interval / 2 : 0;
-    mono_ns latest = -FOREVER, known = 0;
+    mono_ns latest = -FOREVER;
     history_each_post (post, s->history) {
         const struct report *r = &post->alerts[alert];
         if (r->status != SEEN_RESOLVED)
             continue;
-        if (post->at <= since || r->ends_at <= latest + tolerance) {
-            latest = MAX(latest, r->ends_at);
-            continue;
-        }
-        for (size_t peer = 0; peer < s->plan->peer_count; peer++)
-            known =
-                MAX(known, spread_known_at(s, (struct fact){alert, episode, true}, peer, post->at));
-        return known;
+        if (post->at > since && r->ends_at > latest + tolerance)
+            return post->at;
+        latest = MAX(latest, r->ends_at);
     }
     return FOREVER;
+}
+
+// When every peer has that resolution.
+static mono_ns new_resolution_known_at(const struct spread *s, size_t alert, size_t episode,
+                                       mono_ns since)
+{
+    mono_ns posted_at = new_resolution_posted_at(s, alert, since), known = posted_at;
+    for (size_t peer = 0; posted_at < FOREVER && peer < s->plan->peer_count; peer++)
+        known =
+            MAX(known, spread_known_at(s, (struct fact){alert, episode, true}, peer, posted_at));
+    return known;
 }
 
 // An observed "firing" that a peer may get after a resolution that it contradicts makes the episode
@@ -67,7 +72,8 @@ static mono_ns surely_until(const struct spread *s, size_t alert, size_t episode
     return until;
 }
 
-// From the first observed "firing" after the resolution until the next one would be due.
+// From the first observed "firing" after the resolution until the next one would be due, or its
+// sender resolves the alert earlier, as after an edit of its rules.
 static struct period surely_contested(const struct spread *s, size_t alert, size_t episode)
 {
     struct period contested = {FOREVER, 0};
@@ -78,6 +84,9 @@ static struct period surely_contested(const struct spread *s, size_t alert, size
             contested = (struct period){MIN(contested.from, post->at + s->delay),
                                         post->at + s->plan->resend_interval - TRANSIT_TIME};
     }
+    if (contested.from < FOREVER)
+        contested.until =
+            MIN(contested.until, new_resolution_posted_at(s, alert, contested.from - s->delay));
     return contested;
 }
 

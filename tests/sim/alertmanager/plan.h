@@ -70,7 +70,6 @@ struct world_kind {
     bool disturbs_silences;          // a new silence may not reach every peer at once
     dur_ns response_time_max;        // of the destinations
     dur_ns clock_error_max;          // of every peer
-    bool splits_cluster;             // some peers do not reach each other for a while
     bool loses_disks;                // a peer restarts with an empty one
     bool has_wrong_clock;            // of one peer, by more than an alert's lifetime
 };

@@ -39,11 +39,12 @@ static void draw_ack(const struct plan *p, struct rand *r, struct plan_ack *ack)
     ack->undo_peer = rand_below(r, p->peer_count);
 }
 
-// To a peer that misses the resolution, an outage with the former startsAt is no new episode.
+// To a peer that misses the resolution, an outage with the former startsAt is no new episode. One
+// that misses the next report takes its copy of the resolution for that episode's.
 static bool may_reuse_start(const struct plan *p)
 {
     return !plan_has(p, WITH_VMALERT) && !plan_has(p, WITH_EXPIRY) && !p->kind->interrupts_peers &&
-           !p->kind->splits_cluster && !p->kind->has_wrong_clock && p->kind->clock_error_max == 0;
+           !p->kind->disturbs_silences && !p->kind->has_wrong_clock;
 }
 
 // A peer with an empty disk then depends on log entries that no repeat has renewed.

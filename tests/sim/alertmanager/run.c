@@ -33,6 +33,19 @@ struct run *run_new(uint64_t seed, struct run_options options)
     return run;
 }
 
+// A peer that was down while the resolutions were resent holds the alerts that it has restored.
+static mono_ns storm_expired_at(const struct run *run)
+{
+    const struct plan *p = &run->plan;
+    mono_ns at = p->storm.firing.until + p->lifetime;
+    history_each_fault (f, &run->history) {
+        if (fault_is_restart(f) && f->period.until > p->storm.firing.until &&
+            f->period.until < FOREVER)
+            at = MAX(at, f->period.until + 4 * p->lifetime);
+    }
+    return at;
+}
+
 void run_play(struct run *run)
 {
     const struct plan *p = &run->plan;
@@ -41,7 +54,7 @@ void run_play(struct run *run)
     for (size_t i = 0; i < p->alert_count; i++)
         run_until(run, p->alerts[i].episodes[p->alerts[i].episode_count - 1].firing.until);
     if (plan_has(p, WITH_STORM))
-        run_until(run, p->storm.firing.until + p->lifetime);
+        run_until(run, storm_expired_at(run));
     if (plan_has(p, WITH_VMALERT))
         run_finish_vmalerts(run);
     sim_run(run->world, 2 * plan_flush_wait_max(p) + COOL_DOWN);
