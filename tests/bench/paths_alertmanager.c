@@ -31,7 +31,7 @@ static void ask(struct scene *s, const char *path, str body)
         sim_step(s->world);
 }
 
-#define TIMES "\"startsAt\":\"2026-01-05T00:00:00.123Z\",\"endsAt\":\"2026-01-05T01:00:00.456Z\""
+#define TIMES "\"startsAt\":\"2026-01-04T23:59:59.123Z\",\"endsAt\":\"2026-01-05T01:00:00.456Z\""
 
 static void post_alerts(struct scene *s, const char *name)
 {
