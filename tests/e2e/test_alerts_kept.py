@@ -164,9 +164,10 @@ class AlertsKept(unittest.TestCase):
             os.remove(path)
             os.mkdir(path)
             am.start()
-            self.assertIn("none will be kept", am.log())
-            am.post_alerts([alert("InMemory", ends_in=600)])
+            self.assertEqual(len(list(pathlib.Path(am.data).glob("alerts.state.unreadable.*"))), 1)
+            am.post_alerts([alert("Later", ends_in=600)])
             am.stop()
+            self.assertIn("Later", [a["labels"]["alertname"] for a in am.start().alerts()])
 
     @unittest.skipUnless(os.access(ALERTMANAGER_PACKAGED, os.X_OK), "no packaged Alertmanager")
     def test_the_packaged_one_takes_the_directory_over_and_gives_it_back(self):

@@ -168,18 +168,18 @@ class WithMock(Case):
     def test_alerts_stay_with_their_tenant_across_restarts_and_reloads(self):
         self.write_groups(group("1"), None)
         v = self.vmalert("-storageDataPath=state").start()
-        first = wait_for("an alert", lambda: self.active_since(v))["1:0"]
+        first = wait_for("an alert", lambda: self.active_since(v, "High"))["1:0"]
         v.stop()
         self.write_groups(group("2"), group("1"))  # the other tenant takes its file
         wait_for("a later second", lambda: time.time() > first + 2)
         v.start()
-        both = wait_for("both alerts", lambda: (since := self.active_since(v)).keys() == {"1:0", "2:0"} and since)
+        both = wait_for("both alerts", lambda: (since := self.active_since(v, "High")).keys() == {"1:0", "2:0"} and since)
         self.assertEqual(both["1:0"], first)
         self.assertGreater(both["2:0"], first)
         self.write_groups(group("1"), group("2"))
         os.kill(v.pid, signal.SIGHUP)
         wait_for("the reload", lambda: "Rules reloaded successfully" in v.log())
-        self.assertEqual(self.active_since(v), both)
+        self.assertEqual(self.active_since(v, "High"), both)
 
     def test_shards_evaluate_every_tenant_once(self):
         tenants = [str(n) for n in range(1, 9)]

@@ -72,7 +72,9 @@ def check(tree: Path) -> int:
             sys.exit(f"{' '.join(test)} fails with all conditions")
         unneeded += [f"{name}:{line}" for line in conditions[name] if passes(tree, test, line)]
     count = sum(map(len, conditions.values()))
-    print(*(f"no test needs {place}" for place in unneeded), f"{count - len(unneeded)} of {count} conditions are needed", sep="\n")
+    for place in unneeded:
+        print(f"no test needs {place}")
+    print(f"{count - len(unneeded)} of {count} conditions are needed")
     return 1 if unneeded else 0
 
 

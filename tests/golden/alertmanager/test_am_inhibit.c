@@ -39,6 +39,8 @@ static void put_alert(struct am_case *c, struct alerts *alerts, const cJSON *v)
 {
     struct alert_draft d = {.starts_at = am_case_time(c, v, "starts_at"),
                             .ends_at = am_case_time(c, v, "ends_at")};
+    if (d.ends_at.t == TIME_UNSET) // as the API does
+        d.ends_at.t = c->fake.now + DUR_MINUTES(5);
     d.labels = am_case_label_array(c, case_get(v, "labels"), &d.label_count);
     struct label *marked = arena_array(c->mem, struct label, d.label_count + 1);
     for (size_t i = 0; i < d.label_count; i++)

@@ -125,13 +125,15 @@ static const char *excuse_by(const struct inbox *in, const struct notification *
     return NULL;
 }
 
-// A peer that cannot know of a request may send its alerts again in several notifications.
+// A peer that cannot know of a request may send its alerts again in several notifications. A
+// resolution then has the times of the latest episode.
 static bool resends_unknown(const struct inbox *in, const struct notification *n)
 {
     for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
         const struct notification *last = inbox_last_listing(in, n, a);
         if (last && last->alerts[a].status == n->alerts[a].status &&
-            last->alerts[a].episode == n->alerts[a].episode &&
+            (last->alerts[a].episode == n->alerts[a].episode ||
+             n->alerts[a].status == AS_RESOLVED) &&
             (was_interrupted(in, last) || are_partitioned(in, last, n)))
             return true;
     }
