@@ -16,7 +16,8 @@ struct state {
 // by some peer's clock, and orders nothing.
 static int compare_ends(struct state a, struct state b)
 {
-    if (a.history->phase == PHASE_RESOLVED || b.history->phase == PHASE_RESOLVED) // or a tombstone
+    bool is_resolved = a.history->phase == PHASE_RESOLVED || b.history->phase == PHASE_RESOLVED;
+    if (is_resolved || !a.alert || !b.alert) // a tombstone is resolved too
         return COMPARE(a.history->phase, b.history->phase);
     int order = COMPARE(alert_posted_end(a.alert, a.history), alert_posted_end(b.alert, b.history));
     dur_ns later_by = sub_saturated(alert_promised_end(a.alert), alert_promised_end(b.alert));
