@@ -79,17 +79,25 @@ static mono_ns relayed_at(const struct spread *s, struct fact fact, size_t from,
     return FOREVER;
 }
 
+mono_ns spread_known_from(const struct spread *s, const struct post *post, struct fact fact,
+                          size_t peer)
+{
+    mono_ns known = FOREVER;
+    for (size_t i = 0; i < s->plan->peer_count; i++) {
+        mono_ns accepted = accepted_at(s, post, i);
+        if (surely_gets(s, post, i))
+            known = MIN(known, i == peer ? accepted : relayed_at(s, fact, i, peer, accepted));
+    }
+    return known;
+}
+
 mono_ns spread_known_at(const struct spread *s, struct fact fact, size_t peer, mono_ns since)
 {
     mono_ns known = FOREVER;
     history_each_post (post, s->history) {
         if (post->at < since || post->at > known || !implies(&post->alerts[fact.alert], fact))
             continue;
-        for (size_t i = 0; i < s->plan->peer_count; i++) {
-            mono_ns accepted = accepted_at(s, post, i);
-            if (surely_gets(s, post, i))
-                known = MIN(known, i == peer ? accepted : relayed_at(s, fact, i, peer, accepted));
-        }
+        known = MIN(known, spread_known_from(s, post, fact, peer));
     }
     return known;
 }

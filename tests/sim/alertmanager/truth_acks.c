@@ -112,14 +112,22 @@ static mono_ns replaced_at(const struct subject *s, const struct api_call *other
     return other->outcome == CALL_VOID || is_earlier ? FOREVER : other->sent_at;
 }
 
-// Any sender's resolution ends it, and so does an expiry on any peer.
+// Any sender's resolution ends it, also one that its peer learns of later, and so does an expiry on
+// any peer.
 static mono_ns resolved_at(const struct subject *s, const struct truth_episode *e)
 {
     const struct truth *t = s->t;
     mono_ns until = e->surely.until;
     history_each_post (post, t->history) {
-        if (post->alerts[s->alert].status == SEEN_RESOLVED &&
-            spread_last_read_at(&t->spread, post) + TRANSIT_TIME > s->ack->post.sent_at)
+        const struct report *r = &post->alerts[s->alert];
+        if (r->status != SEEN_RESOLVED)
+            continue;
+        struct fact resolution = {s->alert, r->episode, true};
+        mono_ns known_at = spread_known_from(&t->spread, post, resolution, s->ack->post.peer);
+        if (known_at == FOREVER) // that peer has it from another post, or no peer does
+            known_at = post->at;
+        if (MAX(known_at, spread_last_read_at(&t->spread, post) + TRANSIT_TIME) >
+            s->ack->post.sent_at)
             until = MIN(until, post->at);
     }
     for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
