@@ -212,7 +212,7 @@ static void follow_rotation(struct dispatcher *d, struct ledger_record *r)
 // Closed episodes follow a renamed receiver too, or a peer's late log entry would reopen them.
 static void follow_rename(struct dispatcher *d, struct ledger_record *r)
 {
-    if ((r->refs > 0 && list_is_empty(&r->deliveries)) || ledger_is_open(r) || ledger_is_unsent(r))
+    if (ledger_is_open(r) || ledger_is_unsent(r))
         return;
     const struct integration *in = find_integration(d->opt.config, r);
     struct notify_log_key key = r->key;
