@@ -28,6 +28,7 @@ static void merge_with_known(struct alert_update *u)
     struct alert *next = u->next;
     if (!known)
         return;
+    next->updated_at = MAX(next->updated_at, known->updated_at); // the post may have waited
     const struct alert *later = next->starts_at.t > known->starts_at.t ? next : known;
     struct zoned_time start = later->starts_at;
     bool keeps_later =
@@ -209,7 +210,7 @@ static enum post_effect on_resolution(struct alert_update *u)
     const struct alert_history *h = &u->history;
     const struct alert *known = u->known;
     time_ns end = u->next->ends_at.t;
-    if (may_have_waited(u)) // R1
+    if (!alert_is_resolution(u->next) || may_have_waited(u)) // R1
         return POST_IGNORED;
     if (!alert_update_is_firing(u, known))
         return confirm_resolved(u);
@@ -224,13 +225,17 @@ static enum post_effect on_resolution(struct alert_update *u)
     return resolve(u); // R6
 }
 
+// A replica's arrival may be a little later than the post's, which matters between two episodes.
+static bool is_overtaken(const struct alert_update *u)
+{
+    dur_ns doubt = alert_continues(u->known, u->next) ? 0 : SAME_POST_WITHIN;
+    return add_saturated(u->next->updated_at, doubt) < u->known->updated_at;
+}
+
 enum post_effect alert_update_by_post(struct alert_update *u)
 {
-    const struct alert *known = u->known;
     bool is_resolution = alert_is_resolved(u->next, u->now);
-    bool is_overtaken =
-        known && u->next->updated_at < known->updated_at && alert_continues(known, u->next);
-    if (is_overtaken && is_resolution != alert_is_resolved(known, u->now)) // P1
+    if (u->known && is_resolution != alert_is_resolution(u->known) && is_overtaken(u)) // P1
         return POST_IGNORED;
     return is_resolution ? on_resolution(u) : on_firing(u);
 }

@@ -7,7 +7,7 @@
 // test_alert_update.c has cases for each.
 //
 //     state        post                                                     result
-// P1  any          its request began before that of an opposite post        ignored
+// P1  any          it arrived before an opposite post, here or at a peer    ignored
 //
 // F1  resolved     its resolution, which a clock that is behind misreads;   ignored
 //                  or a report that a peer's copy of it may have overtaken
@@ -15,7 +15,7 @@
 // F3  firing       a report                                                 merged as upstream
 // F4  not firing   a report                                                 fires
 //
-// R1  paused       it may be a report that expired in the socket            ignored
+// R1  paused       it is, or may be, a report that expired in the socket    ignored
 // R2  restored     a resolution that does not bring endsAt forward          as R8
 // R3  firing       the same                                                 ignored
 // R4  firing       a resolution from before startsAt, or one that counted   ignored

@@ -347,7 +347,7 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
     struct labels *labels = alert_draft_labels(s->opt.labels, d);
     struct alert *known = alerts_find(s, labels);
     defer(end_update) struct alert_update u;
-    begin_update(s, &u, known, alert_new_after(known, labels, d, now), now);
+    begin_update(s, &u, known, alert_new_after(known, labels, d, now - d->waited), now);
     if (!known && !find_room(s, u.next, ORIGIN_SENDER, err))
         return false;
     if (known && !has_same_texts(u.next, known))
@@ -470,7 +470,7 @@ void alerts_follow_clock(struct alerts *s)
     time_ns epoch = env_epoch(s->opt.env);
     dur_ns jump = sub_saturated(epoch, s->epoch);
     s->epoch = epoch;
-    if (s->expired_until == TIME_MAX || jump / CLOCK_TOLERANCE == 0)
+    if (!alerts_are_replicated(s) || jump / CLOCK_TOLERANCE == 0)
         return;
     s->stats.clock_jumps++;
     alert_histories_forget_clock_lag(&s->histories);
@@ -494,6 +494,11 @@ void alerts_believe_expiries(struct alerts *s, time_ns until)
     s->expired_until = until;
 }
 
+bool alerts_are_replicated(const struct alerts *s)
+{
+    return s->expired_until != TIME_MAX;
+}
+
 bool alerts_is_over(const struct alerts *s, const struct alert *a, time_ns now)
 {
     return alert_is_over(a, now, s->expired_until);
@@ -509,8 +514,8 @@ bool alerts_inhibits(const struct alerts *s, const struct alert *a, time_ns now)
 // comes.
 static bool may_be_misread(const struct alerts *s, const struct alert *a, time_ns now)
 {
-    if (s->expired_until == TIME_MAX || a->is_replica || a->is_restored ||
-        !alert_is_resolution(a) || sub_saturated(now, a->updated_at) >= EXPIRY_RECHECK)
+    if (!alerts_are_replicated(s) || a->is_replica || a->is_restored || !alert_is_resolution(a) ||
+        sub_saturated(now, a->updated_at) >= EXPIRY_RECHECK)
         return false;
     struct alert_history h = alerts_history(s, a);
     return h.version == a->starts_at.t && h.promised_until < a->ends_at.t;

@@ -109,6 +109,7 @@ struct alert_history alerts_history(const struct alerts *s, const struct alert *
 void alerts_follow_clock(struct alerts *s);
 // The peers have been asked about all alerts that end by then. TIME_MAX: there are no peers.
 void alerts_believe_expiries(struct alerts *s, time_ns until);
+bool alerts_are_replicated(const struct alerts *s); // is there such a peer?
 // Has the alert resolved, or expired with no later endsAt at any peer?
 bool alerts_is_over(const struct alerts *s, const struct alert *a, time_ns now);
 bool alerts_inhibits(const struct alerts *s, const struct alert *a, time_ns now);

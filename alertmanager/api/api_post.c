@@ -10,7 +10,8 @@
 #include "alertmanager/api/plain_alerts.h"
 #include "base/core/alloc.h"
 
-#define CODE_NO_MEMORY 503 // of a problem
+#define CODE_NO_MEMORY 503         // of a problem
+#define WAIT_MIN       DUR_MS(500) // a request that has waited less counts as just arrived
 #define ROW            16 // alerts that are checked, while their places are fetched, and then stored
 
 // The alerts of a request, as far as any thread can take them.
@@ -32,6 +33,7 @@ struct post {
     size_t next; // of drafts
 
     struct zoned_time now;
+    dur_ns waited; // before `now`; see time_waited
     dur_ns resolve_timeout;
     struct timer timer; // the next slice
     struct buf invalid; // messages, a line each
@@ -132,6 +134,7 @@ static void finish(void *owner)
 static bool judge(struct post *p, struct alert_draft *d)
 {
     struct am_api_counts *counts = &p->am->api_counts;
+    d->waited = p->waited;
     bool is_valid = alert_draft_complete(d, p->now, p->resolve_timeout, p->batch.names, &p->why);
     if (d->ends_at.t > p->now.t)
         counts->received_firing++;
@@ -203,6 +206,14 @@ static void on_worker_done(void *job)
     mem_free(p);
 }
 
+// After a pause, posts are read in any order, and the peers may have had later ones. Without peers
+// a post counts from when it is read, as in upstream.
+static dur_ns time_waited(const struct am *am, const struct http_exchange *x)
+{
+    dur_ns waited = x->arrived_at ? env_mono(am->env) - x->arrived_at : 0;
+    return waited >= WAIT_MIN && alerts_are_replicated(am->alerts) ? waited : 0;
+}
+
 void api_post_alerts(struct web_request *r, str id)
 {
     (void)id;
@@ -212,6 +223,7 @@ void api_post_alerts(struct web_request *r, str id)
     p->r = r;
     p->am = am;
     p->now = (struct zoned_time){now, env_utc_offset_s(am->env, now)};
+    p->waited = time_waited(am, r->x);
     p->resolve_timeout = am->runtime->config->global->resolve_timeout;
     p->invalid.max = API_ERRORS_BYTES_MAX;
     timer_init(&p->timer, store_slice, p);

@@ -53,8 +53,9 @@ void alert_prefetch(struct alert *const *alerts, size_t count, size_t at)
 
 static void fill_times(struct alert_draft *d, struct zoned_time now, dur_ns resolve_timeout)
 {
+    struct zoned_time arrival = {now.t - d->waited, now.offset_s};
     if (d->starts_at.t == TIME_UNSET)
-        d->starts_at = d->ends_at.t == TIME_UNSET ? now : d->ends_at;
+        d->starts_at = d->ends_at.t == TIME_UNSET ? arrival : d->ends_at;
     d->is_timeout = d->ends_at.t == TIME_UNSET;
     if (d->is_timeout)
         d->ends_at = (struct zoned_time){add_saturated(now.t, resolve_timeout), now.offset_s};

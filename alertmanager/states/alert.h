@@ -134,6 +134,7 @@ struct alert_draft {
     size_t annotation_count;
     struct zoned_time starts_at, ends_at;
     str generator_url;
+    dur_ns waited; // between its arrival and the `now` with which it is completed and stored
     bool is_remembered;
     bool is_utf8;    // all its texts are known to be
     bool is_timeout; // set when completed

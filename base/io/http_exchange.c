@@ -5,6 +5,10 @@
 
 #include "base/core/alloc.h"
 
+#include <netinet/tcp.h>
+
+#define KERNEL_TICK_MAX DUR_MS(10) // the resolution of the times in TCP_INFO
+
 // ---- life ----------------------------------------------------------------------------------
 
 static struct exchange *exchange_get(struct http_daemon *d)
@@ -456,11 +460,22 @@ void exchange_return(struct exchange *x)
         loop_queue_send_later(&x->core->queue, &x->env->queue, &x->message, on_return, x);
 }
 
+// The kernel also receives while the process is paused.
+static mono_ns last_received_at(const struct exchange *x)
+{
+    struct tcp_info info;
+    socklen_t bytes = sizeof(info);
+    if (getsockopt(connection_fd(x), IPPROTO_TCP, TCP_INFO, &info, &bytes) != 0)
+        return 0;
+    return env_mono(&x->env->env) - DUR_MS(info.tcpi_last_data_recv) + KERNEL_TICK_MAX;
+}
+
 static enum MHD_Result on_complete_request(struct exchange *x)
 {
     const struct http_server_options *opt = &x->server->opt;
     list_remove(&x->receive_link);
     x->public.body = buf_str(&x->body);
+    x->public.arrived_at = x->body.n > 0 ? last_received_at(x) : 0;
     if (opt->prepare && !x->daemon->is_stopping)
         opt->prepare(opt->owner, &x->public);
     return exchange_visit_core(x, http_server_on_request) ? exchange_queue_response(x) : MHD_YES;

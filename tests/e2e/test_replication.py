@@ -2,11 +2,13 @@
 """Alerts are replicated between peers, so that posting to one of them is enough."""
 
 import base64
+import contextlib
 import http.client
 import json
 import os
 import secrets
 import shutil
+import signal
 import ssl
 import subprocess
 import unittest
@@ -137,6 +139,37 @@ class Replication(unittest.TestCase):
             tuple(a["endsAt"] for a in self.call(am, "/api/v2/alerts")) for am in peers}) == 1, alive=peers)
         self.assertEqual(len(self.call(peers[1], "/api/v2/alerts")[0]["annotations"]["log"]), 300_000)
         self.assertNotIn("resolved", [m.status for m in self.sink.find()])
+
+    def test_posts_that_waited_for_a_paused_peer_keep_their_order(self):
+        """A script names no startsAt. The paused peer lacks the last post of each alert."""
+        paused, *others = peers = self.cluster("abc")
+
+        def post_to(running, names, **times):
+            body = json.dumps([{"labels": {"alertname": name}, **times} for name in names])
+            for am in running:
+                self.call(am, "/api/v2/alerts", json.loads(body))
+            return body
+
+        def post_to_all(names, **times):
+            waiting = self.enterContext(contextlib.closing(http.client.HTTPConnection(paused.address)))
+            waiting.request("POST", "/api/v2/alerts", post_to(others, names, **times), {"Content-Type": "application/json"})
+            return waiting
+
+        post_to(peers, ["Again"])
+        self.sink.wait(1, alive=peers)
+        os.kill(paused.pid, signal.SIGSTOP)
+        try:
+            waiting = [post_to_all(["Again"], endsAt=rfc3339()), post_to_all(["Over"])]
+            self.sink.wait(3, alive=others)
+            post_to(others, ["Again"])
+            post_to(others, ["Over"], endsAt=rfc3339())
+            self.sink.wait(5, alive=others)
+        finally:
+            os.kill(paused.pid, signal.SIGCONT)
+        self.assertEqual([c.getresponse().status for c in waiting], [200, 200])
+        self.expect_listed(peers, ["Again"])
+        holds("nothing more is notified", lambda: len(self.sink.find()) == 5, 5, seen=self.sink.find)
+        self.expect_listed(peers, ["Again"])
 
     def test_the_flag_turns_it_off(self):
         on = self.start("on", [])

@@ -198,6 +198,7 @@ static void on_request(void *owner, struct sim_message *takes)
     http->header_count = takes->header_count;
     http->body = takes->body;
     http->has_body = takes->body.n > 0;
+    http->arrived_at = takes->arrived_at;
     if (takes->body.n > server->opt.body_bytes_max) {
         exchange_reply(http, &(struct http_reply){.status = 413});
         return;

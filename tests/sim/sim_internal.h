@@ -213,6 +213,7 @@ struct sim_message {
     int status;
     struct http_header *headers;
     size_t header_count;
+    mono_ns arrived_at; // at the receiving kernel
 };
 void sim_message_free(struct sim_message *m);
 

@@ -219,6 +219,7 @@ static void segment_arrive(struct stream *to, struct segment *g)
     if (g->message) {
         assert(!to->message);
         to->message = take(&g->message);
+        to->message->arrived_at = sim_node_mono(to->node);
     } else {
         buf_put(&to->in, str_from(g->bytes, g->n));
     }

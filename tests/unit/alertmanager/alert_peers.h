@@ -30,7 +30,7 @@ struct post {
     int64_t starts, ends;
     bool is_remembered;
     const char *summary;
-    int64_t began_ago; // the request
+    int64_t waited; // in the socket
 };
 
 static inline void peer_on_post(void *owner, const struct alert *known, const struct alert *a,
@@ -97,6 +97,7 @@ static inline struct alert_draft draft_of(const struct peers *w, struct post wha
                             .annotation_count = 1,
                             .starts_at.t = time_at(w, what.starts),
                             .ends_at.t = time_at(w, what.ends),
+                            .waited = DUR_SECONDS(what.waited),
                             .is_remembered = what.is_remembered};
     assert_true(alert_draft_complete(&d, (struct zoned_time){now, 0},
                                      DUR_SECONDS(w->resolve_timeout), NAME_UTF8, NULL));
@@ -107,7 +108,7 @@ static inline enum post_effect post(struct peers *w, size_t to, struct post what
 {
     struct peer *p = &w->at[to];
     struct label labels[2];
-    time_ns now = p->fake.now - DUR_SECONDS(what.began_ago);
+    time_ns now = p->fake.now;
     struct alert_draft d = draft_of(w, what, now, labels);
     size_t done;
     p->effect = POST_IGNORED;

@@ -4,10 +4,11 @@
 //   @60          the time moves on to second 60
 //   0:0..240     a post to peer 0 with startsAt and endsAt; either may be left out
 //   0:~0..240    the same, remembered
-//   0:0..240^5   the same, by a request that began 5 s ago
+//   0:0..240^5   the same, which has waited for 5 s
 //   0:*0..240    peer 0 has restarted, and restores such a post of this moment, held until 1000
 //   0>1          peer 0 sends its replica to peer 1
 //   0?100        peer 0 has asked its peers about expiries up to second 100
+//   0!           a flush of peer 0 sees the expiry
 //   2+3600       the clock of peer 2 is an hour ahead; 2-3600: behind
 //
 // The result is that of the last post or replica: its effect, and the peer's alert as posted.
@@ -21,6 +22,13 @@ static const struct {
 } CASES[] = {
     {"P1", "0:0..240 @60 0:0..300 0:0..50^5", "ignored; firing 0..300"},
     {"P1", OUTAGE "0:0..80 0:0..85^5", "resent; resolved 0..90"},
+    {"P1: an earlier episode", "@10 0:.. @20 0:..20 @30 0:.. 0>1 @40 1:..20^20", "ignored; firing"},
+    {"P1: a report", "@10 0:.. @20 0:..20 0>1 @40 1:..^30", "ignored; resolved"},
+    {"P1: read in reverse", "@40 0:..20^20 0:..^30", "ignored; resolved"},
+    {"P1: read before the replica", "@10 0:.. @20 0:..20 @40 1:..^30 0>1", "taken; resolved"},
+    {"P1: after an old report", "@20 0:..20 @30 0:.. @40 0:..^30 0:..20^20", "ignored; firing 30"},
+    {"P1: a later report", "@10 0:.. @20 0:..20 0>1 @40 1:..^10", "changed; firing 30..340"},
+    {"P1: an expiry is no post", "0:0..20 @30 0! 0:0..250^20", "changed; firing 0..250"},
 
     {"F1", OUTAGE "0>1 @104 1:0..300", "ignored; resolved 0..90"},
     {"F1: a later endsAt", OUTAGE "0>1 1:0..301", "changed; firing 0..301"},
@@ -62,6 +70,7 @@ static const struct {
 
     {"R1", "0:0..8 0>1 1?3 @20 0:0..28 0>1 1:0..12", "ignored; firing 0..28"},
     {"R1: unknown", "0?3 @20 0:4..12", "ignored; none"},
+    {"R1: by its arrival", "0:0..240 @20 0:0..12^10", "ignored; firing 0..240"},
     {"R1: a shorter pause", "0:0..240 0?3 @20 0:0..12", "changed; resolved 0..12"},
 
     {"R2", "0:*0..240 @300 0:0..250", "changed; resolved 0..250"},
@@ -160,7 +169,7 @@ static void play_post(struct player *p, str text)
     str_cut(str_skip(text, mark == '~' || mark == '*'), '^', &text, &delay);
     str_cut(text, '.', &starts, &ends);
     struct post what = {number(starts), number(str_skip(ends, 1)), mark == '~',
-                        .began_ago = delay.n ? number(delay) : 0};
+                        .waited = delay.n ? number(delay) : 0};
     if (mark == '*')
         restore(&p->w, p->last, what, HELD_UNTIL);
     else
@@ -180,6 +189,8 @@ static void play_step(struct player *p, str step)
     } else if (step.p[1] == '>') {
         p->last = (size_t)number(str_skip(step, 2));
         p->effect = EFFECTS[replicate(w, peer, p->last)];
+    } else if (step.p[1] == '!') {
+        alerts_record_expiry(w->at[peer].alerts, (struct alert *)alert_of(&w->at[peer]));
     } else if (step.p[1] == '?') {
         alerts_believe_expiries(w->at[peer].alerts, time_at(w, number(str_skip(step, 2))));
     } else {
