@@ -117,14 +117,10 @@ endif()
 # ---- our libraries -------------------------------------------------------------------------
 # tocsin_library(<name> <folder> [EXCLUDE <regex>] [PROTO <file.proto>…] [ASSETS <path>]
 #                [LINK <target>…]); what is in base/ui and <folder>/ui is served below <path> and
-#                becomes the array <FOLDER>_UI (base/text/assets.h)
+#                becomes the array <FOLDER>_UI (base/text/web/assets.h)
 function(tocsin_library name folder)
-  cmake_parse_arguments(ARG "NORECURSE" "EXCLUDE;ASSETS" "PROTO;LINK" ${ARGN})
-  if(ARG_NORECURSE)
-    file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.c ${folder}/*.cc)
-  else()
-    file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.c ${folder}/*.cc)
-  endif()
+  cmake_parse_arguments(ARG "" "EXCLUDE;ASSETS" "PROTO;LINK" ${ARGN})
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.c ${folder}/*.cc)
   if(ARG_EXCLUDE)
     list(FILTER sources EXCLUDE REGEX ${ARG_EXCLUDE})
   endif()
@@ -159,17 +155,19 @@ function(tocsin_library name folder)
 endfunction()
 
 tocsin_library(base_core base/core LINK m)
-tocsin_library(base_env base NORECURSE LINK base_core)
+tocsin_library(base_env base/env LINK base_core)
+tocsin_library(base_flags base/flags LINK base_core)
+tocsin_library(base_metrics base/metrics LINK base_core)
 tocsin_library(base_text base/text LINK base_core PkgConfig::CJSON PkgConfig::YAML PkgConfig::RE2
   PkgConfig::PROTOBUF_C PkgConfig::ZSTD PkgConfig::ZLIB PkgConfig::SODIUM PkgConfig::GNUTLS ${SNAPPY_LIBRARY} ${UNISTRING_LIBRARY})
-tocsin_library(base_model base/model LINK base_text)
+tocsin_library(base_model base/model LINK base_flags base_metrics base_text)
 tocsin_library(base_trace base/trace LINK base_env base_model)
 tocsin_library(base_service base/service LINK base_env base_model)
 tocsin_library(base_io base/io LINK base_env base_model PkgConfig::UV PkgConfig::MHD
   PkgConfig::CURL PkgConfig::OPENSSL PkgConfig::CARES PkgConfig::IDN2 PkgConfig::GNUTLS ${CRYPT_LIBRARY} Threads::Threads)
 find_path(RDKAFKA_INCLUDE librdkafka/rdkafka.h)
 if(TOCSIN_KAFKA AND RDKAFKA_INCLUDE) # not linked: it is loaded when a configuration needs it
-  set_source_files_properties(base/io/outlet_kafka.c PROPERTIES COMPILE_DEFINITIONS TOCSIN_KAFKA
+  set_source_files_properties(base/io/outlets/outlet_kafka.c PROPERTIES COMPILE_DEFINITIONS TOCSIN_KAFKA
     INCLUDE_DIRECTORIES ${RDKAFKA_INCLUDE})
   target_link_libraries(base_io PUBLIC ${CMAKE_DL_LIBS})
 else()

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/app.h"
 
-#include "alertmanager/am_events.h"
-#include "alertmanager/am_history.h"
-#include "alertmanager/am_traces.h"
 #include "alertmanager/api/api.h"
-#include "alertmanager/dispatch_memory.h"
-#include "alertmanager/troubles.h"
-#include "alertmanager/version.h"
+#include "alertmanager/dispatch/dispatch_memory.h"
+#include "alertmanager/wiring/am_events.h"
+#include "alertmanager/wiring/am_history.h"
+#include "alertmanager/wiring/am_traces.h"
+#include "alertmanager/wiring/troubles.h"
+#include "alertmanager/wiring/version.h"
 #include "base/core/alloc.h"
 #include "base/model/webconf.h"
-#include "base/text/url.h"
+#include "base/text/web/url.h"
 
 #define HTTP_BODY_BYTES_MAX ((size_t)64 << 20) // of one request
 

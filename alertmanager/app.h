@@ -4,7 +4,7 @@
 // The simulator runs several of these in one process; nothing here knows the real world. What it
 // is made of is am.h.
 #pragma once
-#include "alertmanager/am.h"
+#include "alertmanager/wiring/am.h"
 
 #define AM_STOP_GRACE DUR_SECONDS(5)  // for open HTTP requests
 #define AM_ANSWER_MAX DUR_SECONDS(8)  // for receivers; containers are killed after 10 s

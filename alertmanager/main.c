@@ -6,17 +6,17 @@
 #include <unistd.h>
 
 #include "alertmanager/app.h"
-#include "alertmanager/version.h"
+#include "alertmanager/wiring/version.h"
 #include "base/core/invariant.h"
-#include "base/io/crash.h"
-#include "base/io/env_uv.h"
-#include "base/io/folder_lock.h"
-#include "base/io/interfaces.h"
-#include "base/io/outlets.h"
-#include "base/io/process_budget.h"
-#include "base/io/process_metrics.h"
-#include "base/io/service.h"
-#include "notify/integrations/aws_environment.h"
+#include "base/io/files/folder_lock.h"
+#include "base/io/loop/crash.h"
+#include "base/io/loop/env_uv.h"
+#include "base/io/net/interfaces.h"
+#include "base/io/outlets/outlets.h"
+#include "base/io/process/process_budget.h"
+#include "base/io/process/process_metrics.h"
+#include "base/io/process/service.h"
+#include "notify/integrations/aws/aws_environment.h"
 
 #define FLAGS_FILE_MAX ((size_t)1 << 20)
 #define SOCKETS_MAX    1024

@@ -12,7 +12,7 @@
 #include "base/core/err.h"
 #include "base/core/time.h"
 #include "base/core/waiter.h"
-#include "base/env.h"
+#include "base/env/env.h"
 #include "gossip/channel.h"
 #include "gossip/membership/tls_config.h"
 #include "gossip/membership/transport.h"

@@ -7,7 +7,7 @@
 // notification log, the cluster) is reached through the small interfaces declared here.
 #pragma once
 #include "base/core/waiter.h"
-#include "base/env.h"
+#include "base/env/env.h"
 #include "base/model/labels.h"
 
 struct aws_environment;

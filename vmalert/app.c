@@ -6,8 +6,8 @@
 #include "base/text/unicode.h"
 #include "base/trace/tracer.h"
 #include "vmalert/cluster/shares.h"
-#include "vmalert/external_url.h"
-#include "vmalert/loader.h"
+#include "vmalert/flags/external_url.h"
+#include "vmalert/load/loader.h"
 #include "vmalert/state/state_file.h"
 #include "vmalert/web/web.h"
 

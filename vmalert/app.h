@@ -2,7 +2,7 @@
 // app.h: a whole vmalert over any env: how it starts, and how it ends. What it is made of is
 // vmalert.h.
 #pragma once
-#include "vmalert/vmalert.h"
+#include "vmalert/wiring/vmalert.h"
 
 // Reads everything, starts groups and servers. Errors as upstream's fatal lines.
 struct vmalert *vmalert_new(struct env *env, const struct vmalert_options *opt, struct err *err);

@@ -7,21 +7,21 @@
 #include <unistd.h>
 
 #include "base/core/alloc.h"
-#include "base/core/flags_extra.h"
 #include "base/core/invariant.h"
 #include "base/core/version.h"
-#include "base/io/console.h"
-#include "base/io/crash.h"
-#include "base/io/env_uv.h"
-#include "base/io/folder_lock.h"
-#include "base/io/process_budget.h"
-#include "base/io/process_metrics.h"
-#include "base/io/service.h"
+#include "base/flags/flags_extra.h"
+#include "base/io/files/folder_lock.h"
+#include "base/io/loop/crash.h"
+#include "base/io/loop/env_uv.h"
+#include "base/io/process/console.h"
+#include "base/io/process/process_budget.h"
+#include "base/io/process/process_metrics.h"
+#include "base/io/process/service.h"
 #include "base/text/unicode.h"
 #include "vmalert/app.h"
-#include "vmalert/help.h"
-#include "vmalert/logging.h"
+#include "vmalert/flags/help.h"
 #include "vmalert/state/state_file.h"
+#include "vmalert/wiring/logging.h"
 
 #define EXIT_FATAL 255
 #define EXIT_FLAGS 2

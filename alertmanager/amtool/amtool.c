@@ -4,10 +4,10 @@
 
 #include "alertmanager/amtool/commands.h"
 #include "alertmanager/amtool/typo.h"
-#include "alertmanager/options.h"
-#include "alertmanager/version.h"
+#include "alertmanager/wiring/options.h"
+#include "alertmanager/wiring/version.h"
 #include "base/core/controls.h"
-#include "base/env.h"
+#include "base/env/env.h"
 #include "base/text/terminal.h"
 
 struct run {

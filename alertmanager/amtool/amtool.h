@@ -14,11 +14,11 @@
 // output*.[ch], cells.[ch], table.[ch] and route_tree.[ch] (what is printed), and the commands:
 // cmd_*.c.
 #pragma once
-#include "alertmanager/options.h"
+#include "alertmanager/wiring/options.h"
 #include "base/core/arena.h"
 #include "base/core/err.h"
-#include "base/core/flags.h"
-#include "base/text/url.h"
+#include "base/flags/flags.h"
+#include "base/text/web/url.h"
 #include "base/text/yaml/yaml_bind.h"
 
 struct config;

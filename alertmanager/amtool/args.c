@@ -2,8 +2,8 @@
 #include "alertmanager/amtool/args.h"
 
 #include "alertmanager/amtool/model.h"
-#include "base/env.h"
-#include "base/text/gofmt.h"
+#include "base/env/env.h"
+#include "base/text/go/gofmt.h"
 
 static struct matcher_parser parser_of(struct amtool *t, str arg, bool is_logged)
 {

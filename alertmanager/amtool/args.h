@@ -9,7 +9,7 @@
 #include "alertmanager/amtool/amtool.h"
 #include "base/model/labels.h"
 #include "base/model/matcher.h"
-#include "base/text/gotime.h"
+#include "base/text/go/gotime.h"
 
 // Makes each argument one matcher: takes braces apart, and a first one that is no matcher becomes
 // alertname="…". Errors: ERR_SYNTAX, also of a first one that begins as a matcher and is none: as

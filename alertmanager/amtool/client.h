@@ -11,7 +11,7 @@
 #pragma once
 #include "alertmanager/amtool/amtool.h"
 #include "alertmanager/amtool/model.h"
-#include "base/env.h"
+#include "base/env/env.h"
 
 enum client_op {
     CLIENT_GET_ALERTS,

@@ -2,7 +2,7 @@
 // Where the server is, how it is reached, and of which version it is.
 #include "alertmanager/amtool/client.h"
 #include "alertmanager/config/config_httpconf.h"
-#include "alertmanager/version.h"
+#include "alertmanager/wiring/version.h"
 
 #define HTTP_CONFIG_BYTES_MAX ((size_t)1 << 20)
 

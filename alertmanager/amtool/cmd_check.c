@@ -6,8 +6,8 @@
 #include "alertmanager/config/config.h"
 #include "alertmanager/config/field_check.h"
 #include "alertmanager/config/zones.h"
-#include "base/env.h"
-#include "notify/tplfuncs.h"
+#include "base/env/env.h"
+#include "notify/templates/tplfuncs.h"
 
 struct check {
     struct amtool *amtool;

@@ -3,9 +3,9 @@
 #include "alertmanager/amtool/amtool.h"
 #include "alertmanager/config/templates.h"
 #include "alertmanager/config/zones.h"
-#include "base/env.h"
-#include "notify/tpldata.h"
-#include "notify/tplfuncs.h"
+#include "base/env/env.h"
+#include "notify/templates/tpldata.h"
+#include "notify/templates/tplfuncs.h"
 
 static bool read_data(struct amtool *t, const struct tplfuncs_context *clock, struct tpldata *ret,
                       struct err *err)

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "alertmanager/amtool/amtool.h"
-#include "base/io/console.h"
-#include "base/io/env_uv.h"
+#include "base/io/loop/env_uv.h"
+#include "base/io/process/console.h"
 #include "base/text/terminal.h"
 
 #define PASSWD_ENTRY_BYTES_MAX 16384

@@ -6,9 +6,9 @@
 // the order and with the omissions of upstream's clients: members that are unknown are dropped,
 // missing ones become null.
 #pragma once
-#include "base/text/gotime.h"
-#include "base/text/json.h"
-#include "base/text/json_writer.h"
+#include "base/text/go/gotime.h"
+#include "base/text/json/json.h"
+#include "base/text/json/json_writer.h"
 
 enum model_kind {
     MODEL_STR,

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/amtool/output.h"
 
+#include "alertmanager/alerts/severity.h"
 #include "alertmanager/amtool/cells.h"
 #include "alertmanager/amtool/table.h"
-#include "alertmanager/severity.h"
-#include "base/env.h"
+#include "base/env/env.h"
 #include "base/model/matcher.h"
 
 struct output output_of(const struct amtool *t)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The data that `amtool template render` renders with.
 #include "alertmanager/amtool/amtool.h"
-#include "base/text/json.h"
-#include "notify/tpldata.h"
-#include "notify/tplfuncs.h"
+#include "base/text/json/json.h"
+#include "notify/templates/tpldata.h"
+#include "notify/templates/tplfuncs.h"
 
 // ---- from JSON ---------------------------------------------------------------------------------
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // typo.h: the command that a mistyped word may have meant.
 #pragma once
-#include "base/core/flags.h"
+#include "base/flags/flags.h"
 
 // The nearest of the commands that may follow the first `depth` chosen ones, as one would type it:
 // "amtool silence expire". Empty: none is near.

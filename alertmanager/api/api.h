@@ -10,10 +10,10 @@
 // client takes them. Large bodies are decoded by a worker and stored slice by slice.
 #pragma once
 #include "alertmanager/api/web.h"
-#include "base/text/json.h"
-#include "base/text/json_writer.h"
-#include "base/text/regex.h"
-#include "base/text/url.h"
+#include "base/text/json/json.h"
+#include "base/text/json/json_writer.h"
+#include "base/text/regex/regex.h"
+#include "base/text/web/url.h"
 
 #define API_WORKER_BODY_BYTES   ((size_t)128 << 10) // a longer body is decoded by a worker
 #define API_DECODING_BYTES_FREE ((size_t)2 << 20)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The history: pages of events, and summaries.
-#include "alertmanager/am_history.h"
 #include "alertmanager/api/api.h"
 #include "alertmanager/history/history_query.h"
+#include "alertmanager/wiring/am_history.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 #include "base/text/encode.h"
 
 #define QUERIES_MAX     32 // under way; further ones are rejected

@@ -2,7 +2,7 @@
 // The API's objects, with upstream's order of keys. Inside alerts and silences < > & are escaped,
 // elsewhere not: their upstream types have encoders of their own.
 #include "alertmanager/api/api.h"
-#include "base/text/json_literal.h"
+#include "base/text/json/json_literal.h"
 
 void api_alert_status(struct am *am, const struct alert *a, time_ns now,
                       struct api_alert_status *ret)

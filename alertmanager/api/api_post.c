@@ -5,9 +5,9 @@
 // answer comes when all are, and when what a restart must not forget of them is on the disk. Short
 // bodies are read, checked and hashed by the loop that has received them, long ones by a worker.
 // The core thread stores the batch, in slices, so that no turn gets long.
-#include "alertmanager/am_traces.h"
 #include "alertmanager/api/api.h"
 #include "alertmanager/api/plain_alerts.h"
+#include "alertmanager/wiring/am_traces.h"
 #include "base/core/alloc.h"
 
 #define CODE_NO_MEMORY 503         // of a problem

@@ -2,7 +2,7 @@
 // POST /api/v2/receivers/test?receiver=team&integration=slack[0]: sends alerts, given as to
 // /api/v2/alerts, to one receiver and answers with what came of it.
 #include "alertmanager/api/api.h"
-#include "alertmanager/receiver_test.h"
+#include "alertmanager/wiring/receiver_test.h"
 #include "base/core/alloc.h"
 
 struct test_request {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Silences: list, create, look at, expire.
-#include "alertmanager/am_events.h"
-#include "alertmanager/am_history.h"
 #include "alertmanager/api/api.h"
+#include "alertmanager/wiring/am_events.h"
+#include "alertmanager/wiring/am_history.h"
 #include "base/core/alloc.h"
 #include "base/text/unicode.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /api/v2/status, /api/v2/troubles and /api/v2/receivers.
 #include "alertmanager/api/api.h"
-#include "alertmanager/troubles.h"
-#include "alertmanager/version.h"
+#include "alertmanager/wiring/troubles.h"
+#include "alertmanager/wiring/version.h"
 
 static void put_addr_text(struct json_writer *w, const struct addr *a)
 {

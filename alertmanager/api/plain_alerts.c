@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/api/plain_alerts.h"
 
-#include "base/text/json_reader.h"
+#include "base/text/json/json_reader.h"
 
 #define LABELS_MAX 128
 

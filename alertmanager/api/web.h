@@ -9,7 +9,7 @@
 // it is cancelled: --web.timeout, and the end of the program, answer in its place.
 // Thread: core. Memory: about 250 bytes per open request; what it works on is its own.
 #pragma once
-#include "alertmanager/am.h"
+#include "alertmanager/wiring/am.h"
 
 struct api;
 

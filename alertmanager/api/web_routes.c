@@ -2,7 +2,7 @@
 // What is served beside the API. httprouter's rules about trailing slashes, letter case and methods
 // are what clients know; this follows them.
 #include "alertmanager/api/api.h"
-#include "alertmanager/metrics.h"
+#include "alertmanager/wiring/metrics.h"
 #include "base/core/alloc.h"
 #include "base/service/negotiate.h"
 

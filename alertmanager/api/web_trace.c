@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The spans of a request, by upstream's names.
-#include "alertmanager/am_traces.h"
 #include "alertmanager/api/web.h"
+#include "alertmanager/wiring/am_traces.h"
 
 static const struct {
     const char *method, *handler; // the second: how its pattern begins

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The files of ui/ and docs/, which are part of the program.
 #include "alertmanager/api/web.h"
-#include "base/text/assets.h"
+#include "base/text/web/assets.h"
 
 extern const struct asset ALERTMANAGER_UI[]; // made from ui/ when the program is built
 

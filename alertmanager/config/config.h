@@ -12,7 +12,7 @@
 #include "alertmanager/config/route.h"
 #include "alertmanager/config/timeinterval.h"
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 #define CONFIG_BYTES_MAX     ((size_t)16 << 20)
 #define CONFIG_RECEIVERS_MAX 100000
@@ -163,7 +163,7 @@ struct config_route {
     struct matchers all; // match, match_re and matchers, sorted
 };
 
-struct inhibit_rule { // alertmanager/inhibit.h says what it does
+struct inhibit_rule { // alertmanager/dispatch/inhibit.h says what it does
     str name;         // may be empty
     struct matchers source, target;
     struct str_list equal; // sorted, unique

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/config/config_hash.h"
-#include "base/text/digest.h"
+#include "base/text/codec/digest.h"
 
 // The first six bytes of its MD5, as upstream's; of another digest where the system forbids that.
 double config_hash(str text)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/config/config_httpconf.h"
 
-#include "base/text/json_writer.h"
+#include "base/text/json/json_writer.h"
 
 #define GRANT_JWT S("urn:ietf:params:oauth:grant-type:jwt-bearer")
 

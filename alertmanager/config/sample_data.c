@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/config/sample_data.h"
 
-#include "notify/tpldata.h"
-#include "notify/tplfuncs.h"
+#include "notify/templates/tpldata.h"
+#include "notify/templates/tplfuncs.h"
 
 #define L(name, value)                                                                             \
     {                                                                                              \

@@ -2,9 +2,9 @@
 #include "alertmanager/config/templates.h"
 
 #include "base/core/alloc.h"
-#include "base/env.h"
-#include "notify/tpldefaults.h"
-#include "notify/tplfuncs.h"
+#include "base/env/env.h"
+#include "notify/templates/tpldefaults.h"
+#include "notify/templates/tplfuncs.h"
 
 void templates_init_builtin(struct templates *t)
 {

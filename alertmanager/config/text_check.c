@@ -3,7 +3,7 @@
 
 #include "alertmanager/config/sample_data.h"
 #include "base/core/hash.h"
-#include "notify/tplfuncs.h"
+#include "notify/templates/tplfuncs.h"
 
 struct good_text {
     const struct tpl_set *set;

@@ -6,7 +6,7 @@
 #pragma once
 #include "base/core/err.h"
 #include "base/core/map.h"
-#include "notify/tpldata.h"
+#include "notify/templates/tpldata.h"
 
 struct tplfuncs_context;
 

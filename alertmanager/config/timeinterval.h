@@ -6,8 +6,8 @@
 // Everything lives in the configuration's arena and is immutable.
 #pragma once
 #include "base/core/map.h"
-#include "base/env.h"
-#include "base/text/tzone.h"
+#include "base/env/env.h"
+#include "base/text/go/tzone.h"
 #include "base/text/yaml/yaml_bind.h"
 
 struct int_range {

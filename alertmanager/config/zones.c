@@ -3,8 +3,8 @@
 
 #include "alertmanager/config/timeinterval.h" // ZONEINFO_DIR
 #include "base/core/hash.h"
-#include "base/env.h"
-#include "base/text/tzone.h"
+#include "base/env/env.h"
+#include "base/text/go/tzone.h"
 
 struct named_zone {
     str name;

@@ -5,7 +5,7 @@
 #include "alertmanager/events/event.h"
 
 #include "alertmanager/events/message.h"
-#include "base/text/digest.h"
+#include "base/text/codec/digest.h"
 
 struct writer {
     struct message m;

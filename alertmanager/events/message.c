@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/events/message.h"
 
-#include "base/text/pb.h"
-#include "base/text/pb_writer.h"
+#include "base/text/codec/pb.h"
+#include "base/text/codec/pb_writer.h"
 
 static void close_open(struct message *m)
 {

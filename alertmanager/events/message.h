@@ -3,7 +3,7 @@
 // "ProtoJSON Format"), so that a schema is spelt out once. Fields with their zero value are left
 // out.
 #pragma once
-#include "base/text/json_writer.h"
+#include "base/text/json/json_writer.h"
 
 #define MESSAGE_DEPTH_MAX 12
 

@@ -7,8 +7,8 @@
 // Thread: core.
 #pragma once
 #include "alertmanager/events/event.h"
-#include "base/core/metrics.h"
-#include "base/outlet.h"
+#include "base/env/outlet.h"
+#include "base/metrics/metrics.h"
 
 #define RECORDER_EVENT_BYTES_MAX    ((size_t)8 << 20) // a larger one is left out
 #define RECORDER_RETIRE_MAX         DUR_SECONDS(30) // for what waits in an output that a reload ends

@@ -2,7 +2,8 @@
 // history_db.h: the history's SQLite database.
 //
 // history_db.c has the file and its size, history_db_write.c merges events into it, and
-// history_db_scan.c reads them. Unlike all other state, SQLite reaches the disk without base/env.h.
+// history_db_scan.c reads them. Unlike all other state, SQLite reaches the disk without
+// base/env/env.h.
 //
 // Every peer sees an alert's episodes for itself and also imports the other peers' events, so
 // writing an event merges it with its duplicates. A row that changes gets the next sequence

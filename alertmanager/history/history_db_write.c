@@ -5,7 +5,7 @@
 // then has the same time on all of them, which lets any peer continue another's cursor.
 #include "alertmanager/history/history_db_internal.h"
 #include "alertmanager/states/alert.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 
 #define FAILURE_UPDATE_EVERY DUR_SECONDS(10)
 #define CANDIDATES_MAX       64 // earlier rows of a subject that an event is compared with

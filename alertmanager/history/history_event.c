@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/history/history_event.h"
 
-#include "base/text/pb_writer.h"
+#include "base/text/codec/pb_writer.h"
 #include "notify/truncate.h"
 
 #define KIND_FIELD      1

@@ -5,7 +5,7 @@
 #pragma once
 #include "base/core/time.h"
 #include "base/model/labels.h"
-#include "base/text/json_writer.h"
+#include "base/text/json/json_writer.h"
 
 // Longer parts are cut, so that every event fits into one message to a peer.
 #define HISTORY_EVENT_BYTES_MAX  56000

@@ -6,8 +6,8 @@
 
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
-#include "base/text/cursor.h"
-#include "base/text/pb.h"
+#include "base/text/codec/cursor.h"
+#include "base/text/codec/pb.h"
 
 #define RETRY_DELAY    DUR_SECONDS(5)
 #define RETRIES_MAX    3 // then the peer's next HAVE starts over

@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/budget.h"
 #include "base/core/invariant.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 
 #define ACK_BYTES 200 // beside the record
 

@@ -12,7 +12,7 @@
 // Thread: core. Memory: about 200 bytes per alert, beside its record. Wire: docs/wire/acks.md.
 #pragma once
 #include "alertmanager/states/alert.h"
-#include "alertmanager/states/store.h"
+#include "alertmanager/states/journal/store.h"
 
 #define ACKS_STORED_MAX    200000 // alerts
 #define ACK_ALERTS_MAX     2000   // in one request

@@ -3,7 +3,7 @@
 
 #include "alertmanager/states/alert_log_internal.h"
 #include "base/core/alloc.h"
-#include "base/service/frames.h"
+#include "base/service/disk/frames.h"
 
 #define FOLD_PART 1024 // alerts in one part of the snapshot, at most
 

@@ -23,7 +23,7 @@
 // Files: "<storage.path>/alerts.state" and journals beside it; see journal.h, docs/wire/alerts.md.
 // Thread: core. Memory: nothing per alert once they are restored.
 #pragma once
-#include "alertmanager/states/journal.h"
+#include "alertmanager/states/journal/journal.h"
 #include "base/core/safe_mode.h"
 #include "base/core/waiter.h"
 
@@ -53,7 +53,8 @@ struct alert_log_stats {
 // file that is there can't be read.
 struct alert_log *alert_log_open(const struct alert_log_options *opt, struct journal_report *report,
                                  struct err *err);
-// Those who hold the alerts, as the log sees them (alertmanager/alerts.c). They outlive the log.
+// Those who hold the alerts, as the log sees them (alertmanager/alerts/alerts.c). They outlive the
+// log.
 struct alert_holder {
     // Takes an alert from before the restart. False: there is no room for it.
     bool (*restore)(void *owner, struct alert *a /* takes */, struct err *err);

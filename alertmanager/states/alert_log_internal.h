@@ -4,7 +4,7 @@
 #include "alertmanager/states/alert_log.h"
 #include "alertmanager/states/alert_quota.h"
 #include "alertmanager/states/alert_wire.h"
-#include "alertmanager/states/journal_batch.h"
+#include "alertmanager/states/journal/journal_batch.h"
 #include "base/model/labels_map.h"
 
 // What was read; only between open and restore.

@@ -7,7 +7,7 @@
 #include "alertmanager/states/alert.h"
 #include "base/core/arena.h"
 #include "base/core/err.h"
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 
 #define ALERT_RECORD_VERSION 1
 

@@ -18,10 +18,10 @@
 // per entry: less than 300 bytes for one alert with a usual group key.
 // Wire: protobuf MeshEntry (nflog.proto); records are kept as they came, unknown fields included.
 #pragma once
-#include "alertmanager/states/store.h"
+#include "alertmanager/states/journal/store.h"
 #include "base/core/arena.h"
 #include "base/core/map.h"
-#include "base/env.h"
+#include "base/env/env.h"
 
 struct nflog;
 

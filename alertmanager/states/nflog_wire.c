@@ -5,8 +5,8 @@
 #include "base/core/alloc.h"
 #include "base/core/sort.h"
 #include "base/core/utf8.h"
-#include "base/text/pb.h"
-#include "base/text/pb_wire.h"
+#include "base/text/codec/pb.h"
+#include "base/text/codec/pb_wire.h"
 
 // ---- reading ------------------------------------------------------------------------------------
 

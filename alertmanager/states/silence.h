@@ -15,10 +15,10 @@
 // costs a lookup per label plus the silences that demand no value (matcher_index.h).
 // Thread: core. Wire: protobuf MeshSilence (silence.proto).
 #pragma once
-#include "alertmanager/states/store.h"
+#include "alertmanager/states/journal/store.h"
 #include "base/core/arena.h"
 #include "base/core/map.h"
-#include "base/env.h"
+#include "base/env/env.h"
 #include "base/model/labels.h"
 #include "base/model/matcher.h"
 

@@ -2,7 +2,7 @@
 // Decisions about one silence, without the store.
 #include "alertmanager/states/silence.h"
 #include "base/core/utf8.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "base/text/unicode.h"
 
 enum silence_state silence_state(const struct silence *s, time_ns now)

@@ -5,7 +5,7 @@
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/core/utf8.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 
 #define TEXT_PREFIX_BYTES  ((size_t)32)
 #define STORED_BLOCK_BYTES 512 // most silences are this small

@@ -10,13 +10,13 @@
 #include <unistd.h>
 
 #include "base/core/alloc.h"
-#include "base/io/dns.h"
-#include "base/io/files.h"
-#include "base/io/http_client.h"
-#include "base/io/http_server.h"
-#include "base/io/io.h"
-#include "base/io/tls.h"
-#include "base/io/tls_trust.h"
+#include "base/io/dns/dns.h"
+#include "base/io/files/files.h"
+#include "base/io/http_client/http_client.h"
+#include "base/io/http_server/http_server.h"
+#include "base/io/loop/io.h"
+#include "base/io/tls/tls.h"
+#include "base/io/tls/tls_trust.h"
 
 #define OPEN_FILES_MAX    (1 << 20)
 #define MMAP_BYTES_MIN    (128 << 10)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/model/httpconf_secrets.h"
 
-#include "base/text/shown_url.h"
+#include "base/text/web/shown_url.h"
 
 struct collector {
     struct secrets *secrets;

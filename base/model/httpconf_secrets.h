@@ -2,7 +2,7 @@
 // httpconf_secrets.h: the secrets that requests with a configuration carry.
 #pragma once
 #include "base/model/httpconf.h"
-#include "base/text/secrets.h"
+#include "base/text/web/secrets.h"
 
 // The content of a secret's file, which must outlive the set; empty: unknown.
 typedef str httpconf_read_fn(void *owner, str file);

@@ -7,9 +7,9 @@
 #pragma once
 #include "base/core/log.h"
 #include "base/model/labels.h"
-#include "base/text/json.h"
-#include "base/text/json_writer.h"
-#include "base/text/regex.h"
+#include "base/text/json/json.h"
+#include "base/text/json/json_writer.h"
+#include "base/text/regex/regex.h"
 
 enum matcher_op { MATCH_EQ, MATCH_NE, MATCH_RE, MATCH_NRE }; // = != =~ !~, in sort order
 

@@ -3,7 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
-#include "base/text/regex_set.h"
+#include "base/text/regex/regex_set.h"
 
 #define EXPRESSION_HANDICAP 4 // an equality is preferred until so many more share it
 

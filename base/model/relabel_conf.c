@@ -2,7 +2,7 @@
 // Relabeling rules as files write them.
 #include "base/model/relabel.h"
 #include "base/model/selector.h"
-#include "base/text/gofmt.h"
+#include "base/text/go/gofmt.h"
 #include "base/text/yaml/yaml_print.h"
 
 // ---- texts that may be absent ------------------------------------------------------------------

@@ -42,7 +42,7 @@ struct tlsconf {
     // Of clients.
     str server_name;           // to find in the server's certificate; empty: the address dialled
     bool insecure_skip_verify; // any certificate will do
-    bool accepts_legacy;       // see base/io/tls_policy.h; no file can set it
+    bool accepts_legacy;       // see base/io/tls/tls_policy.h; no file can set it
     str ca_ref, cert_ref, key_ref; // of a secret manager; there is none, so each is refused
 };
 

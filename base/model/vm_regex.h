@@ -5,10 +5,10 @@
 // nothing but the match is asked for: groups are those of the expression as it is written
 // (upstream: regexutil.PromRegex beside regexp.Regexp).
 #pragma once
-#include "base/text/regex.h"
+#include "base/text/regex/regex.h"
 
 struct vm_regex {
-    struct regex *plain;  // ^(?:pattern)$; with the fast paths of base/text/regex.h
+    struct regex *plain;  // ^(?:pattern)$; with the fast paths of base/text/regex/regex.h
     struct regex *dotall; // the same with (?s), for texts with a newline
 };
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/service/client_auth.h"
 
-#include "base/text/shown_url.h"
 #include "base/text/unicode.h"
-#include "base/text/url.h"
+#include "base/text/web/shown_url.h"
+#include "base/text/web/url.h"
 
 #define DOCS                                                                                       \
     "see https://docs.victoriametrics.com/victoriametrics/sd_configs/#http-api-client-options"

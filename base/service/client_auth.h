@@ -5,7 +5,7 @@
 // One set of rules for datasource, remote read, remote write, notifiers, discovery.
 // spec: vmalert flags §11.
 #pragma once
-#include "base/env.h"
+#include "base/env/env.h"
 #include "base/model/httpconf.h"
 #include "base/text/yaml/yaml_bind.h"
 

@@ -2,8 +2,8 @@
 #include "base/service/negotiate.h"
 
 #include "base/core/alloc.h"
-#include "base/text/assets.h"
-#include "base/text/gzip.h"
+#include "base/text/codec/gzip.h"
+#include "base/text/web/assets.h"
 
 #define PIECE_BYTES ((size_t)64 << 10) // compressed in one go
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Turns the files of some folders into C: an array of struct asset (base/text/assets.h).
+# Turns the files of some folders into C: an array of struct asset (base/text/web/assets.h).
 #
 #   cmake -DFOLDERS=base/ui,alertmanager/ui -DBELOW=assets -DNAME=ALERTMANAGER_UI -DOUT=ui_assets.c
 #         -P base/text/embed.cmake

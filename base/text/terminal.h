@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // terminal.h: texts for a person at a terminal: colours (ECMA-48) and a progress bar. Whether there
-// is one, base/io/console.h knows.
+// is one, base/io/process/console.h knows.
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/time.h"

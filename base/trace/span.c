@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 #include "base/core/alloc.h"
-#include "base/text/pb_writer.h"
+#include "base/text/codec/pb_writer.h"
 #include "base/trace/tracer_internal.h"
 
 enum {

@@ -8,8 +8,8 @@
 #include "base/trace/tracer_internal.h"
 
 #include "base/core/alloc.h"
-#include "base/text/gzip.h"
-#include "base/text/pb_writer.h"
+#include "base/text/codec/gzip.h"
+#include "base/text/codec/pb_writer.h"
 
 #define HTTP_PATH          "/v1/traces"
 #define GRPC_PATH          "/opentelemetry.proto.collector.trace.v1.TraceService/Export"

@@ -6,7 +6,7 @@
 // room meanwhile, is dropped and counted. The log has a line when that begins.
 // Thread: core.
 #pragma once
-#include "base/core/metrics.h"
+#include "base/metrics/metrics.h"
 #include "base/model/httpconf.h"
 #include "base/trace/span.h"
 

@@ -2,7 +2,7 @@
 // bulk.h: work on large messages of a stream that would hold up the event loop. LZW takes 10 ms per
 // megabyte, encryption half a millisecond: from some size on a worker does it.
 #pragma once
-#include "base/env.h"
+#include "base/env/env.h"
 #include "gossip/membership/keyring.h"
 
 #define BULK_BYTES_MIN ((size_t)256 << 10) // shorter ones are done on the spot

@@ -10,8 +10,8 @@
 // encrypts and refuses those who do.
 #pragma once
 #include "base/core/time.h"
-#include "base/env.h"
-#include "base/text/aead.h"
+#include "base/env/env.h"
+#include "base/text/codec/aead.h"
 
 #define KEYRING_KEYS_MAX       16
 #define KEYRING_FILE_BYTES_MAX ((size_t)64 << 10)

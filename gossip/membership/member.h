@@ -7,7 +7,7 @@
 #pragma once
 #include "base/core/list.h"
 #include "base/core/map.h"
-#include "base/env.h"
+#include "base/env/env.h"
 #include "gossip/cluster.h"
 #include "gossip/membership/packet.h"
 #include "gossip/membership/suspicion.h"

@@ -2,9 +2,9 @@
 #include "gossip/membership/packet.h"
 
 #include "base/core/hash.h"
-#include "base/text/cursor.h"
-#include "base/text/lzw.h"
-#include "base/text/msgpack.h"
+#include "base/text/codec/cursor.h"
+#include "base/text/codec/lzw.h"
+#include "base/text/codec/msgpack.h"
 
 // ---- message tables ------------------------------------------------------------------------
 

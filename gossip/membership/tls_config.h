@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // tls_config.h: the file of --cluster.tls-config: how members meet over TLS.
 #pragma once
-#include "base/env.h"
+#include "base/env/env.h"
 #include "base/model/tlsconf.h"
 
 #define CLUSTER_TLS_BYTES_MAX ((size_t)4 << 20) // of the file; certificates may stand in it

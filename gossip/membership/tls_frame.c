@@ -2,7 +2,7 @@
 #include "gossip/membership/tls_frame.h"
 
 #include "base/core/utf8.h"
-#include "base/text/pb_wire.h"
+#include "base/text/codec/pb_wire.h"
 
 #define FRAME_VERSION S("v0.1.0")
 

@@ -8,7 +8,7 @@
 // each other. Each must travel in TLS records of its own: upstream drops what comes in the same
 // record behind a frame.
 #pragma once
-#include "base/env.h"
+#include "base/env/env.h"
 #include "gossip/membership/packet.h"
 
 #define FRAME_BYTES_MAX (PACKET_BYTES_READ_MAX + 512) // without the length

@@ -2,7 +2,7 @@
 #include "gossip/replication/envelope.h"
 
 #include "base/core/utf8.h"
-#include "base/text/pb_wire.h"
+#include "base/text/codec/pb_wire.h"
 
 static void put_field(struct buf *out, unsigned field, str value)
 {

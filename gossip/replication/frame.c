@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gossip/replication/frame.h"
 
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 
 #define MESSAGE_HEAD_BYTES 23 // up to the key
 

@@ -8,7 +8,7 @@
 // Memory: MERGE_QUEUE_BYTES_MAX, and what the memory budget admits. A lower priority cannot take
 // the room of a higher one.
 #pragma once
-#include "base/env.h"
+#include "base/env/env.h"
 #include "gossip/channel.h"
 
 #define MERGE_QUEUE_BYTES_MAX ((size_t)256 << 20)

@@ -3,7 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 #include "gossip/cluster_internal.h"
 
 #define META_MAGIC  S("AMX1")

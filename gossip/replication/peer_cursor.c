@@ -5,7 +5,7 @@
 #include "gossip/replication/peer_cursor.h"
 
 #include "base/core/invariant.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "gossip/cluster_internal.h"
 
 #define PACKET_GRACE   DUR_MS(20) // for the ack of a packet, before a batch repeats its update

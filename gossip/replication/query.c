@@ -2,7 +2,7 @@
 #include "gossip/replication/query.h"
 
 #include "base/core/invariant.h"
-#include "base/text/pb_wire.h"
+#include "base/text/codec/pb_wire.h"
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/allowance.h"
 

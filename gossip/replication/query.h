@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // query.h: channel_query, and the response to a peer's. Both travel on the peer's link.
 #pragma once
-#include "base/env.h"
+#include "base/env/env.h"
 #include "gossip/channel.h"
 
 struct frame;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gossip/replication/state_writer.h"
 
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/allowance.h"
 

@@ -3,7 +3,7 @@
 #include "gossip/replication/summary.h"
 
 #include "base/core/hash.h"
-#include "base/text/pb_wire.h"
+#include "base/text/codec/pb_wire.h"
 
 uint64_t record_hash(str key, str record)
 {

@@ -2,10 +2,10 @@
 #include "notify/integrations/discord.h"
 
 #include "base/core/utf8.h"
-#include "base/text/json.h"
-#include "base/text/url.h"
-#include "notify/fit.h"
-#include "notify/integrations/attempt.h"
+#include "base/text/json/json.h"
+#include "base/text/web/url.h"
+#include "notify/integrations/common/attempt.h"
+#include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
 #define CONTENT_RUNES_MAX     2000

@@ -6,7 +6,7 @@
 // https://docs.discord.com/developers/topics/rate-limits.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 // upstream: config.DiscordConfig. Exactly one of webhook_url and webhook_url_file is set.
 struct discord_conf {

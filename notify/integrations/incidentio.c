@@ -2,8 +2,8 @@
 #include "notify/integrations/incidentio.h"
 
 #include "base/model/httpconf.h"
-#include "notify/integrations/answer.h"
-#include "notify/integrations/attempt.h"
+#include "notify/integrations/common/answer.h"
+#include "notify/integrations/common/attempt.h"
 #include "notify/integrations/webhook.h"
 
 #define BODY_BYTES_MAX     ((size_t)512 << 10)

@@ -2,7 +2,7 @@
 // incidentio.h: the webhook's message to an alert source of incident.io (spec: receivers §4.18).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 // upstream: config.IncidentioConfig. Exactly one of url and url_file is set, of the token and its
 // file at most one.

@@ -13,9 +13,9 @@
 // the search looks at that issue as it is now ("reconcileIssues").
 #include "notify/integrations/jira.h"
 
-#include "base/text/url.h"
-#include "notify/integrations/answer.h"
-#include "notify/integrations/endpoint.h"
+#include "base/text/web/url.h"
+#include "notify/integrations/common/answer.h"
+#include "notify/integrations/common/endpoint.h"
 #include "notify/integrations/jira_issue.h"
 
 #define MEMO_ISSUE "issueId"

@@ -4,7 +4,7 @@
 // After Write with Search And Reconcile").
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 struct jira_field {
     str text;                      // templated

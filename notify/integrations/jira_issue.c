@@ -2,10 +2,10 @@
 #include "notify/integrations/jira_issue.h"
 
 #include "base/text/unicode.h"
-#include "notify/fit.h"
-#include "notify/integrations/endpoint.h"
+#include "notify/integrations/common/endpoint.h"
+#include "notify/integrations/common/payload.h"
 #include "notify/integrations/jira.h"
-#include "notify/integrations/payload.h"
+#include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
 #define SUMMARY_RUNES_MAX     255

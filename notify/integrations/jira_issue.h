@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // jira_issue.h: the messages to Jira that are made from the notification: the search and the issue.
 #pragma once
-#include "base/text/json.h"
-#include "notify/integrations/attempt.h"
+#include "base/text/json/json.h"
+#include "notify/integrations/common/attempt.h"
 
 // Both put the message into a->body. A failure is in a->err, wrapped in the part that failed.
 // known_id: of an issue that is looked at as it is now, not as it was when the search last saw it

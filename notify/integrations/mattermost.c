@@ -2,8 +2,8 @@
 #include "notify/integrations/mattermost.h"
 
 #include "base/core/utf8.h"
-#include "notify/fit.h"
-#include "notify/integrations/chat.h"
+#include "notify/integrations/common/chat.h"
+#include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
 #define TEXT_RUNES_MAX 16383

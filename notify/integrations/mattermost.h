@@ -3,7 +3,7 @@
 // https://docs.mattermost.com/developers/integrate/webhooks/incoming).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 struct mattermost_attachment { // templated
     str fallback, color, pretext, text;

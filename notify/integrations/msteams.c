@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/msteams.h"
 
-#include "notify/integrations/teams.h"
+#include "notify/integrations/common/teams.h"
 
 #define COLOR_FIRING   S("8C1A1A")
 #define COLOR_RESOLVED S("2DC72D")

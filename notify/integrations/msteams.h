@@ -2,7 +2,7 @@
 // msteams.h: a card of the legacy format to a Microsoft Teams connector (spec: receivers §4.12).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 // upstream: msteams.MSTeamsConfig. Exactly one of webhook_url and webhook_url_file is set.
 struct msteams_conf {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/msteamsv2.h"
 
-#include "notify/integrations/teams.h"
+#include "notify/integrations/common/teams.h"
 
 static void put_text_block(struct json_writer *w, str text, str heading_color)
 {

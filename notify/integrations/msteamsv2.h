@@ -2,7 +2,7 @@
 // msteamsv2.h: an adaptive card to a Microsoft Teams workflow (spec: receivers §4.13).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 // upstream: msteamsv2.MSTeamsV2Config. Exactly one of webhook_url and webhook_url_file is set.
 struct msteamsv2_conf {

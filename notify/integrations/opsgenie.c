@@ -2,9 +2,9 @@
 #include "notify/integrations/opsgenie.h"
 
 #include "base/text/unicode.h"
-#include "notify/fit.h"
-#include "notify/integrations/attempt.h"
-#include "notify/integrations/endpoint.h"
+#include "notify/integrations/common/attempt.h"
+#include "notify/integrations/common/endpoint.h"
+#include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
 #define MESSAGE_RUNES_MAX     130

@@ -7,7 +7,7 @@
 // Management ops; support.atlassian.com, "What happens when Opsgenie is turned off").
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 #define OPSGENIE_SUCCESSOR_PATH "/jsm/ops/integration/" // at api.atlassian.com
 

@@ -2,9 +2,9 @@
 #include "notify/integrations/pagerduty.h"
 
 #include "base/text/unicode.h"
-#include "notify/integrations/answer.h"
-#include "notify/integrations/attempt.h"
-#include "notify/integrations/payload.h"
+#include "notify/integrations/common/answer.h"
+#include "notify/integrations/common/attempt.h"
+#include "notify/integrations/common/payload.h"
 
 #define V1_URL "https://events.pagerduty.com/generic/2010-04-15/create_event.json"
 

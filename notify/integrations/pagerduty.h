@@ -4,7 +4,7 @@
 // source and the severity that PagerDuty demands.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 struct pagerduty_image {
     str src, alt, href; // templated; one whose src is empty then is left out

@@ -2,9 +2,9 @@
 #include "notify/integrations/pushover.h"
 
 #include "base/text/unicode.h"
-#include "base/text/url.h"
-#include "notify/fit.h"
-#include "notify/integrations/attempt.h"
+#include "base/text/web/url.h"
+#include "notify/integrations/common/attempt.h"
+#include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
 #define TITLE_RUNES_MAX   250

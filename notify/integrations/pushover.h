@@ -3,7 +3,7 @@
 // §4.7; pushover.net/api).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 #define PUSHOVER_URL "https://api.pushover.net/1/messages.json"
 

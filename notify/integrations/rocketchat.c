@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/rocketchat.h"
 
-#include "notify/integrations/chat.h"
-#include "notify/integrations/endpoint.h"
+#include "notify/integrations/common/chat.h"
+#include "notify/integrations/common/endpoint.h"
 
 #define TITLE_RUNES_MAX 1024
 

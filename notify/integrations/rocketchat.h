@@ -3,7 +3,7 @@
 // https://developer.rocket.chat/apidocs/post-message).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 struct rocketchat_action { // templated; only what is named here of it is sent
     str type, text, url, image_url;

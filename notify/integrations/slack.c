@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/slack.h"
 
-#include "notify/integrations/answer.h"
-#include "notify/integrations/chat.h"
+#include "notify/integrations/common/answer.h"
+#include "notify/integrations/common/chat.h"
 
 #define TITLE_RUNES_MAX 1024
 #define POST_METHOD     S("/chat.postMessage")

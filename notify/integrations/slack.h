@@ -8,7 +8,7 @@
 // again.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 struct slack_confirmation {
     str text, title, ok_text, dismiss_text; // templated

@@ -4,10 +4,10 @@
 #include <inttypes.h>
 
 #include "base/core/utf8.h"
-#include "base/text/json.h"
-#include "notify/fit.h"
-#include "notify/integrations/attempt.h"
+#include "base/text/json/json.h"
+#include "notify/integrations/common/attempt.h"
 #include "notify/integrations/telegram_html.h"
+#include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
 #define MESSAGE_RUNES_MAX 4096 // Telegram's own, of what a reader sees

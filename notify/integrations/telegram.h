@@ -5,7 +5,7 @@
 // A refusal says what would help: the chat's new id, that the markup is wrong, how long to wait.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 // upstream: telegram.TelegramConfig. A bot token or its file is there, and one of chat_id and
 // chat_id_file. A file wins over a value, which the section `global` may have given with it.

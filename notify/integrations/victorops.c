@@ -2,9 +2,9 @@
 #include "notify/integrations/victorops.h"
 
 #include "base/core/utf8.h"
-#include "notify/fit.h"
-#include "notify/integrations/attempt.h"
-#include "notify/integrations/endpoint.h"
+#include "notify/integrations/common/attempt.h"
+#include "notify/integrations/common/endpoint.h"
+#include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
 #define STATE_MESSAGE_RUNES_MAX 20480

@@ -3,7 +3,7 @@
 // §4.6).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 // upstream: config.VictorOpsConfig.
 struct victorops_conf {

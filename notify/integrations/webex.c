@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/webex.h"
 
-#include "notify/fit.h"
-#include "notify/integrations/attempt.h"
+#include "notify/integrations/common/attempt.h"
+#include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
 #define MESSAGE_BYTES_MAX 7439 // Webex' own

@@ -3,7 +3,7 @@
 // https://developer.webex.com/docs/api/v1/messages/create-a-message).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 // upstream: config.WebexConfig. The bot's token is the authorization of its http_config.
 struct webex_conf {

@@ -2,9 +2,9 @@
 #include "notify/integrations/webhook.h"
 
 #include "base/model/httpconf.h"
-#include "base/text/json_literal.h"
-#include "notify/integrations/attempt.h"
-#include "notify/integrations/payload.h"
+#include "base/text/json/json_literal.h"
+#include "notify/integrations/common/attempt.h"
+#include "notify/integrations/common/payload.h"
 
 #define VERSION S("4")
 

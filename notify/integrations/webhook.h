@@ -2,7 +2,7 @@
 // webhook.h: one POST of the notification data as JSON (spec: receivers §4.1).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 struct tpldata;
 

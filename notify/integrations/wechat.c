@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/wechat.h"
 
-#include "base/text/json.h"
-#include "base/text/url.h"
-#include "notify/fit.h"
-#include "notify/integrations/answer.h"
-#include "notify/integrations/attempt.h"
-#include "notify/integrations/endpoint.h"
+#include "base/text/json/json.h"
+#include "base/text/web/url.h"
+#include "notify/integrations/common/answer.h"
+#include "notify/integrations/common/attempt.h"
+#include "notify/integrations/common/endpoint.h"
+#include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
 #define TOKEN_AGE_MAX     DUR_HOURS(2)

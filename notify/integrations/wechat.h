@@ -6,7 +6,7 @@
 // it is old or the service says that it is good no longer.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
-#include "notify/integrations/integrations.h"
+#include "notify/integrations/common/integrations.h"
 
 #define WECHAT_TOKEN_BYTES_MAX 2048 // a longer one is used, but not kept
 

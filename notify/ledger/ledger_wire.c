@@ -2,7 +2,7 @@
 #include "notify/ledger/ledger_wire.h"
 
 #include "base/core/alloc.h"
-#include "base/text/pb_wire.h"
+#include "base/text/codec/pb_wire.h"
 
 #define RECORD_VERSION    1
 #define SUMMARY_VERSION   2 // 1 lacks `follows`

@@ -2,7 +2,7 @@
 // ledger_wire.h: the ledger as bytes: whole records on the disk, and the summary that a log entry
 // carries to the peers. Layouts: docs/wire/ledger.md.
 #pragma once
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 #include "notify/ledger/ledger.h"
 
 void ledger_record_put(struct buf *out, const struct ledger_record *r);

@@ -2,7 +2,7 @@
 #include "notify/ledger/plan.h"
 
 #include "base/core/sort.h"
-#include "base/text/digest.h"
+#include "base/text/codec/digest.h"
 #include "notify/ledger/ledger_wire.h"
 
 #define FLUSH_TO_REQUEST_MAX DUR_SECONDS(1)

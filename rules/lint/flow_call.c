@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The labels of functions and aggregates.
-#include "base/text/regex.h"
+#include "base/text/regex/regex.h"
 #include "rules/lint/flow.h"
 #include "rules/metricsql/funcs.h"
 #include "rules/metricsql/node.h"

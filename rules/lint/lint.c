@@ -2,7 +2,7 @@
 // Findings: their names, their list and their JSON.
 #include "rules/lint/lint.h"
 
-#include "base/text/json_writer.h"
+#include "base/text/json/json_writer.h"
 
 static const char *const CHECK_NAMES[LINT_CHECK_COUNT] = {
     [LINT_TEMPLATE_LABEL] = "template-label", [LINT_NEVER_MATCHES] = "never-matches",

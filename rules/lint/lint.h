@@ -8,8 +8,8 @@
 // Thread: any; the rules must not change meanwhile.
 #pragma once
 #include "base/core/arena.h"
-#include "rules/rule_file.h"
-#include "rules/template.h"
+#include "rules/file/rule_file.h"
+#include "rules/templates/template.h"
 
 struct json_writer;
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Queries of the live checks: each is sent once, and only what the checks read is kept.
 #include "base/core/hash.h"
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 #include "rules/lint/lint_live_internal.h"
-#include "rules/rule.h"
+#include "rules/rule/rule.h"
 
 #define PROBE_QUERY      S("count(tocsin_lint_probe)") // unlike a constant, it reaches the storage
 #define FAILURES_MAX     3                             // in a row; then a source is given up

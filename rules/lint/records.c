@@ -2,10 +2,10 @@
 #include "rules/lint/records.h"
 
 #include "base/core/hash.h"
-#include "base/text/shown_url.h"
+#include "base/text/web/shown_url.h"
+#include "rules/file/tenant.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/node.h"
-#include "rules/tenant.h"
 
 #define LATER_RULES_MAX 64 // of one name and group, that a selector is compared with
 

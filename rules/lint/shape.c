@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/lint/shape.h"
 
-#include "base/text/regex.h"
+#include "base/text/regex/regex.h"
 
 static bool is_tracked(str name)
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The checks of an alerting rule's labels and annotations.
+#include "rules/file/tenant.h"
 #include "rules/lint/subject.h"
 #include "rules/lint/template_walk.h"
 #include "rules/metricsql/metricsql.h"
-#include "rules/tenant.h"
 
 #define TEXT_FINDINGS_MAX 16
 #define TEXT_QUERIES_MAX  8 // whose labels are followed

@@ -4,7 +4,7 @@
 #include <math.h>
 
 #include "base/core/time.h"
-#include "base/text/gofmt.h"
+#include "base/text/go/gofmt.h"
 #include "base/text/unicode.h"
 
 static bool is_hex_digit(char c)

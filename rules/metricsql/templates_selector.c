@@ -3,7 +3,7 @@
 // MetricsQL §6, §8.
 #include "base/core/hash.h"
 #include "base/core/map.h"
-#include "base/text/regex.h"
+#include "base/text/regex/regex.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/templates.h"
 

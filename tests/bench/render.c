@@ -9,10 +9,10 @@
 #include <time.h>
 
 #include "base/core/alloc.h"
-#include "notify/tpldata.h"
-#include "notify/tpldefaults.h"
-#include "notify/tplfuncs.h"
-#include "rules/tplfuncs.h"
+#include "notify/templates/tpldata.h"
+#include "notify/templates/tpldefaults.h"
+#include "notify/templates/tplfuncs.h"
+#include "rules/templates/tplfuncs.h"
 
 // ---- counting allocations ----------------------------------------------------------------------
 

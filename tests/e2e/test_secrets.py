@@ -259,7 +259,7 @@ class Secrets(unittest.TestCase):
 
     def secret_flags(self):
         names = re.findall(r"^  -([\w.]+)", self.world.run("help", [self.world.program("vmalert"), "-help"])[1], re.MULTILINE)
-        marked = [name for text in sources("vmalert/*.c").values() for row in text.split('F("')[1:]
+        marked = [name for text in sources("vmalert/flags/*.c").values() for row in text.split('F("')[1:]
                   for name in re.findall(r'^([\w.]+)"(?:, \w+, true,|[^;]*?\.is_secret = true)', row)]
         return [name for name in names if name != "external.url" and (
             re.search(r"(?i)pass|key|secret|token|\.headers?$|\.url$", name) or name.endswith(tuple(marked)))]
@@ -289,7 +289,7 @@ class Secrets(unittest.TestCase):
     def test_vmalert(self):
         names = self.secret_flags()
         self.assertGreater(len(names), 50)
-        for file, name in secret_fields("base/service/*.c", "vmalert/**/*.c", "rules/*.c"):
+        for file, name in secret_fields("base/service/**/*.c", "vmalert/**/*.c", "rules/**/*.c"):
             self.assertIn(name, keys_of(self.notifier_config("plain")), f"no marker in {file}.c")
         # The ways to authenticate exclude each other, so they take turns.
         ways = ["basicAuth.password", "basicAuth.passwordFile", "bearerToken", "bearerTokenFile",

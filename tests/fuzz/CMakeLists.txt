@@ -19,7 +19,7 @@ foreach(library alertmanager_core vmalert_core gossip rules notify base_service 
 endforeach()
 # Seeding rand() is millions of multiplications that do not depend on the input. With libFuzzer
 # tracing each comparison, one query takes seconds.
-set_source_files_properties(${CMAKE_SOURCE_DIR}/rules/metricsql/gorand.c TARGET_DIRECTORY rules
+set_source_files_properties(${CMAKE_SOURCE_DIR}/rules/metricsql/eval/gorand.c TARGET_DIRECTORY rules
   PROPERTIES COMPILE_OPTIONS "-O2;-fno-sanitize=fuzzer-no-link")
 
 add_library(cpu_limit OBJECT cpu_limit.c)

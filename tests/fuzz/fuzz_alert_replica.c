@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // A peer's records of alerts: whatever is merged can be sent on and written to the disk, and a
 // second merge of a record takes nothing.
-#include "alertmanager/alert_replica.h"
+#include "alertmanager/alerts/alert_replica.h"
 #include "alertmanager/states/alert_wire.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "tests/support/fake_env.h"
 
 struct peer {

@@ -3,8 +3,8 @@
 // an element is found there again; a profile has both keys or none, and settings of one line.
 #include "base/core/buf.h"
 #include "base/text/encode.h"
-#include "notify/integrations/aws_profile.h"
-#include "notify/integrations/aws_xml.h"
+#include "notify/integrations/aws/aws_profile.h"
+#include "notify/integrations/aws/aws_xml.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

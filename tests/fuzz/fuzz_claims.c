@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What another member claims: whatever is accepted is over after a lease, and nobody waits longer.
-#include "notify/claims.h"
+#include "notify/delivery/claims.h"
 
 #include "tests/support/fake_env.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What discovery reads: lists of targets, a kubeconfig, Kubernetes' pages and events. Where a
 // stream is cut makes no difference, and whatever is kept can be made into targets of any role.
-#include "base/service/k8s/k8s_access.h"
-#include "base/service/k8s/k8s_targets.h"
-#include "base/service/sd_groups.h"
+#include "base/service/discovery/k8s/k8s_access.h"
+#include "base/service/discovery/k8s/k8s_targets.h"
+#include "base/service/discovery/sd_groups.h"
 #include "tests/support/fake_env.h"
 
 static const struct k8s_object *find(const void *store, enum k8s_role role, str namespace, str name)

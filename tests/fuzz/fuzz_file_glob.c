@@ -2,8 +2,8 @@
 // Any bytes as a pattern of files, on a disk of a few names whose glob knows what fnmatch knows.
 #include <fnmatch.h>
 
-#include "base/env.h"
-#include "vmalert/file_glob.h"
+#include "base/env/env.h"
+#include "vmalert/load/file_glob.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -3,8 +3,8 @@
 // A compiled template is immutable: executed again, it must give the same. First byte: bit 0 the
 // engine, bits 1-2 what a missing key gives.
 #include "base/text/gotpl/gotpl.h"
-#include "notify/tpldata.h"
-#include "notify/tplfuncs.h"
+#include "notify/templates/tpldata.h"
+#include "notify/templates/tplfuncs.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

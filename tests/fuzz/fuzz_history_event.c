@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A history event from a peer or a damaged row: whatever is accepted gives valid JSON.
 #include "alertmanager/history/history_event.h"
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
 {

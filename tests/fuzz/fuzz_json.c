@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What is read, written again and read again gives the same text; both readers read the same.
-#include "base/text/json.h"
-#include "base/text/json_writer.h"
+#include "base/text/json/json.h"
+#include "base/text/json/json_writer.h"
 #include "tests/support/json_oracle.h"
 
 static void put_value(struct json_writer *w, const json *v)

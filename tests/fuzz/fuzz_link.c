@@ -4,7 +4,7 @@
 //
 // The first byte gives the size of the pieces, and whether a valid hello comes first. The remainder
 // is sent twice: as it is, and cut into messages that get a valid frame head and a known key.
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 #include "gossip/cluster_internal.h"
 #include "tests/unit/gossip/still.h"
 

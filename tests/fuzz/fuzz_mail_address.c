@@ -3,8 +3,8 @@
 // with a quoted local part reads as itself. The same bytes go through the encoders of mail, whose
 // output is read back.
 #include "base/core/utf8.h"
-#include "notify/integrations/mail_address.h"
-#include "notify/integrations/mime.h"
+#include "notify/integrations/email/mail_address.h"
+#include "notify/integrations/email/mime.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What one vmalert hears of another: a report, a listing, the state of a group. A state that was
 // taken is passed on unchanged.
-#include "rules/group_state.h"
+#include "rules/group/group_state.h"
 #include "tests/support/fake_env.h"
 #include "vmalert/cluster/report.h"
 #include "vmalert/web/web_merge.h"

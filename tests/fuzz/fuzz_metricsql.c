@@ -5,9 +5,9 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "rules/graphiteql.h"
-#include "rules/logsql_stats.h"
 #include "rules/metricsql/metricsql.h"
+#include "rules/syntax/graphiteql.h"
+#include "rules/syntax/logsql_stats.h"
 
 static void fail(str text, str first, str second)
 {

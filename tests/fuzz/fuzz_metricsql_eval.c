@@ -4,8 +4,8 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "rules/metricsql/eval.h"
-#include "rules/result.h"
+#include "rules/metricsql/eval/eval.h"
+#include "rules/query/result.h"
 
 #define SAMPLES 40
 #define START   1700000000000

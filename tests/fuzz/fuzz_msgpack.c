@@ -2,7 +2,7 @@
 // Any bytes as each of the messages: what is accepted, written and read again, is the same.
 #include "gossip/membership/packet.h"
 
-#include "base/text/msgpack.h"
+#include "base/text/codec/msgpack.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)

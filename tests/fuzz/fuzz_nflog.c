@@ -4,7 +4,7 @@
 #include "alertmanager/states/nflog.h"
 #include "alertmanager/states/nflog.pb-c.h"
 #include "alertmanager/states/nflog_wire.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/state_records.h"
 

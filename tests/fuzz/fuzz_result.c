@@ -2,9 +2,9 @@
 // An answer that is taken is JSON, and its result stands without it; one that is not has a reason.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
-#include "base/text/json.h"
-#include "rules/result.h"
-#include "vmalert/datasource_listing.h"
+#include "base/text/json/json.h"
+#include "rules/query/result.h"
+#include "vmalert/datasource/datasource_listing.h"
 
 static void check_result(const struct query_result *r)
 {

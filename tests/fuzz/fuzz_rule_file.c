@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A file gives groups whose rules know their lines, or a reason why not.
-#include "rules/rule_file.h"
+#include "rules/file/rule_file.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -7,7 +7,7 @@
 // the byte behind it says which; the others are said, each run of them in one piece.
 #include "base/core/alloc.h"
 #include "base/model/tlsconf.h"
-#include "notify/integrations/smtp.h"
+#include "notify/integrations/email/smtp.h"
 #include "tests/support/fake_env.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

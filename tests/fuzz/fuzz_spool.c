@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whatever a segment's file holds, its blocks are in order and within it, and it can be added to.
-#include "base/service/spool_segment.h"
+#include "base/service/disk/spool_segment.h"
 
 static void check_file(struct buf *takes)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whatever vmalert's state file holds, its alerts can be adopted or sent, and are written again
 // without damage.
-#include "base/service/frames.h"
+#include "base/service/disk/frames.h"
 #include "tests/support/fake_env.h"
 #include "vmalert/state/state_codec.h"
 

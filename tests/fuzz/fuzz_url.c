@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a URL prints as parses again and prints the same; escapes come back; queries are bounded.
-#include "base/text/url.h"
+#include "base/text/web/url.h"
 
 static void check_round_trip(const struct url *u, struct arena *mem)
 {

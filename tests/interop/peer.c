@@ -13,8 +13,8 @@
 #include <stdio.h>
 
 #include "base/core/alloc.h"
-#include "base/io/env_uv.h"
-#include "base/text/cursor.h"
+#include "base/io/loop/env_uv.h"
+#include "base/text/codec/cursor.h"
 #include "gossip/cluster.h"
 
 #define RECORDS_MAX        10000

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# model_claims runs notify/claims.c. model_claims_design checks an abstract model of the same
+# model_claims runs notify/delivery/claims.c. model_claims_design checks an abstract model of the same
 # protocol and links no product code.
 add_executable(model_claims claims.c)
 target_link_libraries(model_claims PRIVATE notify test_support)

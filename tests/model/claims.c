@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs notify/claims.c on three peers that have the same notification to send, in every combination
-// of the start times, response times, rejections and faults below.
+// Runs notify/delivery/claims.c on three peers that have the same notification to send, in every
+// combination of the start times, response times, rejections and faults below.
 //
 // Checked in each run:
 //   - the receiver accepts the notification, and every live peer finishes, before finish_by();
@@ -9,7 +9,7 @@
 //
 // The test supplies the network, the receiver, the notification log and a minimal delivery loop.
 // tests/sim/alertmanager runs the real delivery code.
-#include "notify/claims.h"
+#include "notify/delivery/claims.h"
 
 #include <stdio.h>
 

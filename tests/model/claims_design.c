@@ -2,8 +2,8 @@
 // This program checks the design of the claims protocol. It runs no product code, so no change to
 // the product can fail it; claims.c in this directory tests the implementation.
 //
-// The claims of notify/claims.h as a model: all that can happen to three members, one group and one
-// receiver, in every order, within the bounds of `runs` below.
+// The claims of notify/delivery/claims.h as a model: all that can happen to three members, one
+// group and one receiver, in every order, within the bounds of `runs` below.
 //
 // An alert fires, and may end. Each member wants to tell both in its turn. In every state holds:
 //   covered  who ends its delivery without sending has seen a log entry that leaves nothing to say,
@@ -167,7 +167,7 @@ static int rank(struct message claim)
     return 100 * claim.kind - 10 * claim.failures - claim.owner;
 }
 
-// As hear_one in notify/claims.c: of the others' claims only the best is known.
+// As hear_one in notify/delivery/claims.c: of the others' claims only the best is known.
 static void hear(struct state *s, int to, struct message what)
 {
     struct member *m = &s->members[to];
@@ -263,7 +263,7 @@ static void claim_or_send(struct search *x, struct state *t, int i)
     STEP(x, t, " %c %s %s.", 'A' + i, may_send ? "sends" : "wishes to send", contents[t->content]);
 }
 
-// As on_turn and look in notify/delivery.c: the log, the others' claims, then our own.
+// As on_turn and look in notify/delivery/delivery.c: the log, the others' claims, then our own.
 static void look(struct search *x, const struct state *s, int i)
 {
     struct state t = *s;

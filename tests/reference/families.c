@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Linked into a server in place of metrics_free: prints a line for each registered metric family.
-#include "base/core/metrics_internal.h"
+#include "base/metrics/metrics_internal.h"
 
 #include <stdio.h>
 

@@ -8,10 +8,10 @@
 #include "alertmanager/config/field_check.h"
 #include "base/core/alloc.h"
 #include "base/model/webconf.h"
-#include "base/service/sd_groups.h"
-#include "base/text/json.h"
+#include "base/service/discovery/sd_groups.h"
+#include "base/text/json/json.h"
 #include "gossip/membership/tls_config.h"
-#include "rules/rule_file_raw.h"
+#include "rules/file/rule_file_raw.h"
 #include "vmalert/notifiers/notifier_config.h"
 #include "vmalert/tool/unittest_file.h"
 

@@ -100,7 +100,7 @@ class OpenApi(unittest.TestCase):
         self.assertEqual({path for _, path in Api("vmalert").operations}, routes)
 
     def test_decision_values(self):
-        declared = re.findall(r'\[DECISION_\w+\] = "(.*)"', sources.read("notify/decisions.c"))
+        declared = re.findall(r'\[DECISION_\w+\] = "(.*)"', sources.read("notify/delivery/decisions.c"))
         schemas = Api("alertmanager").spec["components"]["schemas"]
         self.assertEqual(schemas["Decision"]["properties"]["decision"]["enum"], declared)
         self.assertEqual([value for value in declared if f"| `{value}` |" not in API_PAGE], [])

@@ -24,8 +24,8 @@ class Templates(unittest.TestCase):
         self.world = self.enterContext(World())
 
     def test_every_name_is_described(self):
-        for path, section in (("notify/tplfuncs.c", NOTIFICATIONS), ("notify/tpldata.c", NOTIFICATIONS),
-                              ("rules/tplfuncs.c", RULES), ("rules/tpldata.c", RULES),
+        for path, section in (("notify/templates/tplfuncs.c", NOTIFICATIONS), ("notify/templates/tpldata.c", NOTIFICATIONS),
+                              ("rules/templates/tplfuncs.c", RULES), ("rules/templates/tpldata.c", RULES),
                               ("base/text/gotpl/gotpl_funcs.c", BOTH)):
             declared = set(re.findall(r'(?:NAME\("|\{\{ \$)(\w+)(?:"\)| :=)', sources.read(path))) - INTERNAL
             spans = " ".join(span for span in re.findall(r"`([^`\n]+)`", section) if "{{" not in span)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# sim_env: the simulated world behind base/env.h, for every test that needs one. Its own tests are
+# sim_env: the simulated world behind base/env/env.h, for every test that needs one. Its own tests are
 # the files test_*.c of this folder. A simulation of something is a folder here, with its own
 # CMakeLists.txt that tests/CMakeLists.txt names; see tocsin_simulation() below and seeds.h.
 if(NOT TARGET base_env)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// sim_env.h: the other implementation of base/env.h: a seeded world in virtual time.
+// sim_env.h: the other implementation of base/env/env.h: a seeded world in virtual time.
 //
 // A world holds machines ("nodes"). Each has an address, a clock that may be wrong, a disk that
 // survives its programs, and one process, whose struct env is all the program under test sees. One
@@ -28,7 +28,7 @@
 // (a 3xx is handed over as it came), kept-alive connections, bandwidth; the pieces of a long HTTP
 // reply do not wait for the client to take them.
 #pragma once
-#include "base/env.h"
+#include "base/env/env.h"
 
 struct sim_world;
 struct sim_node;

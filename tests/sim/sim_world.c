@@ -21,7 +21,7 @@ void sim_breach(const char *fmt, ...)
     char text[512];
     vsnprintf(text, sizeof(text), fmt, args);
     va_end(args);
-    panic("the contract of base/env.h was broken: %s", text);
+    panic("the contract of base/env/env.h was broken: %s", text);
 }
 
 // ---- events --------------------------------------------------------------------------------

@@ -8,7 +8,7 @@
 #pragma once
 #include "base/core/list.h"
 #include "base/core/rand.h"
-#include "base/env.h"
+#include "base/env/env.h"
 
 struct fake_file {
     char *path;

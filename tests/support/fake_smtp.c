@@ -3,7 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/model/tlsconf.h"
-#include "base/text/digest.h"
+#include "base/text/codec/digest.h"
 #include "base/text/encode.h"
 
 enum listening {

@@ -9,7 +9,7 @@
 //   fake_smtp_done(&s);                // panics if a stream, lookup or TLS description is left
 #pragma once
 #include "base/core/list.h"
-#include "base/env.h"
+#include "base/env/env.h"
 
 struct fake_smtp_refusal {
     const char *command; // "EHLO", …; "BODY": what follows the message; "GREETING"; or a whole line

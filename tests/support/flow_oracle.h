@@ -4,7 +4,7 @@
 #pragma once
 #include "base/core/rand.h"
 #include "rules/lint/flow.h"
-#include "rules/metricsql/eval.h"
+#include "rules/metricsql/eval/eval.h"
 
 #define FLOW_ORACLE_TIME_MS 1700000000000
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // json_oracle.h: json_reader.h is held against json.h, by unit tests and the fuzzer.
 #pragma once
-#include "base/text/json.h"
-#include "base/text/json_reader.h"
+#include "base/text/json/json.h"
+#include "base/text/json/json_reader.h"
 
 // Reads a value. Is it v, as far as structure and strings go?
 static inline bool json_reads_as(struct json_reader *r, const json *v, size_t depth)

@@ -3,7 +3,7 @@
 #pragma once
 #include "alertmanager/states/nflog.h"
 #include "alertmanager/states/silence.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 
 static inline void nflog_put_records(struct nflog *log, struct buf *out)
 {

@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 bad=$(grep -rln 'BANNED_ALLOW_IMPURE' base gossip rules notify alertmanager vmalert |
-    grep -vE '^(base/core/banned\.h|base/io/[^/]+\.[ch]|(alertmanager|vmalert)/([a-z]+/)?main\.c)$' || true)
+    grep -vE '^(base/core/banned\.h|base/io/.+\.[ch]|(alertmanager|vmalert)/([a-z]+/)?main\.c)$' || true)
 if [ -n "$bad" ]; then
     echo "BANNED_ALLOW_IMPURE outside base/io and main.c:"
     echo "$bad"

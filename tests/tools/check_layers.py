@@ -1,48 +1,90 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Checks who includes whom: every #include "…" must be written from the root and be allowed by the
-table of docs/architecture.md. Prints each violation and the number of files read."""
+table below, which docs/architecture.md explains. Prints each violation and the number of files read."""
+import functools
 import pathlib
 import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
-# room -> rooms it may include, itself always included
-CORE = ["base/core"]
-SEAM = [*CORE, "base/env", "base/outlet", "base/text", "base/model", "base/trace"]
-PROGRAM = [*SEAM, "base/service"]
-ALLOWED = {
-    "base/core": [],
-    "base/env": CORE,
-    "base/text": CORE,
-    "base/model": [*CORE, "base/text"],
-    "base/outlet": [*CORE, "base/env", "base/model"],
-    "base/trace": SEAM,
-    "base/service": SEAM,
-    "base/io": SEAM,
-    "gossip": SEAM,
-    "rules": SEAM,
-    "notify": SEAM,
-    "alertmanager/states": PROGRAM,
-    "alertmanager/config": [*PROGRAM, "notify"],
-    "alertmanager": [*PROGRAM, "gossip", "notify", "alertmanager/states", "alertmanager/config"],
-    "vmalert/notifiers": [*PROGRAM, "rules"],
-    "vmalert/state": [*PROGRAM, "rules"],
-    "vmalert/write": [*PROGRAM, "rules"],
-    "vmalert/cluster": [*PROGRAM, "rules"],
-    "vmalert": [*PROGRAM, "rules", "vmalert/cluster", "vmalert/notifiers", "vmalert/state", "vmalert/write"],
+# layer -> the layers directly below it. A layer may include itself and everything below it, so includes run one way.
+# A directory without a row belongs to the layer of its parent.
+BELOW: dict[str, str] = {
+    "base/core": "",
+    "base/flags": "base/core",
+    "base/metrics": "base/core",
+    "base/env": "base/core",
+    "base/text": "base/core",
+    "base/text/codec": "base/core",
+    "base/text/go": "base/text",
+    "base/text/regex": "base/text",
+    "base/text/json": "base/text/go",
+    "base/text/web": "base/text/go",
+    "base/text/gotpl": "base/text/json base/text/web",
+    "base/text/yaml": "base/text/regex base/text/web",
+    "base/model": "base/text/json base/text/yaml",
+    "base/env/outlet": "base/env base/model",
+    "base/trace": "base/env base/metrics base/model base/text/codec",
+    "base": "base/env/outlet base/flags base/text/gotpl base/trace",
+    "base/service": "base",
+    "base/service/disk": "base",
+    "base/service/discovery": "base/service",
+    "base/service/discovery/k8s": "base/service/discovery",
+    "base/io/loop": "base",
+    "base/io/files": "base/io/loop",
+    "base/io/process": "base/io/loop",
+    "base/io/tls": "base/io/loop",
+    "base/io/dns": "base/io/files",
+    "base/io/net": "base/io/tls",
+    "base/io/http_client": "base/io/dns base/io/tls",
+    "base/io/http_server": "base/io/net",
+    "base/io/outlets": "base/io/files base/io/net",
+    "base/io": "base/io/http_client base/io/http_server base/io/outlets base/io/process",
+    "gossip": "base",
+    "rules/query": "base",
+    "rules/metricsql": "base",
+    "rules/metricsql/eval": "rules/metricsql rules/query",
+    "rules/file": "rules/query",
+    "rules/templates": "rules/query",
+    "rules/syntax": "rules/file rules/metricsql",
+    "rules/rule": "rules/syntax rules/templates",
+    "rules/group": "rules/rule",
+    "rules/lint": "rules/rule",
+    "notify": "base",
+    "notify/ledger": "notify",
+    "notify/templates": "notify",
+    "notify/delivery": "notify/ledger notify/templates",
+    "notify/integrations/common": "notify/templates",
+    "notify/integrations": "notify/integrations/common",
+    "notify/integrations/aws": "notify/integrations/common",
+    "notify/integrations/email": "notify/integrations/common",
+    "alertmanager/states/journal": "base/service/disk",
+    "alertmanager/states": "alertmanager/states/journal",
+    "alertmanager/config": "base/service notify/delivery notify/integrations notify/integrations/aws notify/integrations/email",
+    "alertmanager/events": "alertmanager/config alertmanager/states",
+    "alertmanager/history": "alertmanager/states notify/delivery",
+    "alertmanager/alerts": "alertmanager/config alertmanager/states gossip",
+    "alertmanager/dispatch": "alertmanager/alerts",
+    "alertmanager/wiring": "alertmanager/dispatch alertmanager/events alertmanager/history base/service/discovery/k8s",
+    "alertmanager/api": "alertmanager/wiring",
+    "alertmanager/amtool": "alertmanager/api",
+    "alertmanager": "alertmanager/api",
+    "vmalert/cluster": "base/service/discovery/k8s rules/group",
+    "vmalert/datasource": "base/service/discovery rules/group",
+    "vmalert/notifiers": "base/service/discovery rules/group",
+    "vmalert/state": "base/service/disk rules/group",
+    "vmalert/write": "base/service/discovery base/service/disk rules/query",
+    "vmalert/replay": "base/service/disk rules/group",
+    "vmalert/flags": "base/service/discovery rules/group",
+    "vmalert/load": "rules/lint vmalert/flags",
+    "vmalert/wiring": "vmalert/cluster vmalert/datasource vmalert/load vmalert/notifiers vmalert/replay vmalert/state vmalert/write",
+    "vmalert/web": "vmalert/wiring",
+    "vmalert": "vmalert/web",
+    "vmalert/tool": "rules/metricsql/eval vmalert/wiring",
+    "vmalert/tool/main": "vmalert vmalert/tool",
 }
-ALLOWED["alertmanager/events"] = [*PROGRAM, "notify", "alertmanager/states", "alertmanager/config"]
-ALLOWED["alertmanager/history"] = [*PROGRAM, "notify", "alertmanager/states"]
-ALLOWED["alertmanager"] += ["alertmanager/events", "alertmanager/history"]
-ALLOWED["alertmanager/api"] = [*ALLOWED["alertmanager"], "alertmanager"]
-ALLOWED["alertmanager/amtool"] = [*ALLOWED["alertmanager/api"], "alertmanager/api"]
-ALLOWED["alertmanager/app"] = ALLOWED["alertmanager/amtool"]
-ALLOWED["vmalert/web"] = [*ALLOWED["vmalert"], "vmalert"]
-ALLOWED["vmalert/app"] = [*ALLOWED["vmalert/web"], "vmalert/web"]
-ALLOWED["vmalert/tool"] = ALLOWED["vmalert/web"]
-ALLOWED["vmalert/tool/app"] = [*ALLOWED["vmalert/tool"], "vmalert/tool", "vmalert/app"]
 
 # Files of the programs that may stand on the real world.
 MAY_USE_IO = re.compile(r"^(alertmanager|vmalert)/(main|[a-z]+/main)\.c$")
@@ -53,31 +95,34 @@ ONLY_IN = {
     "base/text": ["cjson/", "yaml.h", "re2/", "zstd.h", "zlib.h", "snappy-c.h", "unistr.h", "unictype.h", "unicase.h"],
 }
 # Single files that may see a header of another room's: AES-GCM where libsodium has none.
-MAY_USE = {("base/text/aead.c", "gnutls/"), ("base/text/digest.c", "gnutls/")}
+MAY_USE = {("base/text/codec/aead.c", "gnutls/"), ("base/text/codec/digest.c", "gnutls/")}
 
 
-def room_of(path):
-    """The longest folder that has a row; env.h, and the files that start a program, are rooms of
-    their own."""
+def layer_of(path: str) -> str:
+    """The longest part of the path that has a row."""
     stem = path.rsplit(".", 1)[0]
-    if stem.endswith("/main"):
-        stem = stem[: -len("main")] + "app"
-    while stem not in ALLOWED:
+    while stem not in BELOW:
         stem = stem.rpartition("/")[0]
     return stem
+
+
+@functools.cache
+def allowed(layer: str) -> frozenset[str]:
+    """A cycle in the table ends in a RecursionError."""
+    return frozenset({layer}.union(*map(allowed, BELOW[layer].split())))
 
 
 def check_file(path):
     text = path.read_text(errors="replace")
     name = str(path.relative_to(ROOT))
-    room = room_of(name)
+    layer = layer_of(name)
     bad = []
     for number, line in enumerate(text.splitlines(), 1):
         ours = re.match(r'\s*#\s*include\s+"([^"]+)"', line)
         theirs = re.match(r"\s*#\s*include\s+<([^>]+)>", line)
         if theirs:
             for owner, prefixes in ONLY_IN.items():
-                if room == owner or any((name, p) in MAY_USE for p in prefixes):
+                if name.startswith(owner + "/") or any((name, p) in MAY_USE for p in prefixes):
                     continue
                 if any(theirs[1].startswith(p) for p in prefixes):
                     bad.append((number, f"<{theirs[1]}> belongs to {owner}"))
@@ -90,12 +135,12 @@ def check_file(path):
         if not (ROOT / target).exists():
             bad.append((number, f'"{target}" is not written from the root'))
             continue
-        to = room_of(target)
-        if to == room or to in ALLOWED[room]:
+        to = layer_of(target)
+        if to in allowed(layer):
             continue
-        if to == "base/io" and MAY_USE_IO.match(name):
+        if to.startswith("base/io") and MAY_USE_IO.match(name):
             continue
-        bad.append((number, f"{room} may not include {to} ({target})"))
+        bad.append((number, f"{layer} may not include {to} ({target})"))
     return [f"{name}:{number}: {why}" for number, why in bad]
 
 

@@ -18,8 +18,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 MERGE_TESTS = ["unit_alertmanager", "test_alert_update", "test_alert_replica"]
 FILES = {
-    "alertmanager/alert_update.c": MERGE_TESTS,
-    "alertmanager/alert_update_replica.c": MERGE_TESTS,
+    "alertmanager/alerts/alert_update.c": MERGE_TESTS,
+    "alertmanager/alerts/alert_update_replica.c": MERGE_TESTS,
     "notify/ledger/episode.c": ["unit_notify", "test_episode"],
 }
 SWITCH = ("#define BANNED_ALLOW_IMPURE\n#include <stdlib.h>\n"

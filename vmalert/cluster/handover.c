@@ -2,8 +2,8 @@
 #include "vmalert/cluster/handover.h"
 
 #include "base/core/alloc.h"
-#include "base/text/cursor.h"
-#include "rules/group_state.h"
+#include "base/text/codec/cursor.h"
+#include "rules/group/group_state.h"
 
 #define RESPONSE_BYTES_SOFT ((size_t)1 << 20) // a response gets no further group beyond this
 #define RESPONSE_BYTES_MAX  ((size_t)1 << 30)

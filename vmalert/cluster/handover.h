@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// handover.h: fetches the states of groups (rules/group_state.h) from other members, in batches,
-// with one request at a time to each. Wire: docs/wire/members.md.
+// handover.h: fetches the states of groups (rules/group/group_state.h) from other members, in
+// batches, with one request at a time to each. Wire: docs/wire/members.md.
 //
 // A request that fails is forgotten. The caller asks again for as long as the other member reports
 // that it holds the group.

@@ -8,7 +8,7 @@
 // Members learn of an outage that they all share, and of its end, at different times. That must not
 // move a group. So a member reports that it is better only after the holder has had time to retry.
 #pragma once
-#include "rules/group.h"
+#include "rules/group/group.h"
 
 enum health { // from worst to best; the numbers are on the wire
     HEALTH_NO_DATASOURCE,

@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/invariant.h"
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 
 #define MAGIC S("TCM") // and the format's digit
 

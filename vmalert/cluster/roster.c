@@ -2,8 +2,8 @@
 #include "vmalert/cluster/roster.h"
 
 #include "base/core/alloc.h"
-#include "base/text/shown_url.h"
-#include "base/text/url.h"
+#include "base/text/web/shown_url.h"
+#include "base/text/web/url.h"
 
 #define RETRY_AFTER          DUR_MS(100)
 #define BODY_SHOWN_BYTES_MAX 200

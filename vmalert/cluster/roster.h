@@ -5,7 +5,7 @@
 // let the timeout pass, or has failed twice in a row. Our own address may be among theirs. Members
 // that come, go or conflict with this one are logged here.
 #pragma once
-#include "base/service/sd_finder.h"
+#include "base/service/discovery/sd_finder.h"
 #include "vmalert/cluster/report.h"
 
 #define ROSTER_PEERS_MAX   256 // addresses

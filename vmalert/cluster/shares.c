@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
-#include "rules/group_state.h"
+#include "rules/group/group_state.h"
 #include "vmalert/cluster/placement.h"
 #include "vmalert/cluster/shares_internal.h"
 

@@ -3,8 +3,8 @@
 
 #include "base/core/alloc.h"
 #include "base/service/client_auth.h"
-#include "base/text/shown_url.h"
-#include "base/text/url.h"
+#include "base/text/web/shown_url.h"
+#include "base/text/web/url.h"
 #include "vmalert/notifiers/notifier_body.h"
 #include "vmalert/notifiers/notifier_config.h"
 

@@ -8,8 +8,8 @@
 // and what waits is dropped, unless one with the same URL comes and takes the queue over.
 // spec: vmalert notifier §3.
 #pragma once
-#include "base/service/sd.h"
-#include "rules/group.h"
+#include "base/service/discovery/sd.h"
+#include "rules/group/group.h"
 #include "vmalert/notifiers/notifier_queue.h"
 
 struct notifiers;

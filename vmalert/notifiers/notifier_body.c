@@ -2,7 +2,7 @@
 #include "vmalert/notifiers/notifier_body.h"
 
 #include "base/core/alloc.h"
-#include "base/text/json_writer.h"
+#include "base/text/json/json_writer.h"
 #include "vmalert/notifiers/label_names.h"
 
 // ---- labels ------------------------------------------------------------------------------------

@@ -2,7 +2,7 @@
 #include "vmalert/notifiers/notifier_config.h"
 
 #include "base/core/alloc.h"
-#include "base/service/sd_client.h"
+#include "base/service/discovery/sd_client.h"
 #include "base/text/yaml/yaml_types.h"
 
 #define TIMEOUT_DEFAULT DUR_SECONDS(10)

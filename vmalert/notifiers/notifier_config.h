@@ -2,7 +2,7 @@
 // notifier_config.h: the file of -notifier.config: where the Alertmanagers are, how they are
 // reached, what alerts look like there (spec: vmalert notifier §4, §6).
 #pragma once
-#include "base/service/sd.h"
+#include "base/service/discovery/sd.h"
 #include "vmalert/notifiers/notifier_target.h"
 
 #define NOTIFIER_CONFIG_BYTES_MAX ((size_t)4 << 20)

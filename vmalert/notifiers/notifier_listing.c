@@ -2,7 +2,7 @@
 #include "vmalert/notifiers/notifier_listing.h"
 
 #include "base/core/hash.h"
-#include "base/text/json_reader.h"
+#include "base/text/json/json_reader.h"
 
 void listing_done(struct listing *l)
 {

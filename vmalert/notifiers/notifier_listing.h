@@ -10,7 +10,7 @@
 #include "base/core/err.h"
 #include "base/core/map.h"
 #include "base/core/time.h"
-#include "rules/quota.h"
+#include "rules/query/quota.h"
 
 #define LISTING_ALERTS_MAX      ((uint32_t)1000000)
 #define LISTING_ALERT_BYTES_MAX ((size_t)4 << 20)

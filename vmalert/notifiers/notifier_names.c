@@ -3,7 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
-#include "base/text/url.h"
+#include "base/text/web/url.h"
 
 struct notifier_name {
     struct env *env;

@@ -6,7 +6,7 @@
 // The first lookup also provides addresses for a DNS outage that begins before the first alert.
 #pragma once
 #include "base/core/map.h"
-#include "base/env.h"
+#include "base/env/env.h"
 
 #define NOTIFIER_NAMES_INTERVAL DUR_MINUTES(1)
 

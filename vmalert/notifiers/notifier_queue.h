@@ -8,19 +8,19 @@
 // The queue has a destination (destination.h) for each set of `notifier_headers`. Failed requests
 // are not retried: an alert that is still worth sending comes back with its next evaluation.
 //
-// A remembered alert (rules/alerting.h) has the member "remembered":true. It is queued if the
+// A remembered alert (rules/rule/alerting.h) has the member "remembered":true. It is queued if the
 // destination's last successful response had the header "Tocsin-Accepts: remembered", and goes
 // through notifier_hold.h otherwise.
 //
 // A notice finds no room beyond NOTIFIER_WAITING_MAX, or if the memory budget has none for its rule
-// (rules/quota.h).
+// (rules/query/quota.h).
 //
 // Destinations get requests in round-robin order. Half of a notifier's requests are reserved for
 // those that are not failing and have none in flight, so that tenants that hang delay no other.
 #pragma once
 #include "base/core/list.h"
 #include "base/core/map.h"
-#include "base/env.h"
+#include "base/env/env.h"
 
 // Alerts of one destination; one that hangs then costs about as much memory as their rules.
 #define NOTIFIER_WAITING_MAX ((uint32_t)1000000)

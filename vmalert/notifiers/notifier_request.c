@@ -2,7 +2,7 @@
 #include "vmalert/notifiers/notifier_request.h"
 
 #include "base/core/alloc.h"
-#include "base/text/json_reader.h"
+#include "base/text/json/json_reader.h"
 #include "vmalert/notifiers/notifier_hold.h"
 
 #define REMEMBERED_TAIL S(",\"remembered\":true}") // in the place of the closing brace

@@ -2,7 +2,7 @@
 // notifier_search.h: a flag that stands for many notifiers: -notifier.selector, or a -notifier.url
 // with srv+. Those that are found come into the set, and leave it, beside whatever else is there.
 #pragma once
-#include "base/service/sd_finder.h"
+#include "base/service/discovery/sd_finder.h"
 #include "vmalert/notifiers/notifier.h"
 
 struct notifier_search;

@@ -2,8 +2,8 @@
 #include "vmalert/notifiers/notifier_target.h"
 
 #include "base/model/target_url.h"
-#include "base/text/shown_url.h"
-#include "base/text/url.h"
+#include "base/text/web/shown_url.h"
+#include "base/text/web/url.h"
 
 #define ALERTS_PATH "api/v2/alerts"
 

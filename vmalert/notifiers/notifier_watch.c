@@ -2,7 +2,7 @@
 #include "vmalert/notifiers/notifier_watch.h"
 
 #include "base/core/alloc.h"
-#include "base/text/shown_url.h"
+#include "base/text/web/shown_url.h"
 #include "vmalert/notifiers/notifier.h"
 
 // One reading of the file, with its discovery and its notifiers.

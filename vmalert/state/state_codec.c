@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/state/state_codec.h"
 
-#include "base/service/frames.h"
-#include "base/text/cursor.h"
-#include "base/text/pb.h"
-#include "rules/alerting_state.h"
+#include "base/service/disk/frames.h"
+#include "base/text/codec/cursor.h"
+#include "base/text/codec/pb.h"
+#include "rules/rule/alerting_state.h"
 
 //   file    = header frame of kind "rules 1"  { frame: record }
 //   record  = u8 1  head  { alert }                     other first bytes are skipped

@@ -2,8 +2,8 @@
 // state_codec.h: pending and firing alerts as the bytes of the state file. Format:
 // docs/wire/state.md.
 #pragma once
-#include "base/service/file_reader.h"
-#include "rules/orphans.h"
+#include "base/service/disk/file_reader.h"
+#include "rules/group/orphans.h"
 
 #define STATE_FILE_BYTES_MAX ((size_t)256 << 20)
 #define STATE_PIECE_BYTES    ((size_t)256 << 10) // of the file, that are in memory together

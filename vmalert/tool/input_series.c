@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/tool/input_series.h"
 
-#include "base/text/gofmt.h"
-#include "base/text/regex.h"
+#include "base/text/go/gofmt.h"
+#include "base/text/regex/regex.h"
 #include "rules/metricsql/metricsql.h"
-#include "rules/result.h"
+#include "rules/query/result.h"
 
 // A number (or _) with an operator at either end; what stands between such pieces does not count.
 #define PIECE      S("(?i)[+x-]?(?:\\d+(?:\\.\\d*)?|\\.\\d+|inf|nan|_)(?:e[+-]?\\d+)?[+x-]?")

@@ -3,7 +3,7 @@
 // vmalert's own, so the same arguments can be given to both programs.
 #pragma once
 #include "rules/lint/lint.h"
-#include "vmalert/options.h"
+#include "vmalert/flags/options.h"
 
 struct lint_options {
     struct vmalert_options vmalert; // the caller sets what is not a flag

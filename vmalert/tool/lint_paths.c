@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/tool/lint_paths.h"
 
-#include "vmalert/file_glob.h"
-#include "vmalert/loader.h"
-#include "vmalert/rule_urls.h"
+#include "vmalert/load/file_glob.h"
+#include "vmalert/load/loader.h"
+#include "vmalert/load/rule_urls.h"
 
 // A pattern that matches only this path.
 static str escaped(struct arena *mem, str path)

@@ -4,9 +4,9 @@
 // An argument is what -rule takes, or a directory. A directory stands for the files *.yml, *.yaml
 // and *.rules below it, except hidden ones and those that have nothing to do with rules.
 #pragma once
-#include "base/core/flags.h"
 #include "base/core/map.h"
-#include "base/env.h"
+#include "base/env/env.h"
+#include "base/flags/flags.h"
 
 struct lint_paths {
     struct env *env;

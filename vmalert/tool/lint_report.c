@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/controls.h"
 #include "base/core/utf8.h"
-#include "base/text/json_writer.h"
+#include "base/text/json/json_writer.h"
 #include "base/text/terminal.h"
 
 #define EXCERPT_CHARS_MAX 110 // of a longer line, the part around the span is shown

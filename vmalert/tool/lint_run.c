@@ -3,12 +3,12 @@
 
 #include "base/core/alloc.h"
 #include "rules/lint/lint_live.h"
-#include "vmalert/loader.h"
-#include "vmalert/rule_urls.h"
+#include "vmalert/load/loader.h"
+#include "vmalert/load/rule_urls.h"
 #include "vmalert/tool/lint_load_error.h"
 #include "vmalert/tool/lint_paths.h"
 #include "vmalert/tool/lint_report.h"
-#include "vmalert/vmalert.h"
+#include "vmalert/wiring/vmalert.h"
 
 #define LOAD_CHECK S("load") // not a check that can be disabled
 

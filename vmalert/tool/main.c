@@ -4,15 +4,15 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/core/flags_extra.h"
 #include "base/core/version.h"
-#include "base/io/console.h"
-#include "base/io/env_uv.h"
+#include "base/flags/flags_extra.h"
+#include "base/io/loop/env_uv.h"
+#include "base/io/process/console.h"
 #include "vmalert/app.h"
-#include "vmalert/logging.h"
-#include "vmalert/rule_urls.h"
+#include "vmalert/load/rule_urls.h"
 #include "vmalert/tool/lint_run.h"
 #include "vmalert/tool/unittest.h"
+#include "vmalert/wiring/logging.h"
 
 #define TOOL_VERSION "vmalert-tool-tocsin-" TOCSIN_VERSION "-compatible-with-v1.150.0"
 #define EXIT_USAGE   2   // of lint, where 1 means that the rules have errors

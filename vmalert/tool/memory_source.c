@@ -4,8 +4,8 @@
 #include <math.h>
 
 #include "base/core/alloc.h"
-#include "base/text/json_writer.h"
-#include "base/text/tzone.h"
+#include "base/text/go/tzone.h"
+#include "base/text/json/json_writer.h"
 #include "base/text/unicode.h"
 #include "rules/metricsql/node.h"
 

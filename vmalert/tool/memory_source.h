@@ -5,8 +5,8 @@
 // Queries are kept until memory_source_answer, so that no callback comes inside of start().
 #pragma once
 #include "base/core/list.h"
-#include "rules/datasource.h"
-#include "rules/metricsql/eval.h"
+#include "rules/metricsql/eval/eval.h"
+#include "rules/query/datasource.h"
 
 #define MEMORY_SOURCE_STEP DUR_MINUTES(5) // of every query: how far back a selector looks
 

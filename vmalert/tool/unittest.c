@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/tool/unittest.h"
 
-#include "rules/template.h"
-#include "vmalert/file_glob.h"
-#include "vmalert/loader.h"
-#include "vmalert/rule_urls.h"
+#include "rules/templates/template.h"
+#include "vmalert/load/file_glob.h"
+#include "vmalert/load/loader.h"
+#include "vmalert/load/rule_urls.h"
 #include "vmalert/tool/unittest_internal.h"
 
 #define PRINT(opt, ...)                                                                            \

@@ -2,9 +2,9 @@
 // unittest.h: `vmalert-tool unittest`: rules evaluated over given series in virtual time, and
 // compared with what is expected. spec: vmalert-tool.
 #pragma once
-#include "base/core/flags.h"
-#include "base/env.h"
-#include "vmalert/options.h"
+#include "base/env/env.h"
+#include "base/flags/flags.h"
+#include "vmalert/flags/options.h"
 
 #define UNITTEST_STEPS_MAX 10000000 // evaluations of all groups in one test
 

@@ -3,7 +3,7 @@
 // §6.
 #include <math.h>
 
-#include "base/text/gofmt.h"
+#include "base/text/go/gofmt.h"
 #include "base/text/unicode.h"
 #include "rules/metricsql/metricsql.h"
 #include "vmalert/tool/unittest_internal.h"

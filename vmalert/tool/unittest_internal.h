@@ -2,7 +2,7 @@
 // unittest_internal.h: one test under way; private to vmalert/tool.
 #pragma once
 #include "base/model/label_list.h"
-#include "rules/evaluation.h"
+#include "rules/group/evaluation.h"
 #include "vmalert/tool/memory_source.h"
 #include "vmalert/tool/unittest.h"
 #include "vmalert/tool/unittest_file.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // One test: its input, its groups of rules, step by step through its time.
 #include "base/core/alloc.h"
-#include "rules/template.h"
-#include "vmalert/external_url.h"
+#include "rules/templates/template.h"
+#include "vmalert/flags/external_url.h"
 #include "vmalert/tool/input_series.h"
 #include "vmalert/tool/unittest_internal.h"
 

@@ -3,7 +3,7 @@
 // §9).
 #include "base/core/alloc.h"
 #include "base/model/webconf.h"
-#include "vmalert/net_flags.h"
+#include "vmalert/flags/net_flags.h"
 #include "vmalert/web/web.h"
 #include "vmalert/web/web_cluster.h"
 #include "vmalert/web/web_graph.h"

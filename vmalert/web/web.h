@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // web.h: vmalert's HTTP servers, one for each -httpListenAddr, with the same pages.
 #pragma once
-#include "vmalert/vmalert.h"
+#include "vmalert/wiring/vmalert.h"
 
 bool vmalert_servers_start(struct vmalert *v, struct err *err);
 // After -http.shutdownDelay; calls back when the last one is gone.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // web_api.h: vmalert's JSON API; inside vmalert/web*.c only.
 #pragma once
-#include "base/text/url.h"
-#include "vmalert/vmalert.h"
+#include "base/text/web/url.h"
+#include "vmalert/wiring/vmalert.h"
 
 // The answer, with the headers that each of ours carries.
 void web_respond(struct vmalert *v, struct http_exchange *x, struct http_reply *r);

@@ -5,8 +5,8 @@
 // them are named in "warnings". A single group, rule or alert is fetched from who has it, so that
 // links work at any member. Members ask each other with cluster=0, which is never passed on.
 #pragma once
-#include "vmalert/vmalert.h"
 #include "vmalert/web/web_listing.h"
+#include "vmalert/wiring/vmalert.h"
 
 #define WEB_GATHERINGS_MAX     16 // requests at once that wait for other members
 #define WEB_GATHERING_TIMEOUT  DUR_SECONDS(20)

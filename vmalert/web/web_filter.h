@@ -3,7 +3,7 @@
 // spec: vmalert HTTP §3.1, §3.2.
 #pragma once
 #include "base/model/selector.h"
-#include "rules/group.h"
+#include "rules/group/group.h"
 
 #define WEB_FILTER_STATES_MAX 16
 

@@ -2,9 +2,9 @@
 #include "vmalert/web/web_graph.h"
 
 #include "base/core/alloc.h"
-#include "base/text/json_writer.h"
-#include "rules/graph_query.h"
+#include "base/text/json/json_writer.h"
 #include "rules/metricsql/words.h"
+#include "rules/syntax/graph_query.h"
 #include "vmalert/web/web_api.h"
 #include "vmalert/web/web_cluster.h"
 

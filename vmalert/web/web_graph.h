@@ -3,7 +3,7 @@
 //
 // A client names a loaded rule and a range. It cannot pass any text to the datasource.
 #pragma once
-#include "vmalert/vmalert.h"
+#include "vmalert/wiring/vmalert.h"
 
 #define WEB_GRAPHS_MAX      4               // requests at once; each has one query under way
 #define WEB_GRAPH_TIMEOUT   DUR_SECONDS(15) // less than a member waits for another

@@ -3,9 +3,9 @@
 
 #include <math.h>
 
-#include "base/text/gofmt.h"
-#include "base/text/secrets.h"
-#include "base/text/shown_url.h"
+#include "base/text/go/gofmt.h"
+#include "base/text/web/secrets.h"
+#include "base/text/web/shown_url.h"
 
 // ---- values ------------------------------------------------------------------------------------
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // web_json.h: alerts, rules and groups as the API shows them (spec: vmalert HTTP §3.3).
 #pragma once
-#include "base/text/json_writer.h"
+#include "base/text/json/json_writer.h"
 #include "vmalert/web/web_api.h"
 #include "vmalert/web/web_filter.h"
 

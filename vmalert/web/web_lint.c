@@ -2,7 +2,7 @@
 #include "vmalert/web/web_lint.h"
 
 #include "base/core/alloc.h"
-#include "base/text/json_writer.h"
+#include "base/text/json/json_writer.h"
 #include "rules/lint/lint_live.h"
 #include "vmalert/web/web_api.h"
 

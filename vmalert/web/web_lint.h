@@ -3,7 +3,7 @@
 //
 // Every member of a sharded vmalert has all rules, so these requests are never passed on.
 #pragma once
-#include "vmalert/vmalert.h"
+#include "vmalert/wiring/vmalert.h"
 
 #define WEB_LINT_WAITING_MAX  64 // requests that wait for the offline checks
 #define WEB_LINT_LIVE_MAX     2  // runs at once; each has one query under way

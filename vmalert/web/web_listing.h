@@ -2,7 +2,7 @@
 // web_listing.h: what stands around the items of a list in the API, and which of them a page has.
 #pragma once
 #include "base/core/err.h"
-#include "base/text/json_writer.h"
+#include "base/text/json/json_writer.h"
 
 struct web_listing {
     str name;                 // "groups"

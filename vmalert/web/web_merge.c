@@ -2,7 +2,7 @@
 #include "vmalert/web/web_merge.h"
 
 #include "base/core/alloc.h"
-#include "base/text/json_reader.h"
+#include "base/text/json/json_reader.h"
 #include "vmalert/web/web_listing.h"
 
 #define KEY_COUNT 3

@@ -2,8 +2,8 @@
 // The pages for people: one file of ui/ into which the server writes which page it is, and the
 // scripts and styles beside it (spec: vmalert HTTP §9).
 #include "base/core/invariant.h"
-#include "base/text/assets.h"
 #include "base/text/encode.h"
+#include "base/text/web/assets.h"
 #include "vmalert/web/web_api.h"
 
 extern const struct asset VMALERT_UI[]; // made from ui/ when the program is built

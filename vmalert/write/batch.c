@@ -2,7 +2,7 @@
 #include "vmalert/write/batch.h"
 
 #include "base/core/alloc.h"
-#include "base/text/compress.h"
+#include "base/text/codec/compress.h"
 #include "vmalert/write/write_request.h"
 
 static void split_at(struct batch *b, size_t rows);

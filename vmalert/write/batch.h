@@ -7,7 +7,7 @@
 // series, unless their timestamps went backwards.
 #pragma once
 #include "base/core/list.h"
-#include "base/env.h"
+#include "base/env/env.h"
 
 #define BATCH_PLAIN_BYTES_MAX ((size_t)1 << 30) // that are decompressed
 

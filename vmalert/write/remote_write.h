@@ -20,9 +20,9 @@
 //
 // Either way Retry-After is honoured, and a rejected request is split (rejections.h).
 #pragma once
-#include "base/core/metrics.h"
-#include "base/env.h"
-#include "rules/result.h"
+#include "base/env/env.h"
+#include "base/metrics/metrics.h"
+#include "rules/query/result.h"
 
 struct balancer;
 struct remote_write;

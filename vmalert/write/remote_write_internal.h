@@ -2,8 +2,8 @@
 // remote_write_internal.h: between the queue (remote_write.c) and its senders
 // (remote_write_send.c).
 #pragma once
-#include "base/service/balancer.h"
-#include "base/service/spool.h"
+#include "base/service/discovery/balancer.h"
+#include "base/service/disk/spool.h"
 #include "vmalert/write/lanes.h"
 #include "vmalert/write/rejections.h"
 #include "vmalert/write/remote_write.h"

@@ -8,8 +8,8 @@
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/service/client_auth.h"
-#include "base/text/compress.h"
-#include "base/text/retry_after.h"
+#include "base/text/codec/compress.h"
+#include "base/text/web/retry_after.h"
 #include "vmalert/write/remote_write_internal.h"
 #include "vmalert/write/write_request.h"
 

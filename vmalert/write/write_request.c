@@ -3,7 +3,7 @@
 #include "vmalert/write/write_request.h"
 
 #include "base/core/hash.h"
-#include "base/text/pb_wire.h"
+#include "base/text/codec/pb_wire.h"
 
 static size_t field_bytes(size_t value_bytes)
 {

@@ -4,8 +4,8 @@
 // WriteRequest{1: TimeSeries*}, TimeSeries{1: Label*, 2: Sample*}, Label{1: name, 2: value},
 // Sample{1: double, 2: int64 ms}; fields that are zero are left out. Requests in a row are one.
 #pragma once
-#include "base/text/cursor.h"
-#include "rules/result.h"
+#include "base/text/codec/cursor.h"
+#include "rules/query/result.h"
 
 void buf_put_write_request_series(struct buf *b, const struct series *s);
 

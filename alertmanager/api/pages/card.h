@@ -7,8 +7,8 @@
 //
 // Thread: core. Memory: CARD_BYTES, and CARD_BYTES_PER_ALERT.
 #pragma once
+#include "alertmanager/alerts/severity.h"
 #include "alertmanager/api/pages/pages.h"
-#include "alertmanager/severity.h"
 #include "base/core/heap.h"
 
 #define CARD_BYTES           600 // with its rows and labels

@@ -6,7 +6,7 @@
 // alert's arrival nothing, and a thousand who watch cost as much as one. Thread: core. Memory: 50
 // bytes and the name for each of CENSUS_NAMES_MAX alert names.
 #pragma once
-#include "alertmanager/am.h"
+#include "alertmanager/wiring/am.h"
 
 #define CENSUS_NAMES_MAX      400 // further ones are in the total only
 #define CENSUS_NAME_BYTES_MAX 100

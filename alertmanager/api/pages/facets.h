@@ -7,7 +7,7 @@
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/map.h"
-#include "base/text/json_writer.h"
+#include "base/text/json/json_writer.h"
 
 #define FACET_NAMES_MAX        200
 #define FACET_VALUES_MAX       1000 // of one name

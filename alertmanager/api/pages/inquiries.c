@@ -6,7 +6,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/invariant.h"
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 
 enum message_kind { MESSAGE_QUESTION = 1, MESSAGE_PIECE = 2 };
 

@@ -7,7 +7,7 @@
 // Thread: core. Wire: docs/wire/gossip.md. Memory: bounded by the limits below.
 #pragma once
 #include "base/core/waiter.h"
-#include "base/env.h"
+#include "base/env/env.h"
 
 #define INQUIRY_REPEAT           DUR_MS(500)
 #define INQUIRY_ROUNDS           4

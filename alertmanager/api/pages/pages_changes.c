@@ -4,10 +4,10 @@
 // A plain request that takes its time, and no stream of events: proxies that collect an answer
 // before they pass it on do no harm, and each round shows whether the login still holds.
 #include "alertmanager/api/pages/pages.h"
-#include "alertmanager/troubles.h"
+#include "alertmanager/wiring/troubles.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
-#include "base/text/assets.h"
+#include "base/text/web/assets.h"
 
 #define WAIT_MAX   DUR_SECONDS(20) // below what proxies usually allow
 #define LOOK_EVERY DUR_MS(500)

@@ -2,7 +2,7 @@
 // GET /api/v2/pages/members, and what members answer each other: JSON, which is passed on to the
 // page as it came.
 #include "alertmanager/api/pages/pages.h"
-#include "alertmanager/troubles.h"
+#include "alertmanager/wiring/troubles.h"
 #include "base/core/version.h"
 
 #define TROUBLES_TOLD_MAX 8

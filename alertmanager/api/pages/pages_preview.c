@@ -9,8 +9,8 @@
 #include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/text/yaml/yaml_print.h"
-#include "notify/notify_data.h"
-#include "notify/tplfuncs.h"
+#include "notify/templates/notify_data.h"
+#include "notify/templates/tplfuncs.h"
 
 #define ALERTS_MAX_SHOWN 50
 #define TEXTS_MAX        64

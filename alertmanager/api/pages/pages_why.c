@@ -2,7 +2,7 @@
 // GET /api/v2/pages/why: one group's latest notifications, its next flush, and what each peer has
 // decided.
 #include "alertmanager/api/pages/pages.h"
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 
 #define DECIDED_ROOM_BYTES 16 // for the answer's end
 

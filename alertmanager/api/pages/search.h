@@ -3,7 +3,7 @@
 //
 //   search_begin(&s); search_read(&s, name); search_read(&s, comment); search_has_all(&s)
 #pragma once
-#include "base/text/url.h"
+#include "base/text/web/url.h"
 
 #define SEARCH_WORDS_MAX 32 // further ones are ignored
 

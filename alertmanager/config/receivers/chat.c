@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/config/receivers/chat.h"
 
-#include "notify/integrations/chat.h"
+#include "notify/integrations/common/chat.h"
 
 bool check_chat_fields(struct yaml_binder *b, const struct yaml_list *fields, const char *service)
 {

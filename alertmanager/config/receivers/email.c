@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "notify/integrations/email.h"
+#include "notify/integrations/email/email.h"
 
 #include "alertmanager/config/config_httpconf.h"
 #include "alertmanager/config/receivers/kinds.h"

@@ -2,7 +2,7 @@
 #include "notify/integrations/mattermost.h"
 
 #include "alertmanager/config/receivers/chat.h"
-#include "notify/integrations/chat.h"
+#include "notify/integrations/common/chat.h"
 
 static void set_defaults(struct yaml_binder *b, void *to)
 {

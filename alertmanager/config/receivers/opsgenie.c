@@ -2,7 +2,7 @@
 #include "notify/integrations/opsgenie.h"
 
 #include "alertmanager/config/receivers/kinds.h"
-#include "notify/integrations/endpoint.h"
+#include "notify/integrations/common/endpoint.h"
 
 #define TYPES "^(team|teams|user|escalation|schedule)$"
 

@@ -2,7 +2,7 @@
 #include "notify/integrations/slack.h"
 
 #include "alertmanager/config/receivers/chat.h"
-#include "notify/integrations/chat.h"
+#include "notify/integrations/common/chat.h"
 
 #define POST_URL "https://slack.com/api/chat.postMessage"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "notify/integrations/sns.h"
+#include "notify/integrations/aws/sns.h"
 
 #include "alertmanager/config/receivers/kinds.h"
 

@@ -2,7 +2,7 @@
 #include "notify/integrations/wechat.h"
 
 #include "alertmanager/config/receivers/kinds.h"
-#include "notify/integrations/endpoint.h"
+#include "notify/integrations/common/endpoint.h"
 
 static void set_defaults(struct yaml_binder *b, void *to)
 {

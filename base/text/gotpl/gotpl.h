@@ -23,7 +23,7 @@
 #include "base/core/arena.h"
 #include "base/core/err.h"
 #include "base/core/time.h"
-#include "base/text/gotime.h"
+#include "base/text/go/gotime.h"
 
 struct tpl_set;
 struct tpl_exec;

@@ -3,7 +3,7 @@
 #include "base/core/utf8.h"
 #include "base/text/gotpl/gotpl_internal.h"
 #include "base/text/unicode.h"
-#include "base/text/url.h"
+#include "base/text/web/url.h"
 
 static bool invalid(struct err *err, const char *what)
 {

@@ -4,7 +4,7 @@
 
 #include "base/text/encode.h"
 #include "base/text/gotpl/gotpl_internal.h"
-#include "base/text/json_writer.h"
+#include "base/text/json/json_writer.h"
 
 #define JSON_DEPTH_MAX 500
 

@@ -3,7 +3,7 @@
 #include <math.h>
 
 #include "base/core/utf8.h"
-#include "base/text/gofmt.h"
+#include "base/text/go/gofmt.h"
 #include "base/text/gotpl/gotpl_internal.h"
 #include "base/text/unicode.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // gotpl_printer.h: the state of printing values, shared by gotpl_print.c and gotpl_format.c.
 #pragma once
-#include "base/text/gofmt.h"
+#include "base/text/go/gofmt.h"
 #include "base/text/gotpl/gotpl_internal.h"
 
 struct printer {

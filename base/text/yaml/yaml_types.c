@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text/yaml/yaml_types.h"
 
-#include "base/text/regex.h"
-#include "base/text/secrets.h"
-#include "base/text/shown_url.h"
-#include "base/text/url.h"
+#include "base/text/regex/regex.h"
+#include "base/text/web/secrets.h"
+#include "base/text/web/shown_url.h"
+#include "base/text/web/url.h"
 #include "base/text/yaml/yaml_print.h"
 
 static bool read_text(struct yaml_binder *b, const struct yaml_node *node, str *ret)

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "alertmanager/config/config.h"
-#include "alertmanager/dispatch.h"
-#include "alertmanager/muting.h"
+#include "alertmanager/dispatch/dispatch.h"
+#include "alertmanager/dispatch/muting.h"
 #include "tests/support/cases.h"
 #include "tests/support/fake_env.h"
 #include "tests/unit/alertmanager/ledger_rig.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The limit per alert name (am-misc, kind bucket).
-#include "alertmanager/alert_limit.h"
+#include "alertmanager/alerts/alert_limit.h"
 #include "base/core/hash.h"
 #include "tests/support/cases.h"
 

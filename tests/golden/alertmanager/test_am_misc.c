@@ -2,8 +2,8 @@
 // Small tables. Not run here: buckets (test_am_bucket.c); addresses to advertise, whose discovery
 // is a mock that calls public addresses private; virtual machine sockets, which are not served.
 #include "alertmanager/app.h"
-#include "base/text/assets.h"
 #include "base/text/encode.h"
+#include "base/text/web/assets.h"
 #include "base/text/yaml/yaml_types.h"
 #include "gossip/membership/advertise.h"
 #include "gossip/membership/tls_frame.h"

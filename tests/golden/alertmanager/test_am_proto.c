@@ -4,7 +4,7 @@
 #include "alertmanager/states/silence.pb-c.h"
 #include "alertmanager/states/silence_wire.h"
 #include "base/core/alloc.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "gossip/cluster.pb-c.h"
 #include "tests/golden/alertmanager/state_cases.h"
 #include "tests/support/fake_env.h"

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Topic am-receiver-misc: helpers of the integrations. What an integration reads out of an answer
 // is seen in the error that it logs.
-#include "notify/integrations/payload.h"
-#include "notify/notify_data.h"
-#include "notify/retrier.h"
-#include "notify/tplfuncs.h"
+#include "notify/integrations/common/payload.h"
+#include "notify/integrations/common/retrier.h"
+#include "notify/templates/notify_data.h"
+#include "notify/templates/tplfuncs.h"
 #include "notify/truncate.h"
 #include "tests/golden/alertmanager/receiver_case.h"
 

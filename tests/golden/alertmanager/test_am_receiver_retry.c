@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Topic am-receiver-retry: which HTTP statuses make an integration try again.
-#include "notify/retrier.h"
+#include "notify/integrations/common/retrier.h"
 #include "tests/golden/alertmanager/receiver_case.h"
 
 struct retry_case {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/states/silence_wire.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "tests/golden/alertmanager/state_cases.h"
 #include "tests/support/fake_env.h"
 

@@ -4,7 +4,7 @@
 #define BANNED_ALLOW_IMPURE
 #include "alertmanager/states/nflog.h"
 #include "alertmanager/states/silence_wire.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "tests/golden/alertmanager/state_cases.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/state_records.h"

@@ -2,7 +2,7 @@
 // Reads the file with our own JSON: labels of these cases hold NUL bytes.
 #define BANNED_ALLOW_IMPURE
 #include "base/model/labels.h"
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 #include "tests/support/cases.h"
 
 static str read_whole(const char *path, struct arena *mem)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Values of command lines: arrays with their quoting, sizes, and whole argument lists as a
 // Kubernetes operator hands them over. Cases of dictionaries and JSON maps belong to their flags.
-#include "base/core/flags.h"
+#include "base/flags/flags.h"
 #include "tests/support/cases.h"
 
 // ---- value types ---------------------------------------------------------------------------

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The condition of a relabeling rule: reading, matching, printing.
 #include "base/model/selector.h"
-#include "base/text/json_writer.h"
+#include "base/text/json/json_writer.h"
 #include "base/text/yaml/yaml_print.h"
 #include "tests/golden/base/relabel_case.h"
 

@@ -2,7 +2,7 @@
 // Captured, computed and tolerated bytes: each message is taken apart down to its fields; where we
 // would be the sender, building it again gives the same bytes.
 #include "base/core/hash.h"
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 #include "gossip/replication/envelope.h"
 #include "tests/support/cases.h"
 #include "tests/unit/gossip/pushpull_put.h"

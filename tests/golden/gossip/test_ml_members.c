@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 #include "tests/support/cases.h"
 #include "tests/unit/gossip/still.h"
 

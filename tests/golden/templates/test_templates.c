@@ -3,12 +3,12 @@
 // functions. Output is compared byte for byte; of a failure only that it is one counts, differing
 // texts are listed when TEMPLATE_ERRORS is set in the environment.
 #define BANNED_ALLOW_IMPURE
-#include "base/text/digest.h"
-#include "base/text/gofmt.h"
-#include "notify/tpldata.h"
-#include "notify/tpldefaults.h"
-#include "notify/tplfuncs.h"
-#include "rules/tplfuncs.h"
+#include "base/text/codec/digest.h"
+#include "base/text/go/gofmt.h"
+#include "notify/templates/tpldata.h"
+#include "notify/templates/tpldefaults.h"
+#include "notify/templates/tplfuncs.h"
+#include "rules/templates/tplfuncs.h"
 #include "tests/golden/templates/json_tree.h"
 #include "tests/support/cases.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // answers.h: is a datasource's answer read as a case says?
 #pragma once
-#include "rules/result.h"
+#include "rules/query/result.h"
 #include "tests/support/cases.h"
 
 // want: [{labels: {name: value} or [[name, value]…], timestamp (s), value} or with timestamps and

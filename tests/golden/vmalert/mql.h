@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // mql.h: what runners of MetricsQL cases share: numbers, series, answers.
 #pragma once
-#include "rules/metricsql/eval.h"
+#include "rules/metricsql/eval/eval.h"
 #include "tests/support/cases.h"
 
 #define NUMBER_TOLERANCE 1e-9 // relative

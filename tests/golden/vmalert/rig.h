@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // rig.h: one rule of one group, made from a case, ready to be evaluated.
 #pragma once
-#include "rules/alerting.h"
-#include "rules/recording.h"
+#include "rules/rule/alerting.h"
+#include "rules/rule/recording.h"
 #include "tests/support/cases.h"
 #include "tests/support/fake_env.h"
 

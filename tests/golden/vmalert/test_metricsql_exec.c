@@ -3,7 +3,7 @@
 #define BANNED_ALLOW_IMPURE
 #include <stdio.h>
 
-#include "base/text/tzone.h"
+#include "base/text/go/tzone.h"
 #include "tests/golden/vmalert/mql.h"
 
 #define START_MS 1000000

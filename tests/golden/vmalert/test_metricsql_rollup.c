@@ -2,7 +2,7 @@
 // Rollup functions over given samples, and windows over them.
 #include <math.h>
 
-#include "rules/metricsql/rollup.h"
+#include "rules/metricsql/eval/rollup.h"
 #include "tests/golden/vmalert/mql.h"
 
 struct samples {

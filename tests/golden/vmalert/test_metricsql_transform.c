@@ -4,9 +4,9 @@
 
 #include "base/core/f64.h"
 #include "base/model/label_list.h"
-#include "rules/metricsql/binary_op.h"
-#include "rules/metricsql/histogram.h"
-#include "rules/metricsql/transform.h"
+#include "rules/metricsql/eval/binary_op.h"
+#include "rules/metricsql/eval/histogram.h"
+#include "rules/metricsql/eval/transform.h"
 #include "tests/golden/vmalert/mql.h"
 #include "tests/unit/base/model/metric_text.h"
 

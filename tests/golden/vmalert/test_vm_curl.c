@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/service/client_auth.h"
 #include "tests/golden/vmalert/rig.h"
-#include "vmalert/datasource_curl.h"
+#include "vmalert/datasource/datasource_curl.h"
 
 // Header lines as flags and files give them: names become canonical on the way in.
 static bool read_headers(const cJSON *list, struct arena *mem, struct http_header **ret,

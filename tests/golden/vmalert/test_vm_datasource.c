@@ -3,10 +3,10 @@
 // connection leads to.
 #include "base/service/client_auth.h"
 #include "base/text/encode.h"
-#include "rules/logsql.h"
+#include "rules/syntax/logsql.h"
 #include "tests/golden/vmalert/answers.h"
 #include "tests/golden/vmalert/wire.h"
-#include "vmalert/datasource_http.h"
+#include "vmalert/datasource/datasource_http.h"
 
 #define QUERY_TS ((time_ns)981173106 * 1000000000) // 2001-02-03T04:05:06Z
 

@@ -2,7 +2,7 @@
 // Values of input series in unit tests.
 #include <math.h>
 
-#include "rules/result.h"
+#include "rules/query/result.h"
 #include "tests/golden/vmalert/mql.h"
 #include "vmalert/tool/input_series.h"
 

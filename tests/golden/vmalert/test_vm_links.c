@@ -3,7 +3,7 @@
 #include "base/core/alloc.h"
 #include "tests/golden/vmalert/rig.h"
 #include "vmalert/app.h"
-#include "vmalert/external_url.h"
+#include "vmalert/flags/external_url.h"
 
 #define HOSTNAME "machine.example"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Small tables: values of -rule, joined errors, parameters of groups and what changes a group.
-#include "rules/err_list.h"
+#include "rules/file/err_list.h"
 #include "tests/golden/vmalert/rig.h"
-#include "vmalert/loader.h"
+#include "vmalert/load/loader.h"
 
 static const char *run_source(const cJSON *c, struct arena *mem)
 {

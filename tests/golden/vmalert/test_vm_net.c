@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/io/env_uv.h"
+#include "base/io/loop/env_uv.h"
 #include "tests/support/cases.h"
 #include "tests/support/certs.h"
-#include "vmalert/net_flags.h"
-#include "vmalert/server_flags.h"
+#include "vmalert/flags/net_flags.h"
+#include "vmalert/flags/server_flags.h"
 
 static const char *expect_bool(bool got, const cJSON *c, const char *key)
 {

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/core/hash.h"
-#include "base/io/env_uv.h"
+#include "base/io/loop/env_uv.h"
 #include "base/service/client_auth.h"
 #include "tests/support/cases.h"
 #include "tests/support/check.h"

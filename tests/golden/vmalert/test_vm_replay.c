@@ -2,7 +2,7 @@
 // Replay: which pieces of the range are asked, and how many samples come of it.
 #include "base/core/alloc.h"
 #include "tests/golden/vmalert/rig.h"
-#include "vmalert/replay.h"
+#include "vmalert/replay/replay.h"
 
 struct query {
     struct list node;

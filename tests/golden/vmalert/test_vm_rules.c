@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #define BANNED_ALLOW_IMPURE
 #include "base/core/alloc.h"
-#include "rules/expr_check.h"
-#include "rules/group.h"
+#include "rules/group/group.h"
+#include "rules/syntax/expr_check.h"
 #include "tests/golden/vmalert/rig.h"
 
 // ---- identities --------------------------------------------------------------------------------

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whole files of unit tests: do they pass?
-#include "base/io/env_uv.h"
+#include "base/io/loop/env_uv.h"
 #include "tests/support/cases.h"
-#include "vmalert/rule_urls.h"
+#include "vmalert/load/rule_urls.h"
 #include "vmalert/tool/unittest.h"
 
 struct world {

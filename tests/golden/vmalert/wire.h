@@ -2,7 +2,7 @@
 // wire.h: a real server on loopback that answers as told and remembers what it was asked, and the
 // env that it and its clients live in.
 #pragma once
-#include "base/env.h"
+#include "base/env/env.h"
 #include "tests/support/cases.h"
 
 struct wire {

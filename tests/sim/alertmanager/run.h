@@ -6,7 +6,7 @@
 #pragma once
 #include "base/core/alloc.h"
 #include "base/core/budget.h"
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 #include "tests/sim/alertmanager/history.h"
 #include "tests/sim/sim_env.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Creates and deletes the plan's silences through the API.
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 #include "tests/sim/alertmanager/run.h"
 
 struct posted_silence {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Kubernetes' API as a script of answers: what is asked next, and when, after each mishap.
-#include "base/service/k8s/k8s_watch.h"
+#include "base/service/discovery/k8s/k8s_watch.h"
 #include "tests/sim/discovery/scene.h"
 
 #define ITEM   "{role: pod, api_server: '10.0.0.2:80'}"

@@ -2,7 +2,7 @@
 // The set of notifiers as a file, DNS and Consul want it, over hours of virtual time: what comes,
 // what goes, what stays while a server is ill.
 #include "base/core/alloc.h"
-#include "base/text/url.h"
+#include "base/text/web/url.h"
 #include "tests/sim/discovery/scene.h"
 
 // ---- the file ----------------------------------------------------------------------------------

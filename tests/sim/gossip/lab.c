@@ -2,7 +2,7 @@
 #include "tests/sim/gossip/lab.h"
 
 #include "base/core/alloc.h"
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 #include "gossip/cluster_internal.h"
 
 // ---- the replicated state ------------------------------------------------------------------

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // States with more records than a full state may hold.
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "gossip/cluster_internal.h"
 #include "tests/sim/gossip/lab.h"
 #include "tests/support/test_budget.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Replication between Tocsin peers: cursors, full states, priorities, queries, clocks and claims.
 #include "base/core/alloc.h"
-#include "base/text/cursor.h"
-#include "base/text/pb.h"
+#include "base/text/codec/cursor.h"
+#include "base/text/codec/pb.h"
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/session.h"
 #include "tests/sim/gossip/lab.h"

@@ -4,7 +4,7 @@
 #include <math.h>
 
 #include "base/core/alloc.h"
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 #include "gossip/cluster_internal.h"
 #include "tests/sim/lab/wire.h"
 

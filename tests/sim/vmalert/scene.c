@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/vmalert/scene.h"
 
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 
 // ---- the world around --------------------------------------------------------------------------
 

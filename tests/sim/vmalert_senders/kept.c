@@ -2,9 +2,9 @@
 // Remote write with a folder, under outages, crashes and bad disks. Each sample's timestamp is its
 // number, so that the storage knows exactly what it has got.
 #include "base/core/alloc.h"
-#include "base/service/spool_segment.h"
-#include "base/text/compress.h"
-#include "base/text/pb_wire.h"
+#include "base/service/disk/spool_segment.h"
+#include "base/text/codec/compress.h"
+#include "base/text/codec/pb_wire.h"
 #include "tests/sim/sim_env.h"
 #include "tests/sim/vmalert_senders/senders.h"
 #include "tests/support/check.h"

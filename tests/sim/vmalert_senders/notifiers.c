@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Alerts handed over to notifiers that are slow, silent or particular.
 #include "base/core/alloc.h"
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 #include "tests/sim/sim_env.h"
 #include "tests/sim/vmalert_senders/senders.h"
 #include "tests/support/check.h"

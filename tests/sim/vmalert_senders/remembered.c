@@ -2,12 +2,12 @@
 // Two vmalerts with one rule in front of one Alertmanager, which believes every alert that it is
 // sent, as upstream's does. A replica is blind while its queries fail.
 #include "base/core/alloc.h"
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 #include "tests/sim/sim_env.h"
 #include "tests/sim/vmalert_senders/senders.h"
 #include "tests/support/check.h"
 #include "vmalert/app.h"
-#include "vmalert/vmalert.h"
+#include "vmalert/wiring/vmalert.h"
 
 #define INTERVAL DUR_SECONDS(10)
 #define LIFETIME (4 * INTERVAL)

@@ -2,7 +2,7 @@
 // A whole vmalert with a long -rule.resendDelay: who missed an alert hears of it with the next
 // evaluation, the others when the delay is over.
 #include "base/core/alloc.h"
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 #include "tests/sim/sim_env.h"
 #include "tests/sim/vmalert_senders/senders.h"
 #include "tests/support/check.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/vmalert_shards/fleet.h"
 
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 
 #define SOURCE_IP   "10.0.0.10"
 #define NOTIFIER_IP "10.0.0.20"

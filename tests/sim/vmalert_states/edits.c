@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Editing, moving and removing rules: an alert resolves when the data says so, or when no rule can
 // produce it any more.
-#include "rules/group_state.h"
+#include "rules/group/group_state.h"
 #include "tests/sim/vmalert_states/scene.h"
 
 #define HOT(expr)          "{alert: Hot, expr: " expr ", for: 2m}"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A rule that is too large for the memory budget fails alone, keeps its alerts and recovers.
-#include "rules/group_state.h"
+#include "rules/group/group_state.h"
 #include "tests/sim/vmalert_states/scene.h"
 #include "tests/support/test_budget.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/core/alloc.h"
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 
 // ---- the world around --------------------------------------------------------------------------
 

@@ -6,7 +6,7 @@
 #include "tests/sim/sim_env.h"
 #include "tests/support/check.h"
 #include "vmalert/app.h"
-#include "vmalert/vmalert.h"
+#include "vmalert/wiring/vmalert.h"
 
 #define INTERVAL DUR_SECONDS(10)
 

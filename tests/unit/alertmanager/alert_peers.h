@@ -3,7 +3,7 @@
 //
 // All times are seconds since the test began, by the senders' clock. Monotonic clocks agree.
 #pragma once
-#include "alertmanager/alert_replica.h"
+#include "alertmanager/alerts/alert_replica.h"
 #include "base/core/alloc.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"

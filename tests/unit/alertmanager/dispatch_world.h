@@ -2,8 +2,8 @@
 // dispatch_world.h: a dispatcher in virtual time with the real pipeline behind it; an integration
 // made here.
 #pragma once
-#include "alertmanager/dispatch_internal.h"
-#include "alertmanager/muting.h"
+#include "alertmanager/dispatch/dispatch_internal.h"
+#include "alertmanager/dispatch/muting.h"
 #include "base/core/alloc.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"

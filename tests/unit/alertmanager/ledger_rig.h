@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // ledger_rig.h: a ledger over a real notification log, both without a disk.
 #pragma once
-#include "alertmanager/nflog_adapter.h"
-#include "notify/egress.h"
+#include "alertmanager/wiring/nflog_adapter.h"
+#include "notify/delivery/egress.h"
 #include "notify/ledger/ledger.h"
 
 struct ledger_rig {

@@ -11,11 +11,11 @@
 #include <fnmatch.h>
 
 #include "alertmanager/app.h"
-#include "alertmanager/metrics.h"
+#include "alertmanager/wiring/metrics.h"
 #include "base/model/httpconf.h"
 #include "base/text/encode.h"
-#include "base/text/json.h"
-#include "base/text/url.h"
+#include "base/text/json/json.h"
+#include "base/text/web/url.h"
 #include "tests/unit/alertmanager/api_world.h"
 
 #define RECEIVER_REQUESTS_MAX 256

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/states/alert_log.h"
 
-#include "alertmanager/alerts.h"
+#include "alertmanager/alerts/alerts.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/test_budget.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/alerts.h"
+#include "alertmanager/alerts/alerts.h"
 
-#include "alertmanager/alert_limit.h"
+#include "alertmanager/alerts/alert_limit.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 #include "tests/unit/alertmanager/alert_tools.h"

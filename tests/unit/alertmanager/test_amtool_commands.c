@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // amtool's commands against a server of the test's own.
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 #include "tests/unit/alertmanager/amtool_world.h"
 
 #define URL "--alertmanager.url=http://" TOOL_SERVER " "

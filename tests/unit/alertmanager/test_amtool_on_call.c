@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // amtool ack and amtool history, with responses that a real server rarely gives.
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 #include "tests/unit/alertmanager/amtool_world.h"
 
 #define TO    "--alertmanager.url=http://" TOOL_SERVER " --no-version-check --date.format=15:04:05 "

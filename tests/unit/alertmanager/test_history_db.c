@@ -4,7 +4,7 @@
 
 #include "alertmanager/history/history_db.h"
 #include "base/core/rand.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "tests/support/check.h"
 
 #define NOW       DUR_DAYS(20000)

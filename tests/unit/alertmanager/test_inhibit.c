@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/config/config.h"
-#include "alertmanager/inhibit.h"
+#include "alertmanager/dispatch/inhibit.h"
 
 #include <time.h>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/states/journal.h"
+#include "alertmanager/states/journal/journal.h"
 
 #include "base/core/arena.h"
-#include "base/service/frames.h"
-#include "base/text/pb.h"
+#include "base/service/disk/frames.h"
+#include "base/text/codec/pb.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/test_budget.h"

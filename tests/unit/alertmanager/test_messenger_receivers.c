@@ -2,7 +2,7 @@
 // How telegram, wechat, webex, msteams, msteamsv2 and sns are read, refused and printed, and how
 // the environment's words about AWS reach an attempt.
 #include "alertmanager/config/config.h"
-#include "notify/integrations/aws_environment.h"
+#include "notify/integrations/aws/aws_environment.h"
 #include "tests/unit/alertmanager/receiver_world.h"
 
 static struct config *load(struct fake_env *fake, const char *global, const char *kind,

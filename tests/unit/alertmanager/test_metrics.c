@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/metrics.h"
+#include "alertmanager/wiring/metrics.h"
 #include "tests/unit/alertmanager/api_world.h"
 
 static bool has_line(const struct api_world *w, const char *line)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/states/nflog.h"
 
-#include "alertmanager/nflog_adapter.h"
+#include "alertmanager/wiring/nflog_adapter.h"
 #include "base/core/rand.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "notify/ledger/ledger_wire.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"

@@ -3,7 +3,7 @@
 #include "alertmanager/states/nflog_wire.h"
 
 #include "base/core/alloc.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "tests/support/check.h"
 
 #define RECEIVER "\x12\x06\x0a\x01r\x12\x01w"

@@ -2,7 +2,7 @@
 // email_configs as they are read: what is inherited, refused and shown.
 #include "alertmanager/config/config.h"
 #include "base/model/tlsconf.h"
-#include "notify/integrations/email.h"
+#include "notify/integrations/email/email.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 

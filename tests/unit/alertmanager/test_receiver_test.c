@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // POST /api/v2/receivers/test: test messages.
-#include "alertmanager/receiver_test.h"
+#include "alertmanager/wiring/receiver_test.h"
 #include "tests/unit/alertmanager/receiver_world.h"
 
 #define CONFIG                                                                                     \

@@ -3,7 +3,7 @@
 
 #include "alertmanager/states/silence_wire.h"
 #include "base/core/rand.h"
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/state_records.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/states/snapshot.h"
+#include "alertmanager/states/journal/snapshot.h"
 
 #include "tests/support/check.h"
 

@@ -2,9 +2,9 @@
 // Template files, templated fields, and the zones that templates ask for.
 #include "alertmanager/config/field_check.h"
 #include "alertmanager/config/zones.h"
+#include "base/text/go/tzone.h"
 #include "base/text/gotpl/gotpl.h"
-#include "base/text/tzone.h"
-#include "notify/tplfuncs.h"
+#include "notify/templates/tplfuncs.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 

@@ -10,8 +10,8 @@
 //   attempt_rig_done(&r);
 #pragma once
 #include "base/core/alloc.h"
-#include "notify/integrations/attempt.h"
-#include "notify/tplfuncs.h"
+#include "notify/integrations/common/attempt.h"
+#include "notify/templates/tplfuncs.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 

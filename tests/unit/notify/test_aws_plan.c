@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Where credentials come from: each source, and which one wins.
-#include "notify/integrations/aws_plan.h"
+#include "notify/integrations/aws/aws_plan.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 

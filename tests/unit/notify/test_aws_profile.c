@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "notify/integrations/aws_profile.h"
+#include "notify/integrations/aws/aws_profile.h"
 #include "tests/support/check.h"
 
 #define CONFIG                                                                                     \

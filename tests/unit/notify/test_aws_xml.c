@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "notify/integrations/aws_xml.h"
+#include "notify/integrations/aws/aws_xml.h"
 #include "tests/support/check.h"
 
 static void check_text(const char *document, const char *name, const char *want)

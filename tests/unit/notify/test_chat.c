@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the services for team chat share; Mattermost, Rocket.Chat and Discord.
-#include "notify/integrations/chat.h"
+#include "notify/integrations/common/chat.h"
 
 #include "notify/integrations/discord.h"
 #include "notify/integrations/mattermost.h"

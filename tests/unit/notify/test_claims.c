@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Three members that want to tell the same, on one clock, with a network that can be cut.
-#include "notify/claims.h"
+#include "notify/delivery/claims.h"
 
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The record of what was decided: what is kept, what is counted, what goes.
-#include "notify/decisions.h"
+#include "notify/delivery/decisions.h"
 
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Mails: what is in them, and what keeps them from being sent.
-#include "notify/integrations/email.h"
+#include "notify/integrations/email/email.h"
 
 #include "base/model/httpconf.h"
 #include "base/model/tlsconf.h"

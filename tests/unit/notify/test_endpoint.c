@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "notify/integrations/endpoint.h"
+#include "notify/integrations/common/endpoint.h"
 
-#include "notify/integrations/answer.h"
+#include "notify/integrations/common/answer.h"
 #include "tests/support/check.h"
 
 static void paths_are_appended(void **state)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Addresses as people write them.
-#include "notify/integrations/mail_address.h"
+#include "notify/integrations/email/mail_address.h"
 
 #include "tests/support/check.h"
 

@@ -3,7 +3,7 @@
 #include "notify/integrations/telegram.h"
 
 #include "base/core/utf8.h"
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 #include "notify/integrations/telegram_html.h"
 #include "notify/integrations/webex.h"
 #include "notify/integrations/wechat.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Texts made fit for mail.
-#include "notify/integrations/mime.h"
+#include "notify/integrations/email/mime.h"
 
 #include "base/text/encode.h"
 #include "tests/support/check.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "notify/integrations/payload.h"
+#include "notify/integrations/common/payload.h"
 
 #include "notify/integrations/webhook.h"
 #include "tests/unit/notify/attempt_rig.h"

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // A flush from its tick to its end: turns, looks at the log, retries, texts.
 #include "base/core/alloc.h"
-#include "notify/delivery.h"
+#include "notify/delivery/delivery.h"
+#include "notify/delivery/mute.h"
+#include "notify/delivery/pipeline_internal.h"
 #include "notify/ledger/ledger_log.h"
-#include "notify/mute.h"
-#include "notify/pipeline_internal.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/test_budget.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a receiver's answer means, and how long to wait before the next try.
-#include "notify/retrier.h"
+#include "notify/integrations/common/retrier.h"
 
-#include "notify/backoff.h"
+#include "notify/delivery/backoff.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The vectors are AWS' own: its Signature Version 4 test suite, and the example of its IAM guide.
-#include "notify/integrations/sigv4.h"
+#include "notify/integrations/aws/sigv4.h"
 #include "tests/support/check.h"
 
 #define NOW DUR_SECONDS(1440938160) // 2015-08-30T12:36:00Z

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/slack.h"
 
-#include "notify/integrations/chat.h"
+#include "notify/integrations/common/chat.h"
 #include "tests/unit/notify/attempt_rig.h"
 
 #define WEBHOOK "http://chat/hooks/1"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who gets a slot, and in which order.
-#include "notify/slots.h"
+#include "notify/delivery/slots.h"
 
 #include "base/core/alloc.h"
 #include "tests/support/check.h"

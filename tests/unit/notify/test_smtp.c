@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The dialogue with a mail server, in every order and with every kind of end.
-#include "notify/integrations/smtp.h"
+#include "notify/integrations/email/smtp.h"
 
-#include "notify/integrations/smtp_reply.h"
+#include "notify/integrations/email/smtp_reply.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/fake_smtp.h"

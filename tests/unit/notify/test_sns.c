@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // sns: the message, the conversation with AWS that leads to it, and what becomes of answers.
-#include "notify/integrations/sns.h"
+#include "notify/integrations/aws/sns.h"
 
 #include "base/core/utf8.h"
 #include "base/model/httpconf.h"
-#include "base/text/url.h"
-#include "notify/integrations/aws_environment.h"
+#include "base/text/web/url.h"
+#include "notify/integrations/aws/aws_environment.h"
 #include "tests/unit/notify/attempt_rig.h"
 
 static struct aws_environment vars;

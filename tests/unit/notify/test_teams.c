@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Both ways into Microsoft Teams.
-#include "notify/integrations/teams.h"
+#include "notify/integrations/common/teams.h"
 
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 #include "notify/integrations/msteams.h"
 #include "notify/integrations/msteamsv2.h"
 #include "tests/unit/notify/attempt_rig.h"

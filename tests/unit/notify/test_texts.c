@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // texts.h and fit.h: what a message says when a template fails, or when it is too long.
-#include "notify/texts.h"
+#include "notify/templates/texts.h"
 
-#include "base/core/metrics.h"
 #include "base/core/utf8.h"
-#include "notify/fit.h"
+#include "base/metrics/metrics.h"
+#include "notify/templates/fit.h"
 #include "notify/truncate.h"
 #include "tests/support/test_budget.h"
 #include "tests/unit/notify/attempt_rig.h"

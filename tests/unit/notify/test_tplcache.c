@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "notify/tplcache.h"
+#include "notify/templates/tplcache.h"
 
-#include "notify/tplfuncs.h"
+#include "notify/templates/tplfuncs.h"
 #include "tests/support/check.h"
 #include "tests/unit/base/text/tpl_has.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Notification data as templates see it, the functions, the default templates.
-#include "notify/tplfuncs.h"
+#include "notify/templates/tplfuncs.h"
 
-#include "notify/tpldata.h"
-#include "notify/tpldefaults.h"
+#include "notify/templates/tpldata.h"
+#include "notify/templates/tpldefaults.h"
 #include "tests/support/check.h"
 
 static const struct label LABELS_A[] = {

@@ -5,8 +5,8 @@
 #include <math.h>
 
 #include "base/core/alloc.h"
-#include "rules/datasource.h"
-#include "rules/metricsql/eval.h"
+#include "rules/metricsql/eval/eval.h"
+#include "rules/query/datasource.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 

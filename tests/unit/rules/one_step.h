@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // one_step.h: operations on rules that vmalert spreads over several calls, as one call each.
 #pragma once
-#include "rules/alerting.h"
-#include "rules/group.h"
-#include "rules/recording.h"
+#include "rules/group/group.h"
+#include "rules/rule/alerting.h"
+#include "rules/rule/recording.h"
 
 static inline struct group *group_new(const struct rules_shared *shared,
                                       const struct group_hooks *hooks, struct rule_files *files,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Expressions of rules in the three languages.
-#include "rules/expr_check.h"
+#include "rules/syntax/expr_check.h"
 
-#include "rules/graphiteql.h"
-#include "rules/logsql_stats.h"
+#include "rules/syntax/graphiteql.h"
+#include "rules/syntax/logsql_stats.h"
 #include "tests/support/check.h"
 
 static void check_good(bool (*check)(str, struct err *), const char *text)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A group whose rule finds more than one loop turn may deal with.
-#include "rules/group.h"
-#include "rules/group_state.h"
+#include "rules/group/group.h"
+#include "rules/group/group_state.h"
 
 #include "base/core/alloc.h"
 #include "tests/support/check.h"

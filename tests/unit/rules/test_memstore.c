@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <math.h>
 
-#include "rules/metricsql/memstore.h"
+#include "rules/metricsql/eval/memstore.h"
 #include "rules/metricsql/metricsql.h"
 #include "tests/support/check.h"
 

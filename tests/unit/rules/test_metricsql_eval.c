@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <math.h>
 
-#include "rules/metricsql/eval.h"
-#include "rules/metricsql/gorand.h"
+#include "rules/metricsql/eval/eval.h"
+#include "rules/metricsql/eval/gorand.h"
 #include "tests/support/check.h"
 
 #define NOW_MS 1700000000000

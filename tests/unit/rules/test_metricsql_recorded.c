@@ -3,7 +3,7 @@
 #define BANNED_ALLOW_IMPURE // recorded.h reads files
 #include <math.h>
 
-#include "rules/metricsql/eval.h"
+#include "rules/metricsql/eval/eval.h"
 #include "tests/unit/recorded.h"
 
 #define DIRECTORY         "tests/unit/rules/recorded/"

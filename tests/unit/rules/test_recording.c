@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/recording.h"
+#include "rules/rule/recording.h"
 
 #include "base/core/alloc.h"
 #include "tests/support/check.h"

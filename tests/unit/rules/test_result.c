@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/result.h"
+#include "rules/query/result.h"
 
 #include "tests/support/check.h"
 

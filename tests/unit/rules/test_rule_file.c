@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/rule_file.h"
+#include "rules/file/rule_file.h"
 
 #include "tests/support/check.h"
 

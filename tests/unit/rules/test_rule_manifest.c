@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Files that were written for Kubernetes, Prometheus, Thanos or Mimir.
-#include "rules/expr_check.h"
-#include "rules/group.h"
+#include "rules/group/group.h"
+#include "rules/syntax/expr_check.h"
 #include "tests/support/check.h"
 
 #define RULES    "rules: [{alert: A, expr: up}]"

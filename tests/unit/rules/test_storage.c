@@ -2,9 +2,9 @@
 // What VictoriaMetrics makes of what it stores.
 #include <math.h>
 
-#include "rules/metricsql/storage_order.h"
-#include "rules/metricsql/stored_value.h"
-#include "rules/result.h"
+#include "rules/metricsql/eval/storage_order.h"
+#include "rules/metricsql/eval/stored_value.h"
+#include "rules/query/result.h"
 #include "tests/support/check.h"
 
 static void numbers_keep_so_many_digits(void **state)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/template.h"
+#include "rules/templates/template.h"
 
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"

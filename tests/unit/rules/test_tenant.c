@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/tenant.h"
+#include "rules/file/tenant.h"
 
-#include "rules/rule_file.h"
+#include "rules/file/rule_file.h"
 #include "tests/support/check.h"
 
 static void spellings(UNUSED void **state)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // vmalert's template functions and data.
-#include "rules/tplfuncs.h"
+#include "rules/templates/tplfuncs.h"
 
 #include "tests/support/check.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vmalert/datasource_http.h"
+#include "vmalert/datasource/datasource_http.h"
 
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vmalert/datasource_listing.h"
+#include "vmalert/datasource/datasource_listing.h"
 
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
-#include "vmalert/datasource_request.h"
+#include "vmalert/datasource/datasource_request.h"
 
 #define SUCCESS(rest) "{\"status\":\"success\"," rest "}"
 

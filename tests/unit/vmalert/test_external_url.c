@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vmalert/external_url.h"
+#include "vmalert/flags/external_url.h"
 
 #include "tests/support/check.h"
 

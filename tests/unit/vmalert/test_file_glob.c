@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vmalert/file_glob.h"
+#include "vmalert/load/file_glob.h"
 
 #include <fnmatch.h>
 
-#include "base/env.h"
+#include "base/env/env.h"
 #include "tests/support/check.h"
 
 // ---- a disk of names, whose glob knows what a shell's knows ------------------------------------

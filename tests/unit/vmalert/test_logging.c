@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vmalert/logging.h"
+#include "vmalert/wiring/logging.h"
 
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/support/check.h"
-#include "vmalert/net_flags.h"
+#include "vmalert/flags/net_flags.h"
 
 static void addresses_are_split_as_go_does(void **state)
 {

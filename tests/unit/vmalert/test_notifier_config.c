@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/service/sd_consul_internal.h"
+#include "base/service/discovery/sd_consul_internal.h"
 #include "vmalert/notifiers/notifier_config.h"
 
 #include "tests/support/check.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vmalert/options.h"
+#include "vmalert/flags/options.h"
 
 #include "tests/support/check.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vmalert/options_auth.h"
+#include "vmalert/flags/options_auth.h"
 
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
-#include "vmalert/options.h"
+#include "vmalert/flags/options.h"
 
 struct parsed {
     struct fake_env fake;

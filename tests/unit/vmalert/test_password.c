@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vmalert/password.h"
+#include "vmalert/flags/password.h"
 
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vmalert/push_metrics.h"
+#include "vmalert/flags/push_metrics.h"
 
 #include "tests/support/check.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vmalert/query_body.h"
+#include "vmalert/datasource/query_body.h"
 
 #include "tests/support/check.h"
 #include "tests/support/test_budget.h"

@@ -2,7 +2,7 @@
 #include "base/core/alloc.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
-#include "vmalert/replay.h"
+#include "vmalert/replay/replay.h"
 
 #define INTERVAL DUR_MINUTES(1)
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/hash.h"
-#include "base/text/cursor.h"
+#include "base/text/codec/cursor.h"
 #include "tests/support/check.h"
 #include "vmalert/cluster/report.h"
 

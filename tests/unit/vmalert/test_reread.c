@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vmalert/reread.h"
+#include "vmalert/load/reread.h"
 
 #include "base/core/alloc.h"
 #include "tests/support/check.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
-#include "vmalert/rule_urls.h"
+#include "vmalert/load/rule_urls.h"
 #include "vmalert/tool/unittest.h"
 
 #define RULES                                                                                      \

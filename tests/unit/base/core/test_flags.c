@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/core/flags.h"
+#include "base/flags/flags.h"
 
 #include "tests/support/check.h"
 

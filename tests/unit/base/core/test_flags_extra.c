@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/core/flags_extra.h"
+#include "base/flags/flags_extra.h"
 #include "tests/support/check.h"
 
 static struct flag_strs files;

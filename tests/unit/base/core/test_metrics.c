@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/core/metrics.h"
+#include "base/metrics/metrics.h"
 
 #include <math.h>
 

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "base/core/alloc.h"
-#include "base/io/io.h"
+#include "base/io/loop/io.h"
 #include "tests/support/check.h"
 
 #define LOOP_TIMEOUT DUR_SECONDS(60) // generous: sanitizers on a busy machine

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Clients that take all descriptors, or all places: the servers go on.
-#include "base/io/accept.h"
+#include "base/io/net/accept.h"
 
 #include <errno.h>
 #include <fcntl.h>

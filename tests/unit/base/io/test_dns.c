@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/io/dns.h"
+#include "base/io/dns/dns.h"
 
 #include <dirent.h>
 #include <fcntl.h>
 
-#include "base/io/dns_lookup.h"
+#include "base/io/dns/dns_lookup.h"
 #include "tests/unit/base/io/web.h"
 
 // ---- a name server on loopback -------------------------------------------------------------

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/io/files.h"
+#include "base/io/files/files.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #define BANNED_ALLOW_IMPURE // files and variables are written for the client to read
-#include "base/io/http_client_internal.h"
+#include "base/io/http_client/http_client_internal.h"
 
 #include <gnutls/abstract.h>
 
 #include "base/text/encode.h"
-#include "base/text/json.h"
+#include "base/text/json/json.h"
 #include "tests/unit/base/io/secure_server.h"
 #include "tests/unit/base/io/web.h"
 

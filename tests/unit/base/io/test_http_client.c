@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/io/http_client.h"
+#include "base/io/http_client/http_client.h"
 
 #include <poll.h>
 
-#include "base/io/http_url.h"
+#include "base/io/http_client/http_url.h"
 #include "tests/support/test_budget.h"
 #include "tests/unit/base/io/web.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/io/http_exchange.h"
+#include "base/io/http_server/http_exchange.h"
 
 #include <malloc.h>
 

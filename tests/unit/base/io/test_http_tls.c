@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #define BANNED_ALLOW_IMPURE // files are written for the client to read
 // Trust: whose servers are believed, by which name, and who the client says it is.
-#include "base/io/http_client_internal.h"
+#include "base/io/http_client/http_client_internal.h"
 #include "tests/unit/base/io/secure_server.h"
 #include "tests/unit/base/io/web.h"
 

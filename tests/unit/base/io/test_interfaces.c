@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/io/interfaces.h"
+#include "base/io/net/interfaces.h"
 #include "tests/support/check.h"
 
 static void loopback_is_there(void **state)

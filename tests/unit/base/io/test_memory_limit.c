@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #define BANNED_ALLOW_IMPURE
-#include "base/io/memory_limit.h"
+#include "base/io/process/memory_limit.h"
 
 #include "tests/unit/base/io/loop.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/io/process_metrics.h"
+#include "base/io/process/process_metrics.h"
 
 #include "tests/support/check.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The PROXY protocol: the header itself, and a server behind a load balancer that sends it.
 #define BANNED_ALLOW_IMPURE
-#include "base/io/proxy_header.h"
+#include "base/io/http_server/proxy_header.h"
 
 #include <arpa/inet.h>
 #include <sys/socket.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plain stream that goes on with TLS: what is said before, during and behind the change.
-#include "base/io/tls.h"
+#include "base/io/tls/tls.h"
 #include "tests/support/certs.h"
 #include "tests/unit/base/io/loop.h"
 

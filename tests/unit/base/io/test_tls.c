@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // TLS streams on loopback: who is let in, who is not, and what becomes of the bytes.
 #define BANNED_ALLOW_IMPURE // files are written behind the environment's back
-#include "base/io/tls.h"
+#include "base/io/tls/tls.h"
 #include "tests/support/certs.h"
 #include "tests/unit/base/io/loop.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // One TLS conversation as a client, with a server of GnuTLS in memory.
-#include "base/io/tls.h"
+#include "base/io/tls/tls.h"
 #include "tests/support/certs.h"
 #include "tests/unit/base/io/loop.h"
 

@@ -3,7 +3,7 @@
 #define BANNED_ALLOW_IMPURE // the environment and files are set for the store to read
 #include <sys/stat.h>
 
-#include "base/io/tls_trust.h"
+#include "base/io/tls/tls_trust.h"
 #include "base/model/tlsconf.h"
 #include "tests/unit/base/io/secure_server.h"
 #include "tests/unit/base/io/web.h"

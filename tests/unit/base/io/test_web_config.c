@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Access to the HTTP server: users, TLS, the rate limit and the headers added to responses.
 #define BANNED_ALLOW_IMPURE // files are written behind the environment's back
-#include "base/io/web_config.h"
+#include "base/io/http_server/web_config.h"
 
 #include <crypt.h>
 

@@ -3,7 +3,7 @@
 #pragma once
 #include <snappy-c.h>
 
-#include "base/text/compress.h"
+#include "base/text/codec/compress.h"
 
 static inline bool snappy_decompress(str data, size_t bytes_max, struct buf *out, struct err *err)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/aead.h"
+#include "base/text/codec/aead.h"
 
 #include "tests/support/check.h"
 

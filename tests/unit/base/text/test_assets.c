@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/assets.h"
+#include "base/text/web/assets.h"
 #include "tests/support/check.h"
 
 static void what_is_not_there_is_null(void **state)

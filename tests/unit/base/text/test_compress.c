@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/compress.h"
+#include "base/text/codec/compress.h"
 #include "tests/support/check.h"
 #include "tests/unit/base/text/snappy_decompress.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/digest.h"
+#include "base/text/codec/digest.h"
 #include "base/text/encode.h"
 #include "tests/support/check.h"
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/gofmt.h"
+#include "base/text/go/gofmt.h"
 
 #include <math.h>
 
 #include "base/core/rand.h"
-#include "base/text/humanize.h"
-#include "base/text/titlecase.h"
+#include "base/text/go/humanize.h"
+#include "base/text/go/titlecase.h"
 #include "tests/support/check.h"
 
 static void check_f64(double v, char format, int prec, const char *want)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/gotime.h"
+#include "base/text/go/gotime.h"
 #include "tests/support/check.h"
 
 static void check_format(const struct gotime *t, const char *layout, const char *want)

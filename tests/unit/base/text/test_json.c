@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <math.h>
 
-#include "base/text/json.h"
-#include "base/text/json_writer.h"
+#include "base/text/json/json.h"
+#include "base/text/json/json_writer.h"
 #include "tests/support/check.h"
 #include "tests/support/json_oracle.h"
 

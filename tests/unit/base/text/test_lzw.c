@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/lzw.h"
+#include "base/text/codec/lzw.h"
 
 #include "base/core/alloc.h"
 #include "base/core/rand.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/msgpack.h"
+#include "base/text/codec/msgpack.h"
 
 #include "tests/support/check.h"
 

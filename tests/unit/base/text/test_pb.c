@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Messages themselves are tested where their types are.
-#include "base/text/pb.h"
+#include "base/text/codec/pb.h"
 
 #include "tests/support/check.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/pb_wire.h"
+#include "base/text/codec/pb_wire.h"
 
 #include "tests/support/check.h"
 

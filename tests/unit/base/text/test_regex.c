@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/arena.h"
-#include "base/text/regex.h"
-#include "base/text/regex_fast.h"
+#include "base/text/regex/regex.h"
+#include "base/text/regex/regex_fast.h"
 #include "tests/support/check.h"
 
 static struct regex *compiled(str pattern, enum regex_anchor anchor)

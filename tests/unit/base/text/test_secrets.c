@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/secrets.h"
-#include "base/text/shown_url.h"
-#include "base/text/url.h"
+#include "base/text/web/secrets.h"
+#include "base/text/web/shown_url.h"
+#include "base/text/web/url.h"
 #include "tests/support/check.h"
 
 static void a_secret_is_masked_in_every_encoding(UNUSED void **state)

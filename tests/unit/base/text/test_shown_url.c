@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/shown_url.h"
+#include "base/text/web/shown_url.h"
 
 #include "tests/support/check.h"
 

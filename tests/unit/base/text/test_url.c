@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/url.h"
+#include "base/text/web/url.h"
 #include "tests/support/check.h"
 
 static struct url parsed(str text, struct arena *mem)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text/gzip.h"
+#include "base/text/codec/gzip.h"
 #include "base/trace/tracer_internal.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/alerts/alert_history.h"
+
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+#include "base/core/invariant.h"
+
+struct item {
+    uint64_t fingerprint;
+    time_ns tombstone_until; // TIME_UNSET: the store has the alert
+    struct alert_history history;
+};
+
+static time_ns implied_version(const struct alert *a)
+{
+    return MIN(a->starts_at.t, a->updated_at);
+}
+
+struct alert_history alert_history_implied(const struct alert *a)
+{
+    struct alert_history h = {
+        .version = a ? implied_version(a) : TIME_UNSET,
+        .phase = PHASE_FIRING,
+        .resolved_at = TIME_UNSET,
+        .promised_until = TIME_UNSET,
+        .resolution_seen_at = TIME_UNSET,
+        .remembered_until = TIME_UNSET,
+    };
+    if (a && alert_is_resolution(a)) {
+        h.phase = PHASE_RESOLVED;
+        h.resolved_at = a->ends_at.t;
+        h.resolution_seen_at = a->updated_at;
+    }
+    return h;
+}
+
+bool alert_history_is_implied(const struct alert_history *h, const struct alert *a)
+{
+    return h->phase == PHASE_FIRING && h->version == implied_version(a) && h->clock_shift == 0 &&
+           h->resolved_at == TIME_UNSET && h->remembered_until == TIME_UNSET &&
+           !alert_is_resolution(a);
+}
+
+// ---- the stored histories ----------------------------------------------------------------------
+
+static bool has_fingerprint(const void *item, const void *fingerprint)
+{
+    return ((const struct item *)item)->fingerprint == *(const uint64_t *)fingerprint;
+}
+
+static struct item *find(const struct alert_histories *all, uint64_t fingerprint)
+{
+    if (all->items.count == 0)
+        return NULL;
+    return map_find(&all->items, hash_mix(fingerprint, all->seed), has_fingerprint, &fingerprint);
+}
+
+static void set_tombstone(struct alert_histories *all, struct item *item, time_ns until)
+{
+    tally_subtract(all->tombstone_count, item->tombstone_until != TIME_UNSET);
+    all->tombstone_count += until != TIME_UNSET;
+    item->tombstone_until = until;
+}
+
+static void remove_item(struct alert_histories *all, struct item *item)
+{
+    set_tombstone(all, item, TIME_UNSET);
+    map_remove_item(&all->items, hash_mix(item->fingerprint, all->seed), item);
+    mem_free(item);
+}
+
+void alert_histories_done(struct alert_histories *all)
+{
+    map_walk_end(&all->gc_walk);
+    map_each (struct item, item, &all->items)
+        mem_free(item);
+    map_done(&all->items);
+}
+
+const struct alert_history *alert_histories_find(const struct alert_histories *all,
+                                                 const struct labels *labels)
+{
+    const struct item *item = find(all, labels->fingerprint);
+    return item ? &item->history : NULL;
+}
+
+void alert_histories_put(struct alert_histories *all, const struct labels *labels,
+                         const struct alert_history *h)
+{
+    struct item *item = find(all, labels->fingerprint);
+    if (!item) {
+        item = mem_new(struct item);
+        *item = (struct item){.fingerprint = labels->fingerprint, .tombstone_until = TIME_UNSET};
+        map_insert(&all->items, hash_mix(item->fingerprint, all->seed), item);
+    }
+    set_tombstone(all, item, TIME_UNSET);
+    item->history = *h;
+}
+
+void alert_histories_remove(struct alert_histories *all, const struct labels *labels)
+{
+    struct item *item = find(all, labels->fingerprint);
+    if (item)
+        remove_item(all, item);
+}
+
+// A copy on some disk counts until the endsAt that the resolution cut short.
+void alert_histories_drop_alert(struct alert_histories *all, const struct labels *labels,
+                                time_ns now)
+{
+    struct item *item = find(all, labels->fingerprint);
+    if (!item)
+        return;
+    if (item->history.phase != PHASE_RESOLVED) {
+        remove_item(all, item);
+        return;
+    }
+    set_tombstone(all, item,
+                  CLAMP(item->history.promised_until, add_saturated(now, TOMBSTONE_KEPT_MIN),
+                        add_saturated(now, TOMBSTONE_KEPT_MAX)));
+}
+
+void alert_histories_forget_clock_lag(struct alert_histories *all)
+{
+    map_each (struct item, item, &all->items)
+        item->history.clock_lag = 0;
+}
+
+bool alert_histories_gc(struct alert_histories *all, size_t count, time_ns now)
+{
+    size_t tombstones_max = all->tombstones_max ? all->tombstones_max : TOMBSTONES_MAX;
+    for (size_t i = 0; i < count; i++) {
+        struct item *item = map_walk_next(&all->items, &all->gc_walk);
+        if (!item)
+            return true;
+        if (item->tombstone_until == TIME_UNSET)
+            continue;
+        bool is_evicted = item->tombstone_until > now && all->tombstone_count > tombstones_max;
+        all->evicted += is_evicted;
+        if (is_evicted || item->tombstone_until <= now)
+            remove_item(all, item);
+    }
+    return false;
+}

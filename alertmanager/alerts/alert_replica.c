@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/alerts/alert_replica.h"
+
+#include "alertmanager/states/alert_wire.h"
+#include "base/text/codec/cursor.h"
+
+#define FORMAT 1
+
+enum {
+    FLAG_ONLY_COMPARED = 1,
+    FLAG_REMEMBERED = 2,
+    FLAG_EXPIRED = 4,
+    FLAG_RESOLUTION = 8, // the times of a resolution follow
+    // 16 is written by earlier releases only
+    FLAG_ROLLOUT = 32,
+    FLAGS_KNOWN = 63,
+};
+
+// ---- encoding ----------------------------------------------------------------------------------
+
+static void put_time(struct buf *out, int64_t t)
+{
+    buf_put(out, str_from(&t, sizeof(t)));
+}
+
+static uint8_t flags_of(const struct alert_replica *r)
+{
+    const struct alert *a = r->alert;
+    const struct alert_history *h = &r->history;
+    return (r->is_only_compared ? FLAG_ONLY_COMPARED : 0) | (r->is_rollout ? FLAG_ROLLOUT : 0) |
+           (a->is_remembered ? FLAG_REMEMBERED : 0) | (a->has_expired ? FLAG_EXPIRED : 0) |
+           (h->resolution_seen_at != TIME_UNSET ? FLAG_RESOLUTION : 0);
+}
+
+void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct buf *out)
+{
+    const struct alert_history *h = &r->history;
+    const uint8_t head[] = {FORMAT, flags_of(r), (uint8_t)h->phase};
+    struct alert posted = *r->alert;
+    posted.is_restored = false;
+    posted.ends_at.t = alert_posted_end(r->alert, h);
+    buf_put(out, str_from(head, sizeof(head)));
+    put_time(out, (int64_t)r->routes);
+    put_time(out, epoch);
+    put_time(out, h->version);
+    put_time(out, h->clock_shift);
+    buf_put_uvarint(out, posted.age_ms);
+    if (head[1] & FLAG_RESOLUTION) {
+        put_time(out, h->resolved_at);
+        put_time(out, h->promised_until);
+        put_time(out, TIME_UNSET); // unused
+        put_time(out, h->resolution_seen_at);
+        put_time(out, 0); // unused
+    }
+    alert_record_encode(&posted, r->recipients, out); // earlier releases ignore a replica's number
+}
+
+// ---- decoding ----------------------------------------------------------------------------------
+
+static int64_t take_time(struct cursor *c)
+{
+    return (int64_t)cursor_u64le(c);
+}
+
+static time_ns take_arrival(struct cursor *c, dur_ns skew, time_ns now)
+{
+    time_ns at = take_time(c);
+    return at == TIME_UNSET ? at : MIN(add_saturated(at, skew), now);
+}
+
+static void take_resolution(struct cursor *c, dur_ns skew, time_ns now, struct alert_history *h)
+{
+    h->resolved_at = take_time(c);
+    h->promised_until = take_time(c);
+    take_time(c);
+    h->resolution_seen_at = take_arrival(c, skew, now);
+    take_time(c);
+}
+
+// Where the clocks agree, endsAt stays the sender's to the nanosecond. An alert that was over when
+// it reached the writer is over here too.
+static void move_to_our_clock(struct alert *a, struct alert_history *h, dur_ns skew, time_ns now)
+{
+    bool was_over =
+        h->phase == PHASE_RESOLVED || add_saturated(a->ends_at.t, h->clock_shift) <= a->updated_at;
+    if (now < h->resolved_at && h->resolved_at < h->promised_until)
+        h->clock_lag = sub_saturated(0, skew);
+    h->clock_shift = add_saturated(h->clock_shift, skew);
+    if (was_over || (h->clock_shift > -CLOCK_TOLERANCE && h->clock_shift < CLOCK_TOLERANCE))
+        h->clock_shift = 0;
+    a->updated_at = MIN(add_saturated(a->updated_at, skew), now);
+    a->ends_at.t = add_saturated(a->ends_at.t, h->clock_shift);
+    if (was_over && a->ends_at.t <= now)
+        a->updated_at = MAX(a->updated_at, a->ends_at.t);
+    else if (was_over)
+        a->ends_at.t = a->updated_at;
+}
+
+bool alert_replica_decode(const struct alert_replica_reader *reader, str record,
+                          struct alert_replica *ret, struct err *err)
+{
+    if (record.n > ALERT_REPLICA_BYTES_MAX)
+        return err_set(err, ERR_LIMIT, "replicated alert is larger than %zu bytes",
+                       ALERT_REPLICA_BYTES_MAX);
+    struct cursor c = cursor_from(record);
+    uint8_t format = cursor_u8(&c), flags = cursor_u8(&c), phase = cursor_u8(&c);
+    if (!c.failed && (format != FORMAT || flags & ~FLAGS_KNOWN || phase > PHASE_FIRING))
+        return err_set(err, ERR_UNSUPPORTED, "replicated alert has an unknown format");
+    struct alert_history h = alert_history_implied(NULL);
+    uint64_t routes = cursor_u64le(&c);
+    dur_ns skew = sub_saturated(reader->epoch, take_time(&c));
+    h.phase = phase == PHASE_RESOLVED ? PHASE_RESOLVED : PHASE_FIRING;
+    h.version = take_time(&c);
+    h.clock_shift = take_time(&c);
+    uint64_t age_ms = cursor_uvarint(&c);
+    if (flags & FLAG_RESOLUTION)
+        take_resolution(&c, skew, reader->now, &h);
+
+    struct alert_record r;
+    if (!alert_record_decode(cursor_rest(&c), reader->scratch, &r, err))
+        return false;
+    if (r.is_removed || h.version == TIME_UNSET || r.draft.starts_at.t == TIME_UNSET ||
+        (h.phase == PHASE_RESOLVED && h.resolved_at == TIME_UNSET))
+        return err_set(err, ERR_SYNTAX, "malformed replicated alert");
+    struct labels *labels = alert_draft_labels(reader->labels, &r.draft);
+    const struct alert *known = reader->alerts ? alerts_find(reader->alerts, labels) : NULL;
+    struct alert *a = alert_new_after(known, labels, &r.draft, r.updated_at);
+    a->is_replica = true;
+    a->is_remembered = (flags & FLAG_REMEMBERED) != 0;
+    a->has_expired = (flags & FLAG_EXPIRED) != 0;
+    a->age_ms = (uint32_t)MIN(age_ms, (uint64_t)ALERT_AGE_MS_MAX);
+    move_to_our_clock(a, &h, skew, reader->now);
+    *ret = (struct alert_replica){
+        a, h, routes, flags & FLAG_ONLY_COMPARED, flags & FLAG_ROLLOUT, r.number};
+    return true;
+}

@@ -1,0 +1,298 @@
+// SPDX-License-Identifier: Apache-2.0
+// Changes of alerts on their way to the peers, and from them.
+#include "alertmanager/alerts/alert_replica.h"
+#include "alertmanager/alerts/alert_replication_internal.h"
+#include "base/core/alloc.h"
+#include "base/text/codec/pb.h"
+
+// Annotations that show a value change with every resend. Beyond this rate they reach the peers
+// with the next query, unless that is far away.
+#define TEXTS_PER_SECOND_MAX 100
+#define TEXTS_LIFETIME_MAX   DUR_MINUTES(10)
+
+#define LOG_INTERVAL DUR_HOURS(1) // of each warning
+
+static bool may_log(const struct alert_replication *r, mono_ns *logged_at)
+{
+    mono_ns now = env_mono(r->opt.env);
+    if (*logged_at != 0 && now - *logged_at < LOG_INTERVAL)
+        return false;
+    *logged_at = now;
+    return true;
+}
+
+static bool is_rollout(const struct alert_replication *r)
+{
+    return env_mono(r->opt.env) < r->routing.rollout_until;
+}
+
+// ---- to the peers ------------------------------------------------------------------------------
+
+enum record_form {
+    WHOLE,
+    FOR_COMPARISON,
+    WITHOUT_ANNOTATIONS,
+    FOR_QUERY, // whole, or without annotations if it would exceed QUERY_RECORD_BYTES_MAX
+};
+
+// Into r->record. Empty: the record exceeds ALERT_REPLICA_BYTES_MAX.
+static str encode_as(struct alert_replication *r, const struct alert *a, enum record_form form)
+{
+    static struct labels none;
+    struct alert_restored copy =
+        a->is_restored ? *alert_restored(a) : (struct alert_restored){.alert = *a};
+    if (form == WITHOUT_ANNOTATIONS)
+        copy.alert.annotations = &none;
+    const struct alert_replica replica = {
+        .alert = &copy.alert,
+        .history = alerts_history(r->opt.alerts, a),
+        .routes = r->routing.routes,
+        .recipients = r->routing.recipients,
+        .is_only_compared = a->is_restored || form != WHOLE,
+        .is_rollout = is_rollout(r),
+    };
+    buf_clear(&r->record);
+    alert_replica_encode(&replica, env_epoch(r->opt.env), &r->record);
+    return r->record.is_full ? S("") : buf_str(&r->record);
+}
+
+// Empty: the alert is too large, also if only its queries would be.
+static str encode(struct alert_replication *r, const struct alert *a, enum record_form form)
+{
+    str record = encode_as(r, a, form == FOR_QUERY ? WHOLE : form);
+    if (record.n > QUERY_RECORD_BYTES_MAX) {
+        record = encode_as(r, a, WITHOUT_ANNOTATIONS);
+        if (record.n > QUERY_RECORD_BYTES_MAX)
+            record = S("");
+        else if (form != FOR_QUERY)
+            record = encode_as(r, a, form);
+    }
+    r->stats.too_large += record.n == 0;
+    if (record.n == 0 && may_log(r, &r->too_large_logged_at))
+        log_warn(&r->opt.env->log, "An alert is too large to be replicated",
+                 LOG_STR("alertname", alert_name(a)));
+    return record;
+}
+
+static bool put_record(str record, struct buf *out)
+{
+    if (record.n > 0)
+        pb_put_record(out, record);
+    return record.n > 0;
+}
+
+bool replication_put_query_record(struct alert_replication *r, const struct alert *a,
+                                  struct buf *out)
+{
+    return put_record(encode(r, a, FOR_QUERY), out);
+}
+
+// except: NULL, or the peer that has it already.
+static void send_alert(struct alert_replication *r, const struct alert *a, enum record_form form,
+                       const struct channel_source *except)
+{
+    buf_clear(&r->framed);
+    if (channel_peer_count(r->channel) <= (except != NULL) ||
+        !put_record(encode(r, a, form), &r->framed))
+        return;
+    r->stats.sent++;
+    if (except)
+        channel_relay(r->channel, buf_str(&r->framed), except);
+    else
+        channel_broadcast(r->channel, buf_str(&r->framed));
+}
+
+static bool may_send_texts(struct alert_replication *r, const struct alert *a)
+{
+    mono_ns second = env_mono(r->opt.env) / DUR_SECONDS(1);
+    if (second != r->texts_second) {
+        r->texts_second = second;
+        r->texts_sent = 0;
+    }
+    return sub_saturated(a->ends_at.t, a->updated_at) > TEXTS_LIFETIME_MAX ||
+           r->texts_sent++ < TEXTS_PER_SECOND_MAX;
+}
+
+static bool is_resend_needed(struct alert_replication *r, const struct alert *known,
+                             const struct alert *a)
+{
+    if (!known || alert_is_resolution(a))
+        return false;
+    dur_ns left = sub_saturated(known->ends_at.t, a->updated_at);
+    return left < EXPIRY_QUERIED_WITHIN || alert_outlasts(a, known) ||
+           (a->annotations != known->annotations && may_send_texts(r, a));
+}
+
+static void on_post(void *owner, const struct alert *known, const struct alert *a,
+                    enum post_effect effect)
+{
+    struct alert_replication *r = owner;
+    // The resolution of an unknown alert may end a peer's restored copy. Peers do not take it
+    // otherwise: to a clock that is ahead, a firing report looks like a resolution.
+    if (effect == POST_RESENT && !known)
+        send_alert(r, a, FOR_COMPARISON, NULL);
+    if (effect == POST_RESENT && !is_resend_needed(r, known, a))
+        return;
+    expiry_check_again(r, a);
+    send_alert(r, a, WHOLE, NULL);
+}
+
+static bool next_record(void *owner, struct map_walk *walk, struct channel_record *ret)
+{
+    struct alert_replication *r = owner;
+    const struct alert *a = alerts_next(r->opt.alerts, &walk->at);
+    if (a)
+        *ret = (struct channel_record){encode(r, a, WHOLE), a->updated_at};
+    return a != NULL;
+}
+
+// ---- from the peers ----------------------------------------------------------------------------
+
+struct incoming {
+    const struct channel_source *from;
+    struct buf *response; // NULL: the records are no query
+    size_t changed;
+};
+
+// During a rollout, an alert that the peers already share stays shared. Peers whose routes differ
+// for longer serve different senders, and one must not keep the other's alerts from expiring.
+static bool is_routed_alike(const struct alert_replication *r, const struct alert_replica *replica,
+                            const struct alert *known)
+{
+    if (replica->routes == r->routing.routes && (replica->recipients == r->routing.recipients ||
+                                                 replica->recipients == RECIPIENTS_NOT_SENT))
+        return true;
+    return (replica->is_rollout || is_rollout(r)) && known &&
+           (known->is_replica || known->starts_at.t == replica->alert->starts_at.t);
+}
+
+static bool may_take(const struct alert_replica *replica, const struct alert *known)
+{
+    if (!replica->is_only_compared)
+        return true;
+    return known && known->is_restored && !alert_is_resolution(known) &&
+           alert_is_resolution(replica->alert) && replica->alert->updated_at > known->updated_at;
+}
+
+static void merge_replica(struct alert_replication *r, struct incoming *in,
+                          const struct alert_replica *replica)
+{
+    defer(labels_unref_p) struct labels *labels = labels_ref(replica->alert->labels);
+    const struct alert *known = alerts_find(r->opt.alerts, labels);
+    bool is_alike = is_routed_alike(r, replica, known);
+    if (!is_alike && may_log(r, &r->other_routes_logged_at))
+        log_info(&r->opt.env->log,
+                 "Alerts are not replicated from a peer with other routes or destinations",
+                 LOG_STR("peer", in->from->peer));
+    enum replica_effect effect;
+    if (!alerts_merge(r->opt.alerts, replica->alert, &replica->history,
+                      is_alike && may_take(replica, known), &effect)) {
+        r->stats.over_limit++;
+        return;
+    }
+    const struct alert *a = alerts_find(r->opt.alerts, labels);
+    bool is_taken = effect == REPLICA_TAKEN || effect == REPLICA_AMENDED;
+    ++*(is_taken ? &r->stats.taken : is_alike ? &r->stats.known : &r->stats.other_routes);
+    if (is_taken) {
+        in->changed++;
+        expiry_check_again(r, a);
+        send_alert(r, a, WHOLE, effect == REPLICA_TAKEN ? in->from : NULL);
+    } else if (effect != REPLICA_KNOWN && in->response) {
+        put_record(encode(r, a, WHOLE), in->response);
+    } else if (effect == REPLICA_OUTDATED) {
+        send_alert(r, a, WHOLE, NULL);
+    }
+}
+
+// A bad record is dropped, and the others count.
+static bool merge_records(struct alert_replication *r, struct incoming *in, str records,
+                          struct err *err)
+{
+    const struct alert_replica_reader reader = {
+        .labels = r->opt.labels,
+        .alerts = r->opt.alerts,
+        .scratch = &r->scratch,
+        .now = env_now(r->opt.env),
+        .epoch = add_saturated(env_epoch(r->opt.env), in->from->clock_offset),
+    };
+    uint64_t malformed = r->stats.malformed;
+    alerts_follow_clock(r->opt.alerts);
+    expiry_start(r); // the peer may have gained the capability without a change of the members
+    enum pb_record framing;
+    str record;
+    while ((framing = pb_take_record(&records, records.n, &record, err)) == PB_RECORD) {
+        struct alert_replica replica;
+        arena_clear(&r->scratch);
+        if (alert_replica_decode(&reader, record, &replica, err))
+            merge_replica(r, in, &replica);
+        else
+            r->stats.malformed++;
+    }
+    r->stats.malformed += framing == PB_MALFORMED;
+    return r->stats.malformed == malformed;
+}
+
+static bool on_records(void *owner, const struct channel_source *from, str records,
+                       size_t *ret_changed, struct err *err)
+{
+    struct incoming in = {.from = from};
+    bool is_valid = merge_records(owner, &in, records, err);
+    *ret_changed = in.changed;
+    return is_valid;
+}
+
+static void on_query(void *owner, const struct channel_source *from, str records,
+                     struct buf *response)
+{
+    merge_records(owner, &(struct incoming){.from = from, .response = response}, records, NULL);
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+static void on_members(void *owner)
+{
+    struct alert_replication *r = owner;
+    if (channel_peer_count(r->channel) > 0)
+        expiry_start(r);
+    else
+        expiry_stop(r);
+}
+
+struct alert_replication *alert_replication_new(const struct alert_replication_options *opt)
+{
+    static const struct channel_ops OPS = {next_record, on_records, on_query};
+    struct alert_replication *r = mem_new(struct alert_replication);
+    r->opt = *opt;
+    routing_init(r);
+    r->record.max = ALERT_REPLICA_BYTES_MAX;
+    r->channel = cluster_channel(opt->cluster, &(struct channel_options){
+                                                   .key = S("alr"),
+                                                   .priority = CHANNEL_LOW,
+                                                   .capability = CHANNEL_ALERTS,
+                                                   .ops = &OPS,
+                                                   .owner = r,
+                                               });
+    r->watch = (struct cluster_watch){.on_members = on_members, .owner = r};
+    cluster_watch(opt->cluster, &r->watch);
+    alerts_on_post(opt->alerts, on_post, r);
+    return r;
+}
+
+void alert_replication_free(struct alert_replication *r)
+{
+    if (!r)
+        return;
+    cluster_unwatch(&r->watch);
+    alerts_on_post(r->opt.alerts, NULL, NULL);
+    expiry_stop(r);
+    routing_done(r);
+    buf_done(&r->record);
+    buf_done(&r->framed);
+    arena_done(&r->scratch);
+    mem_free(r);
+}
+
+const struct alert_replication_stats *alert_replication_stats(const struct alert_replication *r)
+{
+    return &r->stats;
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+// Queries before an expiry. Each round asks the peers about the alerts that are due, in batches,
+// and then lets the store believe the expiries up to EXPIRY_LEAD after the round's start. Rounds
+// run ahead of the clock, so an expiry is late only while a peer does not respond or after a pause.
+#include "alertmanager/alerts/alert_replication_internal.h"
+#include "base/core/alloc.h"
+#include "base/core/invariant.h"
+
+#define QUERY_BYTES     ((size_t)64 << 10)
+#define SCAN_STEPS_MAX  1024            // of a slice
+#define SCAN_STEP_ITEMS 1024            // that are not due count as one step
+#define ROUND_TIME_MAX  DUR_SECONDS(10) // a longer round holds back no expiry
+#define PAUSE_MIN       DUR_SECONDS(3)  // a round that is so late follows a pause
+#define RECONNECT_TIME  DUR_SECONDS(5)  // for peers that have taken us for dead
+#define CHECK_NEVER     UINT32_MAX
+
+static void on_timer(void *owner);
+
+static uint32_t seconds_of(time_ns t)
+{
+    return (uint32_t)CLAMP(t / DUR_SECONDS(1), 0, (int64_t)CHECK_NEVER);
+}
+
+static void enter(struct alert_replication *r, enum expiry_state state, mono_ns until)
+{
+    struct expiry *x = &r->expiry;
+    if (!invariant((state == EXPIRY_QUERYING) == list_is_linked(&x->waiter.node))) {
+        list_remove(&x->waiter.node);
+        state = EXPIRY_WAITING;
+        until = env_mono(r->opt.env) + EXPIRY_ROUND_INTERVAL;
+    }
+    x->state = state;
+    if (until == MONO_NEVER)
+        env_timer_cancel(r->opt.env, &x->timer);
+    else
+        env_timer_set(r->opt.env, &x->timer, until);
+}
+
+// ---- one alert ---------------------------------------------------------------------------------
+
+// A resend does not touch check_at_s: the check finds the alert renewed, and moves the time then.
+// The query at half of the lifetime leaves enough of it to outlast the peer that gets the resends.
+static uint32_t check_alert(struct alert_replication *r, const struct alert *a)
+{
+    struct expiry *x = &r->expiry;
+    if (!a || alerts_is_over(r->opt.alerts, a, x->began_at))
+        return CHECK_NEVER;
+    uint32_t now_s = seconds_of(x->began_at);
+    uint32_t last_s = seconds_of(sub_saturated(a->ends_at.t, EXPIRY_LEAD));
+    uint32_t half_s = seconds_of(a->updated_at / 2 + a->ends_at.t / 2 + DUR_SECONDS(1));
+    if (now_s < MIN(half_s, last_s))
+        return MIN(half_s, last_s);
+    r->stats.queried += replication_put_query_record(r, a, &x->query);
+    return now_s < last_s ? last_s : CHECK_NEVER;
+}
+
+void expiry_check_again(struct alert_replication *r, const struct alert *a)
+{
+    struct expiry *x = &r->expiry;
+    if (labels_number(a->labels) < x->count)
+        x->check_at_s[labels_number(a->labels)] = 0;
+}
+
+// ---- rounds ------------------------------------------------------------------------------------
+
+static void begin_round(struct alert_replication *r)
+{
+    struct expiry *x = &r->expiry;
+    size_t count = alerts_numbers_end(r->opt.alerts);
+    if (count > x->count) {
+        x->check_at_s = mem_resize(x->check_at_s, count, sizeof(*x->check_at_s));
+        memset(x->check_at_s + x->count, 0, (count - x->count) * sizeof(*x->check_at_s));
+        x->count = count;
+    }
+    alerts_follow_clock(r->opt.alerts);
+    uint64_t clock_jumps = alerts_stats(r->opt.alerts).clock_jumps;
+    if (clock_jumps != x->clock_jumps && x->count > 0)
+        memset(x->check_at_s, 0, x->count * sizeof(*x->check_at_s));
+    x->clock_jumps = clock_jumps;
+    x->cursor = 0;
+    x->began_at = env_now(r->opt.env);
+    x->began_mono = env_mono(r->opt.env);
+}
+
+// Fills the query. False: the slice is over first.
+static bool scan(struct alert_replication *r)
+{
+    struct expiry *x = &r->expiry;
+    uint32_t now_s = seconds_of(x->began_at);
+    struct slice slice = slice_begin(r->opt.env, SCAN_STEPS_MAX);
+    while (x->cursor < x->count && x->query.n < QUERY_BYTES) {
+        if (!slice_goes_on(&slice))
+            return false;
+        size_t at = x->cursor, end = MIN(at + SCAN_STEP_ITEMS, x->count);
+        while (at < end && x->check_at_s[at] > now_s)
+            at++;
+        if (at < end)
+            x->check_at_s[at] = check_alert(r, alerts_at(r->opt.alerts, at));
+        x->cursor = MIN(at + 1, end);
+    }
+    return true;
+}
+
+static void on_timer(void *owner)
+{
+    struct alert_replication *r = owner;
+    struct expiry *x = &r->expiry;
+    mono_ns now = env_mono(r->opt.env);
+    if (x->state == EXPIRY_WAITING && now - x->began_mono > EXPIRY_ROUND_INTERVAL + PAUSE_MIN &&
+        cluster_woke_at(r->opt.cluster) > x->began_mono) {
+        enter(r, EXPIRY_RESUMING, now + RECONNECT_TIME);
+        return;
+    }
+    if (x->state == EXPIRY_WAITING || x->state == EXPIRY_RESUMING)
+        begin_round(r);
+    if (!scan(r)) {
+        enter(r, EXPIRY_SCANNING, now);
+        return;
+    }
+    if (x->query.n == 0) {
+        alerts_believe_expiries(r->opt.alerts, add_saturated(x->began_at, EXPIRY_LEAD));
+        enter(r, EXPIRY_WAITING, add_saturated(x->began_mono, EXPIRY_ROUND_INTERVAL));
+        return;
+    }
+    if (now - MAX(x->began_mono, cluster_woke_at(r->opt.cluster)) > ROUND_TIME_MAX)
+        alerts_believe_expiries(r->opt.alerts, env_now(r->opt.env));
+    bool is_alone = channel_query(r->channel, buf_str(&x->query), &x->waiter);
+    buf_clear(&x->query);
+    enter(r, is_alone ? EXPIRY_SCANNING : EXPIRY_QUERYING, is_alone ? now : MONO_NEVER);
+}
+
+static void on_responses(void *owner)
+{
+    struct alert_replication *r = owner;
+    enter(r, EXPIRY_SCANNING, env_mono(r->opt.env));
+}
+
+void expiry_start(struct alert_replication *r)
+{
+    struct expiry *x = &r->expiry;
+    if (x->state != EXPIRY_OFF)
+        return;
+    timer_init(&x->timer, on_timer, r);
+    x->waiter = (struct waiter){.on_done = on_responses, .owner = r};
+    x->began_mono = env_mono(r->opt.env);
+    alerts_believe_expiries(r->opt.alerts, env_now(r->opt.env));
+    enter(r, EXPIRY_WAITING, x->began_mono);
+}
+
+void expiry_stop(struct alert_replication *r)
+{
+    struct expiry *x = &r->expiry;
+    list_remove(&x->waiter.node);
+    enter(r, EXPIRY_OFF, MONO_NEVER);
+    alerts_believe_expiries(r->opt.alerts, TIME_MAX);
+    mem_free(x->check_at_s);
+    buf_done(&x->query);
+    *x = (struct expiry){0};
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// alert_replication_internal.h: what alert_replication.c (changes), alert_replication_expiry.c
+// (queries before an expiry) and alert_replication_routing.c (which peers are alike) share.
+#pragma once
+#include "alertmanager/alerts/alert_replication.h"
+#include "base/text/codec/digest.h"
+
+#define EXPIRY_ROUND_INTERVAL DUR_SECONDS(1)
+#define EXPIRY_LEAD           DUR_SECONDS(3) // a round's interval, and the timeout of its query
+// A peer may have made its last query this long before an alert's end, so a resend is sent on.
+#define EXPIRY_QUERIED_WITHIN (EXPIRY_LEAD + DUR_SECONDS(1) + CLOCK_TOLERANCE)
+
+enum expiry_state {
+    EXPIRY_OFF,      // there are no peers
+    EXPIRY_WAITING,  // for the next round
+    EXPIRY_RESUMING, // after a pause, until the peers are connected again
+    EXPIRY_SCANNING, // for alerts to ask about, in slices
+    EXPIRY_QUERYING,
+};
+
+struct expiry {
+    enum expiry_state state;
+    uint32_t *check_at_s; // by labels_number: the Unix time at which to look at the alert again
+    size_t count;
+    size_t cursor;    // of this round, in check_at_s
+    time_ns began_at; // this round
+    mono_ns began_mono;
+    uint64_t clock_jumps; // the store's count at that time
+    struct buf query;
+    struct timer timer;
+    struct waiter waiter;
+};
+
+struct routing {
+    struct config *config;        // one reference; NULL: none is active yet
+    uint64_t routes, recipients;  // as in struct alert_replica
+    uint8_t digest[SHA256_BYTES]; // of which `recipients` is the slow hash; never sent
+    mono_ns rollout_until;
+    struct timer timer; // rereads the receivers' files
+};
+
+struct alert_replication {
+    struct alert_replication_options opt;
+    struct channel *channel;
+    struct cluster_watch watch;
+    struct routing routing;
+    mono_ns other_routes_logged_at, too_large_logged_at; // 0: never
+    struct expiry expiry;
+    mono_ns texts_second; // in which texts_sent changes of annotations were sent
+    uint32_t texts_sent;
+    struct buf record, framed;
+    struct arena scratch;
+    struct alert_replication_stats stats;
+};
+
+#define QUERY_RECORD_BYTES_MAX ((size_t)128 << 10) // a larger one is sent without its annotations
+
+// Appends the stored alert's record for a query, with its length. False: it is too large.
+bool replication_put_query_record(struct alert_replication *r, const struct alert *a,
+                                  struct buf *out);
+
+void routing_init(struct alert_replication *r);
+void routing_done(struct alert_replication *r);
+
+void expiry_start(struct alert_replication *r); // running already: nothing
+void expiry_stop(struct alert_replication *r);
+void expiry_check_again(struct alert_replication *r, const struct alert *a); // it has changed

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+// The two hashes by which peers find out whether they would notify the same recipients.
+#include "alertmanager/alerts/alert_replica.h"
+#include "alertmanager/alerts/alert_replication_internal.h"
+#include "alertmanager/config/receivers/kinds.h"
+#include "base/text/codec/digest.h"
+#include "base/text/codec/slow_hash.h"
+#include "base/text/web/url.h"
+#include "notify/ledger/ledger_wire.h"
+
+#define ROLLOUT_TIME_MAX DUR_MINUTES(10)
+#define FILE_BYTES_MAX   ((size_t)64 << 10)
+
+// Files change without a reload. Many of them are read less often.
+#define REREAD_INTERVAL          DUR_SECONDS(2)
+#define REREAD_INTERVAL_PER_FILE DUR_MS(10)
+
+// ---- routes ------------------------------------------------------------------------------------
+
+static void hash_text(struct xxh64 *hash, str text)
+{
+    xxh64_update(hash, str_from(&(uint64_t){text.n}, sizeof(uint64_t)));
+    xxh64_update(hash, text);
+}
+
+// Everything that decides which destination gets an alert, and in which group. A destination may
+// contain a secret, so only the few bits of its tag count.
+static void hash_route(void *hash, const struct route *route)
+{
+    const uint64_t shape[] = {route->child_count, route->is_continue, route->is_grouped_by_all,
+                              route->group_by.count};
+    xxh64_update(hash, str_from(shape, sizeof(shape)));
+    hash_text(hash, route->key);
+    hash_text(hash, route->receiver->name);
+    for (size_t i = 0; i < route->group_by.count; i++)
+        hash_text(hash, route->group_by.items[i]);
+    for (size_t i = 0; i < route->receiver->integration_count; i++) {
+        uint16_t tag = ledger_tag(route->receiver->integrations[i]->destination);
+        xxh64_update(hash, str_from(&tag, sizeof(tag)));
+    }
+}
+
+static uint64_t hash_routes(const struct route *root)
+{
+    struct xxh64 hash;
+    xxh64_init(&hash);
+    route_walk(root, hash_route, &hash);
+    return xxh64_digest(&hash);
+}
+
+// ---- recipients --------------------------------------------------------------------------------
+
+struct reading {
+    struct env *env;
+    struct buf text; // of one receiver
+    size_t file_count;
+    struct err error; // of the last file that could not be read
+    uint8_t digest[SHA256_BYTES];
+};
+
+static void put_setting(void *reading, str value, bool is_path)
+{
+    struct reading *in = reading;
+    defer(arena_done) struct arena mem = {0};
+    struct buf file = {.mem = &mem};
+    if (is_path && value.n > 0) {
+        in->file_count++;
+        bool is_read = env_file_read(in->env, value, FILE_BYTES_MAX, &file, &in->error);
+        buf_put_c(&in->text, (char)is_read);
+        value = is_read ? url_without_password(str_trim(buf_str(&file)), &mem) : S("");
+    }
+    buf_put_uvarint(&in->text, value.n);
+    buf_put(&in->text, value);
+}
+
+// The receivers' digests are combined in a way that does not depend on their order.
+static void read_receiver(struct reading *in, const struct config_receiver *receiver)
+{
+    uint8_t digest[SHA256_BYTES];
+    put_setting(in, receiver->name, false);
+    for (enum receiver_kind_id kind = 0; kind < RECEIVER_KIND_COUNT; kind++) {
+        struct integration_conf *const *confs = receiver->lists[kind].items;
+        for (size_t i = 0; i < receiver->lists[kind].count; i++)
+            receiver_visit_recipient(kind, confs[i], put_setting, in);
+    }
+    sha256(buf_str(&in->text), digest);
+    buf_done(&in->text);
+    for (size_t i = 0; i < SHA256_BYTES; i++)
+        in->digest[i] ^= digest[i];
+}
+
+// A file that cannot be read may turn out to name anybody, so the hash then equals no peer's.
+static uint64_t hash_recipients(const struct reading *in, uint64_t salt)
+{
+    uint64_t hash;
+    if (in->error.code != ERR_NONE)
+        log_warn(&in->env->log, "Alerts are not replicated while a receiver's file cannot be read",
+                 LOG_ERR(&in->error));
+    if (in->error.code != ERR_NONE || !slow_hash(str_from(in->digest, SHA256_BYTES), salt, &hash))
+        hash = env_random(in->env);
+    return MAX(hash, RECIPIENTS_NOT_SENT + 1);
+}
+
+static void update(struct alert_replication *r, uint64_t routes)
+{
+    struct routing *x = &r->routing;
+    struct reading in = {.env = r->opt.env, .error = ERR_INIT};
+    for (size_t i = 0; i < x->config->receiver_count; i++) {
+        if (x->config->receivers[i].is_routed)
+            read_receiver(&in, &x->config->receivers[i]);
+    }
+    if (in.file_count > 0)
+        env_timer_after(in.env, &x->timer,
+                        REREAD_INTERVAL + (dur_ns)in.file_count * REREAD_INTERVAL_PER_FILE);
+    if (routes == x->routes && memcmp(in.digest, x->digest, SHA256_BYTES) == 0)
+        return;
+    bool is_first = x->routes == 0;
+    memcpy(x->digest, in.digest, SHA256_BYTES);
+    x->routes = routes;
+    x->recipients = hash_recipients(&in, routes);
+    x->rollout_until = env_mono(in.env) + ROLLOUT_TIME_MAX;
+    if (!is_first)
+        channel_resync(r->channel);
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+static void on_timer(void *owner)
+{
+    struct alert_replication *r = owner;
+    update(r, r->routing.routes);
+}
+
+void routing_init(struct alert_replication *r)
+{
+    timer_init(&r->routing.timer, on_timer, r);
+}
+
+void routing_done(struct alert_replication *r)
+{
+    env_timer_cancel(r->opt.env, &r->routing.timer);
+    config_unref(take(&r->routing.config));
+}
+
+void alert_replication_set_config(struct alert_replication *r, struct config *config)
+{
+    routing_done(r);
+    r->routing.config = config_ref(config);
+    update(r, hash_routes(config->route));
+}

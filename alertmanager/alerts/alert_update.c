@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a sender's post makes of the known state. The numbers are the rows in alert_update.h.
+#include "alertmanager/alerts/alert_update.h"
+
+#define SAME_POST_WITHIN   DUR_MS(500)    // one post reaches several peers at nearly the same time
+#define OVERTAKEN_BY_MAX   DUR_SECONDS(5) // between the posts of one evaluation, by two replicas
+#define PAUSE_BEGAN_WITHIN DUR_SECONDS(4) // before expired_until, which runs ahead of the clock
+
+// The only function that changes the phase. A sender's time counts as far as the local clock has
+// reached it, so no post can exhaust the versions.
+static void enter(struct alert_update *u, enum alert_phase phase, int64_t step, time_ns sender_time)
+{
+    struct alert_history *h = &u->history;
+    h->version = MAX(add_saturated(h->version, step), MIN(sender_time, u->now));
+    h->phase = phase;
+}
+
+static bool is_of_resolved_episode(const struct alert_history *h, const struct alert *a)
+{
+    return a->starts_at.t < h->resolved_at;
+}
+
+// This is upstream's merge, but startsAt does not move back by a remembered report or across a
+// resolution.
+static void merge_with_known(struct alert_update *u)
+{
+    const struct alert *known = u->known;
+    struct alert *next = u->next;
+    if (!known)
+        return;
+    next->updated_at = MAX(next->updated_at, known->updated_at); // the post may have waited
+    const struct alert *later = next->starts_at.t > known->starts_at.t ? next : known;
+    struct zoned_time start = later->starts_at;
+    bool keeps_later =
+        is_of_resolved_episode(&u->history, known) != is_of_resolved_episode(&u->history, next) ||
+        (next->is_remembered && later == known);
+    if (alert_continues(known, next))
+        alert_merge(known, next, u->now);
+    if (keeps_later && start.t <= MIN(u->now, next->ends_at.t) &&
+        (later == next || alert_update_is_firing(u, known)))
+        next->starts_at = start;
+}
+
+void alert_update_recall_resolution(struct alert_update *u)
+{
+    struct alert *a = u->next;
+    a->updated_at = u->now;
+    a->ends_at.t = MIN(u->history.resolved_at, u->now);
+    a->is_timeout = a->has_expired = false;
+    alert_set_changed_at(a, u->history.resolution_seen_at);
+}
+
+// ---- firing reports ----------------------------------------------------------------------------
+
+// A sender posts to each peer on a connection of its own, so a peer's copy of the resolution may
+// overtake the last reports. A peer that is behind has merged the resolution with them.
+static bool is_overtaken_report(const struct alert_update *u)
+{
+    const struct alert_history *h = &u->history;
+    time_ns until = MAX(add_saturated(h->resolution_seen_at, LATE_POST_MAX), u->resuming_until);
+    return u->next->updated_at < until &&
+           (u->next->ends_at.t <= add_saturated(h->promised_until, SAME_POST_WITHIN) ||
+            h->clock_lag >= CLOCK_TOLERANCE);
+}
+
+// To a clock that is behind, a resolution looks like a report.
+static bool is_covered_by_resolution(const struct alert_update *u)
+{
+    const struct alert_history *h = &u->history;
+    time_ns end = u->next->ends_at.t;
+    bool is_misread = end <= add_saturated(u->now, h->clock_lag);
+    return end == h->resolved_at || (is_of_resolved_episode(h, u->next) &&
+                                     (is_misread || (h->is_relayed && is_overtaken_report(u))));
+}
+
+static bool is_of_finished_episode(const struct alert_update *u)
+{
+    const struct alert_history *h = &u->history;
+    if (alert_update_is_firing(u, u->known))
+        return is_of_resolved_episode(h, u->next) && !is_of_resolved_episode(h, u->known);
+    return is_of_resolved_episode(h, u->next) ||
+           (u->known && u->next->starts_at.t < u->known->ends_at.t);
+}
+
+// The resolution stays in the store, and so on the disk, while the sender keeps resending.
+static enum post_effect ignore_remembered(struct alert_update *u)
+{
+    u->history.remembered_until = MIN(u->next->ends_at.t, u->now + TOMBSTONE_KEPT_MIN);
+    if (u->known)
+        return POST_IGNORED;
+    alert_update_recall_resolution(u);
+    return POST_RESENT;
+}
+
+static enum post_effect start_firing(struct alert_update *u)
+{
+    merge_with_known(u);
+    enter(u, PHASE_FIRING, 1, u->next->starts_at.t);
+    u->history.clock_shift = 0;
+    u->history.remembered_until = TIME_UNSET;
+    return POST_CHANGED;
+}
+
+// Would peers prefer the known alert to `next`, if both had one version?
+static bool needs_version(const struct alert *known, const struct alert *next, time_ns posted_end)
+{
+    time_ns end = alert_promised_end(known);
+    return next->starts_at.t != known->starts_at.t || next->ends_at.t < end ||
+           next->is_timeout != known->is_timeout ||
+           (posted_end == end && next->annotations != known->annotations);
+}
+
+static enum post_effect extend_firing(struct alert_update *u)
+{
+    struct alert_history *h = &u->history;
+    struct zoned_time posted_end = u->next->ends_at;
+    bool is_later_report = posted_end.t > alert_posted_end(u->known, h);
+    merge_with_known(u);
+    bool is_changed = h->clock_shift == 0 && needs_version(u->known, u->next, posted_end.t);
+    if (is_later_report) // the merge has compared it with an endsAt that was moved to this clock
+        u->next->ends_at = posted_end;
+    if (u->next->ends_at.t == posted_end.t)
+        h->clock_shift = 0;
+    if (is_changed)
+        enter(u, PHASE_FIRING, 1, u->next->starts_at.t);
+    return is_changed || u->known->is_restored ? POST_CHANGED : POST_RESENT;
+}
+
+static enum post_effect on_firing(struct alert_update *u)
+{
+    if (is_covered_by_resolution(u)) // F1
+        return POST_IGNORED;
+    if (u->next->is_remembered && is_of_finished_episode(u)) // F2
+        return ignore_remembered(u);
+    return alert_update_is_firing(u, u->known) ? extend_firing(u) : start_firing(u); // F3, F4
+}
+
+// ---- resolutions -------------------------------------------------------------------------------
+
+static void store_resolution(struct alert_update *u)
+{
+    struct alert_history *h = &u->history;
+    time_ns ends_at = u->next->ends_at.t;
+    h->resolution_seen_at = MAX(h->resolution_seen_at, u->next->updated_at);
+    h->is_relayed = false;
+    h->clock_shift = 0;
+    merge_with_known(u);
+    h->resolved_at = MAX(h->resolved_at, ends_at);
+}
+
+static enum post_effect resolve(struct alert_update *u)
+{
+    u->history.promised_until = alert_posted_end(u->known, &u->history);
+    enter(u, PHASE_RESOLVED, 1, u->next->ends_at.t);
+    store_resolution(u);
+    return POST_CHANGED;
+}
+
+// The post cuts no known report short, so it may be a report that is late, or that has expired by
+// this clock alone. It makes no new version, and so loses against a firing replica.
+static enum post_effect confirm_resolved(struct alert_update *u)
+{
+    const struct alert_history *h = &u->history;
+    time_ns end = u->next->ends_at.t;
+    bool is_further =
+        h->phase == PHASE_RESOLVED && is_of_resolved_episode(h, u->next) && end > h->resolved_at;
+    bool is_earlier = u->known && end < u->known->starts_at.t;
+    if (is_earlier || (is_further && (u->next->is_remembered || end >= h->promised_until))) // R7
+        return POST_IGNORED;
+    bool is_changed = is_further || alert_update_is_firing(u, u->known);
+    enter(u, PHASE_RESOLVED, 0, u->next->starts_at.t); // R8
+    store_resolution(u);
+    return is_changed ? POST_CHANGED : POST_RESENT;
+}
+
+// While the process was paused, a firing report may have waited in its socket until it expired.
+// That takes a pause which is longer than the alert's lifetime.
+static bool may_have_waited(const struct alert_update *u)
+{
+    time_ns end = u->next->ends_at.t;
+    if (!alert_update_is_firing(u, u->known))
+        return end > u->expired_until;
+    dur_ns lifetime = sub_saturated(alert_promised_end(u->known), u->known->updated_at);
+    return end > u->expired_until &&
+           sub_saturated(end, lifetime) > u->expired_until - PAUSE_BEGAN_WITHIN;
+}
+
+// Replicas of a sender name both times in every post, and each report has a later endsAt.
+static bool is_resent_by_replica(const struct alert_update *u)
+{
+    const struct alert_history *h = &u->history;
+    const struct alert *known = u->known;
+    time_ns end = u->next->ends_at.t;
+    bool is_before_start = end <= known->starts_at.t && known->starts_at.t <= u->now;
+    bool has_counted = end <= h->resolved_at && alert_posted_end(known, h) > h->promised_until;
+    return u->next->starts_at.t < end && !known->is_timeout && (is_before_start || has_counted);
+}
+
+// A sender's own last report arrives after its resolution's endsAt too, by the evaluation delay.
+static bool was_observed_after(const struct alert *known, time_ns end)
+{
+    if (known->is_restored)
+        return end < known->updated_at;
+    return !known->is_remembered &&
+           end < sub_saturated(known->updated_at, ALERT_EVALUATION_DELAY_MAX);
+}
+
+static enum post_effect on_resolution(struct alert_update *u)
+{
+    const struct alert_history *h = &u->history;
+    const struct alert *known = u->known;
+    time_ns end = u->next->ends_at.t;
+    if (!alert_is_resolution(u->next) || may_have_waited(u)) // R1
+        return POST_IGNORED;
+    if (!alert_update_is_firing(u, known))
+        return confirm_resolved(u);
+    // To a clock that is ahead, a report looks like a resolution if a slightly later one overtook
+    // it.
+    if (end >= alert_posted_end(known, h) - (h->clock_shift > 0 ? OVERTAKEN_BY_MAX : 0)) // R2, R3
+        return known->is_restored ? confirm_resolved(u) : POST_IGNORED;
+    if (is_resent_by_replica(u)) // R4
+        return POST_IGNORED;
+    if (u->next->is_remembered && was_observed_after(known, end)) // R5
+        return POST_IGNORED;
+    return resolve(u); // R6
+}
+
+// A replica's arrival may be a little later than the post's, which matters between two episodes.
+static bool is_overtaken(const struct alert_update *u)
+{
+    dur_ns doubt = alert_continues(u->known, u->next) ? 0 : SAME_POST_WITHIN;
+    return add_saturated(u->next->updated_at, doubt) < u->known->updated_at;
+}
+
+enum post_effect alert_update_by_post(struct alert_update *u)
+{
+    bool is_resolution = alert_is_resolved(u->next, u->now);
+    if (u->known && is_resolution != alert_is_resolution(u->known) && is_overtaken(u)) // P1
+        return POST_IGNORED;
+    return is_resolution ? on_resolution(u) : on_firing(u);
+}

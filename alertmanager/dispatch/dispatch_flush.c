@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+// A group's flushes, and which resolved alerts leave the group after one.
+#include "alertmanager/dispatch/dispatch_internal.h"
+#include "base/core/alloc.h"
+#include "notify/ledger/ledger_log.h"
+
+struct group_flush {
+    struct list node; // in group->flushes
+    struct group *group;
+    struct flush *flush;
+    time_ns began_at;
+};
+
+// ---- resolved alerts ---------------------------------------------------------------------------
+
+static bool is_needed(const struct group *g, const struct alert *a)
+{
+    uint64_t hash = labels_xxh64(a->labels);
+    for (size_t i = 0; i < g->notify.integration_count; i++) {
+        const struct ledger_record *r = group_record(g, i);
+        if (r && episode_is_open(ledger_episode(r, hash)))
+            return true;
+    }
+    return false;
+}
+
+// An upstream peer sends what it read before its position wait, so its "firing" may follow our
+// "resolved". The alert stays until the flush that would correct that.
+static dur_ns time_to_keep(const struct group *g)
+{
+    dur_ns window = pipeline_stale_send_window(g->dispatcher->opt.pipeline);
+    return window ? add_saturated(window, mul_saturated(pipeline_flush_time(&g->notify), 3)) : 0;
+}
+
+static void drop_resolved(struct group *g, time_ns seen_at)
+{
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    dur_ns kept_for = time_to_keep(g);
+    struct group_entry **leaving = mem_array(struct group_entry *, g->entry_count + 1);
+    size_t finished_count = 0, leaving_count = 0;
+    seen_at = MIN(seen_at, env_now(opt->env)); // the wall clock may have been set back
+    for (size_t i = 0; i < g->entry_count; i++) {
+        const struct alert *a = g->entries[i]->alert;
+        if (!alerts_is_over(opt->alerts, a, seen_at) || alert_changed_at(a, seen_at) > seen_at ||
+            is_needed(g, a))
+            continue;
+        finished_count++;
+        if (sub_saturated(seen_at, alert_changed_at(a, seen_at)) >= kept_for)
+            leaving[leaving_count++] = g->entries[i];
+    }
+    if (finished_count == g->entry_count)
+        g->schedule.state = GROUP_IDLE;
+    for (size_t i = 0; i < leaving_count; i++) {
+        if (opt->on_resolved)
+            opt->on_resolved(opt->owner, &g->notify, leaving[i]->alert);
+        group_leave(g, leaving[i]);
+    }
+    mem_free(leaving);
+}
+
+// ---- flushes -----------------------------------------------------------------------------------
+
+static void flush_free(struct group_flush *f)
+{
+    mem_free(take(&f->group->hashes));
+    dispatcher_flush_ended(f->group->dispatcher);
+    list_remove(&f->node);
+    mem_free(f);
+}
+
+// Until the cluster has settled, a peer's log entry may still show that an alert is needed.
+static void on_flushed(void *owner, const struct err *err)
+{
+    struct group_flush *f = owner;
+    struct group *g = f->group;
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    opt->stats->flushes++;
+    opt->stats->flushes_failed += err != NULL;
+    if (err && opt->on_flush_failed)
+        opt->on_flush_failed(opt->owner, &g->notify, g->entry_count, err);
+    orphans_group_flushed(g, f->began_at);
+    if (!g->orphan && pipeline_is_settled(opt->pipeline))
+        drop_resolved(g, f->began_at);
+    flush_free(f);
+    group_reserve_recount(g);
+    if (!g->orphan && g->entry_count == 0 && list_is_empty(&g->flushes))
+        group_dissolve(g);
+}
+
+void group_flush(struct group *g)
+{
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    if (!list_is_empty(&g->flushes) &&
+        pipeline_flush_is_muting(list_item(g->flushes.prev, struct group_flush, node)->flush))
+        return; // muting takes longer than group_interval
+    struct group_flush *f = mem_new(struct group_flush);
+    *f = (struct group_flush){.group = g, .began_at = env_now(opt->env)};
+    list_append(&g->flushes, &f->node);
+    g->dispatcher->flushes_open++;
+    g->notify.flush_id++;
+    group_reserve(g);
+    f->flush = pipeline_flush_start(opt->pipeline, &g->notify, f->began_at, on_flushed, f);
+}
+
+static void flush_cancel(struct group_flush *f)
+{
+    pipeline_flush_cancel(f->flush);
+    flush_free(f);
+}
+
+void group_drain(struct group *g)
+{
+    list_each_safe (node, &g->flushes) {
+        struct group_flush *f = list_item(node, struct group_flush, node);
+        if (!pipeline_flush_drain(f->flush))
+            flush_cancel(f);
+    }
+}
+
+void group_cancel_flushes(struct group *g)
+{
+    list_each_safe (node, &g->flushes)
+        flush_cancel(list_item(node, struct group_flush, node));
+}
+
+// ---- alerts stored by a release without a ledger -----------------------------------------------
+
+// The marks do not name a destination, so they count for each one whose group_wait had passed.
+void group_import_marks(struct group *g, const struct alert_restored *restored)
+{
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    const struct alert *a = &restored->alert;
+    time_ns now = env_now(opt->env);
+    if (sub_saturated(MIN(now, a->ends_at.t), a->starts_at.t) < g->route->group_wait)
+        return;
+    for (size_t i = 0; i < g->notify.integration_count; i++) {
+        struct ledger_record *r =
+            ledger_open(opt->ledger, g->notify.group_key, g->notify.integrations[i]);
+        ledger_sync(r, &g->notify);
+        uint64_t hash = labels_xxh64(a->labels);
+        const struct ledger_episode *known = ledger_episode(r, hash);
+        bool is_log_older = known->state == EPISODE_NONE || known->at < a->starts_at.t;
+        bool is_in_doubt =
+            known->state == EPISODE_SENT
+                ? restored->may_have_sent_resolved && (is_log_older || alert_is_resolved(a, now))
+                : is_log_older && !episode_is_open(known);
+        if (!is_in_doubt)
+            continue;
+        struct ledger_edit edit = {.record = r};
+        struct ledger_episode *e = ledger_edit(&edit, hash);
+        e->state = EPISODE_OPEN;
+        e->seen_s = ledger_seconds(now);
+        ledger_edit_end(&edit);
+        ledger_changed(r);
+    }
+}

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+// An aggregation group's life and its entries.
+#include "alertmanager/dispatch/dispatch_internal.h"
+
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+
+// ---- a group's life ----------------------------------------------------------------------------
+
+struct group_id {
+    const struct route *route;
+    const struct labels *labels;
+};
+
+static uint64_t group_hash(struct group_id id)
+{
+    return hash_mix(labels_hash(id.labels), id.route->index);
+}
+
+static bool is_group(const void *item, const void *key)
+{
+    const struct group *g = item;
+    const struct group_id *id = key;
+    return g->route == id->route && g->notify.group_labels == id->labels && !g->orphan;
+}
+
+struct group *dispatcher_find(const struct dispatcher *d, const struct route *route,
+                              const struct labels *group_labels)
+{
+    struct group_id id = {route, group_labels};
+    return map_find(&d->groups, group_hash(id), is_group, &id);
+}
+
+static str text_dup(str text)
+{
+    return text.n ? str_from(mem_dup(text), text.n) : S("");
+}
+
+static void text_free(str text)
+{
+    if (text.n)
+        mem_free((void *)text.p);
+}
+
+static void describe(struct group *g, struct labels *group_labels, str group_key)
+{
+    const struct route *r = g->route;
+    defer(buf_done) struct buf key = {0};
+    defer(buf_done) struct buf alt = {0};
+    if (group_key.n == 0) {
+        buf_put_group_key(&key, r, group_labels);
+        buf_put_group_key_alt(&alt, r, group_labels);
+        group_key = buf_str(&key);
+    }
+    g->notify = (struct notify_group){
+        .receiver = r->receiver->name,
+        .group_key = text_dup(group_key),
+        .group_key_alt = text_dup(buf_str(&alt)),
+        .group_labels = group_labels,
+        .route_id = r->id,
+        .group_interval = r->group_interval,
+        .is_escalation = r->is_escalation,
+        .repeat_interval = r->repeat_interval,
+        .integrations = r->receiver->integrations,
+        .integration_count = r->receiver->integration_count,
+        .uuid = env_uuid(g->dispatcher->opt.env, g->uuid).p,
+        .collect = group_collect,
+        .release = group_release,
+        .route_labels = group_render,
+        .choose_record = group_choose_record,
+    };
+}
+
+struct group *group_create(struct dispatcher *d, const struct route *route,
+                           struct labels *group_labels, str group_key)
+{
+    struct group *g = mem_new(struct group);
+    g->dispatcher = d;
+    g->route = route;
+    g->is_sorted = true;
+    list_init(&g->flushes);
+    schedule_init(g);
+    describe(g, group_labels, group_key);
+    map_insert(&d->groups, group_hash((struct group_id){route, group_labels}), g);
+    g->key_hash = hash_seeded(d->seed, g->notify.group_key);
+    map_insert(&d->keys, g->key_hash, g);
+    group_reserve_recount(g);
+    return g;
+}
+
+void group_dissolve(struct group *g)
+{
+    assert(g->entry_count == 0);
+    struct dispatcher *d = g->dispatcher;
+    struct labels *labels = (struct labels *)g->notify.group_labels;
+    group_cancel_flushes(g);
+    schedule_cancel(g);
+    group_reserve_end(g);
+    orphan_free(g->orphan);
+    map_remove_item(&d->groups, group_hash((struct group_id){g->route, labels}), g);
+    map_remove_item(&d->keys, g->key_hash, g);
+    text_free(g->notify.group_key);
+    text_free(g->notify.group_key_alt);
+    labels_unref(g->rendered);
+    labels_unref(labels);
+    mem_free(g->entries);
+    mem_free(g->hashes);
+    mem_free(g);
+}
+
+struct ledger_record *group_own_record(const struct group *g, size_t i)
+{
+    const struct integration *in = g->notify.integrations[i];
+    struct notify_log_key key = notify_log_key_of(&g->notify, in);
+    return ledger_find(g->dispatcher->opt.ledger, &key, in->destination);
+}
+
+// ---- entries -----------------------------------------------------------------------------------
+
+static void forget_rendered(struct group *g)
+{
+    labels_unref(g->rendered);
+    g->rendered = NULL;
+}
+
+void group_join(struct group *g, struct group_entry *m, struct alert *a)
+{
+    forget_rendered(g);
+    if (g->entry_count == g->entry_cap) {
+        g->entry_cap = g->entry_cap ? g->entry_cap * 2 : 4;
+        g->entries = mem_resize(g->entries, g->entry_cap, sizeof(struct group_entry *));
+    }
+    m->group = g;
+    m->alert = alert_ref(a);
+    m->at = g->entry_count;
+    m->mark = (struct alert_mark){0};
+    g->entries[g->entry_count++] = m;
+    g->is_sorted = g->entry_count == 1;
+    group_reserve(g);
+    mem_free(take(&g->hashes));
+    const struct alert_restored *restored = alert_restored(a);
+    if (restored && (restored->may_have_sent_firing || restored->may_have_sent_resolved))
+        group_import_marks(g, restored);
+    if (g->schedule.state != GROUP_ACTIVE || g->notify.flush_id == 0)
+        schedule_alert(g, a);
+}
+
+void group_renew(struct group *g, struct group_entry *m, struct alert *a)
+{
+    forget_rendered(g);
+    struct alert *before = m->alert;
+    m->alert = alert_ref(a);
+    if (g->schedule.state == GROUP_IDLE)
+        schedule_alert(g, a);
+    if (before->is_restored)
+        schedule_confirmed(g);
+    alert_unref(before);
+}
+
+void group_leave(struct group *g, struct group_entry *m)
+{
+    forget_rendered(g);
+    struct group_entry *last = g->entries[--g->entry_count];
+    if (last != m) {
+        g->entries[m->at] = last;
+        last->at = m->at;
+        g->is_sorted = false;
+    }
+    mem_free(take(&g->hashes));
+    group_reserve(g);
+    defer(alert_unref_p) struct alert *a = take(&m->alert);
+    m->route = g->route;
+    placement_free_if_unused(g->dispatcher, a->labels);
+}
+
+struct ranked_entry {
+    struct alert_rank rank;
+    struct group_entry *entry;
+};
+
+static int compare_entries(const void *a, const void *b)
+{
+    const struct ranked_entry *x = a, *y = b;
+    return alert_rank_cmp(&x->rank, &y->rank);
+}
+
+// Labels of entries differ, so their order is the same however they came.
+void group_sort(struct group *g)
+{
+    if (g->is_sorted)
+        return;
+    struct ranked_entry *all = mem_array(struct ranked_entry, g->entry_count);
+    for (size_t i = 0; i < g->entry_count; i++) // apart: short steps wait for memory together
+        all[i] = (struct ranked_entry){{.labels = g->entries[i]->alert->labels}, g->entries[i]};
+    for (size_t i = 0; i < g->entry_count; i++) {
+        __builtin_prefetch(all[MIN(i + 8, g->entry_count - 1)].rank.labels->values);
+        all[i].rank = alert_rank(all[i].rank.labels);
+    }
+    qsort(all, g->entry_count, sizeof(*all), compare_entries);
+    for (size_t i = 0; i < g->entry_count; i++) {
+        g->entries[i] = all[i].entry;
+        g->entries[i]->at = (uint32_t)i;
+    }
+    mem_free(all);
+    g->is_sorted = true;
+}
+
+struct group_entry *group_find_entry(const struct group *g, const struct labels *labels)
+{
+    for (struct group_entry *m = placement_find(g->dispatcher, labels); m; m = entry_next(m)) {
+        if (m->alert && m->group == g)
+            return m;
+    }
+    return NULL;
+}

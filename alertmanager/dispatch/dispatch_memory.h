@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// dispatch_memory.h: memory that aggregation groups will need, reserved in the budget beforehand.
+//
+// An alert costs most after it was admitted: group_wait later, each integration of its groups gets
+// a delivery, a ledger record and a log entry. Without a reservation a storm would be admitted
+// while it is cheap, and exceed the limit at its first flush.
+//
+// Thread: core.
+#pragma once
+#include "alertmanager/alerts/alerts.h"
+#include "alertmanager/config/route.h"
+
+struct dispatcher;
+struct group;
+
+struct group_reservation {
+    uint64_t bytes;
+    // These are as of the last group_reserve_recount.
+    uint32_t unlogged_count; // integrations without an entry in the notification log
+    uint32_t episode_count, logged_episode_count; // in the ledger, and also in that log
+};
+
+void group_reserve(struct group *g);         // its entries or flushes have changed
+void group_reserve_recount(struct group *g); // so may its integrations or ledger records
+void group_reserve_end(struct group *g);
+
+// What alerts would need under a routing tree.
+struct group_forecast {
+    struct label_store *labels;
+    const struct route *root;
+    const struct group_forecast *before; // its groups have their records; NULL: none has
+
+    struct map groups; // their hashes only
+    struct route_list routes;
+    uint64_t bytes;        // without the records
+    uint64_t record_count; // in the ledger, each with its log entry
+};
+
+// The reservation for restored alerts, which are admitted before there is a dispatcher.
+struct dispatch_restore {
+    struct budget *budget;
+    struct alerts *alerts;
+    size_t log_entry_count; // that were loaded, and so count as used
+    struct group_forecast forecast;
+
+    struct alerts_subscriber subscriber;
+    uint64_t reserved_bytes;
+};
+
+void dispatch_restore_begin(struct dispatch_restore *r); // the first four fields are set
+void dispatch_restore_end(struct dispatch_restore *r);
+
+// Is there room for the stored alerts under other routes? Error: ERR_BUDGET.
+bool dispatch_reload_fits(const struct dispatcher *d, const struct route *root, struct err *err);

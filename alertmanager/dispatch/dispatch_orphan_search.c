@@ -1,0 +1,341 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds the orphans of the ledger, their alerts and their heirs.
+#include "alertmanager/dispatch/dispatch_orphans.h"
+#include "base/core/alloc.h"
+#include "base/core/invariant.h"
+#include "notify/delivery/delivery.h"
+#include "notify/ledger/ledger_log.h"
+
+#define SEARCH_SLICE   1024           // records per iteration of the event loop
+#define SEARCH_SPACING DUR_SECONDS(1) // at least, between two searches
+#define SEARCH_SHARE   20             // and so many times the duration of the last one
+
+// ---- what the configuration has of a record ----------------------------------------------------
+
+static const struct integration *integration_in(const struct config_receiver *receiver,
+                                                const struct ledger_record *r)
+{
+    for (size_t i = 0; receiver && i < receiver->integration_count; i++) {
+        if (ledger_identity(receiver->integrations[i]->destination) ==
+            ledger_identity(r->destination))
+            return receiver->integrations[i];
+    }
+    return NULL;
+}
+
+static const struct integration *find_integration(const struct config *c,
+                                                  const struct ledger_record *r)
+{
+    const struct integration *in = integration_in(config_find_receiver(c, r->key.receiver), r);
+    for (size_t i = 0; !in && i < c->receiver_count; i++)
+        in = integration_in(&c->receivers[i], r);
+    return in;
+}
+
+static bool is_home(const void *item, const void *record)
+{
+    const struct route *route = item;
+    const struct ledger_record *r = record;
+    return str_starts(r->key.group_key, route->key) &&
+           str_eq(route->receiver->name, r->key.receiver) && integration_in(route->receiver, r);
+}
+
+static void index_route(void *owner, const struct route *route)
+{
+    struct dispatcher *d = owner;
+    map_insert(&d->orphans.routes, hash_seeded(d->seed, route->key), (void *)route);
+}
+
+// A group key is "<route key>:{<labels>}", and both parts may contain ":{".
+static const struct route *find_home(struct dispatcher *d, const struct ledger_record *r)
+{
+    const struct route *home = NULL;
+    str key = r->key.group_key;
+    if (d->orphans.routes.count == 0)
+        route_walk(d->opt.config->route, index_route, d);
+    for (size_t i = 0; !home && i + 1 < key.n; i++) {
+        if (key.p[i] == ':' && key.p[i + 1] == '{')
+            home = map_find(&d->orphans.routes, hash_seeded(d->seed, str_slice(key, 0, i)), is_home,
+                            r);
+    }
+    return home;
+}
+
+// ---- matching ----------------------------------------------------------------------------------
+
+// The integration that an edit has put in the record's place, with a destination that is new to the
+// group.
+static const struct integration *find_replacement(const struct config *c,
+                                                  const struct ledger_record *r)
+{
+    const struct config_receiver *receiver = config_find_receiver(c, r->key.receiver);
+    for (size_t i = 0; receiver && i < receiver->integration_count; i++) {
+        const struct integration *in = receiver->integrations[i];
+        if (in->idx != r->key.idx || !str_eq(in->ops->name, r->key.integration))
+            continue;
+        const struct ledger_record *known = ledger_find(r->ledger, &r->key, in->destination);
+        return !known || known->key.idx == LEDGER_IDX_NONE ? in : NULL;
+    }
+    return NULL;
+}
+
+static void pass_to_replacement(struct dispatcher *d, const struct orphan *o)
+{
+    const struct integration *in = find_replacement(d->opt.config, o->record);
+    o->record->key.idx = LEDGER_IDX_NONE; // what a later edit adds there replaces nothing
+    ledger_changed(o->record);
+    if (!in)
+        return;
+    struct ledger_record *to = ledger_open(d->opt.ledger, o->record->key.group_key, in);
+    ledger_sync(to, &o->group->notify);
+    ledger_inherit(to, o->record);
+    orphans_search_soon(d);
+}
+
+static struct orphan *orphan_get(struct dispatcher *d, struct ledger_record *r,
+                                 const struct alert *a)
+{
+    struct labels *labels = group_key_labels(r->key.group_key, d->opt.labels, a->labels);
+    uint64_t hash = orphan_hash(labels, r->destination);
+    struct orphan *o = map_find(&d->orphans.all, hash, has_record, r);
+    if (o) {
+        labels_unref(labels);
+        return o;
+    }
+    o = mem_new(struct orphan);
+    o->record = r;
+    o->integration = find_integration(d->opt.config, r);
+    o->home = find_home(d, r);
+    o->group = group_create(d, o->home ? o->home : d->opt.config->route, labels, r->key.group_key);
+    o->group->orphan = o;
+    o->group->notify.receiver = o->integration ? o->integration->receiver : r->key.receiver;
+    o->group->notify.integrations = &o->integration;
+    o->group->notify.integration_count = o->integration != NULL;
+    group_reserve_recount(o->group);
+    r->refs++;
+    map_insert(&d->orphans.all, hash, o);
+    map_insert(&d->orphans.by_record, hash_mix((uintptr_t)r, 0), o);
+    if (o->integration && str_eq(o->integration->receiver, r->key.receiver))
+        ledger_open(d->opt.ledger, r->key.group_key, o->integration);
+    ledger_sync(r, &o->group->notify);
+    if (!o->integration)
+        pass_to_replacement(d, o);
+    if (!o->home && r->group_interval > 0)
+        o->group->notify.group_interval = r->group_interval;
+    schedule_orphan(o->group, r);
+    return o;
+}
+
+// Services route on the receiver's name, so another receiver inherits only after a rename.
+static bool may_inherit(const struct group *g, const struct orphan *o)
+{
+    const struct ledger_record *r = o->record;
+    const struct integration *in = integration_in(g->route->receiver, r);
+    return in && !o->home && g->notify.group_labels == o->group->notify.group_labels &&
+           (in == o->integration || !str_eq(o->integration->receiver, r->key.receiver));
+}
+
+static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r, uint64_t hash)
+{
+    struct group_entry *placement = placement_find(d, a->labels);
+    for (struct group_entry *m = placement; m; m = entry_next(m)) {
+        if (m->alert && str_eq(m->group->notify.group_key, r->key.group_key) &&
+            is_home(m->group->route, r))
+            return;
+    }
+    struct orphan *o = orphan_get(d, r, a);
+    const struct ledger_episode *e = ledger_episode(r, hash);
+    orphan_add_alert(o, a->labels);
+    for (struct group_entry *m = placement; m; m = entry_next(m)) {
+        if (m->alert && may_inherit(m->group, o) &&
+            !group_prefers_own(m->group, group_own_record_beside(m->group, o), o) &&
+            (!o->heir || m->group->route->index <= o->heir->index)) {
+            o->heir = m->group->route;
+            schedule_resume(m->group, r, e);
+        }
+    }
+}
+
+void orphans_match(struct dispatcher *d, struct alert *a)
+{
+    struct map *unmatched = &d->orphans.unmatched;
+    if (unmatched->count == 0)
+        return;
+    uint64_t hash = labels_xxh64(a->labels);
+    for (struct ledger_record *r; (r = map_remove(unmatched, hash, map_eq_any, NULL)); r->refs--) {
+        if (episode_is_shown(ledger_episode(r, hash)) || (!find_home(d, r) && ledger_is_open(r)))
+            match(d, a, r, hash);
+    }
+    if (unmatched->count == 0)
+        map_done(unmatched);
+}
+
+// ---- searching ---------------------------------------------------------------------------------
+
+static void clear_unmatched(struct orphans *all)
+{
+    map_each (struct ledger_record, r, &all->unmatched)
+        r->refs--;
+    map_done(&all->unmatched);
+}
+
+static void on_searched(void *owner)
+{
+    struct dispatcher *d = owner;
+    struct orphans *all = &d->orphans;
+    mono_ns now = env_mono(d->opt.env);
+    all->next_at = now + MAX(SEARCH_SPACING, (now - all->started_at) * SEARCH_SHARE);
+    if (all->is_wanted)
+        env_timer_set(d->opt.env, &all->timer, all->next_at);
+    dispatcher_matched(d);
+}
+
+static void on_alert(void *owner, struct alert *a)
+{
+    orphans_match(owner, a);
+}
+
+// The URL in the record's place has another token, and the former URL has left the receiver. While
+// both are there, the token is what selects the recipient.
+static void follow_rotation(struct dispatcher *d, struct ledger_record *r)
+{
+    if (integration_in(config_find_receiver(d->opt.config, r->key.receiver), r))
+        return;
+    const struct integration *in = find_replacement(d->opt.config, r);
+    if (!in || !ledger_differ_only_in_secrets(in->destination, r->destination))
+        return;
+    const struct ledger_record *known = ledger_find(r->ledger, &r->key, in->destination);
+    if (!known || ledger_is_unsent(known))
+        delivery_move_record(ledger_open(r->ledger, r->key.group_key, in), r);
+}
+
+// Closed episodes follow a renamed receiver too, or a peer's late log entry would reopen them.
+static void follow_rename(struct dispatcher *d, struct ledger_record *r)
+{
+    if (ledger_is_open(r) || ledger_is_unsent(r))
+        return;
+    const struct integration *in = find_integration(d->opt.config, r);
+    struct notify_log_key key = r->key;
+    key.receiver = in ? in->receiver : key.receiver;
+    const struct ledger_record *renamed = ledger_find(r->ledger, &key, r->destination);
+    if (in && renamed != r && !(renamed && renamed->sender && r->sender))
+        delivery_move_record(ledger_open(r->ledger, key.group_key, in), r);
+}
+
+// Closed episodes help to find the heir, so that it does not depend on when a peer looks for it.
+static void index_record(struct dispatcher *d, struct ledger_record *r)
+{
+    size_t shown = 0;
+    for (size_t i = 0; i < r->count; i++)
+        shown += episode_is_shown(&r->episodes[i]);
+    bool needs_heir = shown > 0 && shown < r->count && !find_home(d, r);
+    for (size_t i = 0; i < r->count; i++) {
+        const struct ledger_episode *e = &r->episodes[i];
+        if (episode_is_shown(e) || (needs_heir && e->state == EPISODE_CLOSED)) {
+            map_insert(&d->orphans.unmatched, e->hash, r);
+            r->refs++;
+        }
+    }
+}
+
+// False: the slice is over.
+static bool index_episodes(struct dispatcher *d)
+{
+    if (d->opt.is_safe_mode)
+        return true; // no episode is indexed, so no orphan is found
+    for (struct slice slice = slice_begin(d->opt.env, SEARCH_SLICE); slice_goes_on(&slice);) {
+        struct ledger_record *r = map_walk_next(&d->opt.ledger->records, &d->orphans.records);
+        if (!r)
+            return true;
+        follow_rotation(d, r);
+        follow_rename(d, r);
+        index_record(d, r);
+    }
+    return false;
+}
+
+void orphans_search(struct dispatcher *d)
+{
+    struct orphans *all = &d->orphans;
+    if (!all->records.map) {
+        clear_unmatched(all);
+        all->started_at = env_mono(d->opt.env);
+        all->is_wanted = false;
+    }
+    if (!index_episodes(d)) {
+        env_timer_after(d->opt.env, &all->timer, 0);
+        return;
+    }
+    if (all->unmatched.count > 0)
+        alerts_walk_begin(&all->alerts, d->opt.env, d->opt.alerts);
+    if (alerts_walk_is_done(&all->alerts))
+        on_searched(d);
+}
+
+static void on_timer(void *owner)
+{
+    orphans_search(owner);
+}
+
+void orphans_search_soon(struct dispatcher *d)
+{
+    struct orphans *all = &d->orphans;
+    if (d->state == DISPATCHER_LOADING || d->state == DISPATCHER_DRAINING)
+        return;
+    all->is_wanted = true;
+    if (!timer_is_set(&all->timer) && alerts_walk_is_done(&all->alerts))
+        env_timer_set(d->opt.env, &all->timer, MAX(all->next_at, env_mono(d->opt.env)));
+}
+
+// During a rollout, and after a start with an empty disk, peers report incidents of other routes.
+struct group *orphans_record_changed(struct dispatcher *d, const struct ledger_record *r)
+{
+    const struct orphan *o =
+        map_find(&d->orphans.by_record, hash_mix((uintptr_t)r, 0), has_record, r);
+    struct group *host = o ? orphan_find_host(o) : NULL;
+    if (!host && ledger_is_open(r))
+        orphans_search_soon(d);
+    return host;
+}
+
+void orphans_group_flushed(struct group *g, time_ns began_at)
+{
+    if (!g->has_merged_entry)
+        return;
+    g->has_merged_entry = false;
+    for (size_t i = 0; i < g->notify.integration_count; i++) {
+        const struct ledger_record *r = group_record(g, i);
+        for (size_t k = 0; r && k < r->count; k++) {
+            const struct ledger_episode *e = &r->episodes[k];
+            if (!episode_is_open(e))
+                continue;
+            if (e->seen_s < ledger_seconds(began_at))
+                orphans_search_soon(g->dispatcher);
+            else if (e->at >= began_at - DUR_SECONDS(1)) // too recent to tell
+                g->has_merged_entry = true;
+        }
+    }
+}
+
+void orphans_init(struct dispatcher *d)
+{
+    timer_init(&d->orphans.timer, on_timer, d);
+    d->orphans.alerts = (struct alerts_walk){.visit = on_alert, .on_end = on_searched, .owner = d};
+}
+
+void orphans_stop(struct dispatcher *d)
+{
+    env_timer_cancel(d->opt.env, &d->orphans.timer);
+    map_walk_end(&d->orphans.records);
+    alerts_walk_cancel(&d->orphans.alerts);
+    clear_unmatched(&d->orphans);
+}
+
+void orphans_done(struct dispatcher *d)
+{
+    invariant(d->orphans.all.count == 0);
+    map_done(&d->orphans.all);
+    map_done(&d->orphans.by_record);
+    map_done(&d->orphans.by_alert);
+    map_done(&d->orphans.routes);
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+// dispatch_orphans.h: open incidents through edits of the configuration.
+//
+// An orphan is a ledger record with open episodes whose alerts the routes no longer lead to it. Its
+// destination is still owed their resolutions, under the key that it knows. One group at a time
+// flushes the record, together with those rerouted alerts:
+//
+//   1. the group with the record's key, where the route still exists and has other alerts;
+//   2. the heir, where the route is gone: a group with the same labels and destination that now has
+//      one of the alerts. It continues the incident under the old key, so nothing is sent again;
+//   3. otherwise the orphan's own group, which has no alerts and only closes the incident.
+//
+// Nothing of this is stored: every dispatcher derives it from the ledger and the alerts.
+#pragma once
+#include "alertmanager/dispatch/dispatch_internal.h"
+#include "base/core/hash.h"
+#include "notify/ledger/ledger_wire.h"
+
+struct orphan {
+    struct ledger_record *record;          // a reference
+    const struct integration *integration; // NULL: the destination left the configuration
+    const struct route *home;              // the record's route; NULL: it is gone
+    const struct route *heir;              // NULL: none
+    struct group *group;                   // its own; owns the orphan
+    struct map alerts;                     // struct labels, references
+};
+
+// Does the group stay with its own record, which may be NULL, rather than inherit the orphan's?
+bool group_prefers_own(const struct group *g, const struct ledger_record *own,
+                       const struct orphan *o);
+// The record under the group's own key for the orphan's destination, or NULL.
+const struct ledger_record *group_own_record_beside(const struct group *g, const struct orphan *o);
+// The group with alerts of its own that flushes the orphan, or NULL.
+struct group *orphan_find_host(const struct orphan *o);
+void orphan_add_alert(struct orphan *o, struct labels *labels);
+void orphans_search_soon(struct dispatcher *d);
+
+// ---- for the maps of struct orphans -------------------------------------------------------------
+
+static inline uint64_t orphan_hash(const struct labels *group_labels, uint64_t destination)
+{
+    return hash_mix(labels_hash(group_labels), ledger_identity(destination));
+}
+
+static inline bool has_record(const void *item, const void *record)
+{
+    return ((const struct orphan *)item)->record == record;
+}

@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: Apache-2.0
+// When a group is flushed.
+#include "alertmanager/dispatch/dispatch_internal.h"
+
+#define PHASE_TOLERANCE DUR_SECONDS(1)
+#define CONFIRM_DELAY   DUR_SECONDS(1) // a sender's other requests follow within this time
+#define UNMUTE_DELAY    DUR_SECONDS(1) // an edit expires a silence just before it creates the next
+#define SILENCES_SLICE  4096           // groups per iteration of the event loop
+
+static struct env *env_of(const struct group *g)
+{
+    return g->dispatcher->opt.env;
+}
+
+// ---- the timer ---------------------------------------------------------------------------------
+
+static void arm(struct group *g)
+{
+    struct group_schedule *s = &g->schedule;
+    mono_ns earliest = MONO_NEVER;
+    for (size_t i = 0; i < TICK_COUNT; i++)
+        earliest = MIN(earliest, s->due[i]);
+    list_remove(&s->ready_node);
+    env_timer_set(env_of(g), &s->timer, earliest);
+}
+
+// Brings a tick forward, and never puts it off.
+static void tick_within(struct group *g, enum group_tick tick, dur_ns wait)
+{
+    mono_ns at = add_saturated(env_mono(env_of(g)), MAX(wait, 0));
+    if (at >= g->schedule.due[tick])
+        return;
+    g->schedule.due[tick] = at;
+    arm(g);
+}
+
+static void on_timer(void *owner)
+{
+    struct group *g = owner;
+    struct dispatcher *d = g->dispatcher;
+    list_append(&d->ready, &g->schedule.ready_node);
+    if (d->state == DISPATCHER_RUNNING && !timer_is_set(&d->flush_timer))
+        env_timer_after(d->opt.env, &d->flush_timer, 0);
+}
+
+static void clear_ticks(struct group_schedule *s)
+{
+    for (size_t i = 0; i < TICK_COUNT; i++)
+        s->due[i] = MONO_NEVER;
+}
+
+void schedule_init(struct group *g)
+{
+    clear_ticks(&g->schedule);
+    timer_init(&g->schedule.timer, on_timer, g);
+}
+
+void schedule_cancel(struct group *g)
+{
+    env_timer_cancel(env_of(g), &g->schedule.timer);
+    list_remove(&g->schedule.ready_node);
+}
+
+mono_ns group_next_tick(const struct group *g)
+{
+    const mono_ns *due = g->schedule.due;
+    return MIN(due[TICK_REGULAR], due[TICK_PEER_PHASE]);
+}
+
+// ---- the first flush, and the peers' phase -----------------------------------------------------
+
+static dur_ns time_to_phase(const struct group *g, const struct ledger_record *r)
+{
+    dur_ns interval = g->notify.group_interval;
+    dur_ns since = sub_saturated(env_now(env_of(g)), r->last.flush_phase);
+    return since < 0 ? interval : interval - since % interval;
+}
+
+// Two peers whose ticks lie a multiple of the peer timeout apart would send at the same moment.
+void schedule_follow_peer(struct group *g, const struct ledger_record *r)
+{
+    struct group_schedule *s = &g->schedule;
+    if (s->state != GROUP_ACTIVE || r->last.flush_phase == 0)
+        return;
+    dur_ns interval = g->notify.group_interval;
+    mono_ns at = add_saturated(env_mono(env_of(g)), time_to_phase(g, r));
+    dur_ns offset = llabs(at - s->due[TICK_REGULAR]) % interval;
+    s->due[TICK_PEER_PHASE] = MIN(offset, interval - offset) < PHASE_TOLERANCE ? MONO_NEVER : at;
+    arm(g);
+}
+
+void schedule_resume(struct group *g, const struct ledger_record *r, const struct ledger_episode *e)
+{
+    const struct pipeline *pipeline = g->dispatcher->opt.pipeline;
+    bool is_owed = episode_owes_firing(e) || e->state == EPISODE_RESOLVING;
+    if (!episode_is_open(e))
+        return;
+    g->schedule.state = GROUP_ACTIVE;
+    tick_within(g, TICK_REGULAR, is_owed ? 0 : time_to_phase(g, r));
+    if (pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline))
+        schedule_follow_peer(g, r);
+}
+
+void schedule_orphan(struct group *g, const struct ledger_record *r)
+{
+    g->schedule.state = GROUP_ACTIVE;
+    tick_within(g, TICK_REGULAR, 0);
+    schedule_follow_peer(g, r);
+}
+
+// group_wait counts from the arrival, not from startsAt, which vmalert dates back.
+void schedule_alert(struct group *g, const struct alert *a)
+{
+    struct group_schedule *s = &g->schedule;
+    time_ns now = env_now(env_of(g));
+    bool is_firing = !alert_is_resolved(a, now);
+    if (is_firing && s->state == GROUP_IDLE) {
+        s->state = GROUP_WAITING;
+        clear_ticks(s);
+    }
+    if (is_firing || s->due[TICK_REGULAR] == MONO_NEVER) {
+        dur_ns waited = MAX(sub_saturated(now, alert_changed_at(a, now)), 0);
+        tick_within(g, TICK_REGULAR, g->route->group_wait - waited);
+    }
+    for (size_t i = 0; i < g->notify.integration_count; i++) {
+        const struct ledger_record *r = group_own_record(g, i);
+        if (r)
+            schedule_resume(g, r, ledger_episode(r, labels_xxh64(a->labels)));
+    }
+}
+
+// ---- unconfirmed alerts ------------------------------------------------------------------------
+
+void schedule_await_peers(struct group *g, dur_ns wait)
+{
+    if (g->schedule.state == GROUP_ACTIVE)
+        tick_within(g, TICK_CONFIRM, wait);
+}
+
+void schedule_confirmed(struct group *g)
+{
+    if (g->notify.flush_id > 0 && g->schedule.state == GROUP_ACTIVE)
+        tick_within(g, TICK_CONFIRM, CONFIRM_DELAY);
+}
+
+static void await_confirmation(struct group *g)
+{
+    time_ns now = env_now(env_of(g));
+    g->schedule.due[TICK_CONFIRM] = MONO_NEVER;
+    if (alerts_stats(g->dispatcher->opt.alerts).unconfirmed == 0)
+        return;
+    for (size_t i = 0; i < g->entry_count; i++) {
+        const struct alert_restored *r = alert_restored(g->entries[i]->alert);
+        if (r && r->confirm_by > now)
+            tick_within(g, TICK_CONFIRM, r->confirm_by - now);
+    }
+}
+
+// ---- the end of a silence, acknowledgement or time interval ------------------------------------
+
+void group_silenced_for(struct group *g, dur_ns left)
+{
+    if (g->schedule.state == GROUP_ACTIVE)
+        tick_within(g, TICK_UNMUTE, MIN(left, g->notify.group_interval) + UNMUTE_DELAY);
+}
+
+void group_time_muted(struct group *g)
+{
+    g->schedule.was_time_muted = true;
+    group_silenced_for(g, DUR_MINUTES(1) - env_now(env_of(g)) % DUR_MINUTES(1));
+}
+
+static bool is_still_acknowledged(struct group *g, const struct alert *a, time_ns now)
+{
+    const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
+    if (ack)
+        group_silenced_for(g, ack->ends_at - now);
+    return ack || alert_is_resolved(a, now);
+}
+
+// The muters set the next TICK_UNMUTE for what they still mute.
+static bool has_been_unmuted(struct group *g)
+{
+    const struct notify_muters *m = pipeline_muters(g->dispatcher->opt.pipeline);
+    time_ns now = env_now(env_of(g));
+    if (g->schedule.was_time_muted)
+        return !m->is_inactive(m->owner, &g->notify, now) &&
+               !m->is_time_muted(m->owner, &g->notify, now);
+    for (size_t i = 0; i < g->entry_count; i++) {
+        const struct group_entry *entry = g->entries[i];
+        if (entry->mark.was_silenced && !m->is_silenced(m->owner, &g->notify, entry->alert->labels))
+            return true;
+        if (entry->mark.was_acknowledged && !is_still_acknowledged(g, entry->alert, now))
+            return true;
+    }
+    return false;
+}
+
+static void on_silences_slice(void *owner)
+{
+    struct dispatcher *d = owner;
+    if (!d->silences_walk.map)
+        d->has_muting_changed = false;
+    for (struct slice slice = slice_begin(d->opt.env, SILENCES_SLICE); slice_goes_on(&slice);) {
+        struct group *g = map_walk_next(&d->groups, &d->silences_walk);
+        if (!g) {
+            if (d->has_muting_changed)
+                dispatcher_muting_changed(d);
+            return;
+        }
+        if (g->schedule.due[TICK_UNMUTE] != MONO_NEVER)
+            tick_within(g, TICK_UNMUTE, 0);
+    }
+    env_timer_after(d->opt.env, &d->silences_timer, 0);
+}
+
+void dispatcher_muting_changed(struct dispatcher *d)
+{
+    d->has_muting_changed = true;
+    if (d->state == DISPATCHER_RUNNING && !timer_is_set(&d->silences_timer))
+        env_timer_after(d->opt.env, &d->silences_timer, UNMUTE_DELAY);
+}
+
+// ---- running the ticks -------------------------------------------------------------------------
+
+static void run_ticks(struct group *g)
+{
+    struct group_schedule *s = &g->schedule;
+    mono_ns now = env_mono(env_of(g));
+    bool is_regular = group_next_tick(g) <= now;
+    bool was_muted = s->due[TICK_UNMUTE] != MONO_NEVER;
+    s->due[TICK_UNMUTE] = MONO_NEVER;
+    if (!is_regular && s->due[TICK_CONFIRM] > now && !has_been_unmuted(g)) {
+        arm(g);
+        return;
+    }
+    if (is_regular) {
+        s->due[TICK_REGULAR] = add_saturated(now, g->notify.group_interval);
+        g->notify.flush_phase = env_now(env_of(g));
+    }
+    if (s->due[TICK_PEER_PHASE] <= now)
+        s->due[TICK_PEER_PHASE] = MONO_NEVER;
+    if (s->state == GROUP_WAITING)
+        s->state = GROUP_ACTIVE;
+    s->was_time_muted = false;
+    for (size_t i = 0; was_muted && i < g->entry_count; i++)
+        g->entries[i]->mark.was_silenced = g->entries[i]->mark.was_acknowledged = false;
+    await_confirmation(g);
+    arm(g);
+    if (!g->orphan || orphan_tick(g->orphan))
+        group_flush(g);
+}
+
+static void on_ready(void *owner)
+{
+    struct dispatcher *d = owner;
+    struct list *node = NULL;
+    for (int i = 0; i < DISPATCH_FLUSHES_PER_TURN && (node = list_take_first(&d->ready)); i++)
+        run_ticks(list_item(node, struct group, schedule.ready_node));
+    if (!list_is_empty(&d->ready))
+        env_timer_after(d->opt.env, &d->flush_timer, 0);
+}
+
+void schedule_start(struct dispatcher *d)
+{
+    list_init(&d->ready);
+    timer_init(&d->flush_timer, on_ready, d);
+    timer_init(&d->silences_timer, on_silences_slice, d);
+}
+
+void schedule_stop(struct dispatcher *d)
+{
+    env_timer_cancel(d->opt.env, &d->flush_timer);
+    env_timer_cancel(d->opt.env, &d->silences_timer);
+    map_walk_end(&d->silences_walk);
+}

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+// A group as others see it: the pipeline, the API, markers and metrics.
+#include "alertmanager/dispatch/dispatch_internal.h"
+
+#include "base/core/alloc.h"
+
+// ---- what the pipeline asks --------------------------------------------------------------------
+
+struct group *group_from_notify(struct notify_group *n)
+{
+    return container_of(n, struct group, notify);
+}
+
+struct alert_refs { // that a list of alerts lives on
+    size_t count;
+    struct alert *alerts[];
+};
+
+// A restored firing alert counts while its endsAt holds, once senders have had time to correct it.
+// A restored resolution waits for that time only where a peer may know a later episode.
+static enum notify_evidence evidence_of(const struct group *g, const struct alert *a, time_ns now)
+{
+    const struct alert_restored *r = alert_restored(a);
+    const struct pipeline *pipeline = g->dispatcher->opt.pipeline;
+    if (g->dispatcher->opt.is_safe_mode && alert_is_resolved(a, now) && !alert_is_resolution(a) &&
+        (pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline)))
+        return EVIDENCE_LOCAL;
+    if (!r)
+        return EVIDENCE_OBSERVED;
+    bool is_unconfirmed = alert_is_resolved(a, now)
+                              ? now < r->confirm_by &&
+                                    (pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline))
+                              : now < r->confirm_by || now >= r->promised_end;
+    return is_unconfirmed ? EVIDENCE_UNCONFIRMED : EVIDENCE_RESTORED;
+}
+
+// An escalation is flushed when the acknowledgement ends, as after a silence.
+static bool is_acknowledged(struct group *g, const struct alert *a, time_ns now)
+{
+    const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
+    struct alert_mark *mark =
+        ack && g->notify.is_escalation ? group_alert_mark(g, a->labels) : NULL;
+    if (mark) {
+        mark->was_acknowledged = true;
+        group_silenced_for(g, ack->ends_at - now);
+    }
+    return ack != NULL;
+}
+
+static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash, time_ns now)
+{
+    struct alerts *alerts = g->dispatcher->opt.alerts;
+    dur_ns wait = alerts_awaits_peers(alerts, a, now);
+    bool is_resolved = alerts_is_over(alerts, a, now);
+    const struct alert_restored *r = alert_restored(a);
+    if (wait)
+        schedule_await_peers(g, wait);
+    if (is_resolved)
+        alerts_record_expiry(alerts, a);
+    return (struct notify_alert){
+        .labels = a->labels,
+        .annotations = a->annotations,
+        .starts_at = a->starts_at,
+        .ends_at = is_resolved ? a->ends_at : (struct zoned_time){TIME_UNSET, 0},
+        .generator_url = symbol_str(a->generator_url),
+        .hash = hash,
+        .updated_at = a->updated_at,
+        .changed_at = alert_changed_at(a, is_resolved ? now : TIME_MIN),
+        .is_resolved = is_resolved,
+        .has_expired = is_resolved && !alert_is_resolution(a),
+        .is_overdue = !is_resolved && r && now >= MAX(r->confirm_by, r->promised_end),
+        .is_acknowledged = !is_resolved && is_acknowledged(g, a, now),
+        .follows_acknowledged = !is_resolved && acks_precede(g->dispatcher->opt.acks, a),
+        .evidence = wait ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
+    };
+}
+
+static uint64_t *hashes_of(struct alert *const *alerts, size_t count)
+{
+    uint64_t *hashes = mem_array(uint64_t, count);
+    for (size_t i = 0; i < count; i++) {
+        alert_prefetch(alerts, count, i);
+        hashes[i] = labels_xxh64(alerts[i]->labels);
+    }
+    return hashes;
+}
+
+#define RECOUNTED_ENTRIES_MIN 1000
+
+void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret)
+{
+    struct group *g = group_from_notify(n);
+    alerts_follow_clock(g->dispatcher->opt.alerts);
+    if (g->entry_count >= RECOUNTED_ENTRIES_MIN) // the notification needs the room
+        group_reserve_recount(g);
+    defer(buf_done) struct buf list = {0};
+    size_t count = g->entry_count + group_put_rerouted(g, &list);
+    const struct rerouted *rerouted = (const struct rerouted *)list.p;
+    *ret = (struct notify_alerts){.total = count, .count = count};
+    ret->items = arena_alloc_raw(&ret->mem, count * sizeof(*ret->items));
+    struct alert_refs *refs = arena_alloc_raw(&ret->mem, sizeof(*refs) + count * sizeof(void *));
+    refs->count = count;
+    ret->refs = refs;
+    group_sort(g);
+    for (size_t i = 0; i < g->entry_count; i++)
+        refs->alerts[i] = g->entries[i]->alert;
+    if (!g->hashes)
+        g->hashes = hashes_of(refs->alerts, g->entry_count);
+    for (size_t i = 0; i < g->entry_count; i++) {
+        alert_prefetch(refs->alerts, g->entry_count, i);
+        ret->items[i] = show(g, alert_ref(refs->alerts[i]), g->hashes[i], now);
+    }
+    for (size_t i = g->entry_count; i < count; i++, rerouted++) {
+        refs->alerts[i] = alert_ref(rerouted->alert);
+        ret->items[i] = show(g, rerouted->alert, rerouted->hash, now);
+        ret->items[i].only_for = rerouted->record;
+    }
+}
+
+void group_release(struct notify_group *n, struct notify_alerts *alerts)
+{
+    (void)n;
+    struct alert_refs *refs = alerts->refs;
+    for (size_t i = 0; i < refs->count; i++)
+        alert_unref(refs->alerts[i]);
+    arena_done(&alerts->mem);
+    *alerts = (struct notify_alerts){0};
+}
+
+struct labels *group_render(struct notify_group *n, const struct notify_alerts *alerts)
+{
+    struct group *g = group_from_notify(n);
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    if (g->route->labels.count == 0 || !opt->render_labels)
+        return NULL;
+    return opt->render_labels(opt->owner, g->route, n, alerts);
+}
+
+const struct labels *group_route_labels(struct group *g)
+{
+    if (g->rendered || g->route->labels.count == 0)
+        return g->rendered;
+    struct notify_alerts alerts;
+    group_collect(&g->notify, env_now(g->dispatcher->opt.env), &alerts);
+    g->rendered = group_render(&g->notify, &alerts);
+    group_release(&g->notify, &alerts);
+    return g->rendered;
+}
+
+// ---- reading -----------------------------------------------------------------------------------
+
+const struct route *group_route(const struct group *g)
+{
+    return g->route;
+}
+
+const struct notify_group *group_notify(const struct group *g)
+{
+    return &g->notify;
+}
+
+struct alert_mark *group_alert_mark(struct group *g, const struct labels *labels)
+{
+    struct group_entry *m = g->marked_next < g->entry_count ? g->entries[g->marked_next] : NULL;
+    if (!m || m->alert->labels != labels)
+        m = group_find_entry(g, labels);
+    g->marked_next = m ? m->at + 1 : 0;
+    return m ? &m->mark : NULL;
+}
+
+void group_count_alerts(const struct group *g, time_ns now, size_t ret[ALERT_STATE_COUNT])
+{
+    memset(ret, 0, ALERT_STATE_COUNT * sizeof(*ret));
+    for (size_t i = 0; i < g->entry_count; i++) {
+        if (!alert_is_resolved(g->entries[i]->alert, now))
+            ret[alert_mark_state(&g->entries[i]->mark)]++;
+    }
+}
+
+size_t group_alert_count(const struct group *g)
+{
+    return g->entry_count;
+}
+
+struct group_alert group_alert_at(struct group *g, size_t i)
+{
+    assert(i < g->entry_count);
+    group_sort(g);
+    return (struct group_alert){g->entries[i]->alert, g->entries[i]->mark};
+}

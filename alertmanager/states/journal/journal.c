@@ -1,0 +1,326 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/states/journal/journal.h"
+
+#include "alertmanager/states/journal/journal_internal.h"
+#include "base/core/alloc.h"
+#include "base/core/budget.h"
+#include "base/core/invariant.h"
+#include "base/service/disk/frames.h"
+
+// A disk counts as silent when look after look finds no answer. One look is not enough: after a
+// pause of the whole process the clock says that it is late, and the answers come in the same turn.
+#define LOOK_INTERVAL DUR_MS(500)
+#define LOOKS_MAX     (JOURNAL_ANSWER_MAX / LOOK_INTERVAL)
+
+#define WAITING_SHARE 16 // this part of the memory budget may wait for the disk
+
+// ---- waits --------------------------------------------------------------------------------------
+
+struct journal_wait *journal_wait_add(struct journal *j, struct list *to, file_done_fn *on_done,
+                                      void *owner)
+{
+    struct journal_wait *w = mem_new(struct journal_wait);
+    *w = (struct journal_wait){.journal = j, .on_done = on_done, .owner = owner};
+    list_append(to, &w->link);
+    return w;
+}
+
+static void wait_answer(struct journal_wait *w, const struct err *err)
+{
+    file_done_fn *on_done = w->on_done;
+    void *owner = w->owner;
+    list_remove(&w->link);
+    mem_free(w);
+    if (on_done)
+        on_done(owner, err);
+}
+
+void journal_answer(struct journal *j, struct list *waits, const struct err *err)
+{
+    struct err why = *err; // callbacks may meet other trouble
+    for (struct list *node; (node = list_take_first(waits)) != NULL;)
+        list_append(&j->answering, node);
+    while (!list_is_empty(&j->answering))
+        wait_answer(list_item(j->answering.next, struct journal_wait, link), &why);
+}
+
+void journal_cancel(struct journal *j, const void *owner)
+{
+    struct list *const lists[] = {&j->appending, &j->refused, &j->answering, &j->folding,
+                                  &j->next_fold};
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        list_each (node, lists[i]) {
+            struct journal_wait *w = list_item(node, struct journal_wait, link);
+            if (w->owner == owner)
+                w->on_done = NULL;
+        }
+    }
+}
+
+// ---- trouble ------------------------------------------------------------------------------------
+
+void journal_check_health(struct journal *j)
+{
+    bool is_broken = j->has_gap || !j->files[j->current].appender;
+    if (is_broken == j->stats.is_broken)
+        return;
+    j->stats.is_broken = is_broken;
+    if (is_broken) {
+        j->stats.broken_since = env_now(j->env);
+        log_error(&j->log, "Disk write failed; keeping state in memory and retrying",
+                  LOG_C("meanwhile", j->meanwhile), LOG_ERR(&j->why));
+    } else {
+        log_info(&j->log, "The disk has everything again",
+                 LOG_DUR("after", env_now(j->env) - j->stats.broken_since));
+    }
+}
+
+void journal_note_gap(struct journal *j, const struct err *why)
+{
+    j->why = *why;
+    j->has_gap = true;
+    journal_check_health(j);
+    journal_schedule_fold(j);
+}
+
+// ---- files --------------------------------------------------------------------------------------
+
+uint64_t journal_bytes(const struct journal *j)
+{
+    return j->files[0].bytes + j->files[1].bytes;
+}
+
+static void on_file_closed(void *owner, const struct err *err)
+{
+    (void)err; // every append had an answer of its own
+    journal_file_closed(owner);
+}
+
+void journal_close_file(struct journal *j, struct journal_file *f)
+{
+    if (!f->appender)
+        return;
+    j->closing++;
+    env_append_close(j->env, take(&f->appender), on_file_closed, j);
+}
+
+// If that fails its records are merged once more at the next start, which changes nothing.
+void journal_empty_file(struct journal *j, struct journal_file *f)
+{
+    f->appender = env_append_open(j->env, str_c(f->path), 0);
+    journal_close_file(j, f);
+    f->is_live = false;
+    f->bytes = f->generation = 0;
+}
+
+// ---- appending ----------------------------------------------------------------------------------
+
+static void append_done(void *owner, const struct err *err)
+{
+    struct journal_wait *w = owner;
+    struct journal *j = w->journal;
+    struct journal_file *f = &j->files[j->current];
+    tally_subtract(j->appending_bytes, w->bytes);
+    if (err->code != ERR_NONE) {
+        j->stats.append_errors++;
+        if (w->generation == f->generation)
+            journal_close_file(j, f); // what follows an error fails as well
+        journal_note_gap(j, err);
+    }
+    wait_answer(w, err);
+}
+
+// Everybody who waits hears of it. The file is closed, and the end of that, whenever it comes, says
+// that the disk is back.
+static void disk_is_silent(struct journal *j)
+{
+    struct err err = ERR_INIT;
+    err_set(&err, ERR_TIMEOUT, "write %s: no response from the disk for %d s",
+            j->files[j->current].path, (int)(JOURNAL_ANSWER_MAX / DUR_SECONDS(1)));
+    j->stats.append_errors++;
+    j->stats.is_silent = true;
+    journal_close_file(j, &j->files[j->current]);
+    journal_note_gap(j, &err);
+    list_each (node, &j->appending) {
+        struct journal_wait *w = list_item(node, struct journal_wait, link);
+        file_done_fn *on_done = take(&w->on_done);
+        if (on_done)
+            on_done(w->owner, &err);
+    }
+}
+
+static void on_look(void *owner)
+{
+    struct journal *j = owner;
+    if (list_is_empty(&j->appending))
+        return;
+    struct journal_wait *oldest = list_item(j->appending.next, struct journal_wait, link);
+    if (++oldest->looks > LOOKS_MAX)
+        disk_is_silent(j);
+    else
+        env_timer_after(j->env, &j->look, LOOK_INTERVAL);
+}
+
+void journal_append(struct journal *j, struct buf *takes, file_done_fn *on_done, void *owner)
+{
+    struct journal_file *f = &j->files[j->current];
+    struct journal_wait *w = journal_wait_add(j, &j->appending, on_done, owner);
+    w->generation = f->generation;
+    w->bytes = takes->n;
+    j->appending_bytes += takes->n;
+    f->bytes += takes->n;
+    j->stats.journal_bytes = journal_bytes(j);
+    env_append(j->env, f->appender, takes, append_done, w);
+    if (!timer_is_set(&j->look))
+        env_timer_after(j->env, &j->look, LOOK_INTERVAL);
+}
+
+void journal_begin_file(struct journal *j, unsigned which, uint64_t bytes_kept)
+{
+    struct journal_file *f = &j->files[which];
+    j->current = which;
+    f->appender = env_append_open(j->env, str_c(f->path), bytes_kept);
+    f->bytes = bytes_kept;
+    struct buf header = {0};
+    if (bytes_kept == 0) {
+        f->is_live = false;
+        f->generation = MAX(j->files[0].generation, j->files[1].generation) + 1;
+        frames_put_header(&header, str_c(j->kind), f->generation);
+    }
+    journal_append(j, &header, NULL, NULL); // an empty one tells whether the file could be opened
+}
+
+void journal_add(struct journal *j, str record)
+{
+    j->pending_records++;
+    if (j->path)
+        frames_put(&j->pending, record);
+}
+
+static void on_refuse(void *owner)
+{
+    struct journal *j = owner;
+    journal_answer(j, &j->refused, &j->why);
+}
+
+void journal_answer_refused(struct journal *j)
+{
+    if (!list_is_empty(&j->refused))
+        env_timer_after(j->env, &j->refuse, 0);
+}
+
+static bool is_disk_behind(const struct journal *j)
+{
+    return j->appending_bytes > MIN(budget_share(j->env->budget, BUDGET_ESSENTIAL) / WAITING_SHARE,
+                                    JOURNAL_WAITING_BYTES_MAX);
+}
+
+// The commit waits for the fold that has its records, which slows their senders down.
+static void leave_to_fold(struct journal *j, file_done_fn *on_done, void *owner)
+{
+    struct err err = ERR_INIT;
+    err_set(&err, ERR_LIMIT, "write %s: %llu bytes are waiting for the disk",
+            j->files[j->current].path, (unsigned long long)j->appending_bytes);
+    j->stats.append_errors++;
+    buf_done(&j->pending);
+    journal_note_gap(j, &err);
+    journal_wait_add(j, &j->refused, on_done, owner);
+    if (!timer_is_set(&j->refuse))
+        env_timer_after(j->env, &j->refuse, JOURNAL_ANSWER_MAX);
+}
+
+void journal_commit(struct journal *j, file_done_fn *on_done, void *owner)
+{
+    invariant(j->pending_records > 0);
+    struct journal_file *f = &j->files[j->current];
+    j->stats.appended_records += j->pending_records;
+    j->pending_records = 0;
+    if (!f->appender) {
+        buf_done(&j->pending);
+        j->has_gap = j->path != NULL; // the next fold will have them
+        journal_wait_add(j, &j->refused, on_done, owner);
+        env_timer_after(j->env, &j->refuse, 0);
+        return;
+    }
+    if (is_disk_behind(j)) {
+        leave_to_fold(j, on_done, owner);
+        return;
+    }
+    f->is_live = true;
+    journal_append(j, &j->pending, on_done, owner);
+    j->pending = (struct buf){0};
+    journal_schedule_fold(j);
+}
+
+// ---- life ---------------------------------------------------------------------------------------
+
+static char *path_with(str path, const char *suffix)
+{
+    defer(buf_done) struct buf b = {0};
+    buf_put(&b, path);
+    buf_put(&b, str_c(suffix));
+    return mem_dup(buf_str(&b));
+}
+
+struct journal *journal_open(struct env *env, const struct journal_options *opt,
+                             struct journal_report *report, struct err *err)
+{
+    struct journal_report unused;
+    report = report ? report : &unused;
+    *report = (struct journal_report){0};
+    struct journal *j = mem_new(struct journal);
+    j->env = env;
+    j->hooks = opt->hooks;
+    j->is_framed = opt->is_framed;
+    j->must_be_readable = opt->must_be_readable;
+    j->kind = mem_dup(opt->kind);
+    j->meanwhile = opt->meanwhile;
+    j->log = log_with(&env->log, LOG_C("component", j->kind));
+    list_init(&j->appending);
+    list_init(&j->refused);
+    list_init(&j->answering);
+    timer_init(&j->look, on_look, j);
+    timer_init(&j->refuse, on_refuse, j);
+    journal_fold_init(j);
+    if (opt->path.n == 0)
+        return j;
+    j->path = mem_dup(opt->path);
+    j->asides.merged_for = opt->set_aside_merged_for;
+    for (unsigned i = 0; i < JOURNAL_FILES; i++)
+        j->files[i].path = path_with(opt->path, JOURNAL_SUFFIXES[1 + i]);
+    if (journal_load(j, opt, report, err))
+        return j;
+    journal_free(j);
+    return NULL;
+}
+
+static void waits_free(struct list *waits)
+{
+    for (struct list *node; (node = list_take_first(waits)) != NULL;)
+        mem_free(list_item(node, struct journal_wait, link));
+}
+
+void journal_free(struct journal *j)
+{
+    if (!j)
+        return;
+    env_timer_cancel(j->env, &j->look);
+    env_timer_cancel(j->env, &j->refuse);
+    journal_fold_done(j);
+    waits_free(&j->appending);
+    waits_free(&j->refused);
+    waits_free(&j->answering);
+    waits_free(&j->folding);
+    waits_free(&j->next_fold);
+    for (unsigned i = 0; i < JOURNAL_FILES; i++)
+        mem_free(j->files[i].path);
+    buf_done(&j->pending);
+    mem_free(j->path);
+    mem_free(j->kind);
+    mem_free(j);
+}
+
+const struct journal_stats *journal_stats(const struct journal *j)
+{
+    return &j->stats;
+}

@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+// Folding: the journals become a new snapshot. That is also what helps after any trouble, because
+// the owner's state has everything.
+#include "alertmanager/states/journal/journal_internal.h"
+#include "base/service/disk/frames.h"
+
+#define BYTES_MAX ((uint64_t)256 << 20) // of journals, however large the snapshot is
+
+// ---- when ---------------------------------------------------------------------------------------
+
+// Journals that would take longer to load than the snapshot are folded early. What counts is what
+// is in them, whoever wrote it: many short lives make them long as well.
+static bool is_long(const struct journal *j)
+{
+    return journal_bytes(j) >=
+           CLAMP(4 * j->stats.snapshot_bytes, JOURNAL_FOLD_BYTES_MIN, BYTES_MAX);
+}
+
+// Upstream reads the snapshot alone, and whoever tries us out may go back within minutes.
+static bool lacks_first_snapshot(const struct journal *j)
+{
+    return !j->is_framed && j->stats.folds == 0 && (j->files[0].is_live || j->files[1].is_live);
+}
+
+static bool has_aside_steps(const struct journal *j)
+{
+    return !list_is_empty(&j->asides.before) || !list_is_empty(&j->asides.after);
+}
+
+void journal_schedule_fold(struct journal *j)
+{
+    if (j->step != FOLD_NONE || j->closing > 0 || j->is_closing)
+        return; // whoever ends that comes here again
+    mono_ns at = env_mono(j->env);
+    if (list_is_empty(&j->next_fold)) {
+        bool is_urgent = j->has_gap || has_aside_steps(j) || is_long(j);
+        if (!is_urgent && !lacks_first_snapshot(j))
+            return;
+        at = MAX(is_urgent ? at : at + JOURNAL_FIRST_FOLD, j->retry_at);
+    }
+    if (!timer_is_set(&j->kick) || timer_deadline(&j->kick) > at)
+        env_timer_set(j->env, &j->kick, at);
+}
+
+void journal_fold(struct journal *j, file_done_fn *on_done, void *owner)
+{
+    journal_wait_add(j, &j->next_fold, on_done, owner);
+    journal_schedule_fold(j);
+}
+
+// ---- the end ------------------------------------------------------------------------------------
+
+static void close_end(struct journal *j) // the last thing that is done with j in a turn
+{
+    if (j->closing == 0 && j->on_closed)
+        j->on_closed(j->close_owner, &j->close_err);
+}
+
+// The snapshot has what was in the files when it was encoded, so they begin anew. One that has
+// failed in between holds more, and is left to the next fold.
+static void empty_files(struct journal *j)
+{
+    for (unsigned i = 0; i < JOURNAL_FILES; i++) {
+        struct journal_file *f = &j->files[i];
+        if (i != j->current && f->is_folded && f->is_live)
+            journal_empty_file(j, f);
+    }
+    struct journal_file *f = &j->files[j->current];
+    if (f->is_folded && !f->appender)
+        journal_begin_file(j, j->current, 0);
+}
+
+static void fold_succeeded(struct journal *j)
+{
+    empty_files(j);
+    j->stats.folds++;
+    j->stats.fold_ns += env_mono(j->env) - j->fold_start;
+    j->stats.snapshot_bytes = j->fold_bytes;
+    // A gap that came meanwhile is filled at once, unless it is the journals that can't be written.
+    j->retry_at = env_mono(j->env) + (j->files[j->current].appender ? 0 : JOURNAL_RETRY);
+    journal_check_health(j);
+}
+
+static void fold_failed(struct journal *j)
+{
+    j->stats.fold_errors++;
+    j->has_gap |= j->fills_gap;
+    j->retry_at = env_mono(j->env) + JOURNAL_RETRY;
+}
+
+static void fold_end(struct journal *j)
+{
+    struct err err = j->fold_err;
+    j->step = FOLD_NONE;
+    if (err.code != ERR_NONE)
+        fold_failed(j);
+    else if (j->path)
+        fold_succeeded(j);
+    j->stats.journal_bytes = journal_bytes(j);
+    if (!j->has_gap || err.code != ERR_NONE)
+        journal_answer_refused(j);
+    journal_answer(j, &j->folding, &err);
+    if (j->is_closing) {
+        journal_close_file(j, &j->files[j->current]);
+        close_end(j);
+    } else {
+        journal_schedule_fold(j);
+    }
+}
+
+// ---- the snapshot -------------------------------------------------------------------------------
+
+static void written(struct journal *j)
+{
+    j->step = FOLD_WRITTEN;
+    if (j->closing == 0)
+        fold_end(j);
+}
+
+// A copy that cannot be removed is merged again at the next start, which changes nothing.
+static void on_removed(void *owner, UNUSED const struct err *err)
+{
+    struct journal *j = owner;
+    list_init(&j->asides.after);
+    written(j);
+}
+
+static void write_part(struct journal *j, bool is_first);
+
+static void on_part_written(void *owner, const struct err *err)
+{
+    struct journal *j = owner;
+    j->fold_err = *err;
+    if (err->code != ERR_NONE) {
+        j->snapshot = NULL;
+        written(j);
+    } else if (j->snapshot) {
+        write_part(j, false);
+    } else {
+        j->step = FOLD_REMOVING;
+        journal_asides_run(j, on_removed);
+    }
+}
+
+static void write_part(struct journal *j, bool is_first)
+{
+    struct buf part = {0};
+    if (is_first && j->is_framed)
+        frames_put_header(&part, str_c(j->kind), 1);
+    bool is_last = !j->hooks.marshal(j->hooks.owner, is_first, &part);
+    j->fold_bytes += part.n;
+    env_replacement_write(j->env, is_last ? take(&j->snapshot) : j->snapshot, &part, is_last,
+                          on_part_written, j);
+}
+
+static void write_snapshot(struct journal *j)
+{
+    j->step = FOLD_WRITING;
+    j->fills_gap = j->has_gap;
+    j->has_gap = false;
+    for (unsigned i = 0; i < JOURNAL_FILES; i++)
+        j->files[i].is_folded = !j->files[i].appender;
+    j->fold_bytes = 0;
+    j->snapshot = env_replacement_open(j->env, str_c(j->path));
+    write_part(j, true);
+}
+
+// ---- the beginning ------------------------------------------------------------------------------
+
+// Appends go to a file that the snapshot need not have. Without one, because a fold has failed
+// before, they stay where they are; if that file has failed, too, there are none until the end.
+static void leave_file(struct journal *j)
+{
+    struct journal_file *now = &j->files[j->current], *other = &j->files[1 - j->current];
+    bool is_worn = now->is_live || !now->appender;
+    j->step = FOLD_LEAVING;
+    if (is_worn && !other->is_live) {
+        journal_begin_file(j, 1 - j->current, 0);
+        journal_close_file(j, now);
+    } else if (!now->appender && !now->is_live) {
+        journal_begin_file(j, j->current, 0);
+    }
+    if (j->closing == 0)
+        write_snapshot(j);
+}
+
+static void on_set_aside(void *owner, const struct err *err)
+{
+    struct journal *j = owner;
+    if (err->code == ERR_NONE) {
+        leave_file(j);
+        return;
+    }
+    if (j->stats.fold_errors == 0)
+        log_error(&j->log,
+                  "Cannot copy state files; no snapshot replaces them until a retry succeeds",
+                  LOG_ERR(err));
+    j->fold_err = *err;
+    fold_end(j);
+}
+
+static void on_kick(void *owner)
+{
+    struct journal *j = owner;
+    if (j->closing > 0)
+        return; // the disk has not answered: its answer comes back here
+    for (struct list *node; (node = list_take_first(&j->next_fold)) != NULL;)
+        list_append(&j->folding, node);
+    j->fold_err = (struct err)ERR_INIT;
+    j->fold_start = env_mono(j->env);
+    j->fills_gap = false;
+    if (!j->path) {
+        fold_end(j);
+        return;
+    }
+    j->step = FOLD_SETTING_ASIDE;
+    journal_asides_run(j, on_set_aside);
+}
+
+void journal_file_closed(struct journal *j)
+{
+    if (--j->closing > 0)
+        return;
+    j->stats.is_silent = false;
+    switch (j->step) {
+    case FOLD_NONE:
+        if (j->is_closing)
+            close_end(j);
+        else
+            journal_schedule_fold(j);
+        return;
+    case FOLD_LEAVING:
+        write_snapshot(j);
+        return;
+    case FOLD_WRITTEN:
+        fold_end(j);
+        return;
+    case FOLD_SETTING_ASIDE:
+    case FOLD_WRITING:
+    case FOLD_REMOVING:
+        return; // these go on by themselves
+    }
+}
+
+// ---- life ---------------------------------------------------------------------------------------
+
+static void on_last_fold(void *owner, const struct err *err)
+{
+    struct journal *j = owner;
+    j->close_err = *err;
+    j->is_closing = true;
+    err_set(&j->why, ERR_CANCELED, "the journal is closed");
+}
+
+void journal_close(struct journal *j, file_done_fn *on_done, void *owner)
+{
+    j->on_closed = on_done;
+    j->close_owner = owner;
+    if (j->files[j->current].appender)
+        journal_append(j, &(struct buf){0}, NULL, NULL); // whoever stops us wants to know
+    journal_fold(j, on_last_fold, j);
+}
+
+void journal_fold_init(struct journal *j)
+{
+    list_init(&j->folding);
+    list_init(&j->next_fold);
+    timer_init(&j->kick, on_kick, j);
+    list_init(&j->asides.before);
+    list_init(&j->asides.after);
+}
+
+void journal_fold_done(struct journal *j)
+{
+    env_timer_cancel(j->env, &j->kick);
+    arena_done(&j->asides.mem);
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// Acknowledgements as the peers, the dispatcher and the history hear of them.
+#include "alertmanager/wiring/am.h"
+#include "alertmanager/wiring/am_history.h"
+
+static void broadcast(void *owner, str records)
+{
+    struct am *am = owner;
+    if (am->ack_channel)
+        channel_broadcast(am->ack_channel, records);
+}
+
+// The episode may have resolved here while the record was on its way. A resolution from before the
+// person's click is that of an earlier episode.
+static void on_change(void *owner, const struct ack *ack)
+{
+    struct am *am = owner;
+    const struct alert *a = alerts_find(am->alerts, ack->labels);
+    am_history_ack(am, ack);
+    if (am->runtime)
+        dispatcher_muting_changed(am->runtime->dispatcher);
+    if (a && alert_is_resolution(a) && a->ends_at.t > ack->started_by)
+        acks_resolve(am->acks, a);
+}
+
+struct acks_out am_acks_out(struct am *am)
+{
+    return (struct acks_out){broadcast, on_change, am};
+}
+
+static bool next_record(void *owner, struct map_walk *walk, struct channel_record *ret)
+{
+    struct am *am = owner;
+    const struct ack *ack = acks_walk(am->acks, walk);
+    if (ack)
+        *ret = (struct channel_record){ack->expires_at > env_now(am->env) ? ack->record : S(""),
+                                       ack->version};
+    return ack != NULL;
+}
+
+// A peer that cannot reach the author still gets the records.
+static bool merge(void *owner, const struct channel_source *from, str records, size_t *ret_changed,
+                  struct err *err)
+{
+    struct am *am = owner;
+    *ret_changed = 0;
+    if (am->are_states_closed)
+        return true;
+    if (!acks_merge(am->acks, records, ret_changed, err))
+        return false;
+    if (*ret_changed > 0)
+        channel_relay(am->ack_channel, records, from);
+    return true;
+}
+
+void am_acks_join(struct am *am)
+{
+    static const struct channel_ops OPS = {.next = next_record, .merge = merge};
+    if (am->acks)
+        am->ack_channel = cluster_channel(am->cluster, &(struct channel_options){
+                                                           .key = S("ack"),
+                                                           .priority = CHANNEL_HIGH,
+                                                           .capability = CHANNEL_ACKS,
+                                                           .ops = &OPS,
+                                                           .owner = am,
+                                                       });
+}

@@ -1,0 +1,326 @@
+// SPDX-License-Identifier: Apache-2.0
+// The cluster as the pipeline sees it, and what the cluster carries: the two states, and claims.
+#include "alertmanager/wiring/am.h"
+#include "alertmanager/wiring/am_history.h"
+#include "alertmanager/wiring/peer_searches.h"
+#include "notify/delivery/delivery.h"
+#include "notify/ledger/ledger_log.h"
+
+// ---- states ------------------------------------------------------------------------------------
+
+static bool next_nflog(void *owner, struct map_walk *walk, struct channel_record *ret)
+{
+    struct am *am = owner;
+    const struct nflog_entry *e = nflog_walk(am->nflog, walk);
+    if (!e)
+        return false;
+    bool is_over = e->expires_at <= env_now(am->env);
+    *ret = (struct channel_record){is_over ? S("") : nflog_entry_record(e), e->timestamp};
+    return true;
+}
+
+// While the cluster is left the states are closed already: what comes then is the others' to keep.
+static bool merge_nflog(void *owner, UNUSED const struct channel_source *from, str data,
+                        size_t *ret_changed, struct err *err)
+{
+    struct am *am = owner;
+    *ret_changed = 0;
+    if (am->are_states_closed)
+        return true;
+    return nflog_merge(am->nflog, data, ret_changed, err);
+}
+
+static void broadcast_nflog(void *owner, str records)
+{
+    struct am *am = owner;
+    channel_broadcast(am->nflog_channel, records);
+}
+
+static bool is_amendment(const struct nflog_entry *e)
+{
+    return ledger_entry_is_amendment(&(struct notify_log_entry){.ledger = nflog_entry_ledger(e)});
+}
+
+// Whoever knew what we had told would not tell it again within the time in which all members have
+// their turns. Of two that tell the same, the earlier one finds it out.
+static void on_own_replaced(void *owner, const struct nflog_entry *own,
+                            const struct nflog_entry *by)
+{
+    struct am *am = owner;
+    size_t members = cluster_member_count(am->cluster);
+    dur_ns turns = mul_saturated((int64_t)MAX(members, (size_t)2), am->opt.cluster_peer_timeout);
+    if (by->timestamp - own->timestamp <= turns && nflog_entry_repeats(by, own) &&
+        !is_amendment(by) && !is_amendment(own))
+        am->suspected_duplicates++;
+}
+
+// Who sent a notification from before this process started is not known.
+static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
+{
+    struct am *am = owner;
+    if (!am->runtime)
+        return;
+    struct notify_log_key key = nflog_adapter_key(merged);
+    struct notify_log_entry entry = nflog_adapter_entry(&am->nflog_adapter, merged);
+    const struct group *g = dispatcher_merge_entry(am->runtime->dispatcher, &key, &entry);
+    if (!g || merged->notified_at < am->started_at || is_amendment(merged))
+        return;
+    const struct decision what = {.kind = DECISION_TOLD_BY_PEER,
+                                  .firing = merged->firing_count,
+                                  .since = merged->notified_at};
+    key.group_key = group_notify(g)->group_key;
+    key.receiver = group_notify(g)->receiver;
+    decisions_record(&am->decisions, &key, group_notify(g)->group_labels, &what, NULL);
+    am_history_log_entry(am, group_notify(g), &key, &entry);
+}
+
+// Those that still count go before those that have ended, of which the latest go first.
+static bool next_silence(void *owner, struct map_walk *walk, struct channel_record *ret)
+{
+    struct am *am = owner;
+    time_ns now = env_now(am->env);
+    const struct silence *s = silences_walk(am->silences, walk, &ret->bytes);
+    if (!s)
+        return false;
+    if (s->expires_at <= now)
+        ret->bytes = S("");
+    ret->time = MIN(s->ends_at, now);
+    return true;
+}
+
+static bool merge_silences(void *owner, UNUSED const struct channel_source *from, str data,
+                           size_t *ret_changed, struct err *err)
+{
+    struct am *am = owner;
+    *ret_changed = 0;
+    if (am->are_states_closed)
+        return true;
+    return silences_merge(am->silences, data, ret_changed, err);
+}
+
+static void broadcast_silences(void *owner, str records)
+{
+    struct am *am = owner;
+    channel_broadcast(am->silence_channel, records);
+}
+
+static void on_silence_changed(void *owner, const struct silence *silence)
+{
+    struct am *am = owner;
+    am_history_silence(am, silence, S(""));
+    if (am->runtime)
+        dispatcher_muting_changed(am->runtime->dispatcher);
+}
+
+// ---- claims ------------------------------------------------------------------------------------
+
+static bool hear_claims(void *owner, UNUSED const struct channel_source *from, str message,
+                        size_t *ret_changed, struct err *err)
+{
+    *ret_changed = 0; // nobody passes them on
+    return claims_hear(&((struct am *)owner)->claims, message, err);
+}
+
+static void tell_claims(void *owner, str message)
+{
+    channel_send_datagram(((struct am *)owner)->claim_channel, S(""), message);
+}
+
+static size_t count_listeners(void *owner, size_t *ret_ahead)
+{
+    const struct am *am = owner;
+    *ret_ahead = channel_peers_ahead(am->claim_channel);
+    return channel_peer_count(am->claim_channel);
+}
+
+static void join_claims(struct am *am)
+{
+    static const struct channel_ops OPS = {.merge = hear_claims};
+    am->claim_channel = cluster_channel(
+        am->cluster, &(struct channel_options){
+                         .key = S("clm"), .capability = CHANNEL_CLAIMS, .ops = &OPS, .owner = am});
+    claims_join(&am->claims, &(struct claims_out){am, count_listeners, tell_claims},
+                cluster_self_name(am->cluster), cluster_peer_timeout(am->cluster));
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+// --cluster.listen-address "[10.0.0.1]:9094", as operators pass it, names an IPv4 address.
+static struct cluster_options cluster_options(const struct am_options *o)
+{
+    struct cluster_options c = cluster_options_default();
+    c.bind_addr = o->cluster_listen;
+    c.advertise_addr = o->cluster_advertise;
+    c.peer_name = o->cluster_name;
+    c.peers = o->cluster_peers.items;
+    c.peer_count = o->cluster_peers.count;
+    c.label = o->cluster_label;
+    c.encryption_key_file = o->cluster_key_file;
+    c.peer_timeout = o->cluster_peer_timeout;
+    c.peers_resolve_timeout = o->cluster_resolve_timeout;
+    c.gossip_interval = o->cluster_gossip_interval;
+    c.pushpull_interval = o->cluster_pushpull_interval;
+    c.tcp_timeout = o->cluster_tcp_timeout;
+    c.probe_timeout = o->cluster_probe_timeout;
+    c.probe_interval = o->cluster_probe_interval;
+    c.settle_timeout = MAX(o->cluster_settle_timeout, 0);
+    c.reconnect_interval = o->cluster_reconnect_interval;
+    c.reconnect_timeout = o->cluster_reconnect_timeout;
+    c.allow_insecure_public_advertise = o->cluster_allow_public;
+    c.interfaces = o->interfaces;
+    c.interface_count = o->interface_count;
+    return c;
+}
+
+bool am_cluster_start(struct am *am, struct err *err)
+{
+    if (am->opt.cluster_listen.n == 0)
+        return true;
+    struct cluster_options options = cluster_options(&am->opt);
+    struct cluster_tls tls;
+    defer(arena_done) struct arena mem = {0};
+    if (am->opt.cluster_tls_config.n) {
+        if (!cluster_tls_read(am->env, am->opt.cluster_tls_config, &mem, &tls, err))
+            return err_wrap(err,
+                            "unable to initialize TLS transport configuration for gossip mesh");
+        options.tls = &tls;
+    }
+    const struct sd_environment from = {.env = am->env, .find = am->opt.env_find};
+    am->peer_searches = peer_searches_new(&options, &from, am_metrics_registry(am));
+    am->cluster = cluster_new(am->env, &options, err);
+    return (am->cluster && peer_searches_start(am->peer_searches, am->cluster, err)) ||
+           err_wrap(err, "unable to initialize gossip mesh");
+}
+
+bool am_may_gossip_alerts(const struct am *am)
+{
+    const struct am_options *o = &am->opt;
+    bool is_encrypted = o->cluster_tls_config.n > 0 || o->cluster_key_file.n > 0;
+    return !am->is_web_protected || is_encrypted ||
+           (o->is_replicate_alerts_given && o->cluster_replicate_alerts);
+}
+
+struct str_list am_peers_without(struct am *am, const struct channel *channel, struct arena *mem)
+{
+    size_t count = 0;
+    const struct cluster_member *all = am->cluster ? cluster_members(am->cluster, &count) : NULL;
+    struct str_list names = {.items = arena_array(mem, str, count)};
+    for (size_t i = 0; i < count; i++) {
+        if (!all[i].is_self && !(channel && channel_has_peer(channel, all[i].name)))
+            names.items[names.count++] = arena_str(mem, all[i].name);
+    }
+    return names;
+}
+
+void am_cluster_free(struct am *am)
+{
+    peer_searches_free(am->peer_searches);
+    cluster_unwatch(&am->watch);
+    cluster_free(am->cluster);
+}
+
+static void on_ready(void *owner)
+{
+    waiters_wake(&((struct am *)owner)->settle_waiters);
+}
+
+static void on_members(void *owner)
+{
+    struct am *am = owner;
+    if (am->runtime)
+        delivery_peers_changed(am->runtime->pipeline);
+}
+
+void am_cluster_join(struct am *am)
+{
+    static const struct channel_ops NFLOG_OPS = {.next = next_nflog, .merge = merge_nflog};
+    static const struct channel_ops SILENCE_OPS = {.next = next_silence, .merge = merge_silences};
+    silences_set_out(am->silences, &(struct silences_out){am->cluster ? broadcast_silences : NULL,
+                                                          on_silence_changed, am});
+    if (!am->cluster)
+        return;
+    // Silences first: a peer that lacks one tells what nobody wants to hear.
+    am->silence_channel = cluster_channel(
+        am->cluster,
+        &(struct channel_options){
+            .key = S("sil"), .priority = CHANNEL_HIGH, .ops = &SILENCE_OPS, .owner = am});
+    am->nflog_channel = cluster_channel(
+        am->cluster,
+        &(struct channel_options){
+            .key = S("nfl"), .priority = CHANNEL_NORMAL, .ops = &NFLOG_OPS, .owner = am});
+    nflog_set_out(am->nflog, &(struct nflog_out){.broadcast = broadcast_nflog,
+                                                 .on_merged = on_nflog_merged,
+                                                 .on_own_replaced = on_own_replaced,
+                                                 .owner = am});
+    join_claims(am);
+    am_acks_join(am);
+    am_history_join(am);
+    am->watch = (struct cluster_watch){.on_ready = on_ready, .on_members = on_members, .owner = am};
+    cluster_watch(am->cluster, &am->watch);
+    cluster_join(am->cluster);
+    cluster_settle(am->cluster);
+}
+
+// ---- for the pipeline --------------------------------------------------------------------------
+
+static bool is_settled(void *owner)
+{
+    return cluster_is_ready(((struct am *)owner)->cluster);
+}
+
+static void wait_settled(void *owner, struct waiter *w)
+{
+    list_append(&((struct am *)owner)->settle_waiters, &w->node);
+}
+
+static uint32_t position(void *owner)
+{
+    return (uint32_t)cluster_position(((struct am *)owner)->cluster);
+}
+
+static dur_ns health_delay(void *owner)
+{
+    return cluster_hesitation(((struct am *)owner)->cluster);
+}
+
+static bool has_peers(void *owner)
+{
+    return cluster_member_count(((struct am *)owner)->cluster) > 1;
+}
+
+static dur_ns stale_send_window(void *owner)
+{
+    struct am *am = owner;
+    size_t count = cluster_member_count(am->cluster);
+    size_t like_us = channel_peer_count(am->claim_channel) + 1;
+    return like_us < count ? mul_saturated((int64_t)count - 1, cluster_peer_timeout(am->cluster))
+                           : 0;
+}
+
+static bool is_caught_up(void *owner, struct waiter *w)
+{
+    return cluster_is_caught_up(((struct am *)owner)->cluster, w);
+}
+
+static mono_ns woke_at(void *owner)
+{
+    return cluster_woke_at(((struct am *)owner)->cluster);
+}
+
+struct notify_cluster am_notify_cluster(struct am *am)
+{
+    if (!am->cluster)
+        return (struct notify_cluster){0};
+    return (struct notify_cluster){
+        .owner = am,
+        .is_settled = is_settled,
+        .wait_settled = wait_settled,
+        .position = position,
+        .peer_timeout = cluster_peer_timeout(am->cluster),
+        .health_delay = health_delay,
+        .has_peers = has_peers,
+        .stale_send_window = stale_send_window,
+        .is_caught_up = is_caught_up,
+        .woke_at = woke_at,
+    };
+}

@@ -1,0 +1,343 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/wiring/am_history.h"
+
+#include "base/core/alloc.h"
+
+#define UNCHANGED_MEMBERS_MAX 100 // of a notification, beside its news
+#define SIGNED_MEMBERS_MAX    32  // the signature of more has nearly every bit
+
+// ---- life and peers ----------------------------------------------------------------------------
+
+static void on_changed(void *owner)
+{
+    struct am_history *h = owner;
+    if (h->sync)
+        history_sync_announce(h->sync);
+}
+
+void am_history_start(struct am *am)
+{
+    const struct am_options *o = &am->opt;
+    if (!(o->has_real_files || o->has_history_in_memory) || o->history_retention <= 0)
+        return;
+    struct am_history *h = am->history = mem_new(struct am_history);
+    h->peer = o->cluster_name.n ? o->cluster_name : o->hostname;
+    h->store = history_new(&(struct history_options){
+        .env = am->env,
+        .db = {.directory = o->has_real_files ? arena_c(&am->mem, o->storage_path) : NULL,
+               .peer = h->peer,
+               .retention = o->history_retention,
+               .bytes_max = (uint64_t)o->history_bytes_max,
+               .seed = env_random(am->env)},
+        .on_changed = on_changed,
+        .owner = h,
+    });
+}
+
+static void broadcast(void *owner, str records)
+{
+    channel_broadcast(((struct am_history *)owner)->channel, records);
+}
+
+static void send_to(void *owner, str peer, str records)
+{
+    channel_send_datagram(((struct am_history *)owner)->channel, peer, records);
+}
+
+static bool next_record(void *owner, struct map_walk *walk, struct channel_record *ret)
+{
+    *ret = (struct channel_record){.bytes = history_sync_have(((struct am_history *)owner)->sync)};
+    return walk->at++ == 0;
+}
+
+static bool hear(void *owner, const struct channel_source *from, str records, size_t *ret_changed,
+                 struct err *err)
+{
+    *ret_changed = 0;
+    return history_sync_hear(((struct am_history *)owner)->sync, from->peer, records, err);
+}
+
+void am_history_join(struct am *am)
+{
+    static const struct channel_ops OPS = {.next = next_record, .merge = hear};
+    struct am_history *h = am->history;
+    if (!h || !am_may_gossip_alerts(am))
+        return;
+    h->channel = cluster_channel(am->cluster, &(struct channel_options){
+                                                  .key = S("his"),
+                                                  .priority = CHANNEL_LOW,
+                                                  .capability = CHANNEL_HISTORY,
+                                                  .ops = &OPS,
+                                                  .owner = h,
+                                              });
+    h->sync =
+        history_sync_new(&(struct history_sync_options){am->env, h->store, broadcast, send_to, h});
+}
+
+void am_history_free(struct am *am)
+{
+    if (!am->history)
+        return;
+    history_sync_free(am->history->sync);
+    history_free(am->history->store);
+    arena_done(&am->history->scratch);
+    mem_free(take(&am->history));
+}
+
+// ---- events ------------------------------------------------------------------------------------
+
+// The memory for an event of that kind. NULL: the history does not take one.
+static struct arena *begin_event(struct am *am, enum history_kind kind)
+{
+    if (!am->history || !history_admits(am->history->store, kind))
+        return NULL;
+    arena_clear(&am->history->scratch);
+    return &am->history->scratch;
+}
+
+// The history has the start of a restored alert from before the restart, or gets it with the end.
+void am_history_episode(struct am *am, struct alert *a, struct alert_episode episode)
+{
+    if (am->history && !(a->is_restored && episode.outcome == OUTCOME_FIRING))
+        history_put_episode(am->history->store, a, episode);
+}
+
+void am_history_ack(struct am *am, const struct ack *ack)
+{
+    struct arena *mem = ack->state == ACK_RESOLVED ? NULL : begin_event(am, HISTORY_ACK);
+    if (!mem)
+        return;
+    history_put(am->history->store,
+                &(struct history_event){
+                    .kind = HISTORY_ACK,
+                    .subject = ack->labels->fingerprint,
+                    .time = ack->version,
+                    .labels = history_labels_of(ack->labels, mem),
+                    .outcome = ack->state == ACK_ACTIVE ? S("acknowledged") : S("undone"),
+                    .id = ack->id,
+                    .ends_at = ack->state == ACK_ACTIVE ? ack->ends_at : 0,
+                    .created_by = ack->author.name,
+                    .user = ack->author.user,
+                    .comment = ack->comment,
+                });
+}
+
+// The full state of a peer has silences that changed long before this process began.
+void am_history_silence(struct am *am, const struct silence *s, str expired_by)
+{
+    struct arena *mem = s->updated_at < am->started_at ? NULL : begin_event(am, HISTORY_SILENCE);
+    if (!mem)
+        return;
+    struct history_labels_writer labels = {.mem = mem};
+    struct buf matchers = {.mem = mem, .max = (size_t)2 * HISTORY_TEXT_BYTES_MAX};
+    for (size_t i = 0; s->set_count > 0 && i < s->sets[0].count; i++) {
+        const struct matcher *m = &s->sets[0].items[i];
+        if (m->op == MATCH_EQ)
+            history_labels_add(&labels, m->name, m->value);
+    }
+    if (s->set_count > 0)
+        buf_put_matchers(&matchers, &s->sets[0]);
+    bool is_expired = s->ends_at <= s->updated_at;
+    history_put(am->history->store, &(struct history_event){
+                                        .kind = HISTORY_SILENCE,
+                                        .subject = xxh64(s->id),
+                                        .time = s->updated_at,
+                                        .labels = buf_str(&labels.out),
+                                        .outcome = is_expired ? S("expired") : S("saved"),
+                                        .id = s->id,
+                                        .starts_at = s->starts_at,
+                                        .ends_at = s->ends_at,
+                                        .matchers = buf_str(&matchers),
+                                        .created_by = s->created_by,
+                                        .user = is_expired ? expired_by : s->user,
+                                        .comment = s->comment,
+                                    });
+}
+
+// ---- mutings -----------------------------------------------------------------------------------
+
+// Of several silences all peers name the same one.
+static void describe_silence(struct am *am, const struct labels *labels, struct history_event *e)
+{
+    struct silence_ids ids;
+    silences_mutes(am->silences, (struct labels *)labels, &ids);
+    for (size_t i = 0; i < ids.count; i++) {
+        if (i == 0 || str_cmp(ids.items[i], e->id) < 0)
+            e->id = ids.items[i];
+    }
+    const struct silence *s = silences_find(am->silences, e->id);
+    e->cause = S("silence");
+    if (!s)
+        return;
+    e->ends_at = s->ends_at;
+    e->created_by = s->created_by;
+    e->user = s->user;
+    e->comment = s->comment;
+}
+
+static void describe_inhibition(struct am *am, const struct labels *labels, struct arena *mem,
+                                struct history_event *e)
+{
+    struct inhibit_hit hit;
+    e->cause = S("inhibition");
+    if (am->runtime && inhibitor_mutes(am->runtime->inhibitor, labels, e->time, &hit))
+        e->inhibited_by = history_labels_of(hit.source->labels, mem);
+}
+
+static void describe_intervals(struct am *am, const struct route *route, struct arena *mem,
+                               struct history_event *e)
+{
+    struct str_list names = muting_intervals(route, am->env, e->time, mem);
+    struct buf text = {.mem = mem};
+    for (size_t i = 0; i < names.count; i++)
+        buf_printf(&text, "%s%.*s", i ? ", " : "", STR(names.items[i]));
+    e->cause = S("time interval");
+    e->intervals = buf_str(&text);
+    e->receiver = route->receiver->name;
+}
+
+void am_history_muted(void *owner, const struct route *route, const struct labels *labels,
+                      enum notify_suppression how)
+{
+    struct am *am = owner;
+    time_ns now = env_now(am->env);
+    const struct alert *a = alerts_find(am->alerts, labels);
+    struct arena *mem = a && !alert_is_resolved(a, now) ? begin_event(am, HISTORY_MUTED) : NULL;
+    if (!mem)
+        return;
+    struct history_event e = {.kind = HISTORY_MUTED,
+                              .subject = labels->fingerprint,
+                              .time = now,
+                              .other_time = alert_changed_at(a, now),
+                              .labels = history_labels_of(labels, mem),
+                              .starts_at = a->starts_at.t};
+    if (how == SUPPRESSED_SILENCE)
+        describe_silence(am, labels, &e);
+    else if (how == SUPPRESSED_INHIBITION)
+        describe_inhibition(am, labels, mem, &e);
+    else
+        describe_intervals(am, route, mem, &e);
+    history_put(am->history->store, &e);
+}
+
+// ---- notifications -----------------------------------------------------------------------------
+
+static bool is_shown(const struct notify_alert *a)
+{
+    return a->role <= ROLE_RESOLVED;
+}
+
+static bool have_all(const struct notify_alerts *alerts, str name, str value)
+{
+    for (size_t i = 0; i < alerts->count; i++) {
+        const struct notify_alert *a = &alerts->items[i];
+        if (is_shown(a) && !str_eq(labels_value(a->labels, name, NULL), value))
+            return false;
+    }
+    return true;
+}
+
+static str shared_labels(const struct notify_alerts *alerts, struct arena *mem)
+{
+    struct history_labels_writer shared = {.mem = mem};
+    const struct labels *first = alerts->items[0].labels;
+    for (size_t i = 0; i < first->count; i++) {
+        if (have_all(alerts, labels_name_at(first, i), labels_value_at(first, i)))
+            history_labels_add(&shared, labels_name_at(first, i), labels_value_at(first, i));
+    }
+    return buf_str(&shared.out);
+}
+
+static uint64_t signature_of(const struct labels *labels)
+{
+    uint64_t bits = 0;
+    for (size_t i = 0; i < labels->count; i++)
+        bits |= history_label_signature(labels_name_at(labels, i), labels_value_at(labels, i));
+    return bits;
+}
+
+// Adds the alerts with roles from `first` to `last`, until the event has so many members.
+static void add_members(struct history_event *e, struct buf *members,
+                        const struct notify_alerts *alerts, enum notify_role first,
+                        enum notify_role last, size_t count_max)
+{
+    for (size_t i = 0; i < alerts->count; i++) {
+        const struct notify_alert *a = &alerts->items[i];
+        size_t count = members->n / HISTORY_MEMBER_BYTES;
+        if (a->role < first || a->role > last)
+            continue;
+        ++*(a->is_resolved ? &e->resolved_count : &e->firing_count);
+        if (count >= count_max)
+            continue;
+        history_members_add(members,
+                            (struct history_member){a->labels->fingerprint, a->is_resolved});
+        e->signature |= count < SIGNED_MEMBERS_MAX ? signature_of(a->labels) : UINT64_MAX;
+    }
+}
+
+static str integration_name(str kind, uint32_t idx, struct arena *mem)
+{
+    return arena_printf(mem, "%.*s[%u]", STR(kind), idx);
+}
+
+void am_history_attempt(void *owner, const struct attempt_report *report)
+{
+    struct am *am = owner;
+    const struct notify_result *result = report->result;
+    enum history_kind kind = result->is_delivered ? HISTORY_DELIVERED : HISTORY_FAILED;
+    struct arena *mem = begin_event(am, kind);
+    if (!mem)
+        return;
+    struct history_event e = {
+        .kind = kind,
+        .subject = report->notification_id,
+        .time = env_now(am->env),
+        .labels = shared_labels(report->alerts, mem),
+        .cause = notify_reason_str(report->reason),
+        .id = report->key,
+        .peer = am->history->peer,
+        .receiver = report->group->receiver,
+        .integration =
+            integration_name(report->integration->ops->name, report->integration->idx, mem),
+        .group_labels = history_labels_of(report->group->group_labels, mem),
+    };
+    if (result->is_delivered) {
+        e.attempts = report->number;
+    } else {
+        e.other_time = e.time;
+        e.error = err_str(&result->err);
+        e.outcome = result->is_unanswered ? S("no response")
+                    : result->may_retry   ? S("retryable")
+                                          : S("permanent");
+    }
+    struct buf members = {.mem = mem};
+    add_members(&e, &members, report->alerts, ROLE_NEW_FIRING, ROLE_NEW_RESOLVED,
+                HISTORY_MEMBERS_MAX);
+    add_members(&e, &members, report->alerts, ROLE_FIRING, ROLE_RESOLVED, UNCHANGED_MEMBERS_MAX);
+    e.members = buf_str(&members);
+    history_put(am->history->store, &e);
+}
+
+// Only Tocsin peers write a ledger into their entries.
+void am_history_log_entry(struct am *am, const struct notify_group *group,
+                          const struct notify_log_key *key, const struct notify_log_entry *entry)
+{
+    bool is_shared = am->history && am->history->sync && entry->ledger.n > 0;
+    struct arena *mem = is_shared ? NULL : begin_event(am, HISTORY_DELIVERED);
+    if (!mem)
+        return;
+    str labels = history_labels_of(group->group_labels, mem);
+    history_put(am->history->store,
+                &(struct history_event){
+                    .kind = HISTORY_DELIVERED,
+                    .subject = notify_log_key_id(key),
+                    .time = entry->version,
+                    .labels = labels,
+                    .cause = S("notification log"),
+                    .receiver = group->receiver,
+                    .integration = integration_name(key->integration, key->idx, mem),
+                    .group_labels = labels,
+                    .firing_count = entry->firing_count,
+                    .resolved_count = entry->resolved_count,
+                });
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+// am_history.h: what happens in the program, as events of the history (history/history.h).
+//
+// Except where a function is a callback of the runtime, it does nothing if the history is disabled.
+#pragma once
+#include "alertmanager/history/history_sync.h"
+#include "alertmanager/wiring/am.h"
+
+struct am_history {
+    struct history *store;
+    struct history_sync *sync; // NULL: the history stays on this peer
+    struct channel *channel;
+    str peer;             // our name in events
+    struct arena scratch; // of one event
+};
+
+void am_history_start(struct am *am); // before the alerts are restored
+void am_history_join(struct am *am);  // before cluster_join
+void am_history_free(struct am *am);
+
+void am_history_episode(struct am *am, struct alert *a, struct alert_episode episode);
+void am_history_ack(struct am *am, const struct ack *ack);
+// `expired_by` is the user whose request has expired the silence, or empty.
+void am_history_silence(struct am *am, const struct silence *s, str expired_by);
+// A peer's notification, for peers that do not share their history.
+void am_history_log_entry(struct am *am, const struct notify_group *group,
+                          const struct notify_log_key *key, const struct notify_log_entry *entry);
+
+// Callbacks; the owner is the am.
+void am_history_muted(void *owner, const struct route *route, const struct labels *labels,
+                      enum notify_suppression how);
+void am_history_attempt(void *owner, const struct attempt_report *report);

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+// Configurations: how one is read, comes into force and takes the place of another.
+#include "alertmanager/dispatch/dispatch_memory.h"
+#include "alertmanager/wiring/am.h"
+#include "alertmanager/wiring/am_events.h"
+#include "alertmanager/wiring/am_traces.h"
+
+struct config *am_config_load(struct am *am, struct err *err)
+{
+    struct config_options options = {
+        .env = am->env, .matchers = am_matcher_mode(&am->opt), .log = &am->log};
+    return config_load_file(am->opt.config_file, &options, NULL, err);
+}
+
+void am_log_load_failed(struct am *am, const struct err *why)
+{
+    struct log log = log_with(&am->log, LOG_STR("component", S("configuration")));
+    log_error(&log, "Loading configuration file failed", LOG_STR("file", am->opt.config_file),
+              LOG_ERR(why));
+}
+
+static void log_unused_receivers(struct am *am, const struct config *config)
+{
+    struct log log = log_with(&am->log, LOG_STR("component", S("configuration")));
+    for (size_t i = 0; i < config->receiver_count; i++) {
+        if (!config->receivers[i].is_routed)
+            log_info(&log, "skipping creation of receiver not referenced by any route",
+                     LOG_STR("receiver", config->receivers[i].name));
+    }
+}
+
+static void warn_of_intervals(void *owner, const struct route *r)
+{
+    struct am *am = owner;
+    if (r->repeat_interval > am->opt.data_retention)
+        log_warn(&am->log,
+                 "repeat_interval is greater than the data retention period. It can lead to "
+                 "notifications being repeated more often than expected.",
+                 LOG_DUR("repeat_interval", r->repeat_interval),
+                 LOG_DUR("retention", am->opt.data_retention), LOG_STR("route", r->key));
+    if (r->repeat_interval < r->group_interval)
+        log_warn(&am->log,
+                 "repeat_interval is less than group_interval. Notifications will not repeat until "
+                 "the next group_interval.",
+                 LOG_DUR("repeat_interval", r->repeat_interval),
+                 LOG_DUR("group_interval", r->group_interval), LOG_STR("route", r->key));
+}
+
+static bool has_integration(void *owner, const struct outage *x)
+{
+    const struct config *config = owner;
+    const struct config_receiver *r = config_find_receiver(config, str_c(x->receiver));
+    for (size_t i = 0; r && r->is_routed && i < r->integration_count; i++) {
+        if (outage_is_of(x, r->integrations[i]))
+            return true;
+    }
+    return false;
+}
+
+void am_runtime_apply(struct am *am, struct am_runtime *fresh)
+{
+    struct am_runtime *old = am->runtime;
+    log_unused_receivers(am, fresh->config);
+    route_walk(fresh->config->route, warn_of_intervals, am);
+    am_warn_of_slips(am, fresh);
+    am_events_configure(am, fresh->config);
+    am_traces_configure(am, fresh->config);
+    am->runtime = fresh;
+    am_runtime_start(am, fresh);
+    if (am->replication)
+        alert_replication_set_config(am->replication, fresh->config);
+    if (old) {
+        dispatcher_move_waiters(old->dispatcher, fresh->dispatcher);
+        am_runtime_retire(old);
+    }
+    outages_reloaded(&am->outages, has_integration, fresh->config);
+    am->is_reload_ok = true;
+    am->reloaded_at = env_now(am->env);
+    am_metrics_reloaded(am);
+}
+
+static bool load_and_apply(struct am *am, struct err *err)
+{
+    if (am->cluster && !cluster_reload_keys(am->cluster, err))
+        return false;
+    struct config *config = am_config_load(am, err);
+    if (config && am->runtime && !dispatch_reload_fits(am->runtime->dispatcher, config->route, err))
+        config_unref(take(&config));
+    struct am_runtime *fresh = config ? am_runtime_new(am, config, err) : NULL;
+    if (fresh)
+        am_runtime_apply(am, fresh);
+    return fresh != NULL;
+}
+
+bool am_reload(struct am *am, struct err *err)
+{
+    struct log log = log_with(&am->log, LOG_STR("component", S("configuration")));
+    struct err why = ERR_INIT;
+    if (am->is_stopping)
+        return err_set(err, ERR_CANCELED, "shutting down");
+    log_info(&log, "Loading configuration file", LOG_STR("file", am->opt.config_file));
+    if (load_and_apply(am, &why)) {
+        am->env->reload_count++;
+        log_info(&log, "Completed loading of configuration file",
+                 LOG_STR("file", am->opt.config_file));
+        return true;
+    }
+    if (am->is_reload_ok)
+        am->reload_failed_at = env_now(am->env);
+    am->is_reload_ok = false;
+    am->reload_error = why;
+    am_log_load_failed(am, &why);
+    if (err)
+        *err = why;
+    return false;
+}

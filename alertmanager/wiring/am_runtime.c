@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+// One configuration in force: its templates, inhibitor, pipeline and dispatcher.
+#include "alertmanager/wiring/am.h"
+#include "alertmanager/wiring/am_events.h"
+#include "alertmanager/wiring/am_history.h"
+#include "alertmanager/wiring/am_traces.h"
+#include "alertmanager/wiring/metrics.h"
+#include "alertmanager/wiring/receiver_hosts.h"
+#include "alertmanager/wiring/receiver_test.h"
+#include "alertmanager/wiring/version.h"
+#include "base/core/alloc.h"
+#include "notify/templates/notify_data.h"
+#include "notify/templates/tplcache.h"
+
+// ---- hooks of the dispatcher -------------------------------------------------------------------
+
+static dur_ns silenced_for(void *owner, const struct labels *labels)
+{
+    struct am *am = owner;
+    struct silence_ids ids;
+    if (!silences_mutes(am->silences, (struct labels *)labels, &ids))
+        return 0;
+    return MAX(sub_saturated(ids.ends_at, env_now(am->env)), 1);
+}
+
+static void on_grouped(void *owner, const struct notify_group *group, const struct alert *a)
+{
+    am_events_put(owner, &(struct event){.kind = EVENT_ALERT_GROUPED, .group = group, .alert = a});
+    am_traces_grouped(owner, group, a);
+}
+
+static void on_resolved(void *owner, const struct notify_group *group, const struct alert *a)
+{
+    am_events_put(owner, &(struct event){.kind = EVENT_ALERT_RESOLVED, .group = group, .alert = a});
+}
+
+static void on_flush_failed(void *owner, const struct notify_group *group, size_t alert_count,
+                            const struct err *err)
+{
+    struct am *am = owner;
+    struct log log = log_with(&am->log, LOG_STR("component", S("dispatcher")));
+    log_error(&log, "Notify for alerts failed", LOG_STR("aggrGroup", group->group_key),
+              LOG_STR("receiver", group->receiver), LOG_INT("num_alerts", alert_count),
+              LOG_ERR(err));
+}
+
+// The data that a route's labels are rendered with: the labels themselves are there as written, and
+// the function routeLabels renders one inside another.
+static struct tpldata *route_data(const struct integration *integration,
+                                  const struct notify_message *m, const struct route *route)
+{
+    struct tpldata *data = notify_data(integration, m, m->alert_count);
+    struct label *raw = arena_array(m->mem, struct label, route->labels.count + 1);
+    for (size_t i = 0; i < route->labels.count; i++)
+        raw[i] = (struct label){route->labels.items[i].key, route->labels.items[i].value};
+    data->route_labels = (struct tplkv){raw, route->labels.count};
+    data->are_route_labels_rendered = false;
+    data->notification_reason = S("unknown");
+    return data;
+}
+
+// Labels of a route are templates over the notification data; one that fails is left out.
+static struct labels *render_labels(void *owner, const struct route *route,
+                                    struct notify_group *group, const struct notify_alerts *alerts)
+{
+    struct am *am = owner;
+    struct arena mem = {0};
+    static const struct integration_ops NO_OPS = {.name = {"", 0}};
+    struct integration integration = {
+        .ops = &NO_OPS, .context = &am->runtime->config->context, .receiver = group->receiver};
+    struct notify_message message = {
+        .group = group, .alerts = alerts->items, .alert_count = alerts->count, .mem = &mem};
+    struct tpldata *data = route_data(&integration, &message, route);
+    struct label *labels = arena_array(&mem, struct label, route->labels.count + 1);
+    size_t count = 0;
+    for (size_t i = 0; i < route->labels.count; i++) {
+        struct err err = ERR_INIT;
+        struct label *l = &labels[count];
+        l->name = route->labels.items[i].key;
+        if (notify_render(&integration, &message, data, route->labels.items[i].value, &l->value,
+                          &err))
+            count++;
+        else
+            log_warn(&am->log, "failed to render route label", LOG_STR("label", l->name),
+                     LOG_STR("value", route->labels.items[i].value), LOG_ERR(&err));
+    }
+    struct labels *rendered = labels_get(&am->labels, labels, count);
+    arena_done(&mem);
+    return rendered;
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+struct am_runtime *am_runtime_new(struct am *am, struct config *config, struct err *err)
+{
+    struct am_runtime *r = mem_new(struct am_runtime);
+    r->am = am;
+    r->config = config;
+    r->zones.env = am->env;
+    list_init(&r->tests);
+    if (!templates_load(&r->templates, &am->builtin_templates, am->env, &config->templates, err)) {
+        err_wrap(err, "failed to parse templates");
+        am_runtime_free(r);
+        return NULL;
+    }
+    if (!config_open(config, am->env, err)) {
+        am_runtime_free(r);
+        return NULL;
+    }
+    r->texts = tplcache_new(r->templates.text);
+    r->html_texts = tplcache_new(r->templates.html);
+    config->context = (struct notify_context){
+        .env = am->env,
+        .templates = r->templates.text,
+        .html_templates = r->templates.html,
+        .texts = r->texts,
+        .html_texts = r->html_texts,
+        .failed_texts = am->metrics->failed_texts,
+        .external_url = am->external_url,
+        .user_agent = S("Alertmanager/" AM_VERSION),
+        .aws = am->opt.aws,
+        .started_at = am->started_mono,
+        .local = zones_find_local(&r->zones, am->opt.tz),
+        .find_zone = zones_find,
+        .zones = &r->zones,
+    };
+    return r;
+}
+
+void am_runtime_start(struct am *am, struct am_runtime *r)
+{
+    r->hosts = receiver_hosts_new(am->env, r->config);
+    r->inhibitor = inhibitor_new(&(struct inhibitor_options){
+        .env = am->env,
+        .labels = &am->labels,
+        .alerts = am->alerts,
+        .rules = r->config->rules,
+        .rule_count = r->config->rule_count,
+    });
+    r->muting = (struct muting){
+        .env = am->env,
+        .inhibitor = r->inhibitor,
+        .silenced_for = silenced_for,
+        .on_muted = am->history ? am_history_muted : NULL,
+        .owner = am,
+    };
+    r->pipeline = pipeline_new(&(struct pipeline_options){
+        .env = am->env,
+        .muters = muting_muters(&r->muting),
+        .cluster = am_notify_cluster(am),
+        .ledger = &am->ledger,
+        .counters = am_counters,
+        .counters_owner = am,
+        .suppressed = am->suppressed,
+        .outages = &am->outages,
+        .decisions = &am->decisions,
+        .egress = &am->egress,
+        .claims = &am->claims,
+        .trace = r->config->tracing ? am_traces_flush : NULL,
+        .on_attempt = am->history ? am_history_attempt : NULL,
+        .owner = am,
+    });
+    r->dispatcher = dispatcher_new(&(struct dispatcher_options){
+        .env = am->env,
+        .config = r->config,
+        .alerts = am->alerts,
+        .labels = &am->labels,
+        .pipeline = r->pipeline,
+        .ledger = &am->ledger,
+        .acks = am->acks,
+        .start_at = add_saturated(am->started_mono, am->opt.dispatch_start_delay),
+        .is_safe_mode = am->opt.safe_mode != SAFE_MODE_OFF,
+        .stats = &am->dispatch_stats,
+        .on_flush_failed = on_flush_failed,
+        .render_labels = render_labels,
+        .on_grouped = am->events || r->config->tracing ? on_grouped : NULL,
+        .on_resolved = am->events ? on_resolved : NULL,
+        .owner = am,
+    });
+}
+
+void am_runtime_free(struct am_runtime *r)
+{
+    if (!r)
+        return;
+    list_remove(&r->node);
+    receiver_tests_end(&r->tests);
+    receiver_hosts_free(r->hosts);
+    dispatcher_free(r->dispatcher);
+    pipeline_free(r->pipeline);
+    inhibitor_free(r->inhibitor);
+    tplcache_free(r->texts);
+    tplcache_free(r->html_texts);
+    templates_done(&r->templates);
+    zones_done(&r->zones);
+    config_unref(r->config);
+    mem_free(r);
+}
+
+#define RETIRED_MAX 8 // more at a time, and the oldest is cut off
+
+static void on_drained(void *owner)
+{
+    struct am_runtime *r = owner;
+    struct am *am = r->am;
+    am_runtime_free(r);
+    if (am->on_runtime_drained)
+        am->on_runtime_drained(am);
+}
+
+static void free_oldest(struct am *am)
+{
+    if (list_length(&am->retired) > RETIRED_MAX)
+        am_runtime_free(list_item(am->retired.next, struct am_runtime, node));
+}
+
+void am_runtime_retire(struct am_runtime *r)
+{
+    list_append(&r->am->retired, &r->node);
+    dispatcher_drain(r->dispatcher, on_drained, r);
+    dispatcher_forget_alerts(r->dispatcher);
+    inhibitor_free(take(&r->inhibitor));
+    free_oldest(r->am);
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// Slips in the templates of a configuration that comes into force: they keep nobody from being
+// told, so nobody would hear of them before the first alert.
+#include "alertmanager/config/field_check.h"
+#include "alertmanager/wiring/am.h"
+#include "notify/templates/tplfuncs.h"
+
+// Core thread: what is beyond these is left to `amtool check-config`.
+#define FILE_BYTES_MAX ((size_t)1 << 20)
+#define TEXTS_MAX      2000
+#define LOGGED_MAX     20
+
+struct slips {
+    struct log log;
+    size_t count;
+};
+
+static void on_problem(void *owner, const struct field_problem *p)
+{
+    struct slips *s = owner;
+    if (p->verdict != TEXT_FAILS || s->count++ >= LOGGED_MAX)
+        return;
+    log_warn(&s->log,
+             "A template in the configuration fails: messages go without its text, or fail",
+             LOG_STR("field", p->field), LOG_STR("receiver", p->receiver), LOG_INT("line", p->line),
+             LOG_STR("err", p->error));
+}
+
+void am_warn_of_slips(struct am *am, const struct am_runtime *r)
+{
+    defer(buf_done) struct buf text = {0};
+    struct slips s = {.log = log_with(&am->log, LOG_STR("component", S("configuration")))};
+    const struct tplfuncs_context clock = {.now = env_now(am->env),
+                                           .local = r->config->context.local,
+                                           .find_zone = r->config->context.find_zone,
+                                           .owner = r->config->context.zones};
+    static const struct tpl_limits LIMITS = {.steps = 20000, .memory_bytes = 1 << 20};
+    struct text_checker texts = {.clock = &clock, .texts_max = TEXTS_MAX, .limits = &LIMITS};
+    // Read once more, for the lines.
+    if (!env_file_read(am->env, r->config->path, FILE_BYTES_MAX, &text, NULL))
+        return;
+    field_check(buf_str(&text), &r->templates, &texts, on_problem, &s);
+    text_checker_done(&texts);
+    if (s.count > LOGGED_MAX)
+        log_warn(&s.log, "More templates in the configuration fail; see amtool check-config",
+                 LOG_INT("count", s.count - LOGGED_MAX));
+}

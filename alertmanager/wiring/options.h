@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+// options.h: alertmanager's command line, as values (spec: Alertmanager process §1, §2).
+#pragma once
+#include "base/core/safe_mode.h"
+#include "base/flags/flags_extra.h"
+#include "base/model/matcher.h"
+#include "gossip/cluster.h"
+
+struct am_features {
+    bool alert_names_in_metrics, receiver_name_in_metrics, group_key_in_metrics;
+    bool classic_mode, utf8_strict_mode, auto_gomemlimit, event_recorder, muted_alerts_in_nflog;
+};
+
+#define AM_SOCKETS_FIRST 3 // SD_LISTEN_FDS_START
+
+struct aws_environment; // notify/integrations/aws/aws_environment.h
+
+struct am_options {
+    str config_file, storage_path;
+    bool storage_fold;
+    dur_ns data_retention, data_maintenance_interval;
+    int64_t silences_max, silence_bytes_max;
+    bool log_silences;
+    dur_ns alerts_gc_interval;
+    int64_t alerts_per_name_limit;
+    dur_ns dispatch_maintenance_interval, dispatch_start_delay, dispatch_give_up_after;
+
+    dur_ns history_retention;
+    int64_t history_bytes_max;
+
+    bool web_systemd_socket;
+    struct flag_strs web_listen;
+    str web_config_file, web_external_url, web_route_prefix, web_cors_origin, ignored_ui_path;
+    str web_user_header;
+    int64_t web_get_concurrency;
+    dur_ns web_timeout;
+    bool web_enable_receiver_tests;
+    bool auto_gomemlimit;
+    double gomemlimit_ratio;
+    dur_ns gomemlimit_refresh_interval;
+
+    str cluster_listen, cluster_advertise, cluster_name, cluster_tls_config, cluster_label,
+        cluster_key_file;
+    struct flag_strs cluster_peers;
+    dur_ns cluster_peer_timeout, cluster_resolve_timeout, cluster_gossip_interval,
+        cluster_pushpull_interval, cluster_tcp_timeout, cluster_probe_timeout,
+        cluster_probe_interval, cluster_settle_timeout, cluster_reconnect_interval,
+        cluster_reconnect_timeout;
+    bool cluster_allow_public;
+    bool cluster_replicate_alerts, is_replicate_alerts_given;
+
+    str enable_feature, log_level, log_format;
+    struct flags_asked asked;
+
+    // Not flags.
+    const char *program;         // the name that this one was started by; NULL: alertmanager
+    size_t socket_count;         // those that systemd passed on, AM_SOCKETS_FIRST and up
+    struct am_features features; // am_options_check fills it
+    enum safe_mode safe_mode;
+    str hostname;
+    const char *tz;                             // the variable TZ; NULL: not set
+    size_t cpus;                                // usable ones; 0: unknown
+    const struct cluster_interface *interfaces; // of this machine
+    size_t interface_count;
+    const struct aws_environment *aws; // what the environment says about AWS; NULL: nothing
+    const char *(*env_find)(void *owner, const char *name); // the environment; NULL: none
+    const struct outlets *outlets; // for events (base/env/outlet.h); NULL: none
+    bool has_real_files;           // SQLite needs them for a history on disk
+    bool has_history_in_memory;    // for simulations; without either there is no history
+    struct log_sink *sink;         // NULL: none
+};
+
+// A comma separated list, as --enable-feature takes it. Errors: ERR_INVALID.
+bool am_features_parse(str list, struct am_features *ret, struct err *err);
+
+// The table; what it points at is *opt, its memory comes from mem. Debian's build has defaults of
+// its own, which its unit relies on: they are those of a program of Debian's name.
+struct flags am_flags(struct am_options *opt, struct arena *mem);
+
+// The flags' defaults, as if nothing was on the command line; for tests and simulations.
+struct am_options am_options_default(struct arena *mem);
+
+// Reads the feature list and checks the values. Errors with upstream's texts: "unknown option 'x'
+// for --enable-feature", "alertmanager/app: Options.Retention must be positive".
+bool am_options_check(struct am_options *opt, struct err *err);
+
+enum matcher_mode am_matcher_mode(const struct am_options *opt);

@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/wiring/troubles.h"
+
+#include "alertmanager/wiring/am_history.h"
+#include "base/core/invariant.h"
+
+#define LOSS_SHOWN_FOR DUR_HOURS(24)
+#define LOSS_ENDS      " This problem ends 24 hours after the loss, or with a restart."
+
+str trouble_kind_str(enum trouble_kind kind)
+{
+    switch (kind) {
+    case TROUBLE_RECEIVER:
+        return S("receiver");
+    case TROUBLE_STATE:
+        return S("state");
+    case TROUBLE_LOSS:
+        return S("loss");
+    case TROUBLE_PEER:
+        return S("peer");
+    case TROUBLE_MEMORY:
+        return S("memory");
+    case TROUBLE_INTERNAL:
+        return S("internal");
+    case TROUBLE_SAFE_MODE:
+        return S("safe_mode");
+    case TROUBLE_CONFIGURATION:
+    case TROUBLE_KIND_COUNT:
+        break;
+    }
+    return S("configuration");
+}
+
+// Counts one more. NULL: there are too many to describe it.
+static struct trouble *add(struct troubles *t, enum trouble_kind kind)
+{
+    t->by_kind[kind]++;
+    if (t->count == TROUBLES_MAX)
+        return NULL;
+    struct trouble *new = &t->items[t->count++];
+    *new = (struct trouble){.kind = kind, .since = TIME_UNSET};
+    return new;
+}
+
+static str meaning_of_outage(const struct outage *x, struct arena *mem)
+{
+    size_t waiting = x->waiting.count;
+    if (waiting == 0)
+        return arena_printf(mem,
+                            "The last notification to %s failed. None waits now; the next one will "
+                            "be tried.",
+                            x->receiver);
+    return arena_printf(mem, "Notifications to %s are being retried: %zu group%s.", x->receiver,
+                        waiting, waiting == 1 ? " waits" : "s wait");
+}
+
+static void add_receivers(const struct am *am, struct arena *mem, struct troubles *ret)
+{
+    map_each (struct outage, x, &am->outages.items) {
+        struct trouble *t = add(ret, TROUBLE_RECEIVER);
+        if (!t)
+            continue;
+        t->name = arena_printf(mem, "%s/%s", x->receiver, x->integration);
+        t->since = x->since;
+        t->error = str_c(x->error);
+        t->meaning = meaning_of_outage(x, mem);
+    }
+}
+
+// stats is NULL for a state whose files could not be opened.
+static void add_state(const struct am *am, struct troubles *ret, str name,
+                      const struct journal_stats *stats, str meaning)
+{
+    struct trouble *t = !stats || stats->is_broken ? add(ret, TROUBLE_STATE) : NULL;
+    if (!t)
+        return;
+    t->name = name;
+    t->since = stats ? stats->broken_since : am->started_at;
+    t->meaning = meaning;
+}
+
+static void add_unwritten_history(const struct history *h, struct troubles *ret)
+{
+    time_ns since = history_failing_since(h);
+    struct trouble *t = since == TIME_UNSET ? NULL : add(ret, TROUBLE_STATE);
+    if (!t)
+        return;
+    t->name = S("history");
+    t->since = since;
+    t->error = err_str(&history_stats(h)->error);
+    t->meaning = S("The history cannot be written: events wait in memory, and are dropped when too "
+                   "many do. Notifications are not affected. This problem ends when a write "
+                   "succeeds; --history.retention=0 disables the history.");
+}
+
+static void add_states(const struct am *am, struct troubles *ret)
+{
+    if (am->are_states_closed)
+        return;
+    add_state(am, ret, S("nflog"), nflog_journal_stats(am->nflog),
+              S("The notification log cannot be written to disk: a restart may cause duplicate "
+                "notifications."));
+    add_state(am, ret, S("silences"), silences_journal_stats(am->silences),
+              S("Silences cannot be written to disk: they can be expired, but new ones are "
+                "rejected, and a restart may undo recent changes."));
+    add_state(am, ret, S("alerts"), am->alert_log ? alert_log_journal_stats(am->alert_log) : NULL,
+              S("Alerts are notified, but kept in memory only: after a restart they are unknown "
+                "until they are sent again, and resolved notifications may be lost."));
+    if (!am->opt.safe_mode)
+        add_state(am, ret, S("acks"), am->acks ? acks_journal_stats(am->acks) : NULL,
+                  S("Acknowledgements cannot be stored: this peer rejects new ones, and a restart "
+                    "may undo recent changes."));
+    add_state(am, ret, S("ledger"), am->ledger_file ? ledger_file_stats(am->ledger_file) : NULL,
+              S("Delivery state is kept in memory only: a restart may lose notifications about "
+                "alerts that resolved while their receiver was failing."));
+    if (am->history)
+        add_unwritten_history(am->history->store, ret);
+}
+
+static void add_loss(struct troubles *ret, str name, time_ns since, str meaning, str error)
+{
+    struct trouble *t = add(ret, TROUBLE_LOSS);
+    if (t)
+        *t = (struct trouble){TROUBLE_LOSS, name, since, error, meaning};
+}
+
+static bool is_recent_loss(const struct am *am, time_ns at)
+{
+    return at != 0 && env_now(am->env) - at < LOSS_SHOWN_FOR;
+}
+
+static void add_state_losses(const struct am *am, struct arena *mem, struct troubles *ret, str name,
+                             const struct journal_stats *stats, const char *effect)
+{
+    if (stats->damage.code != ERR_NONE && is_recent_loss(am, am->started_at))
+        add_loss(ret, name, am->started_at,
+                 arena_printf(mem,
+                              "A file was damaged or unreadable at the start, and is kept under "
+                              "another name. %s" LOSS_ENDS,
+                              effect),
+                 err_str(&stats->damage));
+    if (stats->left_out > 0)
+        add_loss(ret, name, am->started_at,
+                 arena_printf(mem,
+                              "The start had no memory for %llu stored records, and set them "
+                              "aside. %s This problem ends with a start that loads all it finds.",
+                              (unsigned long long)stats->left_out, effect),
+                 S(""));
+}
+
+static void add_history_losses(const struct am *am, struct arena *mem, struct troubles *ret)
+{
+    const struct history_stats *stats = history_stats(am->history->store);
+    if (is_recent_loss(am, stats->db.damaged_at))
+        add_loss(ret, S("history"), stats->db.damaged_at,
+                 S("The history was damaged or unreadable, and a new one has begun. It lacks the "
+                   "earlier events that no peer has. Notifications are not affected." LOSS_ENDS),
+                 S(""));
+    if (is_recent_loss(am, stats->dropped_at))
+        add_loss(ret, S("history"), stats->dropped_at,
+                 arena_printf(mem,
+                              "The history has dropped %llu events since the start, because they "
+                              "came faster than they could be written. Notifications are not "
+                              "affected." LOSS_ENDS,
+                              (unsigned long long)stats->dropped),
+                 S(""));
+}
+
+static void add_losses(const struct am *am, struct arena *mem, struct troubles *ret)
+{
+    if (am->are_states_closed)
+        return;
+    add_state_losses(am, mem, ret, S("nflog"), nflog_journal_stats(am->nflog),
+                     "Notifications may be sent again.");
+    add_state_losses(
+        am, mem, ret, S("silences"), silences_journal_stats(am->silences),
+        "Check the silences: unless a peer has them, some may be missing or outdated.");
+    if (am->alert_log)
+        add_state_losses(am, mem, ret, S("alerts"), alert_log_journal_stats(am->alert_log),
+                         "Missing alerts are not notified, not even as resolved, until they are "
+                         "sent again.");
+    if (am->acks)
+        add_state_losses(am, mem, ret, S("acks"), acks_journal_stats(am->acks),
+                         "Check the acknowledgements: unless a peer has them, some may be missing "
+                         "or outdated.");
+    if (am->ledger_file)
+        add_state_losses(am, mem, ret, S("ledger"), ledger_file_stats(am->ledger_file),
+                         "Notifications that were owed about resolved alerts may be lost.");
+    if (am->history)
+        add_history_losses(am, mem, ret);
+}
+
+static void add_peers(const struct am *am, struct arena *mem, struct troubles *ret)
+{
+    size_t count = 0;
+    const struct cluster_absent *absent =
+        am->cluster ? cluster_absent_peers(am->cluster, mem, &count) : NULL;
+    for (size_t i = 0; i < count; i++) {
+        struct trouble *t = add(ret, TROUBLE_PEER);
+        if (!t)
+            continue;
+        t->name = absent[i].peer;
+        t->since = env_now(am->env) - (env_mono(am->env) - absent[i].since);
+        t->meaning = S("This peer cannot be reached. If it is running, it may send the same "
+                       "notifications as this one, and does not receive new silences or "
+                       "acknowledgements.");
+    }
+}
+
+static void add_configuration(const struct am *am, struct troubles *ret)
+{
+    struct trouble *t = am->is_reload_ok ? NULL : add(ret, TROUBLE_CONFIGURATION);
+    if (!t)
+        return;
+    t->name = am->opt.config_file;
+    t->since = am->reload_failed_at;
+    t->error = err_str(&am->reload_error);
+    t->meaning = S("The configuration file could not be loaded. Notifications go by the one before "
+                   "it.");
+}
+
+static void add_shed_names(const struct am *am, struct arena *mem, struct troubles *ret)
+{
+    const struct shed_name *name;
+    for (size_t i = 0;
+         am->alerts && (name = alert_shedding_next(alerts_shedding(am->alerts), &i));) {
+        struct trouble *t = add(ret, TROUBLE_MEMORY);
+        if (!t)
+            continue;
+        t->name = str_c(name->text);
+        t->since = name->since;
+        t->meaning =
+            arena_printf(mem,
+                         "Memory is short, and new alerts named \"%s\" are rejected: %zu are "
+                         "stored, %llu were rejected. Stored alerts are still notified.",
+                         name->text, name->stored_count, (unsigned long long)name->rejected_count);
+    }
+}
+
+static void add_internal_errors(struct troubles *ret)
+{
+    for (const struct invariant *check = invariants_failed(); check; check = check->next) {
+        struct trouble *t = add(ret, TROUBLE_INTERNAL);
+        if (!t)
+            continue;
+        t->name = str_c(check->where);
+        t->error = str_c(check->condition);
+        t->meaning = S("An internal check has failed, and notifications continue. Please report "
+                       "this bug. A restart clears this problem.");
+    }
+}
+
+#define SAFE_MODE_EFFECT                                                                           \
+    "Posted alerts are notified. Acknowledgements, the history and alert replication are off, "    \
+    "and in a cluster an expired alert gets no resolved notification. To leave safe mode, "        \
+    "restart the process with SIGTERM."
+
+str safe_mode_meaning(enum safe_mode mode)
+{
+    return mode == SAFE_MODE_EMPTY
+               ? S("Safe mode, after repeated crashes. All stored alerts were set "
+                   "aside. " SAFE_MODE_EFFECT)
+               : S("Safe mode, after repeated crashes. Of the stored alerts, only the firing ones "
+                   "were loaded. " SAFE_MODE_EFFECT);
+}
+
+static void add_safe_mode(const struct am *am, struct troubles *ret)
+{
+    struct trouble *t = am->opt.safe_mode ? add(ret, TROUBLE_SAFE_MODE) : NULL;
+    if (!t)
+        return;
+    t->name = am->opt.storage_path;
+    t->since = am->started_at;
+    t->meaning = safe_mode_meaning(am->opt.safe_mode);
+}
+
+struct troubles troubles_now(struct am *am, struct arena *mem)
+{
+    struct troubles ret = {.items = arena_array(mem, struct trouble, TROUBLES_MAX)};
+    add_receivers(am, mem, &ret);
+    add_states(am, &ret);
+    add_losses(am, mem, &ret);
+    add_peers(am, mem, &ret);
+    add_configuration(am, &ret);
+    add_shed_names(am, mem, &ret);
+    add_internal_errors(&ret);
+    add_safe_mode(am, &ret);
+    return ret;
+}

@@ -1,0 +1,383 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/flags/flags_extra.h"
+
+#include "base/flags/flags_internal.h"
+
+// ---- manual page -------------------------------------------------------------------------------
+
+// A dot or an apostrophe at the start of a line, and any backslash, would be read as commands.
+static void put_roff(struct buf *out, str text)
+{
+    for (size_t i = 0; i < text.n; i++) {
+        bool is_start = i == 0 || text.p[i - 1] == '\n';
+        if (is_start && (text.p[i] == '.' || text.p[i] == '\''))
+            buf_put(out, S("\\&"));
+        if (text.p[i] == '\\')
+            buf_put(out, S("\\e"));
+        else
+            buf_put_c(out, text.p[i]);
+    }
+    buf_put_c(out, '\n');
+}
+
+static void put_man_flags(struct buf *out, const struct flag *items, size_t count,
+                          enum flags_style style)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (items[i].is_hidden)
+            continue;
+        buf_put(out, S(".TP\n\\fB"));
+        defer(buf_done) struct buf help = {0};
+        if (style == FLAGS_GO) {
+            flag_put_go_usage(out, &items[i]);
+            flag_put_go_help(&help, &items[i]);
+        } else {
+            flag_put_usage(out, &items[i], false);
+            buf_put(&help, str_c(items[i].help));
+        }
+        buf_put(out, S("\\fR\n"));
+        put_roff(out, buf_str(&help));
+    }
+}
+
+static void put_man_commands(struct buf *out, const struct flags_command *items, size_t count,
+                             str parents)
+{
+    for (size_t i = 0; i < count; i++) {
+        const struct flags_command *c = &items[i];
+        defer(buf_done) struct buf name = {0};
+        buf_printf(&name, "%.*s%s ", STR(parents), c->name);
+        if (c->is_hidden)
+            continue;
+        if (c->command_count) {
+            put_man_commands(out, c->commands, c->command_count, buf_str(&name));
+            continue;
+        }
+        buf_printf(out, ".SS\n\\fB%.*s", STR(str_trim(buf_str(&name))));
+        flag_put_command_usage(out, c);
+        buf_put(out, S("\\fR\n.PP\n"));
+        put_roff(out, str_c(c->help));
+        put_man_flags(out, c->items, c->count, FLAGS_KINGPIN);
+    }
+}
+
+// The first sentence, as a title has it.
+static str summary(str about)
+{
+    size_t n = 0;
+    while (n < about.n && !(about.p[n] == '.' && (n + 1 == about.n || about.p[n + 1] <= ' ')))
+        n++;
+    return str_slice(about, 0, n);
+}
+
+void flags_help_man(const struct flags *f, const char *version, struct buf *out)
+{
+    buf_printf(out, ".TH %s 1 \"%s\"\n.SH \"NAME\"\n%s \\- ", f->program, version, f->program);
+    put_roff(out, summary(str_c(f->about)));
+    buf_printf(out, ".SH \"SYNOPSIS\"\n.TP\n\\fB%s [<flags>]%s\\fR\n.SH \"DESCRIPTION\"\n",
+               f->program, f->command_count ? " <command> [<args> ...]" : "");
+    put_roff(out, str_c(f->about));
+    buf_put(out, S(".SH \"OPTIONS\"\n"));
+    put_man_flags(out, f->items, f->count, f->style);
+    if (f->command_count)
+        buf_put(out, S(".SH \"COMMANDS\"\n"));
+    put_man_commands(out, f->commands, f->command_count, S(""));
+}
+
+// ---- scripts -----------------------------------------------------------------------------------
+
+// A script with the program's name for each "{}", and its flags for each "$$".
+static void put_script(struct buf *out, const struct flags *f, const char *text)
+{
+    for (const char *c = text; *c; c++) {
+        if (c[0] == '{' && c[1] == '}') {
+            buf_put(out, str_c(f->program));
+            c++;
+        } else if (c[0] == '$' && c[1] == '$') {
+            for (size_t i = 0; i < f->count; i++)
+                if (!f->items[i].is_hidden)
+                    buf_printf(out, " %s", f->items[i].name);
+            c++;
+        } else {
+            buf_put_c(out, *c);
+        }
+    }
+}
+
+// The program is asked with whole words only: "" or "--" stands for the one at the cursor, which
+// the shell compares with the answer, and --flag=value is two words.
+
+static const char BASH[] =
+    "_{}_complete() {\n"
+    "    local word=${COMP_WORDS[COMP_CWORD]} words=() part joins=\n"
+    "    for part in \"${COMP_WORDS[@]:1:COMP_CWORD}\"; do\n"
+    "        # bash cuts at '=' and ':'\n"
+    "        if [[ ${#words[@]} -gt 0 && ($joins || $part == [=:]*) ]]; then\n"
+    "            words[-1]+=$part\n"
+    "        else\n"
+    "            words+=(\"$part\")\n"
+    "        fi\n"
+    "        [[ $part == [=:]* ]] && joins=1 || joins=\n"
+    "    done\n"
+    "    case ${words[-1]} in\n"
+    "    --*=*) words[-1]=${words[-1]%%=*} words+=('') word=${word#=} ;;\n"
+    "    -*) words[-1]=-- ;;\n"
+    "    *) words[-1]= ;;\n"
+    "    esac\n"
+    "    COMPREPLY=($(compgen -W \"$(\"$1\" --completion-bash \"${words[@]}\" "
+    "2>/dev/null)\" -- \"$word\"))\n"
+    "}\n"
+    "complete -F _{}_complete -o default {}\n";
+
+// In zsh a file that begins with #compdef is the function's body when it is run for the first time.
+#define ZSH_END                                                                                    \
+    "if [[ $funcstack[1] == _{} ]]; then\n"                                                        \
+    "    _{} \"$@\"\n"                                                                             \
+    "else\n"                                                                                       \
+    "    compdef _{} {}\n"                                                                         \
+    "fi\n"
+
+static const char ZSH[] = "#compdef {}\n"
+                          "_{}() {\n"
+                          "    local -a asked=(\"${(@)words[2,CURRENT]}\") proposals\n"
+                          "    case $asked[-1] in\n"
+                          "    --*=*) asked[-1]=(${asked[-1]%%=*} ''); compset -P '*=' ;;\n"
+                          "    -*) asked[-1]=-- ;;\n"
+                          "    *) asked[-1]='' ;;\n"
+                          "    esac\n"
+                          "    proposals=(${(f)\"$($words[1] --completion-bash \"${(@)asked}\" "
+                          "2>/dev/null)\"})\n"
+                          "    compadd -a proposals || _files\n"
+                          "}\n" ZSH_END;
+
+static const char FISH[] =
+    "function __{}_complete\n"
+    "    set -l words (commandline -opc)\n"
+    "    set -l word (commandline -ct)\n"
+    "    set -l front\n"
+    "    switch $word\n"
+    "        case '--*=*'\n"
+    "            set front (string replace -r '=.*' '=' -- $word)\n"
+    "            set -a words (string replace -r '=.*' '' -- $word) ''\n"
+    "        case '-*'\n"
+    "            set -a words --\n"
+    "        case '*'\n"
+    "            set -a words ''\n"
+    "    end\n"
+    "    set -l found ($words[1] --completion-bash $words[2..] 2>/dev/null)\n"
+    "    if test -n \"$found\"\n"
+    "        printf \"$front%s\\n\" $found\n"
+    "    else\n"
+    "        __fish_complete_path $word\n"
+    "    end\n"
+    "end\n"
+    "complete -c {} -f -a '(__{}_complete)'\n";
+
+// Go's flags begin with one dash or two.
+
+static const char GO_BASH[] =
+    "_{}_complete() {\n"
+    "    local word=${COMP_WORDS[COMP_CWORD]}\n"
+    "    local dashes=${word%%[!-]*}\n"
+    "    [[ $dashes ]] || return 0\n"
+    "    COMPREPLY=($(compgen -P \"$dashes\" -W \"$$\" -- \"${word#\"$dashes\"}\"))\n"
+    "}\n"
+    "complete -F _{}_complete -o default {}\n";
+
+static const char GO_ZSH[] = "#compdef {}\n"
+                             "_{}() {\n"
+                             "    local -a names=($$)\n"
+                             "    case $PREFIX in\n"
+                             "    -*=*) compset -P '*='; _files ;;\n"
+                             "    --*) compset -P --; compadd -a names ;;\n"
+                             "    -*) compset -P -; compadd -a names ;;\n"
+                             "    *) _files ;;\n"
+                             "    esac\n"
+                             "}\n" ZSH_END;
+
+void flags_script_bash(const struct flags *f, struct buf *out)
+{
+    put_script(out, f, f->style == FLAGS_GO ? GO_BASH : BASH);
+}
+
+void flags_script_zsh(const struct flags *f, struct buf *out)
+{
+    put_script(out, f, f->style == FLAGS_GO ? GO_ZSH : ZSH);
+}
+
+void flags_script_fish(const struct flags *f, struct buf *out)
+{
+    if (f->style == FLAGS_KINGPIN) {
+        put_script(out, f, FISH);
+        return;
+    }
+    for (size_t i = 0; i < f->count; i++) {
+        const struct flag *flag = &f->items[i];
+        if (flag->is_hidden)
+            continue;
+        buf_printf(out, "complete -c %s -o %s%s -d '", f->program, flag->name,
+                   flag_is_switch(flag) ? "" : " -r");
+        for (const char *c = flag->help ? flag->help : ""; *c; c++)
+            buf_printf(out, "%s%c", *c == '\'' || *c == '\\' ? "\\" : "", *c);
+        buf_put(out, S("'\n"));
+    }
+}
+
+// ---- answers -----------------------------------------------------------------------------------
+
+bool flags_answer(const struct flags *f, const struct flags_chosen *chosen,
+                  const struct flags_asked *asked, const char *version, int argc, char *const *argv,
+                  struct buf *out)
+{
+    if (asked->complete)
+        flags_complete(f, chosen, argc, argv, out);
+    else if (asked->script_bash)
+        flags_script_bash(f, out);
+    else if (asked->script_zsh)
+        flags_script_zsh(f, out);
+    else if (asked->script_fish)
+        flags_script_fish(f, out);
+    else if (asked->help_man)
+        flags_help_man(f, version, out);
+    else if (asked->help_long)
+        flags_help_long(f, out);
+    else if (chosen->wants_help)
+        flags_help_command(f, chosen, out);
+    else
+        return false;
+    return true;
+}
+
+bool flags_answer_go(const struct flags *f, str arg, const char *version, struct buf *out)
+{
+    str name = str_skip(arg, str_starts(arg, S("--")) ? 2 : 1);
+    if (!str_starts(arg, S("-")))
+        return false;
+    if (str_eq(arg, S("-h")) || str_eq(name, S("help")))
+        flags_help(f, out);
+    else if (str_eq(name, S("help-man")))
+        flags_help_man(f, version, out);
+    else if (str_eq(name, S("completion-script-bash")))
+        flags_script_bash(f, out);
+    else if (str_eq(name, S("completion-script-zsh")))
+        flags_script_zsh(f, out);
+    else if (str_eq(name, S("completion-script-fish")))
+        flags_script_fish(f, out);
+    else
+        return false;
+    return true;
+}
+
+// ---- proposals ---------------------------------------------------------------------------------
+
+struct proposals {
+    struct buf *out;
+    bool is_next; // one stands there already
+};
+
+static void propose(struct proposals *p, const char *dashes, str text)
+{
+    buf_printf(p->out, "%s%s%.*s", p->is_next ? "\n" : "", dashes, STR(text));
+    p->is_next = true;
+}
+
+static void propose_commands(struct proposals *p, const struct flags_command *items, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (!items[i].is_hidden)
+            propose(p, "", str_c(items[i].name));
+    }
+}
+
+static void propose_choices(struct proposals *p, const struct flag *flag)
+{
+    for (str rest = str_c(flag->choices), choice; rest.n;) {
+        str_cut(rest, ',', &choice, &rest);
+        propose(p, "", str_trim(choice));
+    }
+}
+
+static void propose_flags(struct proposals *p, const struct flag *items, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (!items[i].is_hidden)
+            propose(p, "--", str_c(items[i].name));
+    }
+}
+
+struct level { // the program's flags and commands, or a chosen command's
+    const struct flag *items;
+    size_t count;
+    const struct flags_command *commands;
+    size_t command_count;
+};
+
+static struct level level_at(const struct flags *f, const struct flags_chosen *chosen, size_t depth)
+{
+    if (depth == 0)
+        return (struct level){f->items, f->count, f->commands, f->command_count};
+    const struct flags_command *c = chosen->path[depth - 1];
+    return (struct level){c->items, c->count, c->commands, c->command_count};
+}
+
+// The flag that a word names: --output or -o. NULL: none.
+static const struct flag *find_flag(const struct flags *f, const struct flags_chosen *chosen,
+                                    str word)
+{
+    bool is_long = str_starts(word, S("--"));
+    for (size_t d = chosen->depth + 1; d-- > 0 && str_starts(word, S("-"));) {
+        struct level level = level_at(f, chosen, d);
+        for (size_t i = 0; i < level.count; i++) {
+            const struct flag *flag = &level.items[i];
+            if (is_long ? str_eq(str_c(flag->name), str_skip(word, 2))
+                        : word.n == 2 && flag->short_name == word.p[1])
+                return flag;
+        }
+    }
+    return NULL;
+}
+
+static bool has_argument(const struct flags_command *c)
+{
+    for (size_t i = 0; i < c->arg_count; i++) {
+        for (size_t k = 0; k < c->args[i].to->count; k++) {
+            if (c->args[i].to->items[k].n)
+                return true;
+        }
+    }
+    return false;
+}
+
+// Commands that could stand where defaults were taken, or next; none once there are arguments.
+static void propose_next(struct proposals *p, const struct flags *f,
+                         const struct flags_chosen *chosen)
+{
+    if (chosen->depth && has_argument(chosen->path[chosen->depth - 1]))
+        return;
+    for (size_t d = chosen->named_depth; d <= chosen->depth; d++) {
+        struct level level = level_at(f, chosen, d);
+        propose_commands(p, level.commands, level.command_count);
+    }
+}
+
+void flags_complete(const struct flags *f, const struct flags_chosen *chosen, int argc,
+                    char *const *argv, struct buf *out)
+{
+    struct proposals p = {.out = out};
+    str word = argc > 2 ? str_c(argv[argc - 1]) : S("");
+    str before = argc > 3 ? str_c(argv[argc - 2]) : S("");
+    const struct flag *flag = find_flag(f, chosen, word);
+    if (str_starts(word, S("-")) && !flag) {
+        for (size_t d = chosen->depth + 1; d-- > 0;) {
+            struct level level = level_at(f, chosen, d);
+            propose_flags(&p, level.items, level.count);
+        }
+        return;
+    }
+    if (!flag)
+        flag = find_flag(f, chosen, before);
+    if (!flag || flag_is_switch(flag))
+        propose_next(&p, f, chosen);
+    else if (flag->choices)
+        propose_choices(&p, flag);
+}

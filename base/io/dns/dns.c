@@ -1,0 +1,534 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/io/dns/dns.h"
+
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+#include "base/core/map.h"
+#include "base/io/dns/dns_lookup.h"
+#include "base/metrics/metrics.h"
+
+#define ENTRY_BLOCK_BYTES 256 // most names have a few records
+
+struct dns {
+    struct env_uv *env;
+    struct dns_resolver resolver;
+    struct map entries;  // struct entry by kind and name
+    struct list waiting; // entries whose lookup has to wait for DNS_LOOKUPS_MAX
+    struct list queries; // every struct dns_query
+    uint32_t lookup_count;
+    uint64_t seed;
+
+    uint64_t failure_count, stale_answer_count;
+    struct metric *failures, *stale_answers, *stale_names;
+};
+
+enum name_state { NAME_UNKNOWN, NAME_FRESH, NAME_STALE, NAME_GONE };
+
+struct entry {
+    struct dns *dns;
+    str name;           // heap
+    enum dns_kind kind; // DNS_HOST shares the entry of DNS_ADDR
+    uint64_t hash;
+    bool is_cached; // else it serves a single query, and needs no lookup
+    struct list queries;
+    mono_ns queried_at;
+    struct timer timer; // refreshes or removes the entry
+
+    enum name_state state;
+    mono_ns changed_at;
+    bool is_logged; // that it is stale or gone
+
+    // The last good result, in mem.
+    struct arena mem;
+    struct dns_record *records;
+    size_t count;
+    str fqdn;
+
+    // The last lookup.
+    enum dns_outcome outcome;
+    char *error; // heap; NULL: none
+    mono_ns expires_at;
+
+    // The next one.
+    struct list link; // dns.waiting
+    struct dns_lookup *lookup;
+    mono_ns asked_at;
+    dur_ns wait; // of DNS_HOST queries, from asked_at
+
+    // DNS_HOST queries.
+    mono_ns dialled_at; // 0: there was none
+    mono_ns redial_until;
+    bool has_failed_request; // since the last good result
+};
+
+// The timer is the query's timeout until the answer moves it to now: callbacks come from the loop.
+struct dns_query {
+    struct entry *entry;
+    bool is_for_host;
+    bool has_result;
+    struct list link;     // entry.queries
+    struct list all_link; // dns.queries
+    struct timer timer;
+    dns_fn *fn;
+    void *owner;
+};
+
+static void entry_refresh(struct entry *e);
+
+static mono_ns now_of(const struct dns *dns)
+{
+    return env_mono(&dns->env->env);
+}
+
+static void set_timer(const struct dns *dns, struct timer *t, dur_ns delay)
+{
+    timer_queue_set(&dns->env->timers, t, add_saturated((mono_ns)uv_hrtime(), delay));
+}
+
+// ---- entries -------------------------------------------------------------------------------
+
+struct key {
+    str name; // at most DNS_NAME_BYTES_MAX
+    enum dns_kind kind;
+};
+
+static bool has_key(const void *item, const void *key)
+{
+    const struct entry *e = item;
+    const struct key *k = key;
+    return e->kind == k->kind && str_eq_nocase(e->name, k->name);
+}
+
+static uint64_t key_hash(const struct dns *dns, const struct key *k)
+{
+    char text[DNS_NAME_BYTES_MAX];
+    struct buf lower = {.p = text, .cap = sizeof(text), .max = sizeof(text)};
+    buf_put_lower(&lower, k->name);
+    return hash_mix(hash_seeded(dns->seed, buf_str(&lower)), (uint64_t)k->kind);
+}
+
+static bool is_refreshing(const struct entry *e)
+{
+    return e->lookup || list_is_linked(&e->link);
+}
+
+static bool is_idle(const struct entry *e)
+{
+    return !is_refreshing(e) && list_is_empty(&e->queries);
+}
+
+static bool is_dialable(const struct entry *e)
+{
+    return e->dialled_at && (e->state == NAME_FRESH || e->state == NAME_STALE);
+}
+
+static void entry_free(struct entry *e)
+{
+    if (e->is_cached)
+        map_remove_item(&e->dns->entries, e->hash, e);
+    timer_queue_cancel(&e->dns->env->timers, &e->timer);
+    list_remove(&e->link);
+    dns_lookup_cancel(e->lookup);
+    arena_done(&e->mem);
+    mem_free(e->error);
+    mem_free((char *)(uintptr_t)e->name.p);
+    mem_free(e);
+}
+
+static bool is_worth_refreshing(const struct entry *e, mono_ns now)
+{
+    if (is_dialable(e))
+        return now - e->dialled_at < DNS_KEEP_HOST;
+    return e->dialled_at && now - MAX(e->dialled_at, e->changed_at) < DNS_KEEP_OTHER;
+}
+
+static void on_entry_timer(void *owner)
+{
+    struct entry *e = owner;
+    mono_ns now = now_of(e->dns);
+    if (is_worth_refreshing(e, now))
+        entry_refresh(e);
+    else if (is_idle(e) && now - e->queried_at >= DNS_KEEP_OTHER)
+        entry_free(e);
+    else
+        set_timer(e->dns, &e->timer, DNS_REFRESH);
+}
+
+static struct entry *entry_new(struct dns *dns, const struct key *k)
+{
+    struct entry *e = mem_new(struct entry);
+    e->dns = dns;
+    e->name = str_from(mem_dup(k->name), k->name.n);
+    e->kind = k->kind;
+    e->mem.block_bytes = ENTRY_BLOCK_BYTES;
+    list_init(&e->queries);
+    timer_init(&e->timer, on_entry_timer, e);
+    return e;
+}
+
+static void set_error(struct entry *e, const struct dns_response *r)
+{
+    char server[ADDR_TEXT_BYTES];
+    defer(buf_done) struct buf text = {0};
+    buf_printf(&text, "lookup %.*s", STR(e->name));
+    if (r->server.ip_bytes)
+        buf_printf(&text, " on %s", addr_text(&r->server, server));
+    buf_printf(&text, ": %s", r->why);
+    mem_free(e->error);
+    e->error = mem_dup(buf_str(&text));
+}
+
+static struct entry *entry_of_error(struct dns *dns, const struct key *k, enum dns_outcome outcome,
+                                    const char *why)
+{
+    struct entry *e = entry_new(dns, k);
+    e->outcome = outcome;
+    set_error(e, &(struct dns_response){.why = why});
+    return e;
+}
+
+static struct entry *entry_of_literal(struct dns *dns, const struct key *k, struct addr ip)
+{
+    if (k->kind != DNS_ADDR && (k->kind == DNS_A) != (ip.ip_bytes == 4))
+        return entry_of_error(dns, k, DNS_NO_RECORDS, "no such host");
+    struct entry *e = entry_new(dns, k);
+    e->state = NAME_FRESH;
+    e->records = arena_new(&e->mem, struct dns_record);
+    e->records[e->count++].addr = ip;
+    return e;
+}
+
+static bool evict_one(struct dns *dns)
+{
+    struct entry *least = NULL;
+    map_each (struct entry, e, &dns->entries) {
+        if (!is_idle(e))
+            continue;
+        if (!least || (is_dialable(e) == is_dialable(least) ? e->queried_at < least->queried_at
+                                                            : is_dialable(least)))
+            least = e;
+    }
+    if (least)
+        entry_free(least);
+    return least;
+}
+
+static struct entry *entry_get(struct dns *dns, str name, enum dns_kind kind)
+{
+    const struct key k = {str_slice(name, 0, DNS_NAME_BYTES_MAX), kind};
+    struct addr ip;
+    if (name.n == 0 || name.n > DNS_NAME_BYTES_MAX || str_find(name, '\0') != STR_NONE)
+        return entry_of_error(dns, &k, DNS_NO_SUCH_NAME, "no such host");
+    uint64_t hash = key_hash(dns, &k);
+    struct entry *e = map_find(&dns->entries, hash, has_key, &k);
+    if (e)
+        return e;
+    if (kind != DNS_SRV && kind != DNS_MX && addr_parse_ip(name, &ip))
+        return entry_of_literal(dns, &k, addr_normal(ip));
+    if (dns->entries.count == DNS_ENTRIES_MAX && !evict_one(dns))
+        return entry_of_error(dns, &k, DNS_FAILED, "too many lookups at once");
+    e = entry_new(dns, &k);
+    e->hash = hash;
+    e->is_cached = true;
+    map_insert(&dns->entries, hash, e);
+    return e;
+}
+
+// ---- results -------------------------------------------------------------------------------
+
+// Returns whether old addresses stay: those of a family whose question has failed.
+static bool store_records(struct entry *e, const struct dns_result *result)
+{
+    const struct dns_response *r = &result->response;
+    size_t old_count = result->failed_ip_bytes && str_eq(result->fqdn, e->fqdn) ? e->count : 0;
+    struct arena mem = {.block_bytes = ENTRY_BLOCK_BYTES};
+    struct dns_record *records = arena_array(&mem, struct dns_record, r->count + old_count);
+    size_t count = 0;
+    for (; count < r->count; count++) {
+        records[count] = r->records[count];
+        if (records[count].target.n)
+            records[count].target = arena_str(&mem, records[count].target);
+    }
+    for (size_t i = 0; i < old_count && count < DNS_RECORDS_MAX; i++) {
+        if (e->records[i].addr.ip_bytes == result->failed_ip_bytes)
+            records[count++] = e->records[i];
+    }
+    if (count > r->count)
+        dns_sort_addresses(records, count);
+    e->fqdn = arena_str(&mem, result->fqdn);
+    arena_done(&e->mem);
+    e->mem = mem;
+    e->records = records;
+    e->count = count;
+    return count > r->count;
+}
+
+static void log_change(struct entry *e)
+{
+    const struct log *log = &e->dns->env->env.log;
+    struct log_attr name = LOG_STR("name", e->name), error = LOG_C("err", e->error);
+    switch (e->state) {
+    case NAME_UNKNOWN:
+        return;
+    case NAME_FRESH:
+        if (e->is_logged)
+            log_info(log, "DNS lookup succeeded again", name);
+        e->is_logged = false;
+        return;
+    case NAME_STALE:
+        log_warn(log, "DNS lookup failed; using the last good addresses", name, error);
+        e->is_logged = true;
+        return;
+    case NAME_GONE:
+        if (!e->is_logged && e->changed_at - e->dialled_at > DNS_REDIAL_IDLE_MAX)
+            return; // no connection is open: most likely a pod that was removed
+        log_warn(log, "DNS name no longer exists; open connections stay in use", name, error);
+        e->is_logged = true;
+        return;
+    }
+}
+
+static void become(struct entry *e, enum name_state state)
+{
+    if (state == e->state)
+        return;
+    e->state = state;
+    e->changed_at = now_of(e->dns);
+    if (e->dialled_at)
+        log_change(e);
+}
+
+static void take_result(struct entry *e, const struct dns_result *result)
+{
+    const struct dns_response *r = &result->response;
+    e->outcome = r->outcome;
+    e->dns->failure_count += dns_is_failure(r->outcome) || result->failed_ip_bytes;
+    if (r->why)
+        set_error(e, r);
+    if (r->outcome == DNS_ANSWERED) {
+        e->has_failed_request = false;
+        become(e, store_records(e, result) ? NAME_STALE : NAME_FRESH);
+    } else if (e->state == NAME_FRESH || e->state == NAME_STALE) {
+        become(e, dns_is_failure(r->outcome) ? NAME_STALE : NAME_GONE);
+    }
+}
+
+static void plan_next_lookup(struct entry *e, dur_ns ttl)
+{
+    mono_ns now = now_of(e->dns);
+    dur_ns took = now - e->asked_at;
+    if (dns_is_failure(e->outcome) && took >= DNS_WAIT_MIN)
+        e->wait = 0;
+    else
+        e->wait = MIN(DNS_WAIT_MIN + took, DNS_WAIT_MAX);
+    bool is_cacheable = e->kind != DNS_SRV && e->kind != DNS_MX;
+    e->expires_at = now + (is_cacheable ? CLAMP(ttl, DNS_TTL_MIN, DNS_TTL_MAX) : 0);
+    set_timer(e->dns, &e->timer, dns_is_failure(e->outcome) ? DNS_REFRESH_STALE : DNS_REFRESH);
+}
+
+static void query_complete(struct dns_query *q)
+{
+    q->has_result = true;
+    set_timer(q->entry->dns, &q->timer, 0);
+}
+
+static void start_lookups(struct dns *dns);
+
+static void on_result(void *owner, const struct dns_result *result)
+{
+    struct entry *e = owner;
+    e->lookup = NULL;
+    e->dns->lookup_count--;
+    take_result(e, result);
+    plan_next_lookup(e, result->response.ttl);
+    list_each (node, &e->queries)
+        query_complete(list_item(node, struct dns_query, link));
+    start_lookups(e->dns);
+}
+
+static void start_lookups(struct dns *dns)
+{
+    while (dns->lookup_count < DNS_LOOKUPS_MAX && !list_is_empty(&dns->waiting) &&
+           !dns->env->is_closing) {
+        struct entry *e = list_item(list_take_first(&dns->waiting), struct entry, link);
+        e->lookup = dns_lookup_start(&dns->resolver, e->name, e->kind, e->fqdn, on_result, e);
+        dns->lookup_count++;
+    }
+}
+
+static void entry_refresh(struct entry *e)
+{
+    if (is_refreshing(e))
+        return;
+    e->asked_at = now_of(e->dns);
+    if (e->state == NAME_FRESH)
+        e->wait =
+            CLAMP((e->asked_at - e->expires_at) / DNS_WAIT_OLD_DIVISOR, e->wait, DNS_WAIT_OLD_MAX);
+    list_append(&e->dns->waiting, &e->link);
+    start_lookups(e->dns);
+}
+
+// ---- queries -------------------------------------------------------------------------------
+
+static void explain(const struct entry *e, struct err *err)
+{
+    enum err_code code = e->outcome == DNS_TIMED_OUT ? ERR_TIMEOUT
+                         : e->outcome == DNS_FAILED  ? ERR_NETWORK
+                                                     : ERR_NOT_FOUND;
+    err_set(err, code, "%s", e->error);
+}
+
+static bool may_redial(const struct entry *e)
+{
+    mono_ns now = now_of(e->dns);
+    return now < e->redial_until && now - e->changed_at < DNS_REDIAL_FOR && !e->has_failed_request;
+}
+
+// Both return how many records the query gets. is_late: its lookup has not ended in time.
+static size_t answer_host(const struct entry *e, bool is_late, struct err *err)
+{
+    e->dns->stale_answer_count += is_late || e->state != NAME_FRESH;
+    if (e->state == NAME_GONE && !may_redial(e)) {
+        explain(e, err);
+        err->code = ERR_NOT_FOUND; // also if lookups have failed since
+    }
+    return e->count;
+}
+
+static size_t answer_lookup(const struct dns_query *q, bool is_late, struct err *err)
+{
+    const struct entry *e = q->entry;
+    if (is_late)
+        err_set(err, ERR_TIMEOUT, "lookup %.*s: i/o timeout", STR(e->name));
+    else if (e->outcome == DNS_ANSWERED)
+        return e->count;
+    else if (e->outcome != DNS_NO_RECORDS || q->is_for_host)
+        explain(e, err);
+    return 0;
+}
+
+static void on_query_timer(void *owner)
+{
+    struct dns_query *q = owner;
+    const struct entry *e = q->entry;
+    struct err err;
+    err_clear(&err);
+    bool is_late = !q->has_result;
+    size_t count = q->is_for_host && e->state != NAME_UNKNOWN ? answer_host(e, is_late, &err)
+                                                              : answer_lookup(q, is_late, &err);
+    q->fn(q->owner, e->records, count, &err); // the query still keeps the entry from eviction
+    dns_cancel(q);
+}
+
+static void note_dial(struct entry *e, mono_ns now)
+{
+    dur_ns idle = now - e->dialled_at;
+    if (e->dialled_at && idle >= DNS_REDIAL_IDLE_MIN && idle <= DNS_REDIAL_IDLE_MAX)
+        e->redial_until = now + DNS_REDIAL_WINDOW;
+    e->dialled_at = now;
+}
+
+struct dns_query *dns_resolve(struct env *env, str name, enum dns_kind kind, dur_ns timeout,
+                              dns_fn *fn, void *owner)
+{
+    struct dns *dns = env_uv_of(env)->dns;
+    mono_ns now = now_of(dns);
+    struct entry *e = entry_get(dns, name, kind == DNS_HOST ? DNS_ADDR : kind);
+    struct dns_query *q = mem_new(struct dns_query);
+    *q = (struct dns_query){.entry = e, .is_for_host = kind == DNS_HOST, .fn = fn, .owner = owner};
+    timer_init(&q->timer, on_query_timer, q);
+    list_append(&e->queries, &q->link);
+    list_append(&dns->queries, &q->all_link);
+    e->queried_at = now;
+    if (q->is_for_host)
+        note_dial(e, now);
+    if (!e->is_cached || now < e->expires_at) {
+        query_complete(q);
+        return q;
+    }
+    entry_refresh(e);
+    dur_ns wait = timeout > 0 ? timeout : DUR_MAX;
+    if (q->is_for_host && e->state != NAME_UNKNOWN)
+        wait = CLAMP(e->asked_at + e->wait - now, 0, wait);
+    if (wait < DUR_MAX)
+        set_timer(dns, &q->timer, wait);
+    return q;
+}
+
+// A lookup goes on without queries: its result is cached for the next one.
+void dns_cancel(struct dns_query *q)
+{
+    timer_queue_cancel(&q->entry->dns->env->timers, &q->timer);
+    list_remove(&q->link);
+    list_remove(&q->all_link);
+    if (!q->entry->is_cached)
+        entry_free(q->entry);
+    mem_free(q);
+}
+
+void dns_expire(struct env *env, str name)
+{
+    struct dns *dns = env_uv_of(env)->dns;
+    const struct key k = {str_slice(name, 0, DNS_NAME_BYTES_MAX), DNS_ADDR};
+    struct entry *e = map_find(&dns->entries, key_hash(dns, &k), has_key, &k);
+    if (!e)
+        return;
+    e->expires_at = MIN(e->expires_at, now_of(dns));
+    e->has_failed_request = true;
+}
+
+// ---- metrics -------------------------------------------------------------------------------
+
+static void collect(void *owner)
+{
+    struct dns *dns = owner;
+    metric_set(dns->failures, (double)dns->failure_count);
+    metric_set(dns->stale_answers, (double)dns->stale_answer_count);
+    metric_set(dns->stale_names, 0);
+    map_each (struct entry, e, &dns->entries)
+        metric_add(dns->stale_names, e->dialled_at && e->state == NAME_STALE);
+}
+
+void env_uv_expose_dns(struct env *env, struct metrics *m)
+{
+    struct dns *dns = env_uv_of(env)->dns;
+    dns->failures =
+        metrics_counter(m, "tocsin_dns_lookup_failures_total",
+                        "DNS lookups that failed or timed out; NXDOMAIN is no failure.");
+    dns->stale_answers =
+        metrics_counter(m, "tocsin_dns_stale_answers_total",
+                        "Requests that were given a name's last good addresses after their TTL.");
+    dns->stale_names =
+        metrics_gauge(m, "tocsin_dns_stale_names",
+                      "Names whose lookups fail and whose last good addresses are kept.");
+    metrics_on_collect(m, collect, dns);
+}
+
+// ---- life ----------------------------------------------------------------------------------
+
+struct dns *dns_new(struct env_uv *e)
+{
+    struct dns *dns = mem_new(struct dns);
+    dns->env = dns->resolver.env = e;
+    dns->seed = rand_u64(&e->rand);
+    list_init(&dns->waiting);
+    list_init(&dns->queries);
+    return dns;
+}
+
+bool dns_is_busy(const struct dns *dns)
+{
+    return dns->resolver.libc_count > 0;
+}
+
+void dns_free(struct dns *dns)
+{
+    if (!dns)
+        return;
+    list_each_safe (node, &dns->queries)
+        dns_cancel(list_item(node, struct dns_query, all_link));
+    map_each (struct entry, e, &dns->entries)
+        entry_free(e);
+    map_done(&dns->entries);
+    mem_free(dns);
+}

@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/io/files/files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/core/alloc.h"
+
+enum err_code file_error_code(int errnum)
+{
+    return errnum == ENOENT ? ERR_NOT_FOUND : errnum == EEXIST ? ERR_EXISTS : ERR_IO;
+}
+
+static void close_p(const int *fd)
+{
+    if (*fd >= 0)
+        close(*fd);
+}
+
+static void char_free_p(char **p)
+{
+    mem_free(*p);
+}
+
+// A path as C string, or NULL with EINVAL for one that holds a NUL.
+static char *path_c(str path)
+{
+    if (str_find(path, '\0') != STR_NONE) {
+        errno = EINVAL;
+        return NULL;
+    }
+    return mem_dup(path);
+}
+
+// ---- reading -------------------------------------------------------------------------------
+
+static bool read_rest(int fd, str path, size_t bytes_max, struct buf *out, struct err *err)
+{
+    char piece[16 * 1024];
+    for (size_t total = 0;;) {
+        ssize_t n = read(fd, piece, sizeof(piece));
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n < 0)
+            return err_os(err, ERR_IO, errno, "read %.*s", STR(path));
+        if (n == 0)
+            return true;
+        total += (size_t)n;
+        buf_put(out, str_from(piece, (size_t)n));
+        if (total > bytes_max || out->is_full)
+            return err_set(err, ERR_LIMIT, "read %.*s: file is larger than %zu bytes", STR(path),
+                           bytes_max);
+    }
+}
+
+bool files_read(struct env *env, str path, size_t bytes_max, struct buf *out, struct err *err)
+{
+    (void)env;
+    defer(char_free_p) char *c = path_c(path);
+    defer(close_p) int fd = c ? open(c, O_RDONLY | O_CLOEXEC) : -1;
+    if (fd < 0)
+        return err_os(err, file_error_code(errno), errno, "open %.*s", STR(path));
+    struct stat st;
+    if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && (uint64_t)st.st_size > bytes_max)
+        return err_set(err, ERR_LIMIT, "read %.*s: file is larger than %zu bytes", STR(path),
+                       bytes_max);
+    return read_rest(fd, path, bytes_max, out, err);
+}
+
+bool files_read_at(struct env *env, str path, uint64_t offset, size_t bytes, struct buf *out,
+                   struct err *err)
+{
+    (void)env;
+    defer(char_free_p) char *c = path_c(path);
+    defer(close_p) int fd = c ? open(c, O_RDONLY | O_CLOEXEC) : -1;
+    if (fd < 0)
+        return err_os(err, file_error_code(errno), errno, "open %.*s", STR(path));
+    char *to = buf_reserve(out, bytes);
+    assert(to);
+    for (size_t done = 0; done < bytes;) {
+        ssize_t n = pread(fd, to + done, bytes - done, (off_t)(offset + done));
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n < 0)
+            return err_os(err, ERR_IO, errno, "read %.*s", STR(path));
+        if (n == 0)
+            break;
+        done += (size_t)n;
+        out->n += (size_t)n;
+    }
+    return true;
+}
+
+// ---- names ---------------------------------------------------------------------------------
+
+bool files_rename(struct env *env, str from, str to, struct err *err)
+{
+    (void)env;
+    defer(char_free_p) char *from_c = path_c(from);
+    defer(char_free_p) char *to_c = path_c(to);
+    if (from_c && to_c && rename(from_c, to_c) == 0) {
+        dir_sync(to_c);
+        return true;
+    }
+    return err_os(err, file_error_code(errno), errno, "rename %.*s %.*s", STR(from), STR(to));
+}
+
+bool files_dir_make(struct env *env, str path, struct err *err)
+{
+    (void)env;
+    defer(char_free_p) char *c = path_c(path);
+    if (!c)
+        return err_os(err, ERR_INVALID, EINVAL, "mkdir %.*s", STR(path));
+    for (size_t i = 1; i <= path.n; i++) {
+        if (i < path.n && c[i] != '/')
+            continue;
+        c[i] = '\0';
+        struct stat st;
+        if (mkdir(c, DIR_MODE) == 0)
+            dir_sync(c);
+        else if (errno != EEXIST || stat(c, &st) != 0)
+            return err_os(err, file_error_code(errno), errno, "mkdir %s", c);
+        else if (!S_ISDIR(st.st_mode))
+            return err_os(err, ERR_IO, ENOTDIR, "mkdir %s", c);
+        c[i] = i < path.n ? '/' : '\0';
+    }
+    return true;
+}
+
+// ---- loading and removing, on a worker -----------------------------------------------------
+
+struct errand {
+    char *path;
+    struct buf *out; // NULL: the file is removed
+    struct err err;
+    file_done_fn *fn;
+    void *owner;
+};
+
+static void errand_run(void *job)
+{
+    struct errand *e = job;
+    if (e->out)
+        files_read(NULL, str_c(e->path), e->out->max, e->out, &e->err);
+    else if (unlink(e->path) != 0 && errno != ENOENT)
+        err_os(&e->err, ERR_IO, errno, "remove %s", e->path);
+}
+
+static void errand_done(void *job)
+{
+    struct errand *e = job;
+    e->fn(e->owner, &e->err);
+    mem_free(e->path);
+    mem_free(e);
+}
+
+static void errand_start(struct env *env, str path, struct buf *out, file_done_fn *fn, void *owner)
+{
+    struct errand *e = mem_new(struct errand);
+    *e = (struct errand){.path = mem_dup(path), .out = out, .fn = fn, .owner = owner};
+    io_work(env, WORK_DISK, errand_run, errand_done, e);
+}
+
+void files_load(struct env *env, str path, struct buf *out, file_done_fn *fn, void *owner)
+{
+    assert(out->max > 0);
+    errand_start(env, path, out, fn, owner);
+}
+
+void files_remove(struct env *env, str path, file_done_fn *fn, void *owner)
+{
+    errand_start(env, path, NULL, fn, owner);
+}
+
+// ---- writing -------------------------------------------------------------------------------
+
+bool file_write_all(int fd, str data)
+{
+    while (data.n) {
+        ssize_t n = write(fd, data.p, data.n);
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n < 0)
+            return false;
+        data = str_skip(data, (size_t)n);
+    }
+    return true;
+}
+
+char *file_temporary_path(struct env *env, str path)
+{
+    defer(buf_done) struct buf temporary = {0};
+    buf_put(&temporary, path);
+    buf_put_c(&temporary, '.');
+    buf_put_hex64(&temporary, env_random(env));
+    return mem_dup(buf_str(&temporary));
+}
+
+// The folder that holds path, and the name in it.
+static char *dir_c(str path, str *ret_name)
+{
+    str dir;
+    path = str_trim_right(path, '/');
+    if (!str_cut_last(path, '/', &dir, ret_name)) {
+        dir = S(".");
+        *ret_name = path;
+    }
+    return mem_dup(dir.n ? dir : S("/"));
+}
+
+bool dir_sync(const char *path)
+{
+    str name;
+    defer(char_free_p) char *dir = dir_c(str_c(path), &name);
+    defer(close_p) int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return fd >= 0 && fsync(fd) == 0;
+}
+
+void files_tidy(struct env *env, str path)
+{
+    (void)env;
+    str name;
+    defer(char_free_p) char *dir = dir_c(path, &name);
+    DIR *d = opendir(dir);
+    for (const struct dirent *entry; d && (entry = readdir(d)) != NULL;) {
+        if (env_is_temporary(str_c(entry->d_name), name))
+            unlinkat(dirfd(d), entry->d_name, 0);
+    }
+    if (d)
+        closedir(d);
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// files.h: whole files, names, and files that only grow. Error texts are Go's
+// ("open /x: no such file or directory").
+//
+// Loading, removing, replacing and appending happen on workers. The pieces of replacements are
+// written one at a time, in order, so that the last one that was completed is the one that stays.
+#pragma once
+#include "base/io/loop/io.h"
+
+#define APPENDER_PENDING_BYTES_MAX ((size_t)512 << 20) // waiting for the disk; more is ERR_LIMIT
+#define GLOB_MATCHES_MAX           100000
+#define FILE_MODE                  0644
+#define DIR_MODE                   0777 // before umask, as upstream
+
+bool files_read(struct env *env, str path, size_t bytes_max, struct buf *out, struct err *err);
+bool files_read_at(struct env *env, str path, uint64_t offset, size_t bytes, struct buf *out,
+                   struct err *err);
+void files_copy(struct env *env, str from, str to, file_done_fn *fn, void *owner);
+void files_load(struct env *env, str path, struct buf *out, file_done_fn *fn, void *owner);
+void files_remove(struct env *env, str path, file_done_fn *fn, void *owner);
+void files_tidy(struct env *env, str path);
+bool files_rename(struct env *env, str from, str to, struct err *err);
+bool files_dir_make(struct env *env, str path, struct err *err);
+bool files_glob(struct env *env, str pattern, struct arena *mem, str **ret, size_t *ret_count,
+                struct err *err);
+
+struct replacement *replacement_open(struct env *env, str path);
+void replacement_write(struct replacement *r, struct buf *takes, bool is_last, file_done_fn *fn,
+                       void *owner);
+
+struct appender *appender_open(struct env *env, str path, uint64_t bytes_kept);
+void appender_append(struct appender *a, struct buf *takes, file_done_fn *fn, void *owner);
+void appender_close(struct appender *a, file_done_fn *fn, void *owner);
+
+// ---- shared with appender.c and replacement.c ----------------------------------------------
+
+enum err_code file_error_code(int errnum);
+char *file_temporary_path(struct env *env, str path); // heap; one that files_tidy removes
+bool file_write_all(int fd, str data);                // false: errno says why
+bool dir_sync(const char *path);                      // syncs the directory that holds path

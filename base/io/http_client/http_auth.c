@@ -1,0 +1,372 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/io/http_client/http_auth.h"
+
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+#include "base/io/http_client/http_client_internal.h"
+#include "base/text/unicode.h"
+
+// ---- what is fetched ---------------------------------------------------------------------------
+
+static bool fetch_has_key(const void *item, const void *key)
+{
+    return memcmp(((const struct auth_fetch *)item)->key, key, SHA256_BYTES) == 0;
+}
+
+static void fetch_clear_request(struct auth_fetch *f)
+{
+    arena_done(&f->mem);
+    f->url = f->client_id = f->client_secret = f->user_agent = (str){0};
+    f->params = NULL;
+    f->param_count = 0;
+}
+
+static void fetch_free(struct auth_fetch *f)
+{
+    list_remove(&f->link);
+    map_remove_item(&f->auth->map, f->hash, f);
+    fetch_clear_request(f);
+    buf_done(&f->value);
+    mem_free(f);
+}
+
+// Evicts the least recently used idle fetch if the table is full.
+static void make_room(struct http_auth *a)
+{
+    if (a->map.count < HTTP_FETCHES_MAX)
+        return;
+    list_each_safe (node, &a->fetches) {
+        struct auth_fetch *f = list_item(node, struct auth_fetch, link);
+        if (f->call || !list_is_empty(&f->waiters))
+            continue;
+        fetch_free(f);
+        return;
+    }
+}
+
+struct auth_fetch *auth_fetch_get(struct http_auth *a, const uint8_t key[SHA256_BYTES])
+{
+    uint64_t hash;
+    memcpy(&hash, key, sizeof(hash));
+    struct auth_fetch *f = map_find(&a->map, hash, fetch_has_key, key);
+    if (!f) {
+        make_room(a);
+        f = mem_new(struct auth_fetch);
+        f->auth = a;
+        f->hash = hash;
+        memcpy(f->key, key, SHA256_BYTES);
+        list_init(&f->waiters);
+        map_insert(&a->map, hash, f);
+    }
+    list_remove(&f->link);
+    list_append(&a->fetches, &f->link);
+    return f;
+}
+
+// A value that arrived after the call asked is valid for that call, however short its lifetime.
+bool auth_fetch_has_value(const struct auth_fetch *f, const struct http_call *call)
+{
+    return f->fetched_at >= call->credentials.wanted_since || (mono_ns)uv_hrtime() < f->good_until;
+}
+
+bool auth_fetch_has_failed(const struct auth_fetch *f, const struct http_call *call)
+{
+    return !f->call && f->err.code != ERR_NONE &&
+           (f->failed_at >= call->credentials.wanted_since || (mono_ns)uv_hrtime() < f->retry_at);
+}
+
+enum auth_status auth_fetch_wait(struct auth_fetch *f, struct http_call *call)
+{
+    call->credentials.fetch = f;
+    list_append(&f->waiters, &call->link);
+    return AUTH_WAITING;
+}
+
+static void fetch_end(struct auth_fetch *f)
+{
+    fetch_clear_request(f);
+    struct list resumed; // a resumed call may wait on this fetch again
+    list_init(&resumed);
+    for (struct list *node; (node = list_take_first(&f->waiters)) != NULL;)
+        list_append(&resumed, node);
+    for (struct list *node; (node = list_take_first(&resumed)) != NULL;) {
+        struct http_call *call = list_item(node, struct http_call, link);
+        call->credentials.fetch = NULL;
+        http_call_resume(call);
+    }
+}
+
+void auth_fetch_succeed(struct auth_fetch *f, dur_ns good_for)
+{
+    f->fetched_at = (mono_ns)uv_hrtime();
+    f->good_until = add_saturated(f->fetched_at, good_for);
+    fetch_end(f);
+}
+
+void auth_fetch_fail(struct auth_fetch *f, dur_ns retry_after)
+{
+    f->failed_at = (mono_ns)uv_hrtime();
+    f->retry_at = f->failed_at + retry_after;
+    fetch_end(f);
+}
+
+void http_auth_leave(struct http_call *call)
+{
+    struct auth_fetch *f = take(&call->credentials.fetch);
+    if (!f || !list_is_empty(&f->waiters) || !f->call)
+        return;
+    http_client_cancel(take(&f->call)); // no call waits for it
+    f->style = TOKEN_STYLE_UNKNOWN;     // the probe had no result
+    f->is_probing = false;
+    fetch_clear_request(f);
+}
+
+// ---- secrets -----------------------------------------------------------------------------------
+
+static void on_secret(void *owner, const struct http_response *response, const struct err *err)
+{
+    struct auth_fetch *f = owner;
+    f->call = NULL;
+    f->err = *err;
+    if (response && response->status != 200)
+        err_set(&f->err, ERR_INVALID,
+                "unexpected status code when fetching the secret: %d; "
+                "expecting 200",
+                response->status);
+    if (!response || response->status != 200) {
+        auth_fetch_fail(f, HTTP_SECRET_AGE_MAX);
+        return;
+    }
+    buf_clear(&f->value);
+    buf_put(&f->value, response->body);
+    buf_make_utf8(&f->value); // as if it came from a file
+    auth_fetch_succeed(f, HTTP_SECRET_AGE_MAX);
+}
+
+static enum auth_status fetch_secret(struct http_call *call, str url, const char *what, str *ret)
+{
+    struct http_auth *a = call->client->auth;
+    uint8_t key[SHA256_BYTES];
+    str name = arena_printf(&call->mem, "secret %.*s", STR(url));
+    sha256(name, key);
+    struct auth_fetch *f = auth_fetch_get(a, key);
+    if (auth_fetch_has_value(f, call)) {
+        *ret = arena_str(&call->mem, buf_str(&f->value));
+        return AUTH_READY;
+    }
+    if (auth_fetch_has_failed(f, call)) {
+        call->err = f->err;
+        err_wrap(&call->err, "%s", what);
+        return AUTH_FAILED;
+    }
+    if (!f->call) {
+        f->conf = (struct httpconf){.dialect = HTTPCONF_VM, .proxy = {.from_environment = true}};
+        struct http_request request = {.url = url,
+                                       .timeout = HTTP_FETCH_TIMEOUT,
+                                       .response_bytes_max = HTTP_TOKEN_BYTES_MAX,
+                                       .conf = &f->conf};
+        f->call = http_client_start(&a->env->env, &request, on_secret, f);
+    }
+    return auth_fetch_wait(f, call);
+}
+
+enum auth_status auth_secret(struct http_call *call, const struct httpconf_secret *secret,
+                             const char *what, str *ret)
+{
+    bool is_vm = call->conf->dialect == HTTPCONF_VM;
+    *ret = secret->text;
+    if (secret->file.n == 0)
+        return AUTH_READY;
+    if (is_vm &&
+        (str_starts(secret->file, S("http://")) || str_starts(secret->file, S("https://")))) {
+        enum auth_status status = fetch_secret(call, secret->file, what, ret);
+        *ret = str_trim_right_unicode(*ret);
+        return status;
+    }
+    struct http_file *file = http_file_get(&call->client->auth->files, secret->file);
+    bool ok = file->err.code == ERR_NONE;
+    if (ok) {
+        str text = arena_str(&call->mem, buf_str(&file->content));
+        *ret = is_vm ? str_trim_right_unicode(text) : str_trim_unicode(text);
+    } else {
+        call->err = file->err;
+        if (!is_vm)
+            err_wrap(&call->err, "unable to read file %.*s", STR(secret->file));
+        err_wrap(&call->err, "%s", what);
+    }
+    http_file_unref(file);
+    return ok ? AUTH_READY : AUTH_FAILED;
+}
+
+// ---- the Authorization header ------------------------------------------------------------------
+
+// The prefix of the error if the secret cannot be read.
+static const char *reading(struct http_call *call, const char *prometheus, const char *vm,
+                           const struct httpconf_secret *secret)
+{
+    if (call->conf->dialect == HTTPCONF_PROMETHEUS)
+        return prometheus;
+    return arena_printf(&call->mem, "cannot read %s=\"%.*s\"", vm, STR(secret->file)).p;
+}
+
+static enum auth_status basic_header(struct http_call *call, str *ret)
+{
+    const struct httpconf *conf = call->conf;
+    str username, password;
+    enum auth_status status = auth_secret(call, &conf->username,
+                                          reading(call, "unable to read basic auth username",
+                                                  "username from `username_file`", &conf->username),
+                                          &username);
+    if (status == AUTH_READY)
+        status = auth_secret(call, &conf->password,
+                             reading(call, "unable to read basic auth password",
+                                     "password from `password_file`", &conf->password),
+                             &password);
+    if (status == AUTH_READY)
+        *ret = http_basic_authorization(username, password, &call->mem);
+    return status;
+}
+
+static enum auth_status credentials_header(struct http_call *call, str *ret)
+{
+    const struct httpconf *conf = call->conf;
+    str credentials;
+    enum auth_status status =
+        auth_secret(call, &conf->credentials,
+                    reading(call, "unable to read authorization credentials",
+                            "credentials from `credentials_file`", &conf->credentials),
+                    &credentials);
+    if (status != AUTH_READY)
+        return status;
+    struct buf text = {.mem = &call->mem};
+    buf_put(&text, conf->type);
+    buf_put_c(&text, ' ');
+    buf_put(&text, credentials);
+    *ret = str_trim(buf_str(&text));
+    return AUTH_READY;
+}
+
+// Prometheus' client prefers the URL's user info to everything but OAuth2.
+static enum auth_status authorization(struct http_call *call, str *ret)
+{
+    enum auth_status status = AUTH_READY;
+    bool is_vm = call->conf->dialect == HTTPCONF_VM;
+    bool has_own =
+        http_header_find(call->request.headers, call->request.header_count, S("Authorization")).n >
+            0 ||
+        (!is_vm && call->request.url.authorization.n);
+    if (has_own && (is_vm || call->conf->auth != HTTPCONF_OAUTH2))
+        return AUTH_READY;
+    switch (call->conf->auth) {
+    case HTTPCONF_NO_AUTH:
+        return AUTH_READY;
+    case HTTPCONF_BASIC:
+        status = basic_header(call, ret);
+        break;
+    case HTTPCONF_AUTHORIZATION:
+        status = credentials_header(call, ret);
+        break;
+    case HTTPCONF_OAUTH2:
+        status = oauth2_header(call, call->conf->oauth2, ret);
+        break;
+    }
+    if (status == AUTH_FAILED && is_vm)
+        err_wrap(&call->err, "failed to obtain Authorization request header");
+    return status;
+}
+
+// ---- headers -----------------------------------------------------------------------------------
+
+static bool header_value(struct http_call *call, const struct httpconf_header *h, str *ret)
+{
+    *ret = h->value.text;
+    if (h->value.file.n == 0)
+        return true;
+    struct http_file *file = http_file_get(&call->client->auth->files, h->value.file);
+    bool ok = file->err.code == ERR_NONE;
+    if (ok) {
+        *ret = arena_str(&call->mem, str_trim_unicode(buf_str(&file->content)));
+    } else {
+        call->err = file->err;
+        err_wrap(&call->err, "unable to read headers file %.*s", STR(h->value.file));
+    }
+    http_file_unref(file);
+    return ok;
+}
+
+static bool add_headers(struct http_call *call)
+{
+    const struct httpconf *conf = call->conf;
+    struct call_request *r = &call->request;
+    if (conf->header_count == 0)
+        return true;
+    struct http_header *all =
+        arena_array(&call->mem, struct http_header, r->header_count + conf->header_count);
+    size_t count = r->header_count;
+    memcpy(all, r->headers, count * sizeof(*all));
+    for (size_t i = 0; i < conf->header_count; i++) {
+        if (conf->dialect == HTTPCONF_VM && http_request_has_header(r, conf->headers[i].name))
+            continue;
+        struct http_header *h = &all[count++];
+        h->name = conf->headers[i].name;
+        if (!header_value(call, &conf->headers[i], &h->value) ||
+            !http_header_validate(h->name, h->value, &call->err))
+            return false;
+    }
+    r->headers = all;
+    r->header_count = count;
+    return true;
+}
+
+enum auth_status http_auth_begin(struct http_call *call)
+{
+    str value = {0};
+    if (call->conf->refusal.n) {
+        err_set(&call->err, ERR_INVALID, "%.*s", STR(call->conf->refusal));
+        return AUTH_FAILED;
+    }
+    enum auth_status status = authorization(call, &value);
+    if (status != AUTH_READY)
+        return status;
+    if (!call->credentials.is_applied && !(add_headers(call) && http_tls_load(call)))
+        return AUTH_FAILED;
+    call->credentials.is_applied = true;
+    if (value.n == 0)
+        return AUTH_READY;
+    http_request_set_header(&call->request, &call->mem, S("Authorization"), value);
+    return http_header_validate(S("Authorization"), value, &call->err) ? AUTH_READY : AUTH_FAILED;
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+struct http_auth *http_auth_new(struct env_uv *e)
+{
+    struct http_auth *a = mem_new(struct http_auth);
+    a->env = e;
+    a->files.env = e;
+    a->files.seed = rand_u64(&e->rand);
+    a->proxy_env = http_proxy_env_new();
+    list_init(&a->fetches);
+    return a;
+}
+
+void http_auth_close(struct http_auth *a)
+{
+    list_each (node, &a->fetches) {
+        struct auth_fetch *f = list_item(node, struct auth_fetch, link);
+        if (f->call)
+            http_client_cancel(take(&f->call));
+    }
+}
+
+void http_auth_free(struct http_auth *a)
+{
+    if (!a)
+        return;
+    while (!list_is_empty(&a->fetches))
+        fetch_free(list_item(a->fetches.next, struct auth_fetch, link));
+    http_files_done(&a->files);
+    map_done(&a->map);
+    http_proxy_env_free(a->proxy_env);
+    mem_free(a);
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// http_client_internal.h: the state that the files of the HTTP client share.
+//
+// http_client.c moves a call through its states and drives curl. Each other file owns one part of
+// struct http_call and declares that part in its header.
+#pragma once
+#include "base/io/http_client/http_auth.h"
+#include "base/io/http_client/http_client.h"
+#include "base/io/http_client/http_dial.h"
+#include "base/io/http_client/http_proxy.h"
+#include "base/io/http_client/http_queues.h"
+#include "base/io/http_client/http_redirect.h"
+#include "base/io/http_client/http_request.h"
+#include "base/io/http_client/http_response.h"
+#include "base/io/http_client/http_tls.h"
+#include "base/io/http_client/http_transfer.h"
+
+#define HTTP_EASY_POOL_MAX 256
+
+struct http_client {
+    struct env_uv *env;
+    struct http_auth *auth;
+    struct http_queues queues;
+    struct unresponsive_addrs unresponsive;
+    struct list calls;    // struct http_call.in_client
+    struct list finished; // curl is done with them; the owners have not been called yet
+    uint32_t call_count;
+    bool is_closing;
+
+    // The share of one loop iteration.
+    struct turn_hook hook;
+    struct timer pump_timer; // the next iteration, for calls that may start
+    uint32_t started_count;  // since pump_timer fired
+    mono_ns sockets_end;     // of the time for responses; 0: none has arrived
+    bool is_behind;          // a response was deferred since pump_timer fired
+
+    CURLM *multi;
+    struct timer curl_timer;
+    struct buf sockets;      // enum socket_state, a byte for each descriptor
+    bool saw_plain_response; // on a TLS connection that curl has just closed
+    CURL *pool[HTTP_EASY_POOL_MAX];
+    size_t pool_count;
+};
+
+enum call_state {
+    CALL_ENDING,      // ended without a transfer; the owner is called in the next iteration
+    CALL_AUTHORIZING, // waits for a token or a secret
+    CALL_QUEUED,
+    CALL_RESOLVING,
+    CALL_TRANSFERRING,
+    CALL_FINISHED, // curl is done with the transfer
+};
+
+struct http_call {
+    struct http_client *client;
+    struct env_uv *env;
+    http_done_fn *on_done;
+    void *owner;
+    const struct httpconf *conf; // NULL: none
+    enum call_state state;
+    struct timer deadline; // CALL_ENDING: now
+    struct list in_client;
+    struct list link;         // http_queue.waiting, http_client.finished or auth_fetch.waiters
+    struct http_queue *queue; // in which the call waits or counts as in flight
+    struct arena mem;
+
+    struct call_request request;
+    struct call_redirects redirects;
+    struct call_credentials credentials;
+    struct call_tls tls;
+    struct call_proxy proxy;
+    struct call_dial dial;
+    struct call_transfer transfer;
+    struct call_response response;
+    struct err err;
+};
+
+void http_call_resume(struct http_call *call); // the fetch that the call waited for has ended
+void http_client_socket_closed(struct http_client *c, int fd);

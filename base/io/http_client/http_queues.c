@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/io/http_client/http_queues.h"
+
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+#include "base/io/http_client/http_client_internal.h"
+
+#define CALL_BYTES ((uint64_t)16 << 10) // allocated at once; the connection follows later
+
+// The calls of one requester to one origin.
+struct http_queue {
+    const void *requester;
+    char *origin; // "https://name:443"
+    uint64_t hash;
+    struct list waiting; // struct http_call
+    uint32_t in_flight;
+    uint32_t call_count;
+    struct list *ready_list; // one of the lists in http_queues; NULL: no call may start
+    struct list link;
+};
+
+void http_queues_init(struct http_queues *all, struct env_uv *e)
+{
+    all->env = &e->env;
+    all->seed = rand_u64(&e->rand);
+    all->per_queue_max =
+        e->options.http_per_queue_max ? e->options.http_per_queue_max : HTTP_PER_QUEUE_MAX;
+    all->in_flight_max =
+        e->options.http_in_flight_max ? e->options.http_in_flight_max : HTTP_IN_FLIGHT_MAX;
+    list_init(&all->paced);
+    list_init(&all->sending);
+    list_init(&all->idle);
+    list_init(&all->busy);
+}
+
+struct queue_key {
+    const void *requester;
+    str origin;
+};
+
+static bool queue_matches(const void *item, const void *key)
+{
+    const struct http_queue *q = item;
+    const struct queue_key *k = key;
+    return q->requester == k->requester && str_eq(str_c(q->origin), k->origin);
+}
+
+static struct http_queue *queue_get(struct http_queues *all, const void *requester,
+                                    const struct http_url *url)
+{
+    defer(buf_done) struct buf origin = {0};
+    buf_put(&origin, url->is_https ? S("https://") : S("http://"));
+    buf_put_lower(&origin, url->host);
+    buf_put_c(&origin, ':');
+    buf_put_u64(&origin, url->port);
+    struct queue_key key = {requester, buf_str(&origin)};
+    uint64_t hash = hash_mix(hash_seeded(all->seed, key.origin), (uintptr_t)requester);
+    struct http_queue *q = map_find(&all->by_key, hash, queue_matches, &key);
+    if (q)
+        return q;
+    q = mem_new(struct http_queue);
+    q->requester = requester;
+    q->origin = mem_dup(key.origin);
+    q->hash = hash;
+    list_init(&q->waiting);
+    map_insert(&all->by_key, hash, q);
+    return q;
+}
+
+static const struct http_call *first_waiting(const struct http_queue *q)
+{
+    return list_item(q->waiting.next, struct http_call, link);
+}
+
+static struct list *ready_list_of(struct http_queues *all, const struct http_queue *q)
+{
+    if (list_is_empty(&q->waiting))
+        return NULL;
+    if (first_waiting(q)->request.is_paced)
+        return &all->paced;
+    if (q->in_flight == 0)
+        return first_waiting(q)->request.body.n ? &all->sending : &all->idle;
+    return q->in_flight < all->per_queue_max ? &all->busy : NULL;
+}
+
+static void queue_update(struct http_queues *all, struct http_queue *q)
+{
+    struct list *list = ready_list_of(all, q);
+    if (list == q->ready_list)
+        return;
+    list_remove(&q->link);
+    q->ready_list = list;
+    if (list)
+        list_append(list, &q->link);
+}
+
+static void queue_leave(struct http_queues *all, struct http_queue *q)
+{
+    if (--q->call_count)
+        return;
+    list_remove(&q->link);
+    map_remove_item(&all->by_key, q->hash, q);
+    mem_free(q->origin);
+    mem_free(q);
+}
+
+void http_queues_join(struct http_queues *all, struct http_call *call)
+{
+    call->queue = queue_get(all, call->request.requester, &call->request.url);
+    call->queue->call_count++;
+    call->state = CALL_QUEUED;
+    list_append(&call->queue->waiting, &call->link);
+    queue_update(all, call->queue);
+}
+
+// Busy queues may use only three quarters of the limit, so that slow responses to some requesters
+// leave room for all others.
+static struct list *next_queue(struct http_queues *all)
+{
+    if (!list_is_empty(&all->paced) && all->in_flight < all->in_flight_max)
+        return all->paced.next;
+    if (!list_is_empty(&all->sending) && all->in_flight < all->in_flight_max)
+        return all->sending.next;
+    if (!list_is_empty(&all->idle) && all->in_flight < all->in_flight_max)
+        return all->idle.next;
+    if (!list_is_empty(&all->busy) && all->in_flight < all->in_flight_max / 4 * 3)
+        return all->busy.next;
+    return NULL;
+}
+
+bool http_queues_have_next(struct http_queues *all)
+{
+    return next_queue(all) != NULL;
+}
+
+// Connections get at most half of the free memory: as much as they may hold has to stay free. A
+// queue with an alert to send needs only its own connection.
+static bool has_memory(const struct http_queues *all, const struct http_queue *q)
+{
+    if (q->ready_list == &all->paced ||
+        all->in_flight < (q->in_flight ? HTTP_UNBUDGETED : 2 * HTTP_UNBUDGETED))
+        return true;
+    if (q->ready_list == &all->sending)
+        return budget_take(all->env->budget, BUDGET_ESSENTIAL, HTTP_CONNECTION_BYTES);
+    return budget_take_leaving(all->env->budget, BUDGET_WORK, CALL_BYTES,
+                               (uint64_t)all->in_flight * HTTP_CONNECTION_BYTES);
+}
+
+struct http_call *http_queues_take_next(struct http_queues *all)
+{
+    struct http_queue *q = list_item(next_queue(all), struct http_queue, link);
+    if (!has_memory(all, q))
+        return NULL;
+    struct list *first = list_take_first(&q->waiting);
+    q->in_flight++;
+    all->in_flight++;
+    list_remove(&q->link); // moves to the end of its list
+    q->ready_list = NULL;
+    queue_update(all, q);
+    return list_item(first, struct http_call, link);
+}
+
+void http_queues_leave(struct http_queues *all, struct http_call *call)
+{
+    struct http_queue *q = take(&call->queue);
+    if (!q)
+        return;
+    if (call->state != CALL_QUEUED) {
+        q->in_flight--;
+        all->in_flight--;
+    }
+    queue_update(all, q);
+    queue_leave(all, q);
+}

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+// http_queues.h: which call of the HTTP client starts next.
+//
+// Each requester has a queue for each origin. A call starts when its queue and the client are below
+// their limits of calls in flight. Queues take turns. Idle queues, which have no call in flight, go
+// first, and a quarter of the client's limit is reserved for them.
+#pragma once
+#include "base/core/map.h"
+#include "base/io/http_client/http_client.h"
+
+struct http_queues {
+    struct map by_key; // struct http_queue
+    // The queues whose first call may start, by priority. `sending` holds the idle queues whose
+    // call has a body, so that an alert does not wait behind 10,000 queries.
+    struct list paced, sending, idle, busy;
+    struct env *env;
+    uint32_t in_flight, in_flight_max, per_queue_max;
+    uint64_t seed;
+};
+
+void http_queues_init(struct http_queues *all, struct env_uv *e);
+void http_queues_join(struct http_queues *all, struct http_call *call);
+bool http_queues_have_next(struct http_queues *all);
+// The call now counts as in flight. NULL: the memory budget has no room until another call ends.
+struct http_call *http_queues_take_next(struct http_queues *all);
+// For a call that waits or is in flight, after its `link` was removed. Others are ignored.
+void http_queues_leave(struct http_queues *all, struct http_call *call);

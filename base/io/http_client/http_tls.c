@@ -1,0 +1,337 @@
+// SPDX-License-Identifier: Apache-2.0
+// curl does the handshake, and tls_policy.h judges the server's certificate. The error texts are
+// those of Go's crypto/tls.
+#include "base/io/http_client/http_tls.h"
+
+#include <openssl/ssl.h>
+
+#include "base/core/alloc.h"
+#include "base/io/http_client/http_client_internal.h"
+#include "base/io/tls/tls_policy.h"
+#include "base/io/tls/tls_trust.h"
+
+// ---- what is loaded ----------------------------------------------------------------------------
+
+enum { FILE_CA, FILE_CERT, FILE_KEY };
+
+static bool load(struct http_call *call, size_t which, const struct httpconf_secret *s)
+{
+    static const char *const WORDS[] = {"unable to read CA cert",
+                                        "unable to read specified client cert",
+                                        "unable to read specified client key"};
+    static const char *const WORDS_VM[] = {"cannot load root CAs: cannot read `ca_file`",
+                                           "cannot load TLS certificate: cannot read `cert_file`",
+                                           "cannot load TLS certificate: cannot read `key_file`"};
+    if (s->file.n == 0)
+        return true;
+    struct http_file *file = http_file_get(&call->client->auth->files, s->file);
+    call->tls.files[which] = file;
+    if (file->err.code == ERR_NONE || (which == FILE_CA && s->text.n)) // see find_trust
+        return true;
+    call->err = file->err;
+    if (call->conf->dialect == HTTPCONF_VM)
+        return err_wrap(&call->err, "%s", WORDS_VM[which]);
+    err_wrap(&call->err, "unable to read file %.*s", STR(s->file));
+    return err_wrap(&call->err, "%s", WORDS[which]);
+}
+
+bool http_tls_load(struct http_call *call)
+{
+    const struct httpconf_tls *tls = &call->conf->tls;
+    if (tls->min_version && tls->max_version && tls->max_version < tls->min_version)
+        return err_set(&call->err, ERR_INVALID,
+                       "tls_config.max_version must be greater than or equal to "
+                       "tls_config.min_version if both are specified");
+    return load(call, FILE_CA, &tls->ca) && load(call, FILE_CERT, &tls->cert) &&
+           load(call, FILE_KEY, &tls->key);
+}
+
+void http_tls_unload(struct http_call *call)
+{
+    for (size_t i = 0; i < ARRAY_LEN(call->tls.files); i++)
+        http_file_unref(take(&call->tls.files[i]));
+}
+
+// ---- verification ------------------------------------------------------------------------------
+
+static str server_name(const struct http_call *call)
+{
+    bool is_other = call->conf && call->conf->tls.server_name.n;
+    return is_other ? call->conf->tls.server_name : call->request.url.host;
+}
+
+static bool has_two_handshakes(const struct http_call *call)
+{
+    return call->request.url.is_https && call->proxy.is_https;
+}
+
+// True for whatever curl may take for an address, such as "0x7f.1".
+static bool may_be_address(str host)
+{
+    str domain, label;
+    host = str_trim_right(host, '.');
+    if (!str_cut_last(host, '.', &domain, &label))
+        label = host;
+    return str_find(host, ':') != STR_NONE || (label.n && char_is_digit(label.p[0]));
+}
+
+// curl does not say whether a handshake is with the proxy or with the server behind it. SNI does,
+// unless both are addresses; only then curl checks the names, and the policy the rest.
+static bool does_curl_check_names(const struct http_call *call)
+{
+    return has_two_handshakes(call) && may_be_address(call->proxy.host) &&
+           may_be_address(call->tls.host);
+}
+
+static str expected_name(const struct http_call *call, const SSL *ssl)
+{
+    if (!has_two_handshakes(call))
+        return call->proxy.is_https ? call->proxy.host : server_name(call);
+    str sni = str_c(SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name));
+    if (sni.n || does_curl_check_names(call))
+        return sni;
+    return may_be_address(call->proxy.host) ? call->proxy.host : call->tls.host;
+}
+
+// A connection outlives its call, so it keeps the accepted leaf in a store of its own. A server
+// that renegotiates must present that leaf again.
+static int on_chain(X509_STORE_CTX *verification, void *context)
+{
+    struct http_call *call = SSL_CTX_get_app_data((SSL_CTX *)context);
+    X509_STORE *accepted = X509_STORE_CTX_get0_store(verification);
+    X509 *leaf = X509_STORE_CTX_get0_cert(verification);
+    SSL_CTX_set_app_data(context, NULL);
+    X509_STORE_CTX_set_error(verification, X509_V_ERR_CERT_REJECTED);
+    if (call) {
+        const SSL *ssl =
+            X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx());
+        const struct tls_policy policy = {
+            .trust = call->tls.trust, .name = expected_name(call, ssl), .accepts_legacy = true};
+        assert(policy.name.n || does_curl_check_names(call));
+        if (!tls_policy_check(&policy, X509_STORE_CTX_get0_untrusted(verification), &call->err)) {
+            call->err.code = ERR_NETWORK;
+            return false;
+        }
+        X509_STORE_add_cert(accepted, leaf);
+    }
+    const X509_OBJECT *first = sk_X509_OBJECT_value(X509_STORE_get0_objects(accepted), 0);
+    if (!first || X509_cmp(X509_OBJECT_get0_X509(first), leaf) != 0)
+        return false;
+    X509_STORE_CTX_set_error(verification, X509_V_OK);
+    return true;
+}
+
+// As in Go, a server without RFC 5746 is accepted, but may not renegotiate.
+static void on_handshake_step(const SSL *constant, int where, UNUSED int result)
+{
+    SSL *ssl = (SSL *)(uintptr_t)constant;
+    if ((where & SSL_CB_HANDSHAKE_DONE) && !SSL_get_secure_renegotiation_support(ssl))
+        SSL_set_options(ssl, SSL_OP_NO_RENEGOTIATION);
+}
+
+// For each new connection, to a proxy too.
+static CURLcode on_tls_context(UNUSED CURL *easy, void *context, void *owner)
+{
+    struct http_call *call = owner;
+    SSL_CTX_set_options(context, SSL_OP_LEGACY_SERVER_CONNECT);
+    SSL_CTX_set_info_callback(context, on_handshake_step);
+    if (!call->tls.trust)
+        return CURLE_OK;
+    if (tls_trust_anchors(call->tls.trust)->count == 0 && call->conf &&
+        httpconf_is_given(&call->conf->tls.ca))
+        return CURLE_SSL_CACERT_BADFILE;
+    SSL_CTX_set_app_data(context, call);
+    SSL_CTX_set_cert_verify_callback(context, on_chain, context);
+    X509_STORE *accepted = X509_STORE_new();
+    return accepted && SSL_CTX_set0_verify_cert_store(context, accepted) ? CURLE_OK
+                                                                         : CURLE_OUT_OF_MEMORY;
+}
+
+// ---- what curl is told -------------------------------------------------------------------------
+
+static str material(const struct http_call *call, size_t which, const struct httpconf_secret *s)
+{
+    return call->tls.files[which] ? buf_str(&call->tls.files[which]->content) : s->text;
+}
+
+// curl compares blobs by their bytes when it looks for a connection to reuse: a rotated certificate
+// gets a connection of its own.
+static void set_blob(CURL *easy, CURLoption option, CURLoption proxy_option, str pem)
+{
+    if (pem.n == 0)
+        return;
+    struct curl_blob blob = {(void *)(uintptr_t)pem.p, pem.n, CURL_BLOB_NOCOPY};
+    curl_easy_setopt(easy, option, &blob);
+    curl_easy_setopt(easy, proxy_option, &blob);
+}
+
+static void set_versions(CURL *easy, const struct httpconf_tls *tls)
+{
+    static const long MIN_VERSIONS[] = {CURL_SSLVERSION_TLSv1_2, CURL_SSLVERSION_TLSv1_0,
+                                        CURL_SSLVERSION_TLSv1_1, CURL_SSLVERSION_TLSv1_2,
+                                        CURL_SSLVERSION_TLSv1_3};
+    static const long MAX_VERSIONS[] = {CURL_SSLVERSION_MAX_DEFAULT, CURL_SSLVERSION_MAX_TLSv1_0,
+                                        CURL_SSLVERSION_MAX_TLSv1_1, CURL_SSLVERSION_MAX_TLSv1_2,
+                                        CURL_SSLVERSION_MAX_TLSv1_3};
+    long versions = MIN_VERSIONS[tls->min_version] | MAX_VERSIONS[tls->max_version];
+    curl_easy_setopt(easy, CURLOPT_SSLVERSION, versions);
+    curl_easy_setopt(easy, CURLOPT_PROXY_SSLVERSION, versions);
+    // OpenSSL's default security level has no cipher left for the old versions.
+    if (tls->min_version == HTTPCONF_TLS10 || tls->min_version == HTTPCONF_TLS11)
+        curl_easy_setopt(easy, CURLOPT_SSL_CIPHER_LIST, "DEFAULT:@SECLEVEL=0");
+}
+
+// curl takes SNI from the URL, so the URL gets the name, and the connection goes to the host all
+// the same. False: no URL can have that name.
+static bool set_server_name(struct http_call *call, str name)
+{
+    CURLU *u = curl_url();
+    char *url = NULL, *host = NULL, *port = NULL;
+    bool is_ipv6 = str_find(name, ':') != STR_NONE;
+    str expected =
+        arena_printf(&call->mem, is_ipv6 ? "[%.*s]" : "%.*s", STR(name)); // as a URL has it
+    bool ok =
+        u &&
+        curl_url_set(u, CURLUPART_URL, call->request.url.text, CURLU_PATH_AS_IS) == CURLUE_OK &&
+        curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
+        curl_url_set(u, CURLUPART_HOST, expected.p, 0) == CURLUE_OK &&
+        curl_url_get(u, CURLUPART_URL, &url, 0) == CURLUE_OK;
+    if (ok) {
+        bool has_port = curl_url_get(u, CURLUPART_PORT, &port, 0) == CURLUE_OK;
+        curl_easy_setopt(call->transfer.easy, CURLOPT_URL, url);
+        str to = arena_printf(&call->mem, "::%s:%u", host, call->request.url.port);
+        http_list_add(&call->transfer.connect_list, to.p);
+        curl_easy_setopt(call->transfer.easy, CURLOPT_CONNECT_TO, call->transfer.connect_list);
+        if (!http_header_find(call->request.headers, call->request.header_count, S("Host")).n)
+            call->transfer.host_line = arena_printf(&call->mem, "Host: %s%s%s", host,
+                                                    has_port ? ":" : "", has_port ? port : "")
+                                           .p;
+    }
+    curl_free(url);
+    curl_free(host);
+    curl_free(port);
+    curl_url_cleanup(u);
+    return ok;
+}
+
+// A CA that has both a file and a text falls back on the text (client_auth_read_ca).
+static struct tls_trust *find_trust(struct http_call *call, const struct httpconf_secret *ca)
+{
+    if (!httpconf_is_given(ca))
+        return tls_trust_of_system(call->env);
+    struct tls_trust *trust = tls_trust_of_pem(call->env, material(call, FILE_CA, ca));
+    if (tls_trust_anchors(trust)->count || ca->text.n == 0)
+        return trust;
+    tls_trust_unref(trust);
+    return tls_trust_of_pem(call->env, ca->text);
+}
+
+// curl gets no CAs. But it must not reuse a connection that was verified with other CAs or for
+// another server_name, and it compares CA directories for that. So it gets a directory that is
+// named after both and cannot exist.
+static void set_trust(struct http_call *call, const struct httpconf_tls *tls)
+{
+    CURL *easy = call->transfer.easy;
+    long checks_names = !tls->insecure_skip_verify && does_curl_check_names(call) ? 2 : 0;
+    curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
+    curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, NULL);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, checks_names);
+    curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYHOST, checks_names);
+    curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context);
+    curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, call);
+    curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L); // a resumed session skips the policy
+    if (tls->insecure_skip_verify) {
+        curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
+        curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYPEER, 0L);
+        return;
+    }
+    call->tls.trust = find_trust(call, &tls->ca);
+    str directory = arena_printf(&call->mem, "/dev/null/%s/%.*s", tls_trust_id(call->tls.trust),
+                                 STR(tls->server_name));
+    curl_easy_setopt(easy, CURLOPT_CAPATH, directory.p);
+    curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, directory.p);
+}
+
+void http_tls_setup(struct http_call *call)
+{
+    static const struct httpconf_tls DEFAULT = {0};
+    CURL *easy = call->transfer.easy;
+    const struct httpconf_tls *tls = call->conf ? &call->conf->tls : &DEFAULT;
+    bool is_renamed =
+        tls->server_name.n && call->request.url.is_https && set_server_name(call, tls->server_name);
+    call->tls.host = is_renamed ? tls->server_name : call->request.url.host;
+    set_versions(easy, tls);
+    set_trust(call, tls);
+    if (!call->conf)
+        return;
+    set_blob(easy, CURLOPT_SSLCERT_BLOB, CURLOPT_PROXY_SSLCERT_BLOB,
+             material(call, FILE_CERT, &tls->cert));
+    set_blob(easy, CURLOPT_SSLKEY_BLOB, CURLOPT_PROXY_SSLKEY_BLOB,
+             material(call, FILE_KEY, &tls->key));
+    curl_easy_setopt(easy, CURLOPT_KEYPASSWD, ""); // an encrypted key fails; nobody is asked
+    curl_easy_setopt(easy, CURLOPT_PROXY_KEYPASSWD, "");
+}
+
+void http_tls_clear(struct http_call *call)
+{
+    tls_trust_unref(take(&call->tls.trust));
+}
+
+// ---- what went wrong ---------------------------------------------------------------------------
+
+// "file /etc/ca.pem", "inline"
+static str source(struct http_call *call, const struct httpconf_secret *s)
+{
+    return s->file.n ? arena_printf(&call->mem, "file %.*s", STR(s->file)) : S("inline");
+}
+
+void http_tls_explain(struct http_call *call)
+{
+    const struct httpconf_tls *tls = call->conf ? &call->conf->tls : NULL;
+    if (call->transfer.result == CURLE_SSL_CACERT_BADFILE && tls && httpconf_is_given(&tls->ca))
+        err_set(&call->err, ERR_INVALID, "unable to use specified CA cert %.*s",
+                STR(source(call, &tls->ca)));
+    else if (call->transfer.result == CURLE_SSL_CERTPROBLEM && tls)
+        err_set(&call->err, ERR_INVALID,
+                "unable to use specified client cert (%.*s) & key (%.*s): tls: they are not a "
+                "certificate and its private key in PEM",
+                STR(source(call, &tls->cert)), STR(source(call, &tls->key)));
+    else
+        err_set(&call->err, ERR_NETWORK, "tls: failed to verify certificate: %s",
+                call->transfer.error_text);
+}
+
+// OpenSSL's "…::tlsv13 alert certificate required, errno 0" in curl's own words.
+bool http_tls_explain_alert(struct http_call *call)
+{
+    static const struct {
+        const char *openssl, *go;
+    } ALERTS[] = {
+        {"unknown ca", "unknown certificate authority"},
+        {"protocol version", "protocol version not supported"},
+        {"certificate expired", "expired certificate"},
+        {"certificate revoked", "revoked certificate"},
+        {"certificate unknown", "unknown certificate"},
+        {"inappropriate fallback", "inappropriate fallback"},
+    };
+    str text = str_c(call->transfer.error_text);
+    if (str_find_str(text, S("wrong version number")) != STR_NONE ||
+        str_find_str(text, S("packet length too long")) != STR_NONE) {
+        err_set(&call->err, ERR_NETWORK,
+                call->client->saw_plain_response
+                    ? "http: server gave HTTP response to HTTPS client"
+                    : "tls: first record does not look like a TLS handshake");
+        return true;
+    }
+    size_t at = str_find_str(text, S(" alert "));
+    if (str_find_str(text, S("SSL routines")) == STR_NONE || at == STR_NONE)
+        return false;
+    str alert, rest;
+    str_cut(str_skip(text, at + strlen(" alert ")), ',', &alert, &rest);
+    for (size_t i = 0; i < ARRAY_LEN(ALERTS); i++) {
+        if (str_eq(alert, str_c(ALERTS[i].openssl)))
+            alert = str_c(ALERTS[i].go);
+    }
+    err_set(&call->err, ERR_NETWORK, "remote error: tls: %.*s", STR(alert));
+    return true;
+}

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// http_transfer.h: one curl transfer of a call. Each redirect and each retry is a new transfer.
+#pragma once
+#include <curl/curl.h>
+
+#include "base/env/env.h"
+
+struct call_transfer {
+    CURL *easy;
+    struct curl_slist *header_list, *resolve_list, *connect_list, *proxy_list;
+    const char *host_line;         // a Host header that differs from curl's URL; NULL: none
+    size_t next_piece, piece_sent; // of a long body
+    struct timer body_timer;       // ends the wait for a response body that the call does not need
+    bool is_request_started;       // earlier headers are a proxy's response to CONNECT
+    bool is_retry;
+    bool is_decoding; // the client asked for gzip, not the requester
+    bool was_cut_off; // a kept connection ended before any byte of the response
+    CURLcode result;
+    char error_text[CURL_ERROR_SIZE]; // curl's
+};
+
+void http_transfer_setup(struct http_call *call, const struct dns_record *records, size_t count);
+void http_transfer_clear(struct http_call *call); // frees the lists and the response; keeps `easy`
+bool http_transfer_is_uploading(const struct http_call *call);
+bool http_transfer_may_retry(const struct http_call *call); // after a failure
+void http_transfer_explain(struct http_call *call); // http_error.c: sets call->err from `result`
+
+void http_list_add(struct curl_slist **list, const char *line);

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/io/http_client/http_url.h"
+
+#include <idn2.h>
+
+#include "base/text/encode.h"
+#include "base/text/web/url.h"
+
+// ---- the authority -----------------------------------------------------------------------------
+
+static bool is_ascii(str s)
+{
+    for (size_t i = 0; i < s.n; i++) {
+        if ((uint8_t)s.p[i] >= 0x80)
+            return false;
+    }
+    return true;
+}
+
+str http_host_to_ascii(str host, struct arena *mem)
+{
+    if (is_ascii(host))
+        return host;
+    const char *name = arena_c(mem, host);
+    char *ascii = NULL;
+    // Go also accepts symbols, which libidn2 allows only in its transitional mode.
+    if (idn2_to_ascii_8z(name, &ascii, IDN2_NFC_INPUT | IDN2_NONTRANSITIONAL) != IDN2_OK &&
+        idn2_to_ascii_8z(name, &ascii, IDN2_NFC_INPUT | IDN2_TRANSITIONAL) != IDN2_OK)
+        return host;
+    str result = arena_str(mem, str_c(ascii));
+    idn2_free(ascii);
+    return result;
+}
+
+str http_basic_authorization(str user, str password, struct arena *mem)
+{
+    defer(buf_wipe) struct buf pair = {0};
+    struct buf value = {.mem = mem};
+    buf_put(&pair, user);
+    buf_put_c(&pair, ':');
+    buf_put(&pair, password);
+    buf_put(&value, S("Basic "));
+    buf_put_base64(&value, buf_str(&pair));
+    return buf_str(&value);
+}
+
+// Text with a malformed escape is taken literally.
+static str unescaped(str text, struct arena *mem)
+{
+    struct buf out = {.mem = mem};
+    return str_find(text, '%') != STR_NONE && url_path_unescape(text, &out) ? buf_str(&out) : text;
+}
+
+// Returns the host without brackets.
+static str split_port(str authority, str *ret_port)
+{
+    str host = authority;
+    size_t bracket = str_find_last(authority, ']'), colon = str_find_last(authority, ':');
+    *ret_port = S("");
+    if (colon != STR_NONE && (bracket == STR_NONE || colon > bracket)) {
+        host = str_slice(authority, 0, colon);
+        *ret_port = str_skip(authority, colon + 1);
+    }
+    bool has_brackets = str_starts(host, S("[")) && str_ends(host, S("]"));
+    return has_brackets ? str_slice(host, 1, host.n - 1) : host;
+}
+
+static bool parse_authority(str authority, struct arena *mem, struct http_url *url, str *ret_port,
+                            struct err *err)
+{
+    str user_info, host_port, user, password;
+    if (str_cut_last(authority, '@', &user_info, &host_port)) {
+        str_cut(user_info, ':', &user, &password);
+        url->authorization =
+            http_basic_authorization(unescaped(user, mem), unescaped(password, mem), mem);
+        authority = host_port;
+    }
+    url->host = http_host_to_ascii(unescaped(split_port(authority, ret_port), mem), mem);
+    if (url->host.n == 0)
+        return err_set(err, ERR_INVALID, "http: no Host in request URL");
+    for (size_t i = 0; i < url->host.n; i++) {
+        if ((uint8_t)url->host.p[i] <= ' ' || strchr("/?#@\\[]", url->host.p[i]))
+            return err_set(err, ERR_INVALID, "invalid character in host name");
+    }
+    // A port that is no number is not shown: it is often the start of a password with a '/' in it.
+    uint64_t port = url->is_https ? 443 : 80;
+    if (ret_port->n && !str_to_u64(*ret_port, &port))
+        return err_set(err, ERR_INVALID, "invalid port after host");
+    if (port > UINT16_MAX)
+        return err_set(err, ERR_INVALID, "dial tcp: address %.*s: invalid port", STR(*ret_port));
+    url->port = (uint16_t)port;
+    return true;
+}
+
+// ---- the whole URL -----------------------------------------------------------------------------
+
+// Go sends a query as it is written, but a space would end the request line's target.
+static void put_query(struct buf *b, str query)
+{
+    str word;
+    while (str_cut(query, ' ', &word, &query)) {
+        buf_put(b, word);
+        buf_put(b, S("%20"));
+    }
+    buf_put(b, word);
+}
+
+bool http_url_parse(str text, struct arena *mem, struct http_url *ret, struct err *err)
+{
+    text = str_slice(text, 0, MIN(text.n, str_find(text, '#')));
+    if (url_has_control_byte(text))
+        return err_set(err, ERR_INVALID, "net/url: invalid control character in URL");
+    str query = str_skip(text, MIN(text.n, str_find(text, '?')));
+    text.n -= query.n;
+    size_t colon = str_find_str(text, S("://"));
+    str scheme = str_slice(text, 0, colon == STR_NONE ? 0 : colon), port;
+    struct http_url url = {.is_https = str_eq_nocase(scheme, S("https"))};
+    if (!url.is_https && !str_eq_nocase(scheme, S("http")))
+        return err_set(err, ERR_INVALID, "unsupported protocol scheme \"%.*s\"", STR(scheme));
+    str rest = str_skip(text, colon + 3);
+    str path = str_skip(rest, MIN(rest.n, str_find(rest, '/')));
+    if (!parse_authority(str_slice(rest, 0, rest.n - path.n), mem, &url, &port, err))
+        return false;
+
+    struct buf out = {.mem = mem};
+    bool is_ipv6 = str_find(url.host, ':') != STR_NONE;
+    buf_reserve(&out, text.n + query.n + 2);
+    buf_put(&out, url.is_https ? S("https://") : S("http://"));
+    buf_put(&out, is_ipv6 ? S("[") : S(""));
+    size_t host_at = out.n;
+    buf_put(&out, url.host);
+    buf_put(&out, is_ipv6 ? S("]") : S(""));
+    buf_put(&out, port.n ? S(":") : S(""));
+    buf_put(&out, port);
+    size_t target_at = out.n;
+    buf_put_request_path(&out, path.n ? path : S("/"));
+    put_query(&out, query);
+    buf_put_c(&out, '\0');
+    url.text = out.p;
+    url.target = out.p + target_at;
+    url.host.p = out.p + host_at;
+    *ret = url;
+    return true;
+}
+
+str http_url_origin(const struct http_url *url)
+{
+    return str_from(url->text, (size_t)(url->target - url->text));
+}

@@ -1,0 +1,445 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/io/http_server/web_config.h"
+
+#include <crypt.h>
+#include <sodium.h>
+
+#include "base/core/alloc.h"
+#include "base/io/http_server/http_exchange.h"
+#include "base/io/tls/tls.h"
+#include "base/text/encode.h"
+
+#define VERDICT_BYTES 32
+
+// Of nobody's password, with the usual cost: for names that are unknown.
+static const char NOBODY[] = "$2b$10$8iH9r6x363h/H96dklUOOOzjK28VUlWluPAy3OrjjFhLnW9qZVCvS";
+
+struct verdict {
+    uint8_t key[VERDICT_BYTES];
+    bool is_good;
+};
+
+struct web_access {
+    struct env *env;
+    uint32_t refs; // the server, and a login under way
+    str path;
+    struct tls_stamp stamp;
+    struct arena mem; // of conf
+    struct webconf conf;
+    bool is_good; // the file, when it was read last
+    struct tls *tls;
+
+    double tokens;
+    mono_ns tokens_at;
+    struct web_rate_limit rate_limit; // of the start
+
+    struct verdict verdicts[WEB_VERDICTS_MAX];
+    size_t verdict_count;
+    uint8_t verdict_secret[crypto_generichash_KEYBYTES];
+    struct list logins;
+    size_t login_count;
+    bool is_comparing;
+};
+
+struct login {
+    struct list link; // web_access.logins; the first one may be at a worker
+    struct web_access *access;
+    struct exchange *exchange; // NULL: nobody waits any more
+    void (*on_allowed)(struct exchange *x);
+    uint8_t key[VERDICT_BYTES];
+    char password[WEB_SECRET_BYTES_MAX + 1];
+    char hash[64];
+    bool is_known; // the name; otherwise the comparison only takes its time
+    bool is_good;
+};
+
+// ---- the file ------------------------------------------------------------------------------
+
+// TLS without a file around it.
+static bool access_set_tls(struct web_access *a, const struct tlsconf *tls, struct err *err)
+{
+    a->tls = tls_new(a->env, tls, err);
+    return a->tls != NULL;
+}
+
+static bool access_read(struct web_access *a, struct err *err)
+{
+    struct arena mem = {0};
+    struct webconf conf;
+    str dir, name;
+    defer(buf_done) struct buf text = {0};
+    if (!str_cut_last(a->path, '/', &dir, &name))
+        dir = S("");
+    if (!env_file_read(a->env, a->path, WEBCONF_BYTES_MAX, &text, err) ||
+        !webconf_parse(arena_str(&mem, buf_str(&text)), dir, &mem, &conf, err)) {
+        arena_done(&mem);
+        return false;
+    }
+    struct tls *tls = NULL;
+    if (conf.has_tls && (tls = tls_new(a->env, &conf.tls, err)) == NULL) {
+        arena_done(&mem);
+        return false;
+    }
+    if (tls) {
+        tls_free(a->tls);
+        a->tls = tls;
+    }
+    arena_done(&a->mem);
+    a->mem = mem;
+    a->conf = conf;
+    return true;
+}
+
+static void access_reload_if_changed(struct web_access *a)
+{
+    struct err err = ERR_INIT;
+    if (a->path.n == 0)
+        return;
+    struct tls_stamp now = tls_stamp_of(a->path);
+    if (memcmp(&now, &a->stamp, sizeof(now)) == 0)
+        return;
+    a->stamp = now;
+    a->is_good = access_read(a, &err);
+    if (!a->is_good)
+        log_error(&a->env->log, "Unable to parse configuration", LOG_ERR(&err));
+}
+
+struct web_access *web_access_new(struct env *env, const struct web_config *config, struct err *err)
+{
+    struct web_access *a = mem_new(struct web_access);
+    a->env = env;
+    a->refs = 1;
+    a->path = config->path;
+    a->stamp = tls_stamp_of(a->path);
+    list_init(&a->logins);
+    randombytes_buf(a->verdict_secret, sizeof(a->verdict_secret));
+    a->is_good = config->tls ? access_set_tls(a, config->tls, err) : access_read(a, err);
+    if (!a->is_good) {
+        web_access_free(a);
+        return NULL;
+    }
+    a->rate_limit = a->conf.rate_limit;
+    a->tokens = (double)a->rate_limit.burst;
+    a->tokens_at = (mono_ns)uv_hrtime();
+    return a;
+}
+
+bool web_access_has_tls(const struct web_access *a)
+{
+    return a->tls != NULL;
+}
+
+// ---- answers -------------------------------------------------------------------------------
+
+static void answer(struct exchange *x, int status, const char *text, const struct http_header *more)
+{
+    struct http_header headers[3] = {
+        {S("Content-Type"), S("text/plain; charset=utf-8")},
+        {S("X-Content-Type-Options"), S("nosniff")},
+    };
+    size_t count = 2;
+    if (more)
+        headers[count++] = *more;
+    exchange_reply(&x->public, &(struct http_reply){.status = status,
+                                                    .headers = headers,
+                                                    .header_count = count,
+                                                    .body = str_c(text)});
+}
+
+static void answer_unauthorized(struct exchange *x)
+{
+    static const struct http_header BASIC = {{"WWW-Authenticate", 16}, {"Basic", 5}};
+    answer(x, 401, "Unauthorized\n", &BASIC);
+}
+
+// Copies, since the file may be read again before the reply is sent.
+static void take_headers(const struct web_access *a, struct exchange *x)
+{
+    const struct yaml_str_map *map = &a->conf.headers;
+    x->access_headers = arena_array(&x->mem, struct http_header, MAX(map->count, 1));
+    for (size_t i = 0; i < map->count; i++) {
+        str value = map->items[i].value;
+        x->access_headers[x->access_header_count++] = (struct http_header){
+            arena_str(&x->mem, map->items[i].key),
+            value.n ? arena_str(&x->mem, value) : S(" ")}; // microhttpd sends no empty one
+    }
+}
+
+static bool has_token(struct web_access *a)
+{
+    const struct web_rate_limit *limit = &a->rate_limit;
+    if (limit->interval <= 0)
+        return true;
+    mono_ns now = (mono_ns)uv_hrtime();
+    double fresh = (double)(now - a->tokens_at) / (double)limit->interval;
+    a->tokens = MIN(a->tokens + fresh, (double)limit->burst);
+    a->tokens_at = now;
+    if (a->tokens < 1)
+        return false;
+    a->tokens -= 1;
+    return true;
+}
+
+// ---- passwords -----------------------------------------------------------------------------
+
+static void login_free(struct login *l)
+{
+    sodium_memzero(l, sizeof(*l));
+    mem_free(l);
+}
+
+static void login_compare(void *job)
+{
+    struct login *l = job;
+    struct crypt_data *data = mem_new(struct crypt_data);
+    const char *got = crypt_r(l->password, l->hash, data);
+    bool is_same =
+        got && strlen(got) == strlen(l->hash) && sodium_memcmp(got, l->hash, strlen(l->hash)) == 0;
+    l->is_good = is_same && l->is_known;
+    sodium_memzero(data, sizeof(*data));
+    mem_free(data);
+}
+
+static struct verdict *verdict_find(struct web_access *a, const uint8_t key[VERDICT_BYTES])
+{
+    for (size_t i = 0; i < a->verdict_count; i++) {
+        if (sodium_memcmp(a->verdicts[i].key, key, VERDICT_BYTES) == 0)
+            return &a->verdicts[i];
+    }
+    return NULL;
+}
+
+// A full memory forgets a tenth, at random.
+static void verdict_add(struct web_access *a, const uint8_t key[VERDICT_BYTES], bool is_good)
+{
+    if (a->verdict_count == WEB_VERDICTS_MAX) {
+        for (int i = 0; i < WEB_VERDICTS_MAX / 10; i++) {
+            size_t gone = (size_t)env_random_below(a->env, a->verdict_count);
+            a->verdicts[gone] = a->verdicts[--a->verdict_count];
+        }
+    }
+    struct verdict *v = &a->verdicts[a->verdict_count++];
+    memcpy(v->key, key, VERDICT_BYTES);
+    v->is_good = is_good;
+}
+
+static void access_compare_next(struct web_access *a);
+static void access_unref(struct web_access *a);
+
+static void login_conclude(struct login *l)
+{
+    struct web_access *a = l->access;
+    struct exchange *x = l->exchange;
+    void (*on_allowed)(struct exchange *) = l->on_allowed;
+    bool is_good = l->is_good;
+    list_remove(&l->link);
+    a->login_count--;
+    login_free(l);
+    if (!x)
+        return;
+    if (is_good)
+        on_allowed(x);
+    else
+        answer_unauthorized(x);
+}
+
+static void login_compared(void *job)
+{
+    struct login *l = job;
+    struct web_access *a = l->access;
+    a->is_comparing = false;
+    if (!verdict_find(a, l->key))
+        verdict_add(a, l->key, l->is_good);
+    login_conclude(l);
+    access_compare_next(a);
+    access_unref(a);
+}
+
+// One at a time, in order: guessing passwords must not take all workers.
+static void access_compare_next(struct web_access *a)
+{
+    while (!a->is_comparing && !list_is_empty(&a->logins)) {
+        struct login *l = list_item(a->logins.next, struct login, link);
+        const struct verdict *v = verdict_find(a, l->key); // the same was asked meanwhile
+        if (v) {
+            l->is_good = v->is_good;
+            login_conclude(l);
+            continue;
+        }
+        a->is_comparing = true;
+        a->refs++;
+        io_work(a->env, WORK_BULK, login_compare, login_compared, l);
+    }
+}
+
+static void verdict_key(const struct web_access *a, str name, const struct login *l,
+                        uint8_t ret[VERDICT_BYTES])
+{
+    crypto_generichash_state state;
+    uint64_t lengths[2] = {name.n, strlen(l->hash)};
+    crypto_generichash_init(&state, a->verdict_secret, sizeof(a->verdict_secret), VERDICT_BYTES);
+    crypto_generichash_update(&state, (const uint8_t *)lengths, sizeof(lengths));
+    crypto_generichash_update(&state, (const uint8_t *)name.p, name.n);
+    crypto_generichash_update(&state, (const uint8_t *)l->hash, strlen(l->hash));
+    crypto_generichash_update(&state, (const uint8_t *)l->password, strlen(l->password));
+    crypto_generichash_final(&state, ret, VERDICT_BYTES);
+}
+
+// "Basic bmFtZTpwYXNzd29yZA==": name and password, in a buffer to be wiped. False: neither.
+static bool read_credentials(const struct exchange *x, struct buf *out, str *ret_name,
+                             str *ret_password)
+{
+    str value = http_header_find(x->public.headers, x->public.header_count, S("Authorization"));
+    str scheme, rest;
+    if (!str_cut(value, ' ', &scheme, &rest) || !str_eq_nocase(scheme, S("Basic")) ||
+        rest.n > WEB_SECRET_BYTES_MAX * 4 / 3)
+        return false;
+    buf_reserve(out, rest.n);
+    return base64_decode(rest, out) && str_cut(buf_str(out), ':', ret_name, ret_password) &&
+           str_find(*ret_password, '\0') == STR_NONE;
+}
+
+static str find_hash(const struct web_access *a, str name)
+{
+    for (size_t i = 0; i < a->conf.users.count; i++) {
+        if (str_eq(a->conf.users.items[i].key, name))
+            return a->conf.users.items[i].value;
+    }
+    return S("");
+}
+
+static void authenticate(struct web_access *a, struct exchange *x,
+                         void (*on_allowed)(struct exchange *x))
+{
+    defer(buf_wipe) struct buf secret = {0};
+    str name, password;
+    if (!read_credentials(x, &secret, &name, &password)) {
+        answer_unauthorized(x);
+        return;
+    }
+    if (a->login_count >= WEB_LOGINS_MAX) {
+        answer(x, 503, "too many logins at once\n", NULL);
+        return;
+    }
+    struct login *l = mem_new(struct login);
+    str hash = find_hash(a, name);
+    *l = (struct login){
+        .access = a, .exchange = x, .on_allowed = on_allowed, .is_known = hash.n > 0};
+    memcpy(l->password, password.p, password.n);
+    memcpy(l->hash, l->is_known ? hash.p : NOBODY, l->is_known ? hash.n : sizeof(NOBODY) - 1);
+    verdict_key(a, name, l, l->key);
+    x->public.user = arena_str(&x->mem, name); // without a good verdict no handler sees it
+    list_append(&a->logins, &l->link);
+    a->login_count++;
+    const struct verdict *v = verdict_find(a, l->key);
+    if (v) {
+        l->is_good = v->is_good;
+        login_conclude(l);
+        return;
+    }
+    access_compare_next(a);
+}
+
+void web_access_check(struct web_access *a, struct exchange *x,
+                      void (*on_allowed)(struct exchange *x))
+{
+    access_reload_if_changed(a);
+    if (!a->is_good) {
+        answer(x, 500, "Internal Server Error\n", NULL);
+        return;
+    }
+    if (!has_token(a)) {
+        answer(x, 429, "Too Many Requests\n", NULL);
+        return;
+    }
+    take_headers(a, x);
+    if (a->conf.users.count)
+        authenticate(a, x, on_allowed);
+    else
+        on_allowed(x);
+}
+
+// ---- TLS -----------------------------------------------------------------------------------
+
+struct web_tls {
+    struct tls *tls;
+    struct tls_creds *creds;
+    struct buf client_name;
+};
+
+static int on_certificate(gnutls_session_t session)
+{
+    struct web_tls *t = gnutls_session_get_ptr(session);
+    if (!tls_verify(&t->tls->conf, t->creds, session, S(""), NULL))
+        return GNUTLS_E_CERTIFICATE_ERROR;
+    buf_clear(&t->client_name);
+    if (t->tls->conf.client_auth >= TLS_VERIFY_IF_GIVEN)
+        tls_put_peer_name(session, &t->client_name);
+    return 0;
+}
+
+str web_tls_client_name(const struct web_tls *t)
+{
+    return t ? buf_str(&t->client_name) : S("");
+}
+
+struct web_tls *web_tls_new(struct web_access *a)
+{
+    access_reload_if_changed(a);
+    struct web_tls *t = mem_new(struct web_tls);
+    *t = (struct web_tls){.tls = a->tls};
+    t->tls->refs++;
+    t->creds = tls_creds_ref(tls_creds_current(t->tls));
+    return t;
+}
+
+void web_tls_free(struct web_tls *t)
+{
+    if (!t)
+        return;
+    tls_creds_unref(t->creds);
+    tls_free(t->tls);
+    buf_done(&t->client_name);
+    mem_free(t);
+}
+
+void web_tls_apply(struct web_tls *t, gnutls_session_t session)
+{
+    gnutls_session_set_ptr(session, t);
+    gnutls_priority_set(session, t->tls->priority);
+    gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, tls_creds_handle(t->creds));
+    gnutls_certificate_server_set_request(session, tls_certificate_request(&t->tls->conf));
+    gnutls_session_set_verify_function(session, on_certificate);
+    tls_ignore_key_usage(session);
+}
+
+// ---- the end -------------------------------------------------------------------------------
+
+static void access_unref(struct web_access *a)
+{
+    if (--a->refs)
+        return;
+    tls_free(a->tls);
+    arena_done(&a->mem);
+    sodium_memzero(a, sizeof(*a));
+    mem_free(a);
+}
+
+void web_access_free(struct web_access *a)
+{
+    if (!a)
+        return;
+    list_each_safe (node, &a->logins) {
+        struct login *l = list_item(node, struct login, link);
+        struct exchange *x = take(&l->exchange);
+        if (x)
+            answer_unauthorized(x); // an orphan: it goes nowhere
+        bool is_at_worker = a->is_comparing && a->logins.next == node;
+        if (is_at_worker)
+            continue; // frees itself
+        list_remove(&l->link);
+        a->login_count--;
+        login_free(l);
+    }
+    access_unref(a);
+}

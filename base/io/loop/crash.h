@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// crash.h: what a server does about its own bugs.
+//
+// A fatal signal prints the version and a backtrace to stderr, and appends its Unix time to the
+// file "crashes" in the data directory. The next start derives its safe mode from that file.
+// SIGKILL and SIGTERM leave no line. A process has one set of signal handlers, so the state is
+// global.
+#pragma once
+#include "base/core/safe_mode.h"
+#include "base/metrics/metrics.h"
+
+// Installs the signal handlers, and tolerates failed invariants unless the environment has
+// TOCSIN_ABORT_ON_BUG=1. Call it before any other thread exists.
+void crash_catch(const char *program);
+
+// Runs a thread's function with a stack for the handler, which can then report a stack overflow.
+// crash_catch provides the main thread's.
+void crash_run_thread(void (*run)(void *job), void *job);
+
+// Reads the earlier crashes, and records later ones there. Call it once the directory is locked.
+enum safe_mode crash_file_open(str directory);
+// After an orderly shutdown. In safe mode it removes the file, so the next start is a normal one.
+void crash_file_close(void);
+
+void crash_expose(struct metrics *m); // the safe mode and the failed invariants

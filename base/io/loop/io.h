@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+// io.h: what the files of this folder share: the environment itself, polled descriptors, the
+// operating system's addresses and error texts. Not for others.
+#pragma once
+#include <sys/socket.h>
+#include <uv.h>
+
+#include "base/core/list.h"
+#include "base/core/rand.h"
+#include "base/env/env.h"
+#include "base/io/loop/env_uv.h"
+#include "base/io/loop/loop_queue.h"
+
+#define READ_BUFFER_BYTES ((size_t)64 << 10) // the shared read buffer: the largest datagram fits
+
+struct dns;
+struct http_client;
+struct fd_poll;
+struct side_loop;
+struct tls_trusts;
+struct workers;
+
+// Something that looks at the world once per turn, right before the loop waits.
+struct turn_hook {
+    struct list link; // env_uv.turn_hooks
+    void (*fn)(void *owner);
+    void *owner;
+};
+
+struct known_offset { // of our zone
+    time_t at;
+    int32_t offset_s;
+};
+
+struct env_uv {
+    struct env env; // first: a struct env * of ours is a struct env_uv *
+    struct env_uv_options options;
+    uv_loop_t loop;
+    struct loop_queue queue;
+    uv_prepare_t prepare;
+    uv_timer_t timer;                 // the loop's view of `timers`
+    mono_ns timer_armed_at;           // deadline `timer` stands for
+    struct timer_queue timers;        // every timer, ours and our users'
+    struct known_offset offsets[256]; // by second: lists ask for the last minutes again and again
+    struct rand rand;
+    bool is_stopping;
+    bool is_closing; // inside env_uv_free
+
+    struct list turn_hooks;
+    struct list signals;        // struct signal_handler
+    struct list udps;           // struct udp
+    struct list listeners;      // struct listener
+    struct list streams;        // struct stream
+    struct list servers;        // struct http_server
+    struct list orphans;        // exchanges that outlived their server
+    struct list replaces;       // struct replacement: those with a piece to write, one at a time
+    struct list acceptors;      // struct acceptor
+    struct list idle_slots;     // struct client_slot, the longest idle first
+    uv_mutex_t idle_slots_lock; // of that list: side loops move their own in it
+    size_t slot_count, kept_slot_count, slot_max;
+    bool is_replacing;
+    struct side_loop *sides[HTTP_LOOPS_MAX]; // NULL: not started; the first place is this loop's
+    size_t core_connections_max;             // HTTP_SERVER_CORE_CONNECTIONS
+    struct workers *workers;
+    size_t job_count; // what env_uv_free waits for: workers' jobs, files being closed
+
+    struct fd_poll **polls; // by descriptor
+    size_t poll_cap;
+
+    struct dns *dns;
+    struct http_client *http;
+    struct tls_trusts *trusts; // NULL: not asked for yet
+    struct env_uv_counts counts;
+
+    uint64_t idle_ns_seen; // for on_turn
+    mono_ns turn_began;
+    char *read_buffer; // READ_BUFFER_BYTES; used by one callback at a time
+};
+
+static inline struct env_uv *env_uv_of(struct env *env)
+{
+    return (struct env_uv *)(void *)env;
+}
+
+static inline mono_ns loop_now(const struct env_uv *e) // when this turn began, to the millisecond
+{
+    return DUR_MS((int64_t)uv_now(&e->loop));
+}
+
+// ---- env_uv.c --------------------------------------------------------------------------------
+
+// Timers, polled descriptors and a queue, and nothing else. NULL: no descriptors are left.
+struct env_uv *env_uv_new_bare(const struct env_uv_options *options);
+void env_uv_free_bare(struct env_uv *e);
+
+// ---- side_loops.c: loops beside the core thread's, for HTTP servers --------------------------
+
+// Started when it is first asked for; 0 is the core's own. NULL: no thread or descriptor is left.
+struct env_uv *side_loop_get(struct env_uv *core, size_t number);
+void side_loops_end(struct env_uv *core); // after their servers
+
+// ---- workers.c -------------------------------------------------------------------------------
+
+struct workers *workers_new(void);
+void workers_free(struct workers *w); // no job may be left
+
+// What env_work does, for the files of this folder: they use WORK_DISK as well.
+void io_work(struct env *env, enum work_class class, void (*run)(void *job),
+             void (*on_done)(void *job), void *job);
+bool io_work_beside(struct task other, struct task own);
+
+// ---- poll.c: descriptors that belong to other libraries --------------------------------------
+
+#define POLL_READ  1
+#define POLL_WRITE 2
+#define POLL_ERROR 4 // only reported
+
+typedef void poll_fn(void *owner, int fd, int events);
+
+// Watches a descriptor for `events`, replacing what was asked before. At most one watch per
+// descriptor; it must be dropped before the descriptor is closed.
+void poll_set(struct env_uv *e, int fd, int events, poll_fn *fn, void *owner);
+void poll_drop(struct env_uv *e, int fd); // not watched: nothing
+void poll_done(struct env_uv *e);
+
+// ---- os.c ------------------------------------------------------------------------------------
+
+#define OS_TEXT_BYTES 128
+
+// "connection refused": the words of Go's syscall package, which are libc's in lower case.
+const char *os_text(int errnum, char text[static OS_TEXT_BYTES]);
+
+// "<operation>: <words for errnum>". Always returns false.
+bool err_os(struct err *err, enum err_code code, int errnum, const char *fmt, ...) PRINTF(4, 5);
+
+socklen_t addr_to_os(const struct addr *a, struct sockaddr_storage *ret);
+// An IPv4 address inside an IPv6 one becomes IPv4. False for other families.
+bool addr_from_os(const struct sockaddr *sa, struct addr *ret);
+// The same address for a socket that speaks only IPv6.
+struct addr addr_mapped(const struct addr *a);
+// What to bind for listening at `a`. As in Go, 0.0.0.0 and [::] both stand for every address of
+// both families: that is [::] without IPV6_V6ONLY, or 0.0.0.0 on a host without IPv6.
+struct addr addr_to_bind(const struct addr *a);
+bool socket_allow_ipv4(int fd); // on an IPv6 socket, whatever net.ipv6.bindv6only says
+
+#define ADDR_TEXT_BYTES 64
+const char *addr_text(const struct addr *a, char text[static ADDR_TEXT_BYTES]);
+
+// ---- net_uv.c --------------------------------------------------------------------------------
+
+struct udp *net_udp_open(struct env *env, const struct addr *bind, udp_fn *fn, void *owner,
+                         struct addr *ret_bound, struct err *err);
+void net_udp_send(struct udp *u, const struct addr *to, str datagram);
+void net_udp_close(struct udp *u);
+
+// ---- stream_uv.c -----------------------------------------------------------------------------
+
+struct listener *net_listen(struct env *env, const struct addr *bind, accept_fn *fn, void *owner,
+                            struct addr *ret_bound, struct err *err);
+struct listener *net_listen_tls(struct env *env, const struct addr *bind, struct tls *tls,
+                                accept_fn *fn, void *owner, struct addr *ret_bound,
+                                struct err *err);
+void net_listener_close(struct listener *l);
+struct stream *net_dial(struct env *env, const struct addr *to, const struct stream_events *events,
+                        void *owner);
+struct stream *net_dial_tls(struct env *env, const struct addr *to, struct tls *tls, str head,
+                            const struct stream_events *events, void *owner);
+void net_stream_starttls(struct stream *s, struct tls *tls);
+void net_stream_events(struct stream *s, const struct stream_events *events, void *owner);
+void net_stream_write(struct stream *s, str data);
+size_t net_stream_pending(const struct stream *s);
+void net_stream_close(struct stream *s);
+
+void net_udp_close_all(struct env_uv *e);
+void net_stream_close_all(struct env_uv *e); // listeners as well; nothing is flushed

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+// metrics_internal.h: what metrics.c keeps and metrics_expose.c writes.
+#pragma once
+#include "base/core/map.h"
+#include "base/metrics/metrics.h"
+
+struct metric_label {
+    str name;
+    bool is_constant;
+    str value;          // of a constant one
+    size_t value_index; // else: which of the child's values
+};
+
+struct metric_child {
+    void *value;  // struct metric, histogram, vmrange or quantile_summary
+    str values[]; // value_count of the family; their text stands behind
+};
+
+struct metric_family {
+    enum metric_kind kind;
+    const char *name, *help;
+    char *label_text; // as registered; labels point into it
+    struct metric_label labels[METRIC_LABELS_MAX];
+    size_t by_name[METRIC_LABELS_MAX]; // indices of labels, sorted by name
+    size_t label_count, value_count;
+    const double *bounds;
+    size_t bound_count;
+    struct map children;
+    struct metric_child **sorted; // children.count, by label values; made by the exposition
+    bool sorted_is_stale;
+    metric_rows_fn *read_row; // in place of children; NULL: it has those
+    void *rows_owner;
+    const void *rows_what;
+};
+
+struct metric_collector {
+    void (*fn)(void *owner);
+    void *owner;
+};
+
+struct metrics {
+    struct metric_family **families; // sorted by name
+    size_t family_count, family_cap;
+    struct metric_collector *collectors;
+    size_t collector_count;
+};
+
+// Where a family of that name is, or would have to be inserted.
+size_t metrics_position(const struct metrics *m, const char *name, bool *ret_is_there);

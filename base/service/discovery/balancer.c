@@ -1,0 +1,405 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/service/discovery/balancer.h"
+
+#include "base/core/alloc.h"
+#include "base/core/invariant.h"
+#include "base/core/list.h"
+#include "base/model/httpconf.h"
+
+#define PREFIX_BYTES 4 // "dns+", "srv+"
+
+struct server {
+    struct list link; // balancer.servers, while DNS names it
+    uint32_t request_count;
+    mono_ns skipped_until;
+    bool is_verified_by_name; // its certificate is checked against NAME, not against `address`
+    char *address;            // "host:port"
+};
+
+struct balancer {
+    struct env *env;
+    struct arena mem;
+    str host, name; // with and without the port
+    enum dns_kind kind;
+    uint16_t port;
+    bool uses_ipv6;
+    const struct httpconf *conf;
+    const struct httpconf *conf_by_name; // expects NAME in certificates; NULL: there is no choice
+
+    struct list servers; // the least recently chosen first
+    size_t server_count;
+    struct list waiting; // requests that came before any server was known
+    struct dns_query *query;
+    struct timer timer;
+    bool is_lookup_failing;
+};
+
+struct balanced_request {
+    struct balancer *balancer;
+    struct list link; // balancer.waiting
+    struct arena mem;
+    struct http_request request; // a copy in mem, with the Host header
+    mono_ns deadline;            // MONO_NEVER: none
+    http_done_fn *on_done;
+    void *owner;
+
+    struct server *server;
+    struct http_call *call;
+    size_t tried_count; // of servers
+    bool is_verified_by_name, has_tried_both_names;
+    bool has_given_piece;
+};
+
+// ---- servers -----------------------------------------------------------------------------------
+
+static void server_free_if_unused(struct server *s)
+{
+    if (s->request_count || list_is_linked(&s->link))
+        return;
+    mem_free(s->address);
+    mem_free(s);
+}
+
+static struct server *server_find(struct list *servers, str address)
+{
+    list_each (node, servers) {
+        struct server *s = list_item(node, struct server, link);
+        if (str_eq(str_c(s->address), address))
+            return s;
+    }
+    return NULL;
+}
+
+static bool is_better(const struct server *a, const struct server *b, mono_ns now)
+{
+    if (a->skipped_until > now || b->skipped_until > now)
+        return a->skipped_until < b->skipped_until;
+    return a->request_count < b->request_count;
+}
+
+static struct server *server_acquire(struct balancer *b)
+{
+    mono_ns now = env_mono(b->env);
+    struct server *best = list_item(b->servers.next, struct server, link);
+    list_each (node, &b->servers) {
+        struct server *s = list_item(node, struct server, link);
+        if (is_better(s, best, now))
+            best = s;
+    }
+    list_remove(&best->link);
+    list_append(&b->servers, &best->link);
+    best->request_count++;
+    return best;
+}
+
+static void server_release(struct server *s)
+{
+    if (!s)
+        return;
+    tally_subtract(s->request_count, 1);
+    server_free_if_unused(s);
+}
+
+static str address_of(const struct balancer *b, const struct dns_record *r, struct arena *mem)
+{
+    if (b->kind == DNS_SRV)
+        return arena_printf(mem, "%.*s:%u", STR(r->target), r->port ? r->port : b->port);
+    struct buf text = {.mem = mem};
+    struct addr a = r->addr;
+    a.port = b->port;
+    buf_put_addr(&text, &a);
+    return buf_str(&text);
+}
+
+// The SRV target "." means that there is no such service (RFC 2782).
+static str *addresses_of(const struct balancer *b, const struct dns_record *records, size_t count,
+                         struct arena *mem, size_t *ret_count)
+{
+    bool skips_ipv6 = false;
+    for (size_t i = 0; i < count && !b->uses_ipv6; i++)
+        skips_ipv6 |= records[i].addr.ip_bytes == 4;
+    str *addresses = arena_array(mem, str, count);
+    *ret_count = 0;
+    for (const struct dns_record *r = records; count--; r++) {
+        if (b->kind == DNS_SRV ? r->target.n > 0 : r->addr.ip_bytes == 4 || !skips_ipv6)
+            addresses[(*ret_count)++] = address_of(b, r, mem);
+    }
+    return addresses;
+}
+
+static void set_servers(struct balancer *b, const str *addresses, size_t count)
+{
+    list_each_safe (node, &b->servers) {
+        struct server *s = list_item(node, struct server, link);
+        bool stays = false;
+        for (size_t i = 0; i < count && !stays; i++)
+            stays = str_eq(addresses[i], str_c(s->address));
+        if (stays)
+            continue;
+        list_remove(&s->link);
+        b->server_count--;
+        server_free_if_unused(s);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (server_find(&b->servers, addresses[i]))
+            continue;
+        struct server *s = mem_new(struct server);
+        s->address = mem_dup(addresses[i]);
+        s->is_verified_by_name = b->conf_by_name && b->kind != DNS_SRV;
+        list_append(&b->servers, &s->link);
+        b->server_count++;
+    }
+}
+
+// ---- requests ----------------------------------------------------------------------------------
+
+static void request_free(struct balanced_request *r)
+{
+    env_http_cancel(r->balancer->env, r->call);
+    server_release(r->server);
+    list_remove(&r->link);
+    arena_done(&r->mem);
+    mem_free(r);
+}
+
+static void request_end(struct balanced_request *r, const struct http_response *response,
+                        const struct err *why)
+{
+    http_done_fn *on_done = r->on_done;
+    void *owner = r->owner;
+    request_free(r);
+    on_done(owner, response, why);
+}
+
+// scheme://userinfo@host/rest with another host.
+static str url_at(str url, const char *address, struct arena *mem)
+{
+    struct url_pieces p = url_cut(url);
+    return arena_printf(mem, "%.*s%.*s%s%.*s", STR(p.scheme), STR(p.user_info), address,
+                        STR(p.rest));
+}
+
+static bool on_piece(void *owner, str piece)
+{
+    struct balanced_request *r = owner;
+    r->has_given_piece = true;
+    return r->request.on_piece(r->owner, piece);
+}
+
+static void on_response(void *owner, const struct http_response *response, const struct err *why);
+
+static void request_send(struct balanced_request *r)
+{
+    const struct balancer *b = r->balancer;
+    struct http_request request = r->request;
+    request.url = url_at(request.url, r->server->address, &r->mem);
+    request.conf = r->is_verified_by_name ? b->conf_by_name : b->conf;
+    if (r->deadline != MONO_NEVER)
+        request.timeout = MAX(r->deadline - env_mono(b->env), 1);
+    if (request.on_piece)
+        request.on_piece = on_piece;
+    r->call = env_http(b->env, &request, on_response, r);
+}
+
+static void request_send_to_next(struct balanced_request *r)
+{
+    server_release(r->server);
+    r->server = server_acquire(r->balancer);
+    r->tried_count++;
+    r->is_verified_by_name = r->server->is_verified_by_name;
+    r->has_tried_both_names = false;
+    request_send(r);
+}
+
+static bool is_handshake_error(const struct err *why)
+{
+    return str_find_str(err_str(why), S("tls: ")) != STR_NONE;
+}
+
+static void on_failure(struct balanced_request *r, const struct err *why)
+{
+    const struct balancer *b = r->balancer;
+    mono_ns now = env_mono(b->env);
+    bool may_retry = !r->has_given_piece && now < r->deadline;
+    if (may_retry && b->conf_by_name && !r->has_tried_both_names && is_handshake_error(why)) {
+        r->has_tried_both_names = true;
+        r->is_verified_by_name = !r->is_verified_by_name;
+        request_send(r);
+        return;
+    }
+    r->server->skipped_until = now + BALANCER_SKIP_FAILED_FOR;
+    if (may_retry && r->tried_count < b->server_count)
+        request_send_to_next(r);
+    else
+        request_end(r, NULL, why);
+}
+
+static void on_response(void *owner, const struct http_response *response, const struct err *why)
+{
+    struct balanced_request *r = owner;
+    r->call = NULL;
+    if (response)
+        r->server->is_verified_by_name = r->is_verified_by_name;
+    if (why->code == ERR_NETWORK || why->code == ERR_TIMEOUT || why->code == ERR_NOT_FOUND)
+        on_failure(r, why);
+    else
+        request_end(r, response, why);
+}
+
+static void copy_request(struct balanced_request *r, const struct http_request *from)
+{
+    assert(from->long_body.bytes == 0 && !from->may_send);
+    struct arena *mem = &r->mem;
+    struct http_header *headers = arena_array(mem, struct http_header, from->header_count + 1);
+    r->request = *from;
+    r->request.method = arena_str(mem, from->method);
+    r->request.url = arena_str(mem, from->url);
+    r->request.body = arena_str(mem, from->body);
+    r->request.headers = headers;
+    for (size_t i = 0; i < from->header_count; i++)
+        headers[i] = (struct http_header){arena_str(mem, from->headers[i].name),
+                                          arena_str(mem, from->headers[i].value)};
+    if (http_header_find(headers, from->header_count, S("Host")).n == 0)
+        headers[r->request.header_count++] = (struct http_header){S("Host"), r->balancer->host};
+}
+
+static void look_up(void *owner);
+
+struct balancer_call balancer_http(struct env *env, struct balancer *b,
+                                   const struct http_request *request, http_done_fn *on_done,
+                                   void *owner)
+{
+    if (!b)
+        return (struct balancer_call){.direct = env_http(env, request, on_done, owner)};
+    struct balanced_request *r = mem_new(struct balanced_request);
+    r->balancer = b;
+    r->deadline = request->timeout ? add_saturated(env_mono(env), request->timeout) : MONO_NEVER;
+    r->on_done = on_done;
+    r->owner = owner;
+    copy_request(r, request);
+    if (b->server_count) {
+        request_send_to_next(r);
+    } else {
+        list_append(&b->waiting, &r->link);
+        look_up(b);
+    }
+    return (struct balancer_call){.balanced = r};
+}
+
+void balancer_cancel(struct env *env, struct balancer_call *call)
+{
+    env_http_cancel(env, take(&call->direct));
+    if (call->balanced)
+        request_free(take(&call->balanced));
+}
+
+// ---- lookups -----------------------------------------------------------------------------------
+
+static void log_lookup(struct balancer *b, bool is_failing, const struct err *why)
+{
+    if (is_failing && !b->is_lookup_failing)
+        log_printf(&b->env->log, LOG_WARN, LOG_WHERE, "%.*s; keeping the %zu known before",
+                   STR(err_str(why)), b->server_count);
+    if (!is_failing && b->is_lookup_failing)
+        log_printf(&b->env->log, LOG_INFO, LOG_WHERE, "found %zu servers for \"%.*s\"",
+                   b->server_count, STR(b->name));
+    b->is_lookup_failing = is_failing;
+}
+
+// A request that one of the callbacks starts waits for the next lookup.
+static void end_waiting(struct balancer *b, const struct err *why)
+{
+    struct list waiting;
+    list_init(&waiting);
+    for (struct list *node; (node = list_take_first(&b->waiting)) != NULL;)
+        list_append(&waiting, node);
+    for (struct list *node; (node = list_take_first(&waiting)) != NULL;) {
+        struct balanced_request *r = list_item(node, struct balanced_request, link);
+        if (b->server_count)
+            request_send_to_next(r);
+        else
+            request_end(r, NULL, why);
+    }
+}
+
+static void on_records(void *owner, const struct dns_record *records, size_t count,
+                       const struct err *err)
+{
+    struct balancer *b = owner;
+    defer(arena_done) struct arena mem = {0};
+    struct err why = *err;
+    b->query = NULL;
+    env_timer_after(b->env, &b->timer, BALANCER_LOOKUP_INTERVAL);
+    const str *addresses = addresses_of(b, records, count, &mem, &count);
+    if (count)
+        set_servers(b, addresses, count);
+    else if (why.code == ERR_NONE)
+        err_set(&why, ERR_NOT_FOUND, "no records");
+    err_wrap(&why, "no servers found for \"%.*s\"", STR(b->name));
+    log_lookup(b, count == 0, &why);
+    end_waiting(b, &why);
+}
+
+// Without a timeout of its own: a slow walk of the search list still ends with records.
+static void look_up(void *owner)
+{
+    struct balancer *b = owner;
+    if (!b->query)
+        b->query = env_resolve(b->env, b->name, b->kind, 0, on_records, b);
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+static const struct httpconf *conf_by_name(struct balancer *b)
+{
+    struct httpconf *conf = arena_new(&b->mem, struct httpconf);
+    str name = str_trim_right(b->name, '.'), label;
+    while (b->kind == DNS_SRV && str_starts(name, S("_")))
+        str_cut(name, '.', &label, &name);
+    *conf = *b->conf;
+    conf->tls.server_name = arena_str(&b->mem, name);
+    return conf;
+}
+
+struct balancer *balancer_new(struct env *env, const struct balancer_options *opt)
+{
+    const struct url *url = opt->url;
+    bool is_srv = str_starts(url->host, S("srv+")), is_https = str_eq(url->scheme, S("https"));
+    uint64_t port = is_https ? 443 : 80;
+    if (!is_srv && !str_starts(url->host, S("dns+")))
+        return NULL;
+    if (url_port(url).n && (!str_to_u64(url_port(url), &port) || port > UINT16_MAX))
+        return NULL; // the HTTP client reports it
+    struct balancer *b = mem_new(struct balancer);
+    *b = (struct balancer){.env = env,
+                           .kind = is_srv ? DNS_SRV : DNS_ADDR,
+                           .port = (uint16_t)port,
+                           .uses_ipv6 = opt->uses_ipv6,
+                           .conf = opt->conf};
+    b->host = arena_str(&b->mem, str_skip(url->host, PREFIX_BYTES));
+    b->name = arena_str(&b->mem, str_skip(url_hostname(url), PREFIX_BYTES));
+    if (is_https && b->conf && b->conf->tls.server_name.n == 0)
+        b->conf_by_name = conf_by_name(b);
+    list_init(&b->servers);
+    list_init(&b->waiting);
+    timer_init(&b->timer, look_up, b);
+    look_up(b);
+    return b;
+}
+
+void balancer_free(struct balancer *b)
+{
+    if (!b)
+        return;
+    assert(list_is_empty(&b->waiting));
+    env_resolve_cancel(b->env, b->query);
+    env_timer_cancel(b->env, &b->timer);
+    set_servers(b, NULL, 0);
+    arena_done(&b->mem);
+    mem_free(b);
+}
+
+str balancer_host(const struct balancer *b)
+{
+    return b->host;
+}

@@ -1,0 +1,315 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/service/discovery/k8s/k8s_watch.h"
+
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+#include "base/text/web/url.h"
+
+#define LIST_TIMEOUT       DUR_SECONDS(60) // of a page; the API's own
+#define PAGE_BYTES_MAX     ((size_t)64 << 20)
+#define WATCH_SECONDS      300            // up to twice as long, so that not all come back at once
+#define COMPLAINT_INTERVAL DUR_MINUTES(1) // between equal lines of the log
+#define MESSAGE_BYTES_MAX  512
+
+const struct k8s_resource K8S_RESOURCES[K8S_ROLE_COUNT] = {
+    [K8S_POD] = {"pod", "pods", ""},
+    [K8S_SERVICE] = {"service", "services", ""},
+    [K8S_ENDPOINTS] = {"endpoints", "endpoints", ""},
+    [K8S_ENDPOINTSLICE] = {"endpointslice", "endpointslices", "discovery.k8s.io"},
+    [K8S_NODE] = {"node", "nodes", ""},
+    [K8S_NAMESPACE] = {"namespace", "namespaces", ""},
+};
+
+struct k8s_watch {
+    struct list link; // sd_hub.watches
+    struct sd_hub *hub;
+    struct env *env;
+    uint64_t identity;   // of URL and client
+    struct list readers; // never empty; the first one lends its query
+    struct k8s_store store;
+    uint64_t told_changes;
+    bool is_ready, has_listed;
+    mono_ns listed_at;
+    mono_ns list_due_at; // MONO_NEVER: no watch was interrupted since the last list
+
+    struct http_call *call;
+    bool is_listing; // that call
+    mono_ns asked_at;
+    mono_ns watch_ends_at; // if nothing interrupts it; 0: the last request was no watch
+    struct err refusal;    // why the store would not have its events
+    struct timer timer;    // the next request: after a pause, or in the place of a silent one
+    dur_ns pause;
+    uint64_t complaint; // a hash of the last one
+    mono_ns complained_at;
+};
+
+static void ask(void *owner);
+
+static const struct k8s_query *query_of(const struct k8s_watch *w)
+{
+    return list_item(w->readers.next, struct k8s_reader, link)->query;
+}
+
+static void tell_readers(struct k8s_watch *w)
+{
+    if (w->is_ready && w->told_changes == w->store.changes)
+        return;
+    w->is_ready = true;
+    w->told_changes = w->store.changes;
+    list_each (node, &w->readers) {
+        struct k8s_reader *r = list_item(node, struct k8s_reader, link);
+        r->on_change(r->owner);
+    }
+}
+
+// ---- failures ----------------------------------------------------------------------------------
+
+// On one line, as kubectl takes it.
+static void put_role(struct buf *b, const struct k8s_query *q)
+{
+    const struct k8s_resource *r = &K8S_RESOURCES[q->role];
+    buf_printf(b, "{\"apiVersion\": \"rbac.authorization.k8s.io/v1\", \"kind\": \"%s\", ",
+               q->namespace.n ? "Role" : "ClusterRole");
+    buf_printf(b, "\"metadata\": {\"name\": \"tocsin-%s\"", r->plural);
+    if (q->namespace.n)
+        buf_printf(b, ", \"namespace\": \"%.*s\"", STR(q->namespace));
+    buf_printf(b, "}, \"rules\": [{\"apiGroups\": [\"%s\"], \"resources\": [\"%s\"], ", r->group,
+               r->plural);
+    buf_put(b, S("\"verbs\": [\"list\", \"watch\"]}]}"));
+}
+
+static void explain_status(const struct k8s_watch *w, const struct http_response *r,
+                           struct err *err)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct buf advice = {.mem = &mem};
+    str message = K8S_TEXT(json_parse(r->body, true, &mem, NULL), "message");
+    message = str_slice(message.n ? message : r->body, 0, MESSAGE_BYTES_MAX);
+    if (r->status == 403) {
+        buf_put(&advice, S("; bind this role to the account: "));
+        put_role(&advice, query_of(w));
+    }
+    err_set(err, ERR_INVALID, "status %d: \"%.*s\"%s", r->status, STR(message),
+            arena_c(&mem, buf_str(&advice)));
+}
+
+static void complain(struct k8s_watch *w, const struct err *err)
+{
+    const struct k8s_query *q = query_of(w);
+    uint64_t complaint = xxh64(err_str(err));
+    w->hub->stats.errors++;
+    tell_readers(w);
+    if (complaint == w->complaint && env_mono(w->env) - w->complained_at < COMPLAINT_INTERVAL)
+        return;
+    w->complaint = complaint;
+    w->complained_at = env_mono(w->env);
+    str where = q->namespace.n ? q->namespace : S("all namespaces");
+    log_printf(&w->env->log, LOG_ERROR, LOG_WHERE, "cannot %s %s in %.*s at %.*s: %.*s",
+               w->is_listing ? "list" : "watch", K8S_RESOURCES[q->role].plural, STR(where),
+               STR(q->client->shown), STR(err_str(err)));
+}
+
+static dur_ns retry_after(const struct http_response *r)
+{
+    int64_t seconds;
+    if (!r ||
+        !str_to_i64(http_header_find(r->headers, r->header_count, S("Retry-After")), &seconds))
+        return 0;
+    return MIN(mul_saturated(seconds, DUR_SECONDS(1)), K8S_RETRY_AFTER_MAX);
+}
+
+static void ask_later(struct k8s_watch *w, dur_ns at_least)
+{
+    if (env_mono(w->env) - w->asked_at > w->pause + DUR_SECONDS(1)) // that was pause enough
+        w->pause = 0;
+    w->pause = CLAMP(2 * w->pause, K8S_PAUSE_MIN, K8S_PAUSE_MAX);
+    dur_ns pause = w->pause - (dur_ns)env_random_below(w->env, (uint64_t)w->pause / 2);
+    env_timer_after(w->env, &w->timer, MAX(pause, at_least));
+}
+
+// ---- requests ----------------------------------------------------------------------------------
+
+static void await_events(struct k8s_watch *w)
+{
+    env_timer_after(w->env, &w->timer, MIN(K8S_SILENCE_MAX, w->list_due_at - env_mono(w->env)));
+}
+
+static bool on_piece(void *owner, str piece)
+{
+    struct k8s_watch *w = owner;
+    uint64_t events = w->store.events;
+    bool ok = k8s_store_take_events(&w->store, piece, &w->refusal);
+    if (w->store.events > events)
+        w->pause = 0;
+    await_events(w);
+    tell_readers(w);
+    return ok;
+}
+
+static void on_response(void *owner, const struct http_response *r, const struct err *why)
+{
+    struct k8s_watch *w = owner;
+    struct err err = w->refusal.code != ERR_NONE ? w->refusal : *why;
+    int status = r ? r->status : 0;
+    w->call = NULL;
+    if (status == 200 && w->is_listing && k8s_store_take_page(&w->store, r->body, &err)) {
+        if (w->store.version.n) {
+            w->has_listed = true;
+            w->listed_at = env_mono(w->env);
+            tell_readers(w);
+        }
+        ask(w);
+        return;
+    }
+    // Our version is too old, which is everyday life; or too new, for an API that was restored.
+    bool is_outdated = status == 410 || w->refusal.code == ERR_NOT_FOUND;
+    bool is_routine = is_outdated && !w->is_listing;
+    if (is_outdated || status == 504)
+        k8s_store_start_over(&w->store);
+    if (r && status != 200)
+        explain_status(w, r, &err);
+    if (err.code != ERR_NONE && !is_routine)
+        complain(w, &err);
+    ask_later(w, retry_after(r));
+}
+
+static void put_param(struct buf *url, const char *name, str value)
+{
+    if (value.n == 0)
+        return;
+    buf_printf(url, "%s=", name);
+    buf_put_query_escaped(url, value);
+    buf_put_c(url, '&');
+}
+
+// Ready for one more parameter.
+static void put_url(struct buf *url, const struct k8s_query *q)
+{
+    const struct k8s_resource *r = &K8S_RESOURCES[q->role];
+    buf_put(url, str_trim_right(q->client->url, '/'));
+    buf_printf(url, "/%s%s/v1", *r->group ? "apis/" : "api", r->group);
+    if (q->namespace.n) {
+        buf_put(url, S("/namespaces/"));
+        buf_put_path_escaped(url, q->namespace);
+    }
+    buf_printf(url, "/%s?", r->plural);
+    put_param(url, "labelSelector", q->labels);
+    put_param(url, "fieldSelector", q->fields);
+}
+
+static void hang_up(struct k8s_watch *w)
+{
+    env_http_cancel(w->env, take(&w->call));
+    env_timer_cancel(w->env, &w->timer);
+    k8s_store_end_events(&w->store);
+    err_clear(&w->refusal);
+}
+
+static void start_over_if_due(struct k8s_watch *w)
+{
+    mono_ns now = env_mono(w->env);
+    if (now < w->watch_ends_at)
+        w->list_due_at = w->listed_at + K8S_LIST_INTERVAL_MIN;
+    if (now >= w->list_due_at)
+        k8s_store_start_over(&w->store);
+}
+
+static void ask(void *owner)
+{
+    struct k8s_watch *w = owner;
+    defer(buf_done) struct buf url = {0};
+    // Proxies hold back what they compress.
+    const struct http_header headers[] = {{S("Accept"), S("application/json")},
+                                          {S("Accept-Encoding"), S("identity")}};
+    struct http_request request = {
+        .headers = headers,
+        .header_count = ARRAY_LEN(headers),
+        .timeout = LIST_TIMEOUT,
+        .response_bytes_max = PAGE_BYTES_MAX,
+        .conf = &query_of(w)->client->conf,
+        .requester = w,
+    };
+    hang_up(w);
+    start_over_if_due(w);
+    put_url(&url, query_of(w));
+    w->asked_at = env_mono(w->env);
+    w->is_listing = w->store.version.n == 0;
+    if (w->is_listing) {
+        w->list_due_at = MONO_NEVER;
+        w->watch_ends_at = 0;
+        put_param(&url, "continue", buf_str(&w->store.next_page));
+        buf_printf(&url, "limit=%d", K8S_PAGE_OBJECTS);
+    } else {
+        int seconds = WATCH_SECONDS + (int)env_random_below(w->env, WATCH_SECONDS);
+        put_param(&url, "resourceVersion", buf_str(&w->store.version));
+        buf_printf(&url, "watch=1&allowWatchBookmarks=true&timeoutSeconds=%d", seconds);
+        request.timeout += DUR_SECONDS(seconds);
+        request.on_piece = on_piece;
+        w->watch_ends_at = w->asked_at + DUR_SECONDS(seconds);
+        await_events(w);
+    }
+    request.url = buf_str(&url);
+    w->hub->stats.requests++;
+    w->call = env_http(w->env, &request, on_response, w);
+}
+
+// ---- readers -----------------------------------------------------------------------------------
+
+static struct k8s_watch *watch_get(struct sd_hub *hub, const struct k8s_query *q)
+{
+    defer(buf_done) struct buf url = {0};
+    put_url(&url, q);
+    uint64_t identity = hash_seeded(sd_client_identity(q->client), buf_str(&url));
+    list_each (node, &hub->watches) {
+        struct k8s_watch *w = list_item(node, struct k8s_watch, link);
+        if (w->identity == identity)
+            return w;
+    }
+    struct k8s_watch *w = mem_new(struct k8s_watch);
+    w->hub = hub;
+    w->env = hub->from.env;
+    w->identity = identity;
+    w->store.seed = env_random(w->env);
+    list_init(&w->readers);
+    list_append(&hub->watches, &w->link);
+    timer_init(&w->timer, ask, w);
+    env_timer_after(w->env, &w->timer, 0);
+    return w;
+}
+
+void k8s_watch_join(struct k8s_reader *r, struct sd_hub *hub)
+{
+    r->watch = watch_get(hub, r->query);
+    list_append(&r->watch->readers, &r->link);
+}
+
+void k8s_watch_leave(struct k8s_reader *r)
+{
+    struct k8s_watch *w = take(&r->watch);
+    bool has_lent = w->call && w->readers.next == &r->link;
+    list_remove(&r->link);
+    if (list_is_empty(&w->readers)) {
+        hang_up(w);
+        list_remove(&w->link);
+        k8s_store_done(&w->store);
+        mem_free(w);
+    } else if (has_lent) {
+        hang_up(w);
+        env_timer_after(w->env, &w->timer, 0);
+    }
+}
+
+bool k8s_watch_is_ready(const struct k8s_watch *w)
+{
+    return w->is_ready;
+}
+
+bool k8s_watch_has_listed(const struct k8s_watch *w)
+{
+    return w->has_listed;
+}
+
+const struct k8s_store *k8s_watch_store(const struct k8s_watch *w)
+{
+    return &w->store;
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+// Static lists of targets, and what all kinds of discovery share.
+#include "base/service/discovery/sd.h"
+
+#include "base/core/alloc.h"
+
+#define SD_KIND_ROW(id, section) [SD_##id] = &id##_SD,
+const struct sd_kind *const SD_KIND_TABLE[SD_KIND_COUNT] = {SD_KINDS(SD_KIND_ROW)};
+#undef SD_KIND_ROW
+
+struct sd *sd_start(enum sd_kind_id kind, struct sd_hub *hub, const struct yaml_list *confs,
+                    const struct sd_options *opt, sd_round_fn *on_round, void *owner)
+{
+    const struct sd_kind *k = SD_KIND_TABLE[kind];
+    const struct sd base = {.kind = k,
+                            .hub = hub,
+                            .env = hub->from.env,
+                            .confs = confs,
+                            .on_round = on_round,
+                            .owner = owner};
+    return k->start && confs->count ? k->start(&base, confs, opt) : NULL;
+}
+
+void sd_stop(struct sd *sd)
+{
+    if (!sd)
+        return;
+    for (size_t i = 0; sd->inherited && i < sd->confs->count; i++)
+        sd_targets_done(&sd->inherited[i]);
+    mem_free(sd->inherited);
+    sd->kind->stop(sd);
+}
+
+bool sd_is_ready(const struct sd *sd)
+{
+    return !sd || sd->kind->is_ready(sd);
+}
+
+// ---- static_configs ----------------------------------------------------------------------------
+
+static const struct yaml_field FIELDS[] = {
+    YAML_FIELD(struct static_sd_conf, targets, "targets", YAML_T_STRS),
+    YAML_FIELD(struct static_sd_conf, auth, "", YAML_T_STRUCT, .sub = &CLIENT_AUTH_YAML,
+               .is_inline = true),
+    SD_CONF_FIELD(static_sd_conf),
+    {0},
+};
+
+const struct yaml_struct STATIC_SD_YAML = {
+    .type_name = "notifier.StaticConfig", .bytes = sizeof(struct static_sd_conf), .fields = FIELDS};
+
+const struct sd_kind STATIC_SD = {
+    .name = "static", .item = "static_config", .yaml = &STATIC_SD_YAML};
+
+// ---- targets -----------------------------------------------------------------------------------
+
+struct label_list *sd_targets_add(struct sd_targets *t)
+{
+    if (t->count == t->cap) {
+        size_t cap = t->cap ? 2 * t->cap : 16;
+        struct label_list *grown = arena_array(&t->mem, struct label_list, cap);
+        if (t->count)
+            memcpy(grown, t->items, t->count * sizeof(*grown));
+        t->items = grown;
+        t->cap = cap;
+    }
+    struct label_list *l = &t->items[t->count++];
+    *l = (struct label_list){.mem = &t->mem};
+    return l;
+}
+
+void sd_targets_add_all(struct sd_targets *t, const struct sd_targets *more)
+{
+    for (size_t i = 0; i < more->count; i++)
+        label_list_copy(sd_targets_add(t), &more->items[i]);
+}
+
+void sd_targets_done(struct sd_targets *t)
+{
+    arena_done(&t->mem);
+}
+
+str sd_joined(const struct str_list *texts, struct arena *mem)
+{
+    struct buf all = {.mem = mem};
+    for (size_t i = 0; i < texts->count; i++)
+        buf_printf(&all, "%s%.*s", i ? "," : "", STR(texts->items[i]));
+    return all.n ? buf_str(&all) : S("");
+}
+
+str sd_join_port(str host, int64_t port, struct arena *mem)
+{
+    bool is_ipv6 = str_find(host, ':') != STR_NONE && !str_starts(host, S("["));
+    return arena_printf(mem, "%s%.*s%s:%lld", is_ipv6 ? "[" : "", STR(host), is_ipv6 ? "]" : "",
+                        (long long)port);
+}

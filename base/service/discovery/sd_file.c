@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+// Discovery by files that another program writes (sd_groups.h), read again at every interval.
+//
+// A file that cannot be read or understood keeps what it had. One that is gone has nothing.
+#include "base/core/alloc.h"
+#include "base/service/discovery/sd_client.h"
+#include "base/service/discovery/sd_groups.h"
+
+#define FILES_MAX ((size_t)1000) // of one pattern
+
+struct file_sd_conf {
+    struct sd_conf base;
+    struct str_list files; // patterns
+};
+
+static const struct yaml_field FIELDS[] = {
+    YAML_FIELD(struct file_sd_conf, files, "files", YAML_T_STRS),
+    SD_CONF_FIELD(file_sd_conf),
+    {0},
+};
+
+const struct yaml_struct FILE_SD_YAML = {
+    .type_name = "notifier.FileSDConfigs", .bytes = sizeof(struct file_sd_conf), .fields = FIELDS};
+
+static bool prepare(void *conf, const struct sd_environment *from, str dir, struct arena *mem,
+                    struct err *err)
+{
+    (void)from;
+    struct file_sd_conf *c = conf;
+    if (c->files.count == 0)
+        return err_set(err, ERR_INVALID, "`files` cannot be empty in `file_sd_config`");
+    for (size_t i = 0; i < c->files.count; i++)
+        sd_join_dir(&c->files.items[i], dir, mem);
+    c->base.sought = arena_printf(mem, "targets in %.*s", STR(sd_joined(&c->files, mem)));
+    return true;
+}
+
+struct target_file {
+    struct list link;
+    size_t conf_index;
+    char *path;     // heap
+    uint64_t round; // in which it was last seen
+    bool is_read;   // successfully, once
+    struct sd_targets targets;
+};
+
+struct sd_file {
+    struct sd base;
+    struct list files;
+    uint64_t round;
+    dur_ns interval;
+    struct timer timer;
+};
+
+static struct target_file *file_get(struct sd_file *sd, size_t conf_index, str path)
+{
+    list_each (node, &sd->files) {
+        struct target_file *f = list_item(node, struct target_file, link);
+        if (f->conf_index == conf_index && str_eq(str_c(f->path), path))
+            return f;
+    }
+    struct target_file *f = mem_new(struct target_file);
+    *f = (struct target_file){.conf_index = conf_index, .path = mem_dup(path)};
+    list_append(&sd->files, &f->link);
+    return f;
+}
+
+static void drop_files_before(struct sd_file *sd, uint64_t round)
+{
+    list_each_safe (node, &sd->files) {
+        struct target_file *f = list_item(node, struct target_file, link);
+        if (f->round >= round)
+            continue;
+        list_remove(node);
+        sd_targets_done(&f->targets);
+        mem_free(f->path);
+        mem_free(f);
+    }
+}
+
+static void complain(struct sd_file *sd, str path, const struct err *err)
+{
+    sd->base.hub->stats.errors++;
+    log_printf(&sd->base.env->log, LOG_ERROR, LOG_WHERE,
+               "file_sd_config: cannot read targets from \"%.*s\": %.*s", STR(path),
+               STR(err_str(err)));
+}
+
+static void read_pattern(struct sd_file *sd, size_t conf_index, str pattern)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct err err = ERR_INIT;
+    str *paths = NULL;
+    size_t count = 0;
+    if (env_glob(sd->base.env, pattern, &mem, &paths, &count, &err) && count > FILES_MAX)
+        err_set(&err, ERR_LIMIT, "more than %zu files: the others are left out", FILES_MAX);
+    if (err.code != ERR_NONE)
+        complain(sd, pattern, &err);
+    for (size_t i = 0; i < MIN(count, FILES_MAX); i++) {
+        defer(buf_done) struct buf text = {0};
+        struct target_file *f = file_get(sd, conf_index, paths[i]);
+        const struct label origin = {S("__meta_filepath"), str_c(f->path)};
+        f->round = sd->round;
+        if (!env_file_read(sd->base.env, paths[i], SD_RESPONSE_BYTES_MAX, &text, &err) ||
+            !sd_groups_parse(buf_str(&text), origin, &f->targets, &err))
+            complain(sd, paths[i], &err);
+        else
+            f->is_read = true;
+    }
+}
+
+static void on_timer(void *owner)
+{
+    struct sd_file *sd = owner;
+    sd->round++;
+    for (size_t i = 0; i < sd->base.confs->count; i++) {
+        const struct file_sd_conf *c = YAML_LIST_AT(sd->base.confs, struct file_sd_conf, i);
+        for (size_t j = 0; j < c->files.count; j++)
+            read_pattern(sd, i, c->files.items[j]);
+    }
+    drop_files_before(sd, sd->round);
+    env_timer_after(sd->base.env, &sd->timer, sd->interval);
+    sd->base.on_round(sd->base.owner);
+}
+
+static struct sd *start(const struct sd *base, const struct yaml_list *confs,
+                        const struct sd_options *opt)
+{
+    (void)confs;
+    struct sd_file *sd = mem_new(struct sd_file);
+    *sd = (struct sd_file){.base = *base, .interval = MAX(opt->interval, SD_INTERVAL_MIN)};
+    list_init(&sd->files);
+    timer_init(&sd->timer, on_timer, sd);
+    env_timer_after(base->env, &sd->timer, 0);
+    return &sd->base;
+}
+
+static struct sd_file *file_of(const struct sd *sd)
+{
+    return container_of(sd, struct sd_file, base);
+}
+
+static void stop(struct sd *base)
+{
+    struct sd_file *sd = file_of(base);
+    env_timer_cancel(base->env, &sd->timer);
+    drop_files_before(sd, UINT64_MAX);
+    mem_free(sd);
+}
+
+static bool is_ready(const struct sd *sd)
+{
+    return file_of(sd)->round > 0;
+}
+
+static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *out)
+{
+    list_each (node, &file_of(sd)->files) {
+        const struct target_file *f = list_item(node, struct target_file, link);
+        if (f->conf_index == conf_index)
+            sd_targets_add_all(out, &f->targets);
+    }
+}
+
+static bool is_pending(const struct sd *sd, size_t conf_index, const struct label_list *target)
+{
+    list_each (node, &file_of(sd)->files) {
+        const struct target_file *f = list_item(node, struct target_file, link);
+        if (f->conf_index == conf_index && !f->is_read &&
+            (!target || str_eq(label_list_get(target, S("__meta_filepath")), str_c(f->path))))
+            return true;
+    }
+    return false;
+}
+
+const struct sd_kind FILE_SD = {
+    .name = "fileSD",
+    .item = "file_sd_config",
+    .yaml = &FILE_SD_YAML,
+    .prepare = prepare,
+    .start = start,
+    .stop = stop,
+    .is_ready = is_ready,
+    .targets = targets,
+    .is_pending = is_pending,
+};

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+// Discovery by a URL that answers with targets (sd_groups.h), asked at every interval.
+#include "base/core/alloc.h"
+#include "base/service/discovery/sd_client.h"
+#include "base/service/discovery/sd_groups.h"
+
+#define ANSWER_TIMEOUT DUR_SECONDS(30)
+
+struct http_sd_conf {
+    struct sd_conf base;
+    str url;
+    struct sd_client client;
+};
+
+static const struct yaml_field FIELDS[] = {
+    YAML_FIELD(struct http_sd_conf, url, "url", YAML_T_STR),
+    SD_CLIENT_FIELD(http_sd_conf),
+    SD_CONF_FIELD(http_sd_conf),
+    {0},
+};
+
+const struct yaml_struct HTTP_SD_YAML = {
+    .type_name = "notifier.HTTPSDConfigs", .bytes = sizeof(struct http_sd_conf), .fields = FIELDS};
+
+static bool prepare(void *conf, const struct sd_environment *from, str dir, struct arena *mem,
+                    struct err *err)
+{
+    struct http_sd_conf *c = conf;
+    if (c->url.n == 0)
+        return err_set(err, ERR_INVALID, "`url` cannot be empty in `http_sd_config`");
+    if (!sd_client_prepare(&c->client, from->env, c->url, dir, mem, err))
+        return false;
+    c->base.sought = arena_printf(mem, "targets at %.*s", STR(c->client.shown));
+    return true;
+}
+
+struct http_item {
+    struct sd_http *owner;
+    const struct sd_client *client;
+    struct http_call *call;
+    struct timer timer;
+    struct sd_targets targets; // of the last good answer
+    bool has_answered;         // or failed, once
+    bool is_read;              // successfully, once
+};
+
+struct sd_http {
+    struct sd base;
+    dur_ns interval;
+    size_t count, unanswered_count;
+    struct http_item items[];
+};
+
+static void on_response(void *owner, const struct http_response *r, const struct err *why)
+{
+    struct http_item *item = owner;
+    struct sd_http *sd = item->owner;
+    struct err err = *why;
+    const struct label origin = {S("__meta_url"), item->client->shown};
+    item->call = NULL;
+    if (!r || !sd_client_check_status(item->client, r, &err) ||
+        !sd_groups_parse(r->body, origin, &item->targets, &err)) {
+        sd->base.hub->stats.errors++;
+        log_printf(&sd->base.env->log, LOG_ERROR, LOG_WHERE,
+                   "http_sd_config: cannot read targets from \"%.*s\": %.*s", STR(origin.value),
+                   STR(err_str(&err)));
+    } else {
+        item->is_read = true;
+    }
+    sd->unanswered_count -= !item->has_answered;
+    item->has_answered = true;
+    env_timer_after(sd->base.env, &item->timer, sd->interval);
+    sd->base.on_round(sd->base.owner);
+}
+
+static void ask(void *owner)
+{
+    struct http_item *item = owner;
+    struct sd_http *sd = item->owner;
+    defer(buf_done) struct buf seconds = {0};
+    buf_put_i64(&seconds, sd->interval / DUR_SECONDS(1));
+    const struct http_header headers[] = {
+        {S("Accept"), S("application/json")},
+        {S("X-Prometheus-Refresh-Interval-Seconds"), buf_str(&seconds)},
+    };
+    const struct http_request request = {
+        .url = item->client->url,
+        .headers = headers,
+        .header_count = ARRAY_LEN(headers),
+        .timeout = ANSWER_TIMEOUT,
+        .response_bytes_max = SD_RESPONSE_BYTES_MAX,
+        .conf = &item->client->conf,
+        .requester = sd,
+    };
+    sd->base.hub->stats.requests++;
+    item->call = env_http(sd->base.env, &request, on_response, item);
+}
+
+static struct sd *start(const struct sd *base, const struct yaml_list *confs,
+                        const struct sd_options *opt)
+{
+    struct sd_http *sd = mem_zalloc(sizeof(*sd) + confs->count * sizeof(*sd->items));
+    sd->base = *base;
+    sd->interval = MAX(opt->interval, SD_INTERVAL_MIN);
+    sd->count = sd->unanswered_count = confs->count;
+    for (size_t i = 0; i < sd->count; i++) {
+        struct http_item *item = &sd->items[i];
+        item->owner = sd;
+        item->client = &YAML_LIST_AT(confs, struct http_sd_conf, i)->client;
+        timer_init(&item->timer, ask, item);
+        ask(item);
+    }
+    return &sd->base;
+}
+
+static struct sd_http *http_of(const struct sd *sd)
+{
+    return container_of(sd, struct sd_http, base);
+}
+
+static void stop(struct sd *base)
+{
+    struct sd_http *sd = http_of(base);
+    for (size_t i = 0; i < sd->count; i++) {
+        env_http_cancel(base->env, sd->items[i].call);
+        env_timer_cancel(base->env, &sd->items[i].timer);
+        sd_targets_done(&sd->items[i].targets);
+    }
+    mem_free(sd);
+}
+
+static bool is_ready(const struct sd *sd)
+{
+    return http_of(sd)->unanswered_count == 0;
+}
+
+static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *out)
+{
+    sd_targets_add_all(out, &http_of(sd)->items[conf_index].targets);
+}
+
+static bool is_pending(const struct sd *sd, size_t conf_index, const struct label_list *target)
+{
+    (void)target;
+    return !http_of(sd)->items[conf_index].is_read;
+}
+
+const struct sd_kind HTTP_SD = {
+    .name = "httpSD",
+    .item = "http_sd_config",
+    .yaml = &HTTP_SD_YAML,
+    .prepare = prepare,
+    .start = start,
+    .stop = stop,
+    .is_ready = is_ready,
+    .targets = targets,
+    .is_pending = is_pending,
+};

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// The targets that a reloaded section takes over, until its own sources have responded.
+#include "base/core/alloc.h"
+#include "base/service/discovery/sd.h"
+
+static str sought_at(const struct sd *sd, size_t i)
+{
+    const char *items = sd->confs->items;
+    return ((const struct sd_conf *)(const void *)(items + i * sd->kind->yaml->bytes))->sought;
+}
+
+static bool seeks(const struct sd *sd, str sought)
+{
+    for (size_t i = 0; i < sd->confs->count; i++) {
+        if (str_eq(sought_at(sd, i), sought))
+            return true;
+    }
+    return false;
+}
+
+// An item without an equal on the other side has been edited, added or removed; which of these
+// cannot be known, so each new one succeeds each old one.
+static bool succeeds(const struct sd *sd, size_t i, const struct sd *old, size_t j)
+{
+    return str_eq(sought_at(sd, i), sought_at(old, j)) ||
+           (!seeks(old, sought_at(sd, i)) && !seeks(sd, sought_at(old, j)));
+}
+
+static void copy_target(struct sd_targets *to, const struct label_list *target)
+{
+    struct label_list *copy = sd_targets_add(to);
+    for (size_t i = 0; i < target->count; i++)
+        label_list_add(copy, arena_str(&to->mem, target->items[i].name),
+                       arena_str(&to->mem, target->items[i].value));
+}
+
+static bool has_address(const struct sd_targets *t, size_t count, const struct label_list *target)
+{
+    str address = label_list_get(target, S("__address__"));
+    for (size_t i = 0; i < count; i++) {
+        if (str_eq(label_list_get(&t->items[i], S("__address__")), address))
+            return true;
+    }
+    return false;
+}
+
+void sd_inherit(struct sd *sd, struct sd *old)
+{
+    if (!sd || !old)
+        return;
+    assert(sd->kind == old->kind && !sd->inherited);
+    sd->inherited = mem_zalloc(sd->confs->count * sizeof(*sd->inherited));
+    for (size_t i = 0; i < sd->confs->count; i++) {
+        struct sd_targets *to = &sd->inherited[i];
+        if (!sd->kind->is_pending(sd, i, NULL))
+            continue;
+        for (size_t j = 0; j < old->confs->count; j++) {
+            defer(sd_targets_done) struct sd_targets found = {0};
+            if (!succeeds(sd, i, old, j))
+                continue;
+            old->kind->targets(old, j, &found);
+            sd_add_inherited(old, j, &found);
+            size_t of_others = to->count; // equal items must not multiply them at each reload
+            for (size_t k = 0; k < found.count && to->count < SD_TARGETS_MAX; k++) {
+                if (!has_address(to, of_others, &found.items[k]))
+                    copy_target(to, &found.items[k]);
+            }
+        }
+    }
+}
+
+void sd_add_inherited(struct sd *sd, size_t conf_index, struct sd_targets *found)
+{
+    if (!sd->inherited)
+        return;
+    struct sd_targets *t = &sd->inherited[conf_index];
+    bool keeps_all = found->count == 0 && sd->kind->is_pending(sd, conf_index, NULL);
+    size_t kept = 0;
+    for (size_t i = 0; i < t->count; i++) {
+        if (keeps_all || sd->kind->is_pending(sd, conf_index, &t->items[i]))
+            t->items[kept++] = t->items[i];
+    }
+    t->count = kept;
+    sd_targets_add_all(found, t);
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/text/codec/gzip.h"
+
+#define ZLIB_CONST
+#include <zlib.h>
+
+#include "base/core/alloc.h"
+
+#define WITH_GZIP_HEADER 16 // added to the window's bits
+#define MEMORY_LEVEL     8  // zlib's usual one
+
+struct gzip {
+    z_stream z;
+};
+
+void buf_put_gzip(struct buf *b, str data)
+{
+    struct gzip *g = gzip_new();
+    gzip_put(g, data, true, b);
+    gzip_free(g);
+}
+
+bool buf_put_gunzipped(struct buf *b, str data, size_t bytes_max)
+{
+    assert(data.n <= BUF_BYTES_MAX && bytes_max <= BUF_BYTES_MAX);
+    Bytef *plain = mem_alloc(bytes_max);
+    z_stream z = {.next_in = (const Bytef *)data.p,
+                  .avail_in = (uInt)data.n,
+                  .next_out = plain,
+                  .avail_out = (uInt)bytes_max};
+    if (inflateInit2(&z, MAX_WBITS + WITH_GZIP_HEADER) != Z_OK)
+        panic("out of memory: gzip");
+    bool ok = inflate(&z, Z_FINISH) == Z_STREAM_END;
+    if (ok)
+        buf_put(b, str_from(plain, z.total_out));
+    inflateEnd(&z);
+    mem_free(plain);
+    return ok;
+}
+
+struct gzip *gzip_new(void)
+{
+    struct gzip *g = mem_new(struct gzip);
+    if (deflateInit2(&g->z, Z_BEST_SPEED, Z_DEFLATED, MAX_WBITS + WITH_GZIP_HEADER, MEMORY_LEVEL,
+                     Z_DEFAULT_STRATEGY) != Z_OK)
+        panic("out of memory: gzip");
+    return g;
+}
+
+void gzip_free(struct gzip *g)
+{
+    if (g)
+        deflateEnd(&g->z);
+    mem_free(g);
+}
+
+void gzip_put(struct gzip *g, str piece, bool is_last, struct buf *out)
+{
+    Bytef room[8192];
+    assert(piece.n <= BUF_BYTES_MAX);
+    g->z.next_in = (const Bytef *)piece.p;
+    g->z.avail_in = (uInt)piece.n;
+    do {
+        g->z.next_out = room;
+        g->z.avail_out = sizeof(room);
+        deflate(&g->z, is_last ? Z_FINISH : Z_SYNC_FLUSH);
+        buf_put(out, str_from(room, sizeof(room) - g->z.avail_out));
+    } while (g->z.avail_out == 0);
+    g->z.next_out = NULL;
+}

@@ -1,0 +1,394 @@
+// SPDX-License-Identifier: Apache-2.0
+// What was added becomes a list of patterns. The text is searched for them, then unescaped and
+// searched again; each unescaped byte remembers where it came from.
+#include "base/text/web/secrets.h"
+
+#include "base/core/utf8.h"
+#include "base/text/encode.h"
+#include "base/text/web/shown_url.h"
+#include "base/text/web/url.h"
+
+#define SECRET_BYTES_MIN 4
+#define WORD_BYTES_MAX   7  // a secret up to this length may be a part of an ordinary word
+#define PREFIX_BYTES     16 // of a longer secret, which are enough to recognise it
+#define LAYERS_MAX       3
+
+enum item_kind { ITEM_SECRET, ITEM_CREDENTIALS, ITEM_FORM, ITEM_HEADER };
+
+struct item {
+    enum item_kind kind;
+    str name, text;
+};
+
+struct pattern {
+    str text;
+    bool is_base64; // the characters around a match may encode bits of the secret too
+};
+
+// A text after some rounds of unescaping.
+struct layer {
+    str text;
+    const uint32_t *origin; // [text.n + 1]: each byte's offset in the original; NULL: the same
+};
+
+// ---- adding ------------------------------------------------------------------------------------
+
+static void add(struct secrets *s, struct item item)
+{
+    if (item.text.n)
+        buf_put(&s->items, str_from(&item, sizeof(item)));
+}
+
+void secrets_add(struct secrets *s, str text)
+{
+    add(s, (struct item){ITEM_SECRET, .text = text});
+}
+
+void secrets_add_credentials(struct secrets *s, str url)
+{
+    add(s, (struct item){ITEM_CREDENTIALS, .text = url});
+}
+
+void secrets_add_form(struct secrets *s, str form)
+{
+    add(s, (struct item){ITEM_FORM, .text = form});
+}
+
+void secrets_add_header(struct secrets *s, str name, str value)
+{
+    add(s, (struct item){ITEM_HEADER, name, value});
+}
+
+// Copies the next element of an array that a buffer holds.
+static bool next_element(str *rest, void *ret, size_t bytes)
+{
+    if (rest->n < bytes)
+        return false;
+    memcpy(ret, rest->p, bytes);
+    *rest = str_skip(*rest, bytes);
+    return true;
+}
+
+bool secrets_has(const struct secrets *s, str text)
+{
+    struct item item;
+    for (str rest = buf_str(&s->items); next_element(&rest, &item, sizeof(item));) {
+        if (str_eq(item.text, text))
+            return true;
+    }
+    return false;
+}
+
+// ---- unescaping --------------------------------------------------------------------------------
+
+static bool read_number(str digits, size_t count, int base, uint32_t *ret)
+{
+    *ret = 0;
+    for (size_t i = 0; i < count; i++) {
+        int digit = i < digits.n ? char_hex(digits.p[i]) : -1;
+        if (digit < 0 || digit >= base)
+            return false;
+        *ret = *ret * (uint32_t)base + (uint32_t)digit;
+    }
+    return count > 0;
+}
+
+static size_t unescape_entity(str s, struct buf *out)
+{
+    static const struct {
+        const char *entity;
+        char c;
+    } NAMED[] = {{"&amp;", '&'}, {"&lt;", '<'}, {"&gt;", '>'}, {"&quot;", '"'}, {"&apos;", '\''}};
+    for (size_t i = 0; i < ARRAY_LEN(NAMED); i++) {
+        if (str_starts(s, str_c(NAMED[i].entity))) {
+            buf_put_c(out, NAMED[i].c);
+            return strlen(NAMED[i].entity);
+        }
+    }
+    size_t end = str_find(str_slice(s, 0, strlen("&#1114111;")), ';');
+    bool is_hex = str_starts(s, S("&#x"));
+    str digits = str_slice(s, is_hex ? 3 : 2, end);
+    uint32_t rune;
+    if (end == STR_NONE || !str_starts(s, S("&#")) ||
+        !read_number(digits, digits.n, is_hex ? 16 : 10, &rune))
+        return 0;
+    buf_put_rune(out, rune);
+    return end + 1;
+}
+
+// Appends what the escape at the start of `s` stands for, and returns its length; 0: there is none.
+static size_t unescape_one(str s, struct buf *out)
+{
+    uint32_t value;
+    size_t byte_at = s.p[0] == '%' ? 1 : str_starts(s, S("\\x")) ? 2 : 0;
+    if (byte_at && read_number(str_skip(s, byte_at), 2, 16, &value)) {
+        buf_put_c(out, (char)value);
+        return byte_at + 2;
+    }
+    if (str_starts(s, S("\\u")) && read_number(str_skip(s, 2), 4, 16, &value)) {
+        buf_put_rune(out, value);
+        return strlen("\\u0000");
+    }
+    if (s.p[0] == '\\' && s.n > 1 && str_find(S("\\/\"'"), s.p[1]) != STR_NONE) {
+        buf_put_c(out, s.p[1]);
+        return 2;
+    }
+    return s.p[0] == '&' ? unescape_entity(s, out) : 0;
+}
+
+static size_t origin_of(const struct layer *l, size_t at)
+{
+    return l->origin ? l->origin[at] : at;
+}
+
+// False: the text has no escapes. Each escape is longer than what it stands for.
+static bool unescape(struct layer *l, struct arena *mem)
+{
+    str text = l->text;
+    if (str_find(text, '%') == STR_NONE && str_find(text, '\\') == STR_NONE &&
+        str_find(text, '&') == STR_NONE)
+        return false;
+    struct buf out = {.mem = mem};
+    uint32_t *origin = arena_array(mem, uint32_t, text.n + 1);
+    for (size_t at = 0; at < text.n;) {
+        size_t from = out.n, length = unescape_one(str_skip(text, at), &out);
+        if (length == 0)
+            buf_put_c(&out, text.p[at]);
+        while (from < out.n)
+            origin[from++] = (uint32_t)origin_of(l, at);
+        at += MAX(length, (size_t)1);
+    }
+    origin[out.n] = (uint32_t)origin_of(l, text.n);
+    *l = (struct layer){buf_str(&out), origin};
+    return out.n < text.n;
+}
+
+// ---- patterns ----------------------------------------------------------------------------------
+
+static void put_pattern(struct buf *patterns, str text, bool is_base64)
+{
+    if (text.n >= SECRET_BYTES_MIN)
+        buf_put(patterns, str_from(&(struct pattern){text, is_base64}, sizeof(struct pattern)));
+}
+
+// The encoding of a secret depends on its offset in what was encoded, modulo 3.
+static void put_base64_patterns(struct buf *patterns, str secret)
+{
+    struct buf whole = {.mem = patterns->mem};
+    buf_put_base64(&whole, secret);
+    put_pattern(patterns, buf_str(&whole), false);
+    for (size_t skipped = 0; skipped < 3; skipped++) {
+        str rest = str_skip(secret, skipped);
+        struct buf part = {.mem = patterns->mem};
+        buf_put_base64(&part, str_slice(rest, 0, rest.n - rest.n % 3));
+        put_pattern(patterns, buf_str(&part), true);
+    }
+}
+
+static void put_secret(struct buf *patterns, str secret)
+{
+    if (secret.n < SECRET_BYTES_MIN)
+        return;
+    put_pattern(patterns, secret, false);
+    put_base64_patterns(patterns, secret);
+    struct layer unescaped = {.text = secret}; // as it reads once the text around it is unescaped
+    if (unescape(&unescaped, patterns->mem))
+        put_pattern(patterns, unescaped.text, false);
+    if (str_find(secret, ' ') != STR_NONE) {
+        char *in_form = arena_c(patterns->mem, secret);
+        for (size_t i = 0; i < secret.n; i++)
+            in_form[i] = (char)(in_form[i] == ' ' ? '+' : in_form[i]);
+        put_pattern(patterns, str_from(in_form, secret.n), false);
+    }
+}
+
+// Unlike a word such as "services" or "Authentication".
+static bool looks_random(str text)
+{
+    bool is_word = text.n < PREFIX_BYTES;
+    for (size_t i = 1; i < text.n; i++)
+        is_word &= text.p[i] >= 'a' && text.p[i] <= 'z';
+    return text.n > WORD_BYTES_MAX && !is_word;
+}
+
+// Errors show the host, so a part of it is no secret elsewhere in the URL.
+static bool may_be_key(str text, str host)
+{
+    return looks_random(text) && str_find_str(host, text) == STR_NONE;
+}
+
+static void put_params(struct buf *patterns, str query, str host, bool is_all_secret)
+{
+    struct url_params params;
+    url_params_parse(query, patterns->mem, &params);
+    for (size_t i = 0; i < params.count; i++) {
+        const struct url_param *p = &params.items[i];
+        if (is_secret_name(p->name) || (is_all_secret && may_be_key(p->value, host)))
+            put_secret(patterns, p->value);
+    }
+    put_secret(patterns, is_all_secret ? query : S(""));
+}
+
+static void put_url(struct buf *patterns, const struct url *url, bool is_all_secret)
+{
+    put_secret(patterns, url->has_password ? url->password : url->user);
+    put_params(patterns, url->raw_query, url->host, is_all_secret);
+    if (!is_all_secret)
+        return;
+    put_secret(patterns, url->path);
+    for (str rest = url->path, segment; rest.n;) {
+        str_cut(rest, '/', &segment, &rest);
+        put_secret(patterns, may_be_key(segment, url->host) ? segment : S(""));
+    }
+}
+
+static bool is_standard_header(str name)
+{
+    static const char *const PREFIXES[] = {"Accept",     "Content-",      "Host",
+                                           "Referer",    "Traceparent",   "User-Agent",
+                                           "X-Amz-Date", "X-Prometheus-", "X-Scope-OrgID"};
+    for (size_t i = 0; i < ARRAY_LEN(PREFIXES); i++) {
+        if (str_eq_nocase(str_slice(name, 0, strlen(PREFIXES[i])), str_c(PREFIXES[i])))
+            return true;
+    }
+    return false;
+}
+
+static void put_header(struct buf *patterns, str name, str value)
+{
+    if (!is_secret_name(name) && (is_standard_header(name) || value.n <= WORD_BYTES_MAX))
+        return;
+    str scheme, credentials, user, password;
+    bool has_scheme = str_cut(value, ' ', &scheme, &credentials) && !looks_random(scheme);
+    put_secret(patterns, has_scheme ? credentials : value);
+    struct buf pair = {.mem = patterns->mem};
+    if (str_eq_nocase(scheme, S("Basic")) && base64_decode(credentials, &pair) &&
+        str_cut(buf_str(&pair), ':', &user, &password))
+        put_secret(patterns, password.n ? password : user);
+}
+
+static void put_item(struct buf *patterns, const struct item *item)
+{
+    struct url url;
+    switch (item->kind) {
+    case ITEM_SECRET:
+        if (url_parse(item->text, patterns->mem, &url, NULL) && url.host.n &&
+            str_starts(url.scheme, S("http")))
+            put_url(patterns, &url, true);
+        else
+            put_secret(patterns, item->text);
+        return;
+    case ITEM_CREDENTIALS:
+        if (url_parse(item->text, patterns->mem, &url, NULL))
+            put_url(patterns, &url, false);
+        return;
+    case ITEM_FORM:
+        put_params(patterns, item->text, S(""), false);
+        return;
+    case ITEM_HEADER:
+        put_header(patterns, item->name, item->text);
+        return;
+    }
+}
+
+// ---- masking -----------------------------------------------------------------------------------
+
+// For an index outside the text, also (size_t)-1, both are false.
+static bool is_alphanumeric_at(str text, size_t at)
+{
+    return at < text.n && (char_is_digit(text.p[at]) ||
+                           ((text.p[at] | 0x20) >= 'a' && (text.p[at] | 0x20) <= 'z'));
+}
+
+static bool is_token_at(str text, size_t at)
+{
+    return is_alphanumeric_at(text, at) ||
+           (at < text.n && str_find(S("-_+/="), text.p[at]) != STR_NONE);
+}
+
+static void mark(const struct layer *l, size_t from, size_t to, bool *is_secret)
+{
+    memset(is_secret + origin_of(l, from), true, origin_of(l, to) - origin_of(l, from));
+}
+
+// A match by prefix takes the rest of its token along. Otherwise the end of the mask would tell a
+// sender, whose alert the server repeats, whether the next byte of a guess is right.
+static void mark_pattern(const struct layer *l, const struct pattern *p, bool *is_secret)
+{
+    str text = l->text, prefix = str_slice(p->text, 0, PREFIX_BYTES);
+    for (size_t end = 0, found; (found = str_find_str(str_skip(text, end), prefix)) != STR_NONE;) {
+        size_t start = end + found, floor = end;
+        end = start + prefix.n;
+        while (end < text.n && end - start < p->text.n && text.p[end] == p->text.p[end - start])
+            end++;
+        while (p->is_base64 && start > floor && is_token_at(text, start - 1) &&
+               text.p[start - 1] != '=')
+            start--;
+        while ((p->is_base64 || p->text.n > PREFIX_BYTES) && is_token_at(text, end))
+            end++;
+        bool is_in_word =
+            (is_alphanumeric_at(text, start) && is_alphanumeric_at(text, start - 1)) ||
+            is_alphanumeric_at(text, end);
+        if (p->text.n > WORD_BYTES_MAX || !is_in_word)
+            mark(l, start, end, is_secret);
+    }
+}
+
+static void mark_after_scheme(const struct layer *l, str scheme, bool *is_secret)
+{
+    str text = l->text;
+    for (size_t end = 0, found; (found = str_find_str(str_skip(text, end), scheme)) != STR_NONE;) {
+        size_t start = end + found + scheme.n;
+        end = start;
+        while (is_token_at(text, end) || (is_token_at(text, end + 1) && text.p[end] == '.'))
+            end++;
+        if (looks_random(str_slice(text, start, end)))
+            mark(l, start, end, is_secret);
+    }
+}
+
+// One flag for each byte of the text.
+static const bool *find_secrets(const struct secrets *s, str text, struct arena *mem)
+{
+    struct buf patterns = {.mem = mem};
+    struct item item;
+    for (str rest = buf_str(&s->items); next_element(&rest, &item, sizeof(item));)
+        put_item(&patterns, &item);
+    bool *is_secret = arena_array(mem, bool, text.n);
+    struct layer layer = {.text = text};
+    for (size_t depth = 0; depth == 0 || (depth <= LAYERS_MAX && unescape(&layer, mem)); depth++) {
+        struct pattern pattern;
+        for (str rest = buf_str(&patterns); next_element(&rest, &pattern, sizeof(pattern));)
+            mark_pattern(&layer, &pattern, is_secret);
+        mark_after_scheme(&layer, S("Bearer "), is_secret);
+        mark_after_scheme(&layer, S("Basic "), is_secret);
+    }
+    return is_secret;
+}
+
+str secrets_mask(const struct secrets *s, str text)
+{
+    defer(arena_done) struct arena scratch = {0};
+    str head = str_slice(text, 0, SECRETS_SCAN_BYTES_MAX);
+    if (head.n < SECRET_BYTES_MIN)
+        return text;
+    const bool *is_secret = find_secrets(s, head, &scratch);
+    if (!memchr(is_secret, true, head.n))
+        return text;
+    struct buf out = {.mem = s->items.mem};
+    for (size_t i = 0; i < head.n; i++) {
+        if (!is_secret[i])
+            buf_put_c(&out, head.p[i]);
+        else if (i == 0 || !is_secret[i - 1])
+            buf_put(&out, S(SECRETS_MASK));
+    }
+    buf_put(&out, str_skip(text, head.n));
+    return buf_str(&out);
+}
+
+void secrets_mask_err(const struct secrets *s, struct err *err)
+{
+    str masked = secrets_mask(s, err_str(err));
+    if (masked.p != err->text)
+        err_set(err, err->code, "%.*s", STR(masked));
+}

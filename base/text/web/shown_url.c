@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/text/web/shown_url.h"
+
+#include "base/text/web/url.h"
+
+#define HEADER_NAME_SHOWN_MAX 20
+
+bool is_secret_name(str name)
+{
+    static const char *const WORDS[] = {"auth", "pass", "key", "secret", "token"};
+    defer(buf_done) struct buf lower = {0};
+    bool is_secret = false;
+    buf_put_lower(&lower, name);
+    for (size_t i = 0; i < ARRAY_LEN(WORDS); i++)
+        is_secret |= str_find_str(buf_str(&lower), str_c(WORDS[i])) != STR_NONE;
+    return is_secret;
+}
+
+// The rest stays as it is written. False: there is nothing to hide.
+static bool hide_params(str query, struct buf *out)
+{
+    bool has_secret = false;
+    while (query.n) {
+        str piece, name, value;
+        bool has_more = str_cut(query, '&', &piece, &query);
+        str_cut(piece, '=', &name, &value);
+        defer(buf_done) struct buf decoded = {0};
+        bool is_secret =
+            value.n && url_query_unescape(name, &decoded) && is_secret_name(buf_str(&decoded));
+        buf_put(out, is_secret ? name : piece);
+        buf_put(out, is_secret ? S("=secret") : S(""));
+        buf_put(out, has_more ? S("&") : S(""));
+        has_secret |= is_secret;
+    }
+    return has_secret;
+}
+
+void buf_put_shown_url(struct buf *b, str text)
+{
+    defer(arena_done) struct arena mem = {0};
+    defer(buf_done) struct buf query = {0};
+    struct url url;
+    bool is_url = url_parse(text, &mem, &url, NULL);
+    bool has_secret = is_url && hide_params(url.raw_query, &query);
+    if (has_secret)
+        url.raw_query = buf_str(&query);
+    size_t scheme = str_find_str(text, S("://")), at = str_find_last(text, '@');
+    if (has_secret || (is_url && url.has_password))
+        buf_put_url_redacted(b, &url);
+    else if (!is_url && at != STR_NONE && scheme < at)
+        buf_printf(b, "%.*s://xxxxx%.*s", STR(str_slice(text, 0, scheme)), STR(str_skip(text, at)));
+    else
+        buf_put(b, text);
+}
+
+str shown_target(str text, struct arena *mem)
+{
+    str scheme = str_find_str(text, S("://")) == STR_NONE ? S("http://") : S("");
+    struct buf shown = {.mem = mem};
+    buf_put_shown_url(&shown, arena_printf(mem, "%.*s%.*s", STR(scheme), STR(text)));
+    return str_skip(buf_str(&shown), scheme.n);
+}
+
+static bool is_name_byte(char c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-';
+}
+
+// Without a colon, the value may be anywhere after the first word. That word is shown only if it
+// looks like a header's name, and not like a token.
+bool err_malformed_header(struct err *err, str line)
+{
+    size_t n = 0;
+    while (n < line.n && is_name_byte(line.p[n]))
+        n++;
+    bool is_name =
+        n <= HEADER_NAME_SHOWN_MAX && (n == line.n || line.p[n] == ' ' || line.p[n] == '=');
+    str name = str_slice(line, 0, is_name ? n + 1 : 0);
+    defer(buf_done) struct buf shown = {0};
+    buf_printf(&shown, "%.*s%s", STR(name), name.n < line.n ? "<secret>" : "");
+    return err_set(err, ERR_SYNTAX,
+                   "missing ':' in header \"%.*s\"; expecting \"key: value\" format",
+                   STR(buf_str(&shown)));
+}

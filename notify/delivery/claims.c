@@ -1,0 +1,359 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "notify/delivery/claims.h"
+
+#include "base/core/alloc.h"
+#include "base/text/codec/pb_wire.h"
+
+// A peer's claim. Of several for the same key the one that goes first is kept.
+struct peer_claim {
+    uint64_t key;
+    str owner; // its name; heap
+    enum claim_state state;
+    uint32_t failures;
+    mono_ns since, until; // since: this owner has it
+    struct list waiters;
+};
+
+static void on_timer(void *owner);
+static void on_spread(void *owner);
+
+// ---- out ---------------------------------------------------------------------------------------
+
+enum { OWNER = 1, CLAIM = 2 }; // fields of a message
+
+static void flush(struct claims *all)
+{
+    env_timer_cancel(all->env, &all->spread_timer);
+    if (all->records.n == 0)
+        return;
+    mono_ns now = env_mono(all->env);
+    if (now - all->second >= DUR_SECONDS(1)) {
+        all->second = now;
+        all->messages = 0;
+    }
+    defer(buf_done) struct buf message = {0};
+    pb_put_value(&message, PB_TAG(OWNER, PB_BYTES), all->name);
+    buf_put(&message, buf_str(&all->records));
+    buf_clear(&all->records);
+    if (all->messages++ < CLAIM_MESSAGES_MAX)
+        all->out.tell(all->out.owner, buf_str(&message));
+    else
+        all->stats.dropped++;
+}
+
+static void announce(struct claims *all, struct claim *c)
+{
+    defer(buf_done) struct buf one = {0};
+    claim_record_put(&one, &(struct claim_record){c->key, c->state, c->failures});
+    if (all->records.n + one.n + all->name.n > CLAIM_MESSAGE_BYTES)
+        flush(all);
+    if (all->records.n == 0)
+        env_timer_after(all->env, &all->spread_timer, CLAIM_SPREAD);
+    pb_put_value(&all->records, PB_TAG(CLAIM, PB_BYTES), buf_str(&one));
+    c->announced_at = env_mono(all->env);
+}
+
+static void on_spread(void *owner)
+{
+    flush(owner);
+}
+
+// ---- others' -----------------------------------------------------------------------------------
+
+static bool others_has_key(const void *item, const void *key)
+{
+    return ((const struct peer_claim *)item)->key == *(const uint64_t *)key;
+}
+
+static bool ours_has_key(const void *item, const void *key)
+{
+    return ((const struct claim *)item)->key == *(const uint64_t *)key;
+}
+
+static void others_end(struct claims *all, struct peer_claim *o, bool has_lapsed)
+{
+    list_each (node, &o->waiters) {
+        struct claim *c = container_of(node, struct claim, waiter.node);
+        c->has_lapsed = has_lapsed;
+        all->stats.lapsed += has_lapsed;
+    }
+    map_remove_item(&all->others, o->key, o);
+    waiters_wake(&o->waiters);
+    mem_free((char *)o->owner.p);
+    mem_free(o);
+}
+
+// on_timer scans every claim, so wake-ups are at least CLAIM_SPREAD apart.
+static void wake_at(struct claims *all, mono_ns at)
+{
+    at = MAX(at, env_mono(all->env) + CLAIM_SPREAD);
+    if (!timer_is_set(&all->timer) || timer_deadline(&all->timer) > at)
+        env_timer_set(all->env, &all->timer, at);
+}
+
+static bool goes_before(uint32_t failures, str name, uint32_t than_failures, str than_name)
+{
+    return failures != than_failures ? failures < than_failures : str_cmp(name, than_name) < 0;
+}
+
+static void others_take(struct claims *all, struct peer_claim *o, str owner,
+                        const struct claim_record *h)
+{
+    if (!str_eq(o->owner, owner)) {
+        mem_free((char *)o->owner.p);
+        o->owner = str_from(mem_dup(owner), owner.n);
+        o->since = env_mono(all->env);
+    }
+    o->state = h->state;
+    o->failures = h->failures;
+    o->until = env_mono(all->env) + CLAIM_LEASE; // also if wanted: "held" is one packet only
+    wake_at(all, o->until);
+}
+
+static bool is_better(const struct claim_record *h, str owner, const struct peer_claim *than)
+{
+    if (h->state != than->state)
+        return h->state > than->state;
+    return goes_before(h->failures, owner, than->failures, than->owner);
+}
+
+static void hear_one(struct claims *all, str owner, const struct claim_record *h)
+{
+    struct peer_claim *o = map_find(&all->others, h->key, others_has_key, &h->key);
+    bool is_theirs = o && str_eq(o->owner, owner);
+    if (h->state == CLAIM_RELEASED) {
+        if (is_theirs)
+            others_end(all, o, false);
+        return;
+    }
+    struct claim *ours = map_find(&all->ours, h->key, ours_has_key, &h->key);
+    if (ours && ours->state == CLAIM_HELD && h->state == CLAIM_WANTED)
+        announce(all, ours); // it has not heard of us
+    if (o && !is_theirs && !is_better(h, owner, o))
+        return;
+    if (!o) {
+        if (all->others.count >= CLAIMS_MAX) {
+            all->stats.dropped++;
+            return;
+        }
+        o = mem_new(struct peer_claim);
+        o->key = h->key;
+        list_init(&o->waiters);
+        map_insert(&all->others, o->key, o);
+    }
+    others_take(all, o, owner, h);
+}
+
+bool claims_hear(struct claims *all, str message, struct err *err)
+{
+    struct cursor c = cursor_from(message);
+    str owner = S("");
+    while (cursor_left(&c) > 0) {
+        uint64_t tag = pb_read_tag(&c);
+        struct claim_record h;
+        if (tag == PB_TAG(OWNER, PB_BYTES)) {
+            owner = pb_read_bytes(&c);
+        } else if (tag == PB_TAG(CLAIM, PB_BYTES)) {
+            str one = pb_read_bytes(&c);
+            bool has_owner = owner.n > 0 && owner.n <= CLAIM_OWNER_BYTES_MAX;
+            if (c.failed || !has_owner || !claim_record_read(one, &h))
+                return err_set(err, ERR_SYNTAX, "malformed claim");
+            if (!str_eq(owner, all->name))
+                hear_one(all, owner, &h);
+        } else {
+            pb_skip_value(&c, tag);
+        }
+    }
+    return !c.failed || err_set(err, ERR_SYNTAX, "malformed claims");
+}
+
+// ---- time --------------------------------------------------------------------------------------
+
+static void forget(struct claim *c)
+{
+    map_remove_item(&c->all->ours, c->key, c);
+    c->state = CLAIM_RELEASED;
+}
+
+// A process that was paused for a whole lease has lost its claims: the peers have continued.
+static bool is_lost(const struct claim *c)
+{
+    return env_mono(c->all->env) - c->announced_at >= CLAIM_LEASE;
+}
+
+// A wanted claim is resent often and its holder replies to each, so one lost packet is harmless.
+static mono_ns next_announcement(const struct claim *c)
+{
+    return c->announced_at + (c->state == CLAIM_HELD ? CLAIM_RENEWAL : CLAIM_ASKING);
+}
+
+static void on_timer(void *owner)
+{
+    struct claims *all = owner;
+    mono_ns now = env_mono(all->env);
+    map_each (struct claim, c, &all->ours) {
+        if (is_lost(c)) {
+            forget(c);
+            continue;
+        }
+        if (now >= next_announcement(c))
+            announce(all, c);
+        wake_at(all, next_announcement(c));
+    }
+    map_each (struct peer_claim, o, &all->others) {
+        if (o->until > now) {
+            wake_at(all, o->until);
+            continue;
+        }
+        others_end(all, o, true);
+    }
+}
+
+// ---- ours --------------------------------------------------------------------------------------
+
+static size_t listeners(const struct claims *all, size_t *ret_ahead)
+{
+    *ret_ahead = 0;
+    return all && all->out.count ? all->out.count(all->out.owner, ret_ahead) : 0;
+}
+
+// The later claim waits. Two claims of the same moment are ordered alike by both peers.
+static bool stands_in_our_way(const struct claim *c, const struct peer_claim *o)
+{
+    if (o->until <= env_mono(c->all->env) || o->state < c->state)
+        return false;
+    return o->state > c->state || c->state == CLAIM_RELEASED ||
+           goes_before(o->failures, o->owner, c->failures, c->all->name);
+}
+
+// A delivery makes at least one attempt before its deadline. After that it waits for each peer
+// anew: the turns of several peers may add up to more than CLAIM_PATIENCE.
+static mono_ns patience(const struct claim *c, const struct peer_claim *o, struct claim_wait wait)
+{
+    if (c->failures > 0)
+        return add_saturated(MAX(wait.ready_at, o->since), CLAIM_PATIENCE);
+    return MIN(add_saturated(wait.ready_at, CLAIM_PATIENCE), wait.deadline - CLAIM_LAST_CALL);
+}
+
+// The claim to wait behind, or NULL.
+static struct peer_claim *in_our_way(const struct claim *c, struct claim_wait wait)
+{
+    const struct claims *all = c->all;
+    if (!all || all->others.count == 0)
+        return NULL;
+    struct peer_claim *o = map_find(&all->others, c->key, others_has_key, &c->key);
+    return o && stands_in_our_way(c, o) && env_mono(all->env) < patience(c, o, wait) ? o : NULL;
+}
+
+mono_ns claim_must_wait(struct claim *c, struct claim_wait wait)
+{
+    list_remove(&c->waiter.node);
+    if (c->state == CLAIM_HELD && is_lost(c))
+        forget(c);
+    struct peer_claim *o = in_our_way(c, wait);
+    if (!o)
+        return 0;
+    claim_end(c);
+    c->all->stats.waits++;
+    list_append(&o->waiters, &c->waiter.node);
+    return patience(c, o, wait);
+}
+
+bool claim_is_beaten(const struct claim *c, struct claim_wait wait)
+{
+    return in_our_way(c, wait) != NULL;
+}
+
+static void become(struct claim *c, enum claim_state state)
+{
+    c->state = state;
+    c->since = env_mono(c->all->env);
+    c->failures_now = 0;
+    announce(c->all, c);
+    wake_at(c->all, next_announcement(c));
+}
+
+dur_ns claim_take(struct claim *c)
+{
+    size_t ahead;
+    if (listeners(c->all, &ahead) == 0)
+        return 0;
+    if (c->state == CLAIM_RELEASED) {
+        if (c->all->ours.count >= CLAIMS_MAX) {
+            c->all->stats.dropped++;
+            return 0;
+        }
+        map_insert(&c->all->ours, c->key, c);
+        bool is_first = ahead == 0 && c->failures == 0; // nobody could object
+        become(c, is_first ? CLAIM_HELD : CLAIM_WANTED);
+        return is_first ? 0 : CLAIM_WINDOW;
+    }
+    if (c->state == CLAIM_HELD)
+        return 0;
+    dur_ns left = c->since + CLAIM_WINDOW - env_mono(c->all->env);
+    if (left <= 0)
+        become(c, CLAIM_HELD);
+    return MAX(left, 0);
+}
+
+void claim_resume(struct claim *c)
+{
+    if (c->state == CLAIM_RELEASED && claim_take(c) > 0)
+        become(c, CLAIM_HELD);
+}
+
+mono_ns claim_failed(struct claim *c, mono_ns next_at)
+{
+    c->failures++;
+    c->failures_now++;
+    if (c->state != CLAIM_HELD)
+        return next_at;
+    if (c->failures_now < CLAIM_FAILURES_MAX && next_at - c->since < c->all->peer_timeout)
+        return next_at;
+    claim_end(c);
+    return MAX(next_at, env_mono(c->all->env) + CLAIM_PASS);
+}
+
+void claim_delivered(struct claim *c)
+{
+    if (c->state != CLAIM_RELEASED)
+        forget(c);
+    c->failures = 0;
+}
+
+void claim_end(struct claim *c)
+{
+    list_remove(&c->waiter.node);
+    if (c->state == CLAIM_RELEASED)
+        return;
+    forget(c);
+    announce(c->all, c);
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+void claims_init(struct claims *all, struct env *env)
+{
+    *all = (struct claims){.env = env};
+    timer_init(&all->timer, on_timer, all);
+    timer_init(&all->spread_timer, on_spread, all);
+}
+
+void claims_join(struct claims *all, const struct claims_out *out, str name, dur_ns peer_timeout)
+{
+    all->out = *out;
+    all->name = name;
+    all->peer_timeout = peer_timeout;
+}
+
+void claims_done(struct claims *all)
+{
+    assert(all->ours.count == 0);
+    env_timer_cancel(all->env, &all->timer);
+    env_timer_cancel(all->env, &all->spread_timer);
+    map_each (struct peer_claim, o, &all->others)
+        others_end(all, o, true);
+    map_done(&all->ours);
+    map_done(&all->others);
+    buf_done(&all->records);
+}

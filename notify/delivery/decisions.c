@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "notify/delivery/decisions.h"
+
+#include "base/core/alloc.h"
+
+#define SUBJECT_BYTES  1024
+#define BUDGET_DIVISOR 16
+
+str decision_kind_str(enum decision_kind kind)
+{
+    static const char *const NAMES[DECISION_KIND_COUNT] = {
+        [DECISION_TOLD] = "told",
+        [DECISION_TOLD_BY_PEER] = "told by another member",
+        [DECISION_NOTHING_NEW] = "nothing new",
+        [DECISION_END_UNWANTED] = "end not wanted",
+        [DECISION_MUTED] = "muted",
+        [DECISION_FAILED] = "failed",
+        [DECISION_WAITS_FOR_CLUSTER] = "waits for the cluster",
+        [DECISION_WAITS_FOR_TURN] = "waits for its turn",
+        [DECISION_WAITS_FOR_MEMBER] = "waits for another member",
+        [DECISION_WAITS_FOR_ANSWER] = "waits for an answer",
+    };
+    return str_c(NAMES[kind]);
+}
+
+void decisions_init(struct decisions *all, struct env *env, uint64_t seed)
+{
+    *all = (struct decisions){.env = env, .seed = seed};
+    list_init(&all->by_news);
+}
+
+static void forget(struct decisions *all, struct decided *d)
+{
+    map_remove_item(&all->subjects, d->hash, d);
+    list_remove(&d->node);
+    for (uint32_t i = 0; i < d->count; i++)
+        mem_free(d->items[i].error);
+    mem_free(d->items);
+    labels_unref(d->group_labels);
+    mem_free(d);
+}
+
+void decisions_done(struct decisions *all)
+{
+    list_each_safe (node, &all->by_news)
+        forget(all, list_item(node, struct decided, node));
+    map_done(&all->subjects);
+}
+
+// ---- subjects ----------------------------------------------------------------------------------
+
+static bool has_key(const void *item, const void *key)
+{
+    return notify_log_key_eq(&((const struct decided *)item)->key, key);
+}
+
+static struct decided *decided_new(const struct notify_log_key *key, const struct labels *labels,
+                                   uint64_t hash)
+{
+    struct decided *d = mem_zalloc(sizeof(*d) + notify_log_key_bytes(key));
+    d->hash = hash;
+    d->key = notify_log_key_copy(key, d->texts);
+    d->group_labels = labels ? labels_ref((struct labels *)labels) : NULL;
+    return d;
+}
+
+static bool has_room(const struct decisions *all)
+{
+    uint64_t bytes = budget_share(all->env->budget, BUDGET_STATE) / BUDGET_DIVISOR;
+    return all->subjects.count < CLAMP(bytes / SUBJECT_BYTES, 1, DECISION_SUBJECTS_MAX);
+}
+
+// NULL: there is no place for one of which there is no news.
+static struct decided *find_or_add(struct decisions *all, const struct notify_log_key *key,
+                                   const struct labels *labels, enum decision_kind kind)
+{
+    uint64_t hash = notify_log_key_hash(all->seed, key);
+    struct decided *d = map_find(&all->subjects, hash, has_key, key);
+    if (d)
+        return d;
+    if (!has_room(all)) {
+        if (kind == DECISION_NOTHING_NEW)
+            return NULL;
+        forget(all, list_item(all->by_news.next, struct decided, node));
+    }
+    d = decided_new(key, labels, hash);
+    map_insert(&all->subjects, hash, d);
+    list_append(&all->by_news, &d->node);
+    return d;
+}
+
+// ---- decisions ---------------------------------------------------------------------------------
+
+static void drop(struct decided *d, uint32_t i)
+{
+    mem_free(d->items[i].error);
+    d->count--;
+    memmove(&d->items[i], &d->items[i + 1], (d->count - i) * sizeof(*d->items));
+}
+
+static struct decision *last_of(struct decided *d)
+{
+    assert(d->items || !d->count);
+    return d->count ? &d->items[d->count - 1] : NULL;
+}
+
+static bool is_counted(enum decision_kind kind) // where there are several in a row
+{
+    return kind != DECISION_TOLD && kind != DECISION_TOLD_BY_PEER;
+}
+
+// Is its news what the flush that ends now was about?
+static bool is_outcome(const struct decision *last, const struct decision *what)
+{
+    return last && !is_counted(last->kind) && what->kind == DECISION_NOTHING_NEW &&
+           last->at > what->since;
+}
+
+static void append(struct decided *d, const struct decision *what)
+{
+    if (d->count == DECISIONS_KEPT)
+        drop(d, 0);
+    if ((d->count & (d->count - 1)) == 0) // a power of two is full
+        d->items = mem_resize(d->items, d->count ? 2 * d->count : 1, sizeof(*d->items));
+    d->items[d->count++] = *what;
+}
+
+void decisions_record(struct decisions *all, const struct notify_log_key *key,
+                      const struct labels *group_labels, const struct decision *what,
+                      const struct err *why)
+{
+    struct decided *d = all ? find_or_add(all, key, group_labels, what->kind) : NULL;
+    if (!d)
+        return;
+    struct decision made = *what;
+    made.at = env_now(all->env);
+    made.since = what->since ? what->since : made.at;
+    made.times = 1;
+    struct decision *last = last_of(d);
+    if (last && last->kind >= DECISION_WAITS_FOR_CLUSTER && last->kind != made.kind) {
+        drop(d, d->count - 1);
+        last = last_of(d);
+    }
+    if (is_outcome(last, &made))
+        return;
+    made.error = why ? mem_dup(str_slice(err_str(why), 0, DECISION_ERROR_BYTES_MAX)) : NULL;
+    if (last && last->kind == made.kind && is_counted(made.kind)) {
+        made.since = last->since;
+        made.times = last->times + 1;
+        mem_free(last->error);
+        *last = made;
+        return;
+    }
+    append(d, &made);
+    if (made.kind == DECISION_NOTHING_NEW)
+        return;
+    list_remove(&d->node);
+    list_append(&all->by_news, &d->node);
+}
+
+void decisions_record_sent(struct decisions *all, const struct decision *what,
+                           const struct decided_message *m)
+{
+    struct notify_log_key key = notify_log_key_of(m->group, m->integration);
+    decisions_record(all, &key, m->group->group_labels, what, NULL);
+    if (all && all->listener.on_told)
+        all->listener.on_told(all->listener.owner, m);
+}
+
+void decisions_record_muted(struct decisions *all, const struct labels *alert,
+                            enum notify_suppression how)
+{
+    if (all && all->listener.on_muted)
+        all->listener.on_muted(all->listener.owner, alert, how);
+}

@@ -1,0 +1,561 @@
+// SPDX-License-Identifier: Apache-2.0
+// A delivery's life, and what it waits for before a request.
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+#include "base/core/invariant.h"
+#include "notify/delivery/delivery_internal.h"
+#include "notify/ledger/ledger_log.h"
+
+#define INTENT_WAIT_MAX   DUR_SECONDS(1) // a slow disk must not hold back a notification
+#define INTENT_WAITS_MAX  2              // the alerts may have changed during the first
+#define PEER_REQUESTS_MAX 2 // of a peer in a row that are waited for: a backlog takes two
+#define PAUSES_MAX        2 // a process short of CPU pauses all the time
+
+#define NEW_FIRING_ROLES   (ROLE_BIT(ROLE_NEW_FIRING) | ROLE_BIT(ROLE_LATE_FIRING))
+#define FIRING_ROLES       (NEW_FIRING_ROLES | ROLE_BIT(ROLE_FIRING))
+#define NEW_RESOLVED_ROLES (ROLE_BIT(ROLE_NEW_RESOLVED) | ROLE_BIT(ROLE_LATE_FIRING))
+
+struct step {
+    enum delivery_state state;
+    mono_ns until;
+};
+
+static const struct notify_cluster *cluster_of(const struct delivery *d)
+{
+    return &d->opt.pipeline->opt.cluster;
+}
+
+// ---- states ------------------------------------------------------------------------------------
+
+static bool is_waiting(enum delivery_state state)
+{
+    return state < CONNECTING && state != MUTING;
+}
+
+// The time in a queue of this process counts neither towards the deadline nor as patience with a
+// peer, so that a delivery keeps its place however long the queue is.
+static bool is_queued(enum delivery_state state)
+{
+    return state == AWAIT_SLOT || state == AWAIT_MEMORY;
+}
+
+static bool may_have_slot(enum delivery_state state)
+{
+    return state >= AWAIT_MEMORY && state != LOGGING;
+}
+
+static void clear_attempt(struct delivery *d)
+{
+    struct delivery_attempt *a = &d->attempt;
+    assert(!a->request);
+    delivery_memory_release(d);
+    if (!a->alerts.items)
+        return;
+    d->opt.group->release(d->opt.group, &a->alerts);
+    labels_unref(a->route_labels);
+    arena_done(&a->mem);
+    *a = (struct delivery_attempt){0};
+}
+
+static void stop_being_sender(struct delivery *d);
+
+void delivery_enter(struct delivery *d, enum delivery_state state, mono_ns until)
+{
+    assert((state == LOGGING) == (d->write != NULL));
+    assert(state >= CONNECTING || !d->is_draining); // the runtime's inhibitor is freed
+    bool is_sender = d->opt.record->sender == d;
+    invariant(state < AWAIT_RETRY || is_sender); // the worst result is a duplicate
+    if (!invariant(state >= AWAIT_RETRY || (!is_sender && d->claim.state == CLAIM_RELEASED)))
+        stop_being_sender(d);
+    if (is_waiting(state) || state == LOGGING)
+        clear_attempt(d);
+    if (!may_have_slot(state))
+        slot_release(&d->opt.pipeline->slots, &d->slot);
+    d->state = state;
+    until = state < CONNECTING && !is_queued(state) ? MIN(until, d->opt.deadline) : until;
+    if (until == MONO_NEVER)
+        env_timer_cancel(delivery_env(d), &d->timer);
+    else
+        env_timer_set(delivery_env(d), &d->timer, until);
+}
+
+void delivery_wake(void *delivery)
+{
+    struct delivery *d = delivery;
+    if (invariant(is_waiting(d->state)))
+        delivery_enter(d, d->state, env_mono(delivery_env(d)));
+}
+
+static void stop_being_sender(struct delivery *d)
+{
+    struct ledger_record *r = d->opt.record;
+    claim_end(&d->claim);
+    if (r->sender != d)
+        return;
+    r->sender = NULL;
+    ledger_intent_end(r);
+    list_each (node, &r->deliveries) {
+        struct delivery *other = list_item(node, struct delivery, in_record);
+        if (other != d && other->state == AWAIT_EARLIER)
+            delivery_wake(other);
+    }
+}
+
+// ---- what the delivery is about ----------------------------------------------------------------
+
+static size_t select_hashes(const struct notify_alerts *alerts, unsigned roles, uint64_t *ret)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < alerts->total && roles; i++) {
+        if (!(roles & ROLE_BIT(alerts->items[i].role)))
+            continue;
+        if (ret)
+            ret[count] = alerts->items[i].hash;
+        count++;
+    }
+    return count;
+}
+
+void delivery_set_scope(struct delivery *d, const struct notify_alerts *alerts,
+                        unsigned firing_roles, unsigned resolved_roles)
+{
+    struct delivery_scope *s = &d->scope;
+    size_t count =
+        select_hashes(alerts, firing_roles, NULL) + select_hashes(alerts, resolved_roles, NULL);
+    *s = (struct delivery_scope){.firing = mem_resize(s->firing, count + 1, sizeof(*s->firing))};
+    s->firing_count = select_hashes(alerts, firing_roles, s->firing);
+    s->resolved = s->firing + s->firing_count;
+    s->resolved_count = select_hashes(alerts, resolved_roles, s->resolved);
+}
+
+static bool is_firing_due(const struct delivery *d)
+{
+    for (size_t i = 0; i < d->scope.firing_count; i++) {
+        const struct ledger_episode *e = ledger_episode(d->opt.record, d->scope.firing[i]);
+        if (episode_owes_firing(e) || e->state == EPISODE_OPEN)
+            return true;
+    }
+    return false;
+}
+
+static bool is_due(const struct delivery *d)
+{
+    const struct plan_input in = delivery_plan_input(&d->opt);
+    for (size_t i = 0; i < d->scope.resolved_count; i++) {
+        const struct ledger_episode *e = ledger_episode(in.record, d->scope.resolved[i]);
+        bool has_fired_again =
+            e->state == EPISODE_SENT && e->origin == ORIGIN_NEW_START && e->starts_at > d->opt.tick;
+        if (episode_is_open(e) && !has_fired_again)
+            return true;
+    }
+    return is_firing_due(d) || (d->scope.is_repeat && plan_is_repeat_due(&in));
+}
+
+// An entry under the group key of an old upstream version does not find its record by itself.
+static bool is_still_due(struct delivery *d)
+{
+    if (d->opt.group->group_key_alt.n > 0)
+        ledger_sync(d->opt.record, d->opt.group);
+    return is_due(d);
+}
+
+// ---- the waits ---------------------------------------------------------------------------------
+
+static bool has_paused_since(const struct delivery *d, mono_ns at)
+{
+    const struct notify_cluster *c = cluster_of(d);
+    return d->position.pauses < PAUSES_MAX && c->woke_at && c->woke_at(c->owner) > at;
+}
+
+static struct claim_wait claim_wait_of(const struct delivery *d)
+{
+    return (struct claim_wait){MAX(d->position.ready_at, d->retries.next_at), d->opt.deadline};
+}
+
+// Until when to wait for a peer that is sending; 0: no peer is.
+static mono_ns peer_claim_end(struct delivery *d)
+{
+    mono_ns until = claim_must_wait(&d->claim, claim_wait_of(d));
+    if (d->claim.has_lapsed) { // its owner may have logged the notification at other peers only
+        d->claim.has_lapsed = false;
+        d->position.asked_at = 0;
+    }
+    return until;
+}
+
+// Until the cluster has settled, the deadline cannot allow for the position.
+static void take_position(struct delivery *d, mono_ns now)
+{
+    struct delivery_position *p = &d->position;
+    p->position = pipeline_position(d->opt.pipeline);
+    p->ready_at = p->latest_at =
+        add_saturated(now, pipeline_position_wait(d->opt.pipeline, p->position));
+    d->opt.deadline = pipeline_deadline(d->opt.pipeline, d->opt.group);
+}
+
+// Peers need not wait for a delivery that is queued here: theirs may get through sooner.
+static struct step step_into_queue(struct delivery *d, struct step step, mono_ns now)
+{
+    claim_end(&d->claim);
+    d->queued_at = now;
+    return step;
+}
+
+static void discount_time_in_queue(struct delivery *d, mono_ns now)
+{
+    struct delivery_position *p = &d->position;
+    dur_ns waited = now - d->queued_at;
+    d->opt.deadline = add_saturated(d->opt.deadline, waited);
+    d->retries.next_at += waited;
+    p->ready_at += waited;
+    p->latest_at = MAX(p->latest_at, p->ready_at);
+}
+
+static bool has_slot(struct delivery *d)
+{
+    return slot_take(&d->opt.pipeline->slots, &d->slot, d->opt.integration);
+}
+
+// The first wait that is needed before the alerts are collected; MUTING: none.
+static struct step step_before_plan(struct delivery *d, mono_ns now)
+{
+    struct ledger_record *r = d->opt.record;
+    if (d->state == AWAIT_CLUSTER && !pipeline_is_settled(d->opt.pipeline)) {
+        cluster_of(d)->wait_settled(cluster_of(d)->owner, &d->waiter);
+        return (struct step){AWAIT_CLUSTER, MONO_NEVER};
+    }
+    if (d->state == AWAIT_CLUSTER)
+        take_position(d, now);
+    if (now < d->position.ready_at)
+        return (struct step){AWAIT_POSITION, d->position.ready_at};
+    if (r->sender && r->sender != d)
+        return (struct step){AWAIT_EARLIER, MONO_NEVER};
+    r->sender = d;
+    if (d->state == AWAIT_EARLIER) { // the time in the queue does not count
+        d->position.ready_at = d->position.latest_at = now;
+        d->opt.deadline = pipeline_deadline(d->opt.pipeline, d->opt.group);
+    }
+    d->retries.next_at = MAX(d->retries.next_at, r->retry_at);
+    if (now < d->retries.next_at)
+        return (struct step){AWAIT_RETRY, d->retries.next_at};
+    mono_ns until = peer_claim_end(d);
+    if (until)
+        return (struct step){AWAIT_PEER_CLAIM, until};
+    // After these waits the slot is next, and a plan that is made before it would be in vain.
+    if ((d->state == AWAIT_INTENT || d->state == AWAIT_SLOT) && !has_slot(d))
+        return step_into_queue(d, (struct step){AWAIT_SLOT, MONO_NEVER}, now);
+    until = delivery_memory_wait(d, now);
+    return until ? step_into_queue(d, (struct step){AWAIT_MEMORY, until}, now)
+                 : (struct step){MUTING, now};
+}
+
+static bool has_peer_state(struct delivery *d, mono_ns now)
+{
+    const struct notify_cluster *c = cluster_of(d);
+    struct delivery_position *p = &d->position;
+    if (!c->is_caught_up || (p->asked_at && !has_paused_since(d, p->asked_at)))
+        return true;
+    p->pauses += p->asked_at != 0;
+    p->asked_at = now;
+    return c->is_caught_up(c->owner, &d->waiter);
+}
+
+static bool has_durable_intent(struct delivery *d)
+{
+    if (d->retries.intent_waits == INTENT_WAITS_MAX ||
+        ledger_intent_is_durable(d->opt.record, &d->waiter))
+        return true;
+    d->retries.intent_waits++;
+    return false;
+}
+
+// The first wait that is needed once a notification is planned; CONNECTING: none.
+static struct step step_after_plan(struct delivery *d, mono_ns now)
+{
+    mono_ns until = peer_claim_end(d); // one may have come between two slices of muting
+    if (until)
+        return (struct step){AWAIT_PEER_CLAIM, until};
+    if (!has_peer_state(d, now)) {
+        // An upstream peer knows no claims: our entry must be logged before its own wait ends.
+        bool is_urgent = pipeline_stale_send_window(d->opt.pipeline) > 0;
+        return (struct step){AWAIT_PEER_STATE,
+                             is_urgent ? now + cluster_of(d)->peer_timeout / 4 : MONO_NEVER};
+    }
+    if (!has_durable_intent(d))
+        return (struct step){AWAIT_INTENT, now + INTENT_WAIT_MAX};
+    if (!has_slot(d))
+        return step_into_queue(d, (struct step){AWAIT_SLOT, MONO_NEVER}, now);
+    dur_ns wait = claim_take(&d->claim);
+    return (struct step){wait ? AWAIT_OWN_CLAIM : CONNECTING, now + wait};
+}
+
+bool delivery_is_overtaken(struct delivery *d)
+{
+    return has_paused_since(d, d->attempt.started_at) || !is_still_due(d) ||
+           claim_is_beaten(&d->claim, claim_wait_of(d));
+}
+
+static void take_step(struct delivery *d, struct step step)
+{
+    delivery_enter(d, step.state, step.until);
+    delivery_report_wait(d);
+}
+
+// ---- events ------------------------------------------------------------------------------------
+
+static void succeed(struct delivery *d)
+{
+    outages_settled(d->opt.pipeline->opt.outages, d->opt.integration, d->opt.group->group_key);
+    delivery_end(d, NULL);
+}
+
+static void mute_and_plan(struct delivery *d, mono_ns now)
+{
+    struct delivery_attempt *a = &d->attempt;
+    struct notify_group *group = d->opt.group;
+    if (!a->alerts.items) {
+        group->collect(group, env_now(delivery_env(d)), &a->alerts);
+        d->memory.alert_count = a->alerts.total;
+        a->route_labels = group->route_labels ? group->route_labels(group, &a->alerts) : NULL;
+    }
+    // A time interval that began after the flush does not stop the flush's firing notification.
+    time_ns muted_at = is_firing_due(d) ? d->opt.tick : env_now(delivery_env(d));
+    if (!mute_alerts(d->opt.pipeline, group, muted_at, &a->alerts, &a->muting, NULL)) {
+        delivery_enter(d, MUTING, now);
+        return;
+    }
+    struct plan_input in = delivery_plan_input(&d->opt);
+    in.omits_backlog = d->retries.omits_backlog;
+    a->plan = plan_make(&in, &a->alerts);
+    if (a->plan.reason == NOTIFY_NONE) {
+        delivery_report_nothing_due(&d->opt, &a->plan, &a->alerts);
+        ledger_log_amendment(in.record, group);
+        succeed(d);
+        return;
+    }
+    struct step step = step_after_plan(d, now);
+    if (step.state == CONNECTING)
+        delivery_attempt_start(d);
+    else
+        take_step(d, step);
+}
+
+// A delivery that only waited for another one, or for a Retry-After, has not failed.
+static void expire(struct delivery *d)
+{
+    if (!d->retries.error && (d->state == AWAIT_EARLIER || d->state == AWAIT_RETRY))
+        delivery_end(d, NULL);
+    else
+        delivery_fail(d, "");
+}
+
+static void on_wait_over(struct delivery *d, mono_ns now)
+{
+    list_remove(&d->waiter.node);
+    list_remove(&d->claim.waiter.node);
+    if (is_queued(d->state))
+        discount_time_in_queue(d, now);
+    if (!is_still_due(d)) {
+        succeed(d);
+    } else if (now >= d->opt.deadline) {
+        expire(d);
+    } else {
+        struct step step = step_before_plan(d, now);
+        if (step.state == MUTING)
+            mute_and_plan(d, now);
+        else
+            take_step(d, step);
+    }
+}
+
+static void on_timer(void *owner)
+{
+    struct delivery *d = owner;
+    mono_ns now = env_mono(delivery_env(d));
+    if (is_waiting(d->state))
+        on_wait_over(d, now);
+    else if (d->state == MUTING)
+        mute_and_plan(d, now);
+    else
+        delivery_attempt_on_timer(d);
+}
+
+// The peer gets through, so its next request is waited for as long as its first one.
+static void await_next_request(struct delivery *d)
+{
+    mono_ns now = env_mono(delivery_env(d));
+    if (d->position.peer_requests++ >= PEER_REQUESTS_MAX)
+        return;
+    d->retries.next_at = now;
+    d->opt.deadline = MAX(d->opt.deadline, pipeline_deadline(d->opt.pipeline, d->opt.group));
+    delivery_wake(d);
+}
+
+// Beside an upstream peer a delivery keeps its position, to correct that peer's outdated entry.
+void delivery_record_changed(struct ledger_record *r)
+{
+    list_each (node, &r->deliveries) {
+        struct delivery *d = list_item(node, struct delivery, in_record);
+        bool keeps_position =
+            d->state == AWAIT_POSITION && pipeline_stale_send_window(d->opt.pipeline) > 0;
+        if (is_waiting(d->state) && !keeps_position && !is_due(d))
+            delivery_wake(d);
+        else if (d->state == AWAIT_PEER_CLAIM)
+            await_next_request(d);
+    }
+}
+
+// Each peer that is still ahead gets a whole peer timeout from now on.
+static void change_position(struct delivery *d, uint32_t position)
+{
+    struct delivery_position *p = &d->position;
+    mono_ns now = env_mono(delivery_env(d)), before = p->ready_at;
+    if (!is_waiting(d->state) || d->state == AWAIT_CLUSTER || d->retries.count > 0 ||
+        p->position == position)
+        return;
+    dur_ns wait = pipeline_position_wait(d->opt.pipeline, position);
+    p->position = position;
+    p->ready_at = MIN(p->latest_at, add_saturated(now, wait));
+    if (before <= now && p->ready_at <= now)
+        return;
+    p->asked_at = 0;
+    list_remove(&d->waiter.node);
+    stop_being_sender(d);
+    delivery_enter(d, AWAIT_POSITION, p->ready_at);
+}
+
+void delivery_peers_changed(struct pipeline *p)
+{
+    uint32_t position = pipeline_position(p);
+    list_each (node, &p->deliveries)
+        change_position(list_item(node, struct delivery, in_pipeline), position);
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+// Will a delivery of this group still be trying at the next flush?
+static bool is_under_way(const struct delivery_options *opt)
+{
+    mono_ns next_flush =
+        add_saturated(env_mono(opt->pipeline->opt.env), opt->group->group_interval);
+    list_each (node, &opt->record->deliveries) {
+        const struct delivery *d = list_item(node, struct delivery, in_record);
+        if (d->opt.group == opt->group && (is_queued(d->state) || d->opt.deadline > next_flush) &&
+            is_due(d))
+            return true;
+    }
+    return false;
+}
+
+// An upstream peer sends what it read before its wait, which may be older than the last entry.
+static bool may_be_contradicted(const struct delivery_options *opt)
+{
+    dur_ns window = pipeline_stale_send_window(opt->pipeline);
+    return window > 0 && sub_saturated(opt->tick, opt->record->last.sent_at) < window;
+}
+
+// The route, and the name of the alert that a shortened notification would keep.
+static uint64_t flow_key(const struct delivery_options *opt, const struct notify_alerts *alerts)
+{
+    const struct notify_alert *first = alerts->items;
+    for (size_t i = 1; i < alerts->total && first->role != ROLE_NEW_FIRING; i++)
+        first = alerts->items[i].role < first->role ? &alerts->items[i] : first;
+    str name = alerts->total ? labels_value(first->labels, S("alertname"), NULL) : S("");
+    return hash_seeded(hash_seeded(opt->record->ledger->seed, opt->group->route_id), name);
+}
+
+static struct delivery *delivery_new(const struct delivery_options *opt,
+                                     const struct notify_alerts *alerts)
+{
+    struct delivery *d = mem_new(struct delivery);
+    d->opt = *opt;
+    d->slot = (struct slot){.owner = d, .flow_key = flow_key(opt, alerts)};
+    d->memory.alert_count = alerts->total;
+    d->waiter = (struct waiter){.on_done = delivery_wake, .owner = d};
+    d->claim = (struct claim){.all = opt->pipeline->opt.claims,
+                              .key = notify_log_key_id(&opt->record->key),
+                              .waiter = d->waiter};
+    timer_init(&d->timer, on_timer, d);
+    list_append(&opt->pipeline->deliveries, &d->in_pipeline);
+    list_append(&opt->record->deliveries, &d->in_record);
+    opt->record->refs++;
+    return d;
+}
+
+struct delivery *delivery_start(const struct delivery_options *opt, struct notify_alerts *alerts)
+{
+    const struct plan_input in = delivery_plan_input(opt);
+    struct plan plan = plan_make(&in, alerts);
+    delivery_report_plan(opt, &plan, alerts);
+    // Peers would take an incident under a former key for closed, and notify under the new one too.
+    if (plan.reason == NOTIFY_NONE || str_eq(opt->record->key.group_key, opt->group->group_key))
+        ledger_log_amendment(opt->record, opt->group);
+    if (plan.reason == NOTIFY_NONE ? !may_be_contradicted(opt)
+                                   : !plan.has_changed && is_under_way(opt))
+        return NULL;
+    struct delivery *d = delivery_new(opt, alerts);
+    if (pipeline_stale_send_window(opt->pipeline) > 0)
+        delivery_set_scope(d, alerts, FIRING_ROLES, NEW_RESOLVED_ROLES | ROLE_BIT(ROLE_OMITTED));
+    else
+        delivery_set_scope(d, alerts, NEW_FIRING_ROLES, NEW_RESOLVED_ROLES);
+    d->scope.is_repeat = plan_is_repeat_due(&in);
+    take_step(d, step_before_plan(d, env_mono(delivery_env(d))));
+    return d;
+}
+
+void delivery_move_record(struct ledger_record *to, struct ledger_record *from)
+{
+    if (!invariant(!to->sender || !from->sender))
+        return;
+    for (struct list *node; (node = list_take_first(&from->deliveries)) != NULL;) {
+        list_item(node, struct delivery, in_record)->opt.record = to;
+        list_append(&to->deliveries, node);
+        to->refs++;
+        from->refs--;
+    }
+    if (from->sender) {
+        to->sender = take(&from->sender);
+        to->has_intent = from->has_intent;
+        from->has_intent = false;
+    }
+    ledger_move(to, from);
+}
+
+void delivery_cancel(struct delivery *d)
+{
+    if (!d)
+        return;
+    delivery_attempt_cancel(d);
+    clear_attempt(d);
+    slot_release(&d->opt.pipeline->slots, &d->slot);
+    stop_being_sender(d);
+    env_timer_cancel(delivery_env(d), &d->timer);
+    list_remove(&d->waiter.node);
+    list_remove(&d->in_pipeline);
+    list_remove(&d->in_record);
+    d->opt.record->refs--;
+    span_end(d->report.step);
+    span_end(d->report.retries);
+    mem_free(d->scope.firing);
+    mem_free(d->retries.error);
+    mem_free(d);
+}
+
+void delivery_end(struct delivery *d, const struct err *err)
+{
+    struct delivery_options opt = d->opt;
+    delivery_cancel(d);
+    opt.on_done(opt.owner, err);
+}
+
+void delivery_fail(struct delivery *d, const char *how)
+{
+    const struct integration *in = d->opt.integration;
+    str why = d->retries.error ? str_c(d->retries.error) : S("context deadline exceeded");
+    struct err err = ERR_INIT;
+    err_set(&err, ERR_INVALID, "%.*s/%.*s[%u]: notify retry canceled %safter %u attempts: %.*s",
+            STR(in->receiver), STR(in->ops->name), in->idx, how, d->retries.count, STR(why));
+    span_fail(d->report.retries, why);
+    delivery_report_failure(d);
+    delivery_end(d, &err);
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// delivery.h: one integration's part of a flush: from "a notification is due" until the ledger owes
+// nothing that this flush saw, or the flush's deadline has passed.
+//
+// A delivery only tries. What is owed stays in the ledger, so the next flush, configuration or
+// process continues where a delivery gave up.
+#pragma once
+#include "notify/delivery/pipeline.h"
+#include "notify/ledger/plan.h"
+
+// How long a receiver has to respond, also past the deadline of the flush: a request that is cut
+// off has to be sent again. Proxies in front of a slower service usually respond after a minute.
+#define DELIVERY_RESPONSE_TIME DUR_SECONDS(60)
+
+// The memory that one group needs per integration, measured with group keys of 100 bytes.
+#define DELIVERY_WAITING_BYTES 1300 // while a notification waits: the flush and its delivery
+#define DELIVERY_RECORD_BYTES  1650 // afterwards: the ledger record, log entry and decisions
+// For each alert in the list of a flush, with its references, key and log entry.
+#define DELIVERY_ALERT_BYTES (sizeof(struct notify_alert) + 32)
+
+struct delivery;
+
+struct delivery_options {
+    struct pipeline *pipeline;
+    struct notify_group *group;
+    const struct integration *integration;
+    struct ledger_record *record;
+    time_ns tick;
+    mono_ns deadline;
+    const struct span *span; // of the flush, which outlives the delivery
+    flush_done_fn *on_done;  // never called inside delivery_start
+    void *owner;
+};
+
+// Records the flush's alerts, after muting, in the ledger; the list is not kept. NULL: no
+// notification is due, or an earlier delivery is seeing to it; on_done is not called.
+struct delivery *delivery_start(const struct delivery_options *opt, struct notify_alerts *alerts);
+void delivery_cancel(struct delivery *d); // on_done is not called; NULL is fine
+
+// Ends the delivery after the request under way. False: there is none; the caller cancels.
+bool delivery_drain(struct delivery *d);
+
+void delivery_wake(void *delivery); // what it waits for may have come
+
+// ledger_move, together with the deliveries under way. At most one of the records has a sender.
+void delivery_move_record(struct ledger_record *to, struct ledger_record *from);
+// A peer's log entry has changed the record: deliveries with nothing left to send end.
+void delivery_record_changed(struct ledger_record *r);
+// Peers joined or left. A wait for the position becomes shorter, never longer than at its start.
+void delivery_peers_changed(struct pipeline *p);

@@ -1,0 +1,318 @@
+// SPDX-License-Identifier: Apache-2.0
+// A delivery's attempts: the request, its outcome and the log entry.
+#include "base/core/alloc.h"
+#include "base/core/invariant.h"
+#include "notify/delivery/backoff.h"
+#include "notify/delivery/delivery_internal.h"
+#include "notify/ledger/ledger_log.h"
+#include "notify/ledger/ledger_wire.h"
+
+#define PARTS_MAX 32 // notifications of one delivery; the next flush sends the rest
+
+static void try_again(struct delivery *d, mono_ns at)
+{
+    d->retries.next_at = at;
+    d->retries.intent_waits = 0;
+    if (d->is_draining)
+        delivery_end(d, NULL);
+    else
+        delivery_enter(d, AWAIT_RETRY, at);
+}
+
+// ---- success -----------------------------------------------------------------------------------
+
+// The resolutions of a backlog, and deferred news, follow at once.
+static void on_logged(void *owner, const struct err *err)
+{
+    struct delivery *d = owner;
+    const struct integration *in = d->opt.integration;
+    mono_ns now = env_mono(delivery_env(d));
+    d->write = NULL;
+    span_end(take(&d->report.step));
+    if (d->scope.resolved_count > 0 && ++d->retries.parts < PARTS_MAX) {
+        mem_free(d->retries.error);
+        d->retries = (struct delivery_retries){.alerts_max = d->retries.alerts_max,
+                                               .parts = d->retries.parts};
+        d->memory.alerts_max += d->memory.alerts_max / 4; // the shortage may be over
+        d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
+        try_again(d, now);
+    } else if (err->code == ERR_NONE) {
+        delivery_end(d, NULL);
+    } else {
+        struct err wrapped = *err;
+        err_wrap(&wrapped, "%.*s/%.*s[%u]: the notification was delivered but could not be logged",
+                 STR(in->receiver), STR(in->ops->name), in->idx);
+        delivery_end(d, &wrapped);
+    }
+}
+
+static void on_delivered(struct delivery *d, const struct notify_result *result)
+{
+    const struct plan_input in = delivery_plan_input(&d->opt);
+    delivery_egress(d)->is_stalled = false;
+    claim_delivered(&d->claim);
+    plan_delivered(&in, &d->attempt.plan, &d->attempt.alerts, result);
+    ledger_intent_end(in.record);
+    delivery_set_scope(d, &d->attempt.alerts, 0,
+                       ROLE_BIT(ROLE_LATE_FIRING) | ROLE_BIT(ROLE_DEFERRED));
+    d->write = ledger_log_notification(in.record, in.group, on_logged, d);
+    delivery_enter(d, LOGGING, MONO_NEVER);
+    delivery_record_changed(in.record);
+}
+
+// ---- failure -----------------------------------------------------------------------------------
+
+static void record_unanswered(struct delivery *d)
+{
+    const struct plan_input in = delivery_plan_input(&d->opt);
+    plan_unanswered(&in, &d->attempt.plan, &d->attempt.alerts);
+}
+
+// A backlog that the destination rejects must not hold back current alerts, so retries take turns
+// with and without it. False: the next attempt is no smaller than this one.
+static bool shrink(struct delivery *d, const struct notify_result *result)
+{
+    const struct plan_input in = delivery_plan_input(&d->opt);
+    bool can_omit = result->is_rejected && plan_can_omit_backlog(&in, &d->attempt.plan);
+    if (!can_omit && result->is_too_large) {
+        d->retries.alerts_max = d->attempt.alert_count / 2;
+        return d->retries.alerts_max > 0;
+    }
+    d->retries.omits_backlog = can_omit;
+    return can_omit;
+}
+
+static void on_failed(struct delivery *d, const struct notify_result *result)
+{
+    struct env *env = delivery_env(d);
+    struct delivery_retries *retries = &d->retries;
+    mono_ns now = env_mono(env);
+    mem_free(retries->error);
+    retries->error = mem_dup(err_str(&result->err));
+    retries->failure = result->failure;
+    if (result->is_unanswered)
+        record_unanswered(d);
+    if (shrink(d, result) && (result->is_too_large || !result->may_retry)) {
+        d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
+        try_again(d, now);
+        return;
+    }
+    if (!result->may_retry) {
+        delivery_fail(d, "due to unrecoverable error ");
+        return;
+    }
+    d->opt.record->retry_at = add_saturated(now, result->retry_after);
+    if (d->is_draining || now >= d->opt.deadline) {
+        delivery_fail(d, "");
+        return;
+    }
+    dur_ns pause = retry_pause(env, retries->count - 1, now - d->attempt.started_at);
+    try_again(d, claim_failed(&d->claim, add_saturated(now, MAX(pause, result->retry_after))));
+}
+
+// The integration could not make the message. Nothing was sent, so this is no failed attempt.
+static bool halve_unsent(struct delivery *d, const struct notify_result *result)
+{
+    size_t count = d->attempt.alert_count;
+    if (d->state != CONNECTING || !result->is_too_large || count < 2)
+        return false;
+    d->memory.alerts_max = count / 2;
+    d->opt.deadline = MAX(d->opt.deadline, env_mono(delivery_env(d)) + FLUSH_TIME_MIN);
+    delivery_report_shortened(d, count, count / 2, err_str(&result->err));
+    return true;
+}
+
+static void on_result(void *owner, const struct notify_result *result)
+{
+    struct delivery *d = owner;
+    mono_ns now = env_mono(delivery_env(d));
+    assert(d->state == CONNECTING || d->state == WITHDRAWN || d->state == SENDING);
+    d->attempt.request = NULL;
+    if (d->state == WITHDRAWN || halve_unsent(d, result)) {
+        span_end(take(&d->report.step));
+        try_again(d, now);
+        return;
+    }
+    d->retries.count++;
+    if (d->state == SENDING && !result->is_unanswered)
+        delivery_egress(d)->responded_at = now;
+    delivery_report_result(d, result);
+    if (result->is_delivered)
+        on_delivered(d, result);
+    else
+        on_failed(d, result);
+}
+
+// ---- requests that hang ------------------------------------------------------------------------
+
+// When the peers stop waiting for this request. A peer that has not connected hands over after one
+// peer timeout, which runs beside the next peer's position wait; but a request keeps its claim
+// while others to the destination do connect. A stalled peer claims only so that two do not start
+// at once.
+static mono_ns hand_over_at(const struct delivery *d, enum delivery_state state)
+{
+    if (d->claim.state == CLAIM_RELEASED)
+        return MONO_NEVER;
+    const struct egress *egress = delivery_egress(d);
+    if (egress->is_stalled)
+        return d->claim.since + CLAIM_LEASE;
+    if (state == SENDING)
+        return d->attempt.started_at + CLAIM_PATIENCE;
+    dur_ns peer_timeout = MAX(d->opt.pipeline->opt.cluster.peer_timeout, CLAIM_RENEWAL);
+    return add_saturated(MAX(d->claim.since, egress->connected_at), peer_timeout);
+}
+
+static void await_response(struct delivery *d, enum delivery_state state)
+{
+    delivery_enter(d, state, MIN(hand_over_at(d, state), d->attempt.respond_by));
+}
+
+static void stall(struct delivery *d)
+{
+    struct egress *egress = delivery_egress(d);
+    if (egress->is_stalled)
+        return;
+    egress->is_stalled = true;
+    list_each (node, &d->opt.pipeline->deliveries) {
+        struct delivery *other = list_item(node, struct delivery, in_pipeline);
+        if (other->attempt.request && other->opt.integration->destination == egress->destination)
+            await_response(other, other->state);
+    }
+}
+
+static void cut_off(struct delivery *d)
+{
+    struct notify_result result = {.may_retry = true,
+                                   .is_unanswered = d->state == SENDING,
+                                   .failure = FAILURE_DEADLINE,
+                                   .err = ERR_INIT};
+    // An earlier error says more than that the time is up.
+    err_set(&result.err, ERR_TIMEOUT, "%s",
+            d->retries.error ? d->retries.error : "context deadline exceeded");
+    if (d->retries.error)
+        result.failure = d->retries.failure;
+    d->opt.integration->ops->cancel(d->attempt.request);
+    on_result(d, &result);
+}
+
+void delivery_attempt_on_timer(struct delivery *d)
+{
+    mono_ns now = env_mono(delivery_env(d));
+    if (!invariant(d->attempt.request != NULL)) {
+        try_again(d, now);
+        return;
+    }
+    if (now >= hand_over_at(d, d->state)) {
+        claim_end(&d->claim);
+        if (d->state == SENDING && delivery_egress(d)->responded_at <= d->attempt.started_at)
+            stall(d);
+    }
+    if (now >= d->attempt.respond_by)
+        cut_off(d);
+    else
+        await_response(d, d->state);
+}
+
+// ---- sending -----------------------------------------------------------------------------------
+
+// Getting a connection takes time, during which a peer may have sent the notification.
+static bool on_connected(void *owner)
+{
+    struct delivery *d = owner;
+    if (d->state != CONNECTING)
+        return d->state == SENDING;
+    if (delivery_is_overtaken(d)) {
+        await_response(d, WITHDRAWN);
+        return false;
+    }
+    claim_resume(&d->claim);
+    delivery_memory_reserve(d, 0); // the template data is made by now, or in this call
+    delivery_egress(d)->connected_at = env_mono(delivery_env(d));
+    d->attempt.plan.sent_at = env_now(delivery_env(d));
+    d->position.pauses = 0;
+    await_response(d, SENDING);
+    return true;
+}
+
+static mono_ns response_deadline(const struct delivery *d)
+{
+    return add_saturated(d->attempt.started_at + DELIVERY_RESPONSE_TIME,
+                         d->opt.integration->timeout);
+}
+
+// After an edit of the route, the destination still knows an open incident by its old key.
+static struct notify_group *group_as_known(struct delivery *d)
+{
+    struct notify_group *known = arena_new(&d->attempt.mem, struct notify_group);
+    *known = *d->opt.group;
+    known->group_key = d->opt.record->key.group_key;
+    return known;
+}
+
+static void shorten(struct delivery *d, struct notify_message *message)
+{
+    notify_message_shorten(message, d->retries.alerts_max);
+    notify_message_shorten(message, d->memory.alerts_max);
+    size_t affordable = delivery_memory_alerts_max(d, message);
+    if (affordable < message->alert_count)
+        delivery_report_shortened(d, message->alert_count, affordable, S("the memory budget"));
+    notify_message_shorten(message, affordable);
+    plan_defer_truncated(&d->attempt.alerts, message);
+}
+
+void delivery_attempt_start(struct delivery *d)
+{
+    struct delivery_attempt *a = &d->attempt;
+    const struct integration *in = d->opt.integration;
+    assert(!a->request);
+    a->started_at = env_mono(delivery_env(d));
+    a->respond_by = MAX(response_deadline(d), d->opt.deadline);
+    struct notify_message message = {
+        .group = group_as_known(d),
+        .alerts = a->alerts.items,
+        .alert_count = plan_arrange(&a->alerts),
+        .reason = a->plan.reason,
+        .route_labels = a->route_labels,
+        .deadline = a->respond_by,
+        .mem = &a->mem,
+        .is_wanted = on_connected,
+        .wanted_owner = d,
+    };
+    if (!invariant(message.reason != NOTIFY_NONE && message.alert_count > 0)) {
+        delivery_end(d, NULL); // the next flush plans again
+        return;
+    }
+    message.key = a->key =
+        plan_idempotency_key(d->opt.record, message.alerts, message.alert_count, &a->mem);
+    if (message.reason != NOTIFY_FIRST)
+        message.memo_count = ledger_memos(d->opt.record, &a->mem, &message.memos);
+    shorten(d, &message);
+    a->alert_count = message.alert_count;
+    delivery_report_attempt(d);
+    message.span = d->report.step;
+    await_response(d, CONNECTING);
+    a->request = in->ops->start(in, &message, on_result, d);
+}
+
+void delivery_attempt_cancel(struct delivery *d)
+{
+    if (d->attempt.request && d->state == SENDING)
+        record_unanswered(d);
+    if (d->attempt.request)
+        d->opt.integration->ops->cancel(take(&d->attempt.request));
+    if (d->write)
+        d->opt.record->ledger->opt.log.forget(take(&d->write));
+}
+
+// The next configuration waits for this response, so the request gets no more time than it needs.
+bool delivery_drain(struct delivery *d)
+{
+    if (d->state < CONNECTING)
+        return false;
+    d->is_draining = true;
+    if (d->attempt.request) {
+        d->attempt.respond_by = response_deadline(d);
+        await_response(d, d->state);
+    }
+    return true;
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+// delivery_internal.h: the state machine of a delivery. delivery.c has the waits before a request,
+// delivery_memory.c asks the memory budget, delivery_attempt.c has the request, delivery_report.c
+// metrics, spans, log lines and decisions.
+//
+// The states are in the order in which a delivery passes them; it skips a wait that it does not
+// need. After every wait and every failed attempt it starts from the top, with the group's current
+// alerts, so no notification is made from an outdated list. A waiting delivery holds no alerts and
+// nothing that is rendered.
+#pragma once
+#include "notify/delivery/delivery.h"
+#include "notify/delivery/mute.h"
+#include "notify/delivery/pipeline_internal.h"
+
+enum delivery_state {
+    AWAIT_CLUSTER,  // to settle after the start
+    AWAIT_POSITION, // peers with a lower position go first
+    AWAIT_EARLIER,  // another delivery of this process is the record's sender
+
+    // From here on the delivery is the record's sender.
+    AWAIT_RETRY,      // the backoff, or the destination's Retry-After
+    AWAIT_PEER_CLAIM, // a peer is sending
+    AWAIT_MEMORY,     // other large notifications have to end first
+    MUTING,           // the current alerts, in slices; then the plan is made
+    AWAIT_PEER_STATE, // the peers ahead are asked for their notification log
+    AWAIT_INTENT,     // the record is written to the disk
+    AWAIT_SLOT,       // the integration has enough requests under way
+    AWAIT_OWN_CLAIM,  // peers may object to our claim
+
+    // From here on the deadline does not end the delivery.
+    CONNECTING, // the attempt has written nothing yet
+    WITHDRAWN,  // it was stopped before its first byte, and is about to fail
+    SENDING,    // the request may have arrived
+    LOGGING,    // the destination has accepted it; the log entry is written to the disk
+};
+
+// The alerts that the delivery is about. Later changes go along, but do not keep it running.
+struct delivery_scope {
+    uint64_t *firing, *resolved; // hashes, in one heap block
+    size_t firing_count, resolved_count;
+    bool is_repeat;
+};
+
+struct delivery_position {
+    uint32_t position;
+    mono_ns ready_at, latest_at; // `latest_at` is `ready_at` by the position at the start
+    mono_ns asked_at;            // when the peers ahead were asked for their log; 0: not yet
+    uint32_t pauses;             // of this process, after which they were asked again
+    uint32_t peer_requests; // that peers have completed while the delivery waited for their claims
+};
+
+struct delivery_attempt { // zeroed between two attempts
+    struct notify_alerts alerts;
+    struct mute_progress muting;
+    struct labels *route_labels; // NULL: none
+    struct plan plan;
+    struct arena mem;
+    struct notify_attempt *request;
+    str key;            // notify_message.key
+    size_t alert_count; // of the request
+    mono_ns started_at, respond_by;
+};
+
+struct delivery_retries {
+    uint32_t count;        // attempts that have ended
+    uint32_t intent_waits; // since the last of them
+    mono_ns next_at;
+    size_t alerts_max;  // after a response "too large"; 0: no limit
+    uint32_t parts;     // notifications that were delivered
+    bool omits_backlog; // the next attempt does: the last one had a backlog and was rejected
+    enum notify_failure failure;
+    char *error; // of the last attempt; heap. NULL: none has failed
+};
+
+struct delivery_memory {
+    size_t alert_count;   // of the group, when it was last collected
+    size_t alerts_max;    // since a message could not be rendered with more; 0: no limit
+    uint64_t reserved;    // in the budget, for template data that is yet to be made
+    mono_ns shortens_at;  // from then on a part of the memory will do; 0: it has not waited
+    struct list in_large; // pipeline.large
+};
+
+struct delivery_report {
+    bool is_counted;      // in notifications_total
+    struct span *retries; // over all attempts
+    struct span *step;    // of the attempt or the logging under way
+};
+
+struct delivery {
+    struct delivery_options opt;
+    struct list in_pipeline, in_record;
+    enum delivery_state state;
+    struct timer timer;
+    struct waiter waiter; // for the cluster, the peers' state or the disk
+    bool is_draining;     // no further attempt follows
+
+    struct delivery_scope scope;
+    struct delivery_position position;
+    struct claim claim;
+    struct slot slot;
+    mono_ns queued_at; // AWAIT_SLOT, AWAIT_MEMORY: the wait is accounted for up to this time
+    struct delivery_memory memory;
+    struct delivery_attempt attempt;
+    struct delivery_retries retries;
+    struct notify_log_write *write;
+    struct delivery_report report;
+};
+
+static inline struct env *delivery_env(const struct delivery *d)
+{
+    return d->opt.pipeline->opt.env;
+}
+
+static inline struct plan_input delivery_plan_input(const struct delivery_options *opt)
+{
+    return (struct plan_input){.record = opt->record,
+                               .group = opt->group,
+                               .integration = opt->integration,
+                               .tick = opt->tick};
+}
+
+static inline struct egress *delivery_egress(const struct delivery *d)
+{
+    return egress_of(d->opt.pipeline->opt.egress, d->opt.integration->destination);
+}
+
+// ---- delivery.c --------------------------------------------------------------------------------
+
+// The only function that assigns the state and arms the timer.
+void delivery_enter(struct delivery *d, enum delivery_state state, mono_ns until);
+void delivery_end(struct delivery *d, const struct err *err); // NULL: nothing failed
+void delivery_fail(struct delivery *d, const char *how);      // with retries.error
+
+#define ROLE_BIT(role) (1U << (role))
+void delivery_set_scope(struct delivery *d, const struct notify_alerts *alerts,
+                        unsigned firing_roles, unsigned resolved_roles);
+// Asked before the first byte: has a peer sent the notification, or may it have?
+bool delivery_is_overtaken(struct delivery *d);
+
+// ---- delivery_memory.c -------------------------------------------------------------------------
+
+// Before the alerts are collected: when to ask again; 0: they may be collected now.
+mono_ns delivery_memory_wait(struct delivery *d, mono_ns now);
+// How many of the message's alerts the budget has room for; at least one. Reserves that room.
+size_t delivery_memory_alerts_max(struct delivery *d, const struct notify_message *message);
+void delivery_memory_reserve(struct delivery *d, size_t bytes); // in place of what it had reserved
+void delivery_memory_release(struct delivery *d);               // the alerts are released
+
+// ---- delivery_attempt.c ------------------------------------------------------------------------
+
+void delivery_attempt_start(struct delivery *d); // the plan is made
+void delivery_attempt_on_timer(struct delivery *d);
+void delivery_attempt_cancel(struct delivery *d);
+
+// ---- delivery_report.c -------------------------------------------------------------------------
+
+void delivery_report_plan(const struct delivery_options *opt, const struct plan *plan,
+                          const struct notify_alerts *alerts); // of the flush
+void delivery_report_nothing_due(const struct delivery_options *opt, const struct plan *plan,
+                                 const struct notify_alerts *alerts);
+void delivery_report_wait(const struct delivery *d);
+void delivery_report_shortened(const struct delivery *d, size_t alert_count, size_t kept, str why);
+void delivery_report_attempt(struct delivery *d);
+void delivery_report_result(struct delivery *d, const struct notify_result *result);
+void delivery_report_failure(struct delivery *d);

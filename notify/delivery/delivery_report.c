@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a delivery shows of itself: metrics, spans, log lines, decisions and receiver outages.
+#include "base/core/hash.h"
+#include "notify/delivery/delivery_internal.h"
+
+// Looked up each time: a reload may make new ones.
+static struct notify_counters *counters_of(const struct delivery_options *opt)
+{
+    const struct pipeline_options *p = &opt->pipeline->opt;
+    return p->counters(p->counters_owner, opt->integration);
+}
+
+static void record_decision(const struct delivery_options *opt, struct decision what,
+                            const struct err *why)
+{
+    struct notify_log_key key = notify_log_key_of(opt->group, opt->integration);
+    what.since = opt->tick;
+    decisions_record(opt->pipeline->opt.decisions, &key, opt->group->group_labels, &what, why);
+}
+
+// ---- before a request --------------------------------------------------------------------------
+
+void delivery_report_plan(const struct delivery_options *opt, const struct plan *plan,
+                          const struct notify_alerts *alerts)
+{
+    const struct span *parent = alerts->count > 0 ? opt->span : NULL;
+    struct span *s = pipeline_span(parent, "notify.DedupStage.Exec", alerts->count);
+    span_set_text(s, "alerting.group.key", opt->group->group_key);
+    span_set_text(s, "alerting.notify.reason", notify_reason_str(plan->reason));
+    span_end(s);
+    if (plan->reason != NOTIFY_NONE)
+        return;
+    delivery_report_nothing_due(opt, plan, alerts);
+    outages_settled(opt->pipeline->opt.outages, opt->integration, opt->group->group_key);
+}
+
+void delivery_report_nothing_due(const struct delivery_options *opt, const struct plan *plan,
+                                 const struct notify_alerts *alerts)
+{
+    const struct ledger_record *r = opt->record;
+    struct decision what = {.kind = DECISION_NOTHING_NEW,
+                            .told_at = r->last.sent_at ? r->last.sent_at : TIME_UNSET,
+                            .acknowledged = plan->acknowledged_count};
+    memcpy(what.muted, alerts->muted_by, sizeof(what.muted));
+    if (alerts->count == 0 && alerts->muted_count > 0) {
+        what.kind = DECISION_MUTED;
+    } else if (r->is_log_stale && plan->counts[ROLE_UNWANTED] > 0 && plan_firing_count(plan) == 0) {
+        what.kind = DECISION_END_UNWANTED;
+        what.reason = NOTIFY_ALL_RESOLVED;
+        counters_of(opt)->notifications++; // upstream counts it, although nothing is sent
+    }
+    record_decision(opt, what, NULL);
+}
+
+void delivery_report_wait(const struct delivery *d)
+{
+    struct decision what = {0};
+    if (d->state == AWAIT_CLUSTER)
+        what.kind = DECISION_WAITS_FOR_CLUSTER;
+    else if (d->state == AWAIT_POSITION && d->position.position > 0)
+        what = (struct decision){.kind = DECISION_WAITS_FOR_TURN, .turn = d->position.position};
+    else if (d->state == AWAIT_EARLIER && d->opt.record->sender->state >= CONNECTING)
+        what.kind = DECISION_WAITS_FOR_ANSWER;
+    else if (d->state == AWAIT_PEER_CLAIM)
+        what.kind = DECISION_WAITS_FOR_MEMBER;
+    else
+        return;
+    record_decision(&d->opt, what, NULL);
+}
+
+// ---- requests ----------------------------------------------------------------------------------
+
+void delivery_report_shortened(const struct delivery *d, size_t alert_count, size_t kept, str why)
+{
+    const struct integration *in = d->opt.integration;
+    log_warn(&delivery_env(d)->log, "Splitting a notification that is too large",
+             LOG_STR("receiver", in->receiver), LOG_STR("integration", in->ops->name),
+             LOG_STR("aggrGroup", d->opt.group->group_key), LOG_INT("numAlerts", alert_count),
+             LOG_INT("kept", kept), LOG_STR("reason", why));
+}
+
+void delivery_report_attempt(struct delivery *d)
+{
+    struct delivery_report *report = &d->report;
+    const struct integration *in = d->opt.integration;
+    size_t alert_count = d->attempt.alert_count;
+    if (!report->is_counted) {
+        report->is_counted = true;
+        counters_of(&d->opt)->notifications++;
+        report->retries = pipeline_span(d->opt.span, "notify.RetryStage.Exec", alert_count);
+        span_set_text(report->retries, "alerting.group.name", in->receiver);
+        span_set_text(report->retries, "alerting.integration.name", in->ops->name);
+    }
+    report->step = span_child(report->retries, SPAN_CLIENT, "notify.Integration.Notify");
+    span_set_text(report->step, "alerting.notify.integration.name", in->ops->name);
+    span_set_int(report->step, "alerting.alerts.count", alert_count);
+}
+
+static void log_result(const struct delivery *d, const struct notify_result *result, dur_ns took)
+{
+    const struct integration *in = d->opt.integration;
+    defer(buf_done) struct buf name = {0};
+    buf_printf(&name, "%.*s[%u]", STR(in->ops->name), in->idx);
+    struct log log = log_with(&delivery_env(d)->log, LOG_STR("receiver", in->receiver));
+    log = log_with(&log, LOG_STR("integration", buf_str(&name)));
+    log = log_with(&log, LOG_STR("aggrGroup", d->opt.group->group_key));
+    uint32_t attempts = d->retries.count;
+    if (result->is_delivered)
+        log_write(&log, attempts > 1 ? LOG_INFO : LOG_DEBUG, LOG_WHERE, S("Notify success"),
+                  LOG_ATTRS(LOG_INT("attempts", attempts), LOG_DUR("duration", took),
+                            LOG_INT("numAlerts", d->attempt.alert_count)));
+    else if (result->is_too_large)
+        log_warn(&log, "The receiver rejects the notification as too large",
+                 LOG_INT("numAlerts", d->attempt.alert_count));
+    else if (result->may_retry &&
+             !(d->retries.error && str_eq(err_str(&result->err), str_c(d->retries.error))))
+        log_warn(&log, "Notify attempt failed, will retry later", LOG_INT("attempts", attempts),
+                 LOG_ERR(&result->err));
+}
+
+static struct decision decision_of(const struct delivery *d, enum decision_kind kind)
+{
+    const struct plan *plan = &d->attempt.plan;
+    struct decision what = {.kind = kind,
+                            .reason = plan->reason,
+                            .firing = (uint32_t)plan_firing_count(plan),
+                            .resolved = (uint32_t)plan_resolved_count(plan),
+                            .attempts = d->retries.count,
+                            .since = d->opt.tick};
+    memcpy(what.muted, d->attempt.alerts.muted_by, sizeof(what.muted));
+    return what;
+}
+
+static void report_delivered(struct delivery *d)
+{
+    const struct delivery_options *opt = &d->opt;
+    const struct notify_alerts *alerts = &d->attempt.alerts;
+    struct decision what = decision_of(d, DECISION_TOLD);
+    outages_delivered(opt->pipeline->opt.outages, opt->integration, opt->group->group_key);
+    decisions_record_sent(
+        opt->pipeline->opt.decisions, &what,
+        &(struct decided_message){opt->group, opt->integration, alerts, what.reason});
+    span_end(d->report.retries);
+    struct span *s = pipeline_span(opt->span, "notify.SetNotifiesStage.Exec", alerts->count);
+    span_set_text(s, "alerting.group.key", opt->group->group_key);
+    span_set_int(s, "alerting.alerts.firing.count", what.firing);
+    span_set_int(s, "alerting.alerts.resolved.count", alerts->count - what.firing);
+    d->report = (struct delivery_report){.step = s};
+}
+
+static void report_outcome(const struct delivery *d, const struct notify_result *result)
+{
+    const struct pipeline_options *p = &d->opt.pipeline->opt;
+    const struct ledger_record *r = d->opt.record;
+    if (!p->on_attempt)
+        return;
+    p->on_attempt(p->owner, &(struct attempt_report){
+                                .group = d->opt.group,
+                                .integration = d->opt.integration,
+                                .alerts = &d->attempt.alerts,
+                                .reason = d->attempt.plan.reason,
+                                .key = d->attempt.key,
+                                .notification_id =
+                                    hash_mix(notify_log_key_id(&r->key), (uint64_t)r->last.version),
+                                .number = d->retries.count,
+                                .result = result,
+                            });
+}
+
+void delivery_report_result(struct delivery *d, const struct notify_result *result)
+{
+    struct notify_counters *c = counters_of(&d->opt);
+    dur_ns took = env_mono(delivery_env(d)) - d->attempt.started_at;
+    c->requests++;
+    c->requests_failed += !result->is_delivered;
+    if (c->on_latency)
+        c->on_latency(c->owner, dur_to_seconds(took));
+    span_set_bool(d->report.step, "alerting.notify.error.recoverable", result->may_retry);
+    span_fail(d->report.step, err_str(&result->err));
+    span_end(take(&d->report.step));
+    log_result(d, result, took);
+    report_outcome(d, result);
+    if (result->is_delivered) {
+        report_delivered(d);
+    } else if (!d->is_draining) { // else the next configuration reports its own attempt
+        outages_failed(d->opt.pipeline->opt.outages, d->opt.integration, d->opt.group->group_key,
+                       d->attempt.plan.made_at, &result->err);
+        record_decision(&d->opt, decision_of(d, DECISION_FAILED), &result->err);
+    }
+}
+
+void delivery_report_failure(struct delivery *d)
+{
+    if (d->report.is_counted)
+        counters_of(&d->opt)->failed[d->retries.error ? d->retries.failure : FAILURE_DEADLINE]++;
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+// pipeline.h: one flush of an aggregation group, from its timer to the logged notifications.
+//
+//   collect ─► mute ─► for each integration: record in the ledger ─► delivery, if one is due
+//
+// A flush records what it sees at once, whatever earlier flushes still wait for, so a slow or
+// failing destination delays no other one and loses no episode. Per group and destination one
+// request is under way at a time.
+//
+// Thread: core. Everything runs in callbacks of env; nothing blocks.
+#pragma once
+#include "notify/delivery/claims.h"
+#include "notify/delivery/decisions.h"
+#include "notify/delivery/egress.h"
+#include "notify/delivery/outages.h"
+#include "notify/ledger/ledger.h"
+
+// Counters per kind of integration (upstream: alertmanager_notifications_total and friends).
+struct notify_counters {
+    uint64_t notifications;
+    uint64_t failed[NOTIFY_FAILURE_COUNT];
+    uint64_t requests, requests_failed;
+    void (*on_latency)(void *owner, double seconds); // NULL: not wanted
+    void *owner;
+};
+
+// An attempt that has ended; borrowed for the call.
+struct attempt_report {
+    const struct notify_group *group;
+    const struct integration *integration;
+    const struct notify_alerts *alerts; // with their roles
+    enum notify_reason reason;
+    str key;                  // notify_message.key
+    uint64_t notification_id; // the same on all peers, until the destination accepts a notification
+    uint32_t number;          // among the attempts of this delivery, from 1
+    const struct notify_result *result;
+};
+
+struct pipeline_options {
+    struct env *env;
+    struct notify_muters muters;
+    struct notify_cluster cluster;
+    struct ledger *ledger; // of the whole process
+    struct map *egress;    // the same; see egress.h
+    // Where to count for this integration; never NULL.
+    struct notify_counters *(*counters)(void *owner, const struct integration *);
+    void *counters_owner;
+    uint64_t *suppressed;        // [NOTIFY_SUPPRESSION_COUNT]
+    struct outages *outages;     // hears what becomes of attempts; NULL: not wanted
+    struct decisions *decisions; // and what is decided; NULL: not wanted
+    struct claims *claims;       // of the whole process; NULL: there are no peers
+    // Begins the span of a flush; NULL: none is traced.
+    struct span *(*trace)(void *owner, const struct notify_group *);
+    void (*on_attempt)(void *owner, const struct attempt_report *); // may be NULL
+    void *owner;                                                    // of these two
+};
+
+struct pipeline;
+struct flush;
+
+struct pipeline *pipeline_new(const struct pipeline_options *opt);
+void pipeline_free(struct pipeline *p); // all flushes have ended or were cancelled
+
+// err is NULL, or has a line for each integration that failed:
+// "<receiver>/<integration>[0]: notify retry canceled after 3 attempts: …".
+typedef void flush_done_fn(void *owner, const struct err *err);
+
+// The group must outlive the flush. `tick` decides about repeats and time intervals. Waiting and
+// retrying end pipeline_flush_time after the position wait.
+struct flush *pipeline_flush_start(struct pipeline *p, struct notify_group *group, time_ns tick,
+                                   flush_done_fn *on_done, void *owner);
+bool pipeline_flush_is_muting(const struct flush *f); // the ledger does not have its alerts yet
+// Ends a flush at once, without on_done. A request that was written may still arrive.
+void pipeline_flush_cancel(struct flush *f);
+// Begins nothing new, but waits for the responses to requests under way, and logs them. False:
+// there are none; the caller cancels the flush.
+bool pipeline_flush_drain(struct flush *f);
+
+#define FLUSH_TIME_MIN DUR_SECONDS(10)
+dur_ns pipeline_flush_time(const struct notify_group *group); // group_interval, or that minimum
+
+size_t pipeline_queued_count(const struct pipeline *p); // deliveries that wait for a slot
+
+const struct notify_muters *pipeline_muters(const struct pipeline *p);
+
+// See notify_cluster; these also work without a cluster.
+bool pipeline_is_settled(const struct pipeline *p);
+bool pipeline_has_peers(const struct pipeline *p);
+dur_ns pipeline_stale_send_window(const struct pipeline *p);

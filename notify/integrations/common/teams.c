@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "notify/integrations/common/teams.h"
+
+#include "base/core/utf8.h"
+#include "notify/templates/fit.h"
+
+#define MESSAGE_BYTES_MAX 28000
+#define HEADING_RUNES_MAX 1024
+
+#define MARK "\n\n… (cut to fit)"
+
+struct teams_state {
+    struct teams_message message;
+    size_t bytes_max;
+};
+
+// ---- what fits ---------------------------------------------------------------------------------
+
+static size_t count_json_bytes(str text)
+{
+    defer(buf_done) struct buf out = {0};
+    buf_put_json_str(&out, JSON_ESCAPE_HTML, text);
+    return out.n - S("\"\"").n;
+}
+
+// Whole lines, unless the one that is too long is most of the text.
+static str cut_lines(str text, size_t max, bool *ret_is_cut, struct arena *mem)
+{
+    size_t width, bytes = count_json_bytes(S(MARK)), end = 0, line_end = 0;
+    *ret_is_cut = true;
+    for (; end < text.n; end += width) {
+        utf8_decode(str_skip(text, end), &width);
+        bytes += count_json_bytes(str_slice(text, end, end + width));
+        if (bytes > max)
+            break;
+        if (text.p[end] == '\n')
+            line_end = end;
+    }
+    return arena_printf(mem, "%.*s" MARK, (int)(line_end > end / 2 ? line_end : end), text.p);
+}
+
+str teams_heading(struct notify_attempt *a, const char *field, str text)
+{
+    return attempt_truncate(a, text_heading(&a->texts, field, text), HEADING_RUNES_MAX, field);
+}
+
+// ---- answers -----------------------------------------------------------------------------------
+
+static void post(struct notify_attempt *a);
+
+// "Webhook message delivery failed with error: Microsoft Teams endpoint returned HTTP error 413 …"
+static int true_status(const struct http_response *response)
+{
+    uint64_t status;
+    static const str CODE = {"HTTP error ", 11};
+    size_t at = str_find_str(response->body, CODE);
+    if (response->status / 100 != 2)
+        return response->status;
+    if (at != STR_NONE &&
+        str_to_u64(str_slice(response->body, at + CODE.n, at + CODE.n + 3), &status))
+        return (int)status;
+    return str_find_str(response->body, S("delivery failed")) == STR_NONE ? response->status : 500;
+}
+
+// Teams may count two bytes for each character: a message that is still too large is sent once more
+// with half of the text.
+static void on_answer(struct notify_attempt *a, const struct http_response *response)
+{
+    struct teams_state *s = a->state;
+    struct http_response judged = *response;
+    judged.status = true_status(response);
+    if (judged.status == 413 && s->bytes_max == MESSAGE_BYTES_MAX) {
+        s->bytes_max /= 2;
+        post(a);
+        return;
+    }
+    attempt_judge_plain(a, &judged);
+}
+
+// ---- sending -----------------------------------------------------------------------------------
+
+static void post(struct notify_attempt *a)
+{
+    const struct teams_state *s = a->state;
+    const struct teams_message *m = &s->message;
+    m->put(a, m, S(""));
+    const struct fit fit = {.max = s->bytes_max - attempt_body(a).n,
+                            .size_of = count_json_bytes,
+                            .cut = cut_lines,
+                            .may_be_empty = m->title.n > 0};
+    m->put(a, m, text_main_fit(&a->texts, "text", m->text, &fit));
+
+    str url = attempt_secret(a, m->webhook_url, m->webhook_url_file, "read webhook_url_file");
+    if (attempt_failed(a))
+        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+    else
+        attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)}, on_answer);
+}
+
+void teams_post(struct notify_attempt *a, const struct teams_message *m)
+{
+    struct teams_state *s = arena_new(a->mem, struct teams_state);
+    *s = (struct teams_state){*m, MESSAGE_BYTES_MAX};
+    a->state = s;
+    post(a);
+}

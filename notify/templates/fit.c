@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "notify/templates/fit.h"
+
+#include "base/text/encode.h"
+
+struct draft {
+    struct texts texts;  // of all alerts, the new ones first
+    struct tpldata data; // theirs
+    str text;
+    bool is_plain; // the template is of no use
+    const struct fit *fit;
+};
+
+static struct arena *mem_of(const struct draft *d)
+{
+    return d->texts.message->mem;
+}
+
+// ---- fewer alerts ------------------------------------------------------------------------------
+
+static str plain(const struct draft *d, str text)
+{
+    struct buf escaped = {.mem = mem_of(d)};
+    if (!d->fit->is_html)
+        return text;
+    buf_put_html_escaped(&escaped, text);
+    return buf_str(&escaped);
+}
+
+static str render_some(const struct draft *d, size_t alert_count)
+{
+    str ret;
+    struct err err = ERR_INIT;
+    struct tpldata some = d->data;
+    some.alert_count = alert_count;
+    bool is_rendered =
+        !d->is_plain && (d->fit->is_html ? notify_render_html : notify_render)(
+                            d->texts.integration, d->texts.message, &some, d->text, &ret, &err);
+    return is_rendered ? ret : plain(d, text_plain_some(&d->texts, alert_count));
+}
+
+static str with_left_out(const struct draft *d, str text, size_t alert_count)
+{
+    struct buf out = {.mem = mem_of(d)};
+    buf_put(&out, str_trim_right(text, '\n'));
+    text_put_left_out(&out, d->data.alert_count - alert_count);
+    return buf_str(&out);
+}
+
+// With as many alerts as there is room for, fewer than `most`. False: not even one fits.
+static bool leave_out(const struct draft *d, size_t most, str *ret, size_t *ret_count)
+{
+    *ret_count = 0;
+    while (most - *ret_count > 1) {
+        size_t middle = *ret_count + (most - *ret_count) / 2;
+        str text = with_left_out(d, render_some(d, middle), middle);
+        if (d->fit->size_of(text) > d->fit->max) {
+            most = middle;
+        } else {
+            *ret = text;
+            *ret_count = middle;
+        }
+    }
+    return *ret_count > 0;
+}
+
+// ---- a text ------------------------------------------------------------------------------------
+
+static str cut_first(const struct draft *d, str whole)
+{
+    bool is_cut;
+    const struct fit *f = d->fit;
+    if (d->data.alert_count <= 1)
+        return f->cut(whole, f->max, &is_cut, mem_of(d));
+    size_t taken = f->size_of(with_left_out(d, S(""), 1));
+    return with_left_out(d, f->cut(render_some(d, 1), f->max - taken, &is_cut, mem_of(d)), 1);
+}
+
+static str shorten(struct draft *d, const char *field, str whole)
+{
+    str ret;
+    const struct texts *t = &d->texts;
+    size_t count = d->data.alert_count, kept;
+    tpldata_put_news_first(&d->data, mem_of(d));
+    if (!leave_out(d, d->is_plain ? MIN(count, TEXT_PLAIN_ALERTS_MAX) : count, &ret, &kept))
+        ret = cut_first(d, whole);
+    log_warn(&t->integration->context->env->log, "The message has no room for all of a text",
+             LOG_STR("receiver", t->integration->receiver),
+             LOG_STR("key", t->message->group->group_key), LOG_C("field", field),
+             LOG_INT("alerts", count), LOG_INT("kept", kept));
+    return ret;
+}
+
+str text_main_fit(const struct texts *t, const char *field, str text, const struct fit *fit)
+{
+    str whole;
+    struct draft d = {.texts = *t, .data = *t->data, .text = text, .fit = fit};
+    d.texts.data = &d.data;
+    d.is_plain = !text_render(t, field, text, fit->is_html, &whole) ||
+                 (!fit->may_be_empty && fit->size_of(str_trim(whole)) == 0);
+    if (d.is_plain)
+        whole = plain(&d, text_plain(t));
+    return fit->size_of(whole) <= fit->max ? whole : shorten(&d, field, whole);
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "notify/templates/notify_data.h"
+
+#include "notify/templates/tplcache.h"
+#include "notify/templates/tplfuncs.h"
+
+// A rendered text grows by copying, and is then parsed, escaped or encoded, and copied for sending.
+#define TEXT_EXPANSION    16
+#define SCRATCH_EXPANSION 8 // of that, during the execution
+
+static struct gotime alert_time(struct zoned_time t)
+{
+    return t.t == TIME_UNSET ? gotime_zero() : gotime_from_zoned(t);
+}
+
+static str fingerprint_text(uint64_t fingerprint, struct arena *mem)
+{
+    char digits[16];
+    struct buf b = {.p = digits, .cap = sizeof(digits), .max = sizeof(digits)};
+    buf_put_hex64(&b, fingerprint);
+    return arena_str(mem, buf_str(&b));
+}
+
+// The texts of alerts lie all over the memory. Short steps wait for it together.
+static inline __attribute__((always_inline)) void prefetch(const struct notify_alert *alerts,
+                                                           size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        __builtin_prefetch(alerts[i].labels);
+        __builtin_prefetch(alerts[i].annotations);
+        __builtin_prefetch(alerts[i].generator_url.p);
+    }
+    for (size_t i = 0; i < 2 * count; i++) {
+        const struct labels *l = i % 2 ? alerts[i / 2].annotations : alerts[i / 2].labels;
+        for (size_t k = 0; l && k < l->count; k++)
+            __builtin_prefetch(l->values[k]);
+    }
+}
+
+struct tpldata *notify_data(const struct integration *integration, const struct notify_message *m,
+                            size_t alert_count)
+{
+    struct arena *mem = m->mem;
+    struct tpldata *d = arena_new(mem, struct tpldata);
+    struct tpldata_alert *alerts = arena_array(mem, struct tpldata_alert, alert_count + 1);
+    prefetch(m->alerts, alert_count);
+    for (size_t i = 0; i < alert_count; i++) {
+        const struct notify_alert *a = &m->alerts[i];
+        alerts[i] = (struct tpldata_alert){
+            .status = a->is_resolved ? S("resolved") : S("firing"),
+            .labels = tplkv_from_labels(a->labels, mem),
+            .annotations = tplkv_from_labels(a->annotations, mem),
+            .starts_at = alert_time(a->starts_at),
+            .ends_at = alert_time(a->ends_at),
+            .generator_url = a->generator_url,
+            .fingerprint = fingerprint_text(a->labels->fingerprint, mem),
+            .is_known = a->role >= ROLE_FIRING,
+        };
+    }
+    *d = (struct tpldata){
+        .receiver = tpldata_quote_receiver(integration->receiver, mem),
+        .alerts = alerts,
+        .alert_count = alert_count,
+        .notification_reason = notify_reason_str(m->reason),
+        .group_labels = tplkv_from_labels(m->group->group_labels, mem),
+        .route_labels = tplkv_from_labels(m->route_labels, mem),
+        .external_url = integration->context->external_url,
+        .are_route_labels_rendered = true,
+    };
+    tpldata_summarize(d, mem);
+    if (m->has_truncated_firing)
+        d->status = S("firing");
+    return d;
+}
+
+size_t notify_data_alert_bytes(size_t label_count)
+{
+    const size_t fingerprint_bytes = 32;
+    return sizeof(struct tpldata_alert) + fingerprint_bytes + label_count * sizeof(struct label);
+}
+
+size_t notify_mean_label_count(const struct notify_message *m)
+{
+    size_t sum = 0;
+    for (const struct notify_alert *a = m->alerts; a < m->alerts + m->alert_count; a++)
+        sum += a->labels->count + (a->annotations ? a->annotations->count : 0);
+    return sum ? (sum - 1) / m->alert_count + 1 : 0;
+}
+
+// ---- rendering ---------------------------------------------------------------------------------
+
+struct rendering {
+    const struct notify_context *context;
+    struct tplcache *cache;
+    const struct tpl_set *templates;
+    const struct tpldata *data;
+    struct arena *mem;
+    str text;
+};
+
+// A failure leaves nothing in the arena.
+static bool render_within(const struct rendering *r, size_t bytes_max, str *ret, struct err *err)
+{
+    const struct notify_context *c = r->context;
+    struct tplfuncs_context context = {
+        .now = env_now(c->env),
+        .since_start = env_mono(c->env) - c->started_at,
+        .local = c->local,
+        .find_zone = c->find_zone,
+        .owner = c->zones,
+    };
+    const struct tpl_limits limits = {.output_bytes = bytes_max,
+                                      .memory_bytes =
+                                          MIN(bytes_max * SCRATCH_EXPANSION, TPL_MEMORY_BYTES_MAX)};
+    struct tpl_run run = {tpldata_value(r->data), r->mem, &context, &limits};
+    struct arena_mark mark = arena_mark(r->mem);
+    struct buf out = {.mem = r->mem};
+    bool ok = r->cache ? tplcache_render(r->cache, r->text, &run, &out, err)
+                       : tpl_render(r->templates, r->text, &run, &out, err);
+    *ret = ok && out.n ? buf_str(&out) : S("");
+    if (!ok)
+        arena_rewind(r->mem, mark);
+    return ok;
+}
+
+static size_t affordable_text_bytes(struct budget *budget)
+{
+    size_t bytes = TPL_OUTPUT_BYTES_MAX;
+    while (bytes > NOTIFY_TEXT_SMALL_BYTES &&
+           !budget_take_leaving(budget, BUDGET_WORK, BUDGET_STEP_BYTES, bytes * TEXT_EXPANSION))
+        bytes /= 2;
+    return bytes;
+}
+
+// Nearly all texts are small, so the budget is asked only when a first try has shown otherwise.
+static bool render(const struct rendering *r, str *ret, struct err *err)
+{
+    struct budget *budget = r->context->env->budget;
+    if (!budget)
+        return render_within(r, TPL_OUTPUT_BYTES_MAX, ret, err);
+    if (render_within(r, NOTIFY_TEXT_SMALL_BYTES, ret, err))
+        return true;
+    if (err->code != ERR_LIMIT)
+        return false;
+    size_t bytes_max = affordable_text_bytes(budget);
+    if (bytes_max > NOTIFY_TEXT_SMALL_BYTES) {
+        err_clear(err);
+        if (render_within(r, bytes_max, ret, err))
+            return true;
+    }
+    if (err->code == ERR_LIMIT && bytes_max < TPL_OUTPUT_BYTES_MAX)
+        err_wrap(err, "the memory budget has room for a text of %zu bytes", bytes_max);
+    return false;
+}
+
+bool notify_render(const struct integration *integration, const struct notify_message *m,
+                   const struct tpldata *data, str text, str *ret, struct err *err)
+{
+    const struct notify_context *c = integration->context;
+    *ret = text;
+    if (str_find_str(text, S("{{")) == STR_NONE)
+        return true;
+    return render(&(struct rendering){c, c->texts, c->templates, data, m->mem, text}, ret, err);
+}
+
+bool notify_render_html(const struct integration *integration, const struct notify_message *m,
+                        const struct tpldata *data, str text, str *ret, struct err *err)
+{
+    const struct notify_context *c = integration->context;
+    *ret = text;
+    if (text.n == 0) // any other is escaped, without a template in it, too
+        return true;
+    return render(&(struct rendering){c, c->html_texts, c->html_templates, data, m->mem, text}, ret,
+                  err);
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "notify/templates/texts.h"
+
+#include "base/metrics/metrics.h"
+#include "base/text/encode.h"
+#include "notify/truncate.h"
+
+#define SHOWN_TEMPLATE_RUNES_MAX 100 // of a template in the log and the metric
+
+// ---- what failed -------------------------------------------------------------------------------
+
+void text_failed(const struct texts *t, const char *field, str text, const struct err *why)
+{
+    const struct notify_context *c = t->integration->context;
+    struct notify_witness *witness = t->message->witness;
+    bool is_cut;
+    const str values[] = {t->integration->receiver, t->integration->ops->name, str_c(field),
+                          truncate_runes(text, SHOWN_TEMPLATE_RUNES_MAX, &is_cut, t->message->mem)};
+    if (c->failed_texts)
+        metric_inc(metric_get(c->failed_texts, values));
+    log_warn(&c->env->log, "A template failed; the message goes without it",
+             LOG_STR("receiver", values[0]), LOG_STR("integration", values[1]),
+             LOG_STR("field", values[2]), LOG_STR("template", values[3]), LOG_ERR(why));
+    if (witness) {
+        witness->left_out.mem = witness->mem;
+        buf_printf(&witness->left_out, "%s%s: %.*s", witness->left_out.n ? "; " : "", field,
+                   STR(err_str(why)));
+    }
+}
+
+// ---- what stands in ----------------------------------------------------------------------------
+
+static str alert_name(const struct texts *t)
+{
+    str name = tplkv_get(&t->data->common_labels, S("alertname"));
+    return name.n ? name : t->integration->receiver;
+}
+
+static size_t count_firing(const struct tpldata *d)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < d->alert_count; i++)
+        count += !str_eq(d->alerts[i].status, S("resolved"));
+    return count;
+}
+
+str text_plain_heading(const struct texts *t)
+{
+    size_t firing = count_firing(t->data);
+    str name = alert_name(t);
+    return firing ? arena_printf(t->message->mem, "[FIRING:%zu] %.*s", firing, STR(name))
+                  : arena_printf(t->message->mem, "[RESOLVED] %.*s", STR(name));
+}
+
+static void put_alert(struct buf *out, const struct tpldata_alert *a)
+{
+    str summary = tplkv_get(&a->annotations, S("summary"));
+    if (summary.n == 0)
+        summary = tplkv_get(&a->annotations, S("description"));
+    buf_printf(out, "\n%.*s:", STR(a->status));
+    for (size_t i = 0; i < a->labels.count; i++)
+        buf_printf(out, "%s%.*s=%.*s", i ? ", " : " ", STR(a->labels.items[i].name),
+                   STR(a->labels.items[i].value));
+    if (summary.n)
+        buf_printf(out, "\n  %.*s", STR(summary));
+}
+
+str text_plain_some(const struct texts *t, size_t alert_count)
+{
+    struct buf out = {.mem = t->message->mem};
+    buf_put(&out, text_plain_heading(t));
+    for (size_t i = 0; i < alert_count; i++)
+        put_alert(&out, &t->data->alerts[i]);
+    return buf_str(&out);
+}
+
+void text_put_left_out(struct buf *out, size_t alert_count)
+{
+    if (alert_count)
+        buf_printf(out, "\n\n… and %zu more alert%s", alert_count, alert_count == 1 ? "" : "s");
+}
+
+str text_plain(const struct texts *t)
+{
+    struct buf out = {.mem = t->message->mem};
+    size_t count = t->data->alert_count, shown = MIN(count, TEXT_PLAIN_ALERTS_MAX);
+    struct tpldata data = *t->data;
+    if (shown < count)
+        tpldata_put_news_first(&data, t->message->mem);
+    buf_put(&out, text_plain_some(&(struct texts){t->integration, t->message, &data}, shown));
+    text_put_left_out(&out, count - shown);
+    return buf_str(&out);
+}
+
+str text_or_plain(const struct texts *t, str text, bool may_be_empty)
+{
+    return may_be_empty || str_trim(text).n ? text : text_plain(t);
+}
+
+// ---- the texts ---------------------------------------------------------------------------------
+
+bool text_render(const struct texts *t, const char *field, str text, bool is_html, str *ret)
+{
+    struct err err = ERR_INIT;
+    bool ok = (is_html ? notify_render_html : notify_render)(t->integration, t->message, t->data,
+                                                             text, ret, &err);
+    if (!ok)
+        text_failed(t, field, text, &err);
+    return ok;
+}
+
+str text_detail(const struct texts *t, const char *field, str text)
+{
+    str ret;
+    return text_render(t, field, text, false, &ret) ? ret : S("");
+}
+
+str text_heading(const struct texts *t, const char *field, str text)
+{
+    str ret;
+    return text_render(t, field, text, false, &ret) ? ret : text_plain_heading(t);
+}
+
+str text_main(const struct texts *t, const char *field, str text)
+{
+    str ret;
+    return text_render(t, field, text, false, &ret) ? ret : text_plain(t);
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/file/rule_file.h"
+
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+#include "base/text/web/shown_url.h"
+#include "rules/file/err_list.h"
+#include "rules/file/rule_file_raw.h"
+
+struct reader {
+    struct rule_files *out;
+    struct arena tree; // of the file being read; what lasts is copied out of it
+    const struct rule_file_options *opt;
+    struct err_list problems;
+    size_t group_cap;
+};
+
+// ---- the groups of one file --------------------------------------------------------------------
+
+struct group_sources {
+    struct group_source *items;
+    size_t count;
+};
+
+static bool has_name(const void *source, const void *other)
+{
+    return str_eq(((const struct group_source *)source)->raw->name,
+                  ((const struct group_source *)other)->raw->name);
+}
+
+// Only groups that share their name keep their scope. For the others, renaming the manifest
+// changes nothing.
+static void drop_needless_scopes(struct group_sources *sources, struct arena *mem)
+{
+    defer(map_done) struct map first_by_name = {0};
+    bool *has_namesake = arena_array(mem, bool, sources->count);
+    for (size_t i = 0; i < sources->count; i++) {
+        struct group_source *s = &sources->items[i];
+        uint64_t hash = xxh64(s->raw->name);
+        const struct group_source *first = map_find(&first_by_name, hash, has_name, s);
+        if (first)
+            has_namesake[i] = has_namesake[first - sources->items] = true;
+        else
+            map_insert(&first_by_name, hash, s);
+    }
+    for (size_t i = 0; i < sources->count; i++) {
+        if (!has_namesake[i])
+            sources->items[i].scope = S("");
+    }
+}
+
+static str scope_of(const struct rule_document *doc, const struct doc_raw *raw, struct arena *mem)
+{
+    return arena_printf(mem, "%.*s%s%.*s", STR(doc->scope),
+                        doc->scope.n && raw->namespace.n ? "/" : "", STR(raw->namespace));
+}
+
+static bool find_groups(const struct rule_file_text *file, struct arena *mem,
+                        struct group_sources *ret, struct err *err)
+{
+    struct rule_documents docs;
+    if (file->error.n)
+        return err_set(err, ERR_IO, "%.*s", STR(file->error));
+    if (file->text.n > RULE_FILE_BYTES_MAX)
+        return err_set(err, ERR_LIMIT, "larger than %zu bytes", RULE_FILE_BYTES_MAX);
+    if (!rule_documents_find(file->text, mem, &docs, err))
+        return false;
+    struct doc_raw *raw = arena_array(mem, struct doc_raw, docs.count);
+    size_t count = 0;
+    for (size_t d = 0; d < docs.count; d++) {
+        if (!doc_raw_bind(&docs.items[d], mem, &raw[d], err))
+            return rule_document_locate(&docs.items[d], err);
+        count += raw[d].groups.count;
+    }
+    *ret = (struct group_sources){.items = arena_array(mem, struct group_source, count)};
+    for (size_t d = 0; d < docs.count; d++) {
+        struct group_source s = {.doc = &docs.items[d], .file = file->name};
+        s.scope = scope_of(s.doc, &raw[d], mem);
+        for (size_t i = 0; i < raw[d].groups.count; i++) {
+            s.raw = YAML_LIST_AT(&raw[d].groups, struct group_raw, i);
+            ret->items[ret->count++] = s;
+        }
+    }
+    drop_needless_scopes(ret, mem);
+    return true;
+}
+
+static bool has_name_and_scope(const void *group, const void *other)
+{
+    const struct group_conf *a = group, *b = other;
+    return str_eq(a->name, b->name) && str_eq(a->scope, b->scope);
+}
+
+static bool is_duplicate(struct map *groups, struct group_conf *g)
+{
+    uint64_t hash = hash_mix(xxh64(g->name), xxh64(g->scope));
+    if (map_find(groups, hash, has_name_and_scope, g))
+        return true;
+    map_insert(groups, hash, g);
+    return false;
+}
+
+// Room for so many more; what is there may move.
+static void reserve_groups(struct reader *r, size_t count)
+{
+    struct rule_files *out = r->out;
+    size_t wanted = out->group_count + count;
+    if (wanted <= r->group_cap)
+        return;
+    r->group_cap = MAX(wanted, 2 * r->group_cap);
+    struct group_conf *groups = arena_array(&out->mem, struct group_conf, r->group_cap);
+    if (out->group_count)
+        memcpy(groups, out->groups, out->group_count * sizeof(*groups));
+    out->groups = groups;
+}
+
+// known: the groups of the file so far. Errors: the group cannot be made at all.
+static bool add_group(struct reader *r, const struct group_source *source, str shown_file,
+                      struct map *known, struct err *err)
+{
+    struct group_conf made;
+    if (!group_conf_make(source, r->opt, &r->tree, &made, err))
+        return rule_document_locate(source->doc, err);
+    struct group_conf *g = &r->out->groups[r->out->group_count++];
+    *g = group_conf_copy(&made, &r->out->mem);
+    bool is_known = is_duplicate(known, g);
+    if (!group_conf_check(g, source, r->opt, err)) {
+        rule_document_locate(source->doc, err);
+        err_wrap(err, "invalid group \"%.*s\" in file \"%.*s\"", STR(g->name), STR(shown_file));
+        err_list_add(&r->problems, err_str(err));
+    } else if (is_known) {
+        err_set(err, ERR_INVALID, "line %u", group_source_line(source, "name"));
+        rule_document_locate(source->doc, err);
+        err_wrap(err, "group name \"%.*s\" duplicate in file \"%.*s\"", STR(g->name),
+                 STR(shown_file));
+        err_list_add(&r->problems, err_str(err));
+    }
+    return true;
+}
+
+static void read_file(struct reader *r, const struct rule_file_text *file)
+{
+    struct group_sources sources = {0};
+    struct err err = ERR_INIT;
+    defer(map_done) struct map known = {0};
+    defer(buf_done) struct buf shown = {0};
+    buf_put_shown_url(&shown, file->name);
+    arena_clear(&r->tree);
+    bool ok = find_groups(file, &r->tree, &sources, &err);
+    reserve_groups(r, sources.count + 1);
+    for (size_t i = 0; ok && i < sources.count; i++)
+        ok = add_group(r, &sources.items[i], buf_str(&shown), &known, &err);
+    if (ok)
+        return;
+    err_wrap(&err, "failed to parse file \"%.*s\"", STR(buf_str(&shown)));
+    err_list_add(&r->problems, err_str(&err));
+}
+
+// ---- all files ---------------------------------------------------------------------------------
+
+// Takes back what the file has added, if it had a problem.
+static void skip_if_invalid(struct reader *r, const struct rule_file_text *file,
+                            size_t group_count_before)
+{
+    struct rule_files *out = r->out;
+    if (r->problems.count == 0)
+        return;
+    out->group_count = group_count_before;
+    rule_files_add_invalid(out, file, buf_str(&r->problems.lines));
+    err_list_end(&r->problems, ERR_INVALID, NULL);
+}
+
+static int compare_files(const void *a, const void *b)
+{
+    return str_cmp((*(const struct rule_file_text *const *)a)->name,
+                   (*(const struct rule_file_text *const *)b)->name);
+}
+
+struct rule_files *rule_files_parse(const struct rule_file_text *files, size_t count,
+                                    const struct rule_file_options *opt, struct err *err)
+{
+    struct rule_files *out = mem_new(struct rule_files);
+    out->refs = 1;
+    struct reader r = {.out = out, .opt = opt};
+    const struct rule_file_text **order = mem_array(const struct rule_file_text *, count + 1);
+    for (size_t i = 0; i < count; i++)
+        order[i] = &files[i];
+    qsort(order, count, sizeof(*order), compare_files);
+    if (opt->skips_invalid)
+        out->invalid = arena_array(&out->mem, struct invalid_file, count);
+    for (size_t i = 0; i < count; i++) {
+        size_t group_count = out->group_count;
+        read_file(&r, order[i]);
+        if (opt->skips_invalid)
+            skip_if_invalid(&r, order[i], group_count);
+    }
+    mem_free(order);
+    arena_done(&r.tree);
+
+    if (err_list_end(&r.problems, ERR_INVALID, err))
+        return out;
+    rule_files_unref(out);
+    return NULL;
+}
+
+static const char *const TYPE_NAMES[] = {
+    [RULE_PROMETHEUS] = "prometheus", [RULE_GRAPHITE] = "graphite", [RULE_VLOGS] = "vlogs"};
+
+str rule_type_str(enum rule_type type)
+{
+    return str_c(TYPE_NAMES[type]);
+}
+
+bool rule_type_parse(str name, enum rule_type *ret)
+{
+    for (size_t i = 0; i < ARRAY_LEN(TYPE_NAMES); i++) {
+        if (!str_eq(name, str_c(TYPE_NAMES[i])))
+            continue;
+        *ret = (enum rule_type)i;
+        return true;
+    }
+    return false;
+}

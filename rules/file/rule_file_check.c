@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+// What makes a group or rule invalid. The texts are upstream's, behind the line that they are
+// about.
+#include "base/text/unicode.h"
+#include "rules/file/err_list.h"
+#include "rules/file/rule_file_raw.h"
+
+// ---- rules -------------------------------------------------------------------------------------
+
+static bool check_templates(const struct rule_file_options *opt, const struct yaml_str_map *texts,
+                            str *ret_first_key, struct err *err)
+{
+    struct err_list problems = {0};
+    for (size_t i = 0; opt->check_template && i < texts->count; i++) {
+        struct err e;
+        err_clear(&e);
+        if (opt->check_template(opt->owner, texts->items[i].value, &e))
+            continue;
+        if (problems.count == 0)
+            *ret_first_key = texts->items[i].key;
+        defer(buf_done) struct buf line = {.max = ERR_TEXT_BYTES};
+        buf_put(&line, S("(key: "));
+        buf_put_quoted_excerpt(&line, texts->items[i].key);
+        buf_put(&line, S(", value: "));
+        buf_put_quoted_excerpt(&line, texts->items[i].value);
+        buf_printf(&line, "): error parsing template: %.*s", STR(err_str(&e)));
+        err_list_add(&problems, buf_str(&line));
+    }
+    return err_list_end(&problems, ERR_SYNTAX, err);
+}
+
+// *line is that of the rule, and may become a more exact one. So in the following functions.
+static bool check_rule_keys(const struct rule_raw *raw, uint32_t *line, struct err *err)
+{
+    if ((raw->record.n == 0) == (raw->alert.n == 0))
+        return err_set(err, ERR_INVALID, "either `record` or `alert` must be set");
+    if (raw->expr.n == 0)
+        return err_set(err, ERR_INVALID, "expression can't be empty");
+    if (yaml_str_map_find(&raw->labels, S("__name__")))
+        return err_set(err, ERR_INVALID, "invalid rule label __name__");
+    if (raw->unknown.text.n == 0)
+        return true;
+    *line = raw->unknown.line;
+    return err_set(err, ERR_INVALID, "unknown fields in rule: %.*s", STR(raw->unknown.text));
+}
+
+static bool check_texts(const struct rule_file_options *opt, const struct rule_raw *raw, str key,
+                        const struct yaml_str_map *texts, uint32_t *line, struct err *err)
+{
+    str failed = {0};
+    if (check_templates(opt, texts, &failed, err))
+        return true;
+    const struct yaml_node *value = yaml_get(yaml_get(raw->node, key), failed);
+    if (value)
+        *line = value->line;
+    return err_wrap(err, "invalid %.*s for rule \"%.*s\"", STR(key),
+                    STR(raw->alert.n ? raw->alert : raw->record));
+}
+
+static bool check_rule(const struct rule_file_options *opt, enum rule_type type,
+                       const struct rule_raw *raw, uint32_t *line, struct err *err)
+{
+    str name = raw->alert.n ? raw->alert : raw->record; // it may have both, which is rejected here
+    if (!check_rule_keys(raw, line, err))
+        return err_wrap(err, "invalid rule \"%.*s\"", STR(name));
+    if (opt->check_expr && !opt->check_expr(opt->owner, type, raw->expr, err)) {
+        *line = yaml_get(raw->node, S("expr"))->line;
+        return err_wrap(err, "invalid expression for rule \"%.*s\"", STR(name));
+    }
+    return check_texts(opt, raw, S("annotations"), &raw->annotations, line, err) &&
+           check_texts(opt, raw, S("labels"), &raw->labels, line, err);
+}
+
+static bool has_id(const void *rule, const void *id)
+{
+    return ((const struct rule_conf *)rule)->id == *(const uint64_t *)id;
+}
+
+static bool check_is_new(struct map *known, const struct rule_conf *c, struct err *err)
+{
+    if (!map_find(known, c->id, has_id, &c->id)) {
+        map_insert(known, c->id, (void *)c);
+        return true;
+    }
+    defer(buf_done) struct buf text = {0}, quoted = {0};
+    buf_put_rule(&text, c);
+    buf_put_quoted_excerpt(&quoted, buf_str(&text));
+    return err_set(err, ERR_INVALID, "%.*s is a duplicate in group", STR(buf_str(&quoted)));
+}
+
+static bool check_rules(const struct group_conf *g, const struct group_source *source,
+                        const struct rule_file_options *opt, struct err *err)
+{
+    defer(map_done) struct map known = {0}; // rules by ID
+    for (size_t i = 0; i < g->rule_count; i++) {
+        const struct rule_raw *raw = YAML_LIST_AT(&source->raw->rules, struct rule_raw, i);
+        uint32_t line = raw->node ? raw->node->line : group_source_line(source, "rules");
+        if (!check_is_new(&known, &g->rules[i], err) || !check_rule(opt, g->type, raw, &line, err))
+            return err_wrap(err, "line %u", line);
+    }
+    return true;
+}
+
+// ---- groups ------------------------------------------------------------------------------------
+
+static bool check_offset(const struct group_raw *raw, struct err *err)
+{
+    dur_ns offset = raw->eval_offset.ns;
+    if (!raw->eval_offset.is_set)
+        return true;
+    if ((offset < 0 ? -offset : offset) > raw->interval) {
+        defer(buf_done) struct buf text = {0};
+        buf_put(&text, S("eval_offset: "));
+        buf_put_dur_go(&text, offset);
+        buf_put(&text, S(", interval: "));
+        buf_put_dur_go(&text, raw->interval);
+        return err_set(err, ERR_INVALID,
+                       "the abs value of eval_offset should be smaller than interval; now %.*s",
+                       STR(buf_str(&text)));
+    }
+    return !raw->eval_delay.is_set ||
+           err_set(err, ERR_INVALID, "eval_offset cannot be used with eval_delay");
+}
+
+// The key whose value is wrong, or NULL.
+static const char *find_wrong_key(const struct group_raw *raw, struct err *err)
+{
+    if (raw->name.n == 0) {
+        err_set(err, ERR_INVALID, "group name must be set");
+        return "name";
+    }
+    if (raw->interval < 0) {
+        err_set(err, ERR_INVALID, "interval shouldn't be lower than 0");
+        return "interval";
+    }
+    if (!check_offset(raw, err))
+        return "eval_offset";
+    if (raw->limit >= 0 && raw->concurrency >= 0)
+        return NULL;
+    const char *key = raw->limit < 0 ? "limit" : "concurrency";
+    err_set(err, ERR_INVALID, "invalid %s %lld, shouldn't be less than 0", key,
+            (long long)(raw->limit < 0 ? raw->limit : raw->concurrency));
+    return key;
+}
+
+bool group_conf_check(const struct group_conf *g, const struct group_source *source,
+                      const struct rule_file_options *opt, struct err *err)
+{
+    const struct unknown_keys *unknown = &source->raw->unknown;
+    const char *key = find_wrong_key(source->raw, err);
+    if (key)
+        return err_wrap(err, "line %u", group_source_line(source, key));
+    if (!check_rules(g, source, opt, err))
+        return false;
+    if (unknown->text.n)
+        return err_set(err, ERR_INVALID, "line %u: unknown fields in group \"%.*s\": %.*s",
+                       unknown->line, STR(g->name), STR(unknown->text));
+    return !opt->check_group || opt->check_group(opt->owner, g, err) ||
+           err_wrap(err, "line %u", group_source_line(source, NULL));
+}

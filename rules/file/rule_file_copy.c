@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+// Loaded groups in memory: copies, and the life of a rule_files.
+#include "base/core/alloc.h"
+#include "rules/file/rule_file.h"
+
+// ---- one group ---------------------------------------------------------------------------------
+
+static struct yaml_str_map copy_map(const struct yaml_str_map *m, struct arena *mem)
+{
+    struct yaml_str_map copy = {.count = m->count};
+    if (m->count)
+        copy.items = arena_array(mem, struct yaml_str_pair, m->count);
+    for (size_t i = 0; i < m->count; i++)
+        copy.items[i] = (struct yaml_str_pair){arena_str(mem, m->items[i].key),
+                                               arena_str(mem, m->items[i].value)};
+    return copy;
+}
+
+static struct url_params copy_params(const struct url_params *p, struct arena *mem)
+{
+    struct url_params copy = {arena_array(mem, struct url_param, p->count), p->count};
+    for (size_t i = 0; i < p->count; i++)
+        copy.items[i] =
+            (struct url_param){arena_str(mem, p->items[i].name), arena_str(mem, p->items[i].value)};
+    return copy;
+}
+
+static struct http_header *copy_headers(const struct http_header *headers, size_t count,
+                                        struct arena *mem)
+{
+    struct http_header *copy = arena_array(mem, struct http_header, count);
+    for (size_t i = 0; i < count; i++)
+        copy[i] =
+            (struct http_header){arena_str(mem, headers[i].name), arena_str(mem, headers[i].value)};
+    return copy;
+}
+
+static struct rule_conf copy_rule(const struct rule_conf *r, struct arena *mem)
+{
+    struct rule_conf copy = *r;
+    copy.name = arena_str(mem, r->name);
+    copy.expr = arena_str(mem, r->expr);
+    copy.lint_disabled = arena_str(mem, r->lint_disabled);
+    copy.labels = copy_map(&r->labels, mem);
+    copy.annotations = copy_map(&r->annotations, mem);
+    return copy;
+}
+
+const struct rule_conf *group_conf_find_rule(const struct group_conf *g, uint64_t id)
+{
+    for (size_t i = 0; i < g->rule_count; i++) {
+        if (g->rules[i].id == id)
+            return &g->rules[i];
+    }
+    return NULL;
+}
+
+struct group_conf group_conf_copy(const struct group_conf *g, struct arena *mem)
+{
+    struct group_conf copy = *g;
+    struct rule_conf *rules = arena_array(mem, struct rule_conf, g->rule_count);
+    for (size_t i = 0; i < g->rule_count; i++)
+        rules[i] = copy_rule(&g->rules[i], mem);
+    copy.rules = rules;
+    copy.file = arena_str(mem, g->file);
+    copy.name = arena_str(mem, g->name);
+    copy.scope = arena_str(mem, g->scope);
+    copy.shard_key = arena_str(mem, g->shard_key);
+    copy.tenant = arena_str(mem, g->tenant);
+    copy.labels = copy_map(&g->labels, mem);
+    copy.params = copy_params(&g->params, mem);
+    copy.headers = copy_headers(g->headers, g->header_count, mem);
+    copy.notifier_headers = copy_headers(g->notifier_headers, g->notifier_header_count, mem);
+    return copy;
+}
+
+// ---- sets of groups ----------------------------------------------------------------------------
+
+static struct group_conf *copy_whole(const struct group_conf *g, struct arena *mem)
+{
+    struct group_conf *copy = arena_new(mem, struct group_conf);
+    *copy = group_conf_copy(g, mem);
+    return copy;
+}
+
+struct rule_files *rule_files_of_group(const struct group_conf *g)
+{
+    defer(arena_done) struct arena measured = {0};
+    copy_whole(g, &measured);
+    struct rule_files *f = mem_new(struct rule_files);
+    *f = (struct rule_files){.mem.block_bytes = measured.used_bytes, .refs = 1, .group_count = 1};
+    f->groups = copy_whole(g, &f->mem);
+    return f;
+}
+
+void rule_files_update_layout(struct rule_files *f, const struct group_conf *g)
+{
+    assert(f->group_count == 1);
+    if (f->groups->rule_count != g->rule_count)
+        return; // equal checksums by chance
+    struct rule_conf *rules = (struct rule_conf *)f->groups->rules;
+    f->groups->lines = g->lines;
+    for (size_t i = 0; i < g->rule_count; i++) {
+        rules[i].lines = g->rules[i].lines;
+        if (!str_eq(rules[i].lint_disabled, g->rules[i].lint_disabled))
+            rules[i].lint_disabled = arena_str(&f->mem, g->rules[i].lint_disabled);
+    }
+}
+
+void rule_files_add_groups(struct rule_files *f, const struct group_conf *const *groups,
+                           size_t count)
+{
+    assert(f->refs == 1);
+    size_t total = f->group_count + count, own = 0, added = 0;
+    struct group_conf *all = arena_array(&f->mem, struct group_conf, total);
+    for (size_t i = 0; i < total; i++) {
+        bool is_own = added == count || (own < f->group_count &&
+                                         str_cmp(f->groups[own].file, groups[added]->file) <= 0);
+        all[i] = is_own ? f->groups[own++] : group_conf_copy(groups[added++], &f->mem);
+    }
+    f->groups = all;
+    f->group_count = total;
+}
+
+struct rule_files *rule_files_ref(struct rule_files *f)
+{
+    f->refs++;
+    return f;
+}
+
+void rule_files_unref(struct rule_files *f)
+{
+    if (!f || --f->refs)
+        return;
+    map_done(&f->invalid_words);
+    arena_done(&f->mem);
+    mem_free(f);
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// What is known about the files that were skipped: their names, and the words in them.
+#include "base/core/hash.h"
+#include "rules/file/rule_file.h"
+
+static int compare_name(const void *name, const void *file)
+{
+    return str_cmp(*(const str *)name, ((const struct invalid_file *)file)->name);
+}
+
+const struct invalid_file *rule_files_find_invalid(const struct rule_files *f, str name)
+{
+    if (f->invalid_count == 0)
+        return NULL;
+    return bsearch(&name, f->invalid, f->invalid_count, sizeof(*f->invalid), compare_name);
+}
+
+static bool is_word_byte(char c)
+{
+    return ((c | ' ') >= 'a' && (c | ' ') <= 'z') || char_is_digit(c) || c == '_' ||
+           (unsigned char)c >= 0x80;
+}
+
+// False: there is no further word.
+static bool take_word(str *text, uint64_t *ret_hash)
+{
+    size_t begin = 0;
+    while (begin < text->n && !is_word_byte(text->p[begin]))
+        begin++;
+    size_t end = begin;
+    while (end < text->n && is_word_byte(text->p[end]))
+        end++;
+    *ret_hash = xxh64(str_slice(*text, begin, end));
+    *text = str_skip(*text, end);
+    return begin < end;
+}
+
+void rule_files_add_invalid(struct rule_files *f, const struct rule_file_text *file, str error)
+{
+    struct invalid_file *added = &f->invalid[f->invalid_count++];
+    *added = (struct invalid_file){arena_str(&f->mem, file->name), arena_str(&f->mem, error),
+                                   file->error.n > 0};
+    uint64_t word;
+    for (str rest = file->text; take_word(&rest, &word);) {
+        if (!map_find(&f->invalid_words, word, map_eq_any, NULL))
+            map_insert(&f->invalid_words, word, added);
+    }
+}
+
+bool rule_files_invalid_may_have(const struct rule_files *f, const struct rule_conf *rule)
+{
+    uint64_t word;
+    for (str rest = rule->name; take_word(&rest, &word);) {
+        if (!map_find(&f->invalid_words, word, map_eq_any, NULL))
+            return false;
+    }
+    return f->invalid_count > 0;
+}

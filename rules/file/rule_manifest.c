@@ -1,0 +1,332 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/file/rule_manifest.h"
+
+#include "base/core/hash.h"
+#include "base/core/map.h"
+
+struct finder {
+    struct arena *mem;
+    struct rule_documents *found;
+    size_t nesting;
+    struct map read; // the nodes that are documents, or whose text was searched for some
+    size_t value_count, value_bytes; // of ConfigMaps; aliases can repeat them
+    struct err *err;
+};
+
+struct parsed_text {
+    struct yaml_node **docs;
+    size_t count;
+    str text; // that the lines and columns refer to
+};
+
+static bool find_in_manifest(struct finder *f, struct rule_document at, str kind);
+
+// ---- texts -------------------------------------------------------------------------------------
+
+// The code unit of "\uXXXX" at the beginning of s, or 0.
+static uint32_t json_escape_at(str s)
+{
+    uint32_t unit = 0;
+    if (s.n < 6 || !str_starts(s, S("\\u")))
+        return 0;
+    for (size_t i = 2; i < 6; i++) {
+        if (char_hex(s.p[i]) < 0)
+            return 0;
+        unit = unit << 4 | (uint32_t)char_hex(s.p[i]);
+    }
+    return unit;
+}
+
+// JSON writes a character beyond U+FFFF as a surrogate pair, which YAML rejects.
+static str with_pairs_joined(str json, struct arena *mem)
+{
+    struct buf out = {.mem = mem};
+    buf_reserve(&out, json.n);
+    for (size_t n; json.n; json = str_skip(json, n)) {
+        uint32_t high = json_escape_at(json), low = high ? json_escape_at(str_skip(json, 6)) : 0;
+        if (high >> 10 == 0xd800 >> 10 && low >> 10 == 0xdc00 >> 10) {
+            buf_printf(&out, "\\U%08x", 0x10000 + ((high & 0x3ff) << 10 | (low & 0x3ff)));
+            n = 12;
+        } else {
+            n = json.p[0] == '\\' ? 2 : 1;
+            buf_put(&out, str_slice(json, 0, n));
+        }
+    }
+    return buf_str(&out);
+}
+
+static bool parse_text(struct finder *f, str text, uint32_t line_offset, struct parsed_text *ret)
+{
+    const struct yaml_options opt = {.duplicates_are_fine = true, .line_offset = line_offset};
+    ret->text = text;
+    if (yaml_parse_all(text, &opt, f->mem, &ret->docs, &ret->count, f->err))
+        return true;
+    if (!str_starts(str_trim(text), S("{")) && !str_starts(str_trim(text), S("[")))
+        return false;
+    ret->text = with_pairs_joined(text, f->mem);
+    err_clear(f->err);
+    return yaml_parse_all(ret->text, &opt, f->mem, &ret->docs, &ret->count, f->err);
+}
+
+// ---- rules that would be lost ------------------------------------------------------------------
+
+static bool contains(str text, str part)
+{
+    return str_find_str(text, part) != STR_NONE;
+}
+
+static bool looks_like_rule_file(str text)
+{
+    str trimmed = str_trim(text);
+    bool is_json =
+        str_starts(trimmed, S("{")) && str_starts(str_trim(str_skip(trimmed, 1)), S("\"groups\""));
+    return (is_json || str_starts(text, S("groups:")) || contains(text, S("\ngroups:"))) &&
+           contains(text, S("expr"));
+}
+
+static str text_of(const struct yaml_node *mapping, str key)
+{
+    const struct yaml_node *value = mapping ? yaml_get(mapping, key) : NULL;
+    return value && value->kind == YAML_SCALAR ? value->text : S("");
+}
+
+static void mark_read(struct finder *f, const struct yaml_node *node)
+{
+    uint64_t key = hash_mix((uintptr_t)node, 0);
+    if (!map_find(&f->read, key, map_eq_any, NULL))
+        map_insert(&f->read, key, (void *)node);
+}
+
+// Whatever is skipped must hold no rule: a misspelled key or kind, a missing "---" or a wrong
+// indentation would lose it silently.
+static bool check_nothing_skipped(struct finder *f, const struct yaml_node *node)
+{
+    if (map_find(&f->read, hash_mix((uintptr_t)node, 0), map_eq_any, NULL))
+        return true;
+    bool is_rule =
+        text_of(node, S("expr")).n && (text_of(node, S("alert")).n || text_of(node, S("record")).n);
+    if (is_rule || (node->kind == YAML_SCALAR && looks_like_rule_file(node->text)))
+        return err_set(f->err, ERR_INVALID,
+                       "line %u: these rules would be skipped: rules are read from `groups`, from "
+                       "`spec.groups` of a PrometheusRule or VMRule, and from the texts in `data` "
+                       "of a ConfigMap; check the kind, the keys, and for a missing \"---\"",
+                       node->line);
+    yaml_each (i, node) {
+        if (!check_nothing_skipped(f, node->kind == YAML_MAPPING ? node->members[i].value
+                                                                 : node->items[i]))
+            return false;
+    }
+    mark_read(f, node); // an alias may lead here again
+    return true;
+}
+
+// ---- documents ---------------------------------------------------------------------------------
+
+static bool is_manifest(const struct yaml_node *node)
+{
+    return text_of(node, S("kind")).n && !yaml_get(node, S("groups"));
+}
+
+static bool is_rule_kind(str kind)
+{
+    return str_eq(kind, S("PrometheusRule")) || str_eq(kind, S("VMRule"));
+}
+
+static bool add_document(struct finder *f, struct rule_document doc)
+{
+    struct rule_documents *found = f->found;
+    if (found->count == found->cap) {
+        found->cap = MAX(2 * found->cap, 4);
+        struct rule_document *grown = arena_array(f->mem, struct rule_document, found->cap);
+        if (found->count)
+            memcpy(grown, found->items, found->count * sizeof(*grown));
+        found->items = grown;
+    }
+    found->items[found->count++] = doc;
+    mark_read(f, doc.node);
+    return true;
+}
+
+// item_kind: of items that do not say theirs, as in the lists of the API server.
+static bool find_in_items(struct finder *f, struct rule_document at, str item_kind)
+{
+    const struct yaml_node *items = at.node;
+    if (!items || items->kind == YAML_NULL)
+        return true;
+    if (items->kind != YAML_SEQUENCE)
+        return err_set(f->err, ERR_INVALID, "line %u: `items` must be a list", items->line);
+    yaml_each (i, items) {
+        at.node = items->items[i];
+        str kind = is_manifest(at.node) ? text_of(at.node, S("kind")) : item_kind;
+        if (at.node->kind == YAML_NULL)
+            continue;
+        if (at.node->kind != YAML_MAPPING || kind.n == 0)
+            return err_set(f->err, ERR_INVALID, "line %u: the item is not a manifest with a `kind`",
+                           at.node->line);
+        if (!find_in_manifest(f, at, kind))
+            return false;
+    }
+    return true;
+}
+
+static bool find_in_document(struct finder *f, struct rule_document at)
+{
+    const struct yaml_node *node = at.node;
+    if (is_manifest(node))
+        return find_in_manifest(f, at, text_of(node, S("kind")));
+    if (node->kind == YAML_SEQUENCE && node->count && is_manifest(node->items[0]))
+        return find_in_items(f, at, S(""));
+    return add_document(f, at);
+}
+
+// ---- ConfigMaps --------------------------------------------------------------------------------
+
+// Grafana's alerting files have `groups` as well, beside an `apiVersion`.
+static bool holds_rules(const struct yaml_node *doc)
+{
+    return is_manifest(doc) || (yaml_get(doc, S("groups")) && !yaml_get(doc, S("apiVersion")));
+}
+
+static bool find_in_text(struct finder *f, struct rule_document at, str text, uint32_t line_offset)
+{
+    struct parsed_text parsed;
+    if (!parse_text(f, text, line_offset, &parsed)) {
+        if (looks_like_rule_file(text))
+            return false;
+        err_clear(f->err); // a script or a dashboard need not be YAML
+        return true;
+    }
+    at.layout =
+        rule_layout_new(parsed.text, parsed.docs, parsed.count, line_offset, at.layout, f->mem);
+    for (size_t i = 0; i < parsed.count; i++) {
+        at.node = parsed.docs[i];
+        if ((holds_rules(at.node) && !find_in_document(f, at)) ||
+            !check_nothing_skipped(f, at.node))
+            return false;
+    }
+    return true;
+}
+
+static bool find_in_value(struct finder *f, struct rule_document at, const struct yaml_member *m)
+{
+    str text = m->value->text;
+    f->value_bytes += text.n;
+    if (f->value_bytes > RULE_FILE_BYTES_MAX)
+        return err_set(f->err, ERR_LIMIT, "line %u: more than %zu bytes in ConfigMaps",
+                       m->key->line, RULE_FILE_BYTES_MAX);
+    bool may_have_rules =
+        contains(text, S("expr")) && (contains(text, S("groups")) || contains(text, S("rules")));
+    if (m->is_replaced || !may_have_rules)
+        return true;
+    mark_read(f, m->value);
+    if (++f->value_count > RULE_MANIFEST_VALUES_MAX)
+        return err_set(f->err, ERR_LIMIT, "line %u: more than %d rule files in ConfigMaps",
+                       m->key->line, RULE_MANIFEST_VALUES_MAX);
+    at.scope = arena_printf(f->mem, "%.*s/%.*s", STR(at.scope), STR(m->key->text));
+    if (m->value->style == YAML_STYLE_LITERAL)
+        return find_in_text(f, at, text, m->value->line);
+    if (at.value_place.n == 0) {
+        at.value_lines = rule_layout_lines(at.layout, m->value);
+        at.value_place = arena_printf(f->mem, "line %u: in the value of \"%.*s\"", m->key->line,
+                                      STR(m->key->text));
+    }
+    return find_in_text(f, at, text, 0) || rule_document_locate(&at, f->err);
+}
+
+static bool is_named_like_rules(str key)
+{
+    return contains(key, S(".yml")) || contains(key, S(".yaml")) || contains(key, S(".rules"));
+}
+
+static bool find_in_config_map(struct finder *f, struct rule_document at)
+{
+    const struct yaml_node *data = yaml_get(at.node, S("data"));
+    const struct yaml_node *binary = yaml_get(at.node, S("binaryData"));
+    for (size_t i = 0; binary && binary->kind == YAML_MAPPING && i < binary->count; i++) {
+        const struct yaml_node *key = binary->members[i].key;
+        if (is_named_like_rules(key->text))
+            return err_set(f->err, ERR_UNSUPPORTED,
+                           "line %u: \"%.*s\" is in `binaryData`; rules are read only from `data`",
+                           key->line, STR(key->text));
+    }
+    for (size_t i = 0; data && data->kind == YAML_MAPPING && i < data->count; i++) {
+        if (!find_in_value(f, at, &data->members[i]))
+            return false;
+    }
+    return true;
+}
+
+// ---- manifests ---------------------------------------------------------------------------------
+
+static bool is_manifest_key(str key)
+{
+    static const str KEYS[] = {S("apiVersion"), S("kind"), S("metadata"), S("spec"), S("status")};
+    for (size_t i = 0; i < ARRAY_LEN(KEYS); i++) {
+        if (str_eq(key, KEYS[i]))
+            return true;
+    }
+    return false;
+}
+
+static bool find_in_spec(struct finder *f, struct rule_document at, str kind)
+{
+    yaml_each (i, at.node) {
+        const struct yaml_node *key = at.node->members[i].key;
+        if (!is_manifest_key(key->text))
+            return err_set(f->err, ERR_INVALID, "line %u: unknown field in %.*s: %.*s", key->line,
+                           STR(kind), STR(key->text));
+    }
+    at.node = yaml_get(at.node, S("spec"));
+    return !at.node || add_document(f, at);
+}
+
+static bool find_by_kind(struct finder *f, struct rule_document at, str kind)
+{
+    if (str_ends(kind, S("List"))) {
+        at.node = yaml_get(at.node, S("items"));
+        return find_in_items(f, at, str_slice(kind, 0, kind.n - strlen("List")));
+    }
+    const struct yaml_node *metadata = yaml_get(at.node, S("metadata"));
+    str namespace = text_of(metadata, S("namespace"));
+    at.scope = arena_printf(f->mem, "%.*s/%.*s%s%.*s", STR(kind), STR(namespace),
+                            namespace.n ? "/" : "", STR(text_of(metadata, S("name"))));
+    if (is_rule_kind(kind))
+        return find_in_spec(f, at, kind);
+    if (str_eq(kind, S("ConfigMap")))
+        return find_in_config_map(f, at);
+    return true;
+}
+
+static bool find_in_manifest(struct finder *f, struct rule_document at, str kind)
+{
+    if (f->nesting == RULE_MANIFEST_NESTING_MAX)
+        return err_set(f->err, ERR_LIMIT, "line %u: more than %d manifests inside each other",
+                       at.node->line, RULE_MANIFEST_NESTING_MAX);
+    f->nesting++;
+    bool ok = find_by_kind(f, at, kind);
+    f->nesting--;
+    return ok;
+}
+
+bool rule_documents_find(str text, struct arena *mem, struct rule_documents *ret, struct err *err)
+{
+    struct finder f = {.mem = mem, .found = ret, .err = err};
+    struct parsed_text parsed;
+    *ret = (struct rule_documents){0};
+    if (!parse_text(&f, text, 0, &parsed))
+        return false;
+    struct rule_document at = {
+        .layout = rule_layout_new(parsed.text, parsed.docs, parsed.count, 0, NULL, mem)};
+    bool ok = true;
+    for (size_t i = 0; ok && i < parsed.count; i++) {
+        at.node = parsed.docs[i];
+        ok = find_in_document(&f, at) && check_nothing_skipped(&f, at.node);
+    }
+    map_done(&f.read);
+    return ok;
+}
+
+bool rule_document_locate(const struct rule_document *doc, struct err *err)
+{
+    return doc->value_place.n && err_wrap(err, "%.*s", STR(doc->value_place));
+}

@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/group/evaluation.h"
+
+#include "base/core/alloc.h"
+#include "base/text/unicode.h"
+#include "base/trace/span.h"
+
+#define STEPS_PER_TURN   1024 // a step looks at one series or alert
+#define SERIES_AT_ONCE   16
+#define BYTES_FREED_HERE ((size_t)4 << 20)
+
+struct template_query {
+    struct evaluation *evaluation;
+    size_t at; // in queries.items
+    struct query *query;
+    struct arena mem; // the answer
+    struct query_result result;
+};
+
+static void go_on(void *owner);
+static void evaluation_end(struct evaluation *e);
+
+static const struct rule *base_rule(const struct evaluation *e)
+{
+    return any_rule_base(&e->rule);
+}
+
+// ---- queries of templates ----------------------------------------------------------------------
+
+static void on_template_query(void *owner, const struct query_outcome *outcome,
+                              const struct err *err)
+{
+    struct template_query *t = owner;
+    struct evaluation *e = t->evaluation;
+    struct rule_query *q = &e->queries.items[t->at];
+    t->query = NULL;
+    q->is_done = true;
+    if (outcome->result) {
+        t->mem = *outcome->mem;
+        *outcome->mem = (struct arena){0};
+        t->result = *outcome->result;
+        q->result = &t->result;
+        e->quota.bytes += t->mem.used_bytes;
+    } else {
+        q->error = arena_str(&e->mem, err_str(err));
+    }
+    // Rendering the error instead would change labels, and so resolve the rule's alerts.
+    if (!outcome->result && err->code == ERR_BUDGET) {
+        e->err = *err;
+        err_wrap(&e->err, "query \"%.*s\" of a template", STR(q->expr));
+        evaluation_end(e);
+    } else if (!quota_take(&e->quota, sizeof(*t))) {
+        quota_explain(&e->quota, "the results of the templates' queries", &e->err);
+        evaluation_end(e);
+    } else if (--e->open_count == 0) {
+        go_on(e);
+    }
+}
+
+// One template_query per rule_query, in the same order. The array moves when more are asked, and
+// the answers it holds with it.
+static void ask_pending(struct evaluation *e)
+{
+    struct rule_queries *qs = &e->queries;
+    struct template_query *all = arena_array(&e->mem, struct template_query, qs->count);
+    for (size_t i = 0; i < e->open_slots; i++) {
+        all[i] = e->open[i];
+        if (qs->items[i].result)
+            qs->items[i].result = &all[i].result;
+    }
+    size_t first = e->open_slots;
+    e->open = all;
+    e->open_slots = qs->count;
+    e->open_count = qs->count - first;
+    qs->pending_count = 0;
+    for (size_t i = first; i < qs->count; i++) {
+        struct query_request request = rule_request(base_rule(e), qs->items[i].expr, e->ts);
+        request.held_bytes = e->quota.bytes;
+        all[i] = (struct template_query){.evaluation = e, .at = i};
+        all[i].query =
+            e->datasource->start(e->datasource->owner, &request, on_template_query, &all[i]);
+    }
+}
+
+static void cancel_template_queries(struct evaluation *e)
+{
+    for (size_t i = 0; i < e->open_slots; i++) {
+        if (e->open[i].query)
+            e->datasource->cancel(take(&e->open[i].query));
+    }
+}
+
+// ---- the rule's own query ----------------------------------------------------------------------
+
+static void name_query(struct evaluation *e)
+{
+    defer(buf_done) struct buf quoted = {.max = ERR_TEXT_BYTES};
+    buf_put_quoted(&quoted, base_rule(e)->conf->expr);
+    err_wrap(&e->err, "failed to execute query %.*s", STR(buf_str(&quoted)));
+}
+
+static void evaluation_end(struct evaluation *e)
+{
+    struct rule *r = any_rule_base(&e->rule);
+    if (e->has_no_answer && !e->rule.alerting)
+        name_query(e);
+    cancel_template_queries(e);
+    r->is_too_large = e->err.code == ERR_BUDGET;
+    r->shared->counters->memory_errors += r->is_too_large;
+    if (r->is_too_large && e->rule.alerting)
+        alerting_forget_resolved(e->rule.alerting);
+    bool is_failed = e->err.code != ERR_NONE;
+    const struct err *err = is_failed ? &e->err : &e->template_err;
+    if (is_failed) {
+        r->shared->counters->execution_errors++;
+    } else {
+        r->good_at = e->started_at;
+        if (err->code != ERR_NONE)
+            log_printf(&r->shared->env->log, LOG_ERROR, LOG_WHERE,
+                       "got templating error in rule %.*s: \"%.*s\"", STR(r->conf->name),
+                       STR(err_str(err)));
+    }
+    rule_record_update(r, e->started_at, e->ts, e->duration, e->result.series ? &e->result : NULL,
+                       err_str(err));
+    if (e->has_no_answer && e->rule.alerting) // whose own record has the bare error, as upstream's
+        name_query(e);
+    e->on_done(e->owner, e);
+}
+
+static void end_or_go_on(struct evaluation *e, bool is_over)
+{
+    if (is_over)
+        evaluation_end(e);
+    else
+        env_timer_after(base_rule(e)->shared->env, &e->timer, 0);
+}
+
+// Slice by slice: prepares what the query has returned, then moves the alerts.
+static void go_on(void *owner)
+{
+    struct evaluation *e = owner;
+    struct slice slice = slice_begin(base_rule(e)->shared->env, STEPS_PER_TURN);
+    if (e->rule.recording) {
+        end_or_go_on(e, recording_apply_slice(e->rule.recording, &e->result, e->ts, &e->quota,
+                                              &slice, &e->recording, &e->stale, &e->err));
+    } else if (alerting_prepare(e->rule.alerting, &e->result, e->ts, &e->queries, &e->mem,
+                                &e->quota, &slice, &e->inputs, &e->template_err)) {
+        end_or_go_on(e, alerting_apply_slice(e->rule.alerting, &e->result, e->inputs.items, e->ts,
+                                             &slice, &e->moves, &e->stale, &e->err));
+    } else if (e->quota.is_exceeded) {
+        quota_explain(&e->quota, "the labels and annotations", &e->err);
+        evaluation_end(e);
+    } else if (e->inputs.count < e->result.count) {
+        env_timer_after(slice.env, &e->timer, 0);
+    } else {
+        e->inputs = (struct alert_inputs){0};
+        err_clear(&e->template_err);
+        if (++e->rounds == RULE_QUERY_ROUNDS_MAX)
+            e->queries.refusal = "queries depend on each other too deeply";
+        ask_pending(e);
+    }
+}
+
+static void on_query(void *owner, const struct query_outcome *outcome, const struct err *err)
+{
+    struct evaluation *e = owner;
+    e->query = NULL;
+    span_end(take(&e->query_span));
+    e->duration = outcome->duration;
+    if (!outcome->result && err->code == ERR_BUDGET) { // the datasource has responded
+        e->result.series = arena_new(&e->mem, struct series);
+        e->err = *err;
+        evaluation_end(e);
+        return;
+    }
+    if (!outcome->result) {
+        e->err = *err;
+        e->has_no_answer = true;
+        evaluation_end(e);
+        return;
+    }
+    e->mem = *outcome->mem;
+    *outcome->mem = (struct arena){0};
+    e->result = *outcome->result;
+    e->quota =
+        (struct quota){.budget = base_rule(e)->shared->env->budget, .bytes = e->mem.used_bytes};
+    if (e->rule.alerting ? alerting_check_limit(e->rule.alerting, &e->result, e->limit, &e->err)
+                         : rule_check_limit(base_rule(e), &e->result, e->limit, &e->err))
+        go_on(e);
+    else
+        evaluation_end(e);
+}
+
+static void begin_spans(struct evaluation *e)
+{
+    struct rule *r = any_rule_base(&e->rule);
+    e->span = span_begin(r->shared->tracer, S(""), SPAN_INTERNAL, "rule.evaluate");
+    r->trace = span_place(e->span);
+    if (!e->span)
+        return;
+    span_set_text(e->span, "alerting.rule.name", r->conf->name);
+    span_set_text(e->span, "alerting.rule.group", r->group->name);
+    e->query_span = span_child(e->span, SPAN_CLIENT, "datasource.query");
+    span_set_text(e->query_span, "db.query.text", r->conf->expr);
+}
+
+static void end_spans(struct evaluation *e)
+{
+    span_end(e->query_span);
+    span_set_int(e->span, "alerting.rule.series.count", e->result.count);
+    span_fail(e->span, err_str(&e->err));
+    span_end(e->span);
+}
+
+struct evaluation *evaluation_start(struct any_rule rule, const struct datasource *ds, time_ns ts,
+                                    int64_t limit, evaluation_done_fn *on_done, void *owner)
+{
+    struct evaluation *e = mem_new(struct evaluation);
+    timer_init(&e->timer, go_on, e);
+    e->rule = rule;
+    e->datasource = ds;
+    e->ts = ts;
+    e->limit = limit;
+    e->on_done = on_done;
+    e->owner = owner;
+    e->queries.mem = &e->mem;
+    e->started_at = env_now(base_rule(e)->shared->env);
+    base_rule(e)->shared->counters->executions++;
+    begin_spans(e);
+    struct query_request request = rule_request(base_rule(e), base_rule(e)->conf->expr, ts);
+    request.series_max = limit > 0 ? (uint64_t)MAX(limit, LIMIT_CHECKED_SERIES_MAX) : 0;
+    e->query = ds->start(ds->owner, &request, on_query, e);
+    return e;
+}
+
+static bool put_series(struct evaluation *e, struct series_list *out)
+{
+    if (stale_list_put_next(&e->stale, e->ts, out))
+        return true;
+    if (e->rule.alerting)
+        return alerting_put_series(e->rule.alerting, &e->next_series, e->ts, out);
+    return recording_put_series(e->rule.recording, &e->result, &e->next_series, out);
+}
+
+bool evaluation_series(struct evaluation *e, struct series_list *out)
+{
+    bool has_more = e->err.code == ERR_NONE;
+    for (size_t i = 0; i < SERIES_AT_ONCE && has_more; i++)
+        has_more = put_series(e, out);
+    return has_more;
+}
+
+static void free_on_worker(void *mem)
+{
+    arena_done(mem);
+}
+
+static void on_freed(void *mem)
+{
+    mem_free(mem);
+}
+
+// Giving back 100 MB takes the kernel a while.
+static void free_memory(struct env *env, struct arena *mem)
+{
+    if (mem->used_bytes < BYTES_FREED_HERE) {
+        arena_done(mem);
+        return;
+    }
+    struct arena *job = mem_alloc(sizeof(*job));
+    *job = *mem;
+    env_work(env, WORK_PROMPT, free_on_worker, on_freed, job);
+}
+
+void evaluation_free(struct evaluation *e)
+{
+    if (!e)
+        return;
+    struct env *env = base_rule(e)->shared->env;
+    env_timer_cancel(env, &e->timer);
+    if (e->span)
+        end_spans(e);
+    alert_moves_done(&e->moves);
+    recording_moves_done(&e->recording);
+    if (e->query)
+        e->datasource->cancel(e->query);
+    cancel_template_queries(e);
+    for (size_t i = 0; i < e->open_slots; i++)
+        arena_done(&e->open[i].mem);
+    stale_list_done(&e->stale);
+    free_memory(env, &e->mem);
+    mem_free(e);
+}

@@ -1,0 +1,464 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/group/group.h"
+
+#include "base/core/alloc.h"
+#include "base/text/unicode.h"
+#include "base/text/web/shown_url.h"
+#include "rules/group/group_send.h"
+#include "rules/group/group_state.h"
+#include "rules/group/iteration.h"
+#include "rules/group/orphans.h"
+#include "rules/group/restore.h"
+
+// ---- time --------------------------------------------------------------------------------------
+
+dur_ns group_start_delay(uint64_t id, dur_ns interval, const dur_ns *offset, dur_ns max_start_delay,
+                         time_ns now)
+{
+    if (offset) {
+        dur_ns o = *offset < 0 ? *offset + interval : *offset;
+        time_ns at = add_saturated(time_truncate(now, interval), o);
+        return at < now ? at + interval - now : at - now;
+    }
+    dur_ns spread = MIN(interval, max_start_delay);
+    if (spread <= 0)
+        return 0;
+    dur_ns phase = (dur_ns)((double)spread * ((double)id / 18446744073709551616.0));
+    dur_ns passed = now % spread;
+    if (passed < 0)
+        passed += spread;
+    return phase < passed ? phase + spread - passed : phase - passed;
+}
+
+time_ns group_query_ts(const struct group_conf *conf, dur_ns default_delay, time_ns eval_ts)
+{
+    if (conf->has_eval_offset)
+        return eval_ts;
+    time_ns ts = sub_saturated(eval_ts, conf->has_eval_delay ? conf->eval_delay : default_delay);
+    return conf->eval_alignment ? time_truncate(ts, conf->interval) : ts;
+}
+
+enum group_tick group_next_eval(time_ns now, dur_ns interval, time_ns *eval_ts)
+{
+    int64_t missed = sub_saturated(now, *eval_ts) / interval - 1;
+    if (missed < 0) {
+        *eval_ts = now;
+        return GROUP_TICK_RESET;
+    }
+    *eval_ts = add_saturated(*eval_ts, mul_saturated(missed + 1, interval));
+    return missed > 0 ? GROUP_TICK_MISSED : GROUP_TICK_ON_TIME;
+}
+
+void buf_put_group(struct buf *b, const struct group *g)
+{
+    buf_put(b, S("group "));
+    buf_put_quoted(b, g->conf->name);
+    buf_put(b, S(" (file="));
+    buf_put_quoted(b, g->file);
+    buf_put(b, S("; interval="));
+    buf_put_dur_go(b, g->conf->interval);
+    buf_put(b, S("; eval_offset="));
+    if (g->conf->has_eval_offset)
+        buf_put_dur_go(b, g->conf->eval_offset);
+    else
+        buf_put(b, S("<nil>"));
+    buf_printf(b, "; concurrency=%u)", g->conf->concurrency);
+}
+
+static void log_group(const struct group *g, const char *what)
+{
+    struct buf text = {0};
+    buf_put_group(&text, g);
+    log_printf(&g->shared->env->log, LOG_INFO, LOG_WHERE, "%.*s %s", STR(buf_str(&text)), what);
+    buf_done(&text);
+}
+
+// ---- rules -------------------------------------------------------------------------------------
+
+static struct any_rule rule_new(const struct group *g, const struct rule_conf *conf)
+{
+    if (conf->is_recording)
+        return (struct any_rule){.recording = recording_new(g->shared, g->files, g->conf, conf)};
+    return (struct any_rule){.alerting = alerting_new(g->shared, g->files, g->conf, conf)};
+}
+
+static void rule_free(struct any_rule *r)
+{
+    alerting_free(r->alerting);
+    recording_free(r->recording);
+    *r = (struct any_rule){0};
+}
+
+static void orphan_alerts(const struct group *g, struct any_rule *r)
+{
+    if (r->alerting && g->hooks->orphans)
+        orphans_take(g->hooks->orphans, r->alerting);
+}
+
+// Would its alerts have other labels, or go to another tenant?
+static bool changes_alerts(const struct rule *r, const struct group_conf *group,
+                           const struct rule_conf *conf)
+{
+    struct rule_identity old = rule_identity_of(r->group, r->conf);
+    struct rule_identity new = rule_identity_of(group, conf);
+    return memcmp(&old, &new, sizeof(old)) != 0;
+}
+
+static void rule_update(struct any_rule *r, const struct group *g, const struct rule_conf *conf)
+{
+    if (r->recording) {
+        recording_update(r->recording, g->files, g->conf, conf);
+        return;
+    }
+    if (changes_alerts(&r->alerting->rule, g->conf, conf))
+        orphan_alerts(g, r);
+    alerting_update(r->alerting, g->files, g->conf, conf);
+}
+
+// Rules that have not been evaluated yet ask remote read for the time before eval_ts.
+static void restore_rules_before(struct group *g, time_ns eval_ts)
+{
+    time_ns ts = group_query_ts(g->conf, g->shared->eval_delay, eval_ts);
+    for (size_t i = 0; i < g->rule_count && g->hooks->remote_read; i++) {
+        if (g->rules[i].alerting)
+            alerting_restore_from(g->rules[i].alerting, sub_saturated(ts, DUR_SECONDS(1)));
+    }
+}
+
+// The rule with that ID among those not taken yet; it is taken out.
+static bool take_rule(struct any_rule *rules, size_t count, uint64_t id, struct any_rule *ret)
+{
+    for (size_t i = 0; i < count; i++) {
+        if ((!rules[i].alerting && !rules[i].recording) || any_rule_base(&rules[i])->conf->id != id)
+            continue;
+        *ret = rules[i];
+        rules[i] = (struct any_rule){0};
+        return true;
+    }
+    return false;
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+static str shown_file(const struct group_conf *conf, bool strip_path, struct buf *text)
+{
+    defer(buf_done) struct buf shown = {0};
+    buf_put_shown_url(&shown, conf->file);
+    str file = buf_str(&shown), folder, base;
+    if (!strip_path)
+        return str_from(mem_dup(file), file.n);
+    if (!str_cut_last(file, '/', &folder, &base))
+        base = file;
+    buf_clear(text);
+    buf_put_u64(text, conf->id);
+    buf_printf(text, "/%.*s", STR(base));
+    return str_from(mem_dup(buf_str(text)), text->n);
+}
+
+struct group *group_new_resting(const struct rules_shared *shared, const struct group_hooks *hooks,
+                                struct rule_files *files, const struct group_conf *conf,
+                                bool strip_path)
+{
+    struct group *g = mem_new(struct group);
+    struct buf text = {0};
+    *g = (struct group){
+        .shared = shared,
+        .hooks = hooks,
+        .files = rule_files_ref(files),
+        .conf = conf,
+        .file = shown_file(conf, strip_path, &text),
+        .is_resting = true,
+        .phase = conf->id,
+    };
+    buf_done(&text);
+    return g;
+}
+
+void group_add_file_suffix(struct group *g, str suffix)
+{
+    defer(buf_done) struct buf text = {0};
+    buf_printf(&text, "%.*s%.*s", STR(g->file), STR(suffix));
+    mem_free((char *)g->file.p);
+    g->file = str_from(mem_dup(buf_str(&text)), text.n);
+}
+
+void group_wake(struct group *g)
+{
+    if (!g->is_resting)
+        return;
+    g->is_resting = false;
+    g->stats.last_evaluation = TIME_UNSET;
+    g->rule_count = g->conf->rule_count;
+    g->rules = mem_array(struct any_rule, g->rule_count + 1);
+    for (size_t i = 0; i < g->rule_count; i++)
+        g->rules[i] = rule_new(g, &g->conf->rules[i]);
+}
+
+// Whatever refers to rules ends, silently.
+static void cancel_work(struct group *g)
+{
+    iteration_cancel(take(&g->iteration));
+    restore_cancel(take(&g->restore));
+    group_resend_cancel(g);
+    g->has_pending_tick = false;
+}
+
+void group_rest(struct group *g)
+{
+    env_timer_cancel(g->shared->env, &g->tick);
+    cancel_work(g);
+    for (size_t i = 0; i < g->rule_count; i++)
+        rule_free(&g->rules[i]);
+    mem_free(g->rules);
+    buf_done(&g->waiting_states);
+    *g = (struct group){.shared = g->shared,
+                        .hooks = g->hooks,
+                        .files = g->files,
+                        .conf = g->conf,
+                        .file = g->file,
+                        .phase = g->phase,
+                        .is_resting = true};
+}
+
+void group_free(struct group *g)
+{
+    if (!g)
+        return;
+    group_rest(g);
+    mem_free((char *)g->file.p);
+    rule_files_unref(g->files);
+    mem_free(g);
+}
+
+void group_update(struct group *g, struct rule_files *files, const struct group_conf *conf)
+{
+    struct any_rule *old = g->rules;
+    struct rule_files *old_files = g->files;
+    size_t old_count = g->rule_count;
+
+    cancel_work(g);
+    g->files = rule_files_ref(files);
+    g->conf = conf;
+    if (g->is_resting) {
+        rule_files_unref(old_files);
+        return;
+    }
+    g->rules = mem_array(struct any_rule, conf->rule_count + 1);
+    g->rule_count = conf->rule_count;
+    for (size_t i = 0; i < conf->rule_count; i++) {
+        if (take_rule(old, old_count, conf->rules[i].id, &g->rules[i]))
+            rule_update(&g->rules[i], g, &conf->rules[i]);
+        else
+            g->rules[i] = rule_new(g, &conf->rules[i]);
+    }
+    for (size_t i = 0; i < old_count; i++) {
+        orphan_alerts(g, &old[i]);
+        rule_free(&old[i]);
+    }
+    mem_free(old);
+    if (g->is_started)
+        restore_rules_before(g, add_saturated(g->eval_ts, conf->interval));
+    rule_files_unref(old_files);
+    log_group(g, g->is_started ? "re-started" : "reload successfully");
+}
+
+void group_remove(struct group *g)
+{
+    cancel_work(g);
+    for (size_t i = 0; i < g->rule_count; i++)
+        orphan_alerts(g, &g->rules[i]);
+    group_free(g);
+}
+
+// ---- schedule ----------------------------------------------------------------------------------
+
+static void group_iterate(struct group *g);
+
+static void on_restore_done(void *owner)
+{
+    struct group *g = owner;
+    g->restore = NULL;
+}
+
+static void on_iteration_done(void *owner)
+{
+    struct group *g = owner;
+    g->iteration = NULL;
+    group_resend_cancel(g);
+    group_state_merge_waiting(g);
+    if (!g->restore)
+        g->restore = restore_start(g, on_restore_done, g);
+    if (!g->has_pending_tick)
+        return;
+    g->has_pending_tick = false;
+    group_iterate(g);
+}
+
+static void start_iteration(struct group *g)
+{
+    time_ns ts = group_query_ts(g->conf, g->shared->eval_delay, g->eval_ts);
+    g->stats.iterations++;
+    g->stats.last_evaluation = env_now(g->shared->env);
+    g->iteration = iteration_start(g, ts, on_iteration_done, g);
+}
+
+void group_begin_outage(struct group *g, str why)
+{
+    dur_ns hold = g->shared->failure_hold;
+    struct buf text = {0};
+    if (g->has_outage)
+        return;
+    g->has_outage = true;
+    if (hold > 0) {
+        buf_put(&text, S("its firing alerts are resent unchanged for up to "));
+        buf_put_dur_go(&text, hold);
+    } else {
+        buf_put(&text, S("its alerts are not resent meanwhile"));
+    }
+    log_printf(&g->shared->env->log, LOG_WARN, LOG_WHERE,
+               "group \"%.*s\" (file=\"%.*s\"): %.*s; %.*s", STR(g->conf->name), STR(g->file),
+               STR(why), STR(buf_str(&text)));
+    buf_done(&text);
+}
+
+void group_end_outage(struct group *g)
+{
+    if (g->has_outage)
+        log_printf(&g->shared->env->log, LOG_INFO, LOG_WHERE,
+                   "group \"%.*s\" (file=\"%.*s\") is evaluated again", STR(g->conf->name),
+                   STR(g->file));
+    g->has_outage = false;
+}
+
+static void begin_late(struct group *g)
+{
+    time_ns since = g->stats.last_evaluation;
+    struct buf why = {0};
+    g->is_late = true;
+    buf_put(&why, S("no evaluation since "));
+    buf_put_time(&why, since, env_utc_offset_s(g->shared->env, since), 0);
+    buf_put(&why, S(", because the datasource has not responded to all of its queries"));
+    group_begin_outage(g, buf_str(&why));
+    buf_done(&why);
+}
+
+dur_ns group_alert_lifetime(const struct group *g)
+{
+    return alert_resolve_duration(g->conf->interval, g->shared->resend_delay,
+                                  g->shared->max_resolve_duration);
+}
+
+time_ns group_rule_late_since(const struct group *g, const struct any_rule *rule)
+{
+    const struct rule_update *last = rule_history_at(&any_rule_base(rule)->history, 0);
+    time_ns since = last ? last->time : g->stats.last_evaluation;
+    dur_ns age = sub_saturated(env_now(g->shared->env), since);
+    return g->is_late && age >= mul_saturated(g->conf->interval, 2) ? since : TIME_UNSET;
+}
+
+static void group_iterate(struct group *g)
+{
+    switch (group_next_eval(env_now(g->shared->env), g->conf->interval, &g->eval_ts)) {
+    case GROUP_TICK_ON_TIME:
+        break;
+    case GROUP_TICK_MISSED:
+        g->stats.missed += !g->is_late; // else on_tick has counted
+        break;
+    case GROUP_TICK_RESET:
+        g->stats.resets++;
+        break;
+    }
+    g->is_late = false;
+    start_iteration(g);
+}
+
+static dur_ns state_wait(const struct group *g)
+{
+    return MIN(g->conf->interval / 2, GROUP_STATE_WAIT_MAX);
+}
+
+// Ticks are not queued: while an iteration runs, at most one waits, and the others are missed.
+static void on_tick(void *owner)
+{
+    struct group *g = owner;
+    mono_ns now = env_mono(g->shared->env);
+    dur_ns late = sub_saturated(now, g->next_tick);
+    g->is_tick_put_off = g->hooks->is_member && late > g->conf->interval && !g->is_tick_put_off;
+    if (g->is_tick_put_off) {
+        cancel_work(g);
+        group_state_merge_waiting(g);
+        env_timer_after(g->shared->env, &g->tick, state_wait(g));
+        return;
+    }
+    g->next_tick += (late / g->conf->interval + 1) * g->conf->interval;
+    env_timer_set(g->shared->env, &g->tick, g->next_tick);
+    if (!g->iteration) {
+        group_iterate(g);
+        return;
+    }
+    group_resend(g);
+    g->stats.missed += g->has_pending_tick;
+    if (g->has_pending_tick && !g->is_late)
+        begin_late(g);
+    g->has_pending_tick = true;
+}
+
+static void start_ticking(void *owner)
+{
+    struct group *g = owner;
+    restore_cancel(take(&g->restore)); // what it has not got to is asked afterwards
+    env_timer_cancel(g->shared->env, &g->tick);
+    timer_init(&g->tick, on_tick, g);
+    env_timer_set(g->shared->env, &g->tick, g->next_tick);
+    start_iteration(g);
+}
+
+static void on_restored_ahead(void *owner)
+{
+    on_restore_done(owner);
+    start_ticking(owner);
+}
+
+static void on_start(void *owner)
+{
+    struct group *g = owner;
+    g->is_started = true;
+    g->next_tick = add_saturated(env_mono(g->shared->env), g->conf->interval - g->start_lag);
+    restore_rules_before(g, g->eval_ts);
+    if (g->hooks->is_member)
+        g->restore = restore_start(g, on_restored_ahead, g);
+    if (!g->restore) {
+        start_ticking(g);
+        return;
+    }
+    timer_init(&g->tick, start_ticking, g);
+    env_timer_after(g->shared->env, &g->tick, state_wait(g));
+}
+
+// delay: below 0 for an evaluation that is overdue.
+static void start_after(struct group *g, time_ns now, dur_ns delay)
+{
+    g->eval_ts = add_saturated(now, delay);
+    g->start_lag = MAX(-delay, 0);
+    delay += g->start_lag;
+    char text[64];
+    snprintf(text, sizeof(text), "will start in %.3gs", dur_to_seconds(delay));
+    log_group(g, text);
+    timer_init(&g->tick, on_start, g);
+    env_timer_after(g->shared->env, &g->tick, delay);
+}
+
+void group_start(struct group *g)
+{
+    time_ns now = env_now(g->shared->env);
+    const dur_ns *offset = g->conf->has_eval_offset ? &g->conf->eval_offset : NULL;
+    start_after(
+        g, now,
+        group_start_delay(g->phase, g->conf->interval, offset, g->shared->max_start_delay, now));
+}
+
+void group_resume(struct group *g, time_ns eval_ts)
+{
+    time_ns now = env_now(g->shared->env);
+    start_after(g, now, sub_saturated(eval_ts, now) % g->conf->interval);
+}

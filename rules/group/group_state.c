@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/group/group_state.h"
+
+#include "base/text/codec/cursor.h"
+#include "rules/rule/alerting_state.h"
+
+void group_state_put_length(struct buf *out, size_t start)
+{
+    char room[10];
+    struct buf length = {.p = room, .cap = sizeof(room), .max = sizeof(room)};
+    buf_put_uvarint(&length, out->n - start);
+    buf_insert(out, start, buf_str(&length));
+}
+
+// An evaluation that is under way is the other's first one: its state may lack it.
+void group_state_put(const struct group *g, size_t bytes_max, struct buf *out)
+{
+    bool is_done = g->stats.iterations > 0 && !g->iteration;
+    buf_put_u64le(out, (uint64_t)add_saturated(g->eval_ts, is_done ? g->conf->interval : 0));
+    for (size_t i = 0; i < g->rule_count; i++) {
+        const struct alerting_rule *r = g->rules[i].alerting;
+        if (!r)
+            continue;
+        buf_put_u64le(out, r->rule.conf->id);
+        size_t start = out->n;
+        alerting_state_put(r, (bytes_max - MIN(bytes_max, start)) / 2, out);
+        group_state_put_length(out, start);
+    }
+}
+
+// The search begins at *at, where the last one ended: both sides have the order of the file.
+static struct alerting_rule *find_rule(const struct group *g, uint64_t id, size_t *at)
+{
+    for (size_t i = 0; i < g->rule_count; i++) {
+        struct alerting_rule *r = g->rules[(*at)++ % g->rule_count].alerting;
+        if (r && r->rule.conf->id == id)
+            return r;
+    }
+    return NULL;
+}
+
+static bool has_state_of(str rules, uint64_t id)
+{
+    struct cursor c = cursor_from(rules);
+    while (cursor_left(&c) && cursor_u64le(&c) != id)
+        cursor_bytes(&c, cursor_uvarint(&c));
+    return cursor_left(&c) > 0;
+}
+
+// While an edit is rolled out, members know one rule by two IDs. Edited rules keep their order, so
+// the search begins at *at here too.
+static struct alerting_rule *find_edited_rule(const struct group *g, str rules, str state,
+                                              size_t *at)
+{
+    for (size_t i = 0; i < g->rule_count; i++) {
+        struct alerting_rule *r = g->rules[(*at)++ % g->rule_count].alerting;
+        if (r && alerting_state_fits(r, state) && !has_state_of(rules, r->rule.conf->id))
+            return r;
+    }
+    return NULL;
+}
+
+static void link_copies(struct group *g)
+{
+    defer(map_done) struct map seen = {0};
+    for (size_t i = 0; i < g->rule_count && g->rule_count > 1; i++) {
+        if (g->rules[i].alerting)
+            alerting_link_copies(g->rules[i].alerting, 0, &seen);
+    }
+}
+
+static bool merge(struct group *g, str rules)
+{
+    struct cursor c = cursor_from(rules);
+    for (size_t at = 0; cursor_left(&c);) {
+        struct alerting_rule *r = find_rule(g, cursor_u64le(&c), &at);
+        str state = cursor_bytes(&c, cursor_uvarint(&c));
+        if (!r)
+            r = find_edited_rule(g, rules, state, &at);
+        if (r && !alerting_state_take(r, state))
+            return false;
+    }
+    if (rules.n) {
+        link_copies(g);
+        rules_note_alerts_changed(g->shared);
+    }
+    return !c.failed;
+}
+
+bool group_state_take(struct group *g, str state)
+{
+    struct cursor c = cursor_from(state);
+    time_ns next = (time_ns)cursor_u64le(&c);
+    if (c.failed)
+        return false;
+    if (g->is_resting) {
+        group_wake(g);
+        group_resume(g, next);
+    }
+    if (!g->iteration)
+        return merge(g, cursor_rest(&c));
+    buf_put(&g->waiting_states, cursor_rest(&c));
+    return true;
+}
+
+void group_state_merge_waiting(struct group *g)
+{
+    merge(g, buf_str(&g->waiting_states));
+    buf_done(&g->waiting_states);
+}

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/group/iteration.h"
+
+#include "base/core/alloc.h"
+#include "rules/group/group_send.h"
+
+#define PUSHES_PER_TURN 256 // of a few series each
+
+struct slot {
+    struct iteration *iteration;
+    bool is_busy;
+    struct evaluation *evaluation; // NULL: its series are pushed
+    size_t rule;
+
+    // After the evaluation.
+    struct timer timer; // the next slice
+    bool has_series;    // to push
+    size_t pushed_count;
+    bool is_push_refused;
+    bool has_alerts; // to send
+    struct alert_round alerts;
+};
+
+struct iteration {
+    struct group *group;
+    time_ns ts;
+    mono_ns started;
+    void (*on_done)(void *owner);
+    void *owner;
+
+    struct timer timer; // the first step, and the end of an empty group
+    struct slot *slots; // group->conf->concurrency
+    size_t slot_count;
+    size_t next_rule, open_count;
+    size_t answered, partial; // rules, and those whose answer was not complete
+    size_t repeated;          // rules that failed, but have firing alerts that were told
+    struct buf errors;        // lines, logged when all rules are done
+};
+
+static struct env *iteration_env(const struct iteration *it)
+{
+    return it->group->shared->env;
+}
+
+static void iteration_free(struct iteration *it)
+{
+    env_timer_cancel(iteration_env(it), &it->timer);
+    buf_done(&it->errors);
+    mem_free(it->slots);
+    mem_free(it);
+}
+
+void iteration_cancel(struct iteration *it)
+{
+    if (!it)
+        return;
+    for (size_t i = 0; i < it->slot_count; i++) {
+        env_timer_cancel(iteration_env(it), &it->slots[i].timer);
+        evaluation_free(it->slots[i].evaluation);
+    }
+    iteration_free(it);
+}
+
+// ---- the end -----------------------------------------------------------------------------------
+
+static void iteration_end(struct iteration *it)
+{
+    struct group *g = it->group;
+    if (g->hooks->on_iteration)
+        g->hooks->on_iteration(g->hooks->owner, g, env_mono(iteration_env(it)) - it->started);
+    void (*on_done)(void *) = it->on_done;
+    void *owner = it->owner;
+    iteration_free(it);
+    on_done(owner);
+}
+
+// ---- rules -------------------------------------------------------------------------------------
+
+static void start_rules(struct iteration *it);
+
+static void add_error(struct iteration *it, size_t rule, const char *what, const struct err *err)
+{
+    struct err whole = *err;
+    err_wrap(&whole, "%s", what);
+    err_wrap(&whole, "rule \"%.*s\"", STR(any_rule_base(&it->group->rules[rule])->conf->name));
+    buf_put(&it->errors, it->errors.n ? S("\n") : S(""));
+    buf_put(&it->errors, err_str(&whole));
+}
+
+// One line when a datasource begins to give partial answers, and one when it is over.
+static void log_partial(struct iteration *it)
+{
+    struct group *g = it->group;
+    struct log *log = &iteration_env(it)->log;
+    bool is_partial = it->partial > 0;
+    if (it->answered == 0 || is_partial == g->has_partial_answers)
+        return;
+    g->has_partial_answers = is_partial;
+    if (!is_partial) {
+        log_printf(log, LOG_INFO, LOG_WHERE,
+                   "group \"%.*s\" (file=\"%.*s\"): responses are complete again",
+                   STR(g->conf->name), STR(g->file));
+        return;
+    }
+    struct buf hold = {0};
+    buf_put_dur_go(&hold, g->shared->partial_answer_hold);
+    log_printf(log, LOG_WARN, LOG_WHERE,
+               "group \"%.*s\" (file=\"%.*s\"): %zu of %zu rules got a partial response; alerts "
+               "missing from such responses resolve after %.*s",
+               STR(g->conf->name), STR(g->file), it->partial, it->answered, STR(buf_str(&hold)));
+    buf_done(&hold);
+}
+
+// The same for alerts that are told as they were.
+static void log_outage(const struct iteration *it)
+{
+    struct group *g = it->group;
+    struct buf why = {0};
+    buf_printf(&why, "%zu of %zu rules have firing alerts and cannot be evaluated", it->repeated,
+               g->rule_count);
+    if (it->repeated > 0)
+        group_begin_outage(g, buf_str(&why));
+    else if (it->answered > 0)
+        group_end_outage(g);
+    buf_done(&why);
+}
+
+static void all_rules_done(struct iteration *it)
+{
+    struct group *g = it->group;
+    str errors = buf_str(&it->errors), line;
+    while (errors.n) {
+        str_cut(errors, '\n', &line, &errors);
+        log_printf(&iteration_env(it)->log, LOG_ERROR, LOG_WHERE,
+                   "group \"%.*s\" (file=\"%.*s\"): %.*s", STR(g->conf->name), STR(g->file),
+                   STR(line));
+    }
+    log_partial(it);
+    log_outage(it);
+    iteration_end(it);
+}
+
+static bool push_series(struct slot *s)
+{
+    struct iteration *it = s->iteration;
+    struct slice slice = slice_begin(iteration_env(it), PUSHES_PER_TURN);
+    const struct group_hooks *hooks = it->group->hooks;
+    defer(arena_done) struct arena mem = {0};
+    while (s->has_series) {
+        if (!slice_goes_on(&slice))
+            return false;
+        struct series_list series = {.mem = &mem};
+        struct err err = ERR_INIT;
+        s->has_series = evaluation_series(s->evaluation, &series);
+        if (series.count &&
+            !hooks->push(hooks->owner, series.items, series.count, s->pushed_count, &err) &&
+            !s->is_push_refused) {
+            add_error(it, s->rule, "remote write failure", &err);
+            s->is_push_refused = true;
+        }
+        s->pushed_count += series.count;
+        arena_clear(&mem);
+    }
+    return true;
+}
+
+static void hand_over(void *owner)
+{
+    struct slot *s = owner;
+    struct iteration *it = s->iteration;
+    struct alerting_rule *r = it->group->rules[s->rule].alerting;
+    if (push_series(s))
+        evaluation_free(take(&s->evaluation)); // before the alerts need as much memory again
+    if (s->evaluation || (s->has_alerts && !group_send(it->group, r, &s->alerts))) {
+        env_timer_after(iteration_env(it), &s->timer, 0);
+        return;
+    }
+    s->is_busy = false;
+    it->open_count--;
+    start_rules(it);
+}
+
+static enum alert_round_kind round_kind_after(const struct group *g, const struct evaluation *e)
+{
+    if (e->err.code != ERR_NONE)
+        return ALERT_ROUND_REPEAT;
+    bool is_partial = e->result.is_partial && g->shared->partial_answer_hold > 0;
+    return is_partial ? ALERT_ROUND_PARTIAL : ALERT_ROUND_COMPLETE;
+}
+
+static void on_evaluated(void *owner, struct evaluation *e)
+{
+    struct slot *s = owner;
+    struct iteration *it = s->iteration;
+    struct alerting_rule *r = e->rule.alerting;
+    bool is_failed = e->err.code != ERR_NONE;
+    it->answered += e->result.series != NULL;
+    it->partial += e->result.is_partial;
+    it->group->stats.partial_answers += e->result.is_partial;
+    s->has_series = it->group->hooks->push != NULL;
+    s->pushed_count = 0;
+    s->is_push_refused = false;
+    bool is_told = r && (!is_failed || alerting_may_repeat(r));
+    s->has_alerts = is_told && it->group->hooks->send;
+    if (is_failed) {
+        add_error(it, s->rule, "failed to execute", &e->err);
+        it->repeated += is_told && alerting_count(r, ALERT_FIRING) > 0;
+    }
+    if (s->has_alerts)
+        s->alerts = group_send_begin(it->group, r, round_kind_after(it->group, e));
+    hand_over(s);
+}
+
+static void start_rule(struct slot *s)
+{
+    struct iteration *it = s->iteration;
+    struct group *g = it->group;
+    s->rule = it->next_rule++;
+    s->is_busy = true;
+    it->open_count++;
+    timer_init(&s->timer, hand_over, s);
+    s->evaluation = evaluation_start(g->rules[s->rule], &g->hooks->datasource, it->ts,
+                                     g->conf->limit, on_evaluated, s);
+}
+
+static void start_rules(struct iteration *it)
+{
+    for (size_t i = 0; i < it->slot_count && it->next_rule < it->group->rule_count; i++) {
+        if (!it->slots[i].is_busy)
+            start_rule(&it->slots[i]);
+    }
+    if (it->open_count == 0)
+        all_rules_done(it);
+}
+
+static void on_begin(void *owner)
+{
+    start_rules(owner);
+}
+
+struct iteration *iteration_start(struct group *g, time_ns ts, void (*on_done)(void *owner),
+                                  void *owner)
+{
+    struct iteration *it = mem_new(struct iteration);
+    it->group = g;
+    it->ts = ts;
+    it->on_done = on_done;
+    it->owner = owner;
+    it->started = env_mono(g->shared->env);
+    it->slot_count = MIN(g->conf->concurrency, MAX(g->rule_count, 1));
+    it->slots = mem_array(struct slot, it->slot_count);
+    memset(it->slots, 0, it->slot_count * sizeof(*it->slots));
+    for (size_t i = 0; i < it->slot_count; i++)
+        it->slots[i].iteration = it;
+    timer_init(&it->timer, on_begin, it);
+    env_timer_after(g->shared->env, &it->timer, 0);
+    return it;
+}

@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/core/alloc.h"
+#include "rules/group/group_send.h"
+#include "rules/group/orphans_internal.h"
+
+#define RETRY_INTERVAL_MAX DUR_SECONDS(10) // for what a notifier has missed
+#define WITHDRAWN_RETRIES  DUR_MINUTES(1)
+#define ONLY_IF_MISSED     INT64_MAX // as a resend delay
+
+static void on_timer(void *owner);
+
+static struct env *orphan_env(const struct orphan *p)
+{
+    return p->all->shared->env;
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+struct orphans *orphans_new(const struct rules_shared *shared, const struct group_hooks *hooks)
+{
+    struct orphans *o = mem_new(struct orphans);
+    o->shared = shared;
+    o->hooks = hooks;
+    list_init(&o->list);
+    return o;
+}
+
+static struct orphan *orphan_new(struct orphans *o, struct alerting_rule *r,
+                                 const struct rule_identity *identity)
+{
+    struct orphan *p = mem_new(struct orphan);
+    *p = (struct orphan){.all = o, .rule = r, .identity = *identity, .promised_until = TIME_UNSET};
+    timer_init(&p->timer, on_timer, p);
+    list_append(&o->list, &p->link);
+    return p;
+}
+
+static void orphan_free(struct orphan *p)
+{
+    env_timer_cancel(orphan_env(p), &p->timer);
+    list_remove(&p->link);
+    group_free(p->group);
+    alerting_free(p->rule);
+    mem_free(p);
+}
+
+void orphans_free(struct orphans *o)
+{
+    if (!o)
+        return;
+    list_each_safe (node, &o->list)
+        orphan_free(list_item(node, struct orphan, link));
+    mem_free(o);
+}
+
+void orphans_take(struct orphans *o, struct alerting_rule *r)
+{
+    const struct rule *old = &r->rule;
+    r->complete_at = TIME_UNSET; // what it will produce is not known
+    if (r->alerts.count == 0)
+        return;
+    struct rule_identity identity = rule_identity_of(old->group, old->conf);
+    struct orphan *p =
+        orphan_new(o, alerting_new(o->shared, old->files, old->group, old->conf), &identity);
+    p->group = group_new_resting(o->shared, o->hooks, old->files, old->group, false);
+    p->rule->rule.good_at = old->good_at;
+    p->rule->alerts = r->alerts;
+    r->alerts = (struct map){0};
+}
+
+void orphans_add_stored(struct orphans *o, struct alerting_rule *r,
+                        const struct rule_identity *identity)
+{
+    orphan_new(o, r, identity)->is_stored = true;
+}
+
+// ---- sending -----------------------------------------------------------------------------------
+
+static void begin_round(struct orphan *p, dur_ns resend_delay)
+{
+    struct env *env = orphan_env(p);
+    p->round = group_send_begin(p->group, p->rule, ALERT_ROUND_REPEAT);
+    p->round.resend_delay = resend_delay;
+    if (p->state == ORPHAN_EXPIRING)
+        p->round.resolve_duration = p->state_ends_at - env_mono(env);
+    p->round.is_over = p->state != ORPHAN_WITHDRAWN && !alerting_may_repeat(p->rule);
+}
+
+static void enter(struct orphan *p, enum orphan_state state, dur_ns duration, dur_ns resend_delay)
+{
+    struct env *env = orphan_env(p);
+    p->state = state;
+    p->state_ends_at = add_saturated(env_mono(env), duration);
+    p->round.is_over = true;
+    if (p->group)
+        begin_round(p, resend_delay);
+    env_timer_after(env, &p->timer, 0);
+}
+
+static void log_orphan(const struct orphan *p, const char *what)
+{
+    const struct rule *r = &p->rule->rule;
+    size_t firing = alerting_count(p->rule, ALERT_FIRING);
+    if (firing)
+        log_printf(&orphan_env(p)->log, LOG_INFO, LOG_WHERE,
+                   "group \"%.*s\": rule \"%.*s\": %zu firing alerts %s", STR(r->group->name),
+                   STR(r->conf->name), firing, what);
+}
+
+static void hold(struct orphan *p)
+{
+    const struct rules_shared *shared = p->all->shared;
+    dur_ns blind_for = sub_saturated(env_now(shared->env), p->rule->rule.good_at);
+    log_orphan(p, p->group
+                      ? "are kept while an invalid file may have their rule"
+                      : "cannot be resent: their file is invalid, and has their notifier_headers");
+    enter(p, ORPHAN_HELD, MAX(sub_saturated(shared->failure_hold, blind_for), ORPHAN_GRACE), 0);
+}
+
+static void expire(struct orphan *p)
+{
+    time_ns now = env_now(orphan_env(p)), first_end = TIME_MAX;
+    dur_ns grace = add_saturated(ORPHAN_GRACE, p->overlap);
+    if (p->is_stored && p->group) // an earlier process has sent them
+        p->promised_until = add_saturated(now, group_alert_lifetime(p->group));
+    map_each (const struct rule_alert, a, &p->rule->alerts) {
+        if (a->state != ALERT_FIRING)
+            continue;
+        first_end = MIN(first_end, a->end);
+        p->promised_until = MAX(p->promised_until, a->end);
+    }
+    log_orphan(p, "match no loaded rule and will resolve, unless another vmalert sends them");
+    enter(p, ORPHAN_EXPIRING, grace, first_end < add_saturated(now, grace) ? 0 : ONLY_IF_MISSED);
+}
+
+static void withdraw(struct orphan *p)
+{
+    time_ns now = env_now(orphan_env(p));
+    map_each (struct rule_alert, a, &p->rule->alerts) {
+        if (a->state == ALERT_FIRING) {
+            a->resolved_at = now;
+            a->withdrawn_below = add_saturated(p->promised_until, DUR_MS(1)); // listings round
+            a->owed_to = a->missed_by = ALERT_TO_ALL;
+        }
+        a->state = ALERT_INACTIVE;
+    }
+    rules_note_alerts_changed(p->all->shared);
+    enter(p, ORPHAN_WITHDRAWN, WITHDRAWN_RETRIES, ONLY_IF_MISSED);
+}
+
+static void end_state(struct orphan *p)
+{
+    switch (p->state) {
+    case ORPHAN_HELD:
+        expire(p);
+        return;
+    case ORPHAN_EXPIRING:
+        if (p->group && p->promised_until > env_now(orphan_env(p)))
+            withdraw(p);
+        else
+            orphan_free(p);
+        return;
+    case ORPHAN_NEW:
+    case ORPHAN_WITHDRAWN:
+        orphan_free(p);
+        return;
+    }
+}
+
+static void on_timer(void *owner)
+{
+    struct orphan *p = owner;
+    struct env *env = orphan_env(p);
+    bool is_held = p->state == ORPHAN_HELD;
+    if (env_mono(env) >= p->state_ends_at) {
+        end_state(p);
+        return;
+    }
+    if (p->group && p->round.is_over)
+        begin_round(p, is_held ? p->all->shared->resend_delay : ONLY_IF_MISSED);
+    dur_ns interval = p->rule->rule.group->interval;
+    dur_ns pause = is_held ? interval : MIN(interval, RETRY_INTERVAL_MAX);
+    if (p->group && !group_send(p->group, p->rule, &p->round))
+        pause = 0;
+    env_timer_set(env, &p->timer, MIN(add_saturated(env_mono(env), pause), p->state_ends_at));
+}
+
+// ---- after a reload ----------------------------------------------------------------------------
+
+// Headers are not stored. A loaded group may have the same ones.
+static void find_tenant(struct orphan *p, struct map *tenants, struct group *const *groups,
+                        size_t group_count)
+{
+    const struct orphans *o = p->all;
+    struct group_conf conf = *p->rule->rule.group;
+    uint64_t tenant = p->identity.parts[IDENTITY_TENANT];
+    if (tenant && tenants->count == 0) {
+        for (size_t i = 0; i < group_count; i++) {
+            uint64_t its = rule_identity_tenant(groups[i]->conf);
+            if (!map_find(tenants, its, map_eq_any, NULL))
+                map_insert(tenants, its, groups[i]);
+        }
+    }
+    if (tenant) {
+        const struct group *same = map_find(tenants, tenant, map_eq_any, NULL);
+        if (!same)
+            return;
+        conf.notifier_headers = same->conf->notifier_headers;
+        conf.notifier_header_count = same->conf->notifier_header_count;
+    }
+    defer(rule_files_unref_p) struct rule_files *own = rule_files_of_group(&conf);
+    p->group = group_new_resting(o->shared, o->hooks, own, own->groups, false);
+}
+
+static void settle(struct orphan *p)
+{
+    switch (p->state) {
+    case ORPHAN_NEW:
+        if (p->may_be_skipped)
+            hold(p);
+        else
+            expire(p);
+        return;
+    case ORPHAN_HELD:
+        if (!p->may_be_skipped)
+            expire(p);
+        return;
+    case ORPHAN_EXPIRING:
+    case ORPHAN_WITHDRAWN:
+        return;
+    }
+}
+
+static void mark_invalid_files(struct orphans *o, const struct rule_files *files)
+{
+    defer(map_done) struct map invalid = {0};
+    for (size_t i = 0; i < files->invalid_count; i++)
+        map_insert(&invalid, rule_identity_file(files->invalid[i].name), &files->invalid[i]);
+    list_each (node, &o->list) {
+        struct orphan *p = list_item(node, struct orphan, link);
+        p->is_file_invalid = map_find(&invalid, p->identity.parts[IDENTITY_FILE], map_eq_any, NULL);
+        p->may_be_skipped =
+            p->is_file_invalid || rule_files_invalid_may_have(files, p->rule->rule.conf);
+    }
+}
+
+void orphans_settle(struct orphans *o, struct group *const *groups, size_t group_count,
+                    const struct rule_files *files)
+{
+    defer(map_done) struct map tenants = {0};
+    mark_invalid_files(o, files);
+    orphans_adopt(o, groups, group_count);
+    list_each_safe (node, &o->list) {
+        struct orphan *p = list_item(node, struct orphan, link);
+        alerting_drop_copies(p->rule);
+        if (p->rule->alerts.count == 0) {
+            orphan_free(p);
+            continue;
+        }
+        if (!p->group && o->hooks->send)
+            find_tenant(p, &tenants, groups, group_count);
+        settle(p);
+    }
+}
+
+// ---- questions ---------------------------------------------------------------------------------
+
+void orphans_visit(const struct orphans *o, orphans_visit_fn *visit, void *owner)
+{
+    list_each (node, &o->list) {
+        const struct orphan *p = list_item(node, struct orphan, link);
+        visit(owner, p->rule, &p->identity);
+    }
+}
+
+size_t orphans_count(const struct orphans *o)
+{
+    size_t count = 0;
+    list_each (node, &o->list) {
+        const struct alerting_rule *r = list_item(node, struct orphan, link)->rule;
+        count += r->alerts.count - alerting_count(r, ALERT_INACTIVE);
+    }
+    return count;
+}

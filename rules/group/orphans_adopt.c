@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+// Which loaded rules adopt an orphan: those that could produce its labels, have not been evaluated
+// without it, and are closest to its former rule.
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+#include "rules/group/group_send.h"
+#include "rules/group/orphans_internal.h"
+#include "rules/rule/label_list.h"
+
+#define HEIRS_MAX      8   // rules that get a copy of one alert
+#define CANDIDATES_MAX 256 // rules that are tried for one alert at one level
+
+enum {
+    ID = 1 << IDENTITY_ID,
+    NAME = 1 << IDENTITY_NAME,
+    LABELS = 1 << IDENTITY_LABELS,
+    GROUP = 1 << IDENTITY_GROUP,
+    PATH = 1 << IDENTITY_FILE,
+    TENANT = 1 << IDENTITY_TENANT,
+};
+
+// The first level that has an heir decides, together with those that join it.
+static const struct level {
+    unsigned equal; // parts of the identity
+    bool joins_previous;
+} LEVELS[] = {
+    {ID | LABELS | GROUP | TENANT | PATH, false},   // unchanged
+    {ID | LABELS | GROUP | TENANT, false},          // moved to another file
+    {NAME | LABELS | GROUP | TENANT | PATH, false}, // edited, split or merged
+    {NAME | LABELS | GROUP | TENANT, true},         // and moved
+    {NAME | GROUP | TENANT, true},                  // with its labels written in another way
+    {NAME | GROUP | PATH, false},                   // with other headers: a rotated token
+    {ID | LABELS | TENANT, false},                  // moved to another group
+};
+#define OTHER_GROUP (ARRAY_LEN(LEVELS) - 1)
+
+// A loaded alerting rule.
+struct candidate {
+    uint64_t key; // at one level
+    struct group *group;
+    size_t rule;
+    struct candidate *next; // with the same key, in the order of the files
+};
+
+struct adoption {
+    const struct rules_shared *shared;
+    struct group *const *groups;
+    size_t group_count;
+    struct arena mem;
+    struct map levels[ARRAY_LEN(LEVELS)]; // the first candidate of each key
+    bool is_indexed[ARRAY_LEN(LEVELS)];
+    struct map stored; // firing alerts of the state file, by ID and tenant
+};
+
+struct heirs {
+    const struct candidate *items[HEIRS_MAX];
+    size_t count;
+};
+
+// ---- candidates --------------------------------------------------------------------------------
+
+static uint64_t key_at(const struct adoption *d, size_t level, const struct rule_identity *identity)
+{
+    unsigned equal = LEVELS[level].equal;
+    uint64_t key = level;
+    if (d->shared->no_alertgroup_label && !(equal & PATH))
+        equal &= ~(unsigned)GROUP; // it does not show in the alert
+    for (int part = 0; part < IDENTITY_PARTS; part++)
+        key = equal >> part & 1 ? hash_mix(key, identity->parts[part]) : key;
+    return key;
+}
+
+static bool has_key(const void *candidate, const void *key)
+{
+    return ((const struct candidate *)candidate)->key == *(const uint64_t *)key;
+}
+
+static void index_group(struct adoption *d, size_t level, struct group *g)
+{
+    struct map *index = &d->levels[level];
+    for (size_t i = g->conf->rule_count; i-- > 0;) {
+        if (g->conf->rules[i].is_recording)
+            continue;
+        struct rule_identity identity = rule_identity_of(g->conf, &g->conf->rules[i]);
+        struct candidate *c = arena_new(&d->mem, struct candidate);
+        *c = (struct candidate){.key = key_at(d, level, &identity), .group = g, .rule = i};
+        c->next = map_find(index, c->key, has_key, &c->key);
+        if (c->next)
+            map_replace_item(index, c->key, c->next, c);
+        else
+            map_insert(index, c->key, c);
+    }
+}
+
+// A level is indexed when it is first needed: a restart needs only the first.
+static const struct candidate *first_candidate(struct adoption *d, size_t level,
+                                               const struct orphan *p)
+{
+    for (size_t i = d->is_indexed[level] ? 0 : d->group_count; i-- > 0;)
+        index_group(d, level, d->groups[i]);
+    d->is_indexed[level] = true;
+    uint64_t key = key_at(d, level, &p->identity);
+    return map_find(&d->levels[level], key, has_key, &key);
+}
+
+static bool may_adopt(const struct candidate *c, const struct rule_alert *a)
+{
+    const struct group *g = c->group;
+    bool is_open = g->is_resting || alerting_may_adopt(g->rules[c->rule].alerting, a->id);
+    return is_open && rule_identity_fits(g->shared, g->conf, &g->conf->rules[c->rule], a->labels);
+}
+
+static void add_heir(struct heirs *heirs, const struct candidate *c)
+{
+    for (size_t i = 0; i < heirs->count; i++) {
+        if (heirs->items[i]->group == c->group && heirs->items[i]->rule == c->rule)
+            return;
+    }
+    if (heirs->count < HEIRS_MAX)
+        heirs->items[heirs->count++] = c;
+}
+
+static struct heirs find_heirs(struct adoption *d, const struct orphan *p,
+                               const struct rule_alert *a)
+{
+    struct heirs heirs = {0};
+    for (size_t level = 0; level < OTHER_GROUP; level++) {
+        if (heirs.count > 0 && !LEVELS[level].joins_previous)
+            break;
+        if (p->is_file_invalid && !(LEVELS[level].equal & ID))
+            break; // its rule may still be there
+        const struct candidate *c = first_candidate(d, level, p);
+        for (int tried = 0; c && tried < CANDIDATES_MAX; c = c->next, tried++) {
+            if (may_adopt(c, a))
+                add_heir(&heirs, c);
+        }
+    }
+    return heirs;
+}
+
+// ---- moving alerts -----------------------------------------------------------------------------
+
+// The group's first evaluation may be an interval away, and take another one.
+static bool may_expire_first(const struct group *g, const struct rule_alert *a)
+{
+    time_ns evaluated_by =
+        add_saturated(env_now(g->shared->env), mul_saturated(g->conf->interval, 2));
+    return a->state == ALERT_FIRING && a->end < evaluated_by;
+}
+
+static void hand_over(const struct heirs *heirs, struct alerting_rule *from, struct rule_alert *a)
+{
+    struct alerting_rule *rules[HEIRS_MAX];
+    for (size_t i = 0; i < heirs->count; i++) {
+        struct group *g = heirs->items[i]->group;
+        group_wake(g);
+        rules[i] = g->rules[heirs->items[i]->rule].alerting;
+        if (may_expire_first(g, a)) {
+            a->last_sent = TIME_UNSET; // whatever -rule.resendDelay says
+            group_resend(g);
+        }
+    }
+    alerting_adopt(rules, heirs->count, from, a);
+}
+
+// A pending alert of the same age, as that group would label it.
+static struct rule_alert *add_relabeled(struct alerting_rule *into, const struct rule_alert *a,
+                                        const struct group *g)
+{
+    struct label_list labels = {.items = mem_array(struct label, a->labels->count + 1)};
+    for (size_t i = 0; i < a->labels->count; i++)
+        labels.items[labels.count++] =
+            (struct label){labels_name_at(a->labels, i), labels_value_at(a->labels, i)};
+    label_list_put(&labels, S("alertgroup"), g->conf->name);
+    struct rule_alert *relabeled = alerting_add(into, labels.items, labels.count);
+    mem_free(labels.items);
+    relabeled->state = ALERT_PENDING;
+    relabeled->active_at = a->active_at;
+    relabeled->paused_at = a->paused_at;
+    relabeled->value = a->value;
+    return relabeled;
+}
+
+// A rule that is already running has the same text by chance, perhaps with other `params`.
+static bool is_unevaluated(const struct candidate *c, const struct rule_alert *a)
+{
+    const struct alerting_rule *r = c->group->is_resting ? NULL : c->group->rules[c->rule].alerting;
+    return !r || (r->complete_at == TIME_UNSET && !alerting_find(r, a->id));
+}
+
+// In another group the label alertgroup makes it another alert, which need not wait for `for`
+// again. The old one stays an orphan.
+static void pass_age_on(struct adoption *d, struct orphan *p, const struct rule_alert *a)
+{
+    struct alerting_rule carrier = {.rule.shared = d->shared,
+                                    .rule.good_at = p->rule->rule.good_at};
+    const struct candidate *c = first_candidate(d, OTHER_GROUP, p);
+    for (int tried = 0; c && tried < HEIRS_MAX; c = c->next, tried++) {
+        struct rule_alert *relabeled = add_relabeled(&carrier, a, c->group);
+        if (is_unevaluated(c, relabeled) && may_adopt(c, relabeled)) {
+            hand_over(&(struct heirs){{c}, 1}, &carrier, relabeled);
+            p->overlap = MAX(p->overlap, c->group->conf->interval);
+        } else {
+            map_clear(&carrier.alerts);
+            rule_alert_unref(relabeled);
+        }
+    }
+    map_done(&carrier.alerts);
+}
+
+static void pass_ages_on(struct adoption *d, struct orphan *p)
+{
+    map_each (struct rule_alert, a, &p->rule->alerts) {
+        if (a->state != ALERT_INACTIVE && !d->shared->no_alertgroup_label)
+            pass_age_on(d, p, a);
+    }
+}
+
+static void adopt(struct adoption *d, struct orphan *p)
+{
+    map_each (struct rule_alert, a, &p->rule->alerts) {
+        struct heirs heirs = find_heirs(d, p, a);
+        // The wrong heir would resend a resolution while the right one fires again.
+        if (heirs.count == 0 || (heirs.count > 1 && a->state == ALERT_INACTIVE))
+            continue;
+        if (rule_identity_tenant(heirs.items[0]->group->conf) != p->identity.parts[IDENTITY_TENANT])
+            a->owed_to = a->missed_by = ALERT_TO_ALL; // whatever -rule.resendDelay says
+        hand_over(&heirs, p->rule, a);
+    }
+}
+
+static void link_stored_copies(struct adoption *d, struct orphan *p)
+{
+    if (p->is_stored && p->state == ORPHAN_NEW)
+        alerting_link_copies(p->rule, p->identity.parts[IDENTITY_TENANT], &d->stored);
+}
+
+static void each_orphan(struct orphans *o, struct adoption *d,
+                        void (*step)(struct adoption *, struct orphan *))
+{
+    list_each (node, &o->list) {
+        struct orphan *p = list_item(node, struct orphan, link);
+        if (p->state != ORPHAN_WITHDRAWN)
+            step(d, p);
+    }
+}
+
+void orphans_adopt(struct orphans *o, struct group *const *groups, size_t group_count)
+{
+    struct adoption d = {.shared = o->shared, .groups = groups, .group_count = group_count};
+    each_orphan(o, &d, link_stored_copies);
+    map_done(&d.stored);
+    each_orphan(o, &d, adopt);
+    each_orphan(o, &d, pass_ages_on);
+    for (size_t i = 0; i < ARRAY_LEN(d.levels); i++)
+        map_done(&d.levels[i]);
+    arena_done(&d.mem);
+}

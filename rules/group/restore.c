@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/group/restore.h"
+
+#include "base/core/alloc.h"
+#include "rules/rule/alerting_state.h"
+
+struct restore {
+    struct group *group;
+    struct alerting_rule *rule; // asked about now
+    size_t left;                // rules to look at
+    struct query *query;
+    bool has_changed_dialect;
+    void (*on_done)(void *owner);
+    void *owner;
+};
+
+void restore_cancel(struct restore *r)
+{
+    if (!r)
+        return;
+    if (r->query)
+        r->group->hooks->remote_read->cancel(r->query);
+    mem_free(r);
+}
+
+static void restore_end(struct restore *r)
+{
+    void (*on_done)(void *) = r->on_done;
+    void *owner = r->owner;
+    mem_free(r);
+    on_done(owner);
+}
+
+static bool is_ahead(const struct group *g)
+{
+    return g->stats.iterations == 0;
+}
+
+static bool waits(const struct group *g, struct alerting_rule *r)
+{
+    return is_ahead(g) ? r->rule.good_at == TIME_UNSET : alerting_wants_restore(r);
+}
+
+// The next rule that waits, in a circle that goes on where the last pass ended.
+static bool find_next(struct restore *r)
+{
+    struct group *g = r->group;
+    while (r->left > 0) {
+        r->left--;
+        g->next_restore = (g->next_restore + 1) % g->rule_count;
+        r->rule = g->rules[g->next_restore].alerting;
+        if (r->rule && waits(g, r->rule))
+            return true;
+    }
+    return false;
+}
+
+static void restore_rule(const struct restore *r, const struct query_result *result)
+{
+    size_t restored = is_ahead(r->group) ? alerting_state_presume(r->rule, result)
+                                         : alerting_restore(r->rule, result);
+    if (restored)
+        log_printf(&r->group->shared->env->log, LOG_INFO, LOG_WHERE,
+                   "alert \"%.*s\": %zu states restored", STR(r->rule->rule.conf->name), restored);
+}
+
+static void ask(struct restore *r);
+
+static void on_answer(void *owner, const struct query_outcome *outcome, const struct err *err)
+{
+    struct restore *r = owner;
+    struct group *g = r->group;
+    const struct log *log = &g->shared->env->log;
+    r->query = NULL;
+    if (!outcome->result && query_was_rejected(err) && !r->has_changed_dialect) {
+        g->restore_dialect =
+            g->restore_dialect == RESTORE_PROMQL ? RESTORE_METRICSQL : RESTORE_PROMQL;
+        r->has_changed_dialect = true;
+        ask(r);
+        return;
+    }
+    if (!outcome->result) {
+        log_printf(log, LOG_ERROR, LOG_WHERE,
+                   "error while restoring ruleState for group \"%.*s\" (file=\"%.*s\"): error "
+                   "while restoring rule \"%.*s\": failed to execute restore query: %.*s",
+                   STR(g->conf->name), STR(g->file), STR(r->rule->rule.conf->name),
+                   STR(err_str(err)));
+    } else {
+        restore_rule(r, outcome->result);
+    }
+    bool is_source_up = outcome->result || err->code == ERR_BUDGET;
+    if (is_source_up && find_next(r))
+        ask(r);
+    else
+        restore_end(r);
+}
+
+static void ask(struct restore *r)
+{
+    const struct group *g = r->group;
+    const struct datasource *ds = g->hooks->remote_read;
+    struct buf expr = {0};
+    alerting_restore_query(r->rule, g->restore_dialect, g->hooks->remote_read_lookback, &expr);
+    struct query_request request = {
+        .type = RULE_PROMETHEUS,
+        .expr = buf_str(&expr),
+        .tenant = g->conf->tenant,
+        .ts = r->rule->restore_at,
+        .interval = g->conf->interval,
+        .params = &g->conf->params,
+        .requester = g->conf,
+        .headers = g->conf->headers,
+        .header_count = g->conf->header_count - g->conf->has_source_tenants,
+    };
+    r->query = ds->start(ds->owner, &request, on_answer, r);
+    buf_done(&expr);
+}
+
+struct restore *restore_start(struct group *g, void (*on_done)(void *owner), void *owner)
+{
+    struct restore first = {.group = g, .left = g->rule_count, .on_done = on_done, .owner = owner};
+    if (!g->hooks->remote_read || !find_next(&first))
+        return NULL;
+    struct restore *r = mem_new(struct restore);
+    *r = first;
+    ask(r);
+    return r;
+}

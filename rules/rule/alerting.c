@@ -1,0 +1,527 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/rule/alerting.h"
+
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+#include "rules/rule/alerting_internal.h"
+#include "rules/syntax/expr_check.h"
+
+#define SAME_LABELSET                                                                              \
+    "result contains metrics with the same labelset during evaluation. See "                       \
+    "https://docs.victoriametrics.com/victoriametrics/vmalert/#series-with-the-same-labelset "     \
+    "for details"
+
+str rule_alert_state_str(enum rule_alert_state s)
+{
+    switch (s) {
+    case ALERT_INACTIVE:
+        return S("inactive");
+    case ALERT_PENDING:
+        return S("pending");
+    case ALERT_FIRING:
+        return S("firing");
+    }
+    return S("unknown");
+}
+
+uint64_t alert_id(const struct label *sorted, size_t count)
+{
+    uint64_t h = FNV1A64_INIT;
+    for (size_t i = 0; i < count; i++) {
+        if (str_eq(sorted[i].name, S("__name__")))
+            continue;
+        h = fnv1a64(h, sorted[i].name);
+        h = fnv1a64(h, sorted[i].value);
+        h = fnv1a64_byte(h, 0xff);
+    }
+    return h;
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+static void take_texts(struct alerting_rule *r)
+{
+    r->labels = rule_texts_new(&r->rule.labels);
+    r->annotations = rule_texts_new(&r->rule.conf->annotations);
+    r->reads_series = rule_expr_reads_series(r->rule.group->type, r->rule.conf->expr);
+}
+
+struct alerting_rule *alerting_new(const struct rules_shared *shared, struct rule_files *files,
+                                   const struct group_conf *group, const struct rule_conf *conf)
+{
+    struct alerting_rule *r = mem_new(struct alerting_rule);
+    r->restore_at = r->complete_at = TIME_UNSET;
+    rule_init(&r->rule, shared, files, group, conf);
+    take_texts(r);
+    return r;
+}
+
+struct rule_alert *rule_alert_ref(struct rule_alert *a)
+{
+    a->refs++;
+    return a;
+}
+
+void rule_alert_unref(struct rule_alert *a)
+{
+    if (--a->refs > 0)
+        return;
+    alert_give_up_copy(a);
+    labels_unref(a->labels);
+    mem_free(a->annotations);
+    mem_free(a);
+}
+
+void alerting_free(struct alerting_rule *r)
+{
+    if (!r)
+        return;
+    if (r->alerts.count)
+        rules_note_alerts_changed(r->rule.shared);
+    map_each (struct rule_alert, a, &r->alerts)
+        rule_alert_unref(a);
+    map_done(&r->alerts);
+    mem_free(r->forgotten);
+    rule_texts_done(&r->labels);
+    rule_texts_done(&r->annotations);
+    rule_done(&r->rule);
+    mem_free(r);
+}
+
+void alerting_update(struct alerting_rule *r, struct rule_files *files,
+                     const struct group_conf *group, const struct rule_conf *conf)
+{
+    rule_texts_done(&r->labels);
+    rule_texts_done(&r->annotations);
+    rule_update_conf(&r->rule, files, group, conf);
+    take_texts(r);
+}
+
+static bool has_id(const void *item, const void *key)
+{
+    return ((const struct rule_alert *)item)->id == *(const uint64_t *)key;
+}
+
+struct rule_alert *alerting_find(const struct alerting_rule *r, uint64_t id)
+{
+    return map_find(&r->alerts, id, has_id, &id);
+}
+
+size_t alerting_count(const struct alerting_rule *r, enum rule_alert_state state)
+{
+    size_t count = 0;
+    map_each (const struct rule_alert, a, &r->alerts)
+        count += a->state == state;
+    return count;
+}
+
+// ---- states ------------------------------------------------------------------------------------
+
+static bool refuse_twin(const struct alert_input *in, struct err *err)
+{
+    defer(buf_done) struct buf text = {.max = ERR_TEXT_BYTES};
+    const struct labels *set = in->active ? in->active->labels : NULL;
+    for (size_t i = 0; i < (set ? set->count : in->label_count); i++) {
+        struct label l =
+            set ? (struct label){labels_name_at(set, i), labels_value_at(set, i)} : in->labels[i];
+        buf_printf(&text, "%s%.*s:%.*s", i ? " " : "", STR(l.name), STR(l.value));
+    }
+    return err_set(err, ERR_INVALID, "labels map[%.*s]: " SAME_LABELSET, STR(buf_str(&text)));
+}
+
+static bool note_input(struct map *seen, const struct alert_input *in, struct err *err)
+{
+    _Static_assert(offsetof(struct alert_input, id) == offsetof(struct rule_alert, id),
+                   "has_id looks at the id of either");
+    if (in->active ? in->active->is_seen : map_find(seen, in->id, has_id, &in->id) != NULL)
+        return refuse_twin(in, err);
+    if (in->active)
+        in->active->is_seen = true;
+    else
+        map_insert(seen, in->id, (void *)in);
+    return true;
+}
+
+bool alerting_check_limit(struct alerting_rule *r, const struct query_result *result, int64_t limit,
+                          struct err *err)
+{
+    if (rule_check_limit(&r->rule, result, limit, err))
+        return true;
+    defer(arena_done) struct arena mem = {0};
+    defer(map_done) struct map seen = {0};
+    struct rule_queries queries = {.mem = &mem, .refusal = "the limit is exceeded"};
+    struct err template_err = ERR_INIT;
+    for (size_t i = 0; i < result->count && result->count <= LIMIT_CHECKED_SERIES_MAX; i++) {
+        struct alert_labels l;
+        alerting_labels(r, &result->series[i], &queries, &mem, &l, &template_err);
+        struct alert_input *in = arena_new(&mem, struct alert_input);
+        *in = (struct alert_input){.id = l.id, .labels = l.labels, .label_count = l.label_count};
+        if (template_err.code != ERR_NONE || !note_input(&seen, in, err))
+            break;
+    }
+    return false;
+}
+
+struct forgotten_ids {
+    uint64_t count; // ever
+    uint64_t ids[ALERTING_FORGOTTEN_MAX];
+};
+
+bool alerting_has_had(const struct alerting_rule *r, uint64_t id)
+{
+    for (size_t i = 0; r->forgotten && i < MIN(r->forgotten->count, ALERTING_FORGOTTEN_MAX); i++) {
+        if (r->forgotten->ids[i] == id)
+            return true;
+    }
+    return false;
+}
+
+static void remember_id(struct alerting_rule *r, uint64_t id)
+{
+    if (!r->forgotten)
+        r->forgotten = mem_new(struct forgotten_ids);
+    r->forgotten->ids[r->forgotten->count++ % ALERTING_FORGOTTEN_MAX] = id;
+}
+
+void alerting_delete(struct alerting_rule *r, struct rule_alert *a)
+{
+    if (a->start != TIME_UNSET)
+        remember_id(r, a->id);
+    map_remove_item(&r->alerts, a->id, a);
+    rule_alert_unref(a);
+}
+
+bool alerting_forget_if_old(struct alerting_rule *r, struct rule_alert *a, time_ns ts)
+{
+    bool is_old = a->state == ALERT_INACTIVE && sub_saturated(ts, a->resolved_at) > ALERT_RETENTION;
+    if (is_old)
+        alerting_delete(r, a);
+    return is_old;
+}
+
+static struct rule_alert *alert_new(struct alerting_rule *r, const struct alert_input *in)
+{
+    struct rule_alert *a = mem_new(struct rule_alert);
+    *a = (struct rule_alert){
+        .id = in->id,
+        .refs = 1,
+        .labels = labels_get(r->rule.shared->labels, in->labels, in->label_count),
+        .active_at = TIME_UNSET,
+        .start = TIME_UNSET,
+        .end = TIME_UNSET,
+        .resolved_at = TIME_UNSET,
+        .last_sent = TIME_UNSET,
+        .keep_firing_since = TIME_UNSET,
+        .missing_since = TIME_UNSET,
+        .paused_at = TIME_UNSET,
+    };
+    map_insert(&r->alerts, a->id, a);
+    return a;
+}
+
+struct rule_alert *alerting_add(struct alerting_rule *r, struct label *labels, size_t count)
+{
+    count = label_sort_unique(labels, count);
+    const struct alert_input in = {
+        .id = alert_id(labels, count), .labels = labels, .label_count = count};
+    return alerting_find(r, in.id) ? NULL : alert_new(r, &in);
+}
+
+// One block: the array, then the texts it points at.
+static size_t annotation_bytes(const struct rule_texts *texts, const str *values)
+{
+    size_t bytes = texts->count * sizeof(struct label);
+    for (size_t i = 0; i < texts->count; i++)
+        bytes += texts->items[i].name.n + values[i].n;
+    return bytes;
+}
+
+static void set_annotations(struct rule_alert *a, const struct rule_texts *texts, const str *values)
+{
+    mem_free(a->annotations);
+    a->annotations = mem_alloc(annotation_bytes(texts, values));
+    a->annotation_count = texts->count;
+    char *text = (char *)(a->annotations + texts->count);
+    for (size_t i = 0; i < texts->count; i++) {
+        const str parts[2] = {texts->items[i].name, values[i]};
+        str copies[2];
+        for (size_t j = 0; j < 2; j++) {
+            if (parts[j].n)
+                memcpy(text, parts[j].p, parts[j].n);
+            copies[j] = str_from(text, parts[j].n);
+            text += parts[j].n;
+        }
+        a->annotations[i] = (struct label){copies[0], copies[1]};
+    }
+}
+
+void alerting_pause_pending(struct alerting_rule *r)
+{
+    map_each (struct rule_alert, a, &r->alerts) {
+        if (a->state == ALERT_PENDING)
+            a->paused_at = r->rule.good_at;
+    }
+}
+
+// The pause is rounded to whole intervals, and its first one ends with a regular evaluation.
+time_ns alert_resumed_active_at(const struct rule_alert *a, time_ns now, dur_ns interval)
+{
+    if (a->state != ALERT_PENDING || a->paused_at == TIME_UNSET)
+        return a->active_at;
+    int64_t missed = sub_saturated(sub_saturated(now, a->paused_at), interval / 2) / interval;
+    return add_saturated(a->active_at, MAX(missed, 0) * interval);
+}
+
+static void take_input(struct alerting_rule *r, const struct alert_input *in, double value,
+                       time_ns ts)
+{
+    struct rule_alert *a = in->active ? in->active : alerting_find(r, in->id);
+    if (!a)
+        a = alert_new(r, in);
+    // A pending alert changes with every evaluation: it has been observed for longer.
+    if (a->state != ALERT_FIRING || a->keep_firing_since != TIME_UNSET)
+        rules_note_alerts_changed(r->rule.shared);
+    if (a->copies)
+        alert_confirm_copy(a);
+    if (a->paused_at != TIME_UNSET) {
+        time_ns now = env_now(r->rule.shared->env);
+        a->active_at = MIN(alert_resumed_active_at(a, now, r->rule.group->interval), ts);
+        a->paused_at = TIME_UNSET;
+    }
+    if (a->state == ALERT_INACTIVE) {
+        a->state = ALERT_PENDING;
+        a->active_at = ts;
+    }
+    a->value = value;
+    a->keep_firing_since = TIME_UNSET;
+    a->missing_since = TIME_UNSET;
+    a->is_seen = true;
+    a->is_unconfirmed = false;
+    if (in->annotations)
+        set_annotations(a, &r->annotations, in->annotations);
+}
+
+// May the alert be in the part that a partial answer lacks? Not if it was known to be gone before.
+static bool is_maybe_there(const struct alerting_rule *r, struct rule_alert *a, time_ns ts)
+{
+    if (a->keep_firing_since != TIME_UNSET)
+        return false;
+    if (a->missing_since == TIME_UNSET)
+        a->missing_since = ts;
+    return sub_saturated(ts, a->missing_since) < r->rule.shared->partial_answer_hold;
+}
+
+static void end_series(const struct rule_alert *a, enum stale_kind state, struct stale_list *stale)
+{
+    stale_list_add(stale, a->labels, state);
+    stale_list_add(stale, a->labels, STALE_ALERTS_FOR_STATE);
+}
+
+static void resolve(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
+                    struct stale_list *stale)
+{
+    a->state = ALERT_INACTIVE;
+    a->resolved_at = ts;
+    a->owed_to = ALERT_TO_ALL;
+    end_series(a, STALE_ALERTS_FIRING, stale);
+    rules_note_alerts_changed(r->rule.shared);
+}
+
+// The evaluation did not return the alert.
+static void move_absent(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
+                        struct stale_list *stale)
+{
+    dur_ns keep = r->rule.conf->keep_firing_for_ns;
+    if (alert_give_up_copy(a)) {
+        alerting_delete(r, a);
+        rules_note_alerts_changed(r->rule.shared);
+        return;
+    }
+    switch (a->state) {
+    case ALERT_INACTIVE:
+        return;
+    case ALERT_PENDING:
+        end_series(a, STALE_ALERTS_PENDING, stale);
+        alerting_delete(r, a);
+        rules_note_alerts_changed(r->rule.shared);
+        return;
+    case ALERT_FIRING:
+        if (keep > 0 && a->keep_firing_since == TIME_UNSET) {
+            a->keep_firing_since = ts;
+            rules_note_alerts_changed(r->rule.shared);
+        }
+        if (keep <= 0 || sub_saturated(ts, a->keep_firing_since) >= keep)
+            resolve(r, a, ts, stale);
+        return;
+    }
+}
+
+static void fire(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
+                 struct stale_list *stale)
+{
+    a->state = ALERT_FIRING;
+    a->start = ts;
+    a->episode++;
+    a->owed_to = ALERT_TO_ALL;
+    r->rule.shared->counters->alerts_fired++;
+    rules_note_alerts_changed(r->rule.shared);
+    if (r->rule.conf->for_ns > 0)
+        stale_list_add(stale, a->labels, STALE_ALERTS_PENDING);
+}
+
+static void move_alert(struct alerting_rule *r, struct rule_alert *a,
+                       const struct query_result *result, time_ns ts, struct stale_list *stale)
+{
+    if (!a->is_seen) {
+        if (!result->is_partial || !is_maybe_there(r, a, ts))
+            move_absent(r, a, ts, stale);
+    } else if (a->state == ALERT_PENDING &&
+               sub_saturated(ts, a->active_at) >= r->rule.conf->for_ns) {
+        fire(r, a, ts, stale);
+    }
+}
+
+// ---- memory ------------------------------------------------------------------------------------
+
+uint64_t alert_bytes(const struct label *labels, size_t label_count, uint64_t annotation_bytes)
+{
+    return sizeof(struct rule_alert) + MAP_ITEM_BYTES + quota_label_bytes(labels, label_count) +
+           annotation_bytes;
+}
+
+size_t alerting_forget_resolved(struct alerting_rule *r)
+{
+    size_t before = r->alerts.count;
+    map_each (struct rule_alert, a, &r->alerts) {
+        bool is_queued = a->refs > 1;
+        if (a->state == ALERT_INACTIVE && a->last_sent >= a->resolved_at && !is_queued &&
+            !a->missed_by)
+            alerting_delete(r, a);
+    }
+    return before - r->alerts.count;
+}
+
+static bool is_lingering(const struct rule_alert *a)
+{
+    return a->state == ALERT_INACTIVE || a->keep_firing_since != TIME_UNSET ||
+           a->missing_since != TIME_UNSET;
+}
+
+static size_t held_annotation_bytes(const struct rule_alert *a)
+{
+    size_t bytes = a->annotation_count * sizeof(struct label);
+    for (size_t i = 0; i < a->annotation_count; i++)
+        bytes += a->annotations[i].name.n + a->annotations[i].value.n;
+    return bytes;
+}
+
+static void note_growth(const struct alerting_rule *r, const struct alert_input *in,
+                        struct alert_moves *m)
+{
+    if (!in->annotations)
+        return;
+    size_t annotations = annotation_bytes(&r->annotations, in->annotations);
+    uint64_t bytes = alert_bytes(in->labels, in->label_count, annotations);
+    m->changed_count++;
+    m->changed_bytes += bytes;
+    m->growth_bytes +=
+        in->active ? annotations - MIN(annotations, held_annotation_bytes(in->active)) : bytes;
+}
+
+// The rule's size is estimated from the alerts that change. Those that this evaluation resolves do
+// not count, so a rule that shrinks always has room to.
+static bool take_growth(const struct alerting_rule *r, size_t series_count, struct alert_moves *m)
+{
+    uint64_t bytes = m->changed_bytes / m->changed_count * (series_count + m->lingering_count);
+    m->quota = (struct quota){.budget = r->rule.shared->env->budget,
+                              .bytes = bytes - MIN(bytes, m->growth_bytes)};
+    return quota_take(&m->quota, m->growth_bytes);
+}
+
+// The alerts are made in slices, between which other rules ask the budget.
+static bool reserve_growth(struct alerting_rule *r, size_t series_count, struct alert_moves *m,
+                           struct err *err)
+{
+    if (m->growth_bytes == 0)
+        return true;
+    if (!take_growth(r, series_count, m)) {
+        size_t forgotten = alerting_forget_resolved(r);
+        m->lingering_count -= MIN(forgotten, m->lingering_count);
+        if (forgotten == 0 || !take_growth(r, series_count, m))
+            return quota_explain(&m->quota, "the alerts", err);
+    }
+    budget_set_reserved(m->quota.budget, &m->reserved_bytes, m->growth_bytes);
+    return true;
+}
+
+// An equal part for each of the inputs that were left.
+static void release_growth(struct alert_moves *m, size_t inputs_left)
+{
+    if (m->reserved_bytes == 0)
+        return;
+    budget_set_reserved(m->quota.budget, &m->reserved_bytes,
+                        m->reserved_bytes - m->reserved_bytes / inputs_left);
+}
+
+// ---- the steps ---------------------------------------------------------------------------------
+
+void alert_moves_done(struct alert_moves *m)
+{
+    map_done(&m->seen);
+    release_growth(m, 1);
+}
+
+static void next_step(struct alert_moves *m)
+{
+    m->step++;
+    m->next = 0;
+}
+
+bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *result,
+                          const struct alert_input *inputs, time_ns ts, struct slice *slice,
+                          struct alert_moves *m, struct stale_list *stale, struct err *err)
+{
+    struct rule_alert *a;
+    while (!slice || slice_goes_on(slice)) {
+        switch (m->step) {
+        case ALERT_STEP_FORGET:
+            a = map_next(&r->alerts, &m->next);
+            if (a) {
+                a->is_seen = false;
+                m->lingering_count += !alerting_forget_if_old(r, a, ts) && is_lingering(a);
+                break;
+            }
+            next_step(m);
+            break;
+        case ALERT_STEP_CHECK:
+            if (m->next < result->count) {
+                if (!note_input(&m->seen, &inputs[m->next], err))
+                    return true;
+                note_growth(r, &inputs[m->next++], m);
+                break;
+            }
+            if (!reserve_growth(r, result->count, m, err))
+                return true;
+            next_step(m);
+            break;
+        case ALERT_STEP_TAKE:
+            if (m->next < result->count) {
+                take_input(r, &inputs[m->next], result->series[m->next].samples[0].value, ts);
+                release_growth(m, result->count - m->next++);
+                break;
+            }
+            next_step(m);
+            break;
+        case ALERT_STEP_MOVE:
+            a = map_next(&r->alerts, &m->next);
+            if (a) {
+                move_alert(r, a, result, ts, stale);
+                break;
+            }
+            if (!result->is_partial && r->complete_at == TIME_UNSET)
+                r->complete_at = ts;
+            return true;
+        }
+    }
+    return false;
+}

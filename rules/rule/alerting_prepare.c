@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+// The first half of an evaluation: labels and annotations of each series.
+#include "base/text/unicode.h"
+#include "rules/file/err_list.h"
+#include "rules/rule/alerting.h"
+#include "rules/rule/label_list.h"
+
+// A label that rule, group or process add: an empty value removes it, a different value of the
+// series survives as exported_<name>.
+static void add_rule_label(struct label_list *processed, struct label_list *origin, str name,
+                           str value, struct arena *mem)
+{
+    if (value.n == 0) {
+        label_list_drop(processed, name);
+        return;
+    }
+    label_list_put(processed, name, value);
+    const struct label *was = label_list_get(origin, name, value);
+    if (!str_eq(was->value, value))
+        label_list_put(processed, arena_printf(mem, "exported_%.*s", STR(name)), was->value);
+}
+
+static void add_problem(struct err_list *problems, const struct rule_text *text,
+                        const struct err *why)
+{
+    defer(buf_done) struct buf line = {.max = ERR_TEXT_BYTES};
+    buf_put(&line, S("(key: "));
+    buf_put_quoted(&line, text->name);
+    buf_put(&line, S(", value: "));
+    buf_put_quoted(&line, text->text);
+    buf_printf(&line, "): %.*s", STR(err_str(why)));
+    err_list_add(problems, buf_str(&line));
+}
+
+// Of several series with problems the last one's are told, as upstream does.
+static void end_problems(struct err_list *problems, const char *what, struct err *err)
+{
+    if (problems->count == 0)
+        return;
+    err_list_end(problems, ERR_INVALID, err);
+    err_wrap(err, "failed to expand %s templates", what);
+}
+
+static bool expand_labels(struct alerting_rule *r, const struct rule_template_data *data,
+                          struct rule_queries *queries, struct arena *mem,
+                          struct label_list *processed, struct label_list *origin, struct err *err)
+{
+    bool is_pending = false;
+    struct err_list problems = {0};
+    for (size_t i = 0; i < r->labels.count; i++) {
+        struct rule_text *text = &r->labels.items[i];
+        str value;
+        struct err why;
+        err_clear(&why);
+        enum rule_expand done =
+            rule_text_expand(&r->rule.shared->templates, text, data, queries, mem, &value, &why);
+        if (done == RULE_EXPAND_PENDING) {
+            is_pending = true;
+            continue;
+        }
+        if (done == RULE_EXPAND_FAILED)
+            add_problem(&problems, text, &why);
+        add_rule_label(processed, origin, text->name, value, mem);
+    }
+    end_problems(&problems, "label", err);
+    return !is_pending;
+}
+
+bool alerting_labels(struct alerting_rule *r, const struct series *s, struct rule_queries *queries,
+                     struct arena *mem, struct alert_labels *ret, struct err *err)
+{
+    // Each added label can bring an exported_ one with it; alertname and alertgroup come on top.
+    size_t cap = s->label_count + 2 * r->labels.count + 4;
+    struct label_list origin = {.items = arena_alloc_raw(mem, cap * sizeof(struct label))};
+    struct label_list processed = {.items = arena_alloc_raw(mem, cap * sizeof(struct label))};
+    for (size_t i = 0; i < s->label_count; i++) {
+        origin.items[origin.count++] = s->labels[i];
+        if (!str_eq(s->labels[i].name, S("__name__")))
+            processed.items[processed.count++] = s->labels[i];
+    }
+    struct rule_template_data data = {
+        .value = s->samples[0].value,
+        .labels = s->labels,
+        .label_count = s->label_count,
+        .expr = r->rule.conf->expr,
+        .active_at = TIME_UNSET,
+    };
+    if (!expand_labels(r, &data, queries, mem, &processed, &origin, err))
+        return false;
+    add_rule_label(&processed, &origin, S("alertname"), r->rule.conf->name, mem);
+    if (!r->rule.shared->no_alertgroup_label)
+        add_rule_label(&processed, &origin, S("alertgroup"), r->rule.group->name, mem);
+
+    *ret = (struct alert_labels){
+        .id = alert_id(processed.items, processed.count),
+        .labels = processed.items,
+        .label_count = processed.count,
+        .origin = origin.items,
+        .origin_count = origin.count,
+    };
+    return true;
+}
+
+// What the series of a result are prepared with.
+struct preparation {
+    struct alerting_rule *rule;
+    time_ns ts;
+    struct rule_queries *queries;
+    struct rule_template_data data; // of annotations
+    struct arena scratch;           // for one series
+    struct arena *mem;              // for what is kept of it
+    size_t *expected;               // alert_inputs.expected
+    struct series kept;             // the labels kept last
+};
+
+// Datasources keep the order of their series, and that is the order of the alerts. A look at the
+// next one saves two misses of the cache in a large table.
+static struct rule_alert *find_active(struct preparation *p, uint64_t id)
+{
+    size_t place = *p->expected;
+    struct rule_alert *a;
+    while ((a = map_next(&p->rule->alerts, &place)) != NULL && a->state == ALERT_INACTIVE) {}
+    bool is_other = a && a->id != id;
+    *p->expected = place - is_other;
+    if (!a || is_other)
+        a = alerting_find(p->rule, id);
+    return a && a->state != ALERT_INACTIVE ? a : NULL;
+}
+
+static void keep_labels(struct preparation *p, const struct alert_labels *l, struct alert_input *in)
+{
+    in->labels = arena_alloc_raw(p->mem, l->label_count * sizeof(struct label));
+    memcpy(in->labels, l->labels, l->label_count * sizeof(struct label));
+    in->label_count = l->label_count;
+    struct series s = {.labels = in->labels, .label_count = in->label_count};
+    series_keep_texts(&s, &p->kept, p->mem);
+    p->kept = s;
+}
+
+static bool expand_annotations(struct preparation *p, str *ret_values, struct err *err)
+{
+    const struct rule_texts *texts = &p->rule->annotations;
+    bool is_pending = false;
+    struct err_list problems = {0};
+    for (size_t i = 0; i < texts->count; i++) {
+        struct err why;
+        err_clear(&why);
+        enum rule_expand done =
+            rule_text_expand(&p->rule->rule.shared->templates, &texts->items[i], &p->data,
+                             p->queries, &p->scratch, &ret_values[i], &why);
+        is_pending |= done == RULE_EXPAND_PENDING;
+        if (done == RULE_EXPAND_FAILED)
+            add_problem(&problems, &texts->items[i], &why);
+    }
+    end_problems(&problems, "annotation", err);
+    return !is_pending;
+}
+
+static bool has_annotations(const struct rule_alert *a, const struct rule_texts *texts,
+                            const str *values)
+{
+    bool is_same = a->annotation_count == texts->count;
+    for (size_t i = 0; i < texts->count && is_same; i++)
+        is_same = str_eq(a->annotations[i].value, values[i]) &&
+                  str_eq(a->annotations[i].name, texts->items[i].name);
+    return is_same;
+}
+
+// Only what is new is kept: most series are alerts already, and say what they said before.
+static bool prepare_series(struct preparation *p, const struct series *s, struct alert_input *in,
+                           struct err *err)
+{
+    const struct rule_texts *texts = &p->rule->annotations;
+    struct alert_labels l;
+    if (!alerting_labels(p->rule, s, p->queries, &p->scratch, &l, err))
+        return false;
+    *in = (struct alert_input){.id = l.id, .active = find_active(p, l.id)};
+    if (!in->active)
+        keep_labels(p, &l, in);
+
+    time_ns active_at = in->active ? in->active->active_at : p->ts;
+    if (active_at != p->data.active_at)
+        p->data.utc_offset_s = env_utc_offset_s(p->rule->rule.shared->env, active_at);
+    p->data.active_at = active_at;
+    p->data.value = s->samples[0].value;
+    p->data.labels = l.origin;
+    p->data.label_count = l.origin_count;
+    p->data.alert_id = l.id;
+    str *values = arena_array(&p->scratch, str, texts->count);
+    if (!expand_annotations(p, values, err))
+        return false;
+    if (in->active && has_annotations(in->active, texts, values))
+        return true;
+    in->annotations = arena_array(p->mem, str, texts->count);
+    for (size_t i = 0; i < texts->count; i++)
+        in->annotations[i] = texts->items[i].is_template ? arena_str(p->mem, values[i]) : values[i];
+    return true;
+}
+
+bool alerting_prepare(struct alerting_rule *r, const struct query_result *result, time_ns ts,
+                      struct rule_queries *queries, struct arena *mem, struct quota *quota,
+                      struct slice *slice, struct alert_inputs *inputs, struct err *err)
+{
+    const struct rule *rule = &r->rule;
+    struct preparation p = {
+        .rule = r, .ts = ts, .queries = queries, .mem = mem, .expected = &inputs->expected};
+    p.data = (struct rule_template_data){
+        .type = rule_type_str(rule->group->type),
+        .expr = rule->conf->expr,
+        .interval = rule->group->interval,
+        .group_id = rule->group->id,
+        .active_at = TIME_UNSET,
+        .for_ns = rule->conf->for_ns,
+        .is_partial = result->is_partial,
+    };
+    if (!inputs->items)
+        inputs->items = arena_alloc_raw(mem, (result->count + 1) * sizeof(*inputs->items));
+    while (inputs->count < result->count && (!slice || slice_goes_on(slice))) {
+        size_t used_before = mem->used_bytes;
+        if (!prepare_series(&p, &result->series[inputs->count], &inputs->items[inputs->count], err))
+            inputs->is_pending = true;
+        if (!quota_take(quota, sizeof(*inputs->items) + mem->used_bytes - used_before))
+            break;
+        inputs->count++;
+        arena_clear(&p.scratch);
+    }
+    arena_done(&p.scratch);
+    return inputs->count == result->count && !inputs->is_pending;
+}

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+// State from a datasource instead of memory: restoring pending alerts after a restart, and
+// replaying a rule over a range of time.
+#include "base/core/alloc.h"
+#include "base/text/unicode.h"
+#include "rules/file/tenant.h"
+#include "rules/rule/alerting_internal.h"
+
+// ---- restore -----------------------------------------------------------------------------------
+
+void alerting_restore_from(struct alerting_rule *r, time_ns at)
+{
+    if (r->restore_at == TIME_UNSET && r->complete_at == TIME_UNSET)
+        r->restore_at = at;
+}
+
+static bool is_restorable(const struct alerting_rule *r, const struct rule_alert *a)
+{
+    return a->state == ALERT_PENDING && !a->is_restored &&
+           (r->complete_at == TIME_UNSET || a->active_at <= r->complete_at);
+}
+
+bool alerting_awaits_restore(const struct alerting_rule *r, const struct rule_alert *a)
+{
+    return r->restore_at != TIME_UNSET && is_restorable(r, a);
+}
+
+// Until the datasource has answered in full, more alerts from before may turn up.
+static void end_restore(struct alerting_rule *r)
+{
+    if (r->complete_at != TIME_UNSET)
+        r->restore_at = TIME_UNSET;
+}
+
+bool alerting_wants_restore(struct alerting_rule *r)
+{
+    if (r->restore_at == TIME_UNSET || r->rule.conf->for_ns == 0)
+        return false;
+    map_each (const struct rule_alert, a, &r->alerts) {
+        if (is_restorable(r, a))
+            return true;
+    }
+    end_restore(r);
+    return false;
+}
+
+static void put_matcher(struct buf *out, bool *is_first, str name, str value)
+{
+    buf_printf(out, "%s%.*s=", *is_first ? "" : ",", STR(name));
+    buf_put_quoted(out, value);
+    *is_first = false;
+}
+
+// It only narrows the result, so a name that PromQL cannot spell is left out.
+static void put_selector(const struct alerting_rule *r, struct buf *out)
+{
+    bool is_first = true;
+    buf_put(out, S("ALERTS_FOR_STATE{"));
+    if (!r->rule.shared->no_alertgroup_label)
+        put_matcher(out, &is_first, S("alertgroup"), r->rule.group->name);
+    put_matcher(out, &is_first, S("alertname"), r->rule.conf->name);
+    for (size_t i = 0; i < r->rule.labels.count; i++) {
+        const struct yaml_str_pair *p = &r->rule.labels.items[i];
+        if (r->rule.group->tenant.n && tenant_is_label(p->key))
+            continue; // it is not stored
+        if (!rule_text_is_template(p->value) && label_name_is_valid(NAME_CLASSIC, p->key))
+            put_matcher(out, &is_first, p->key, p->value);
+    }
+    buf_put_c(out, '}');
+}
+
+// last_over_time does not see stale markers, and would give a resolved alert's age to the next one.
+// An instant selector does: it returns a series until its marker, which follows the last sample
+// within an interval, and a series without one for Prometheus's lookback delta of 5 minutes. The
+// subquery finds how old the last sample was when the series disappeared.
+static void put_promql(const struct alerting_rule *r, str selector, long long lookback_s,
+                       struct buf *out)
+{
+    dur_ns marked_within =
+        CLAMP(mul_saturated(r->rule.group->interval, 2), DUR_SECONDS(1), DUR_MINUTES(4));
+    buf_printf(out,
+               "last_over_time(%.*s[%llds]) and (%.*s or "
+               "last_over_time((time() - timestamp(%.*s))[%llds:30s]) > %lld)",
+               STR(selector), lookback_s, STR(selector), STR(selector), lookback_s,
+               (long long)(marked_within / DUR_SECONDS(1)));
+}
+
+void alerting_restore_query(const struct alerting_rule *r, enum restore_dialect dialect,
+                            dur_ns lookback, struct buf *out)
+{
+    defer(buf_done) struct buf selector = {0};
+    long long lookback_s = lookback / DUR_SECONDS(1);
+    put_selector(r, &selector);
+    switch (dialect) {
+    case RESTORE_METRICSQL:
+        buf_printf(out, "default_rollup(%.*s[%llds])", STR(buf_str(&selector)), lookback_s);
+        return;
+    case RESTORE_PROMQL:
+        put_promql(r, buf_str(&selector), lookback_s, out);
+        return;
+    }
+}
+
+size_t alerting_restore(struct alerting_rule *r, const struct query_result *result)
+{
+    size_t restored = 0;
+    for (size_t i = 0; i < result->count; i++) {
+        const struct series *s = &result->series[i];
+        struct rule_alert *a = alerting_find(r, alert_id(s->labels, s->label_count));
+        double active_at = s->samples[0].value;
+        if (!a || !is_restorable(r, a) || !(active_at > -9e9 && active_at < 9e9))
+            continue;
+        a->active_at = (int64_t)active_at * DUR_SECONDS(1);
+        a->is_restored = true;
+        restored++;
+    }
+    if (restored)
+        rules_note_alerts_changed(r->rule.shared);
+    end_restore(r);
+    return restored;
+}
+
+// ---- replay ------------------------------------------------------------------------------------
+
+struct replay {
+    struct alerting_rule *rule;
+    time_ns start, end;
+    struct series_list *out;
+    struct replay_point *points; // next one to fill, or NULL
+    struct map held;             // alerts still active at `end`
+};
+
+static bool has_id(const void *item, const void *key)
+{
+    return ((const struct rule_alert *)item)->id == *(const uint64_t *)key;
+}
+
+static struct rule_alert *held_alert(const struct alerting_rule *r, uint64_t id)
+{
+    return map_find(&r->alerts, id, has_id, &id);
+}
+
+static void hold(struct replay *p, const struct rule_alert *a)
+{
+    struct rule_alert *copy = mem_new(struct rule_alert);
+    *copy = *a;
+    copy->refs = 1;
+    copy->annotations = NULL;
+    copy->annotation_count = 0;
+    labels_ref(copy->labels);
+    map_insert(&p->held, copy->id, copy);
+}
+
+// The texts of a label set go with it; what is written outlives the set.
+static void put_series(const struct rule_alert *a, time_ns at, struct series_list *out)
+{
+    size_t first = out->count;
+    alert_put_series(a, at, out);
+    series_list_keep_texts(out, first);
+}
+
+// One sample of one series is one evaluation: a gap longer than the interval starts afresh.
+static void replay_series(struct replay *p, const struct series *s, const struct alert_labels *in)
+{
+    const struct rule *rule = &p->rule->rule;
+    struct rule_alert a = {
+        .id = in->id,
+        .labels = labels_get(rule->shared->labels, in->labels, in->label_count),
+        .active_at = TIME_UNSET,
+        .start = TIME_UNSET,
+    };
+    time_ns previous = TIME_UNSET;
+    for (size_t i = 0; i < s->sample_count; i++) {
+        time_ns at = mul_saturated(s->samples[i].ts_ms, 1000000);
+        const struct rule_alert *held = at == p->start ? held_alert(p->rule, in->id) : NULL;
+        if (held) {
+            a.state = held->state;
+            a.active_at = held->active_at;
+            a.start = held->start;
+            previous = at;
+        }
+        if (sub_saturated(at, previous) > rule->group->interval) {
+            a.state = ALERT_PENDING;
+            a.active_at = at;
+            a.start = TIME_UNSET;
+        } else if (sub_saturated(at, a.active_at) >= rule->conf->for_ns &&
+                   a.state != ALERT_FIRING) {
+            a.state = ALERT_FIRING;
+            a.start = at;
+        }
+        previous = at;
+        if (rule->conf->for_ns == 0)
+            a.state = ALERT_FIRING;
+        if (p->points)
+            *p->points++ = (struct replay_point){labels_ref(a.labels), a.state, a.active_at};
+        if (p->out)
+            put_series(&a, at, p->out);
+        if (rule->conf->for_ns > 0 && at == p->end)
+            hold(p, &a);
+    }
+    labels_unref(a.labels);
+}
+
+static void free_alerts(struct map *m)
+{
+    map_each (struct rule_alert, a, m)
+        rule_alert_unref(a);
+    map_clear(m);
+}
+
+bool alerting_replay(struct alerting_rule *r, const struct query_result *result, time_ns start,
+                     time_ns end, int64_t limit, struct rule_queries *queries, struct arena *mem,
+                     struct series_list *out, struct replay_point *ret_points, struct err *err)
+{
+    (void)limit; // upstream ignores it in replay and says so at start
+    struct replay p = {.rule = r, .start = start, .end = end, .out = out, .points = ret_points};
+    bool ok = true;
+    for (size_t i = 0; i < result->count && ok; i++) {
+        struct alert_labels in;
+        struct err why = ERR_INIT;
+        alerting_labels(r, &result->series[i], queries, mem, &in, &why);
+        ok = why.code == ERR_NONE;
+        if (ok)
+            replay_series(&p, &result->series[i], &in);
+        else if (err)
+            *err = why;
+    }
+    if (ok && p.held.count > 0) {
+        free_alerts(&r->alerts);
+        map_done(&r->alerts);
+        r->alerts = p.held;
+        return true;
+    }
+    free_alerts(&p.held);
+    map_done(&p.held);
+    return ok;
+}

@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/rule/recording.h"
+
+#include "base/core/alloc.h"
+#include "base/text/unicode.h"
+
+struct recording_rule *recording_new(const struct rules_shared *shared, struct rule_files *files,
+                                     const struct group_conf *group, const struct rule_conf *conf)
+{
+    struct recording_rule *r = mem_new(struct recording_rule);
+    rule_init(&r->rule, shared, files, group, conf);
+    return r;
+}
+
+static void forget_previous(struct map *m)
+{
+    map_each (struct labels, l, m)
+        labels_unref(l);
+    map_clear(m);
+}
+
+void recording_free(struct recording_rule *r)
+{
+    if (!r)
+        return;
+    forget_previous(&r->previous);
+    map_done(&r->previous);
+    rule_done(&r->rule);
+    mem_free(r);
+}
+
+void recording_update(struct recording_rule *r, struct rule_files *files,
+                      const struct group_conf *group, const struct rule_conf *conf)
+{
+    rule_update_conf(&r->rule, files, group, conf);
+}
+
+// ---- labels ------------------------------------------------------------------------------------
+
+static size_t find_label(const struct label *labels, size_t count, str name)
+{
+    size_t i = 0;
+    while (i < count && !str_eq(labels[i].name, name))
+        i++;
+    return i;
+}
+
+static void put_label(struct label *labels, size_t *count, str name, str value)
+{
+    size_t i = find_label(labels, *count, name);
+    labels[i] = (struct label){name, value};
+    if (i == *count)
+        ++*count;
+}
+
+// The series' labels under the record's name, with the rule's labels on top: an empty one deletes,
+// a differing one of the series survives as exported_<name> (replacing one of that name).
+static size_t record_labels(const struct recording_rule *r, const struct series *s,
+                            struct arena *mem, struct label **ret)
+{
+    const struct yaml_str_map *rule = &r->rule.labels;
+    struct label *labels = arena_array(mem, struct label, s->label_count + 2 * rule->count + 1);
+    size_t count = s->label_count;
+    if (count)
+        memcpy(labels, s->labels, count * sizeof(*labels));
+    put_label(labels, &count, S("__name__"), r->rule.conf->name);
+    for (size_t i = 0; i < rule->count; i++) {
+        str name = rule->items[i].key, value = rule->items[i].value;
+        size_t at = find_label(labels, count, name);
+        bool is_known = at < count;
+        str was = is_known ? labels[at].value : (str){0};
+        if (value.n == 0) {
+            if (is_known)
+                labels[at] = labels[--count];
+            continue;
+        }
+        if (is_known && !str_eq(was, value))
+            put_label(labels, &count, arena_printf(mem, "exported_%.*s", STR(name)), was);
+        put_label(labels, &count, name, value);
+    }
+    label_sort(labels, count);
+    *ret = labels;
+    return count;
+}
+
+static void refuse_twin(const struct series *s, const struct labels *l, struct err *err)
+{
+    defer(buf_done) struct buf metric = {.max = ERR_TEXT_BYTES}, key = {.max = ERR_TEXT_BYTES};
+    for (size_t i = 0; i < s->label_count; i++) {
+        buf_printf(&metric, "%s%.*s=", i ? "," : "", STR(s->labels[i].name));
+        buf_put_quoted(&metric, s->labels[i].value);
+    }
+    for (size_t i = 0; i < l->count; i++)
+        buf_printf(&key, "%s%.*s=%.*s", i ? "," : "", STR(labels_name_at(l, i)),
+                   STR(labels_value_at(l, i)));
+    err_set(
+        err, ERR_INVALID,
+        "original metric {%.*s}; resulting labels \"%.*s\": result contains metrics with the same "
+        "labelset during evaluation. See "
+        "https://docs.victoriametrics.com/victoriametrics/vmalert/#series-with-the-same-labelset "
+        "for details",
+        STR(buf_str(&metric)), STR(buf_str(&key)));
+}
+
+// ---- evaluation --------------------------------------------------------------------------------
+
+// Only a histogram's count has been read, which must not be written under the histogram's name.
+static bool check_is_recordable(const struct query_result *result, struct err *err)
+{
+    return !result->has_histograms ||
+           err_set(err, ERR_UNSUPPORTED,
+                   "the result has native histograms, which vmalert cannot record; record "
+                   "histogram_quantile(), histogram_count() or histogram_sum() of them instead");
+}
+
+// The label set of a series, by its hash and with one reference. False: another has the same,
+// or the quota is exceeded.
+static bool collect_set(struct recording_rule *r, const struct series *s, struct arena *mem,
+                        struct map *sets, struct quota *quota, struct err *err)
+{
+    struct label *labels;
+    size_t count = record_labels(r, s, mem, &labels);
+    struct labels *l = labels_get(r->rule.shared->labels, labels, count);
+    if (map_find(sets, labels_hash(l), NULL, l)) {
+        refuse_twin(s, l, err);
+        labels_unref(l);
+        return false;
+    }
+    map_insert(sets, labels_hash(l), l);
+    return quota_take(quota,
+                      MAP_ITEM_BYTES + (l->refs == 1 ? quota_label_bytes(labels, count) : 0)) ||
+           quota_explain(quota, "the recorded series", err);
+}
+
+// What a partial answer lacks may be there all the same: no marker ends it for now.
+static bool is_in_doubt(const struct rule *r, const struct query_result *result, time_ns ts)
+{
+    time_ns since = r->partial_since == TIME_UNSET ? ts : r->partial_since;
+    return result->is_partial && sub_saturated(ts, since) < r->shared->partial_answer_hold;
+}
+
+// A set of the evaluation before.
+static void compare_old(const struct recording_rule *r, struct labels *l,
+                        const struct query_result *result, time_ns ts, struct map *sets,
+                        struct stale_list *stale)
+{
+    if (map_find(sets, labels_hash(l), NULL, l))
+        return;
+    if (is_in_doubt(&r->rule, result, ts))
+        map_insert(sets, labels_hash(l), labels_ref(l));
+    else
+        stale_list_add(stale, l, STALE_RECORDED);
+}
+
+void recording_moves_done(struct recording_moves *m)
+{
+    struct labels *l;
+    size_t at = m->step == RECORDING_STEP_RELEASE ? m->next : 0;
+    while ((l = map_next(&m->sets, &at)) != NULL)
+        labels_unref(l);
+    map_done(&m->sets);
+    arena_done(&m->scratch);
+}
+
+static void next_step(struct recording_moves *m)
+{
+    m->step++;
+    m->next = 0;
+}
+
+bool recording_apply_slice(struct recording_rule *r, const struct query_result *result, time_ns ts,
+                           struct quota *quota, struct slice *slice, struct recording_moves *m,
+                           struct stale_list *stale, struct err *err)
+{
+    struct labels *l;
+    if (!check_is_recordable(result, err))
+        return true;
+    while (!slice || slice_goes_on(slice)) {
+        switch (m->step) {
+        case RECORDING_STEP_COLLECT:
+            if (m->next == result->count)
+                next_step(m);
+            else if (!collect_set(r, &result->series[m->next++], &m->scratch, &m->sets, quota, err))
+                return true;
+            arena_clear(&m->scratch);
+            break;
+        case RECORDING_STEP_COMPARE:
+            l = map_next(&r->previous, &m->next);
+            if (l) {
+                compare_old(r, l, result, ts, &m->sets, stale);
+            } else {
+                struct map old = r->previous;
+                r->previous = m->sets;
+                m->sets = old;
+                next_step(m);
+            }
+            break;
+        case RECORDING_STEP_RELEASE:
+            l = map_next(&m->sets, &m->next);
+            if (!l)
+                return true;
+            labels_unref(l);
+            break;
+        }
+    }
+    return false;
+}
+
+// The first of the rule's sets are those of the result, in its order.
+bool recording_put_series(const struct recording_rule *r, const struct query_result *result,
+                          size_t *place, struct series_list *out)
+{
+    if (*place == result->count)
+        return false;
+    const struct sample *sample = &result->series[*place].samples[0];
+    const struct labels *l = map_next(&r->previous, place);
+    series_list_add_set(out, l, sample->value, sample->ts_ms);
+    return true;
+}
+
+bool recording_replay(struct recording_rule *r, const struct query_result *result,
+                      struct arena *mem, struct series_list *out, struct err *err)
+{
+    struct map sets = {0};
+    struct quota quota = {.budget = r->rule.shared->env->budget};
+    bool ok = check_is_recordable(result, err);
+    for (size_t i = 0; i < result->count && ok; i++)
+        ok = collect_set(r, &result->series[i], mem, &sets, &quota, err);
+    for (size_t i = 0; i < result->count && ok; i++) {
+        struct label *labels;
+        const struct series *s = &result->series[i];
+        size_t count = record_labels(r, s, mem, &labels);
+        for (size_t j = 0; j < s->sample_count; j++)
+            series_list_add(out, labels, count, s->samples[j].value, s->samples[j].ts_ms);
+    }
+    forget_previous(&sets);
+    map_done(&sets);
+    return ok;
+}

@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/rule/rule.h"
+
+#include "base/core/alloc.h"
+#include "rules/syntax/logsql.h"
+
+#define HISTORY_ENTRIES_MAX 100000
+
+void series_list_add(struct series_list *l, struct label *labels, size_t label_count, double value,
+                     int64_t ts_ms)
+{
+    if (l->count == l->cap) {
+        size_t cap = l->cap ? l->cap * 2 : 16;
+        struct series *grown = arena_alloc_raw(l->mem, cap * sizeof(*grown));
+        if (l->count)
+            memcpy(grown, l->items, l->count * sizeof(*grown));
+        l->items = grown;
+        l->cap = cap;
+    }
+    struct sample *sample = arena_alloc_raw(l->mem, sizeof(*sample));
+    *sample = (struct sample){value, ts_ms};
+    l->items[l->count++] = (struct series){labels, label_count, sample, 1};
+}
+
+void series_list_add_set(struct series_list *l, const struct labels *set, double value,
+                         int64_t ts_ms)
+{
+    struct label *labels = arena_alloc_raw(l->mem, set->count * sizeof(*labels));
+    for (size_t i = 0; i < set->count; i++)
+        labels[i] = (struct label){labels_name_at(set, i), labels_value_at(set, i)};
+    series_list_add(l, labels, set->count, value, ts_ms);
+}
+
+void series_list_keep_texts(struct series_list *l, size_t first)
+{
+    for (size_t i = first; i < l->count; i++) {
+        series_keep_texts(&l->items[i], &l->kept, l->mem);
+        l->kept = l->items[i];
+    }
+}
+
+// ---- history -----------------------------------------------------------------------------------
+
+void rule_history_init(struct rule_history *h, size_t cap)
+{
+    *h = (struct rule_history){.cap = CLAMP(cap, 1, HISTORY_ENTRIES_MAX)};
+}
+
+static void update_clear(struct rule_update *u)
+{
+    mem_free(u->error);
+    *u = (struct rule_update){0};
+}
+
+void rule_history_done(struct rule_history *h)
+{
+    for (size_t i = 0; i < h->count; i++)
+        update_clear(&h->ring[i]);
+    mem_free(h->ring);
+    *h = (struct rule_history){.cap = h->cap};
+}
+
+void rule_history_add(struct rule_history *h, const struct rule_update *u)
+{
+    if (!h->ring) {
+        h->ring = mem_array(struct rule_update, h->cap);
+        memset(h->ring, 0, h->cap * sizeof(*h->ring));
+        h->newest = h->cap - 1;
+    }
+    h->newest = (h->newest + 1) % h->cap;
+    update_clear(&h->ring[h->newest]);
+    h->ring[h->newest] = *u;
+    if (h->count < h->cap)
+        h->count++;
+}
+
+const struct rule_update *rule_history_at(const struct rule_history *h, size_t i)
+{
+    return i < h->count ? &h->ring[(h->newest + h->cap - i) % h->cap] : NULL;
+}
+
+// ---- labels: external < group < rule -----------------------------------------------------------
+
+static void labels_put(struct rule *r, str key, str value)
+{
+    struct yaml_str_map *m = &r->labels;
+    for (size_t i = 0; i < m->count; i++) {
+        if (!str_eq(m->items[i].key, key))
+            continue;
+        if (!str_eq(m->items[i].value, value))
+            log_printf(&r->shared->env->log, LOG_INFO, LOG_WHERE,
+                       "label \"%.*s\"=\"%.*s\" for rule \"%.*s\".\"%.*s\" overwritten with "
+                       "external label \"%.*s\"=\"%.*s\"",
+                       STR(key), STR(m->items[i].value), STR(r->group->name), STR(r->conf->name),
+                       STR(key), STR(value));
+        m->items[i].value = value;
+        return;
+    }
+    m->items[m->count++] = (struct yaml_str_pair){key, value};
+}
+
+static void merge_labels(struct rule *r)
+{
+    const struct rule_template_env *te = &r->shared->templates;
+    size_t count = te->external_label_count + r->group->labels.count + r->conf->labels.count;
+    mem_free(r->labels.items);
+    r->labels = (struct yaml_str_map){.items = mem_array(struct yaml_str_pair, count)};
+    for (size_t i = 0; i < te->external_label_count; i++)
+        labels_put(r, te->external_labels[i].name, te->external_labels[i].value);
+    for (size_t i = 0; i < r->group->labels.count; i++)
+        labels_put(r, r->group->labels.items[i].key, r->group->labels.items[i].value);
+    for (size_t i = 0; i < r->conf->labels.count; i++)
+        labels_put(r, r->conf->labels.items[i].key, r->conf->labels.items[i].value);
+    yaml_str_map_sort(&r->labels);
+}
+
+// ---- life --------------------------------------------------------------------------------------
+
+static void set_conf(struct rule *r, struct rule_files *files, const struct group_conf *group,
+                     const struct rule_conf *conf)
+{
+    int64_t entries = conf->has_update_entries_limit ? conf->update_entries_limit
+                                                     : r->shared->update_entries_limit;
+    r->files = rule_files_ref(files);
+    r->group = group;
+    r->conf = conf;
+    merge_labels(r);
+    rule_history_init(&r->history, (size_t)MAX(entries, 1));
+    r->last_error = (str){0};
+    r->is_too_large = false;
+}
+
+void rule_init(struct rule *r, const struct rules_shared *shared, struct rule_files *files,
+               const struct group_conf *group, const struct rule_conf *conf)
+{
+    *r = (struct rule){
+        .shared = shared,
+        .good_at = TIME_UNSET,
+        .last_series_fetched = -1,
+        .partial_since = TIME_UNSET,
+    };
+    set_conf(r, files, group, conf);
+}
+
+void rule_done(struct rule *r)
+{
+    mem_free(r->notes);
+    rule_history_done(&r->history);
+    mem_free(r->labels.items);
+    rule_files_unref(r->files);
+}
+
+void rule_update_conf(struct rule *r, struct rule_files *files, const struct group_conf *group,
+                      const struct rule_conf *conf)
+{
+    struct rule_files *old = r->files;
+    rule_history_done(&r->history);
+    set_conf(r, files, group, conf);
+    rule_files_unref(old);
+}
+
+struct query_request rule_group_request(const struct group_conf *g, str expr, time_ns ts)
+{
+    return (struct query_request){
+        .type = g->type,
+        .expr = expr,
+        .tenant = g->tenant,
+        .ts = ts,
+        .interval = g->interval,
+        .interval_is_filter = g->type == RULE_VLOGS && !logsql_has_time_filter(expr),
+        .params = &g->params,
+        .requester = g,
+        .headers = g->headers,
+        .header_count = g->header_count,
+    };
+}
+
+struct query_request rule_request(const struct rule *r, str expr, time_ns ts)
+{
+    return rule_group_request(r->group, expr, ts);
+}
+
+bool rule_check_limit(const struct rule *r, const struct query_result *result, int64_t limit,
+                      struct err *err)
+{
+    size_t count = result->count + result->skipped_count;
+    return limit <= 0 || count <= (uint64_t)limit ||
+           err_set(err, ERR_LIMIT, "exec exceeded limit of %lld with %zu %s%s", (long long)limit,
+                   count, r->conf->is_recording ? "series" : "alerts",
+                   result->has_uncounted ? " or more" : "");
+}
+
+static struct rule_notes *notes_of(const struct query_result *result)
+{
+    size_t count = result->warning_count + result->info_count, bytes = 0;
+    if (count == 0)
+        return NULL;
+    for (size_t i = 0; i < result->warning_count; i++)
+        bytes += result->warnings[i].n;
+    for (size_t i = 0; i < result->info_count; i++)
+        bytes += result->infos[i].n;
+    struct rule_notes *notes = mem_alloc(sizeof(*notes) + count * sizeof(str) + bytes);
+    *notes = (struct rule_notes){count, result->warning_count};
+    char *text = (char *)&notes->items[count];
+    for (size_t i = 0; i < count; i++) {
+        str note = i < result->warning_count ? result->warnings[i]
+                                             : result->infos[i - result->warning_count];
+        if (note.n)
+            memcpy(text, note.p, note.n);
+        notes->items[i] = str_from(text, note.n);
+        text += note.n;
+    }
+    return notes;
+}
+
+static void take_notes(struct rule *r, const struct query_result *result)
+{
+    struct rule_notes *old = r->notes;
+    r->notes = notes_of(result);
+    if (r->notes && !old)
+        log_printf(&r->shared->env->log, r->notes->warning_count ? LOG_WARN : LOG_INFO, LOG_WHERE,
+                   "group \"%.*s\": rule \"%.*s\": the datasource's response has a note: %.*s",
+                   STR(r->group->name), STR(r->conf->name), STR(r->notes->items[0]));
+    mem_free(old);
+}
+
+void rule_record_update(struct rule *r, time_ns time, time_ns at, dur_ns duration,
+                        const struct query_result *result, str error)
+{
+    struct rule_update u = {
+        .time = time,
+        .at = at,
+        .duration = duration,
+        .error = error.n ? mem_dup(error) : NULL,
+        .has_answer = result != NULL,
+        .samples = result ? (int32_t)MIN(result->count + result->skipped_count, INT32_MAX) : 0,
+        .series_fetched = result && result->has_series_fetched ? result->series_fetched : -1,
+    };
+    rule_history_add(&r->history, &u);
+    if (result)
+        take_notes(r, result);
+    r->last_samples = u.samples;
+    r->last_series_fetched = u.series_fetched;
+    if (result && !result->is_partial)
+        r->partial_since = TIME_UNSET;
+    else if (result && r->partial_since == TIME_UNSET)
+        r->partial_since = at;
+    r->last_error = u.error ? str_from(u.error, error.n) : (str){0};
+    if (error.n)
+        r->errors++;
+}

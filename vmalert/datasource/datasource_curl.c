@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/datasource/datasource_curl.h"
+
+#include "base/core/alloc.h"
+#include "base/service/client_auth.h"
+#include "base/text/web/secrets.h"
+#include "base/text/web/shown_url.h"
+
+// A text that can be pasted: without a scheme the HTTP client speaks http.
+static void put_curl_url(struct buf *b, str text, bool show)
+{
+    if (str_find_str(text, S("://")) == STR_NONE)
+        buf_put(b, S("http://"));
+    if (show)
+        buf_put(b, text);
+    else
+        buf_put_shown_url(b, text);
+}
+
+static void put_shell_quoted(struct buf *b, str s)
+{
+    buf_put_c(b, '\'');
+    for (size_t i = 0; i < s.n; i++) {
+        if (s.p[i] == '\'')
+            buf_put(b, S("'\\''"));
+        else
+            buf_put_c(b, s.p[i]);
+    }
+    buf_put_c(b, '\'');
+}
+
+static int compare_headers(const void *a, const void *b)
+{
+    return str_cmp((*(const struct http_header *const *)a)->name,
+                   (*(const struct http_header *const *)b)->name);
+}
+
+void buf_put_curl(struct buf *b, str method, str url, const struct http_header *headers,
+                  size_t count, bool show)
+{
+    struct buf shown = {0};
+    const struct http_header **order = mem_array(const struct http_header *, count + 1);
+    for (size_t i = 0; i < count; i++)
+        order[i] = &headers[i];
+    qsort(order, count, sizeof(*order), compare_headers);
+
+    buf_put(b, S("curl "));
+    if (str_starts(url, S("https:")))
+        buf_put(b, S("-k "));
+    buf_printf(b, "-X %.*s ", STR(method));
+    for (size_t i = 0; i < count; i++) {
+        bool is_hidden = !show && is_secret_name(order[i]->name);
+        buf_clear(&shown);
+        buf_printf(&shown, "%.*s: %.*s", STR(order[i]->name),
+                   STR(is_hidden ? S(SECRETS_MASK) : order[i]->value));
+        buf_put(b, S("-H "));
+        put_shell_quoted(b, buf_str(&shown));
+        buf_put_c(b, ' ');
+    }
+    buf_clear(&shown);
+    put_curl_url(&shown, url, show);
+    put_shell_quoted(b, buf_str(&shown));
+    buf_done(&shown);
+    mem_free(order);
+}
+
+void buf_put_datasource_curl(struct buf *b, const struct http_datasource_options *opt,
+                             struct datasource_request *takes)
+{
+    struct http_header *headers = takes->headers;
+    size_t count = takes->header_count;
+    for (size_t i = 0; !opt->show_url && i < opt->header_count; i++) { // the flag is a secret
+        const struct http_header *h = &opt->headers[i];
+        if (str_eq(http_header_find(headers, count, h->name), h->value))
+            headers_set(headers, &count, h->name, S(SECRETS_MASK));
+    }
+    bool has_own = http_header_find(headers, count, S("Authorization")).n > 0;
+    if (opt->conf && opt->conf->auth != HTTPCONF_NO_AUTH && !has_own)
+        headers[count++] = (struct http_header){S("Authorization"), S(SECRETS_MASK)};
+    buf_put_curl(b, takes->method, takes->url, headers, count, opt->show_url);
+    if (takes->form.n) {
+        buf_put(b, S(" --data-raw "));
+        put_shell_quoted(b, takes->form);
+    }
+}

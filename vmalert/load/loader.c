@@ -1,0 +1,360 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/load/loader.h"
+
+#include "base/core/hash.h"
+#include "base/env/env.h"
+#include "base/text/unicode.h"
+#include "rules/file/err_list.h"
+#include "rules/syntax/expr_check.h"
+#include "rules/templates/template.h"
+#include "vmalert/load/file_glob.h"
+#include "vmalert/load/rule_urls.h"
+
+struct checker {
+    const struct tpl_set *templates;
+    bool validates_expressions;
+    const struct rule_outputs *outputs;
+};
+
+bool rule_outputs_check(const struct rule_outputs *outputs, const struct group_conf *g,
+                        struct err *err)
+{
+    for (size_t i = 0; i < g->rule_count; i++) {
+        if (g->rules[i].is_recording && !outputs->has_remote_write)
+            return err_set(err, ERR_INVALID,
+                           "config contains recording rules but `-remoteWrite.url` isn't set");
+        if (!g->rules[i].is_recording && !outputs->has_notifiers)
+            return err_set(err, ERR_INVALID,
+                           "config contains alerting rules but neither `-notifier.url` nor "
+                           "`-notifier.config` nor `-notifier.blackhole` aren't set");
+    }
+    return true;
+}
+
+// Without notifiers the flags are wrong, not a file: that still stops the start.
+static bool check_group(void *owner, const struct group_conf *g, struct err *err)
+{
+    const struct checker *c = owner;
+    const struct rule_outputs outputs = {c->outputs->has_remote_write, .has_notifiers = true};
+    return rule_outputs_check(&outputs, g, err);
+}
+
+// A LogsQL expression is looked at in any case: what it results in decides how it is asked.
+static bool check_expr(void *owner, enum rule_type type, str expr, struct err *err)
+{
+    const struct checker *c = owner;
+    return (!c->validates_expressions && type != RULE_VLOGS) || rule_expr_check(type, expr, err);
+}
+
+static bool check_template(void *owner, str text, struct err *err)
+{
+    const struct checker *c = owner;
+    return rule_template_check(c->templates, text, err);
+}
+
+bool rule_source_parse(str source, struct rule_source *ret, struct err *err)
+{
+    size_t at = str_find_str(source, S("://"));
+    str scheme = at == STR_NONE ? S("fs") : str_slice(source, 0, at);
+    str path = at == STR_NONE ? source : str_skip(source, at + 3);
+    *ret = (struct rule_source){source, path, rule_url_is_one(source)};
+    if (path.n == 0)
+        return err_set(err, ERR_INVALID, "error while parsing path \"%.*s\": path cannot be empty",
+                       STR(source));
+    if (!ret->is_url && !str_eq(scheme, S("fs")))
+        return err_set(err, ERR_UNSUPPORTED,
+                       "error while parsing path \"%.*s\": unsupported scheme \"%.*s\"",
+                       STR(source), STR(scheme));
+    return true;
+}
+
+void buf_put_rule_source(struct buf *b, const struct rule_source *source)
+{
+    defer(buf_done) struct buf path = {0};
+    if (source->is_url)
+        buf_put_rule_url(&path, source->text);
+    else
+        buf_put(&path, source->pattern);
+    buf_put(b, source->is_url ? S("URL {Path: ") : S("Local FS{MatchPattern: "));
+    buf_put_quoted(b, buf_str(&path));
+    buf_put_c(b, '}');
+}
+
+// ---- reading -----------------------------------------------------------------------------------
+
+static bool is_named(const void *item, const void *key)
+{
+    return str_eq(((const struct rule_file_text *)item)->name, *(const str *)key);
+}
+
+bool rule_reader_init(struct rule_reader *r, struct env *env, const struct vmalert_options *opt,
+                      bool is_quiet, const struct rule_urls *urls, struct err *err)
+{
+    *r = (struct rule_reader){.env = env, .opt = opt, .is_quiet = is_quiet, .urls = urls};
+    r->seed = env_random(env);
+    xxh64_init(&r->sum);
+    if (!vmalert_check_tenant_flags(opt, err))
+        return false;
+    return rule_type_parse(opt->rule_default_rule_type, &r->default_type) ||
+           err_set(err, ERR_INVALID,
+                   "unknown datasource type=\"%.*s\", want prometheus, graphite or vlogs",
+                   STR(opt->rule_default_rule_type));
+}
+
+void rule_reader_done(struct rule_reader *r)
+{
+    map_done(&r->by_name);
+    arena_done(&r->mem);
+}
+
+static bool begin_source(struct rule_reader *r, str text, struct err *err)
+{
+    struct rule_source source;
+    r->began = env_mono(r->env);
+    r->next = 0;
+    if (!rule_source_parse(text, &source, err))
+        return false;
+    r->is_url = source.is_url;
+    r->path_count = 1;
+    if (source.is_url) {
+        r->paths = arena_new(&r->mem, str);
+        r->paths[0] = source.text;
+    } else if (!file_glob(r->env, source.pattern, &r->mem, &r->paths, &r->path_count, err)) {
+        return err_wrap(err, "error while initializing path \"%.*s\"", STR(text));
+    }
+    if (r->by_name.count + r->path_count > LOADER_FILES_MAX)
+        return err_set(err, ERR_LIMIT, "more than %d rule files", LOADER_FILES_MAX);
+    defer(buf_done) struct buf name = {0}, quoted = {0};
+    buf_put_rule_source(&name, &source);
+    buf_put_quoted(&quoted, buf_str(&name));
+    r->source = arena_str(&r->mem, buf_str(&quoted));
+    if (!r->is_quiet)
+        log_printf(&r->env->log, LOG_INFO, LOG_WHERE, "found %zu files to read from %.*s",
+                   r->path_count, STR(r->source));
+    return true;
+}
+
+static void end_source(struct rule_reader *r)
+{
+    defer(buf_done) struct buf took = {0};
+    buf_put_dur_go(&took, env_mono(r->env) - r->began);
+    if (!r->is_quiet)
+        log_printf(&r->env->log, LOG_INFO, LOG_WHERE,
+                   "finished reading %zu files in %.*s from %.*s", r->path_count,
+                   STR(buf_str(&took)), STR(r->source));
+    r->source = S("");
+    r->source_at++;
+}
+
+static void add_file(struct rule_reader *r, uint64_t hash, str name, str raw, str error)
+{
+    defer(buf_done) struct buf text = {.max = RULE_FILE_BYTES_MAX};
+    struct rule_file_text *file = arena_new(&r->mem, struct rule_file_text);
+    buf_put_expanded(&text, raw, r->opt);
+    *file = (struct rule_file_text){name, arena_str(&r->mem, buf_str(&text)),
+                                    arena_str(&r->mem, error)};
+    map_insert(&r->by_name, hash, file);
+    xxh64_update(&r->sum, name);
+    xxh64_update(&r->sum, file->text);
+    xxh64_update(&r->sum, file->error);
+}
+
+// *ret is borrowed from `raw`, or from the URLs.
+static bool read_text(struct rule_reader *r, str path, struct buf *raw, str *ret, struct err *err)
+{
+    if (r->is_url)
+        return rule_urls_text(r->urls, path, ret, err);
+    if (!env_file_read(r->env, path, RULE_FILE_BYTES_MAX, raw, err))
+        return err_wrap(err, "error while reading file \"%.*s\"", STR(path));
+    *ret = buf_str(raw);
+    return true;
+}
+
+static bool read_file(struct rule_reader *r, str path, struct err *err)
+{
+    uint64_t hash = hash_seeded(r->seed, path);
+    defer(buf_done) struct buf raw = {0};
+    str text;
+    if (map_find(&r->by_name, hash, is_named, &path))
+        return err_set(err, ERR_EXISTS,
+                       "duplicate found for file name \"%.*s\": file names must be unique",
+                       STR(path));
+    if (read_text(r, path, &raw, &text, err)) {
+        add_file(r, hash, path, text, S(""));
+        return true;
+    }
+    if (!r->skips_invalid)
+        return err_wrap(err, "error while reading files from %.*s", STR(r->source));
+    add_file(r, hash, path, S(""), err_str(err));
+    err_clear(err);
+    return true;
+}
+
+static bool read_next(struct rule_reader *r, struct err *err)
+{
+    if (r->source.n == 0 && !begin_source(r, r->opt->rule.items[r->source_at], err))
+        return false;
+    if (r->next < r->path_count)
+        return read_file(r, r->paths[r->next++], err);
+    end_source(r);
+    return true;
+}
+
+bool rule_reader_read(struct rule_reader *r, struct slice *slice, struct err *err)
+{
+    while (r->source_at < r->opt->rule.count && (!slice || slice_goes_on(slice))) {
+        if (!read_next(r, err))
+            return err_wrap(err, "failed to read from the config");
+    }
+    return true;
+}
+
+// ---- parsing -----------------------------------------------------------------------------------
+
+static void put_sources(struct buf *names, const struct vmalert_options *opt, char between)
+{
+    for (size_t i = 0; i < opt->rule.count; i++) {
+        if (i)
+            buf_put_c(names, between);
+        buf_put_rule_url(names, opt->rule.items[i]);
+    }
+}
+
+static void wrap_with_sources(const struct vmalert_options *opt, struct err *err)
+{
+    defer(buf_done) struct buf names = {0}, shown = {0};
+    put_sources(&names, opt, ' ');
+    buf_put_excerpt(&shown, buf_str(&names));
+    err_wrap(err, "failed to parse [%.*s]", STR(buf_str(&shown)));
+}
+
+// Two patterns may match two names of one file in a mounted ConfigMap.
+static bool is_read_by_other_name(struct rule_reader *r, str path)
+{
+    str other = file_glob_mounted_name(path, &r->mem);
+    return other.n && map_find(&r->by_name, hash_seeded(r->seed, other), is_named, &other);
+}
+
+struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set *templates,
+                                     struct err *err)
+{
+    const struct vmalert_options *opt = r->opt;
+    struct checker checker = {
+        .templates = templates,
+        .validates_expressions = opt->rule_validate_expressions || opt->dry_run,
+        .outputs = &r->outputs,
+    };
+    struct rule_file_options options = {
+        .default_type = r->default_type,
+        .default_interval = opt->evaluation_interval,
+        .default_limit = opt->rule_results_limit,
+        .tenants = vmalert_tenant_options(opt),
+        .check_expr = check_expr,
+        .check_template = opt->rule_validate_templates || opt->dry_run ? check_template : NULL,
+        .check_group = r->skips_invalid ? check_group : NULL,
+        .owner = &checker,
+        .skips_invalid = r->skips_invalid,
+    };
+    struct rule_file_text *files =
+        arena_array(&r->mem, struct rule_file_text, r->by_name.count + 1);
+    size_t count = 0;
+    map_each (const struct rule_file_text, file, &r->by_name) {
+        if (!is_read_by_other_name(r, file->name))
+            files[count++] = *file;
+    }
+    struct rule_files *parsed = rule_files_parse(files, count, &options, err);
+    if (!parsed)
+        wrap_with_sources(opt, err);
+    return parsed;
+}
+
+void rule_reader_warn(const struct rule_reader *r, const struct rule_files *parsed)
+{
+    if (parsed->group_count > 0)
+        return;
+    struct buf names = {0};
+    put_sources(&names, r->opt, ';');
+    log_printf(&r->env->log, LOG_WARN, LOG_WHERE, "no groups found in %.*s", STR(buf_str(&names)));
+    buf_done(&names);
+}
+
+// Ends the reader.
+static struct rule_files *read_and_parse(struct rule_reader *r, const struct tpl_set *templates,
+                                         uint64_t *ret_sum, struct err *err)
+{
+    struct rule_files *parsed =
+        rule_reader_read(r, NULL, err) ? rule_reader_parse(r, templates, err) : NULL;
+    if (parsed)
+        rule_reader_warn(r, parsed);
+    if (ret_sum)
+        *ret_sum = xxh64_digest(&r->sum);
+    rule_reader_done(r);
+    return parsed;
+}
+
+struct rule_files *load_rules(struct env *env, const struct vmalert_options *opt,
+                              const struct tpl_set *templates, bool is_quiet,
+                              const struct rule_urls *urls, uint64_t *ret_sum, struct err *err)
+{
+    struct rule_reader reader;
+    if (!rule_reader_init(&reader, env, opt, is_quiet, urls, err))
+        return NULL;
+    return read_and_parse(&reader, templates, ret_sum, err);
+}
+
+struct rule_files *load_rules_to_run(struct env *env, const struct vmalert_options *opt,
+                                     const struct tpl_set *templates, struct rule_outputs outputs,
+                                     uint64_t *ret_sum, struct err *err)
+{
+    struct rule_reader reader;
+    if (!rule_reader_init(&reader, env, opt, false, opt->rule_urls, err))
+        return NULL;
+    reader.skips_invalid = opt->rule_skip_invalid_files;
+    reader.outputs = outputs;
+    return read_and_parse(&reader, templates, ret_sum, err);
+}
+
+// ---- templates ---------------------------------------------------------------------------------
+
+static str base_name(str path)
+{
+    str folder, base;
+    return str_cut_last(path, '/', &folder, &base) ? base : path;
+}
+
+static bool parse_template_file(struct env *env, str path, struct tpl_set *set, struct xxh64 *sum,
+                                struct err *err)
+{
+    struct buf text = {0};
+    bool ok = env_file_read(env, path, TPL_TEXT_BYTES_MAX, &text, err) &&
+              tpl_parse(set, base_name(path), buf_str(&text), err);
+    xxh64_update(sum, path);
+    xxh64_update(sum, buf_str(&text));
+    buf_done(&text);
+    return ok;
+}
+
+struct tpl_set *load_templates(struct env *env, const struct vmalert_options *opt,
+                               uint64_t *ret_sum, struct err *err)
+{
+    struct tpl_set *set = rule_template_set_new();
+    struct arena mem = {0};
+    struct xxh64 sum;
+    bool ok = true;
+    xxh64_init(&sum);
+    for (size_t i = 0; i < opt->rule_templates.count && ok; i++) {
+        str pattern = opt->rule_templates.items[i], *paths;
+        size_t count = 0;
+        ok = file_glob(env, pattern, &mem, &paths, &count, err) ||
+             err_wrap(err, "failed to retrieve a template glob \"%.*s\"", STR(pattern));
+        for (size_t j = 0; j < count && ok; j++)
+            ok = parse_template_file(env, paths[j], set, &sum, err) ||
+                 err_wrap(err, "failed to parse template glob \"%.*s\"", STR(pattern));
+    }
+    arena_done(&mem);
+    *ret_sum = xxh64_digest(&sum);
+    if (ok)
+        return set;
+    tpl_set_free(set);
+    return NULL;
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/load/skipped_files.h"
+
+#include "vmalert/load/rule_urls.h"
+
+#define SHOWN_MAX 20
+
+static str replace_all(str text, str old, str new, struct arena *mem)
+{
+    struct buf out = {.mem = mem};
+    for (size_t at; (at = str_find_str(text, old)) != STR_NONE; text = str_skip(text, at + old.n)) {
+        buf_put(&out, str_slice(text, 0, at));
+        buf_put(&out, new);
+    }
+    buf_put(&out, text);
+    return buf_str(&out);
+}
+
+void skipped_files_set(struct skipped_files *s, const struct rule_files *files,
+                       const struct flag_strs *rule, const struct log *log)
+{
+    bool was_ever_empty = s->was_ever_empty || files->invalid_count == 0;
+    skipped_files_done(s);
+    s->was_ever_empty = was_ever_empty;
+    s->count = files->invalid_count;
+    s->items = arena_array(&s->mem, struct invalid_file, s->count);
+    for (size_t i = 0; i < s->count; i++) {
+        const struct invalid_file *file = &files->invalid[i];
+        struct buf name = {.mem = &s->mem};
+        buf_put_rule_url(&name, file->name);
+        buf_put_rule_url_number(&name, rule, file->name);
+        s->items[i] = (struct invalid_file){
+            buf_str(&name), replace_all(file->error, file->name, buf_str(&name), &s->mem),
+            file->is_unreadable};
+        s->has_unreadable |= file->is_unreadable;
+        log_printf(log, LOG_ERROR, LOG_WHERE,
+                   "skipping invalid rule file \"%.*s\"; its last loaded version, if any, stays "
+                   "active: %.*s",
+                   STR(s->items[i].name), STR(s->items[i].error));
+    }
+}
+
+void skipped_files_done(struct skipped_files *s)
+{
+    arena_done(&s->mem);
+    *s = (struct skipped_files){0};
+}
+
+static bool next_row(void *owner, const void *what, struct metric_row *row)
+{
+    const struct skipped_files *s = owner;
+    (void)what;
+    if (row->at[0] == s->count)
+        return false;
+    row->values[0] = s->items[row->at[0]++].name;
+    row->value = 1;
+    return true;
+}
+
+void skipped_files_expose(struct skipped_files *s, struct metrics *metrics)
+{
+    metric_read_rows(metrics_family(metrics, METRIC_GAUGE, "tocsin_rule_file_invalid",
+                                    "Rule file that -rule.skipInvalidFiles has skipped", "file",
+                                    NULL, 0),
+                     next_row, s, NULL);
+}
+
+void buf_put_skipped_files(struct buf *b, const struct skipped_files *s)
+{
+    for (size_t i = 0; i < MIN(s->count, SHOWN_MAX); i++)
+        buf_printf(b, "%s%.*s", i ? "\n" : "", STR(s->items[i].error));
+    if (s->count > SHOWN_MAX)
+        buf_printf(b, "\nand %zu more files", s->count - SHOWN_MAX);
+}

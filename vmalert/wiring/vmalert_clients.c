@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// The clients that flags describe: datasource and remote read.
+#include "base/core/alloc.h"
+#include "vmalert/wiring/vmalert.h"
+
+bool vmalert_read_client(struct vmalert *v, str headers_text, const struct client_flags *flags,
+                         const char *prefix, const struct http_header **ret_headers,
+                         size_t *ret_count, const struct httpconf **ret_conf, struct err *err)
+{
+    struct http_header *headers;
+    if (!client_headers_parse_flag(headers_text, &v->mem, &headers, ret_count, err))
+        return err_wrap(err, "failed to configure auth");
+    if (!client_flags_build(v->env, flags, prefix, &v->mem, ret_conf, err))
+        return false;
+    if ((*ret_conf)->auth != HTTPCONF_NO_AUTH)
+        headers_drop(headers, ret_count, S("Authorization"));
+    *ret_headers = headers;
+    return true;
+}
+
+// A connection for each request, as the server is told.
+static void disable_keep_alive(struct vmalert *v, struct http_datasource_options *o)
+{
+    struct http_header *headers = arena_array(&v->mem, struct http_header, o->header_count + 1);
+    for (size_t i = 0; i < o->header_count; i++)
+        headers[i] = o->headers[i];
+    headers_set(headers, &o->header_count, S("Connection"), S("close"));
+    o->headers = headers;
+}
+
+bool vmalert_datasource_init(struct vmalert *v, struct err *err)
+{
+    const struct vmalert_options *o = v->opt;
+    struct http_datasource_options options = {
+        .user_agent = str_c(VMALERT_VERSION),
+        .url = o->datasource_url,
+        .show_url = o->datasource_show_url,
+        .append_type_prefix = o->datasource_append_type_prefix,
+        .has_tenants = o->cluster_mode,
+        .no_path_append = o->remote_read_disable_path_append,
+        .no_step = o->datasource_disable_step_param,
+        .query_step = o->datasource_query_step,
+        .query_timeout = o->datasource_query_timeout,
+        .round_digits = o->datasource_round_digits,
+        .uses_ipv6 = o->server.enable_tcp6,
+        .no_cache = o->replay_from.n > 0,
+    };
+    if (!vmalert_read_client(v, o->datasource_headers, &o->datasource_auth, "datasource",
+                             &options.headers, &options.header_count, &options.conf, err))
+        return err_wrap(err, "failed to init datasource");
+    if (o->datasource_disable_keep_alive)
+        disable_keep_alive(v, &options);
+    v->datasource = http_datasource_new(v->env, &options, err);
+    if (!v->datasource)
+        return err_wrap(err, "failed to init datasource: invalid -datasource.url");
+    v->hooks.datasource = http_datasource_interface(v->datasource);
+
+    if (o->remote_read_url.n == 0)
+        return true;
+    options.url = o->remote_read_url;
+    options.show_url = o->remote_read_show_url;
+    options.append_type_prefix = false;
+    if (!vmalert_read_client(v, o->remote_read_headers, &o->remote_read_auth, "remoteRead",
+                             &options.headers, &options.header_count, &options.conf, err))
+        return err_wrap(err, "failed to init remoteRead");
+    v->remote_read = http_datasource_new(v->env, &options, err);
+    if (!v->remote_read)
+        return err_wrap(err, "failed to init remoteRead: invalid -remoteRead.url");
+    v->remote_read_interface = http_datasource_interface(v->remote_read);
+    v->hooks.remote_read = &v->remote_read_interface;
+    v->hooks.remote_read_lookback = o->remote_read_lookback;
+    return true;
+}

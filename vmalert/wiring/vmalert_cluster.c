@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+// The flags -cluster.*: this vmalert as one of several that shard the groups (cluster/shares.h).
+#include "vmalert/cluster/shares.h"
+#include "vmalert/notifiers/notifier_probe.h"
+#include "vmalert/wiring/vmalert.h"
+
+#define PORT_DEFAULT 8880
+#define TIMEOUT_MIN  DUR_MS(500)
+#define TIMEOUT_MAX  DUR_SECONDS(20) // two polls have to fit into SHARES_LEAVE_MAX
+
+// ---- metrics -----------------------------------------------------------------------------------
+
+static void set(struct vmalert *v, enum metric_kind kind, const char *name, const char *help,
+                uint64_t value)
+{
+    struct metric_family *family = metrics_family(v->metrics, kind, name, help, "", NULL, 0);
+    metric_set(metric_get(family, NULL), (double)value);
+}
+
+static void collect(void *owner)
+{
+    struct vmalert *v = owner;
+    if (!v->shares) // at the very end
+        return;
+    const struct roster *roster = shares_roster(v->shares);
+    const struct shares_stats stats = shares_stats(v->shares);
+    uint64_t present = roster_present(roster), away = 0, conflicts = 0;
+    for (int i = 0; i < v->opt->cluster_members_count && !roster_is_disabled(roster); i++)
+        away += !(present >> i & 1);
+    for (size_t i = 0; i < roster->count; i++)
+        conflicts += roster->peers[i]->conflict != NULL;
+    set(v, METRIC_GAUGE, "tocsin_shard_members", "Reachable shard members, this one included",
+        (uint64_t)__builtin_popcountll(present));
+    set(v, METRIC_GAUGE, "tocsin_shard_members_away", "Expected shard members that are unreachable",
+        away);
+    set(v, METRIC_GAUGE, "tocsin_shard_members_conflicting",
+        "Members with this one's number, or another count, factor, external labels or rule files",
+        conflicts);
+    set(v, METRIC_GAUGE, "tocsin_shard_groups_owned",
+        "Groups that belong here and are evaluated here", stats.groups.owned);
+    set(v, METRIC_GAUGE, "tocsin_shard_groups_moving",
+        "Groups that wait to be taken over, by this member or from it",
+        stats.groups.offered + stats.groups.awaited);
+    set(v, METRIC_COUNTER, "tocsin_shard_states_fetched_total",
+        "Groups whose alerts were fetched from another member", stats.fetched.states);
+    set(v, METRIC_COUNTER, "tocsin_shard_fetch_errors_total",
+        "Requests for the alerts of groups that failed", stats.fetched.errors);
+    set(v, METRIC_GAUGE, "tocsin_shard_groups_failed_over",
+        "Groups that this member has given up because its datasource or notifiers fail",
+        stats.groups.failed_over);
+    set(v, METRIC_GAUGE, "tocsin_shard_notifiers_unreachable",
+        "1 if no notifier accepts this member's probes", stats.has_lost_notifiers);
+    set(v, METRIC_COUNTER, "tocsin_shard_datasource_probes_total",
+        "Queries that tested whether this member could evaluate a group", stats.probes);
+}
+
+// ---- probes of the notifiers -------------------------------------------------------------------
+
+// The first group with an alerting rule from that index on, in a circle.
+static const struct group_conf *pick_alerting_group(void *owner, size_t index)
+{
+    const struct vmalert *v = owner;
+    for (size_t i = 0; i < v->group_count; i++) {
+        const struct group_conf *conf = v->groups[(index + i) % v->group_count]->conf;
+        for (size_t j = 0; j < conf->rule_count; j++) {
+            if (!conf->rules[j].is_recording)
+                return conf;
+        }
+    }
+    return NULL;
+}
+
+static void on_notifier_probe(void *owner, bool is_any_up)
+{
+    struct vmalert *v = owner;
+    shares_note_notifiers(v->shares, is_any_up);
+}
+
+static void probe_notifiers(struct vmalert *v)
+{
+    v->notifier_probe = notifier_probe_new(&(struct notifier_probe_options){
+        .env = v->env,
+        .notifiers = v->notifiers,
+        .interval = v->opt->cluster_peer_timeout / 2,
+        .timeout = v->opt->cluster_peer_timeout,
+        .pick_group = pick_alerting_group,
+        .on_result = on_notifier_probe,
+        .owner = v,
+    });
+}
+
+// ---- flags -------------------------------------------------------------------------------------
+
+// "3", or "vmalert-3".
+static bool read_number(const struct vmalert_options *o, uint8_t *ret, struct err *err)
+{
+    str text = o->cluster_member_num, name, digits;
+    uint64_t number;
+    if (!str_cut_last(text, '-', &name, &digits) || name.n == 0)
+        digits = text;
+    if (!str_to_u64(digits, &number) || number >= (uint64_t)o->cluster_members_count)
+        return err_set(
+            err, ERR_INVALID,
+            "-cluster.memberNum must be a number from 0 to %d (below -cluster.membersCount), or a "
+            "name that ends in one, as vmalert-0; got \"%.*s\"",
+            (int)o->cluster_members_count - 1, STR(text));
+    *ret = (uint8_t)number;
+    return true;
+}
+
+static bool read_flags(const struct vmalert_options *o, struct shares_options *ret, struct err *err)
+{
+    if (o->cluster_members_count < 1 || o->cluster_members_count > CLUSTER_NUMBERS_MAX)
+        return err_set(err, ERR_INVALID, "-cluster.membersCount must be from 1 to %d; got %lld",
+                       CLUSTER_NUMBERS_MAX, (long long)o->cluster_members_count);
+    if (o->cluster_replication_factor < 1 ||
+        o->cluster_replication_factor > o->cluster_members_count)
+        return err_set(
+            err, ERR_INVALID,
+            "-cluster.replicationFactor must be from 1 to -cluster.membersCount; got %lld",
+            (long long)o->cluster_replication_factor);
+    if (o->cluster_peer_timeout < TIMEOUT_MIN || o->cluster_peer_timeout > TIMEOUT_MAX)
+        return err_set(err, ERR_INVALID, "-cluster.peerTimeout must be from %gs to %gs",
+                       dur_to_seconds(TIMEOUT_MIN), dur_to_seconds(TIMEOUT_MAX));
+    ret->count = (uint8_t)o->cluster_members_count;
+    ret->replicas = (uint8_t)o->cluster_replication_factor;
+    ret->timeout = o->cluster_peer_timeout;
+    return read_number(o, &ret->number, err);
+}
+
+static uint64_t sum_labels(const struct rule_template_env *t)
+{
+    return alert_id(t->external_labels, t->external_label_count);
+}
+
+// The others serve as this member does at its first TCP address. Without one, a proxy stands in
+// front of them, at the port named "http" or at the default one.
+static bool add_selector(struct vmalert *v, struct roster *roster, struct err *err)
+{
+    const struct server_flags *server = &v->opt->server;
+    size_t tcp = 0;
+    while (tcp < v->server_count && v->addrs[tcp].ip_bytes == 0)
+        tcp++;
+    bool has_tcp = tcp < v->server_count;
+    const struct sd_finder_options finder = {.selector = v->opt->cluster_selector,
+                                             .port_name = S("http"),
+                                             .port = has_tcp ? v->addrs[tcp].port : PORT_DEFAULT};
+    struct sd_url url = {.before =
+                             has_tcp && v->listeners[tcp].has_tls ? S("https://") : S("http://"),
+                         .behind = server->path_prefix};
+    if (url.behind.n && !str_starts(url.behind, S("/")))
+        url.behind = arena_printf(&v->mem, "/%.*s", STR(url.behind));
+    return roster_add_search(roster, finder, url, err) || err_wrap(err, "-cluster.selector");
+}
+
+static bool add_peers(struct vmalert *v, struct err *err)
+{
+    const struct vmalert_options *o = v->opt;
+    struct roster *roster = shares_roster(v->shares);
+    if (v->server_count == 0)
+        return err_set(err, ERR_INVALID, "members need -httpListenAddr to see each other");
+    for (size_t i = 0; i < o->cluster_peer.count; i++) {
+        if (!roster_add_url(roster, o->cluster_peer.items[i], err))
+            return err_wrap(err, "-cluster.peer #%zu", i + 1);
+    }
+    return o->cluster_selector.n == 0 || add_selector(v, roster, err);
+}
+
+bool vmalert_cluster_init(struct vmalert *v, struct err *err)
+{
+    const struct vmalert_options *o = v->opt;
+    bool has_peers = o->cluster_peer.count || o->cluster_selector.n;
+    struct shares_options options = {
+        .hub = &v->discovery,
+        .datasource = &v->hooks.datasource,
+        .labels_sum = sum_labels(&v->shared.templates),
+        .on_rest = vmalert_metrics_group_gone,
+        .owner = v,
+    };
+    if (!read_flags(o, &options, err))
+        return false;
+    if (options.count == 1 && !has_peers)
+        return true;
+    if (!client_flags_build(v->env, &o->cluster_auth, "cluster", &v->mem, &options.conf, err))
+        return false;
+    v->shares = shares_new(&options);
+    v->hooks.is_member = true;
+    list_init(&v->gatherings);
+    metrics_on_collect(v->metrics, collect, v);
+    if (has_peers && v->notifiers)
+        probe_notifiers(v);
+    if (!has_peers)
+        log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
+                   "without -cluster.peer or -cluster.selector the members do not see each other: "
+                   "there is no failover, and groups move without their alerts");
+    return !has_peers || add_peers(v, err);
+}
+
+void vmalert_cluster_free(struct vmalert *v)
+{
+    notifier_probe_free(take(&v->notifier_probe));
+    shares_free(take(&v->shares));
+}

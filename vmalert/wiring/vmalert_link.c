@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+// Where the link of a notification leads: our own page of the alert, or -external.alert.source.
+#include "base/core/alloc.h"
+#include "vmalert/wiring/vmalert.h"
+
+bool vmalert_link_init(struct vmalert *v, struct err *err)
+{
+    str source = v->opt->external_alert_source;
+    if (source.n == 0)
+        return true;
+    if (!rule_template_check(v->templates, source, err))
+        return err_wrap(err, "failed to init `external.alert.source`");
+    struct yaml_str_pair pair = {S("source"), source};
+    v->link = rule_texts_new(&(struct yaml_str_map){&pair, 1});
+    return true;
+}
+
+void vmalert_alert_link(void *owner, const struct group *g, const struct alerting_rule *rule,
+                        const struct rule_alert *a, struct buf *out)
+{
+    struct vmalert *v = owner;
+    buf_put(out, v->shared.templates.external_url_full);
+    if (v->opt->external_alert_source.n == 0) {
+        buf_put(out, S("/vmalert/alert?group_id="));
+        buf_put_u64(out, g->conf->id);
+        buf_put(out, S("&alert_id="));
+        buf_put_u64(out, a->id);
+        return;
+    }
+    struct arena mem = {0};
+    struct label *labels = arena_array(&mem, struct label, a->labels->count + 1);
+    for (size_t i = 0; i < a->labels->count; i++)
+        labels[i] = (struct label){labels_name_at(a->labels, i), labels_value_at(a->labels, i)};
+    struct rule_template_data data = {
+        .value = a->value,
+        .type = rule_type_str(g->conf->type),
+        .labels = labels,
+        .label_count = a->labels->count,
+        .expr = rule->rule.conf->expr,
+        .interval = g->conf->interval,
+        .alert_id = a->id,
+        .group_id = g->conf->id,
+        .active_at = a->active_at,
+        .for_ns = rule->rule.conf->for_ns,
+    };
+    struct rule_queries queries = {
+        .mem = &mem, .refusal = "`query` template isn't supported for alert source template"};
+    str path;
+    struct err err = ERR_INIT;
+    if (rule_text_expand(&v->shared.templates, &v->link.items[0], &data, &queries, &mem, &path,
+                         &err) != RULE_EXPAND_OK)
+        log_printf(&v->env->log, LOG_ERROR, LOG_WHERE, "cannot template alert source: %.*s",
+                   STR(err_str(&err)));
+    buf_printf(out, "/%.*s", STR(path));
+    arena_done(&mem);
+}

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+// Whom vmalert tells: the notifiers of flags, or those of -notifier.config (spec: vmalert notifier
+// §1).
+#include "base/text/web/shown_url.h"
+#include "vmalert/notifiers/notifier_search.h"
+#include "vmalert/wiring/vmalert.h"
+
+#define NOTIFIER_TIMEOUT DUR_SECONDS(10)
+#define NOTIFIER_PORT    9093
+
+// What the flags that go with -notifier.url say in that place.
+static bool read_options(struct vmalert *v, size_t i, struct notifier_options *ret, struct err *err)
+{
+    const struct vmalert_options *o = v->opt;
+    struct client_flags auth = client_flags_at(&o->notifier_auth, i);
+    str timeout = flag_strs_at(&o->notifier_send_timeout, i);
+    ret->timeout = NOTIFIER_TIMEOUT;
+    if (timeout.n && !dur_parse_go(timeout, &ret->timeout, err))
+        return err_wrap(err, "invalid value \"%.*s\" for flag -notifier.sendTimeout", STR(timeout));
+    return vmalert_read_client(v, flag_strs_at(&o->notifier_headers, i), &auth, "notifier",
+                               &ret->headers, &ret->header_count, &ret->conf, err) ||
+           err_wrap(err, "failed to create notifier from flag values");
+}
+
+static void on_answered(void *owner)
+{
+    struct vmalert *v = owner;
+    if (--v->unanswered_count == 0)
+        vmalert_start_groups(v);
+}
+
+static bool add_search(struct vmalert *v, struct notifier_search_options *options, struct err *err)
+{
+    options->show_url = v->opt->notifier_show_url;
+    options->on_ready = on_answered;
+    options->owner = v;
+    v->unanswered_count++;
+    v->searches[v->search_count] = notifier_search_new(&v->discovery, v->notifiers, options, err);
+    return v->searches[v->search_count++];
+}
+
+static bool add_url(struct vmalert *v, size_t i, struct err *err)
+{
+    const struct vmalert_options *o = v->opt;
+    struct notifier_options options = {.url = o->notifier_url.items[i]};
+    struct sd_url url;
+    if (!read_options(v, i, &options, err))
+        return false;
+    if (sd_url_parse(options.url, &url)) {
+        struct notifier_search_options search = {
+            .finder = {.srv_name = url.srv_name, .interval = o->dns_sd_check_interval},
+            .url = url,
+            .each = options,
+        };
+        return add_search(v, &search, err) || err_wrap(err, "-notifier.url");
+    }
+    if (!notifiers_add(v->notifiers, &options, o->notifier_show_url, err)) {
+        defer(buf_done) struct buf shown = {0};
+        buf_put_shown_url(&shown, options.url);
+        return err_wrap(err,
+                        "failed to create notifier from flag values: invalid notifier.url "
+                        "\"%.*s\"",
+                        STR(buf_str(&shown)));
+    }
+    vmalert_metrics_notifier(v, notifiers_at(v->notifiers, notifiers_count(v->notifiers) - 1));
+    notifier_names_add(&v->notifier_names, options.url);
+    return true;
+}
+
+static bool speaks_of_tls(const struct httpconf *c)
+{
+    return c && (httpconf_is_given(&c->tls.ca) || httpconf_is_given(&c->tls.cert) ||
+                 c->tls.server_name.n || c->tls.insecure_skip_verify);
+}
+
+static bool add_selector(struct vmalert *v, struct err *err)
+{
+    const struct flag_strs *namespaces = &v->opt->notifier_selector_namespace;
+    struct notifier_search_options search = {
+        .finder.selector = v->opt->notifier_selector,
+        .finder.namespaces = {namespaces->items, namespaces->count},
+        .finder.port_name = S("web"),
+        .finder.port = NOTIFIER_PORT,
+    };
+    if (!read_options(v, 0, &search.each, err))
+        return false;
+    search.url.before = speaks_of_tls(search.each.conf) ? S("https://") : S("http://");
+    return add_search(v, &search, err);
+}
+
+static void send_alerts(void *owner, const struct group *g, const struct alerting_rule *rule,
+                        const struct alert_due *due, size_t count)
+{
+    struct vmalert *v = owner;
+    notifiers_send(v->notifiers, g, rule, due, count);
+}
+
+// It learns what fires with the next evaluations, whatever -rule.resendDelay says.
+static void on_notifier_come(void *owner, struct notifier *n)
+{
+    struct vmalert *v = owner;
+    v->has_discovered_notifier = true;
+    vmalert_metrics_notifier(v, n);
+    notifier_names_add(&v->notifier_names, n->url);
+    for (size_t i = 0; i < v->group_count; i++) {
+        const struct group *g = v->groups[i];
+        for (size_t j = 0; j < g->rule_count; j++) {
+            if (g->rules[j].alerting)
+                g->rules[j].alerting->unknown_to |= n->bit;
+        }
+    }
+}
+
+static void on_notifier_gone(void *owner, struct notifier *n)
+{
+    struct vmalert *v = owner;
+    vmalert_metrics_notifier_gone(v, n);
+    notifier_names_remove(&v->notifier_names, n->url);
+}
+
+static bool watch_notifiers(struct vmalert *v, struct err *err)
+{
+    const struct vmalert_options *o = v->opt;
+    const struct notifier_watch_options options = {
+        .path = o->notifier_config,
+        .hub = &v->discovery,
+        .intervals[SD_CONSUL] = o->consul_sd_check_interval,
+        .intervals[SD_DNS] = o->dns_sd_check_interval,
+        .intervals[SD_FILE] = o->file_sd_check_interval,
+        .intervals[SD_HTTP] = o->http_sd_check_interval,
+        .consul_wait = o->consul_wait_time,
+        .show_url = o->notifier_show_url,
+        .keeps_quiet_of_twins = o->notifier_suppress_duplicate_target_errors,
+    };
+    v->unanswered_count++;
+    v->watch = notifier_watch_new(&options, v->notifiers, on_answered, v, err);
+    return v->watch || err_wrap(err, "failed to init notifier");
+}
+
+static bool check_notifier_flags(const struct vmalert_options *o, struct err *err)
+{
+    if (o->notifier_selector.n &&
+        (o->notifier_blackhole || o->notifier_url.count || o->notifier_config.n))
+        return err_set(err, ERR_INVALID,
+                       "failed to init notifier: -notifier.selector cannot be combined with "
+                       "-notifier.blackhole, -notifier.url or -notifier.config");
+    if (o->notifier_selector_namespace.count && o->notifier_selector.n == 0)
+        return err_set(
+            err, ERR_INVALID,
+            "failed to init notifier: -notifier.selectorNamespace needs -notifier.selector");
+    if (o->notifier_blackhole && (o->notifier_url.count || o->notifier_config.n))
+        return err_set(err, ERR_INVALID,
+                       "failed to init notifier: only one of -notifier.blackhole, -notifier.url "
+                       "and -notifier.config flags must be specified");
+    if (o->notifier_config.n && o->notifier_url.count)
+        return err_set(err, ERR_INVALID,
+                       "failed to init notifier: only one of -notifier.config or -notifier.url "
+                       "flags must be specified");
+    return true;
+}
+
+bool vmalert_notifiers_init(struct vmalert *v, struct err *err)
+{
+    const struct vmalert_options *o = v->opt;
+    if (!check_notifier_flags(o, err))
+        return false;
+    if (!o->notifier_blackhole && o->notifier_url.count == 0 && o->notifier_config.n == 0 &&
+        o->notifier_selector.n == 0)
+        return true;
+    v->notifiers = notifiers_new(v->env, vmalert_alert_link, v);
+    v->notifier_names.env = v->env;
+    v->searches = arena_array(&v->mem, struct notifier_search *, o->notifier_url.count + 1);
+    notifiers_on_change(v->notifiers, on_notifier_come, on_notifier_gone, v);
+    if (o->notifier_selector.n && !add_selector(v, err))
+        return err_wrap(err, "failed to init notifier: -notifier.selector");
+    if (o->notifier_blackhole) {
+        notifiers_add_blackhole(v->notifiers);
+        vmalert_metrics_notifier(v, notifiers_at(v->notifiers, 0));
+    }
+    for (size_t i = 0; i < o->notifier_url.count; i++) {
+        if (!add_url(v, i, err))
+            return err_wrap(err, "failed to init notifier");
+    }
+    v->hooks.send = send_alerts;
+    return o->notifier_config.n == 0 || watch_notifiers(v, err);
+}
+
+static bool has_alerting_rules(const struct vmalert *v)
+{
+    for (size_t i = 0; i < v->group_count; i++) {
+        const struct group_conf *conf = v->groups[i]->conf;
+        for (size_t j = 0; j < conf->rule_count; j++) {
+            if (!conf->rules[j].is_recording)
+                return true;
+        }
+    }
+    return false;
+}
+
+bool vmalert_awaits_notifiers(const struct vmalert *v)
+{
+    if (!v->notifiers || v->has_discovered_notifier || notifiers_count(v->notifiers) > 0)
+        return false;
+    return v->first_files || has_alerting_rules(v);
+}
+
+void vmalert_notifiers_free(struct vmalert *v)
+{
+    for (size_t i = 0; i < v->search_count; i++)
+        notifier_search_free(v->searches[i]);
+    notifier_watch_free(v->watch);
+    notifiers_free(v->notifiers);
+    notifier_names_done(&v->notifier_names);
+}

@@ -1,0 +1,464 @@
+// SPDX-License-Identifier: Apache-2.0
+// The groups in force: how they come from the files, and how a reload replaces them.
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+#include "base/core/map.h"
+#include "rules/group/orphans.h"
+#include "vmalert/cluster/shares.h"
+#include "vmalert/load/rule_urls.h"
+#include "vmalert/wiring/vmalert.h"
+
+// A folder whose rules are all gone may be one that is being replaced: it gets that long.
+#define FOLDER_GRACE DUR_SECONDS(5)
+
+#define UNREADABLE_RETRY DUR_SECONDS(5) // of a file that -rule.skipInvalidFiles has skipped
+
+#define GROUPS_PER_TURN 256
+
+// ---- groups ------------------------------------------------------------------------------------
+
+static struct rule_outputs outputs_of(const struct vmalert *v)
+{
+    return (struct rule_outputs){v->hooks.push != NULL, v->hooks.send != NULL};
+}
+
+static bool check_groups(const struct vmalert *v, const struct rule_files *files, struct err *err)
+{
+    const struct rule_outputs outputs = outputs_of(v);
+    for (size_t i = 0; i < files->group_count; i++) {
+        if (!rule_outputs_check(&outputs, &files->groups[i], err))
+            return false;
+    }
+    return true;
+}
+
+bool vmalert_load_groups(struct vmalert *v, struct err *err)
+{
+    v->first_files =
+        load_rules_to_run(v->env, v->opt, v->templates, outputs_of(v), &v->sums.rules, err);
+    if (!v->first_files)
+        return err_wrap(err, "cannot parse configuration file");
+    if (!check_groups(v, v->first_files, err))
+        return err_wrap(err, "failed to start");
+    skipped_files_set(&v->skipped_files, v->first_files, &v->opt->rule, &v->env->log);
+    v->reloaded_at = env_now(v->env);
+    return true;
+}
+
+struct group *vmalert_find_group(const struct vmalert *v, uint64_t id)
+{
+    for (size_t i = 0; i < v->group_count; i++) {
+        if (v->groups[i]->conf->id == id)
+            return v->groups[i];
+    }
+    return NULL;
+}
+
+static bool has_id(const void *group, const void *id)
+{
+    return ((const struct group *)group)->conf->id == *(const uint64_t *)id;
+}
+
+static struct group *add_group(struct vmalert *v, const struct group_conf *conf)
+{
+    defer(rule_files_unref_p) struct rule_files *own = rule_files_of_group(conf);
+    struct group *g =
+        group_new_resting(&v->shared, &v->hooks, own, own->groups, v->opt->rule_strip_file_path);
+    defer(buf_done) struct buf number = {0};
+    buf_put_rule_url_number(&number, &v->opt->rule, conf->file);
+    if (number.n && !v->opt->rule_strip_file_path)
+        group_add_file_suffix(g, buf_str(&number));
+    if (conf->scope.n) { // metrics tell groups apart by name and file
+        group_add_file_suffix(g, S("#"));
+        group_add_file_suffix(g, conf->scope);
+    }
+    if (!v->shares) {
+        group_wake(g);
+        group_start(g);
+    }
+    return g;
+}
+
+static void update_group(struct group *g, const struct group_conf *conf)
+{
+    defer(rule_files_unref_p) struct rule_files *own = rule_files_of_group(conf);
+    group_update(g, own, own->groups);
+}
+
+// Groups are matched by ID: known ones keep their schedule. Alerts find their rules through the
+// orphans, wherever these are now.
+static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
+                        bool templates_changed)
+{
+    struct group **groups = mem_array(struct group *, files->group_count + 1);
+    defer(map_done) struct map gone = {0}; // by ID; in the end what is not in the files any more
+    for (size_t i = 0; i < v->group_count; i++)
+        map_insert(&gone, v->groups[i]->conf->id, v->groups[i]);
+    for (size_t i = 0; i < files->group_count; i++) {
+        const struct group_conf *conf = &files->groups[i];
+        groups[i] = map_remove(&gone, conf->id, has_id, &conf->id);
+        if (!groups[i])
+            groups[i] = add_group(v, conf);
+        else if (templates_changed || groups[i]->conf->checksum != conf->checksum)
+            update_group(groups[i], conf);
+        else
+            rule_files_update_layout(groups[i]->files, conf);
+    }
+    map_each (struct group, g, &gone) {
+        vmalert_metrics_group_gone(v, g);
+        group_remove(g);
+    }
+    mem_free(v->groups);
+    v->groups = groups;
+    v->group_count = files->group_count;
+    findings_set_groups(&v->findings, v->groups, v->group_count);
+    orphans_settle(v->hooks.orphans, v->groups, v->group_count, files);
+    rule_files_unref(files);
+    if (v->shares)
+        shares_set_groups(v->shares, v->groups, v->group_count);
+}
+
+void vmalert_start_groups(void *owner)
+{
+    struct vmalert *v = owner;
+    if (v->first_files && !v->is_stopping)
+        apply_files(v, take(&v->first_files), false);
+}
+
+void vmalert_free_groups(struct vmalert *v)
+{
+    vmalert_cluster_free(v);
+    env_timer_cancel(v->env, &v->new_timer);
+    map_done(&v->known);
+    rule_files_unref(take(&v->new_files));
+    for (size_t i = 0; i < v->group_count; i++)
+        group_free(v->groups[i]);
+    mem_free(v->groups);
+    v->groups = NULL;
+    v->group_count = 0;
+    findings_set_groups(&v->findings, NULL, 0);
+    orphans_free(take(&v->hooks.orphans));
+}
+
+// ---- reload ------------------------------------------------------------------------------------
+
+static bool is_unchanged(const struct vmalert *v, const struct rule_files *files)
+{
+    if (files->group_count != v->group_count || files->invalid_count || v->skipped_files.count)
+        return false;
+    for (size_t i = 0; i < files->group_count; i++) {
+        const struct group_conf *conf = v->groups[i]->conf;
+        if (conf->checksum != files->groups[i].checksum ||
+            !str_eq(conf->file, files->groups[i].file))
+            return false;
+    }
+    return true;
+}
+
+static str folder_of(const struct group_conf *g)
+{
+    str folder, base;
+    return str_cut_last(g->file, '/', &folder, &base) ? folder : (str){0};
+}
+
+// Is any group of that one's folder left, or another of its name? The search begins at *at, where
+// the one before ended: both lists are in the order of their files.
+static bool is_left(const struct group_conf *old, const struct rule_files *files, size_t *at)
+{
+    str folder = folder_of(old);
+    for (size_t i = 0; i < files->group_count; i++, ++*at) {
+        const struct group_conf *g = &files->groups[*at % files->group_count];
+        if (str_eq(folder_of(g), folder) || str_eq(g->name, old->name))
+            return true;
+    }
+    return false;
+}
+
+// A group of a folder that has none any more, or NULL.
+static const struct group_conf *find_lost(const struct vmalert *v, const struct rule_files *files)
+{
+    size_t at = 0;
+    for (size_t i = 0; i < v->group_count; i++) {
+        if (!is_left(v->groups[i]->conf, files, &at))
+            return v->groups[i]->conf;
+    }
+    return NULL;
+}
+
+static void on_folder_timer(void *owner)
+{
+    vmalert_reload(owner, false);
+}
+
+static void forget_folder(struct vmalert *v)
+{
+    v->folder_missing_since = 0;
+    env_timer_cancel(v->env, &v->folder_timer);
+}
+
+// Has a folder lost all its rules just now? Then the groups in force stay until a second look.
+static bool waits_for_folder(struct vmalert *v, const struct rule_files *files)
+{
+    const struct group_conf *lost = find_lost(v, files);
+    mono_ns now = env_mono(v->env);
+    bool is_waiting = v->folder_missing_since > 0;
+    if (!lost || (is_waiting && now - v->folder_missing_since >= FOLDER_GRACE)) {
+        forget_folder(v);
+        return false;
+    }
+    if (is_waiting)
+        return true;
+    v->folder_missing_since = now;
+    timer_init(&v->folder_timer, on_folder_timer, v);
+    env_timer_after(v->env, &v->folder_timer, FOLDER_GRACE);
+    log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
+               "directory \"%.*s\" has no rules any more; its groups stop if that is still so in "
+               "%d seconds",
+               STR(folder_of(lost)), (int)(FOLDER_GRACE / DUR_SECONDS(1)));
+    return true;
+}
+
+static void use_templates(struct vmalert *v, struct tpl_set *templates)
+{
+    v->templates = templates;
+    v->shared.templates.base = templates;
+    rule_texts_done(&v->link); // compiled beside the old set; it compiled before, so it does now
+    vmalert_link_init(v, NULL);
+}
+
+static void put_in_force(struct vmalert *v, struct rule_files *files, bool templates_changed)
+{
+    skipped_files_set(&v->skipped_files, files, &v->opt->rule, &v->env->log);
+    apply_files(v, files, templates_changed);
+    if (v->skipped_files.count) {
+        v->reload_errors++;
+        return;
+    }
+    v->reloaded_at = env_now(v->env);
+    log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "Rules reloaded successfully");
+}
+
+static void end_reload(struct vmalert *v, const struct err *err);
+
+// Groups that have changed are updated one after another. What comes or goes does so at the end,
+// since rules may move from the one to the other.
+static void update_groups(void *owner)
+{
+    struct vmalert *v = owner;
+    struct rule_files *files = v->new_files;
+    struct slice slice = slice_begin(v->env, GROUPS_PER_TURN);
+    while (v->new_at < files->group_count && slice_goes_on(&slice)) {
+        const struct group_conf *conf = &files->groups[v->new_at++];
+        struct group *g = map_find(&v->known, conf->id, has_id, &conf->id);
+        if (g && g->conf->checksum != conf->checksum)
+            update_group(g, conf);
+    }
+    if (v->new_at < files->group_count) {
+        env_timer_after(v->env, &v->new_timer, 0);
+        return;
+    }
+    struct err ok = ERR_INIT;
+    map_done(&v->known);
+    put_in_force(v, take(&v->new_files), false);
+    end_reload(v, &ok);
+}
+
+static void begin_update(struct vmalert *v, struct rule_files *files)
+{
+    v->new_files = files;
+    v->new_at = 0;
+    for (size_t i = 0; i < v->group_count; i++)
+        map_insert(&v->known, v->groups[i]->conf->id, v->groups[i]);
+    timer_init(&v->new_timer, update_groups, v);
+    env_timer_after(v->env, &v->new_timer, 0);
+}
+
+static bool has_name(const void *conf, const void *name)
+{
+    return str_eq(((const struct group_conf *)conf)->name, *(const str *)name);
+}
+
+// valid: the groups of the valid files, by name.
+static bool may_have_moved_to_invalid(const struct group_conf *g, const struct rule_files *files,
+                                      const struct map *valid)
+{
+    if (map_find(valid, xxh64(g->name), has_name, &g->name))
+        return false;
+    for (size_t i = 0; i < g->rule_count; i++) {
+        if (rule_files_invalid_may_have(files, &g->rules[i]))
+            return true;
+    }
+    return false;
+}
+
+// The loaded groups of a file that has become invalid stand in for it, and so do those that may
+// have moved there.
+static void keep_last_good(const struct vmalert *v, struct rule_files *files)
+{
+    if (files->invalid_count == 0)
+        return;
+    defer(map_done) struct map valid = {0};
+    for (struct group_conf *g = files->groups; g < files->groups + files->group_count; g++) {
+        if (!map_find(&valid, xxh64(g->name), has_name, &g->name))
+            map_insert(&valid, xxh64(g->name), g);
+    }
+    const struct group_conf **kept = mem_array(const struct group_conf *, v->group_count + 1);
+    size_t count = 0;
+    for (size_t i = 0; i < v->group_count; i++) {
+        const struct group_conf *g = v->groups[i]->conf;
+        if (rule_files_find_invalid(files, g->file) || may_have_moved_to_invalid(g, files, &valid))
+            kept[count++] = g;
+    }
+    if (count)
+        rule_files_add_groups(files, kept, count);
+    mem_free(kept);
+}
+
+// Compiled texts belong to their templates: when those have changed, all groups change at once.
+static bool use(struct vmalert *v, const struct reread_result *new, struct err *err)
+{
+    bool templates_changed = new->sums.templates != v->sums.templates;
+    struct tpl_set *unused = new->templates;
+    keep_last_good(v, new->files);
+    if (!check_groups(v, new->files, err)) {
+        rule_files_unref(new->files);
+        tpl_set_free(unused);
+        return err_wrap(err, "error while reloading rules");
+    }
+    if (waits_for_folder(v, new->files)) {
+        rule_files_unref(new->files);
+        tpl_set_free(unused);
+        return true;
+    }
+    v->sums = new->sums;
+    if (templates_changed) {
+        unused = v->templates;
+        use_templates(v, new->templates);
+        put_in_force(v, new->files, true);
+    } else if (is_unchanged(v, new->files)) {
+        for (size_t i = 0; i < v->group_count; i++)
+            rule_files_update_layout(v->groups[i]->files, &new->files->groups[i]);
+        findings_set_groups(&v->findings, v->groups, v->group_count);
+        rule_files_unref(new->files);
+    } else {
+        begin_update(v, new->files);
+    }
+    findings_retire_templates(&v->findings, unused);
+    return true;
+}
+
+// A file that could not be read or fetched is retried without a signal: nobody is editing it.
+static void schedule_check(struct vmalert *v)
+{
+    mono_ns now = env_mono(v->env);
+    mono_ns at = timer_is_set(&v->check_timer) ? timer_deadline(&v->check_timer) : MONO_NEVER;
+    if (v->opt->config_check_interval > 0)
+        at = MIN(at, add_saturated(now, v->opt->config_check_interval));
+    if (v->skipped_files.has_unreadable)
+        at = MIN(at, now + UNREADABLE_RETRY);
+    if (at != MONO_NEVER && !v->is_stopping)
+        env_timer_set(v->env, &v->check_timer, at);
+}
+
+static void start_reload(struct vmalert *v);
+
+static void report_reload(const struct vmalert *v, const struct err *err)
+{
+    defer(buf_done) struct buf error = {0};
+    if (err->code != ERR_NONE)
+        buf_put(&error, err_str(err));
+    else if (v->skipped_files.count)
+        buf_put_skipped_files(&error, &v->skipped_files);
+    v->on_reloaded(buf_str(&error));
+}
+
+static void end_reload(struct vmalert *v, const struct err *err)
+{
+    rule_urls_free(take(&v->reload_urls));
+    mem_free(v->reload_error);
+    v->reload_error = err->code == ERR_NONE ? NULL : mem_dup(err_str(err));
+    if (v->reload_error) {
+        v->reload_errors++;
+        log_printf(&v->env->log, LOG_ERROR, LOG_WHERE, "%.*s", STR(err_str(err)));
+    }
+    schedule_check(v);
+    if (v->reload_again) {
+        v->reload_again = false;
+        start_reload(v);
+    } else if (v->on_reloaded) {
+        report_reload(v, err);
+    }
+}
+
+static void on_reread(void *owner, const struct reread_result *result, const struct err *why)
+{
+    struct vmalert *v = owner;
+    struct err err = *why;
+    v->reread = NULL;
+    if (result && result->files)
+        use(v, result, &err);
+    else if (result) // all is as it was
+        forget_folder(v);
+    if (!v->new_files)
+        end_reload(v, &err);
+}
+
+static void on_reload_urls(void *owner)
+{
+    struct vmalert *v = owner;
+    struct err err = ERR_INIT;
+    bool is_asked = v->reload_is_asked;
+    v->reload_is_asked = false;
+    vmalert_start_groups(v); // if they are still waiting
+    if (v->watch && !notifier_watch_reload(v->watch, &err)) {
+        err_wrap(&err, "failed to reload notifier config");
+        end_reload(v, &err);
+        return;
+    }
+    v->reread = reread_start(&(struct reread_options){
+        .env = v->env,
+        .opt = v->opt,
+        .is_quiet = !is_asked,
+        .urls = v->reload_urls,
+        .outputs = outputs_of(v),
+        .known = v->sums,
+        .on_done = on_reread,
+        .owner = v,
+    });
+}
+
+static void start_reload(struct vmalert *v)
+{
+    v->reload_urls = rule_urls_new(v->env, &v->opt->rule, on_reload_urls, v);
+    if (!v->reload_urls)
+        on_reload_urls(v);
+}
+
+void vmalert_reload(struct vmalert *v, bool is_asked)
+{
+    if (v->is_stopping)
+        return;
+    if (is_asked) {
+        v->reloads++;
+        v->env->reload_count++;
+        v->reload_is_asked = true;
+        log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "SIGHUP received. Going to reload rules ...");
+    }
+    if (v->reload_urls || v->reread || v->new_files)
+        v->reload_again = true; // what is being read may be older than what made us ask
+    else
+        start_reload(v);
+}
+
+static void on_check_timer(void *owner)
+{
+    struct vmalert *v = owner;
+    vmalert_reload(v, false);
+    schedule_check(v);
+}
+
+void vmalert_check_regularly(struct vmalert *v)
+{
+    timer_init(&v->check_timer, on_check_timer, v);
+    schedule_check(v);
+}

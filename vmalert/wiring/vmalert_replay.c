@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+// Replay as a mode of the program: from flags to the last sample sent.
+//
+// With -remoteWrite.tmpDataPath it notes its place whenever all before that is on the disk, waits
+// for a target however long that is away, and goes on from the note when it is started again.
+#include "base/core/alloc.h"
+#include "vmalert/replay/replay_note.h"
+#include "vmalert/wiring/vmalert.h"
+
+#define LOOK_INTERVAL DUR_MS(100)
+
+struct replay_job {
+    struct vmalert *app;
+    struct replay_options options;
+    struct replay *replay;
+    uint64_t samples; // pushed
+    bool is_over;     // no more will be
+    struct err err;   // why, if it is not complete
+    size_t draining;  // targets
+
+    str folder; // empty: none, and nothing of this paragraph is used
+    struct timer look;
+    struct replay_note note;
+    struct replay_place reached; // to be noted when so many samples are safe:
+    uint64_t reached_samples;
+    bool has_gap; // samples were dropped: there is nothing to go on with
+
+    void (*print)(void *owner, str text);
+    void (*on_done)(void *owner, const struct err *err);
+    void *owner;
+};
+
+double vmalert_replay_progress(const struct vmalert *v)
+{
+    return replay_progress(v->replay->replay);
+}
+
+void vmalert_replay_free(struct vmalert *v)
+{
+    if (!v->replay)
+        return;
+    replay_free(v->replay->replay);
+    env_timer_cancel(v->env, &v->replay->look);
+    mem_free(take(&v->replay));
+}
+
+static void print(void *owner, str text)
+{
+    const struct replay_job *job = owner;
+    job->print(job->owner, text);
+}
+
+// ---- writing -----------------------------------------------------------------------------------
+
+static bool push(void *owner, const struct series *series, size_t count, struct err *err)
+{
+    struct replay_job *job = owner;
+    job->samples += count;
+    return job->app->hooks.push(job->app, series, count, 0, err);
+}
+
+// A queue that fills faster than it empties would drop samples: the next query waits.
+static bool is_busy(void *owner)
+{
+    const struct replay_job *job = owner;
+    for (size_t i = 0; i < job->app->target_count; i++) {
+        const struct write_target *t = &job->app->targets[i];
+        struct remote_write_stats s = remote_write_stats(t->writer);
+        if (s.queued > t->backlog_max ||
+            (s.pending > 0 && s.disk_bytes > t->opt.disk_bytes_max / 2))
+            return true;
+    }
+    return false;
+}
+
+static bool is_sending(void *owner)
+{
+    const struct replay_job *job = owner;
+    for (size_t i = 0; i < job->app->target_count; i++)
+        remote_write_flush(job->app->targets[i].writer);
+    return vmalert_write_stats(job->app).pending > 0;
+}
+
+// ---- the note ----------------------------------------------------------------------------------
+
+static uint64_t task_of(const struct vmalert *v)
+{
+    const struct vmalert_options *o = v->opt;
+    const str texts[] = {o->replay_from, o->replay_to, o->datasource_url, o->datasource_headers};
+    defer(buf_done) struct buf all = {0};
+    buf_put_i64(&all, o->replay_max_datapoints);
+    buf_put_c(&all, o->disable_alertgroup_label ? '-' : '+');
+    buf_put_hex64(&all, v->sums.templates);
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+        buf_put_hex64(&all, xxh64(texts[i]));
+    for (size_t i = 0; i < o->external_label.count; i++)
+        buf_put_hex64(&all, xxh64(o->external_label.items[i]));
+    for (size_t i = 0; i < v->target_count; i++)
+        buf_put_hex64(&all, v->targets[i].id);
+    for (size_t i = 0; i < v->files->group_count; i++) {
+        buf_put_hex64(&all, v->files->groups[i].id);
+        buf_put_hex64(&all, v->files->groups[i].checksum);
+    }
+    return xxh64(buf_str(&all));
+}
+
+static void read_note(struct replay_job *job)
+{
+    struct env *env = job->app->env;
+    struct replay_note old;
+    job->note = (struct replay_note){.task = task_of(job->app), .to = job->options.to.t};
+    if (!replay_note_read(env, job->folder, &old))
+        return;
+    if (old.task != job->note.task) {
+        log_printf(&env->log, LOG_WARN, LOG_WHERE,
+                   "the replay that was interrupted had other rules or flags: this one begins at "
+                   "its start");
+        return;
+    }
+    job->note = old;
+    job->options.to.t = old.to;
+    job->options.start = job->reached = old.place;
+    log_printf(&env->log, LOG_INFO, LOG_WHERE,
+               "replay continues where it was interrupted: %llu of %zu groups and %llu rules of "
+               "the next are done",
+               (unsigned long long)old.place.group, job->app->files->group_count,
+               (unsigned long long)old.place.rule);
+}
+
+static void reach(struct replay_job *job)
+{
+    job->reached = replay_place(job->replay);
+    job->reached_samples = job->samples;
+}
+
+// What is at risk is always the newest.
+static bool is_reached_safe(const struct replay_job *job)
+{
+    for (size_t i = 0; i < job->app->target_count; i++) {
+        if (remote_write_stats(job->app->targets[i].writer).at_risk >
+            job->samples - job->reached_samples)
+            return false;
+    }
+    return true;
+}
+
+static void keep_note(struct replay_job *job)
+{
+    if (!job->has_gap && vmalert_write_stats(job->app).dropped_samples > 0) {
+        job->has_gap = true;
+        replay_note_write(job->app->env, job->folder, NULL);
+    }
+    if (job->has_gap || !is_reached_safe(job))
+        return;
+    if (memcmp(&job->reached, &job->note.place, sizeof(job->reached)) != 0) {
+        job->note.place = job->reached;
+        replay_note_write(job->app->env, job->folder, &job->note);
+    }
+    reach(job);
+}
+
+// ---- from the start to the end -----------------------------------------------------------------
+
+static void on_drained(void *owner)
+{
+    struct replay_job *job = owner;
+    if (--job->draining > 0)
+        return;
+    uint64_t dropped = vmalert_write_stats(job->app).dropped_samples;
+    if (job->err.code != ERR_NONE) {
+        keep_note(job);
+    } else if (dropped) {
+        err_set(&job->err, ERR_NETWORK,
+                "failed to push all generated samples to remote write url, dropped %llu samples "
+                "out of %llu",
+                (unsigned long long)dropped,
+                (unsigned long long)job->samples * job->app->target_count);
+    } else {
+        log_printf(&job->app->env->log, LOG_INFO, LOG_WHERE, "replay succeed!");
+    }
+    job->on_done(job->owner, &job->err);
+}
+
+static void drain(struct replay_job *job)
+{
+    env_timer_cancel(job->app->env, &job->look);
+    job->draining = vmalert_write_drain(job->app, on_drained, job);
+}
+
+static void on_look(void *owner)
+{
+    struct replay_job *job = owner;
+    if (job->is_over && !is_sending(job)) {
+        replay_note_write(job->app->env, job->folder, NULL);
+        drain(job);
+        return;
+    }
+    keep_note(job);
+    env_timer_after(job->app->env, &job->look, LOOK_INTERVAL);
+}
+
+static void on_replayed(void *owner, uint64_t samples, const struct err *err)
+{
+    struct replay_job *job = owner;
+    job->is_over = true;
+    reach(job);
+    if (err->code == ERR_NONE) {
+        log_printf(&job->app->env->log, LOG_INFO, LOG_WHERE,
+                   "replay evaluation finished, generated %llu samples",
+                   (unsigned long long)samples);
+        if (job->folder.n == 0)
+            drain(job);
+        return;
+    }
+    job->err = *err;
+    err_wrap(&job->err, "replay failed");
+    if (job->folder.n)
+        drain(job);
+    else
+        job->on_done(job->owner, &job->err);
+}
+
+bool vmalert_replay(struct vmalert *v, void (*print_text)(void *owner, str text),
+                    void (*on_done)(void *owner, const struct err *err), void *owner,
+                    struct err *err)
+{
+    const struct vmalert_options *o = v->opt;
+    struct replay_job *job = mem_new(struct replay_job);
+    v->replay = job;
+    job->app = v;
+    job->print = print_text;
+    job->on_done = on_done;
+    job->owner = owner;
+    job->options = (struct replay_options){
+        .max_datapoints = o->replay_max_datapoints,
+        .rules_delay = o->replay_rules_delay,
+        .retry_attempts = o->replay_retry_attempts,
+        .rule_concurrency = o->replay_rule_concurrency,
+        .continues_with_errors = o->replay_continue_with_errors,
+        .datasource = v->hooks.datasource,
+        .push = push,
+        .is_busy = is_busy,
+        .print = print,
+        .owner = job,
+    };
+    if (!replay_read_range(&job->options, o->replay_from, o->replay_to, env_now(v->env), err))
+        return err_wrap(err, "replay failed");
+    job->folder = o->remote_write_tmp_data_path;
+    if (job->folder.n) {
+        job->options.is_sending = is_sending;
+        read_note(job);
+        timer_init(&job->look, on_look, job);
+        env_timer_after(v->env, &job->look, LOOK_INTERVAL);
+    }
+    job->replay = replay_start(&v->shared, v->files, &job->options, on_replayed, job);
+    return true;
+}

@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+// The targets of remote write: what their flags say, and what is done to all of them.
+#include "base/service/discovery/balancer.h"
+#include "base/service/disk/spool.h"
+#include "base/text/web/shown_url.h"
+#include "vmalert/wiring/vmalert.h"
+
+#define TARGETS_MAX 64
+// Series in memory in front of a folder. They wait for nothing but their compression.
+#define KEPT_QUEUE_MIN 2000000
+#define FOLDER_PREFIX  "queue-"
+
+// ---- flags -------------------------------------------------------------------------------------
+
+static size_t url_count(const struct vmalert_options *o)
+{
+    for (size_t i = 0; o->flags && i < o->flags->count; i++) {
+        if (o->flags->items[i].to == &o->remote_write_url)
+            return MAX(o->flags->items[i].given->count, 1);
+    }
+    return 1;
+}
+
+// The options as they would be with only the index-th of `count` URLs.
+static bool pair_flags(struct vmalert *v, size_t index, size_t count, struct vmalert_options *ret,
+                       struct err *err)
+{
+    *ret = *v->opt;
+    for (size_t i = 0; count > 1 && i < v->opt->flags->count; i++) {
+        const struct flag *flag = &v->opt->flags->items[i];
+        if (!flag->given || flag->given->count <= 1)
+            continue;
+        if (flag->given->count != count)
+            return err_set(err, ERR_INVALID,
+                           "-%s is given %zu times and -remoteWrite.url %zu times: give it once "
+                           "for all, or once for each",
+                           flag->name, flag->given->count, count);
+        flag_take_given(flag, index, (char *)ret + ((char *)flag->to - (const char *)v->opt),
+                        &v->mem);
+    }
+    return true;
+}
+
+// <url>/api/v1/write, with doubled slashes removed. With -clusterMode the labels of each series
+// name its tenant.
+static bool take_url(struct write_target *t, const struct vmalert_options *o, struct arena *mem,
+                     struct url *ret, struct err *err)
+{
+    struct buf text = {.mem = mem}, shown = {.mem = mem};
+    struct url url;
+    if (!url_parse(o->remote_write_url, mem, &url, err))
+        return err_wrap(err, "invalid -remoteWrite.url");
+    if (!o->remote_write_disable_path_append) {
+        if (o->cluster_mode && !tenant_check_path(url.path, S("/insert/"), err))
+            return err_wrap(err, "invalid -remoteWrite.url");
+        url.path = arena_printf(mem, "%.*s%s/api/v1/write", STR(str_trim_right(url.path, '/')),
+                                o->cluster_mode ? "/insert/multitenant/prometheus" : "");
+        url.raw_path = (str){0};
+    }
+    buf_put_url(&text, &url);
+    buf_put_shown_url(&shown, buf_str(&text));
+    t->id = xxh64(buf_str(&shown));
+    t->opt.url = buf_str(&text);
+    t->opt.shown_url = buf_str(o->remote_write_show_url ? &text : &shown);
+    *ret = url;
+    return true;
+}
+
+// A queue stays with its URL when the order of the flags changes, or a password.
+static bool take_folder(struct vmalert *v, struct write_target *t, const struct vmalert_options *o,
+                        struct err *err)
+{
+    int64_t bytes = o->remote_write_max_disk_usage;
+    size_t twins = 0; // that differ in a tenant's header, say
+    if (o->remote_write_tmp_data_path.n == 0)
+        return true;
+    if (bytes != 0 && (bytes < (int64_t)SPOOL_BYTES_MIN || bytes > (int64_t)SPOOL_BYTES_MAX))
+        return err_set(
+            err, ERR_INVALID,
+            "-remoteWrite.maxDiskUsagePerURL must be between 1MiB and 64GiB; got %lld bytes",
+            (long long)bytes);
+    for (const struct write_target *other = v->targets; other < t; other++)
+        twins += other->id == t->id;
+    t->opt.folder = arena_printf(&v->mem, "%.*s/" FOLDER_PREFIX "%016llx-%zu",
+                                 STR(str_trim_right(o->remote_write_tmp_data_path, '/')),
+                                 (unsigned long long)t->id, twins + 1);
+    t->opt.disk_bytes_max = bytes ? (uint64_t)bytes : SPOOL_BYTES_MAX;
+    t->opt.queue_max = MAX(t->opt.queue_max, KEPT_QUEUE_MIN);
+    return true;
+}
+
+static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_t number,
+                       struct err *err)
+{
+    struct write_target *t = &v->targets[v->target_count];
+    t->opt = (struct remote_write_options){
+        .queue_max = (size_t)MAX(o->remote_write_max_queue_size, 1),
+        .batch_max = (size_t)MAX(o->remote_write_max_batch_size, 1),
+        .concurrency = o->remote_write_concurrency > 0 ? (uint32_t)o->remote_write_concurrency
+                                                       : 2 * MAX(o->cpus, 1),
+        .flush_interval = MAX(o->remote_write_flush_interval, DUR_MS(1)),
+        .send_timeout = o->remote_write_send_timeout,
+        .retry_min_interval = o->remote_write_retry_min_interval,
+        .retry_max_time = o->remote_write_retry_max_time,
+    };
+    struct url url;
+    t->backlog_max = t->opt.queue_max / 2;
+    if (!take_url(t, o, &v->mem, &url, err) || !take_folder(v, t, o, err) ||
+        !vmalert_read_client(v, o->remote_write_headers, &o->remote_write_auth, "remoteWrite",
+                             &t->opt.headers, &t->opt.header_count, &t->opt.conf, err))
+        return false;
+    t->name = arena_printf(&v->mem, "%zu:%.*s", number,
+                           STR(o->remote_write_show_url ? t->opt.url : S("secret-url")));
+    vmalert_metrics_write_histograms(v, &t->opt);
+    t->opt.balancer =
+        balancer_new(v->env, &(struct balancer_options){&url, t->opt.conf, o->server.enable_tcp6});
+    t->writer = remote_write_new(v->env, &t->opt, err);
+    if (!t->writer) {
+        balancer_free(t->opt.balancer);
+        return err_wrap(err, "cannot use -remoteWrite.tmpDataPath");
+    }
+    v->target_count++;
+    if (t->opt.folder.n)
+        log_printf(&v->env->log, LOG_INFO, LOG_WHERE,
+                   "remote write to %.*s: %llu samples wait in \"%.*s\"", STR(t->name),
+                   (unsigned long long)remote_write_stats(t->writer).pending, STR(t->opt.folder));
+    return true;
+}
+
+// They are not removed: a URL may have been mistyped.
+static void warn_of_strays(struct vmalert *v)
+{
+    defer(arena_done) struct arena mem = {0};
+    str folder = str_trim_right(v->opt->remote_write_tmp_data_path, '/'), *paths;
+    size_t count;
+    if (folder.n == 0 || !env_glob(v->env, spool_pattern(folder, FOLDER_PREFIX "*", &mem), &mem,
+                                   &paths, &count, NULL))
+        return;
+    for (size_t i = 0; i < count; i++) {
+        str name = str_skip(paths[i], str_find_last(paths[i], '/') + 1);
+        bool is_used = false;
+        for (size_t j = 0; j < v->target_count; j++)
+            is_used |= str_ends(v->targets[j].opt.folder, name);
+        if (!is_used)
+            log_printf(
+                &v->env->log, LOG_WARN, LOG_WHERE,
+                "\"%.*s\" is the queue of no -remoteWrite.url: nothing in it is sent, and it "
+                "stays until you remove it",
+                STR(paths[i]));
+    }
+}
+
+// ---- all targets -------------------------------------------------------------------------------
+
+static bool push_series(void *owner, const struct series *series, size_t count,
+                        size_t pushed_before, struct err *err)
+{
+    const struct vmalert *v = owner;
+    bool ok = true;
+    for (size_t i = 0; i < v->target_count; i++) {
+        if (remote_write_push(v->targets[i].writer, series, count, pushed_before, err))
+            continue;
+        ok = false;
+        if (v->target_count > 1)
+            err_wrap(err, "%.*s", STR(v->targets[i].name));
+    }
+    return ok;
+}
+
+bool vmalert_write_init(struct vmalert *v, struct err *err)
+{
+    size_t count = url_count(v->opt);
+    if (count > TARGETS_MAX)
+        return err_set(err, ERR_LIMIT, "-remoteWrite.url is given %zu times; at most %d", count,
+                       TARGETS_MAX);
+    v->targets = arena_array(&v->mem, struct write_target, count);
+    for (size_t i = 0; i < count; i++) {
+        struct vmalert_options own;
+        if (!pair_flags(v, i, count, &own, err) ||
+            (own.remote_write_url.n && !add_target(v, &own, i + 1, err)))
+            return err_wrap(err, "failed to init remoteWrite");
+    }
+    warn_of_strays(v);
+    if (v->target_count > 0) {
+        v->hooks.push = push_series;
+        metrics_on_collect(v->metrics, vmalert_metrics_write, v);
+    }
+    return true;
+}
+
+void vmalert_write_free(struct vmalert *v)
+{
+    for (size_t i = 0; i < v->target_count; i++) {
+        remote_write_free(v->targets[i].writer);
+        balancer_free(v->targets[i].opt.balancer);
+    }
+}
+
+size_t vmalert_write_drain(struct vmalert *v, void (*on_drained)(void *owner), void *owner)
+{
+    for (size_t i = 0; i < v->target_count; i++)
+        remote_write_drain(v->targets[i].writer, on_drained, owner);
+    return v->target_count;
+}
+
+struct remote_write_stats vmalert_write_stats(const struct vmalert *v)
+{
+    struct remote_write_stats sum = {0};
+    for (size_t i = 0; i < v->target_count; i++) {
+        struct remote_write_stats s = remote_write_stats(v->targets[i].writer);
+        sum.pushed += s.pushed;
+        sum.errors += s.errors;
+        sum.dropped_samples += s.dropped_samples;
+        sum.sent_series += s.sent_series;
+        sum.sent_bytes += s.sent_bytes;
+        sum.send_ns += s.send_ns;
+        sum.queued += s.queued;
+        sum.pending += s.pending;
+        sum.at_risk += s.at_risk;
+        sum.disk_bytes += s.disk_bytes;
+        sum.is_failing |= s.is_failing;
+        sum.is_disk_failing |= s.is_disk_failing;
+        sum.is_disk_busy |= s.is_disk_busy;
+    }
+    return sum;
+}
