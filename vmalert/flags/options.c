@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/flags/options.h"
 
-#include "vmalert/load/rule_urls.h"
+#include "vmalert/flags/rule_flag.h"
 
 #define ENV_NAME_BYTES_MAX 256
 

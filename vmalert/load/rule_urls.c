@@ -4,7 +4,6 @@
 #include "base/core/alloc.h"
 #include "base/model/httpconf.h"
 #include "base/text/unicode.h"
-#include "base/text/web/shown_url.h"
 #include "rules/file/rule_file.h"
 
 struct rule_url {
@@ -24,35 +23,6 @@ struct rule_urls {
     void (*on_done)(void *owner);
     void *owner;
 };
-
-bool rule_url_is_one(str source)
-{
-    return str_starts(source, S("http://")) || str_starts(source, S("https://"));
-}
-
-void buf_put_rule_url(struct buf *b, str source)
-{
-    if (rule_url_is_one(source))
-        buf_put_shown_url(b, source);
-    else
-        buf_put(b, source);
-}
-
-void buf_put_rule_url_number(struct buf *b, const struct flag_strs *rule, str source)
-{
-    if (!rule_url_is_one(source))
-        return;
-    defer(buf_done) struct buf shown = {0}, other = {0};
-    buf_put_rule_url(&shown, source);
-    size_t number = 1;
-    for (size_t i = 0; i < rule->count && !str_eq(rule->items[i], source); i++) {
-        buf_clear(&other);
-        buf_put_rule_url(&other, rule->items[i]);
-        number += str_eq(buf_str(&other), buf_str(&shown));
-    }
-    if (number > 1)
-        buf_printf(b, "#%zu", number);
-}
 
 static void set_status_error(struct rule_url *u, str shown, const struct http_response *response)
 {

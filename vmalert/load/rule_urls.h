@@ -6,14 +6,12 @@
 // Memory: RULE_FILE_BYTES_MAX for each at most. Thread: core.
 #pragma once
 #include "base/env/env.h"
-#include "base/flags/flags.h"
+#include "vmalert/flags/rule_flag.h"
 
 #define RULE_URL_TIMEOUT         DUR_SECONDS(60) // for one whole exchange
 #define RULE_URL_ERROR_BYTES_MAX 4096            // of a server's answer that is shown
 
 struct rule_urls;
-
-bool rule_url_is_one(str source); // an item of -rule: "https://…"
 
 // Starts to fetch; calls back when every one is there or has failed. NULL: -rule names none, and
 // there is no callback.
@@ -24,8 +22,3 @@ void rule_urls_free(struct rule_urls *u); // without a callback; NULL is fine
 // The text, borrowed. Errors: `failed to read from "U": …`, `unexpected status code when fetching
 // "U": 404, expecting 200; response: "…"`.
 bool rule_urls_text(const struct rule_urls *u, str url, str *ret, struct err *err);
-
-// An item of -rule as it may be shown (shown_url.h).
-void buf_put_rule_url(struct buf *b, str source);
-// "#2" for the second of the items of -rule that differ only in their secrets, and so on.
-void buf_put_rule_url_number(struct buf *b, const struct flag_strs *rule, str source);
