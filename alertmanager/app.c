@@ -9,6 +9,7 @@
 #include "alertmanager/wiring/troubles.h"
 #include "alertmanager/wiring/version.h"
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 #include "base/model/webconf.h"
 #include "base/text/web/url.h"
 

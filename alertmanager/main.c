@@ -8,6 +8,7 @@
 #include "alertmanager/app.h"
 #include "alertmanager/wiring/version.h"
 #include "base/core/invariant.h"
+#include "base/env/files.h"
 #include "base/io/files/folder_lock.h"
 #include "base/io/loop/crash.h"
 #include "base/io/loop/env_uv.h"

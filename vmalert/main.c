@@ -9,6 +9,7 @@
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/core/version.h"
+#include "base/env/files.h"
 #include "base/flags/flags_extra.h"
 #include "base/io/files/folder_lock.h"
 #include "base/io/loop/crash.h"

@@ -5,6 +5,7 @@
 #include "alertmanager/alerts/alert_replication_internal.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
+#include "base/env/slice.h"
 
 #define QUERY_BYTES     ((size_t)64 << 10)
 #define SCAN_STEPS_MAX  1024            // of a slice

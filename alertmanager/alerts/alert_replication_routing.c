@@ -3,6 +3,7 @@
 #include "alertmanager/alerts/alert_replica.h"
 #include "alertmanager/alerts/alert_replication_internal.h"
 #include "alertmanager/config/receivers/kinds.h"
+#include "base/env/files.h"
 #include "base/text/codec/digest.h"
 #include "base/text/codec/slow_hash.h"
 #include "base/text/web/url.h"

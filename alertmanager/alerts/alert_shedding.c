@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/alerts/alert_shedding.h"
 
+#include "base/core/utf8.h"
+
 static bool is_current(const struct alert_shedding *s, const struct shed_name *name)
 {
     return env_mono(s->env) - name->last_at < SHED_NAME_KEPT;

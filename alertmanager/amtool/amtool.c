@@ -7,7 +7,7 @@
 #include "alertmanager/wiring/options.h"
 #include "alertmanager/wiring/version.h"
 #include "base/core/controls.h"
-#include "base/env/env.h"
+#include "base/env/files.h"
 #include "base/text/terminal.h"
 
 struct run {

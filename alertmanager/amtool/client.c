@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/amtool/client.h"
 
+#include "base/env/http_client.h"
+
 #define JSON_TYPE        S("application/json")
 #define REASON_BYTES_MAX 500
 

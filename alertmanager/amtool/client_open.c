@@ -3,6 +3,7 @@
 #include "alertmanager/amtool/client.h"
 #include "alertmanager/config/config_httpconf.h"
 #include "alertmanager/wiring/version.h"
+#include "base/env/files.h"
 
 #define HTTP_CONFIG_BYTES_MAX ((size_t)1 << 20)
 

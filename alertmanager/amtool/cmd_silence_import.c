@@ -5,6 +5,7 @@
 // imported. A silence whose id the server does not know is posted again without it.
 #include "alertmanager/amtool/client.h"
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 
 #define IMPORT_BYTES_MAX   ((size_t)1 << 30)
 #define IMPORT_WORKERS_MAX 256

@@ -3,7 +3,7 @@
 #include "alertmanager/amtool/amtool.h"
 #include "alertmanager/config/templates.h"
 #include "alertmanager/config/zones.h"
-#include "base/env/env.h"
+#include "base/env/files.h"
 #include "notify/templates/tpldata.h"
 #include "notify/templates/tplfuncs.h"
 

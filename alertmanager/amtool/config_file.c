@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // amtool's own configuration file: defaults for flags, one "name: value" per line.
 #include "alertmanager/amtool/amtool.h"
-#include "base/env/env.h"
+#include "base/env/files.h"
 #include "base/text/yaml/yaml_bind.h"
 
 #define CONFIG_FILE_BYTES_MAX ((size_t)1 << 20)

@@ -6,6 +6,7 @@
 #include "alertmanager/config/config_internal.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/env/files.h"
 #include "base/text/unicode.h"
 
 #define OMIT .is_omitted_when_empty = true

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The sections `tracing` and `event_recorder`: read and checked.
 #include "alertmanager/config/config_internal.h"
+#include "base/core/utf8.h"
 #include "base/text/web/url.h"
 
 #define OMIT .is_omitted_when_empty = true

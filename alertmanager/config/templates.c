@@ -2,7 +2,7 @@
 #include "alertmanager/config/templates.h"
 
 #include "base/core/alloc.h"
-#include "base/env/env.h"
+#include "base/env/files.h"
 #include "notify/templates/tpldefaults.h"
 #include "notify/templates/tplfuncs.h"
 

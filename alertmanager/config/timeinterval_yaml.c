@@ -2,6 +2,7 @@
 // How time intervals are written in a configuration: reading, with upstream's texts, and printing.
 #include "alertmanager/config/timeinterval.h"
 #include "base/core/hash.h"
+#include "base/env/files.h"
 #include "base/text/unicode.h"
 #include "base/text/yaml/yaml_print.h"
 

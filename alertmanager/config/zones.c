@@ -3,7 +3,7 @@
 
 #include "alertmanager/config/timeinterval.h" // ZONEINFO_DIR
 #include "base/core/hash.h"
-#include "base/env/env.h"
+#include "base/env/files.h"
 #include "base/text/go/tzone.h"
 
 struct named_zone {

@@ -19,6 +19,7 @@
 #include "alertmanager/config/route.h"
 #include "alertmanager/dispatch/marker.h"
 #include "alertmanager/states/ack.h"
+#include "base/env/slice.h"
 #include "notify/delivery/pipeline.h"
 
 struct dispatcher;

@@ -5,6 +5,7 @@
 #include "alertmanager/config/config_httpconf.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
+#include "base/env/http_client.h"
 
 #define ANSWER_BYTES_MAX ((size_t)1 << 20)
 

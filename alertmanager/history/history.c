@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/budget.h"
 #include "base/core/invariant.h"
+#include "base/env/work.h"
 #include "base/text/codec/pb.h"
 
 #define WRITE_DELAY DUR_MS(100)

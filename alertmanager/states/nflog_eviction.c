@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/budget.h"
 #include "base/core/hash.h"
+#include "base/env/slice.h"
 
 #define FREE_SHARE     8
 #define CHECK_INTERVAL DUR_SECONDS(10)

@@ -21,6 +21,7 @@
 #include "alertmanager/wiring/ledger_file.h"
 #include "alertmanager/wiring/nflog_adapter.h"
 #include "alertmanager/wiring/options.h"
+#include "base/env/http_server.h"
 #include "base/metrics/metrics.h"
 #include "notify/delivery/pipeline.h"
 

@@ -3,6 +3,7 @@
 // told, so nobody would hear of them before the first alert.
 #include "alertmanager/config/field_check.h"
 #include "alertmanager/wiring/am.h"
+#include "base/env/files.h"
 #include "notify/templates/tplfuncs.h"
 
 // Core thread: what is beyond these is left to `amtool check-config`.

@@ -4,6 +4,8 @@
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
+#include "base/env/dns.h"
+#include "base/env/files.h"
 #include "base/model/httpconf.h"
 #include "base/text/web/url.h"
 

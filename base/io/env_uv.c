@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/core/alloc.h"
+#include "base/env/slice.h"
 #include "base/io/dns/dns.h"
 #include "base/io/files/files.h"
 #include "base/io/http_client/http_client.h"

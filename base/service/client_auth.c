@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/service/client_auth.h"
 
+#include "base/env/files.h"
 #include "base/text/unicode.h"
 #include "base/text/web/shown_url.h"
 #include "base/text/web/url.h"

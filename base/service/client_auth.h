@@ -6,6 +6,7 @@
 // spec: vmalert flags §11.
 #pragma once
 #include "base/env/env.h"
+#include "base/env/http_header.h"
 #include "base/model/httpconf.h"
 #include "base/text/yaml/yaml_bind.h"
 

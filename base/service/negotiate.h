@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // negotiate.h: an answer in the form that its client asks for (RFC 9110 §12).
 #pragma once
-#include "base/env/env.h"
+#include "base/env/http_server.h"
 
 #define NEGOTIATE_GZIP_BYTES_MIN 1024 // less gains nothing
 

@@ -10,7 +10,7 @@
 //
 // Thread: core. All spans end before their tracer (tracer.h) is freed.
 #pragma once
-#include "base/env/env.h"
+#include "base/env/http_client.h"
 
 struct span;
 struct tracer;

@@ -2,6 +2,7 @@
 #include "gossip/membership/bulk.h"
 
 #include "base/core/alloc.h"
+#include "base/env/work.h"
 #include "base/text/codec/lzw.h"
 #include "gossip/membership/allowance.h"
 #include "gossip/membership/packet.h"

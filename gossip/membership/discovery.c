@@ -3,6 +3,7 @@
 // addresses that failed are tried until they have failed for too long.
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
+#include "base/env/dns.h"
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/advertise.h"
 

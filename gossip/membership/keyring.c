@@ -2,6 +2,7 @@
 #include "gossip/membership/keyring.h"
 
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 #include "base/text/codec/cursor.h"
 #include "base/text/encode.h"
 #include "base/text/unicode.h"

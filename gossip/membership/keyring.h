@@ -10,6 +10,7 @@
 // encrypts and refuses those who do.
 #pragma once
 #include "base/core/time.h"
+#include "base/env/addr.h"
 #include "base/env/env.h"
 #include "base/text/codec/aead.h"
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gossip/membership/tls_config.h"
 
+#include "base/env/files.h"
+
 struct tls_file {
     struct tlsconf *server, *client; // NULL: not there
 };

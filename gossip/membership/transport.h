@@ -4,7 +4,7 @@
 // A packet may be lost; a stream carries one request and at most one response, or becomes a link.
 // Both use the same address, IP and port.
 #pragma once
-#include "base/env/env.h"
+#include "base/env/net.h"
 
 struct transport;
 struct cluster_tls; // gossip/membership/tls_config.h

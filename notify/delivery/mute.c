@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/delivery/mute.h"
 
+#include "base/env/slice.h"
 #include "notify/delivery/pipeline_internal.h"
 
 typedef bool muted_fn(void *owner, struct notify_group *, const struct labels *);

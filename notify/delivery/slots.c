@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/invariant.h"
-#include "base/env/env.h"
+#include "base/env/http_client.h"
 
 #define ATTEMPT_BYTES ((uint64_t)32 << 10) // allocated at once; the connection follows later
 

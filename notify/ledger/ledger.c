@@ -5,6 +5,7 @@
 #include "base/core/hash.h"
 #include "base/core/invariant.h"
 #include "base/core/sort.h"
+#include "base/env/slice.h"
 #include "notify/ledger/ledger_wire.h"
 
 #define SLICE_RECORDS 1024

@@ -2,6 +2,7 @@
 #include "rules/group/evaluation.h"
 
 #include "base/core/alloc.h"
+#include "base/env/work.h"
 #include "base/text/unicode.h"
 #include "base/trace/span.h"
 

@@ -2,6 +2,7 @@
 // datasource.h: what a rule asks and what it is answered. Implemented by vmalert/datasource_*.
 #pragma once
 #include "base/env/env.h"
+#include "base/env/http_header.h"
 #include "base/text/web/url.h"
 #include "rules/query/result.h"
 

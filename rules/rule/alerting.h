@@ -22,6 +22,7 @@
 // returned (templates; may have to wait for their queries), alerting_apply_slice moves the states.
 // upstream: app/vmalert/rule/alerting.go.
 #pragma once
+#include "base/env/slice.h"
 #include "rules/rule/stale.h"
 
 #define ALERT_RETENTION DUR_MINUTES(15) // resolved alerts are kept and sent that long

@@ -4,6 +4,7 @@
 // Label sets that a successful evaluation no longer returns get a stale marker.
 // upstream: app/vmalert/rule/recording.go.
 #pragma once
+#include "base/env/slice.h"
 #include "rules/rule/stale.h"
 
 struct recording_rule {

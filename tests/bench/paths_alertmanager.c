@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/app.h"
+#include "base/env/http_client.h"
 #include "tests/bench/paths.h"
 
 #define ALERTS      2048

@@ -13,6 +13,7 @@
 #include <stdio.h>
 
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 #include "base/io/loop/env_uv.h"
 #include "base/text/codec/cursor.h"
 #include "gossip/cluster.h"

@@ -28,7 +28,8 @@
 // (a 3xx is handed over as it came), kept-alive connections, bandwidth; the pieces of a long HTTP
 // reply do not wait for the client to take them.
 #pragma once
-#include "base/env/env.h"
+#include "base/env/dns.h"
+#include "base/env/http_server.h"
 
 struct sim_world;
 struct sim_node;

@@ -8,6 +8,8 @@
 #include "base/core/list.h"
 #include "base/core/map.h"
 #include "base/core/rand.h"
+#include "base/env/http_client.h"
+#include "base/env/net.h"
 #include "tests/sim/sim_env.h"
 
 struct sim_event;

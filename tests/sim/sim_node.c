@@ -2,6 +2,7 @@
 // Machines: their clocks, their one process, and its timers and jobs.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/env/work.h"
 #include "tests/sim/sim_internal.h"
 
 #define CLOCK_FAR     DUR_DAYS(36500) // deadlines behind this never come

@@ -6,6 +6,9 @@
 #include <unistd.h>
 
 #include "base/core/alloc.h"
+#include "base/env/files.h"
+#include "base/env/http_client.h"
+#include "base/env/net.h"
 #include "tests/sim/seeds.h"
 #include "tests/sim/sim_env.h"
 #include "tests/support/check.h"

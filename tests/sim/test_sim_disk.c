@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Files: what is durable, what a crash may tear, and the errors of a bad disk.
+#include "base/env/files.h"
 #include "tests/sim/sim_env.h"
 #include "tests/support/check.h"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Datagrams, links, partitions, DNS.
+#include "base/env/net.h"
 #include "tests/sim/sim_env.h"
 #include "tests/support/check.h"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Plain streams that go on with TLS.
+#include "base/env/net.h"
 #include "base/model/tlsconf.h"
 #include "tests/sim/sim_env.h"
 #include "tests/support/check.h"

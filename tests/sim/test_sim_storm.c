@@ -3,6 +3,10 @@
 // nothing is left behind, and the same seed gives the same run.
 #include "base/core/alloc.h"
 #include "base/core/list.h"
+#include "base/env/files.h"
+#include "base/env/http_client.h"
+#include "base/env/net.h"
+#include "base/env/work.h"
 #include "tests/sim/sim_env.h"
 #include "tests/support/check.h"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Streams: bytes in order, and every way in which a connection fails.
+#include "base/env/net.h"
 #include "tests/sim/sim_env.h"
 #include "tests/support/check.h"
 

@@ -4,6 +4,7 @@
 #include "tests/support/check.h"
 
 #include "base/core/alloc.h"
+#include "base/env/work.h"
 
 static struct sim_world *world_new(uint64_t seed)
 {

@@ -3,6 +3,8 @@
 
 #include "base/core/alloc.h"
 #include "base/core/list.h"
+#include "base/env/dns.h"
+#include "base/env/files.h"
 
 enum op_kind { OP_APPEND, OP_PIECE, OP_REPLACE, OP_COPY, OP_REMOVE, OP_CLOSE };
 

@@ -2,6 +2,8 @@
 #include "tests/support/fake_smtp.h"
 
 #include "base/core/alloc.h"
+#include "base/env/dns.h"
+#include "base/env/net.h"
 #include "base/model/tlsconf.h"
 #include "base/text/codec/digest.h"
 #include "base/text/encode.h"

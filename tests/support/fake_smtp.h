@@ -9,6 +9,7 @@
 //   fake_smtp_done(&s);                // panics if a stream, lookup or TLS description is left
 #pragma once
 #include "base/core/list.h"
+#include "base/env/addr.h"
 #include "base/env/env.h"
 
 struct fake_smtp_refusal {

@@ -2,6 +2,7 @@
 #include "vmalert/datasource/datasource_http.h"
 
 #include "base/core/alloc.h"
+#include "base/env/work.h"
 #include "base/model/httpconf_secrets.h"
 #include "base/service/discovery/balancer.h"
 #include "base/text/web/shown_url.h"

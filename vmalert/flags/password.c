@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/flags/password.h"
 
+#include "base/env/files.h"
+#include "base/env/http_client.h"
 #include "base/text/unicode.h"
 
 static bool is_file(str source)

@@ -2,6 +2,7 @@
 #include "vmalert/flags/push_metrics.h"
 
 #include "base/core/alloc.h"
+#include "base/env/http_client.h"
 #include "base/service/client_auth.h"
 #include "base/text/unicode.h"
 #include "base/text/web/shown_url.h"

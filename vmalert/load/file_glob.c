@@ -2,7 +2,7 @@
 #include "vmalert/load/file_glob.h"
 
 #include "base/core/alloc.h"
-#include "base/env/env.h"
+#include "base/env/files.h"
 
 struct paths {
     str *items; // mem_array

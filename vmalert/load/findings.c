@@ -2,6 +2,7 @@
 #include "vmalert/load/findings.h"
 
 #include "base/core/alloc.h"
+#include "base/env/work.h"
 #include "base/text/json/json_writer.h"
 
 // It may outlive the vmalert that started it, so it holds all that it reads.

@@ -2,7 +2,7 @@
 #include "vmalert/load/loader.h"
 
 #include "base/core/hash.h"
-#include "base/env/env.h"
+#include "base/env/files.h"
 #include "base/text/unicode.h"
 #include "rules/file/err_list.h"
 #include "rules/syntax/expr_check.h"

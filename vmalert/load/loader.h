@@ -3,7 +3,7 @@
 #pragma once
 #include "base/core/hash.h"
 #include "base/core/map.h"
-#include "base/env/env.h"
+#include "base/env/slice.h"
 #include "base/text/gotpl/gotpl.h"
 #include "rules/file/rule_file.h"
 #include "vmalert/flags/options.h"

@@ -2,6 +2,7 @@
 #include "vmalert/load/reread.h"
 
 #include "base/core/alloc.h"
+#include "base/env/work.h"
 
 #define FILES_PER_TURN 256
 

@@ -2,6 +2,7 @@
 #include "vmalert/load/rule_urls.h"
 
 #include "base/core/alloc.h"
+#include "base/env/http_client.h"
 #include "base/model/httpconf.h"
 #include "base/text/unicode.h"
 #include "rules/file/rule_file.h"

@@ -2,6 +2,7 @@
 #include "vmalert/notifiers/notifier_config.h"
 
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 #include "base/service/discovery/sd_client.h"
 #include "base/text/yaml/yaml_types.h"
 

@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/env/dns.h"
 #include "base/text/web/url.h"
 
 struct notifier_name {

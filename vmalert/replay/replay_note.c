@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/replay/replay_note.h"
 
+#include "base/env/files.h"
 #include "base/service/disk/frames.h"
 #include "base/text/codec/cursor.h"
 

@@ -2,6 +2,7 @@
 #include "vmalert/state/state_file.h"
 
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 
 #define ALERTS_PER_TURN 1024
 #define CHANGE_DELAY    DUR_MS(50) // one evaluation changes many alerts

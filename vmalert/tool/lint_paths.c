@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/tool/lint_paths.h"
 
+#include "base/env/files.h"
 #include "vmalert/load/file_glob.h"
 #include "vmalert/load/loader.h"
 #include "vmalert/load/rule_urls.h"

@@ -4,6 +4,8 @@
 #include <math.h>
 
 #include "base/core/alloc.h"
+#include "base/env/files.h"
+#include "base/env/work.h"
 #include "base/text/go/tzone.h"
 #include "base/text/json/json_writer.h"
 #include "base/text/unicode.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/tool/unittest.h"
 
+#include "base/env/files.h"
 #include "rules/templates/template.h"
 #include "vmalert/load/file_glob.h"
 #include "vmalert/load/loader.h"

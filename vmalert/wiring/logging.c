@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/wiring/logging.h"
 
-#include "base/env/env.h"
+#include "base/env/files.h"
 #include "base/text/go/tzone.h"
 #include "base/text/unicode.h"
 #include "vmalert/wiring/vmalert.h"

@@ -2,6 +2,7 @@
 // vmalert.h: the parts of a running vmalert, for those that connect them (vmalert_*.c), measure
 // them (metrics*.c) and show them (web/). app.h starts and ends the whole.
 #pragma once
+#include "base/env/http_server.h"
 #include "base/metrics/metrics.h"
 #include "vmalert/datasource/datasource_http.h"
 #include "vmalert/flags/options.h"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The targets of remote write: what their flags say, and what is done to all of them.
+#include "base/env/files.h"
 #include "base/service/discovery/balancer.h"
 #include "base/service/disk/spool.h"
 #include "base/text/web/shown_url.h"

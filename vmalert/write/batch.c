@@ -2,6 +2,7 @@
 #include "vmalert/write/batch.h"
 
 #include "base/core/alloc.h"
+#include "base/env/work.h"
 #include "base/text/codec/compress.h"
 #include "vmalert/write/write_request.h"
 

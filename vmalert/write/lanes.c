@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/map.h"
+#include "base/env/work.h"
 #include "vmalert/write/write_request.h"
 
 struct lanes *lanes_new(void)

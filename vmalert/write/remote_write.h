@@ -21,6 +21,7 @@
 // Either way Retry-After is honoured, and a rejected request is split (rejections.h).
 #pragma once
 #include "base/env/env.h"
+#include "base/env/http_header.h"
 #include "base/metrics/metrics.h"
 #include "rules/query/result.h"
 

@@ -2,6 +2,7 @@
 #include "notify/integrations/incidentio.h"
 
 #include "alertmanager/config/receivers/kinds.h"
+#include "base/env/files.h"
 #include "notify/integrations/common/attempt.h"
 
 static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)

@@ -2,6 +2,7 @@
 #include "notify/integrations/rocketchat.h"
 
 #include "alertmanager/config/receivers/kinds.h"
+#include "base/env/files.h"
 #include "notify/integrations/common/chat.h"
 
 static void set_defaults(struct yaml_binder *b, void *to)

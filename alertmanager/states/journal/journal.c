@@ -5,6 +5,7 @@
 #include "base/core/alloc.h"
 #include "base/core/budget.h"
 #include "base/core/invariant.h"
+#include "base/env/files.h"
 #include "base/service/disk/frames.h"
 
 // A disk counts as silent when look after look finds no answer. One look is not enough: after a

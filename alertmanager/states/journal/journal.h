@@ -31,7 +31,7 @@
 // Thread: core. With an empty path nothing is kept on disk and everything succeeds.
 #pragma once
 #include "base/core/err.h"
-#include "base/env/env.h"
+#include "base/env/work.h"
 #include "base/service/disk/frames.h"
 
 struct journal;

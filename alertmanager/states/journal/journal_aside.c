@@ -9,6 +9,7 @@
 // The last file is written last and removed last: a copy without it does not count.
 #include "alertmanager/states/journal/journal_internal.h"
 #include "base/core/invariant.h"
+#include "base/env/files.h"
 
 #define UNTIL_SUFFIX    ".until"
 #define UNTIL_BYTES_MAX 32

@@ -2,6 +2,7 @@
 // Folding: the journals become a new snapshot. That is also what helps after any trouble, because
 // the owner's state has everything.
 #include "alertmanager/states/journal/journal_internal.h"
+#include "base/env/files.h"
 #include "base/service/disk/frames.h"
 
 #define BYTES_MAX ((uint64_t)256 << 20) // of journals, however large the snapshot is

@@ -4,6 +4,7 @@
 #include "alertmanager/states/journal/journal_internal.h"
 #include "alertmanager/states/journal/snapshot.h"
 #include "base/core/budget.h"
+#include "base/env/files.h"
 
 // This part of the budget is left for the states that load later. Files that were cut to fit once
 // may use half of it, so that the next start does not set them aside again.

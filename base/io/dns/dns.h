@@ -16,6 +16,7 @@
 // they expired, and not at all if the last one was slow to fail. Such a name is also refreshed
 // while nobody asks for it.
 #pragma once
+#include "base/env/dns.h"
 #include "base/io/loop/io.h"
 
 #define DNS_TTL_MIN DUR_SECONDS(1)

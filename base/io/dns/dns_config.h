@@ -4,6 +4,7 @@
 // A missing or unreadable file counts as an empty one. LOCALDOMAIN and RES_OPTIONS override
 // resolv.conf as they do in libc.
 #pragma once
+#include "base/env/dns.h"
 #include "base/io/loop/io.h"
 
 #define DNS_SERVERS_MAX    8    // Go and libc take three

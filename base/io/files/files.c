@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 
 enum err_code file_error_code(int errnum)
 {

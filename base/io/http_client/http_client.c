@@ -2,6 +2,7 @@
 #include "base/io/http_client/http_client.h"
 
 #include "base/core/alloc.h"
+#include "base/env/slice.h"
 #include "base/io/dns/dns.h"
 #include "base/io/http_client/http_client_internal.h"
 #include "base/io/http_client/http_secrets.h"

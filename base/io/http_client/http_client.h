@@ -14,6 +14,7 @@
 // last for HTTP_UNRESPONSIVE_FOR. Only the deadline ends a call to a process that hangs, or does
 // not read, on a live node.
 #pragma once
+#include "base/env/http_client.h"
 #include "base/io/loop/io.h"
 
 #define HTTP_PER_QUEUE_MAX    64   // calls in flight

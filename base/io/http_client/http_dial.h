@@ -7,6 +7,7 @@
 // So each address has a share of the time, after which the call dials again with the next address
 // first.
 #pragma once
+#include "base/env/dns.h"
 #include "base/io/http_client/http_client.h"
 
 struct unresponsive_addrs {

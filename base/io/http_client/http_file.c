@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/env/files.h"
 
 static bool file_has_path(const void *item, const void *key)
 {

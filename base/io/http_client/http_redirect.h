@@ -5,7 +5,7 @@
 // has left the first host, the call has no client certificate and only the headers that are known
 // not to be credentials. A subdomain is another host; another port or scheme is not.
 #pragma once
-#include "base/env/env.h"
+#include "base/env/http_client.h"
 
 struct call_redirects {
     enum http_redirect_policy policy;

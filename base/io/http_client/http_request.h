@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // http_request.h: a call's copy of its request. Credentials and redirects change the copy.
 #pragma once
-#include "base/env/env.h"
+#include "base/env/http_client.h"
 #include "base/io/http_client/http_url.h"
 
 struct call_request { // in the call's arena, except for the body

@@ -2,6 +2,7 @@
 // http_response.h: collects the response of a transfer, within the limits of the request.
 #pragma once
 #include "base/env/env.h"
+#include "base/env/http_header.h"
 
 struct call_response {
     int status;                  // 0: the headers of the final response are not complete yet

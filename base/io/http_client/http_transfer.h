@@ -3,7 +3,7 @@
 #pragma once
 #include <curl/curl.h>
 
-#include "base/env/env.h"
+#include "base/env/dns.h"
 
 struct call_transfer {
     CURL *easy;

@@ -18,6 +18,7 @@
 // reply. An exchange stays valid until it has been replied to, even if the client or the server is
 // gone by then: the reply goes nowhere. accept.h limits the connections; the other limits:
 #pragma once
+#include "base/env/http_server.h"
 #include "base/io/loop/io.h"
 
 #define HTTP_SERVER_CORE_CONNECTIONS  8                   // of each server

@@ -8,6 +8,7 @@
 //  14  length of the rest, big-endian
 //  16  source address, destination address, source port, destination port, more (skipped)
 #pragma once
+#include "base/env/addr.h"
 #include "base/env/env.h"
 
 #define PROXY_HEADER_FIXED_BYTES 16

@@ -5,6 +5,7 @@
 #include <sodium.h>
 
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 #include "base/io/http_server/http_exchange.h"
 #include "base/io/tls/tls.h"
 #include "base/text/encode.h"

@@ -7,7 +7,8 @@
 
 #include "base/core/list.h"
 #include "base/core/rand.h"
-#include "base/env/env.h"
+#include "base/env/net.h"
+#include "base/env/work.h"
 #include "base/io/loop/env_uv.h"
 #include "base/io/loop/loop_queue.h"
 

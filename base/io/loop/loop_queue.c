@@ -2,7 +2,7 @@
 #include "base/io/loop/loop_queue.h"
 
 #include "base/core/alloc.h"
-#include "base/env/env.h"
+#include "base/env/slice.h"
 
 static bool run_one(struct loop_queue *q)
 {

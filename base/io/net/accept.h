@@ -11,6 +11,7 @@
 // microhttpd touches a connection's whole buffer when it keeps it for another request. Kept
 // connections get a quarter of the budget, and the others are closed after their response.
 #pragma once
+#include "base/env/http_server.h"
 #include "base/io/loop/io.h"
 
 #define LISTEN_BACKLOG    4096

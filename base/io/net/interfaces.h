@@ -5,6 +5,7 @@
 // not told.
 #pragma once
 #include "base/core/arena.h"
+#include "base/env/addr.h"
 #include "base/env/env.h"
 
 #define INTERFACE_ADDRS_MAX 4096

@@ -13,6 +13,7 @@
 #include <gnutls/abstract.h>
 #include <gnutls/gnutls.h>
 
+#include "base/env/addr.h"
 #include "base/env/env.h"
 #include "base/model/tlsconf.h"
 

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 #include "base/io/loop/io.h"
 #include "base/io/tls/tls.h"
 #include "base/io/tls/tls_trust.h"

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/core/hash.h"
+#include "base/env/files.h"
 #include "base/io/tls/tls.h"
 #include "base/io/tls/tls_trust.h"
 

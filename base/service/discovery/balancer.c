@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/core/list.h"
+#include "base/env/dns.h"
 #include "base/model/httpconf.h"
 
 #define PREFIX_BYTES 4 // "dns+", "srv+"

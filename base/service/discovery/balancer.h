@@ -9,7 +9,7 @@
 // The Host header is NAME. Unless a server name is configured, a certificate may be for NAME
 // (without the "_service._proto." of srv+) or for the server's own address or SRV target.
 #pragma once
-#include "base/env/env.h"
+#include "base/env/http_client.h"
 #include "base/text/web/url.h"
 
 #define BALANCER_LOOKUP_INTERVAL DUR_SECONDS(10)

@@ -2,6 +2,7 @@
 // sd_client.h: how a server of discovery is reached: what the items of all kinds that speak HTTP
 // say alike about credentials, TLS and proxies.
 #pragma once
+#include "base/env/http_client.h"
 #include "base/service/client_auth.h"
 
 struct sd_client {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // consul_sd_configs: their table, and what they ask Consul with.
+#include "base/env/files.h"
 #include "base/service/discovery/sd_consul_internal.h"
 #include "base/text/unicode.h"
 #include "base/text/web/url.h"

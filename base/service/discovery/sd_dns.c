@@ -4,6 +4,7 @@
 // A name whose look-up fails keeps what it had: a DNS server that is down for a while costs no
 // notifier. A name that does not exist has none.
 #include "base/core/alloc.h"
+#include "base/env/dns.h"
 #include "base/service/discovery/sd.h"
 
 #define LOOKUP_TIMEOUT  DUR_SECONDS(10)

@@ -3,6 +3,7 @@
 //
 // A file that cannot be read or understood keeps what it had. One that is gone has nothing.
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 #include "base/service/discovery/sd_client.h"
 #include "base/service/discovery/sd_groups.h"
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/service/disk/file_reader.h"
 
+#include "base/env/files.h"
+
 void file_reader_done(struct file_reader *r)
 {
     buf_done(&r->home);

@@ -2,6 +2,7 @@
 // Makes the folder follow the queue: removes, loads and writes, one thing at a time.
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
+#include "base/env/files.h"
 #include "base/service/disk/spool_internal.h"
 
 #define RETRY_PAUSE       DUR_MS(500)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/aws/aws_plan.h"
 
+#include "base/env/addr.h"
+#include "base/env/files.h"
 #include "base/text/web/url.h"
 #include "notify/integrations/aws/aws_profile.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/aws/aws_session.h"
 
+#include "base/env/files.h"
 #include "base/model/httpconf.h"
 #include "base/text/json/json.h"
 #include "base/text/unicode.h"

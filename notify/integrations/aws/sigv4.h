@@ -8,6 +8,7 @@
 #include "base/core/arena.h"
 #include "base/core/time.h"
 #include "base/env/env.h"
+#include "base/env/http_header.h"
 
 struct sigv4_credentials {
     str access_key, secret_key;

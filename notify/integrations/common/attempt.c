@@ -2,6 +2,7 @@
 #include "notify/integrations/common/attempt.h"
 
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 #include "base/model/httpconf_secrets.h"
 #include "base/text/codec/digest.h"
 #include "base/text/unicode.h"

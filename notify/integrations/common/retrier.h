@@ -4,6 +4,7 @@
 //
 // A busy service (429, 5xx) is always tried again, and not before it wishes.
 #pragma once
+#include "base/env/http_client.h"
 #include "notify/notify.h"
 
 struct retrier {

@@ -2,6 +2,8 @@
 #include "notify/integrations/email/connect.h"
 
 #include "base/core/alloc.h"
+#include "base/env/dns.h"
+#include "base/env/net.h"
 
 #define ADDRESSES_MAX       16             // of one name; more are not tried
 #define ADDRESS_TIMEOUT_MIN DUR_SECONDS(2) // Go's dialer gives none less, while there is time

@@ -5,6 +5,7 @@
 // Error texts are those of Go's net.Dial: "dial tcp: lookup x: no such host", "dial tcp
 // 10.0.0.1:25: connect: connection refused" (of the first address, where all fail).
 #pragma once
+#include "base/env/addr.h"
 #include "base/env/env.h"
 
 struct connecting {

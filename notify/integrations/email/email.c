@@ -2,6 +2,8 @@
 #include "notify/integrations/email/email.h"
 
 #include "base/core/alloc.h"
+#include "base/env/files.h"
+#include "base/env/http_client.h"
 #include "base/model/httpconf.h"
 #include "base/text/codec/digest.h"
 #include "base/text/encode.h"

@@ -2,6 +2,7 @@
 #include "notify/integrations/email/mail_address.h"
 
 #include "base/core/utf8.h"
+#include "base/env/addr.h"
 #include "base/env/env.h"
 #include "base/text/go/gofmt.h"
 #include "notify/integrations/email/mime.h"

@@ -2,6 +2,7 @@
 #include "notify/integrations/email/smtp.h"
 
 #include "base/core/alloc.h"
+#include "base/env/net.h"
 #include "notify/integrations/email/smtp_internal.h"
 
 // ---- ends ---------------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The dialogue with an SMTP server: what each reply leads to.
 #include "base/core/invariant.h"
+#include "base/env/net.h"
 #include "notify/integrations/email/smtp_internal.h"
 
 #define AUTH_ROUNDS_MAX 8 // challenges of one authentication; LOGIN needs two

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Queries over HTTP against a real server: what is asked, how answers are read, what a broken
 // connection leads to.
+#include "base/env/net.h"
 #include "base/service/client_auth.h"
 #include "base/text/encode.h"
 #include "rules/syntax/logsql.h"

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/env/net.h"
 #include "base/io/loop/env_uv.h"
 #include "tests/support/cases.h"
 #include "tests/support/certs.h"

@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include "base/core/hash.h"
+#include "base/env/http_client.h"
+#include "base/env/http_server.h"
 #include "base/io/loop/env_uv.h"
 #include "base/service/client_auth.h"
 #include "tests/support/cases.h"

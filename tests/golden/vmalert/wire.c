@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/golden/vmalert/wire.h"
 
+#include "base/env/http_server.h"
 #include "base/io/loop/env_uv.h"
 
 static void handle(void *owner, struct http_exchange *x)

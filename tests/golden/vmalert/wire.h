@@ -2,7 +2,9 @@
 // wire.h: a real server on loopback that answers as told and remembers what it was asked, and the
 // env that it and its clients live in.
 #pragma once
+#include "base/env/addr.h"
 #include "base/env/env.h"
+#include "base/env/http_header.h"
 #include "tests/support/cases.h"
 
 struct wire {

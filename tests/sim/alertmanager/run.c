@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/alertmanager/run.h"
 
+#include "base/env/http_client.h"
 #include "tests/sim/seeds.h"
 
 #define API_TIMEOUT DUR_SECONDS(10)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A person who reads the alerts of one peer, acknowledges them there, and may undo that on another.
+#include "base/env/http_client.h"
 #include "tests/sim/alertmanager/run.h"
 
 struct person {

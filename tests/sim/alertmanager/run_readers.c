@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What reads from the programs at any site: a scraper, the web UI and amtool. A request may get no
 // response, but a response must be a success, and valid JSON where it is from the API.
+#include "base/env/http_client.h"
 #include "tests/sim/alertmanager/run.h"
 
 #define READERS_STREAM ((uint64_t)1 << 60)

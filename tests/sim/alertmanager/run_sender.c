@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A scripted sender. It posts all its alerts when one changes, and every resend_interval: to every
 // peer, or to those that the plan's features select.
+#include "base/env/http_client.h"
 #include "tests/sim/alertmanager/run.h"
 
 #define PEER_SPREAD  DUR_MS(50)  // between the posts to different peers

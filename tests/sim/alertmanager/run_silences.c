@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Creates and deletes the plan's silences through the API.
+#include "base/env/http_client.h"
 #include "base/text/json/json.h"
 #include "tests/sim/alertmanager/run.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The sender of a storm. It posts its alerts in batches to every peer, and records how many of each
 // batch a peer has accepted.
+#include "base/env/http_client.h"
 #include "tests/sim/alertmanager/run.h"
 
 // With as many labels as usual, a few hundred alerts need more than 128 KiB of template data.

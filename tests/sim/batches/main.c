@@ -7,6 +7,7 @@
 #include "alertmanager/app.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/env/http_client.h"
 #include "tests/sim/seeds.h"
 
 #define BATCHES 16

@@ -4,6 +4,7 @@
 #include "alertmanager/states/nflog.h"
 #include "alertmanager/states/silence.h"
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 #include "tests/sim/seeds.h"
 #include "tests/support/check.h"
 

@@ -2,6 +2,7 @@
 // Remote write with a folder, under outages, crashes and bad disks. Each sample's timestamp is its
 // number, so that the storage knows exactly what it has got.
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 #include "base/service/disk/spool_segment.h"
 #include "base/text/codec/compress.h"
 #include "base/text/codec/pb_wire.h"

@@ -5,6 +5,7 @@
 #include <fnmatch.h>
 
 #include "alertmanager/amtool/amtool.h"
+#include "base/env/http_client.h"
 #include "base/model/httpconf.h"
 #include "base/text/encode.h"
 #include "tests/support/check.h"

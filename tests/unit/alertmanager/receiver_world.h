@@ -12,6 +12,8 @@
 
 #include "alertmanager/app.h"
 #include "alertmanager/wiring/metrics.h"
+#include "base/env/files.h"
+#include "base/env/http_client.h"
 #include "base/model/httpconf.h"
 #include "base/text/encode.h"
 #include "base/text/json/json.h"

@@ -4,6 +4,7 @@
 #pragma once
 #include "base/core/alloc.h"
 #include "base/core/rand.h"
+#include "base/env/work.h"
 #include "gossip/membership/swim.h"
 
 struct stream {

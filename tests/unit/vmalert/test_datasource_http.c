@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/datasource/datasource_http.h"
 
+#include "base/env/http_client.h"
+#include "base/env/work.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 

@@ -2,6 +2,7 @@
 #include "vmalert/load/reread.h"
 
 #include "base/core/alloc.h"
+#include "base/env/work.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/service/discovery/k8s/k8s_access.h"
 
+#include "base/env/files.h"
 #include "base/text/encode.h"
 
 #define FILE_BYTES_MAX ((size_t)4 << 20)

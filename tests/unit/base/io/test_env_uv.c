@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <time.h>
 
+#include "base/env/slice.h"
 #include "tests/unit/base/io/loop.h"
 
 // ---- timers --------------------------------------------------------------------------------

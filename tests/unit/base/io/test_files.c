@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include "base/env/files.h"
 #include "tests/unit/base/io/loop.h"
 
 // Files and folders below it go with it.

@@ -2,6 +2,7 @@
 #define BANNED_ALLOW_IMPURE
 #include "base/io/process/memory_limit.h"
 
+#include "base/env/files.h"
 #include "tests/unit/base/io/loop.h"
 
 #define NONE MEMORY_LIMIT_NONE

@@ -6,6 +6,7 @@
 #include <arpa/inet.h>
 #include <sys/socket.h>
 
+#include "base/env/http_server.h"
 #include "tests/unit/base/io/loop.h"
 
 #define SIGNATURE "\r\n\r\n\0\r\nQUIT\n"

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // web.h: a server whose answers depend on the path, and a client that notes what came back.
 #pragma once
+#include "base/env/http_client.h"
+#include "base/env/http_server.h"
 #include "tests/unit/base/io/loop.h"
 
 #define WEB_BODY_BYTES_MAX (8 << 20)

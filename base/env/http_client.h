@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+// http_client.h: outgoing HTTP requests.
+#pragma once
+#include "base/env/env.h"
+#include "base/env/http_header.h"
+
+struct httpconf; // base/model/httpconf.h: authentication, TLS, proxy; NULL for none
+
+// A body that is made while it is sent, and is never in memory as a whole.
+struct http_long_body {
+    size_t bytes; // of all pieces; 0: there is no such body
+    size_t piece_count;
+    // Appends a piece; an index always gives the same bytes. The owner is the call's.
+    void (*put_piece)(void *owner, size_t index, struct buf *out);
+};
+
+// Go's client follows a 301, 302 or 303 with a GET that has no body, and the 200 for that GET looks
+// like a success. The policy says what such a redirect means for a request that it would change. A
+// redirect that the policy does not allow ends the call with ERR_REDIRECT.
+enum http_redirect_policy {
+    HTTP_REDIRECT_INTACT, // the request must arrive as it is
+    // A 303, or the 302 of Google Apps Script, leads to the request's result, which a GET fetches.
+    // Another 302 is allowed only to a 5xx, such as a maintenance page.
+    HTTP_REDIRECT_TO_RESULT,
+    HTTP_REDIRECT_AS_GET, // as in Go
+    // The request only reads. After a 301 or 302 a request with a body is sent again whole. No
+    // redirect but a 303 may drop the query string.
+    HTTP_REDIRECT_QUERY,
+};
+
+// The callbacks get the call's owner, and must not start or cancel calls.
+struct http_request {
+    str method; // empty: GET
+    str url;
+    const struct http_header *headers;
+    size_t header_count;
+    str body;
+    struct http_long_body long_body; // in place of `body`
+    // Covers credentials, the queue, DNS, connecting, redirects and the whole response. 0: none;
+    // the call still fails when the server's node acknowledges nothing for 10 s.
+    dur_ns timeout;
+    size_t response_bytes_max;   // 0: HTTP_RESPONSE_BYTES_MAX; a longer body is ERR_LIMIT
+    const struct httpconf *conf; // borrowed until the call ends
+    // Any pointer; it is only compared. Each requester has its own limit of requests in flight (see
+    // env_http), so that slow responses delay no other requester. NULL is one shared requester.
+    const void *requester;
+    enum http_redirect_policy redirect_policy;
+    bool no_redirects;   // a redirect is the response
+    bool is_body_secret; // the request's body is never redirected to another host
+    // The status is the outcome. If the response's body is broken, too long or late, the response
+    // has the part that arrived.
+    bool is_body_optional;
+    bool new_connection; // a kept connection may be why the previous attempt failed
+    bool is_paced;       // the requester limits its requests and has asked the budget for them
+    bool is_metered;     // the request counts in env.metered
+    // Nothing is sent. The response has no status, and the headers that the request would have had.
+    // For other protocols that use the same tokens.
+    bool credentials_only;
+    str rejected_authorization; // with credentials_only: an earlier value that the server rejected
+    // Called when there is a connection, before anything is written to it. False ends the call with
+    // ERR_CANCELED. NULL: always send.
+    bool (*may_send)(void *owner);
+    // Receives the body of a 200 as it arrives, cut anywhere; the body is neither kept nor limited.
+    // False ends the call with ERR_CANCELED. NULL: the response has the whole body.
+    bool (*on_piece)(void *owner, str piece);
+};
+
+#define HTTP_RESPONSE_BYTES_MAX   ((size_t)64 << 20)
+#define HTTP_RESPONSE_SMALL_BYTES ((size_t)64 << 10) // a longer body asks the budget as it grows
+#define HTTP_CONNECTION_BYTES     ((size_t)96 << 10) // with TLS and a request under way
+
+struct http_response {
+    int status;
+    const struct http_header *headers;
+    size_t header_count;
+    str body;
+    struct buf *text; // holds the body, and the callback may take it; may be NULL
+};
+
+// The whole body, long or not, in mem. For implementations that do not send in pieces.
+str http_request_body(const struct http_request *r, void *owner, struct arena *mem);
+
+// Did the connection end during the request, because the server closed it or its node stopped
+// responding? Then an immediate retry is worthwhile.
+bool http_was_cut_off(const struct err *why);
+
+// At most 64 requests of one requester to one host (scheme, name, port) are under way at once, and
+// 4,096 in all, a quarter of which is for requesters that have none yet; fewer when the memory
+// budget is short. Paced requests obey only the total. The others wait, their timeouts running.
+// More than 100,000 at once are refused (ERR_LIMIT).
+//
+// Without a response, on_done gets NULL and the cause (ERR_NETWORK, ERR_TIMEOUT, ERR_LIMIT …). Its
+// text has no method and no URL: "connection refused".
+static inline struct http_call *env_http(struct env *e, const struct http_request *request,
+                                         http_done_fn *on_done, void *owner)
+{
+    return e->ops->http(e, request, on_done, owner);
+}
+
+static inline void env_http_cancel(struct env *e, struct http_call *call)
+{
+    if (call)
+        e->ops->http_cancel(call);
+}

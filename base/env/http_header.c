@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/env/http_header.h"
+
+str http_header_find(const struct http_header *headers, size_t count, str name)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (str_eq_nocase(headers[i].name, name))
+            return headers[i].value;
+    }
+    return (str){0};
+}

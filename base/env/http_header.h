@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+// http_header.h: a header of an HTTP request or response.
+#pragma once
+#include "base/core/str.h"
+
+struct http_header {
+    str name, value;
+};
+
+str http_header_find(const struct http_header *headers, size_t count, str name); // any case
