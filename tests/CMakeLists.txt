@@ -47,7 +47,7 @@ if(support)
   target_link_libraries(test_support PUBLIC base_env base_text base_core PkgConfig::CJSON)
 endif()
 
-tocsin_unit(unit/base/core LABELS unit LINK base_flags base_metrics)
+tocsin_unit(unit/base/core LABELS unit LINK base_env base_flags base_metrics)
 tocsin_unit(unit/base/text LABELS unit LINK base_text)
 tocsin_unit(unit/base/model LABELS unit LINK base_model)
 tocsin_unit(unit/base/trace LABELS unit LINK base_trace)

@@ -5,6 +5,7 @@
 #include "alertmanager/config/config_httpconf.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
+#include "base/env/backoff.h"
 #include "base/env/http_client.h"
 
 #define ANSWER_BYTES_MAX ((size_t)1 << 20)
@@ -64,14 +65,17 @@ static void on_answer(void *owner, const struct http_response *response, const s
     struct webhook *w = p->webhook;
     p->call = NULL;
     if (!response || response->status / 100 != 2) {
-        dur_ns pause = mul_saturated(w->conf->retry_backoff, (int64_t)1 << MIN(p->attempts, 32));
+        const struct backoff backoff = {.first = w->conf->retry_backoff,
+                                        .max = OUTLET_WEBHOOK_PAUSE_MAX,
+                                        .growth_percent = 100};
+        dur_ns pause = backoff_interval(&backoff, p->attempts);
         bool is_last = ++p->attempts >= w->conf->max_retries;
         struct err refusal = ERR_INIT;
         if (response)
             err_set(&refusal, ERR_INVALID, "unexpected status code %d", response->status);
         w->owner.on_trouble(w->owner.owner, is_last ? p->count : 0, response ? &refusal : why);
         if (!is_last) {
-            env_timer_after(w->env, &p->timer, MIN(pause, OUTLET_WEBHOOK_PAUSE_MAX));
+            env_timer_after(w->env, &p->timer, pause);
             return;
         }
     }

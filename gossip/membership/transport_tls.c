@@ -10,6 +10,7 @@
 #include "base/core/invariant.h"
 #include "base/core/list.h"
 #include "base/core/map.h"
+#include "base/env/backoff.h"
 #include "gossip/membership/tls_config.h"
 #include "gossip/membership/tls_frame.h"
 #include "gossip/membership/transport.h"
@@ -18,10 +19,11 @@
 #define OUT_WAITING_BYTES_MAX ((size_t)256 << 10) // frames held until the connection is open
 #define OUT_PENDING_BYTES_MAX ((size_t)1 << 20)   // given to the connection and not sent
 #define DIAL_TIMEOUT          DUR_SECONDS(10)
-#define PAUSE_FIRST           DUR_MS(100)
-#define PAUSE_MAX             DUR_SECONDS(1)
 #define INS_MAX               2048 // the least recently heard one gives way
 #define FIRST_FRAME_TIMEOUT   DUR_SECONDS(10)
+
+static const struct backoff DIAL_BACKOFF = {
+    .first = DUR_MS(100), .max = DUR_SECONDS(1), .growth_percent = 100};
 
 struct tls_transport {
     struct transport transport;
@@ -50,7 +52,7 @@ struct out {
     struct buf waiting; // frames
     struct timer timer; // while dialling
     mono_ns retry_at;   // not dialled again before
-    dur_ns pause;
+    uint32_t failed_dials;
 };
 
 struct in {
@@ -91,10 +93,8 @@ static void out_failed(struct out *o)
 {
     struct tls_transport *t = o->transport;
     t->stats.write_errors[TRANSPORT_PACKET]++;
-    if (!o->is_open) {
-        o->retry_at = add_saturated(env_mono(t->env), o->pause);
-        o->pause = MIN(2 * o->pause, PAUSE_MAX);
-    }
+    if (!o->is_open)
+        o->retry_at = env_mono(t->env) + backoff_interval(&DIAL_BACKOFF, o->failed_dials++);
     out_disconnect(o);
 }
 
@@ -120,7 +120,7 @@ static void out_on_open(void *owner)
     size_t n;
     env_timer_cancel(o->transport->env, &o->timer);
     o->is_open = true;
-    o->pause = PAUSE_FIRST;
+    o->failed_dials = 0;
     for (str rest = buf_str(&o->waiting); frame_scan(rest, &frame, &n, NULL) == SCAN_COMPLETE;
          rest = str_skip(rest, n))
         out_write(o, str_slice(rest, 0, n));
@@ -156,7 +156,7 @@ static struct out *out_of(struct tls_transport *t, const struct addr *to)
     if (t->outs_by_addr.count >= OUTS_MAX)
         out_free(list_item(t->outs.next, struct out, link));
     o = mem_new(struct out);
-    *o = (struct out){.transport = t, .to = *to, .pause = PAUSE_FIRST};
+    *o = (struct out){.transport = t, .to = *to};
     timer_init(&o->timer, out_on_timer, o);
     list_append(&t->outs, &o->link);
     map_insert(&t->outs_by_addr, addr_hash(t->seed, to), o);

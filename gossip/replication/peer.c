@@ -3,12 +3,15 @@
 
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
+#include "base/env/backoff.h"
 #include "base/text/codec/cursor.h"
 #include "gossip/cluster_internal.h"
 
-#define META_MAGIC  S("AMX1")
-#define BACKOFF_MIN DUR_MS(50)
-#define BACKOFF_MAX DUR_SECONDS(5) // also how long a link must last to reset the backoff
+#define META_MAGIC S("AMX1")
+
+// A link that has lasted for the maximum resets it.
+static const struct backoff DIAL_BACKOFF = {
+    .first = DUR_MS(50), .max = DUR_SECONDS(5), .growth_percent = 100, .above_percent = 25};
 
 static void on_timer(void *owner);
 
@@ -94,7 +97,7 @@ static struct link *detach_link(struct peer *p)
 
 static void reset_backoff(struct peer *p)
 {
-    p->backoff = 0;
+    p->failed_dials = 0;
     p->dial_not_before = 0;
 }
 
@@ -315,14 +318,12 @@ static void on_link_failure(void *owner, struct link *l, const struct err *err)
     if (!p)
         return;
     mono_ns now = env_mono(c->env);
-    if (l->state == LINK_OPEN && now - p->linked_at >= BACKOFF_MAX)
+    if (l->state == LINK_OPEN && now - p->linked_at >= DIAL_BACKOFF.max)
         reset_backoff(p);
     detach_link(p);
     stop_waiting(p);
     p->has_link_failed = true;
-    p->backoff = MIN(MAX(2 * p->backoff, BACKOFF_MIN), BACKOFF_MAX);
-    p->dial_not_before =
-        now + p->backoff + (dur_ns)env_random_below(c->env, (uint64_t)p->backoff / 4);
+    p->dial_not_before = now + backoff_delay(&DIAL_BACKOFF, p->failed_dials++, c->env);
     peer_schedule(p);
 }
 

@@ -34,8 +34,8 @@ struct peer {
 
     struct link *link; // NULL: none, not even one that is being dialled
     mono_ns linked_at;
-    bool has_link_failed; // the last one did, and no other has opened since
-    dur_ns backoff;       // before the last dial
+    bool has_link_failed;  // the last one did, and no other has opened since
+    uint32_t failed_dials; // since the backoff was reset
     mono_ns dial_not_before;
     struct clock_offset clock;
 

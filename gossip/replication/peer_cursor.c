@@ -5,14 +5,16 @@
 #include "gossip/replication/peer_cursor.h"
 
 #include "base/core/invariant.h"
+#include "base/env/backoff.h"
 #include "base/text/codec/pb.h"
 #include "gossip/cluster_internal.h"
 
-#define PACKET_GRACE   DUR_MS(20) // for the ack of a packet, before a batch repeats its update
-#define STREAM_SPACING DUR_MS(25) // from the start of a stream that is not full to the next
-#define BACKOFF_MIN    DUR_SECONDS(1)
-#define BACKOFF_MAX    DUR_SECONDS(30)
+#define PACKET_GRACE   DUR_MS(20)    // for the ack of a packet, before a batch repeats its update
+#define STREAM_SPACING DUR_MS(25)    // from the start of a stream that is not full to the next
 #define RECORD_COST    ((size_t)200) // of reading a record of the full state, as bytes copied
+
+static const struct backoff STREAM_BACKOFF = {
+    .first = DUR_SECONDS(1), .max = DUR_SECONDS(30), .growth_percent = 100, .above_percent = 25};
 
 const double cluster_oversize_bounds_s[CLUSTER_OVERSIZE_BUCKETS] = {
     .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10,
@@ -210,7 +212,7 @@ static void batch_acknowledged(struct peer_cursor *pc)
         pc->transfer = pc->batch.ends_state ? TRANSFER_NONE : TRANSFER_RUNNING;
     batch_clear(&pc->batch);
     pc->acked = pc->sent;
-    pc->backoff = 0;
+    pc->failed_streams = 0;
     cursor_enter(pc, CURSOR_IDLE);
     channel_trim(pc->channel);
     peer_schedule(pc->peer);
@@ -235,9 +237,8 @@ static void on_stream_done(void *owner, const struct err *err)
     log_debug(&pc->channel->cluster->log, "failed to send reliable",
               LOG_STR("key", pc->channel->key), LOG_STR("peer", pc->peer->member->name),
               LOG_ERR(err));
-    pc->backoff = MIN(MAX(2 * pc->backoff, BACKOFF_MIN), BACKOFF_MAX);
-    dur_ns jitter = (dur_ns)env_random_below(env, (uint64_t)pc->backoff / 4);
-    pc->stream_not_before = env_mono(env) + pc->backoff + jitter;
+    pc->stream_not_before =
+        env_mono(env) + backoff_delay(&STREAM_BACKOFF, pc->failed_streams++, env);
     batch_failed(pc);
 }
 

@@ -61,7 +61,7 @@ struct peer_cursor {
 
     struct session *stream;    // while CURSOR_ON_STREAM
     mono_ns stream_not_before; // spacing, or backoff
-    dur_ns backoff;            // before the last retry; 0: the last stream succeeded
+    uint32_t failed_streams;   // since the last one that succeeded
 
     enum state_due due;
     enum state_transfer transfer;

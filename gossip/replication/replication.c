@@ -76,7 +76,7 @@ static bool any_cursor(const struct cluster *c, bool (*matches)(const struct pee
 
 static bool can_catch_up(const struct peer_cursor *pc)
 {
-    return peer_cursor_is_behind(pc) && peer_is_responsive(pc->peer) && pc->backoff == 0;
+    return peer_cursor_is_behind(pc) && peer_is_responsive(pc->peer) && pc->failed_streams == 0;
 }
 
 bool replication_has_backlog(const struct cluster *c)

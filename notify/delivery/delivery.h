@@ -5,8 +5,11 @@
 // A delivery only tries. What is owed stays in the ledger, so the next flush, configuration or
 // process continues where a delivery gave up.
 #pragma once
+#include "base/env/backoff.h"
 #include "notify/delivery/pipeline.h"
 #include "notify/ledger/plan.h"
+
+extern const struct backoff DELIVERY_BACKOFF; // between attempts, as in upstream
 
 // How long a receiver has to respond, also past the deadline of the flush: a request that is cut
 // off has to be sent again. Proxies in front of a slower service usually respond after a minute.

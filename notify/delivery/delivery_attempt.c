@@ -2,12 +2,25 @@
 // A delivery's attempts: the request, its outcome and the log entry.
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
-#include "notify/delivery/backoff.h"
 #include "notify/delivery/delivery_internal.h"
 #include "notify/ledger/ledger_log.h"
 #include "notify/ledger/ledger_wire.h"
 
 #define PARTS_MAX 32 // notifications of one delivery; the next flush sends the rest
+
+const struct backoff DELIVERY_BACKOFF = {.first = DUR_MS(500),
+                                         .max = DUR_SECONDS(60),
+                                         .growth_percent = 50,
+                                         .below_percent = 50,
+                                         .above_percent = 50};
+
+// The jitter does not shorten the pause for a receiver whose attempt `took` that long.
+static dur_ns retry_pause(struct env *env, uint32_t retry_count, dur_ns took)
+{
+    dur_ns delay = backoff_delay(&DELIVERY_BACKOFF, retry_count, env);
+    dur_ns interval = backoff_interval(&DELIVERY_BACKOFF, retry_count);
+    return MAX(delay, MIN(took, interval));
+}
 
 static void try_again(struct delivery *d, mono_ns at)
 {

@@ -27,7 +27,7 @@ struct sender {
         enum sender_request request;
         mono_ns started;
         uint32_t attempts;
-        dur_ns backoff;
+        uint32_t retry_count;
         bool is_resent;        // at once, after the connection was cut
         bool has_failed_probe; // so the rejection before it says nothing about the samples
         int rejected_with;     // the last status

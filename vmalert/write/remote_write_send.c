@@ -7,6 +7,7 @@
 //               accepted first, or else the rejection counts as a failure.
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
+#include "base/env/backoff.h"
 #include "base/service/client_auth.h"
 #include "base/text/codec/compress.h"
 #include "base/text/web/retry_after.h"
@@ -98,8 +99,7 @@ static void encode(struct sender *s)
 static void begin_part(struct sender *s)
 {
     const struct remote_write *w = s->writer;
-    s->part =
-        (struct sender_part){.started = env_mono(w->env), .backoff = w->opt.retry_min_interval};
+    s->part = (struct sender_part){.started = env_mono(w->env)};
     encode(s);
 }
 
@@ -150,7 +150,10 @@ static void retry(struct sender *s)
 {
     struct remote_write *w = s->writer;
     dur_ns left = w->opt.retry_max_time - (env_mono(w->env) - s->part.started);
-    dur_ns delay = s->part.backoff;
+    const struct backoff backoff = {.first = w->opt.retry_min_interval,
+                                    .max = MAX(w->opt.retry_min_interval, w->opt.retry_max_time),
+                                    .growth_percent = 100};
+    dur_ns delay = backoff_interval(&backoff, s->part.retry_count++);
     w->stats.is_failing = true;
     log_failure(s, true);
     if (w->spool) {
@@ -162,7 +165,6 @@ static void retry(struct sender *s)
     } else if (delay > left) {
         delay = MAX(left, w->opt.retry_min_interval);
     }
-    s->part.backoff = MIN(mul_saturated(s->part.backoff, 2), w->opt.retry_max_time);
     dur_ns jitter = MIN(delay / 10, DUR_SECONDS(10));
     delay += (dur_ns)env_random_below(w->env, (uint64_t)jitter + 1);
     env_timer_after(w->env, &s->timer, delay);

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/aws/aws_call.h"
 
+#include "base/env/backoff.h"
 #include "base/text/web/url.h"
 #include "notify/integrations/aws/aws_xml.h"
 
-#define TRIES_MAX   3
-#define BACKOFF_MAX DUR_SECONDS(20)
+#define TRIES_MAX 3
+
+static const struct backoff BACKOFF = {
+    .first = DUR_SECONDS(1), .max = DUR_SECONDS(20), .growth_percent = 100, .below_percent = 100};
 
 static struct aws_caller *caller_of(const struct notify_attempt *a)
 {
@@ -29,8 +32,7 @@ static void try_again(struct notify_attempt *a)
 static bool wait_for_next_try(struct notify_attempt *a)
 {
     struct aws_caller *c = caller_of(a);
-    dur_ns max = MIN(DUR_SECONDS(1) << c->try_count, BACKOFF_MAX);
-    dur_ns delay = (dur_ns)env_random_below(env_of(a), (uint64_t)max);
+    dur_ns delay = backoff_delay(&BACKOFF, c->try_count, env_of(a));
     if (c->call.is_tried_once || c->try_count >= TRIES_MAX ||
         add_saturated(env_mono(env_of(a)), delay) >= a->message.deadline)
         return false;

@@ -2,7 +2,7 @@
 // What a receiver's answer means, and how long to wait before the next try.
 #include "notify/integrations/common/retrier.h"
 
-#include "notify/delivery/backoff.h"
+#include "notify/delivery/delivery.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 
@@ -112,7 +112,7 @@ static void back_off_grows_to_a_minute(void **state)
     for (uint32_t failures = 0; failures < 40; failures++) {
         dur_ns least = DUR_MAX, most = 0;
         for (int i = 0; i < 300; i++) {
-            dur_ns d = retry_backoff(&f.env, failures);
+            dur_ns d = backoff_delay(&DELIVERY_BACKOFF, failures, &f.env);
             least = MIN(least, d);
             most = MAX(most, d);
         }

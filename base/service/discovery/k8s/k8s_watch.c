@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/env/backoff.h"
 #include "base/text/web/url.h"
 
 #define LIST_TIMEOUT       DUR_SECONDS(60) // of a page; the API's own
@@ -10,6 +11,9 @@
 #define WATCH_SECONDS      300            // up to twice as long, so that not all come back at once
 #define COMPLAINT_INTERVAL DUR_MINUTES(1) // between equal lines of the log
 #define MESSAGE_BYTES_MAX  512
+
+static const struct backoff BACKOFF = {
+    .first = K8S_PAUSE_MIN, .max = K8S_PAUSE_MAX, .growth_percent = 100, .below_percent = 50};
 
 const struct k8s_resource K8S_RESOURCES[K8S_ROLE_COUNT] = {
     [K8S_POD] = {"pod", "pods", ""},
@@ -38,8 +42,8 @@ struct k8s_watch {
     mono_ns watch_ends_at; // if nothing interrupts it; 0: the last request was no watch
     struct err refusal;    // why the store would not have its events
     struct timer timer;    // the next request: after a pause, or in the place of a silent one
-    dur_ns pause;
-    uint64_t complaint; // a hash of the last one
+    uint32_t retry_count;  // since the backoff was reset
+    uint64_t complaint;    // a hash of the last one
     mono_ns complained_at;
 };
 
@@ -120,11 +124,12 @@ static dur_ns retry_after(const struct http_response *r)
 
 static void ask_later(struct k8s_watch *w, dur_ns at_least)
 {
-    if (env_mono(w->env) - w->asked_at > w->pause + DUR_SECONDS(1)) // that was pause enough
-        w->pause = 0;
-    w->pause = CLAMP(2 * w->pause, K8S_PAUSE_MIN, K8S_PAUSE_MAX);
-    dur_ns pause = w->pause - (dur_ns)env_random_below(w->env, (uint64_t)w->pause / 2);
-    env_timer_after(w->env, &w->timer, MAX(pause, at_least));
+    dur_ns last = w->retry_count > 0 ? backoff_interval(&BACKOFF, w->retry_count - 1) : 0;
+    if (env_mono(w->env) - w->asked_at >
+        last + DUR_SECONDS(1)) // the request itself took long enough
+        w->retry_count = 0;
+    dur_ns delay = backoff_delay(&BACKOFF, w->retry_count++, w->env);
+    env_timer_after(w->env, &w->timer, MAX(delay, at_least));
 }
 
 // ---- requests ----------------------------------------------------------------------------------
@@ -140,7 +145,7 @@ static bool on_piece(void *owner, str piece)
     uint64_t events = w->store.events;
     bool ok = k8s_store_take_events(&w->store, piece, &w->refusal);
     if (w->store.events > events)
-        w->pause = 0;
+        w->retry_count = 0;
     await_events(w);
     tell_readers(w);
     return ok;
