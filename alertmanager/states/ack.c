@@ -384,8 +384,3 @@ const struct journal_stats *acks_journal_stats(const struct acks *acks)
 {
     return journal_stats(acks->store.journal);
 }
-
-uint64_t acks_revision(const struct acks *acks)
-{
-    return acks->revision;
-}

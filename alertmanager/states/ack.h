@@ -105,7 +105,6 @@ const struct ack *acks_walk(struct acks *acks,
 
 const struct store_stats *acks_stats(const struct acks *acks);
 const struct journal_stats *acks_journal_stats(const struct acks *acks);
-uint64_t acks_revision(const struct acks *acks); // grows with every change
 
 // ---- ack_wire.c --------------------------------------------------------------------------------
 
