@@ -176,8 +176,7 @@ bool args_labels(struct amtool *t, const struct flag_strs *args, const char *com
 
 static void put_labels(struct json_writer *w, const char *name, const struct label_array *labels)
 {
-    json_put_key(w, str_c(name));
-    json_object_begin(w);
+    json_member_object(w, name);
     for (size_t i = 0; i < labels->count; i++) {
         json_put_key(w, labels->items[i].name);
         json_put_str(w, labels->items[i].value);
@@ -199,8 +198,7 @@ static str alert_body(struct amtool *t, const struct label_array *labels,
     json_put_key(&w, S("startsAt"));
     model_put_time(&w, span->start);
     if (t->alert.generator_url.n) {
-        json_put_key(&w, S("generatorURL"));
-        json_put_str(&w, t->alert.generator_url);
+        json_member_str(&w, "generatorURL", t->alert.generator_url);
     }
     put_labels(&w, "labels", labels);
     json_object_end(&w);

@@ -20,11 +20,10 @@ static str batch_body(struct amtool *t, const json **next)
     struct buf body = {.mem = &t->mem};
     struct json_writer w = {.out = &body};
     json_object_begin(&w);
-    json_put_member(&w, "createdBy", t->ack.author);
-    json_put_member(&w, "comment", t->ack.comment);
-    json_put_member(&w, "duration", t->ack.duration);
-    json_put_key(&w, S("alerts"));
-    json_array_begin(&w);
+    json_member_str(&w, "createdBy", t->ack.author);
+    json_member_str(&w, "comment", t->ack.comment);
+    json_member_str(&w, "duration", t->ack.duration);
+    json_member_array(&w, "alerts");
     for (size_t i = 0; *next && i < ACK_ALERTS_MAX && body.n < BATCH_BYTES; i++) {
         model_put(&w, &EPISODE, *next, NULL, 0);
         *next = json_next(*next);

@@ -74,19 +74,17 @@ static str silence_body(struct amtool *t, const struct matchers *matchers, const
     struct json_writer w = {.out = &body};
     json_object_begin(&w);
     if (annotations->count) {
-        json_put_key(&w, S("annotations"));
-        json_object_begin(&w);
+        json_member_object(&w, "annotations");
         for (size_t i = 0; i < annotations->count; i++)
-            json_put_member(&w, arena_c(&t->mem, annotations->items[i].name),
+            json_member_str(&w, arena_c(&t->mem, annotations->items[i].name),
                             annotations->items[i].value);
         json_object_end(&w);
     }
-    json_put_member(&w, "comment", t->silence.comment);
-    json_put_member(&w, "createdBy", t->silence.author);
+    json_member_str(&w, "comment", t->silence.comment);
+    json_member_str(&w, "createdBy", t->silence.author);
     json_put_key(&w, S("endsAt"));
     model_put_time(&w, span->end);
-    json_put_key(&w, S("matchers"));
-    json_array_begin(&w);
+    json_member_array(&w, "matchers");
     for (size_t i = 0; i < matchers->count; i++)
         json_put_matcher(&w, &matchers->items[i]);
     json_array_end(&w);

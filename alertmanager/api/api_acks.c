@@ -60,8 +60,7 @@ static bool put_acks(void *owner, struct json_writer *w, size_t full)
         json_put_fingerprint(w, a->labels->fingerprint);
         json_put_key(w, S("labels"));
         json_put_labels(w, a->labels);
-        json_put_key(w, S("startsAt"));
-        json_put_time(w, a->starts_at.t, a->starts_at.offset_s);
+        json_member_time(w, "startsAt", a->starts_at.t, a->starts_at.offset_s);
         json_object_end(w);
     }
     return true;
@@ -209,13 +208,10 @@ static void reply_created(const struct ack_call *c)
     defer(buf_done) struct buf body = {0};
     struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_GO};
     json_object_begin(&w);
-    json_put_member(&w, "id", c->request.id);
-    json_put_key(&w, S("endsAt"));
-    json_put_time(&w, c->request.ends_at, 0);
-    json_put_key(&w, S("acknowledged"));
-    json_put_u64(&w, c->request.alert_count);
-    json_put_key(&w, S("skipped"));
-    json_put_u64(&w, c->skipped_count);
+    json_member_str(&w, "id", c->request.id);
+    json_member_time(&w, "endsAt", c->request.ends_at, 0);
+    json_member_u64(&w, "acknowledged", c->request.alert_count);
+    json_member_u64(&w, "skipped", c->skipped_count);
     json_put_key(&w, S("unsupportedPeers"));
     struct str_list peers = am_peers_without(r->am, r->am->ack_channel, r->x->mem);
     json_put_strs(&w, peers.items, peers.count);

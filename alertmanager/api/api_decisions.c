@@ -127,8 +127,7 @@ static void put_number(struct json_writer *w, const char *key, uint32_t value)
 {
     if (!value)
         return;
-    json_put_key(w, str_c(key));
-    json_put_u64(w, value);
+    json_member_u64(w, key, value);
 }
 
 static void put_decision(struct json_writer *w, struct am *am, const struct decision *d)
@@ -136,23 +135,20 @@ static void put_decision(struct json_writer *w, struct am *am, const struct deci
     defer(buf_done) struct buf meaning = {0};
     put_meaning(&meaning, d);
     json_object_begin(w);
-    json_put_key(w, S("at"));
-    json_put_time(w, d->at, 0);
-    json_put_key(w, S("since"));
-    json_put_time(w, d->since, 0);
-    json_put_key(w, S("times"));
-    json_put_u64(w, d->times);
-    json_put_member(w, "decision", decision_kind_str(d->kind));
+    json_member_time(w, "at", d->at, 0);
+    json_member_time(w, "since", d->since, 0);
+    json_member_u64(w, "times", d->times);
+    json_member_str(w, "decision", decision_kind_str(d->kind));
     if (d->reason != NOTIFY_NONE)
-        json_put_member(w, "reason", notify_reason_str(d->reason));
-    json_put_member(w, "meaning", buf_str(&meaning));
+        json_member_str(w, "reason", notify_reason_str(d->reason));
+    json_member_str(w, "meaning", buf_str(&meaning));
     if (am->cluster && d->kind != DECISION_TOLD_BY_PEER)
-        json_put_member(w, "member", cluster_self_name(am->cluster));
+        json_member_str(w, "member", cluster_self_name(am->cluster));
     put_number(w, "firing", d->firing);
     put_number(w, "resolved", d->resolved);
     put_number(w, "acknowledged", d->acknowledged);
     put_number(w, "attempts", d->attempts);
-    json_put_member_given(w, "error", str_c(d->error));
+    json_member_nonempty(w, "error", str_c(d->error));
     json_object_end(w);
 }
 
@@ -161,13 +157,12 @@ void json_put_decided(struct json_writer *w, struct am *am, const struct decided
     defer(buf_done) struct buf integration = {0};
     buf_printf(&integration, "%.*s[%u]", STR(d->key.integration), d->key.idx);
     json_object_begin(w);
-    json_put_member(w, "groupKey", d->key.group_key);
+    json_member_str(w, "groupKey", d->key.group_key);
     json_put_key(w, S("labels"));
     json_put_labels(w, d->group_labels);
-    json_put_member(w, "receiver", d->key.receiver);
-    json_put_member(w, "integration", buf_str(&integration));
-    json_put_key(w, S("decisions"));
-    json_array_begin(w);
+    json_member_str(w, "receiver", d->key.receiver);
+    json_member_str(w, "integration", buf_str(&integration));
+    json_member_array(w, "decisions");
     for (uint32_t i = 0; i < d->count; i++)
         put_decision(w, am, &d->items[i]);
     json_array_end(w);

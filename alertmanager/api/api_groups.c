@@ -98,8 +98,7 @@ static bool is_of_alert(const void *item, const void *key)
 static void begin_group(struct json_writer *w)
 {
     json_object_begin(w);
-    json_put_key(w, S("alerts"));
-    json_array_begin(w);
+    json_member_array(w, "alerts");
 }
 
 static void end_group(struct json_writer *w, const struct listed_group *g)
@@ -107,10 +106,8 @@ static void end_group(struct json_writer *w, const struct listed_group *g)
     json_array_end(w);
     json_put_key(w, S("labels"));
     json_put_labels(w, g->labels);
-    json_put_key(w, S("receiver"));
-    json_object_begin(w);
-    json_put_key(w, S("name"));
-    json_put_str(w, g->route->receiver->name);
+    json_member_object(w, "receiver");
+    json_member_str(w, "name", g->route->receiver->name);
     json_object_end(w);
     json_put_key(w, S("routeLabels"));
     if (g->route_labels)

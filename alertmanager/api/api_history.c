@@ -97,7 +97,7 @@ static void put_cursor(struct json_writer *w, const struct history_position *at)
     buf_put_be(&bytes, (uint64_t)at->subject, 8);
     buf_put_c(&bytes, (char)at->kind);
     buf_put_hex(&text, buf_str(&bytes));
-    json_put_member(w, "next", buf_str(&text));
+    json_member_str(w, "next", buf_str(&text));
 }
 
 static bool read_cursor(const struct url_params *p, struct history_position *ret, struct err *err)
@@ -115,18 +115,11 @@ static bool read_cursor(const struct url_params *p, struct history_position *ret
 
 // ---- responses ---------------------------------------------------------------------------------
 
-static void put_count(struct json_writer *w, const char *key, uint64_t count)
-{
-    json_put_key(w, str_c(key));
-    json_put_u64(w, count);
-}
-
 static void put_time(struct json_writer *w, const char *key, time_ns time)
 {
     if (time == 0)
         return;
-    json_put_key(w, str_c(key));
-    json_put_time(w, time, 0);
+    json_member_time(w, key, time, 0);
 }
 
 // An episode without an end may have lost it in a gap.
@@ -147,13 +140,12 @@ static void put_members(struct json_writer *w, const struct history_item *item)
 {
     str members = item->event.members;
     struct history_member m;
-    json_put_key(w, S("alerts"));
-    json_array_begin(w);
+    json_member_array(w, "alerts");
     for (size_t i = 0; i < HISTORY_MEMBERS_SHOWN && history_members_next(&members, &m); i++) {
         json_object_begin(w);
         json_put_key(w, S("fingerprint"));
         json_put_fingerprint(w, m.fingerprint);
-        json_put_member(w, "status", m.is_resolved ? S("resolved") : S("firing"));
+        json_member_str(w, "status", m.is_resolved ? S("resolved") : S("firing"));
         if (item->member_labels[i].n > 0) {
             json_put_key(w, S("labels"));
             history_labels_put_json(w, item->member_labels[i]);
@@ -191,8 +183,7 @@ static void put_item(struct json_writer *w, struct web_request *r, const struct 
 static void put_page(struct json_writer *w, const struct history_call *c)
 {
     const struct history_query *q = c->query;
-    json_put_key(w, S("events"));
-    json_array_begin(w);
+    json_member_array(w, "events");
     for (size_t i = 0; i < q->count; i++)
         put_item(w, c->r, &q->items[i]);
     json_array_end(w);
@@ -218,18 +209,17 @@ static void put_noisiest(struct json_writer *w, const struct history_call *c, co
     map_each (const struct history_name, name, names)
         order[count++] = name;
     qsort(order, count, sizeof(*order), compare_noise);
-    json_put_key(w, str_c(key));
-    json_array_begin(w);
+    json_member_array(w, key);
     for (size_t i = 0; i < MIN(count, c->top); i++) {
         const struct history_counts *n = &order[i]->counts;
         json_object_begin(w);
-        json_put_member(w, "name", order[i]->name);
+        json_member_str(w, "name", order[i]->name);
         if (names == &c->query->alert_names) {
-            put_count(w, "episodes", n->episodes);
-            put_count(w, "firingSeconds", (uint64_t)(MAX(n->firing_ns, 0) / DUR_SECONDS(1)));
+            json_member_u64(w, "episodes", n->episodes);
+            json_member_u64(w, "firingSeconds", (uint64_t)(MAX(n->firing_ns, 0) / DUR_SECONDS(1)));
         }
-        put_count(w, "delivered", n->delivered);
-        put_count(w, "failed", n->failed);
+        json_member_u64(w, "delivered", n->delivered);
+        json_member_u64(w, "failed", n->failed);
         json_object_end(w);
     }
     json_array_end(w);
@@ -240,20 +230,19 @@ static void put_summary(struct json_writer *w, const struct history_call *c)
     const struct history_query *q = c->query;
     put_time(w, "from", q->scan.filter.from);
     put_time(w, "to", q->scan.filter.to);
-    json_put_key(w, S("buckets"));
-    json_array_begin(w);
+    json_member_array(w, "buckets");
     for (size_t i = 0; i < q->bucket_count; i++) {
         json_object_begin(w);
-        put_count(w, "episodes", q->buckets[i].episodes);
-        put_count(w, "wereFiring", (uint64_t)MAX(q->buckets[i].resolved, 0));
-        put_count(w, "delivered", q->buckets[i].delivered);
-        put_count(w, "failed", q->buckets[i].failed);
+        json_member_u64(w, "episodes", q->buckets[i].episodes);
+        json_member_u64(w, "wereFiring", (uint64_t)MAX(q->buckets[i].resolved, 0));
+        json_member_u64(w, "delivered", q->buckets[i].delivered);
+        json_member_u64(w, "failed", q->buckets[i].failed);
         json_object_end(w);
     }
     json_array_end(w);
     put_noisiest(w, c, "alerts", &q->alert_names);
     put_noisiest(w, c, "receivers", &q->receivers);
-    put_count(w, "gaps", q->gap_count);
+    json_member_u64(w, "gaps", q->gap_count);
 }
 
 // Why the response may lack events, beside the gaps that are recorded.
@@ -261,12 +250,11 @@ static void put_status(struct json_writer *w, struct web_request *r)
 {
     struct am_history *h = r->am->history;
     const struct history_stats *stats = history_stats(h->store);
-    json_put_key(w, S("status"));
-    json_object_begin(w);
+    json_member_object(w, "status");
     put_time(w, "prunedUntil", stats->db.complete_since);
-    put_count(w, "queued", stats->queued);
-    put_count(w, "dropped", stats->dropped);
-    json_put_member_given(w, "writeError", err_str(&stats->error));
+    json_member_u64(w, "queued", stats->queued);
+    json_member_u64(w, "dropped", stats->dropped);
+    json_member_nonempty(w, "writeError", err_str(&stats->error));
     json_put_key(w, S("unsharedPeers"));
     struct str_list peers = am_peers_without(r->am, h->channel, r->x->mem);
     json_put_strs(w, peers.items, peers.count);

@@ -58,8 +58,7 @@ static void put_status(struct json_writer *w, const struct api_alert_status *s)
         return;
     }
     json_object_begin(w);
-    json_put_key(w, S("inhibitedBy"));
-    json_array_begin(w);
+    json_member_array(w, "inhibitedBy");
     if (s->inhibited_by)
         json_put_fingerprint(w, s->inhibited_by->labels->fingerprint);
     json_array_end(w);
@@ -67,8 +66,7 @@ static void put_status(struct json_writer *w, const struct api_alert_status *s)
     json_put_strs(w, s->muted_by, s->muted_by_count);
     json_put_key(w, S("silencedBy"));
     json_put_strs(w, s->silenced_by.items, s->silenced_by.count);
-    json_put_key(w, S("state"));
-    json_put_str(w, S("suppressed"));
+    json_member_str(w, "state", S("suppressed"));
     json_object_end(w);
 }
 
@@ -78,8 +76,7 @@ static void put_receivers(struct json_writer *w, const struct config_receiver *c
     json_array_begin(w);
     for (size_t i = 0; i < count; i++) {
         json_object_begin(w);
-        json_put_key(w, S("name"));
-        json_put_str(w, receivers[i]->name);
+        json_member_str(w, "name", receivers[i]->name);
         json_object_end(w);
     }
     json_array_end(w);
@@ -87,14 +84,12 @@ static void put_receivers(struct json_writer *w, const struct config_receiver *c
 
 void json_put_ack_members(struct json_writer *w, const struct ack *ack)
 {
-    json_put_member(w, "id", ack->id);
-    json_put_member(w, "createdBy", ack->author.name);
-    json_put_member_given(w, "user", ack->author.user);
-    json_put_member(w, "comment", ack->comment);
-    json_put_key(w, S("createdAt"));
-    json_put_time(w, ack->version, 0);
-    json_put_key(w, S("endsAt"));
-    json_put_time(w, ack->ends_at, 0);
+    json_member_str(w, "id", ack->id);
+    json_member_str(w, "createdBy", ack->author.name);
+    json_member_nonempty(w, "user", ack->author.user);
+    json_member_str(w, "comment", ack->comment);
+    json_member_time(w, "createdAt", ack->version, 0);
+    json_member_time(w, "endsAt", ack->ends_at, 0);
 }
 
 void json_put_api_alert(struct json_writer *w, struct am *am, const struct alert *a,
@@ -137,8 +132,7 @@ void json_put_api_alert(struct json_writer *w, struct am *am, const struct alert
 
 static void put_annotations(struct json_writer *w, const struct silence *s)
 {
-    json_put_key(w, S("annotations"));
-    json_object_begin(w);
+    json_member_object(w, "annotations");
     for (size_t i = 0; i < s->annotation_count; i++) {
         json_put_key(w, s->annotations[i].key);
         json_put_str(w, s->annotations[i].value);
@@ -151,31 +145,22 @@ void json_put_silence(struct json_writer *w, const struct silence *s, time_ns no
     enum json_escape outside = w->escape;
     w->escape = JSON_ESCAPE_HTML;
     json_object_begin(w);
-    json_put_key(w, S("id"));
-    json_put_str(w, s->id);
-    json_put_key(w, S("status"));
-    json_object_begin(w);
-    json_put_key(w, S("state"));
-    json_put_str(w, silence_state_str(silence_state(s, now)));
+    json_member_str(w, "id", s->id);
+    json_member_object(w, "status");
+    json_member_str(w, "state", silence_state_str(silence_state(s, now)));
     json_object_end(w);
-    json_put_key(w, S("updatedAt"));
-    json_put_time(w, s->updated_at, 0);
+    json_member_time(w, "updatedAt", s->updated_at, 0);
     if (s->annotation_count)
         put_annotations(w, s);
-    json_put_key(w, S("comment"));
-    json_put_str(w, s->comment);
-    json_put_key(w, S("createdBy"));
-    json_put_str(w, s->created_by);
-    json_put_member_given(w, "user", s->user);
-    json_put_key(w, S("endsAt"));
-    json_put_time(w, s->ends_at, 0);
-    json_put_key(w, S("matchers"));
-    json_array_begin(w);
+    json_member_str(w, "comment", s->comment);
+    json_member_str(w, "createdBy", s->created_by);
+    json_member_nonempty(w, "user", s->user);
+    json_member_time(w, "endsAt", s->ends_at, 0);
+    json_member_array(w, "matchers");
     for (size_t i = 0; s->set_count && i < s->sets[0].count; i++)
         json_put_matcher(w, &s->sets[0].items[i]);
     json_array_end(w);
-    json_put_key(w, S("startsAt"));
-    json_put_time(w, s->starts_at, 0);
+    json_member_time(w, "startsAt", s->starts_at, 0);
     json_object_end(w);
     w->escape = outside;
 }

@@ -24,15 +24,13 @@ static void put_trial(struct json_writer *w, const struct receiver_trial *t)
     defer(buf_done) struct buf name = {0};
     buf_printf(&name, "%.*s[%u]", STR(t->integration->ops->name), t->integration->idx);
     json_object_begin(w);
-    json_put_member(w, "integration", buf_str(&name));
-    json_put_member(w, "status", t->test->is_resolved ? S("resolved") : S("firing"));
-    json_put_key(w, S("delivered"));
-    json_put_bool(w, t->is_delivered);
-    json_put_key(w, S("milliseconds"));
-    json_put_u64(w, (uint64_t)(t->took / DUR_MS(1)));
-    json_put_member_given(w, "answer", t->witness.answer);
-    json_put_member_given(w, "error", err_str(&t->err));
-    json_put_member_given(w, "leftOut", buf_str(&t->witness.left_out));
+    json_member_str(w, "integration", buf_str(&name));
+    json_member_str(w, "status", t->test->is_resolved ? S("resolved") : S("firing"));
+    json_member_bool(w, "delivered", t->is_delivered);
+    json_member_u64(w, "milliseconds", (uint64_t)(t->took / DUR_MS(1)));
+    json_member_nonempty(w, "answer", t->witness.answer);
+    json_member_nonempty(w, "error", err_str(&t->err));
+    json_member_nonempty(w, "leftOut", buf_str(&t->witness.left_out));
     json_object_end(w);
 }
 

@@ -17,17 +17,14 @@ static void put_cluster(struct json_writer *w, struct cluster *c)
     const struct cluster_member *members = c ? cluster_members(c, &count) : NULL;
     json_object_begin(w);
     if (c) {
-        json_put_key(w, S("name"));
-        json_put_str(w, cluster_self_name(c));
+        json_member_str(w, "name", cluster_self_name(c));
     }
-    json_put_key(w, S("peers"));
-    json_array_begin(w);
+    json_member_array(w, "peers");
     for (size_t i = 0; i < count; i++) {
         json_object_begin(w);
         json_put_key(w, S("address"));
         put_addr_text(w, &members[i].addr);
-        json_put_key(w, S("name"));
-        json_put_str(w, members[i].name);
+        json_member_str(w, "name", members[i].name);
         json_object_end(w);
     }
     json_array_end(w);
@@ -65,13 +62,10 @@ void api_get_status(struct web_request *r, str id)
     json_object_begin(&w);
     json_put_key(&w, S("cluster"));
     put_cluster(&w, am->cluster);
-    json_put_key(&w, S("config"));
-    json_object_begin(&w);
-    json_put_key(&w, S("original"));
-    json_put_str(&w, am->runtime->config->original);
+    json_member_object(&w, "config");
+    json_member_str(&w, "original", am->runtime->config->original);
     json_object_end(&w);
-    json_put_key(&w, S("uptime"));
-    json_put_time(&w, created_at, env_utc_offset_s(am->env, created_at));
+    json_member_time(&w, "uptime", created_at, env_utc_offset_s(am->env, created_at));
     json_put_key(&w, S("versionInfo"));
     put_version(&w);
     json_object_end(&w);
@@ -82,14 +76,13 @@ void api_get_status(struct web_request *r, str id)
 static void put_trouble(struct json_writer *w, const struct trouble *t)
 {
     json_object_begin(w);
-    json_put_member(w, "kind", trouble_kind_str(t->kind));
-    json_put_member(w, "name", t->name);
+    json_member_str(w, "kind", trouble_kind_str(t->kind));
+    json_member_str(w, "name", t->name);
     if (t->since != TIME_UNSET) {
-        json_put_key(w, S("since"));
-        json_put_time(w, t->since, 0);
+        json_member_time(w, "since", t->since, 0);
     }
-    json_put_member(w, "meaning", t->meaning);
-    json_put_member_given(w, "error", t->error);
+    json_member_str(w, "meaning", t->meaning);
+    json_member_nonempty(w, "error", t->error);
     json_object_end(w);
 }
 
@@ -130,8 +123,7 @@ void api_get_receivers(struct web_request *r, str id)
         json_object_begin(&w);
         json_put_key(&w, S("labels"));
         json_put_str_map(&w, &receiver->labels);
-        json_put_key(&w, S("name"));
-        json_put_str(&w, receiver->name);
+        json_member_str(&w, "name", receiver->name);
         json_object_end(&w);
     }
     json_array_end(&w);

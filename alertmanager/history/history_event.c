@@ -159,7 +159,7 @@ bool history_event_decode(str record, struct history_event *e)
 
 void history_event_put_json(struct json_writer *w, const struct history_event *e)
 {
-    json_put_member(w, "kind", history_kind_name(e->kind));
+    json_member_str(w, "kind", history_kind_name(e->kind));
     each_field(f)
     {
         if (!f->key || is_absent(e, f))

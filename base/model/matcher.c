@@ -169,14 +169,10 @@ void buf_put_matchers(struct buf *b, const struct matchers *m)
 void json_put_matcher(struct json_writer *w, const struct matcher *m)
 {
     json_object_begin(w);
-    json_put_key(w, S("isEqual"));
-    json_put_bool(w, m->op == MATCH_EQ || m->op == MATCH_RE);
-    json_put_key(w, S("isRegex"));
-    json_put_bool(w, m->op == MATCH_RE || m->op == MATCH_NRE);
-    json_put_key(w, S("name"));
-    json_put_str(w, m->name);
-    json_put_key(w, S("value"));
-    json_put_str(w, m->value);
+    json_member_bool(w, "isEqual", m->op == MATCH_EQ || m->op == MATCH_RE);
+    json_member_bool(w, "isRegex", m->op == MATCH_RE || m->op == MATCH_NRE);
+    json_member_str(w, "name", m->name);
+    json_member_str(w, "value", m->value);
     json_object_end(w);
 }
 

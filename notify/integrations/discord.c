@@ -24,10 +24,9 @@ static void put_embed(struct notify_attempt *a, struct json_writer *w, str conte
                             .cut = truncate_runes,
                             .may_be_empty = title.n || content.n};
     json_object_begin(w);
-    json_put_member(w, "title", attempt_truncate(a, title, TITLE_RUNES_MAX, "title"));
-    json_put_member(w, "description", text_main_fit(&a->texts, "message", conf->message, &fit));
-    json_put_key(w, S("color"));
-    json_put_i64(w, attempt_is_resolved(a) ? COLOR_RESOLVED : COLOR_FIRING);
+    json_member_str(w, "title", attempt_truncate(a, title, TITLE_RUNES_MAX, "title"));
+    json_member_str(w, "description", text_main_fit(&a->texts, "message", conf->message, &fit));
+    json_member_i64(w, "color", attempt_is_resolved(a) ? COLOR_RESOLVED : COLOR_FIRING);
     json_object_end(w);
 }
 
@@ -59,13 +58,12 @@ static void discord_begin(struct notify_attempt *a)
     struct json_writer w = attempt_json(a);
     str content = text_heading(&a->texts, "content", conf->content);
     json_object_begin(&w);
-    json_put_member(&w, "content", attempt_truncate(a, content, CONTENT_RUNES_MAX, "content"));
-    json_put_key(&w, S("embeds"));
-    json_array_begin(&w);
+    json_member_str(&w, "content", attempt_truncate(a, content, CONTENT_RUNES_MAX, "content"));
+    json_member_array(&w, "embeds");
     put_embed(a, &w, content);
     json_array_end(&w);
-    json_put_member_given(&w, "username", conf->username);
-    json_put_member_given(&w, "avatar_url", avatar_url(a));
+    json_member_nonempty(&w, "username", conf->username);
+    json_member_nonempty(&w, "avatar_url", avatar_url(a));
     json_object_end(&w);
 
     str url =

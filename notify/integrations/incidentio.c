@@ -23,8 +23,7 @@ static void add_metadata(struct notify_attempt *a)
         return;
     struct buf member = {.mem = a->mem};
     struct json_writer w = {.out = &member, .needs_comma = true};
-    json_put_key(&w, S("metadata"));
-    json_object_begin(&w);
+    json_member_object(&w, "metadata");
     for (size_t i = 0; i < conf->metadata.count; i++) {
         json_put_key(&w, conf->metadata.items[i].key);
         json_put_str(&w, text_detail(&a->texts, "metadata", conf->metadata.items[i].value));

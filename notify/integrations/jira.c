@@ -182,9 +182,8 @@ static void on_transitions(struct notify_attempt *a, const struct http_response 
     }
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_key(&w, S("transition"));
-    json_object_begin(&w);
-    json_put_member_given(&w, "id", json_str(json_get_nocase(found, S("id"))));
+    json_member_object(&w, "transition");
+    json_member_nonempty(&w, "id", json_str(json_get_nocase(found, S("id"))));
     json_object_end(&w);
     json_object_end(&w);
     send(a, "POST", transitions_url(a), attempt_body(a), S(""), NULL);

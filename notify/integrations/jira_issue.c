@@ -71,16 +71,13 @@ void jira_put_search(struct notify_attempt *a, str known_id)
     str project = render(a, conf_of(a)->project, "invalid project template or value");
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_key(&w, S("fields"));
-    json_array_begin(&w);
+    json_member_array(&w, "fields");
     json_put_str(&w, S("status"));
     json_array_end(&w);
-    json_put_member(&w, "jql", make_jql(a, project));
-    json_put_key(&w, S("maxResults"));
-    json_put_i64(&w, SEARCH_RESULTS_MAX);
+    json_member_str(&w, "jql", make_jql(a, project));
+    json_member_i64(&w, "maxResults", SEARCH_RESULTS_MAX);
     if (known_id.n) {
-        json_put_key(&w, S("reconcileIssues"));
-        json_array_begin(&w);
+        json_member_array(&w, "reconcileIssues");
         json_put_raw(&w, known_id);
         json_array_end(&w);
     }
@@ -154,22 +151,19 @@ static str document_of_text(struct notify_attempt *a, str text)
     struct buf document = {.mem = a->mem};
     struct json_writer w = {.out = &document, .escape = JSON_ESCAPE_HTML};
     json_object_begin(&w);
-    json_put_member(&w, "type", S("doc"));
-    json_put_key(&w, S("version"));
-    json_put_i64(&w, 1);
-    json_put_key(&w, S("content"));
-    json_array_begin(&w);
+    json_member_str(&w, "type", S("doc"));
+    json_member_i64(&w, "version", 1);
+    json_member_array(&w, "content");
     for (str line; text.n;) {
         str_cut(text, '\n', &line, &text);
         if (line.n == 0)
             continue; // a text in a document may not be empty
         json_object_begin(&w);
-        json_put_member(&w, "type", S("paragraph"));
-        json_put_key(&w, S("content"));
-        json_array_begin(&w);
+        json_member_str(&w, "type", S("paragraph"));
+        json_member_array(&w, "content");
         json_object_begin(&w);
-        json_put_member(&w, "type", S("text"));
-        json_put_member(&w, "text", line);
+        json_member_str(&w, "type", S("text"));
+        json_member_str(&w, "text", line);
         json_object_end(&w);
         json_array_end(&w);
         json_object_end(&w);

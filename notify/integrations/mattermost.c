@@ -17,14 +17,14 @@ static void put_attachment(struct notify_attempt *a, struct json_writer *w,
     str title = text_heading(&a->texts, "title", m->title);
     str text = text_main(&a->texts, "text", m->text);
     json_object_begin(w);
-    json_put_member_given(w, "fallback", text_heading(&a->texts, "fallback", m->fallback));
+    json_member_nonempty(w, "fallback", text_heading(&a->texts, "fallback", m->fallback));
     chat_put_text(a, w, "color", m->color);
     chat_put_text(a, w, "pretext", m->pretext);
-    json_put_member_given(w, "text", text_or_plain(&a->texts, text, may_be_empty || title.n));
+    json_member_nonempty(w, "text", text_or_plain(&a->texts, text, may_be_empty || title.n));
     chat_put_text(a, w, "author_name", m->author_name);
     chat_put_text(a, w, "author_link", m->author_link);
     chat_put_text(a, w, "author_icon", m->author_icon);
-    json_put_member_given(w, "title", title);
+    json_member_nonempty(w, "title", title);
     chat_put_text(a, w, "title_link", m->title_link);
     chat_put_fields(a, w, &m->fields, NULL);
     chat_put_text(a, w, "thumb_url", m->thumb_url);
@@ -37,8 +37,7 @@ static void put_attachment(struct notify_attempt *a, struct json_writer *w,
 static void put_attachments(struct notify_attempt *a, struct json_writer *w)
 {
     const struct mattermost_conf *conf = a->integration->conf;
-    json_put_key(w, S("attachments"));
-    json_array_begin(w);
+    json_member_array(w, "attachments");
     for (size_t i = 0; i < conf->attachments.count; i++)
         put_attachment(a, w, YAML_LIST_AT(&conf->attachments, struct mattermost_attachment, i),
                        true);
@@ -76,8 +75,7 @@ static void put_flag(struct json_writer *w, const char *name, bool is_set)
 {
     if (!is_set)
         return;
-    json_put_key(w, str_c(name));
-    json_put_bool(w, true);
+    json_member_bool(w, name, true);
 }
 
 // Mattermost takes acknowledgements for more than standard messages only, and repeats urgent ones
@@ -94,9 +92,8 @@ static void put_priority(struct notify_attempt *a, struct json_writer *w)
         warn(a, "RequestedAck is set to false due to priority is standard", priority);
     if (p->persistent_notifications && !is_urgent)
         warn(a, "PersistentNotifications is set to false due to priority is not urgent", priority);
-    json_put_key(w, S("priority"));
-    json_object_begin(w);
-    json_put_member(w, "priority", priority);
+    json_member_object(w, "priority");
+    json_member_str(w, "priority", priority);
     put_flag(w, "requested_ack", p->requested_ack && !is_standard);
     put_flag(w, "persistent_notifications", p->persistent_notifications && is_urgent);
     json_object_end(w);
@@ -109,8 +106,7 @@ static void put_props(struct notify_attempt *a, struct json_writer *w)
     const struct mattermost_conf *conf = a->integration->conf;
     if (!conf->props || conf->props->card.n == 0)
         return;
-    json_put_key(w, S("props"));
-    json_object_begin(w);
+    json_member_object(w, "props");
     chat_put_text(a, w, "card", conf->props->card);
     json_object_end(w);
 }
@@ -123,8 +119,8 @@ static void put_message(struct notify_attempt *a, str channel)
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
     if (conf->attachments.count)
-        json_put_member_given(&w, "text", text_main_fit(&a->texts, "text", conf->own.text, &FIT));
-    json_put_member_given(&w, "channel", channel);
+        json_member_nonempty(&w, "text", text_main_fit(&a->texts, "text", conf->own.text, &FIT));
+    json_member_nonempty(&w, "channel", channel);
     chat_put_text(a, &w, "username", conf->username);
     chat_put_text(a, &w, "icon_url", conf->icon_url);
     chat_put_text(a, &w, "icon_emoji", conf->icon_emoji);

@@ -10,12 +10,12 @@ static void put_message(struct notify_attempt *a, const struct teams_message *m,
 {
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_member(&w, "@context", S("http://schema.org/extensions"));
-    json_put_member(&w, "type", S("MessageCard"));
-    json_put_member(&w, "title", m->title);
-    json_put_member(&w, "summary", m->summary);
-    json_put_member(&w, "text", text);
-    json_put_member(&w, "themeColor", attempt_is_resolved(a) ? COLOR_RESOLVED : COLOR_FIRING);
+    json_member_str(&w, "@context", S("http://schema.org/extensions"));
+    json_member_str(&w, "type", S("MessageCard"));
+    json_member_str(&w, "title", m->title);
+    json_member_str(&w, "summary", m->summary);
+    json_member_str(&w, "text", text);
+    json_member_str(&w, "themeColor", attempt_is_resolved(a) ? COLOR_RESOLVED : COLOR_FIRING);
     json_object_end(&w);
 }
 

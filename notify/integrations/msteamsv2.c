@@ -6,17 +6,16 @@
 static void put_text_block(struct json_writer *w, str text, str heading_color)
 {
     json_object_begin(w);
-    json_put_member(w, "type", S("TextBlock"));
-    json_put_member(w, "text", text);
+    json_member_str(w, "type", S("TextBlock"));
+    json_member_str(w, "text", text);
     if (heading_color.n) {
-        json_put_member(w, "weight", S("Bolder"));
-        json_put_member(w, "size", S("Medium"));
+        json_member_str(w, "weight", S("Bolder"));
+        json_member_str(w, "size", S("Medium"));
     }
-    json_put_key(w, S("wrap"));
-    json_put_bool(w, true);
+    json_member_bool(w, "wrap", true);
     if (heading_color.n) {
-        json_put_member(w, "style", S("heading"));
-        json_put_member(w, "color", heading_color);
+        json_member_str(w, "style", S("heading"));
+        json_member_str(w, "color", heading_color);
     }
     json_object_end(w);
 }
@@ -24,17 +23,15 @@ static void put_text_block(struct json_writer *w, str text, str heading_color)
 static void put_card(struct notify_attempt *a, struct json_writer *w, str title, str text)
 {
     json_object_begin(w);
-    json_put_member(w, "$schema", S("http://adaptivecards.io/schemas/adaptive-card.json"));
-    json_put_member(w, "type", S("AdaptiveCard"));
-    json_put_member(w, "version", S("1.2"));
-    json_put_key(w, S("body"));
-    json_array_begin(w);
+    json_member_str(w, "$schema", S("http://adaptivecards.io/schemas/adaptive-card.json"));
+    json_member_str(w, "type", S("AdaptiveCard"));
+    json_member_str(w, "version", S("1.2"));
+    json_member_array(w, "body");
     put_text_block(w, title, attempt_is_resolved(a) ? S("Good") : S("Attention"));
     put_text_block(w, text, S(""));
     json_array_end(w);
-    json_put_key(w, S("msteams"));
-    json_object_begin(w);
-    json_put_member(w, "width", S("full"));
+    json_member_object(w, "msteams");
+    json_member_str(w, "width", S("full"));
     json_object_end(w);
     json_object_end(w);
 }
@@ -43,11 +40,10 @@ static void put_message(struct notify_attempt *a, const struct teams_message *m,
 {
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_member(&w, "type", S("message"));
-    json_put_key(&w, S("attachments"));
-    json_array_begin(&w);
+    json_member_str(&w, "type", S("message"));
+    json_member_array(&w, "attachments");
     json_object_begin(&w);
-    json_put_member(&w, "contentType", S("application/vnd.microsoft.card.adaptive"));
+    json_member_str(&w, "contentType", S("application/vnd.microsoft.card.adaptive"));
     json_put_key(&w, S("contentUrl"));
     json_put_null(&w);
     json_put_key(&w, S("content"));

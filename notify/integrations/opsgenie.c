@@ -43,8 +43,7 @@ static void put_list_given(struct notify_attempt *a, struct json_writer *w, cons
         if (piece.n == 0)
             continue;
         if (!is_open) {
-            json_put_key(w, str_c(key));
-            json_array_begin(w);
+            json_member_array(w, key);
         }
         is_open = true;
         json_put_str(w, piece);
@@ -58,8 +57,7 @@ static void put_details(struct notify_attempt *a, struct json_writer *w)
 {
     const struct yaml_str_map *own = &((const struct opsgenie_conf *)a->integration->conf)->details;
     const struct tplkv *common = &a->data->common_labels;
-    json_put_key(w, S("details"));
-    json_object_begin(w);
+    json_member_object(w, "details");
     for (size_t i = 0, k = 0; i < own->count || k < common->count;) {
         int order = i == own->count      ? 1
                     : k == common->count ? -1
@@ -76,10 +74,10 @@ static void put_details(struct notify_attempt *a, struct json_writer *w)
 static void put_responder(struct json_writer *w, const struct opsgenie_responder *r)
 {
     json_object_begin(w);
-    json_put_member_given(w, "id", r->id);
-    json_put_member_given(w, "name", r->name);
-    json_put_member_given(w, "username", r->username);
-    json_put_member(w, "type", r->type);
+    json_member_nonempty(w, "id", r->id);
+    json_member_nonempty(w, "name", r->name);
+    json_member_nonempty(w, "username", r->username);
+    json_member_str(w, "type", r->type);
     json_object_end(w);
 }
 
@@ -129,8 +127,7 @@ static void put_responders_given(struct notify_attempt *a, struct json_writer *w
     json_array_end(&in_list);
     if (count == 0)
         return;
-    json_put_key(w, S("responders"));
-    json_put_raw(w, buf_str(&list));
+    json_member_raw(w, "responders", buf_str(&list));
 }
 
 // ---- requests ----------------------------------------------------------------------------------
@@ -156,7 +153,7 @@ static void plan_close(struct notify_attempt *a, struct plan *p)
     const struct opsgenie_conf *conf = a->integration->conf;
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_member(&w, "source", text_detail(&a->texts, "source", conf->source));
+    json_member_str(&w, "source", text_detail(&a->texts, "source", conf->source));
     json_object_end(&w);
     add_request(a, p, "POST", alert_url(a, "close"));
 }
@@ -176,16 +173,16 @@ static void plan_create(struct notify_attempt *a, struct plan *p, str message, s
     const struct opsgenie_conf *conf = a->integration->conf;
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_member(&w, "alias", attempt_group_hash(a));
-    json_put_member(&w, "message", message);
-    json_put_member_given(&w, "description", description);
+    json_member_str(&w, "alias", attempt_group_hash(a));
+    json_member_str(&w, "message", message);
+    json_member_nonempty(&w, "description", description);
     put_details(a, &w);
-    json_put_member(&w, "source", text_detail(&a->texts, "source", conf->source));
+    json_member_str(&w, "source", text_detail(&a->texts, "source", conf->source));
     put_responders_given(a, &w);
     put_list_given(a, &w, "tags", conf->tags);
-    json_put_member_given(&w, "note", text_detail(&a->texts, "note", conf->note));
-    json_put_member_given(&w, "priority", render_priority(a));
-    json_put_member_given(&w, "entity", text_detail(&a->texts, "entity", conf->entity));
+    json_member_nonempty(&w, "note", text_detail(&a->texts, "note", conf->note));
+    json_member_nonempty(&w, "priority", render_priority(a));
+    json_member_nonempty(&w, "entity", text_detail(&a->texts, "entity", conf->entity));
     put_list_given(a, &w, "actions", conf->actions);
     json_object_end(&w);
     add_request(a, p, "POST", endpoint_append(conf->api_url.text, S("v2/alerts"), a->mem));
@@ -196,7 +193,7 @@ static void plan_update(struct notify_attempt *a, struct plan *p, const char *wh
 {
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_member_given(&w, what, text);
+    json_member_nonempty(&w, what, text);
     json_object_end(&w);
     add_request(a, p, "PUT", alert_url(a, what));
 }
@@ -206,7 +203,7 @@ static void plan_note(struct notify_attempt *a, struct plan *p, str message, str
 {
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_member(&w, "note", arena_printf(a->mem, "%.*s\n%.*s", STR(message), STR(description)));
+    json_member_str(&w, "note", arena_printf(a->mem, "%.*s\n%.*s", STR(message), STR(description)));
     json_object_end(&w);
     add_request(a, p, "POST", alert_url(a, "notes"));
 }

@@ -55,9 +55,9 @@ static str render_images(struct notify_attempt *a)
             continue;
         kept++;
         json_object_begin(&w);
-        json_put_member(&w, "src", src);
-        json_put_member(&w, "alt", alt);
-        json_put_member(&w, "href", href);
+        json_member_str(&w, "src", src);
+        json_member_str(&w, "alt", alt);
+        json_member_str(&w, "href", href);
         json_object_end(&w);
     }
     json_array_end(&w);
@@ -79,8 +79,8 @@ static str render_links(struct notify_attempt *a)
             continue;
         kept++;
         json_object_begin(&w);
-        json_put_member(&w, "href", href);
-        json_put_member(&w, "text", text);
+        json_member_str(&w, "href", href);
+        json_member_str(&w, "text", text);
         json_object_end(&w);
     }
     json_array_end(&w);
@@ -93,8 +93,7 @@ static void put_raw_given(struct json_writer *w, const char *key, str value)
 {
     if (value.n == 0)
         return;
-    json_put_key(w, str_c(key));
-    json_put_raw(w, value);
+    json_member_raw(w, key, value);
 }
 
 static const char *event_type(const struct notify_attempt *a)
@@ -108,15 +107,15 @@ static void put_v1(struct notify_attempt *a, const struct event *e)
 {
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_member(&w, "service_key", e->key);
-    json_put_member(&w, "incident_key", attempt_group_hash(a));
-    json_put_member(&w, "event_type", str_c(event_type(a)));
-    json_put_member_given(&w, "description", e->description);
-    json_put_member(&w, "event_action", S("")); // the two belong to v2, and are sent all the same
+    json_member_str(&w, "service_key", e->key);
+    json_member_str(&w, "incident_key", attempt_group_hash(a));
+    json_member_str(&w, "event_type", str_c(event_type(a)));
+    json_member_nonempty(&w, "description", e->description);
+    json_member_str(&w, "event_action", S("")); // the two belong to v2, and are sent all the same
     json_put_key(&w, S("payload"));
     json_put_null(&w);
-    json_put_member_given(&w, "client", e->client);
-    json_put_member_given(&w, "client_url", e->client_url);
+    json_member_nonempty(&w, "client", e->client);
+    json_member_nonempty(&w, "client_url", e->client_url);
     put_raw_given(&w, "details", e->details);
     json_object_end(&w);
 }
@@ -125,21 +124,20 @@ static void put_v2(struct notify_attempt *a, const struct event *e)
 {
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_member(&w, "routing_key", e->key);
-    json_put_member(&w, "dedup_key", attempt_group_hash(a));
-    json_put_member(&w, "event_action", str_c(event_type(a)));
-    json_put_key(&w, S("payload"));
-    json_object_begin(&w);
-    json_put_member(&w, "summary", e->description);
-    json_put_member(&w, "source", e->source);
-    json_put_member(&w, "severity", e->severity);
-    json_put_member_given(&w, "class", e->class);
-    json_put_member_given(&w, "component", e->component);
-    json_put_member_given(&w, "group", e->group);
+    json_member_str(&w, "routing_key", e->key);
+    json_member_str(&w, "dedup_key", attempt_group_hash(a));
+    json_member_str(&w, "event_action", str_c(event_type(a)));
+    json_member_object(&w, "payload");
+    json_member_str(&w, "summary", e->description);
+    json_member_str(&w, "source", e->source);
+    json_member_str(&w, "severity", e->severity);
+    json_member_nonempty(&w, "class", e->class);
+    json_member_nonempty(&w, "component", e->component);
+    json_member_nonempty(&w, "group", e->group);
     put_raw_given(&w, "custom_details", e->details);
     json_object_end(&w);
-    json_put_member_given(&w, "client", e->client);
-    json_put_member_given(&w, "client_url", e->client_url);
+    json_member_nonempty(&w, "client", e->client);
+    json_member_nonempty(&w, "client_url", e->client_url);
     put_raw_given(&w, "images", e->images);
     put_raw_given(&w, "links", e->links);
     json_object_end(&w);

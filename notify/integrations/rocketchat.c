@@ -6,23 +6,16 @@
 
 #define TITLE_RUNES_MAX 1024
 
-static void put_flag(struct json_writer *w, const char *name, bool value)
-{
-    json_put_key(w, str_c(name));
-    json_put_bool(w, value);
-}
-
 static void put_fields(struct notify_attempt *a, struct json_writer *w)
 {
     const struct rocketchat_conf *conf = a->integration->conf;
     if (conf->fields.count == 0)
         return;
-    json_put_key(w, S("fields"));
-    json_array_begin(w);
+    json_member_array(w, "fields");
     for (size_t i = 0; i < conf->fields.count; i++) {
         const struct chat_field *f = YAML_LIST_AT(&conf->fields, struct chat_field, i);
         json_object_begin(w);
-        put_flag(w, "short", f->is_short.is_set ? f->is_short.value : conf->short_fields);
+        json_member_bool(w, "short", f->is_short.is_set ? f->is_short.value : conf->short_fields);
         chat_put_text(a, w, "title", f->title);
         chat_put_text(a, w, "value", f->value);
         json_object_end(w);
@@ -36,18 +29,17 @@ static void put_actions(struct notify_attempt *a, struct json_writer *w)
     const struct rocketchat_conf *conf = a->integration->conf;
     if (conf->actions.count == 0)
         return;
-    json_put_key(w, S("actions"));
-    json_array_begin(w);
+    json_member_array(w, "actions");
     for (size_t i = 0; i < conf->actions.count; i++) {
         const struct rocketchat_action *action =
             YAML_LIST_AT(&conf->actions, struct rocketchat_action, i);
         json_object_begin(w);
-        json_put_member(w, "type", S("button"));
+        json_member_str(w, "type", S("button"));
         chat_put_text(a, w, "text", action->text);
         chat_put_text(a, w, "url", action->url);
-        put_flag(w, "is_webview", false);
+        json_member_bool(w, "is_webview", false);
         chat_put_text(a, w, "msg", action->msg);
-        put_flag(w, "msg_in_chat_window", false);
+        json_member_bool(w, "msg_in_chat_window", false);
         json_object_end(w);
     }
     json_array_end(w);
@@ -59,9 +51,9 @@ static void put_attachment(struct notify_attempt *a, struct json_writer *w, bool
     str title = text_heading(&a->texts, "title", conf->title);
     str text = text_main(&a->texts, "text", conf->text);
     json_object_begin(w);
-    json_put_member_given(w, "title", attempt_truncate(a, title, TITLE_RUNES_MAX, "title"));
+    json_member_nonempty(w, "title", attempt_truncate(a, title, TITLE_RUNES_MAX, "title"));
     chat_put_text(a, w, "title_link", conf->title_link);
-    json_put_member_given(w, "text", text_or_plain(&a->texts, text, is_told || title.n));
+    json_member_nonempty(w, "text", text_or_plain(&a->texts, text, is_told || title.n));
     chat_put_text(a, w, "image_url", conf->image_url);
     chat_put_text(a, w, "thumb_url", conf->thumb_url);
     chat_put_text(a, w, "color", conf->color);
@@ -76,12 +68,11 @@ static void put_message(struct notify_attempt *a, str channel)
     str text = text_heading(&a->texts, "message_text", conf->message_text);
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_member_given(&w, "channel", channel);
-    json_put_member_given(&w, "text", text);
+    json_member_nonempty(&w, "channel", channel);
+    json_member_nonempty(&w, "text", text);
     chat_put_text(a, &w, "emoji", conf->emoji);
     chat_put_text(a, &w, "avatar", conf->icon_url);
-    json_put_key(&w, S("attachments"));
-    json_array_begin(&w);
+    json_member_array(&w, "attachments");
     put_attachment(a, &w, text.n > 0);
     json_array_end(&w);
     json_object_end(&w);

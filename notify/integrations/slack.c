@@ -26,8 +26,7 @@ static void put_confirmation(struct notify_attempt *a, struct json_writer *w,
 {
     if (!c)
         return;
-    json_put_key(w, S("confirm"));
-    json_object_begin(w);
+    json_member_object(w, "confirm");
     chat_put_text(a, w, "text", c->text);
     chat_put_text(a, w, "title", c->title);
     chat_put_text(a, w, "ok_text", c->ok_text);
@@ -54,8 +53,7 @@ static void put_actions(struct notify_attempt *a, struct json_writer *w,
 {
     if (actions->count == 0)
         return;
-    json_put_key(w, S("actions"));
-    json_array_begin(w);
+    json_member_array(w, "actions");
     for (size_t i = 0; i < actions->count; i++)
         put_action(a, w, YAML_LIST_AT(actions, struct slack_action, i));
     json_array_end(w);
@@ -67,8 +65,7 @@ static void put_markup(struct json_writer *w, const struct str_list *configured)
     static const str USUAL[] = {{"fallback", 8}, {"pretext", 7}, {"text", 4}};
     const str *names = configured->count ? configured->items : USUAL;
     size_t count = configured->count ? configured->count : ARRAY_LEN(USUAL);
-    json_put_key(w, S("mrkdwn_in"));
-    json_array_begin(w);
+    json_member_array(w, "mrkdwn_in");
     for (size_t i = 0; i < count; i++)
         json_put_str(w, names[i]);
     json_array_end(w);
@@ -82,17 +79,17 @@ static void put_attachment(struct notify_attempt *a, struct json_writer *w, bool
     str text = text_main(&a->texts, "text", conf->text);
     is_told = is_told || title.n || pretext.n || conf->fields.count;
     json_object_begin(w);
-    json_put_member_given(w, "title", attempt_truncate(a, title, TITLE_RUNES_MAX, "title"));
+    json_member_nonempty(w, "title", attempt_truncate(a, title, TITLE_RUNES_MAX, "title"));
     chat_put_text(a, w, "title_link", conf->title_link);
-    json_put_member_given(w, "pretext", pretext);
-    json_put_member(w, "text", text_or_plain(&a->texts, text, is_told));
-    json_put_member(w, "fallback", text_heading(&a->texts, "fallback", conf->fallback));
-    json_put_member(w, "callback_id", text_detail(&a->texts, "callback_id", conf->callback_id));
+    json_member_nonempty(w, "pretext", pretext);
+    json_member_str(w, "text", text_or_plain(&a->texts, text, is_told));
+    json_member_str(w, "fallback", text_heading(&a->texts, "fallback", conf->fallback));
+    json_member_str(w, "callback_id", text_detail(&a->texts, "callback_id", conf->callback_id));
     chat_put_fields(a, w, &conf->fields, &conf->short_fields);
     put_actions(a, w, &conf->actions);
     chat_put_text(a, w, "image_url", conf->image_url);
     chat_put_text(a, w, "thumb_url", conf->thumb_url);
-    json_put_member(w, "footer", text_detail(&a->texts, "footer", conf->footer));
+    json_member_str(w, "footer", text_detail(&a->texts, "footer", conf->footer));
     chat_put_text(a, w, "color", conf->color);
     put_markup(w, &conf->mrkdwn_in);
     json_object_end(w);
@@ -104,18 +101,16 @@ static void put_message(struct notify_attempt *a, const struct slack_message *m)
     str text = text_heading(&a->texts, "message_text", conf->message_text);
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_member_given(&w, "channel", m->channel);
-    json_put_member_given(&w, m->way == SLACK_REPLY ? "thread_ts" : "ts", m->timestamp);
+    json_member_nonempty(&w, "channel", m->channel);
+    json_member_nonempty(&w, m->way == SLACK_REPLY ? "thread_ts" : "ts", m->timestamp);
     chat_put_text(a, &w, "username", conf->username);
     chat_put_text(a, &w, "icon_emoji", conf->icon_emoji);
     chat_put_text(a, &w, "icon_url", conf->icon_url);
     if (conf->link_names) {
-        json_put_key(&w, S("link_names"));
-        json_put_bool(&w, true);
+        json_member_bool(&w, "link_names", true);
     }
-    json_put_member_given(&w, "text", text);
-    json_put_key(&w, S("attachments"));
-    json_array_begin(&w);
+    json_member_nonempty(&w, "text", text);
+    json_member_array(&w, "attachments");
     put_attachment(a, &w, text.n > 0);
     json_array_end(&w);
     json_object_end(&w);

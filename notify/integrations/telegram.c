@@ -64,15 +64,15 @@ static void put_body(struct notify_attempt *a, const struct telegram_message *m)
     const struct telegram_conf *conf = a->integration->conf;
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_member(&w, "chat_id", m->chat_id);
+    json_member_str(&w, "chat_id", m->chat_id);
     if (conf->disable_notifications)
-        json_put_member(&w, "disable_notification", S("true"));
-    json_put_member(&w, "disable_web_page_preview", S("true"));
+        json_member_str(&w, "disable_notification", S("true"));
+    json_member_str(&w, "disable_web_page_preview", S("true"));
     if (conf->message_thread_id != 0)
-        json_put_member(&w, "message_thread_id",
+        json_member_str(&w, "message_thread_id",
                         arena_printf(a->mem, "%" PRId64, conf->message_thread_id));
-    json_put_member_given(&w, "parse_mode", m->parse_mode);
-    json_put_member(&w, "text", m->text);
+    json_member_nonempty(&w, "parse_mode", m->parse_mode);
+    json_member_str(&w, "text", m->text);
     json_object_end(&w);
 }
 

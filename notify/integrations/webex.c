@@ -20,8 +20,8 @@ static void webex_begin(struct notify_attempt *a)
     const struct webex_conf *conf = a->integration->conf;
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_put_member(&w, "markdown", text_main_fit(&a->texts, "message", conf->message, &FIT));
-    json_put_member_given(&w, "roomId", attempt_render(a, conf->room_id));
+    json_member_str(&w, "markdown", text_main_fit(&a->texts, "message", conf->message, &FIT));
+    json_member_nonempty(&w, "roomId", attempt_render(a, conf->room_id));
     json_object_end(&w);
     if (attempt_failed(a))
         attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);

@@ -34,7 +34,7 @@ static void put_time(struct json_writer *w, const struct gotime *t)
 static void put_alert(struct json_writer *w, const struct tpldata_alert *a)
 {
     json_object_begin(w);
-    json_put_member(w, "status", a->status);
+    json_member_str(w, "status", a->status);
     json_put_next_key(w, "labels");
     put_kv(w, &a->labels);
     json_put_next_key(w, "annotations");
@@ -54,10 +54,9 @@ static void put_head(const struct tpldata *d, struct buf *out)
 {
     struct json_writer w = {.out = out, .escape = JSON_ESCAPE_HTML};
     json_object_begin(&w);
-    json_put_member(&w, "receiver", d->receiver);
-    json_put_member(&w, "status", d->status);
-    json_put_key(&w, S("alerts"));
-    json_array_begin(&w);
+    json_member_str(&w, "receiver", d->receiver);
+    json_member_str(&w, "status", d->status);
+    json_member_array(&w, "alerts");
 }
 
 static void put_alerts(const struct tpldata *d, bool is_first, struct buf *out)
@@ -72,7 +71,7 @@ static void put_tail(const struct tpldata *d, str version, str group_key, uint64
 {
     struct json_writer w = {.out = out, .escape = JSON_ESCAPE_HTML};
     json_array_end(&w);
-    json_put_member(&w, "notification_reason", d->notification_reason);
+    json_member_str(&w, "notification_reason", d->notification_reason);
     json_put_next_key(&w, "groupLabels");
     put_kv(&w, &d->group_labels);
     json_put_next_key(&w, "commonLabels");
@@ -81,11 +80,10 @@ static void put_tail(const struct tpldata *d, str version, str group_key, uint64
     put_kv(&w, &d->common_annotations);
     json_put_next_key(&w, "routeLabels");
     put_kv(&w, &d->route_labels);
-    json_put_member(&w, "externalURL", d->external_url);
-    json_put_member(&w, "version", version);
-    json_put_member(&w, "groupKey", group_key);
-    json_put_key(&w, S("truncatedAlerts"));
-    json_put_u64(&w, truncated);
+    json_member_str(&w, "externalURL", d->external_url);
+    json_member_str(&w, "version", version);
+    json_member_str(&w, "groupKey", group_key);
+    json_member_u64(&w, "truncatedAlerts", truncated);
     json_object_end(&w);
     buf_put_c(out, '\n');
 }

@@ -154,9 +154,8 @@ static void on_answer(struct notify_attempt *a, const struct http_response *resp
 
 static void put_content(struct json_writer *w, const char *name, str content)
 {
-    json_put_key(w, str_c(name));
-    json_object_begin(w);
-    json_put_member(w, "content", content);
+    json_member_object(w, name);
+    json_member_str(w, "content", content);
     json_object_end(w);
 }
 
@@ -176,12 +175,12 @@ static void put_body(struct notify_attempt *a)
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
     put_content(&w, "text", is_markdown ? S("") : message);
-    json_put_member_given(&w, "touser", attempt_render(a, conf->to_user));
-    json_put_member_given(&w, "toparty", attempt_render(a, conf->to_party));
-    json_put_member_given(&w, "totag", attempt_render(a, conf->to_tag));
-    json_put_member_given(&w, "agentid", attempt_render(a, conf->agent_id));
-    json_put_member(&w, "safe", S("0"));
-    json_put_member(&w, "msgtype", conf->message_type);
+    json_member_nonempty(&w, "touser", attempt_render(a, conf->to_user));
+    json_member_nonempty(&w, "toparty", attempt_render(a, conf->to_party));
+    json_member_nonempty(&w, "totag", attempt_render(a, conf->to_tag));
+    json_member_nonempty(&w, "agentid", attempt_render(a, conf->agent_id));
+    json_member_str(&w, "safe", S("0"));
+    json_member_str(&w, "msgtype", conf->message_type);
     put_content(&w, "markdown", is_markdown ? message : S(""));
     json_object_end(&w);
 }

@@ -87,14 +87,12 @@ void lint_findings_done(struct lint_findings *list)
 
 void lint_finding_put_json(struct json_writer *w, const struct lint_finding *finding)
 {
-    json_put_member(w, "check", lint_check_name(finding->check));
-    json_put_member(w, "severity", lint_severity_name(finding->severity));
-    json_put_member(w, "message", finding->message);
-    json_put_member_given(w, "advice", finding->advice);
-    json_put_member(w, "field", str_c(FIELD_NAMES[finding->span.field]));
-    json_put_member_given(w, "key", finding->span.key);
-    json_put_key(w, S("begin"));
-    json_put_u64(w, finding->span.begin);
-    json_put_key(w, S("end"));
-    json_put_u64(w, finding->span.end);
+    json_member_str(w, "check", lint_check_name(finding->check));
+    json_member_str(w, "severity", lint_severity_name(finding->severity));
+    json_member_str(w, "message", finding->message);
+    json_member_nonempty(w, "advice", finding->advice);
+    json_member_str(w, "field", str_c(FIELD_NAMES[finding->span.field]));
+    json_member_nonempty(w, "key", finding->span.key);
+    json_member_u64(w, "begin", finding->span.begin);
+    json_member_u64(w, "end", finding->span.end);
 }

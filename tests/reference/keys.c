@@ -134,7 +134,7 @@ static void put_default(struct walk *walk, const struct yaml_field *f, const cha
     only[0].is_omitted_when_empty = true;
     if (!f->sub)
         yaml_print(&text, &(struct yaml_struct){.fields = only}, owner);
-    json_put_member_given(&walk->w, "default", buf_str(&text));
+    json_member_nonempty(&walk->w, "default", buf_str(&text));
 }
 
 static void put_key(struct walk *walk, const struct yaml_field *f, const char *owner)
@@ -142,8 +142,8 @@ static void put_key(struct walk *walk, const struct yaml_field *f, const char *o
     struct json_writer *w = &walk->w;
     struct shape shape = shape_of(f, &walk->mem);
     json_object_begin(w);
-    json_put_member(w, "name", str_c(f->name));
-    json_put_member(w, "type", str_c(f->is_inline ? "inline" : shape.type));
+    json_member_str(w, "name", str_c(f->name));
+    json_member_str(w, "type", str_c(f->is_inline ? "inline" : shape.type));
     if (shape.table)
         put_index(walk, "table", shape.table);
     put_bool(w, "secret", f->type == YAML_T_SECRET || f->print == yaml_print_secret_url);

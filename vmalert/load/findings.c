@@ -31,7 +31,7 @@ static void put_id(struct json_writer *w, const char *key, uint64_t id)
 {
     char text[24];
     int n = snprintf(text, sizeof(text), "%llu", (unsigned long long)id);
-    json_put_member(w, key, str_from(text, (size_t)n));
+    json_member_str(w, key, str_from(text, (size_t)n));
 }
 
 void findings_put_json(struct json_writer *w, const struct lint_finding *finding)
@@ -39,8 +39,7 @@ void findings_put_json(struct json_writer *w, const struct lint_finding *finding
     json_object_begin(w);
     put_id(w, "group_id", finding->group->id);
     put_id(w, "rule_id", finding->rule->id);
-    json_put_key(w, S("line"));
-    json_put_u64(w, finding->rule->lines.first);
+    json_member_u64(w, "line", finding->rule->lines.first);
     lint_finding_put_json(w, finding);
     json_object_end(w);
 }

@@ -182,32 +182,26 @@ void lint_report_put_text(struct lint_report *r, bool has_colours, struct buf *o
 
 // ---- JSON --------------------------------------------------------------------------------------
 
-static void put_number(struct json_writer *w, const char *key, uint64_t number)
-{
-    json_put_key(w, str_c(key));
-    json_put_u64(w, number);
-}
-
 static void put_entry_json(struct json_writer *w, const struct lint_entry *e)
 {
     const struct lint_place *at = &e->place;
     json_object_begin(w);
-    json_put_member_given(w, "file", e->file);
+    json_member_nonempty(w, "file", e->file);
     if (at->line)
-        put_number(w, "line", at->line);
+        json_member_u64(w, "line", at->line);
     if (at->column) {
-        put_number(w, "column", at->column);
-        put_number(w, "endColumn",
-                   at->column + utf8_count(str_slice(at->text, at->begin, at->end)));
+        json_member_u64(w, "column", at->column);
+        json_member_u64(w, "endColumn",
+                        at->column + utf8_count(str_slice(at->text, at->begin, at->end)));
     }
     if (e->finding) {
-        json_put_member(w, "group", e->finding->group->name);
-        json_put_member(w, "rule", e->finding->rule->name);
+        json_member_str(w, "group", e->finding->group->name);
+        json_member_str(w, "rule", e->finding->rule->name);
         lint_finding_put_json(w, e->finding);
     } else {
-        json_put_member(w, "check", e->check);
-        json_put_member(w, "severity", lint_severity_name(LINT_ERROR));
-        json_put_member(w, "message", e->message);
+        json_member_str(w, "check", e->check);
+        json_member_str(w, "severity", lint_severity_name(LINT_ERROR));
+        json_member_str(w, "message", e->message);
     }
     json_object_end(w);
 }
@@ -218,12 +212,11 @@ void lint_report_put_json(struct lint_report *r, struct buf *out)
     struct json_writer w = {.out = &json};
     sort_entries(r);
     json_object_begin(&w);
-    put_number(&w, "files", r->file_count);
-    put_number(&w, "rules", r->rule_count);
-    put_number(&w, "errors", r->by_severity[LINT_ERROR]);
-    put_number(&w, "warnings", r->by_severity[LINT_WARNING]);
-    json_put_key(&w, S("findings"));
-    json_array_begin(&w);
+    json_member_u64(&w, "files", r->file_count);
+    json_member_u64(&w, "rules", r->rule_count);
+    json_member_u64(&w, "errors", r->by_severity[LINT_ERROR]);
+    json_member_u64(&w, "warnings", r->by_severity[LINT_WARNING]);
+    json_member_array(&w, "findings");
     for (size_t i = 0; i < r->count; i++)
         put_entry_json(&w, &r->entries[i]);
     json_array_end(&w);

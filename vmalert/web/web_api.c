@@ -80,8 +80,7 @@ static void count_state(struct state_counts *c, str state)
 
 static void put_states(struct json_writer *w, struct state_counts *c)
 {
-    json_put_key(w, S("states"));
-    json_object_begin(w);
+    json_member_object(w, "states");
     for (size_t done = 0; done < c->count; done++) { // few: sorted by repeated search
         size_t least = done;
         for (size_t i = done + 1; i < c->count; i++) {
@@ -111,9 +110,8 @@ static void put_group(struct api *a, const struct group *g, bool is_listed)
     const struct web_filter *f = &a->filter;
     struct state_counts states = {0};
     json_object_begin(&a->w);
-    json_put_member(&a->w, "name", g->conf->name);
-    json_put_key(&a->w, S("rules"));
-    json_array_begin(&a->w);
+    json_member_str(&a->w, "name", g->conf->name);
+    json_member_array(&a->w, "rules");
     for (size_t i = 0; i < g->rule_count; i++) {
         if (is_listed && !web_filter_takes_rule(f, g, &g->rules[i]))
             continue;
@@ -341,17 +339,16 @@ void web_api_alert(struct vmalert *v, struct http_exchange *x)
 static void put_notifier(struct api *a, const struct notifier *n)
 {
     json_object_begin(&a->w);
-    json_put_member(&a->w, "address", n->shown);
-    json_put_key(&a->w, S("labels"));
-    json_object_begin(&a->w);
+    json_member_str(&a->w, "address", n->shown);
+    json_member_object(&a->w, "labels");
     for (size_t i = 0; i < n->opt.label_count; i++) {
         json_put_key(&a->w, n->opt.labels[i].name);
         json_put_str(&a->w, n->opt.labels[i].value);
     }
     json_object_end(&a->w);
-    json_put_member(&a->w, "lastError", str_c(n->last_error));
+    json_member_str(&a->w, "lastError", str_c(n->last_error));
     if (env_mono(a->v->env) < n->shedding.shown_until)
-        json_put_member(&a->w, "lastRejection", str_c(n->shedding.cause));
+        json_member_str(&a->w, "lastRejection", str_c(n->shedding.cause));
     json_object_end(&a->w);
 }
 
@@ -364,9 +361,8 @@ static void put_notifiers(struct api *a, const struct vmalert *v, enum sd_kind_i
             continue;
         if (is_first) {
             json_object_begin(&a->w);
-            json_put_member(&a->w, "kind", str_c(SD_KIND_TABLE[kind]->name));
-            json_put_key(&a->w, S("targets"));
-            json_array_begin(&a->w);
+            json_member_str(&a->w, "kind", str_c(SD_KIND_TABLE[kind]->name));
+            json_member_array(&a->w, "targets");
         }
         is_first = false;
         put_notifier(a, n);
@@ -382,11 +378,9 @@ void web_api_notifiers(struct vmalert *v, struct http_exchange *x)
     struct api a;
     api_begin(&a, v, x);
     json_object_begin(&a.w);
-    json_put_member(&a.w, "status", S("success"));
-    json_put_key(&a.w, S("data"));
-    json_object_begin(&a.w);
-    json_put_key(&a.w, S("notifiers"));
-    json_array_begin(&a.w);
+    json_member_str(&a.w, "status", S("success"));
+    json_member_object(&a.w, "data");
+    json_member_array(&a.w, "notifiers");
     for (size_t i = 0; v->notifiers && i < SD_KIND_COUNT; i++)
         put_notifiers(&a, v, (enum sd_kind_id)i);
     json_array_end(&a.w);

@@ -78,30 +78,27 @@ static size_t series_labels(const struct subject *s, struct label ret[ONLY_LABEL
 
 static void put_seconds(struct json_writer *w, const char *key, dur_ns d)
 {
-    json_put_key(w, str_c(key));
-    json_put_f64(w, dur_to_seconds(d));
+    json_member_f64(w, key, dur_to_seconds(d));
 }
 
 static void put_head(struct graph *g, const struct subject *s)
 {
     struct json_writer *w = &g->w;
     json_object_begin(w);
-    json_put_member(w, "rule_id", arena_printf(g->x->mem, "%llu", (unsigned long long)s->rule->id));
-    json_put_member(w, "name", s->rule->name);
-    json_put_member(w, "type", s->rule->is_recording ? S("recording") : S("alerting"));
-    json_put_member(w, "plotted", g->queries.plotted);
+    json_member_str(w, "rule_id", arena_printf(g->x->mem, "%llu", (unsigned long long)s->rule->id));
+    json_member_str(w, "name", s->rule->name);
+    json_member_str(w, "type", s->rule->is_recording ? S("recording") : S("alerting"));
+    json_member_str(w, "plotted", g->queries.plotted);
     put_seconds(w, "for", s->rule->for_ns);
     put_seconds(w, "keep_firing_for", s->rule->keep_firing_for_ns);
     put_seconds(w, "start", g->request.start);
     put_seconds(w, "end", g->request.end);
     put_seconds(w, "step", g->request.step);
-    json_put_key(w, S("thresholds"));
-    json_array_begin(w);
+    json_member_array(w, "thresholds");
     for (size_t i = 0; i < g->queries.threshold_count; i++) {
         json_object_begin(w);
-        json_put_member(w, "op", mql_op_text(g->queries.thresholds[i].op));
-        json_put_key(w, S("value"));
-        json_put_f64(w, g->queries.thresholds[i].value);
+        json_member_str(w, "op", mql_op_text(g->queries.thresholds[i].op));
+        json_member_f64(w, "value", g->queries.thresholds[i].value);
         json_object_end(w);
     }
     json_array_end(w);
@@ -110,15 +107,13 @@ static void put_head(struct graph *g, const struct subject *s)
 static void put_series(struct json_writer *w, const struct series *s)
 {
     json_object_begin(w);
-    json_put_key(w, S("labels"));
-    json_object_begin(w);
+    json_member_object(w, "labels");
     for (size_t i = 0; i < s->label_count; i++) {
         json_put_key(w, s->labels[i].name);
         json_put_str(w, s->labels[i].value);
     }
     json_object_end(w);
-    json_put_key(w, S("points"));
-    json_array_begin(w);
+    json_member_array(w, "points");
     for (size_t i = 0; i < MIN(s->sample_count, (size_t)2 * WEB_GRAPH_STEPS_MAX); i++) {
         json_array_begin(w);
         json_put_i64(w, s->samples[i].ts_ms / 1000);
@@ -143,17 +138,13 @@ static void put_result(struct json_writer *w, const char *key, const struct quer
     for (size_t i = 0; i < result->count; i++)
         order[i] = result->series[i];
     qsort(order, result->count, sizeof(*order), compare_lengths);
-    json_put_key(w, str_c(key));
-    json_object_begin(w);
-    json_put_key(w, S("series"));
-    json_array_begin(w);
+    json_member_object(w, key);
+    json_member_array(w, "series");
     for (size_t i = 0; i < MIN(result->count, (size_t)GRAPH_SERIES_MAX); i++)
         put_series(w, &order[i]);
     json_array_end(w);
-    json_put_key(w, S("limited"));
-    json_put_bool(w, result->count + result->skipped_count >= GRAPH_SERIES_MAX);
-    json_put_key(w, S("partial"));
-    json_put_bool(w, result->is_partial);
+    json_member_bool(w, "limited", result->count + result->skipped_count >= GRAPH_SERIES_MAX);
+    json_member_bool(w, "partial", result->is_partial);
     json_object_end(w);
 }
 

@@ -13,8 +13,7 @@ void api_put_id(struct json_writer *w, const char *key, uint64_t id)
 {
     char text[24];
     int n = snprintf(text, sizeof(text), "%llu", (unsigned long long)id);
-    json_put_key(w, str_c(key));
-    json_put_str(w, str_from(text, (size_t)n));
+    json_member_str(w, key, str_from(text, (size_t)n));
 }
 
 static void put_time(struct api *a, const char *key, time_ns t)
@@ -22,33 +21,19 @@ static void put_time(struct api *a, const char *key, time_ns t)
     char text[64];
     struct buf b = {.p = text, .cap = sizeof(text), .max = sizeof(text)};
     buf_put_time(&b, t, t == TIME_UNSET ? 0 : env_utc_offset_s(a->v->env, t), FRACTION_SHORTEST);
-    json_put_member(&a->w, key, buf_str(&b));
+    json_member_str(&a->w, key, buf_str(&b));
 }
 
 static void put_seconds(struct json_writer *w, const char *key, dur_ns d)
 {
-    json_put_key(w, str_c(key));
-    json_put_f64(w, dur_to_seconds(d));
-}
-
-static void put_bool(struct json_writer *w, const char *key, bool b)
-{
-    json_put_key(w, str_c(key));
-    json_put_bool(w, b);
-}
-
-static void put_int(struct json_writer *w, const char *key, int64_t i)
-{
-    json_put_key(w, str_c(key));
-    json_put_i64(w, i);
+    json_member_f64(w, key, dur_to_seconds(d));
 }
 
 static void put_map(struct json_writer *w, const char *key, const struct yaml_str_map *m)
 {
     if (m->count == 0)
         return;
-    json_put_key(w, str_c(key));
-    json_object_begin(w);
+    json_member_object(w, key);
     for (size_t i = 0; i < m->count; i++) {
         json_put_key(w, m->items[i].key);
         json_put_str(w, m->items[i].value);
@@ -60,8 +45,7 @@ static void put_headers(struct api *a, const char *key, const struct http_header
 {
     if (count == 0)
         return;
-    json_put_key(&a->w, str_c(key));
-    json_array_begin(&a->w);
+    json_member_array(&a->w, key);
     for (size_t i = 0; i < count; i++) {
         str value = is_secret_name(h[i].name) ? S(SECRETS_MASK) : h[i].value;
         json_put_str(&a->w, arena_printf(a->x->mem, "%.*s: %.*s", STR(h[i].name), STR(value)));
@@ -84,7 +68,7 @@ static void put_value(struct api *a, double value)
             break;
     }
     buf_put_f64(&b, isfinite(value) ? strtod(text, NULL) : value, 'f', -1);
-    json_put_member(&a->w, "value", buf_str(&b));
+    json_member_str(&a->w, "value", buf_str(&b));
     buf_done(&b);
 }
 
@@ -94,20 +78,18 @@ void api_put_alert(struct api *a, const struct group *g, const struct alerting_r
     struct json_writer *w = &a->w;
     struct buf source = {0};
     json_object_begin(w);
-    json_put_member(w, "state", rule_alert_state_str(alert->state));
-    json_put_member(w, "name", r->rule.conf->name);
+    json_member_str(w, "state", rule_alert_state_str(alert->state));
+    json_member_str(w, "name", r->rule.conf->name);
     put_value(a, alert->value);
     if (alert->labels->count) {
-        json_put_key(w, S("labels"));
-        json_object_begin(w);
+        json_member_object(w, "labels");
         for (size_t i = 0; i < alert->labels->count; i++) {
             json_put_key(w, labels_name_at(alert->labels, i));
             json_put_str(w, labels_value_at(alert->labels, i));
         }
         json_object_end(w);
     }
-    json_put_key(w, S("annotations"));
-    json_object_begin(w);
+    json_member_object(w, "annotations");
     for (size_t i = 0; i < alert->annotation_count; i++) {
         json_put_key(w, alert->annotations[i].name);
         json_put_str(w, alert->annotations[i].value);
@@ -117,11 +99,11 @@ void api_put_alert(struct api *a, const struct group *g, const struct alerting_r
     api_put_id(w, "id", alert->id);
     api_put_id(w, "rule_id", r->rule.conf->id);
     api_put_id(w, "group_id", g->conf->id);
-    json_put_member(w, "expression", r->rule.conf->expr);
+    json_member_str(w, "expression", r->rule.conf->expr);
     vmalert_alert_link(a->v, g, r, alert, &source);
-    json_put_member(w, "source", buf_str(&source));
-    put_bool(w, "restored", alert->is_restored);
-    put_bool(w, "stabilizing", alert->keep_firing_since != TIME_UNSET);
+    json_member_str(w, "source", buf_str(&source));
+    json_member_bool(w, "restored", alert->is_restored);
+    json_member_bool(w, "stabilizing", alert->keep_firing_since != TIME_UNSET);
     json_object_end(w);
     buf_done(&source);
 }
@@ -136,8 +118,7 @@ static void put_alerts_of(struct api *a, const struct group *g, const struct ale
     if (left == 0)
         return;
     struct quota quota = {.budget = a->v->env->budget};
-    json_put_key(&a->w, S("alerts"));
-    json_array_begin(&a->w);
+    json_member_array(&a->w, "alerts");
     map_each (const struct rule_alert, alert, &r->alerts) {
         if (alert->state == ALERT_INACTIVE || quota.is_exceeded)
             continue;
@@ -149,7 +130,7 @@ static void put_alerts_of(struct api *a, const struct group *g, const struct ale
     }
     json_array_end(&a->w);
     if (left)
-        put_int(&a->w, "alertsOmitted", (int64_t)left);
+        json_member_i64(&a->w, "alertsOmitted", (int64_t)left);
 }
 
 static void put_curl(struct api *a, const struct datasource *from, const struct rule *r,
@@ -159,7 +140,7 @@ static void put_curl(struct api *a, const struct datasource *from, const struct 
     struct query_request request = rule_request(r, r->conf->expr, u->at);
     if (u->has_answer && from->put_curl)
         from->put_curl(from->owner, &request, &line);
-    json_put_member(&a->w, "curl", buf_str(&line));
+    json_member_str(&a->w, "curl", buf_str(&line));
 }
 
 static void put_updates(struct api *a, const struct group *g, const struct rule *r)
@@ -167,19 +148,18 @@ static void put_updates(struct api *a, const struct group *g, const struct rule 
     const struct rule_update *u = rule_history_at(&r->history, 0);
     if (!u)
         return;
-    json_put_key(&a->w, S("updates"));
-    json_array_begin(&a->w);
+    json_member_array(&a->w, "updates");
     for (size_t i = 0; (u = rule_history_at(&r->history, i)) != NULL; i++) {
         json_object_begin(&a->w);
         put_time(a, "time", u->time);
         put_time(a, "at", u->at);
-        put_int(&a->w, "duration", u->duration);
+        json_member_i64(&a->w, "duration", u->duration);
         json_put_key(&a->w, S("error"));
         if (u->error)
             json_put_str(&a->w, str_c(u->error));
         else
             json_put_null(&a->w);
-        put_int(&a->w, "samples", u->samples);
+        json_member_i64(&a->w, "samples", u->samples);
         json_put_key(&a->w, S("series_fetched"));
         if (u->series_fetched >= 0)
             json_put_i64(&a->w, u->series_fetched);
@@ -227,8 +207,7 @@ static void put_notes(struct json_writer *w, const char *key, const str *notes, 
 {
     if (count == 0)
         return;
-    json_put_key(w, str_c(key));
-    json_array_begin(w);
+    json_member_array(w, key);
     for (size_t i = 0; i < count; i++)
         json_put_str(w, notes[i]);
     json_array_end(w);
@@ -242,25 +221,25 @@ void api_put_rule(struct api *a, const struct group *g, const struct any_rule *a
     const struct rule_update *last = rule_history_at(&r->history, 0);
     str trouble = rule_trouble(a, g, any);
     json_object_begin(w);
-    json_put_member(w, "state", state);
-    json_put_member(w, "name", r->conf->name);
-    json_put_member(w, "query", r->conf->expr);
+    json_member_str(w, "state", state);
+    json_member_str(w, "name", r->conf->name);
+    json_member_str(w, "query", r->conf->expr);
     put_seconds(w, "duration", any->alerting ? r->conf->for_ns : 0);
     put_seconds(w, "keep_firing_for", any->alerting ? r->conf->keep_firing_for_ns : 0);
     put_map(w, "labels", &r->labels);
     if (any->alerting)
         put_map(w, "annotations", &r->conf->annotations);
-    json_put_member(w, "lastError", trouble);
+    json_member_str(w, "lastError", trouble);
     put_seconds(w, "evaluationTime", last ? last->duration : 0);
     put_time(a, "lastEvaluation", last ? last->time : TIME_UNSET);
     if (any->alerting && with_alerts)
         put_alerts_of(a, g, any->alerting);
-    json_put_member(w, "health", trouble.n ? S("err") : S("ok"));
-    json_put_member(w, "type", any->alerting ? S("alerting") : S("recording"));
-    json_put_member(w, "datasourceType", rule_type_str(g->conf->type));
-    put_int(w, "lastSamples", r->last_samples);
+    json_member_str(w, "health", trouble.n ? S("err") : S("ok"));
+    json_member_str(w, "type", any->alerting ? S("alerting") : S("recording"));
+    json_member_str(w, "datasourceType", rule_type_str(g->conf->type));
+    json_member_i64(w, "lastSamples", r->last_samples);
     if (r->last_series_fetched >= 0)
-        put_int(w, "lastSeriesFetched", r->last_series_fetched);
+        json_member_i64(w, "lastSeriesFetched", r->last_series_fetched);
     if (r->partial_since != TIME_UNSET)
         put_time(a, "partialSince", r->partial_since);
     if (r->notes) {
@@ -270,10 +249,10 @@ void api_put_rule(struct api *a, const struct group *g, const struct any_rule *a
     }
     api_put_id(w, "id", r->conf->id);
     api_put_id(w, "group_id", g->conf->id);
-    json_put_member(w, "group_name", g->conf->name);
-    json_put_member(w, "file", g->file);
-    put_bool(w, "debug", any->alerting && r->conf->debug);
-    put_int(w, "max_updates_entries", (int64_t)r->history.cap);
+    json_member_str(w, "group_name", g->conf->name);
+    json_member_str(w, "file", g->file);
+    json_member_bool(w, "debug", any->alerting && r->conf->debug);
+    json_member_i64(w, "max_updates_entries", (int64_t)r->history.cap);
     if (with_updates)
         put_updates(a, g, r);
     json_object_end(w);
@@ -286,14 +265,13 @@ void api_put_group_head(struct api *a, const struct group *g)
     struct json_writer *w = &a->w;
     put_seconds(w, "interval", g->conf->interval);
     put_time(a, "lastEvaluation", g->stats.last_evaluation);
-    json_put_member(w, "type", rule_type_str(g->conf->type));
+    json_member_str(w, "type", rule_type_str(g->conf->type));
     api_put_id(w, "id", g->conf->id);
-    json_put_member(w, "file", g->file);
-    json_put_member_given(w, "tenant", g->conf->tenant);
-    put_int(w, "concurrency", g->conf->concurrency);
+    json_member_str(w, "file", g->file);
+    json_member_nonempty(w, "tenant", g->conf->tenant);
+    json_member_i64(w, "concurrency", g->conf->concurrency);
     if (g->conf->params.count) {
-        json_put_key(w, S("params"));
-        json_array_begin(w);
+        json_member_array(w, "params");
         for (size_t i = 0; i < g->conf->params.count; i++) {
             const struct url_param *p = &g->conf->params.items[i];
             str value = is_secret_name(p->name) ? S("secret") : p->value;

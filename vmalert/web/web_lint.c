@@ -26,19 +26,16 @@ static bool read_wanted(const struct http_exchange *x, struct wanted *ret)
 static void begin_response(struct json_writer *w)
 {
     json_object_begin(w);
-    json_put_member(w, "status", S("success"));
-    json_put_key(w, S("data"));
-    json_object_begin(w);
-    json_put_key(w, S("findings"));
-    json_array_begin(w);
+    json_member_str(w, "status", S("success"));
+    json_member_object(w, "data");
+    json_member_array(w, "findings");
 }
 
 static void end_response(struct vmalert *v, struct http_exchange *x, struct json_writer *w,
                          size_t omitted_count)
 {
     json_array_end(w);
-    json_put_key(w, S("omitted"));
-    json_put_u64(w, omitted_count);
+    json_member_u64(w, "omitted", omitted_count);
     json_object_end(w);
     json_object_end(w);
     web_respond_json(v, x, buf_str(w->out));

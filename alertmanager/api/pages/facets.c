@@ -66,11 +66,11 @@ static void put_values(struct json_writer *w, const struct facet *facet)
         top[at] = value;
         count += count < FACET_VALUES_SHOWN_MAX;
     }
-    pages_put_list_begin(w, "values");
+    json_member_array(w, "values");
     for (size_t i = 0; i < count; i++) {
         json_object_begin(w);
-        json_put_member(w, "value", top[i]->text);
-        pages_put_count(w, "count", top[i]->count);
+        json_member_str(w, "value", top[i]->text);
+        json_member_u64(w, "count", top[i]->count);
         json_object_end(w);
     }
     json_array_end(w);
@@ -81,9 +81,9 @@ void json_put_facets(struct json_writer *w, const struct facets *f)
     json_array_begin(w);
     map_each (const struct facet, facet, &f->names) {
         json_object_begin(w);
-        json_put_member(w, "name", facet->name.text);
-        pages_put_count(w, "count", facet->name.count);
-        pages_put_count(w, "kinds", facet->values.count);
+        json_member_str(w, "name", facet->name.text);
+        json_member_u64(w, "count", facet->name.count);
+        json_member_u64(w, "kinds", facet->values.count);
         put_values(w, facet);
         json_object_end(w);
     }

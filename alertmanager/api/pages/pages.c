@@ -59,7 +59,7 @@ struct json_writer pages_answer_begin(struct web_request *r)
     *w.out = (struct buf){.mem = r->x->mem, .max = PAGES_ANSWER_BYTES_MAX};
     json_object_begin(&w);
     pages_put_time(&w, "now", env_now(r->am->env));
-    json_put_member(&w, "user", web_user(r));
+    json_member_str(&w, "user", web_user(r));
     return w;
 }
 
@@ -73,24 +73,16 @@ void pages_answer_end(struct web_request *r, struct json_writer *w)
         api_reply_json(r, 200, buf_str(w->out));
 }
 
-void pages_put_count(struct json_writer *w, const char *key, uint64_t count)
-{
-    json_put_key(w, str_c(key));
-    json_put_u64(w, count);
-}
-
 void pages_put_flag(struct json_writer *w, const char *key, bool is_so)
 {
     if (!is_so)
         return;
-    json_put_key(w, str_c(key));
-    json_put_bool(w, true);
+    json_member_bool(w, key, true);
 }
 
 void pages_put_time(struct json_writer *w, const char *key, time_ns t)
 {
-    json_put_key(w, str_c(key));
-    json_put_i64(w, t / DUR_MS(1));
+    json_member_i64(w, key, t / DUR_MS(1));
 }
 
 void pages_put_hash(struct json_writer *w, const char *key, uint64_t hash)
@@ -98,20 +90,14 @@ void pages_put_hash(struct json_writer *w, const char *key, uint64_t hash)
     char room[16];
     struct buf digits = {.p = room, .cap = sizeof(room), .max = sizeof(room)};
     buf_put_hex64(&digits, hash);
-    json_put_member(w, key, buf_str(&digits));
+    json_member_str(w, key, buf_str(&digits));
 }
 
 void pages_put_integration(struct json_writer *w, str kind, uint32_t idx)
 {
     defer(buf_done) struct buf name = {0};
     buf_printf(&name, "%.*s[%u]", STR(kind), idx);
-    json_put_member(w, "integration", buf_str(&name));
-}
-
-void pages_put_list_begin(struct json_writer *w, const char *key)
-{
-    json_put_key(w, str_c(key));
-    json_array_begin(w);
+    json_member_str(w, "integration", buf_str(&name));
 }
 
 // ---- what suppresses an alert ------------------------------------------------------------------
@@ -126,8 +112,8 @@ static void put_intervals(struct json_writer *w, const struct route *route, stru
         if (i > 0 && str_eq(names.items[i], names.items[i - 1]))
             continue;
         json_object_begin(w);
-        json_put_member(w, "kind", i < outside ? S("outside") : S("during"));
-        json_put_member(w, "name", names.items[i]);
+        json_member_str(w, "kind", i < outside ? S("outside") : S("during"));
+        json_member_str(w, "name", names.items[i]);
         json_object_end(w);
     }
 }
@@ -139,11 +125,11 @@ static void put_silences(struct json_writer *w, struct am *am, struct labels *la
     for (size_t i = 0; i < ids.count && i < SILENCES_SHOWN_MAX; i++) {
         const struct silence *s = silences_find(am->silences, ids.items[i]);
         json_object_begin(w);
-        json_put_member(w, "kind", S("silence"));
-        json_put_member(w, "id", s->id);
-        json_put_member(w, "createdBy", s->created_by);
-        json_put_member_given(w, "user", s->user);
-        json_put_member(w, "comment", s->comment);
+        json_member_str(w, "kind", S("silence"));
+        json_member_str(w, "id", s->id);
+        json_member_str(w, "createdBy", s->created_by);
+        json_member_nonempty(w, "user", s->user);
+        json_member_str(w, "comment", s->comment);
         pages_put_time(w, "until", s->ends_at);
         json_object_end(w);
     }
@@ -153,11 +139,11 @@ void pages_put_suppressions(struct json_writer *w, struct am *am, struct labels 
                             const struct route *route)
 {
     struct inhibit_hit hit;
-    pages_put_list_begin(w, "suppressions");
+    json_member_array(w, "suppressions");
     put_silences(w, am, labels);
     if (inhibitor_mutes(am->runtime->inhibitor, labels, env_now(am->env), &hit)) {
         json_object_begin(w);
-        json_put_member(w, "kind", S("inhibition"));
+        json_member_str(w, "kind", S("inhibition"));
         json_put_key(w, S("labels"));
         json_put_labels(w, hit.source->labels);
         json_object_end(w);

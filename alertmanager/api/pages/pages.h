@@ -58,11 +58,9 @@ struct json_writer pages_answer_begin(struct web_request *r);
 void pages_answer_end(struct web_request *r, struct json_writer *w);
 
 // Members of an object.
-void pages_put_count(struct json_writer *w, const char *key, uint64_t count);
 void pages_put_flag(struct json_writer *w, const char *key, bool is_so); // only if it is so
 void pages_put_time(struct json_writer *w, const char *key, time_ns t);  // or a duration: in ms
 void pages_put_hash(struct json_writer *w, const char *key, uint64_t hash);
-void pages_put_list_begin(struct json_writer *w, const char *key);
 // "suppressions": the silences, the inhibiting alert and the time intervals that suppress these
 // labels on that route.
 void pages_put_suppressions(struct json_writer *w, struct am *am, struct labels *labels,

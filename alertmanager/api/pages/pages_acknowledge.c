@@ -44,9 +44,9 @@ static void respond(struct card_call *c, const struct err *err)
         return;
     }
     struct json_writer w = pages_answer_begin(r);
-    json_put_member(&w, "id", c->request.id);
-    pages_put_count(&w, "acknowledged", c->acknowledged_count);
-    json_put_member_given(&w, "error", err_str(err));
+    json_member_str(&w, "id", c->request.id);
+    json_member_u64(&w, "acknowledged", c->acknowledged_count);
+    json_member_nonempty(&w, "error", err_str(err));
     pages_answer_end(r, &w);
 }
 

@@ -19,8 +19,7 @@ struct survey_request {
 static void put_pairs(struct json_writer *w, const char *key, const struct labels *l,
                       const struct labels *first, uint64_t shared, bool wants_shared)
 {
-    json_put_key(w, str_c(key));
-    json_object_begin(w);
+    json_member_object(w, key);
     for (size_t i = 0, k = 0; i < l->count; i++) {
         str name = labels_name_at(l, i);
         while (k < first->count && str_cmp(labels_name_at(first, k), name) < 0)
@@ -47,13 +46,13 @@ static void put_ack(struct json_writer *w, const struct ack *ack, size_t count)
 {
     json_object_begin(w);
     json_put_ack_members(w, ack);
-    pages_put_count(w, "count", count);
+    json_member_u64(w, "count", count);
     json_object_end(w);
 }
 
 static void put_acks(struct json_writer *w, struct am *am, const struct card *c)
 {
-    pages_put_list_begin(w, "acks");
+    json_member_array(w, "acks");
     for (size_t i = 0; i < c->ack_count; i++) {
         const struct ack *ack = acks_covering(am->acks, c->acks[i].alert, env_now(am->env));
         if (ack)
@@ -67,9 +66,9 @@ static void put_row(struct json_writer *w, struct am *am, const struct card *c,
 {
     json_object_begin(w);
     pages_put_hash(w, "id", row->alert->labels->fingerprint);
-    json_put_member(w, "severity", severity_str(row->severity));
+    json_member_str(w, "severity", severity_str(row->severity));
     pages_put_time(w, "since", row->alert->starts_at.t);
-    json_put_member(w, "source", symbol_str(row->alert->generator_url));
+    json_member_str(w, "source", symbol_str(row->alert->generator_url));
     put_texts(w, c, row->alert, false);
     pages_put_suppressions(w, am, row->alert->labels, row->route);
     const struct ack *ack = acks_covering(am->acks, row->alert, env_now(am->env));
@@ -83,16 +82,16 @@ static void put_row(struct json_writer *w, struct am *am, const struct card *c,
 static void put_deliveries(struct json_writer *w, const struct card *c)
 {
     const struct config_receiver *receiver = c->route->receiver;
-    pages_put_list_begin(w, "deliveries");
+    json_member_array(w, "deliveries");
     for (size_t i = 0; i < receiver->integration_count; i++) {
         const struct integration *in = receiver->integrations[i];
         const struct card_delivery *d = &c->deliveries[i];
         json_object_begin(w);
         pages_put_integration(w, in->ops->name, in->idx);
         pages_put_time(w, "notifiedAt", d->notified_at);
-        pages_put_count(w, "notified", d->notified);
-        pages_put_count(w, "withheld", d->withheld);
-        pages_put_count(w, "pending", d->pending);
+        json_member_u64(w, "notified", d->notified);
+        json_member_u64(w, "withheld", d->withheld);
+        json_member_u64(w, "pending", d->pending);
         json_object_end(w);
     }
     json_array_end(w);
@@ -105,10 +104,9 @@ static void put_route(struct json_writer *w, struct am *am, const struct card *c
     const struct labels *route_labels = live ? group_route_labels(live) : NULL;
     defer(buf_done) struct buf key = {0};
     buf_put_group_key(&key, c->route, c->labels);
-    json_put_key(w, S("route"));
-    json_object_begin(w);
-    json_put_member(w, "id", c->route->id);
-    json_put_member(w, "receiver", receiver);
+    json_member_object(w, "route");
+    json_member_str(w, "id", c->route->id);
+    json_member_str(w, "receiver", receiver);
     pages_put_hash(w, "subject", pages_subject_id(buf_str(&key), receiver));
     pages_put_flag(w, "isEscalation", c->route->is_escalation);
     put_deliveries(w, c);
@@ -123,12 +121,12 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c)
 {
     json_object_begin(w);
     pages_put_hash(w, "id", c->id);
-    json_put_member(w, "severity", severity_str(c->severity));
+    json_member_str(w, "severity", severity_str(c->severity));
     pages_put_time(w, "since", c->since);
-    pages_put_count(w, "count", c->count);
-    pages_put_count(w, "suppressed", c->suppressed);
-    pages_put_count(w, "acknowledged", c->acknowledged);
-    pages_put_count(w, "unhandled", c->unhandled);
+    json_member_u64(w, "count", c->count);
+    json_member_u64(w, "suppressed", c->suppressed);
+    json_member_u64(w, "acknowledged", c->acknowledged);
+    json_member_u64(w, "unhandled", c->unhandled);
     put_acks(w, am, c);
     pages_put_hash(w, "digest", c->digest);
     json_put_key(w, S("groupLabels"));
@@ -138,8 +136,8 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c)
         put_route(w, am, c);
     json_put_key(w, S("lead"));
     put_row(w, am, c, &c->rows[0]);
-    pages_put_count(w, "from", c->rows_from);
-    pages_put_list_begin(w, "rows");
+    json_member_u64(w, "from", c->rows_from);
+    json_member_array(w, "rows");
     for (size_t i = c->rows_from; i < c->row_count; i++)
         put_row(w, am, c, &c->rows[i]);
     json_array_end(w);
@@ -149,22 +147,22 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c)
 static void respond(struct web_request *r, struct survey *s)
 {
     struct json_writer w = pages_answer_begin(r);
-    pages_put_count(&w, "firing", s->firing);
+    json_member_u64(&w, "firing", s->firing);
     pages_put_time(&w, "quietSince", s->quiet_since);
-    pages_put_count(&w, "shown", s->shown);
-    pages_put_count(&w, "suppressed", s->suppressed);
-    pages_put_count(&w, "acknowledged", s->acknowledged);
+    json_member_u64(&w, "shown", s->shown);
+    json_member_u64(&w, "suppressed", s->suppressed);
+    json_member_u64(&w, "acknowledged", s->acknowledged);
     pages_put_time(&w, "asOf", s->read_at);
-    pages_put_count(&w, "hidden", s->hidden);
+    json_member_u64(&w, "hidden", s->hidden);
     for (enum severity i = 0; i < SEVERITIES; i++)
-        pages_put_count(&w, severity_str(i).p, s->by_severity[i]);
+        json_member_u64(&w, severity_str(i).p, s->by_severity[i]);
     json_put_key(&w, S("labels"));
     json_put_facets(&w, &s->labels);
     json_put_key(&w, S("receivers"));
     json_put_facets(&w, &s->receivers);
-    pages_put_count(&w, "total", s->cards.count);
-    pages_put_count(&w, "from", s->from);
-    pages_put_list_begin(&w, "items");
+    json_member_u64(&w, "total", s->cards.count);
+    json_member_u64(&w, "from", s->from);
+    json_member_array(&w, "items");
     for (size_t i = s->from; i < s->to && !w.out->is_full; i++)
         put_card(&w, s->am, s->order[i]);
     json_array_end(&w);

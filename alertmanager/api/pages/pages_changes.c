@@ -61,7 +61,7 @@ static void put_peers_without_acks(struct json_writer *w, struct am *am, struct 
     struct str_list unsupported = am_peers_without(am, am->ack_channel, mem);
     json_put_key(w, S("unsupportedPeers"));
     json_put_strs(w, unsupported.items, unsupported.count);
-    pages_put_list_begin(w, "unreachablePeers");
+    json_member_array(w, "unreachablePeers");
     size_t count = 0;
     const struct cluster_member *all = am->cluster ? cluster_members(am->cluster, &count) : NULL;
     for (size_t i = 0; i < count; i++) {
@@ -78,11 +78,10 @@ static void put_peers_without_acks(struct json_writer *w, struct am *am, struct 
 static void put_problems(struct json_writer *w, struct am *am, struct arena *mem)
 {
     struct troubles troubles = troubles_now(am, mem);
-    json_put_key(w, S("problems"));
-    json_object_begin(w);
+    json_member_object(w, "problems");
     for (enum trouble_kind kind = 0; kind < TROUBLE_KIND_COUNT; kind++) {
         if (troubles.by_kind[kind] > 0)
-            pages_put_count(w, trouble_kind_str(kind).p, troubles.by_kind[kind]);
+            json_member_u64(w, trouble_kind_str(kind).p, troubles.by_kind[kind]);
     }
     json_object_end(w);
 }
@@ -90,7 +89,7 @@ static void put_problems(struct json_writer *w, struct am *am, struct arena *mem
 static void answer(struct web_request *r, uint64_t revision)
 {
     struct json_writer w = pages_answer_begin(r);
-    pages_put_count(&w, "revision", revision);
+    json_member_u64(&w, "revision", revision);
     put_problems(&w, r->am, r->x->mem);
     put_peers_without_acks(&w, r->am, r->x->mem);
     pages_put_flag(&w, "hasHistory", r->am->history != NULL);

@@ -15,15 +15,15 @@ static bool has_room(const struct json_writer *w, size_t bytes_max)
 
 static void put_integrations(struct json_writer *w, struct am *am)
 {
-    pages_put_list_begin(w, "integrations");
+    json_member_array(w, "integrations");
     map_each (const struct outage, outage, &am->outages.items) {
         if (outage->waiting.count == 0 || !has_room(w, INQUIRY_ANSWER_BYTES_MAX / 2))
             continue;
         json_object_begin(w);
-        json_put_member(w, "receiver", str_slice(str_c(outage->receiver), 0, NAME_BYTES_MAX));
-        json_put_member(w, "integration", str_c(outage->integration));
+        json_member_str(w, "receiver", str_slice(str_c(outage->receiver), 0, NAME_BYTES_MAX));
+        json_member_str(w, "integration", str_c(outage->integration));
         pages_put_time(w, "since", outage->since);
-        json_put_member(w, "error", str_slice(str_c(outage->error), 0, DECISION_ERROR_BYTES_MAX));
+        json_member_str(w, "error", str_slice(str_c(outage->error), 0, DECISION_ERROR_BYTES_MAX));
         json_object_end(w);
     }
     json_array_end(w);
@@ -46,7 +46,7 @@ static void put_group(struct json_writer *w, const struct decided *d,
     pages_put_integration(w, d->key.integration, d->key.idx);
     pages_put_time(w, "since", failure->since);
     pages_put_time(w, "at", failure->at);
-    json_put_member(w, "error", str_c(failure->error));
+    json_member_str(w, "error", str_c(failure->error));
     json_object_end(w);
 }
 
@@ -69,7 +69,7 @@ void pages_put_failures(struct json_writer *w, struct am *am)
 {
     json_object_begin(w);
     put_integrations(w, am);
-    pages_put_list_begin(w, "groups");
+    json_member_array(w, "groups");
     bool is_complete = am->outages.items.count == 0 || put_groups(w, am);
     json_array_end(w);
     pages_put_flag(w, "lacksGroups", !is_complete);

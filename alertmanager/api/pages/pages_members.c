@@ -14,16 +14,15 @@ static void put_tally(struct json_writer *w, str key, const struct tally *t)
 {
     json_put_key(w, key);
     json_object_begin(w);
-    pages_put_count(w, "count", t->count);
-    pages_put_count(w, "digest", t->digest >> 32);
+    json_member_u64(w, "count", t->count);
+    json_member_u64(w, "digest", t->digest >> 32);
     json_object_end(w);
 }
 
 static void put_names(struct json_writer *w, const struct census_figures *figures)
 {
     bool lacks_names = figures->lacks_names;
-    json_put_key(w, S("names"));
-    json_object_begin(w);
+    json_member_object(w, "names");
     map_each (const struct census_name, n, &figures->names) {
         if (w->out->n + NAME_ROOM_BYTES <= INQUIRY_ANSWER_BYTES_MAX)
             put_tally(w, n->name, &n->alerts);
@@ -49,7 +48,7 @@ static void put_sight(struct json_writer *w, const struct pages *p, struct arena
     struct tally members = tally_members(am);
     struct troubles troubles = troubles_now(am, mem);
     json_object_begin(w);
-    json_put_member(w, "version", S(TOCSIN_VERSION));
+    json_member_str(w, "version", S(TOCSIN_VERSION));
     pages_put_time(w, "startedAt", am->started_at);
     pages_put_time(w, "loadedAt", am->reloaded_at);
     pages_put_hash(w, "configuration", (uint64_t)am->runtime->config->hash);
@@ -57,7 +56,7 @@ static void put_sight(struct json_writer *w, const struct pages *p, struct arena
     put_tally(w, S("alerts"), &p->census.figures.alerts);
     put_tally(w, S("silences"), &p->census.figures.silences);
     put_tally(w, S("acknowledgements"), &p->census.figures.acks);
-    pages_put_list_begin(w, "troubles");
+    json_member_array(w, "troubles");
     for (size_t i = 0; i < troubles.count && i < TROUBLES_TOLD_MAX; i++)
         json_put_str(w, troubles.items[i].meaning);
     json_array_end(w);
@@ -112,13 +111,12 @@ static void put_member(struct asking *a, const struct cluster_member *m)
     if (a->r->am->cluster)
         buf_put_addr(&address, &m->addr);
     json_object_begin(w);
-    json_put_member(w, "name", m->name);
-    json_put_member_given(w, "address", buf_str(&address));
+    json_member_str(w, "name", m->name);
+    json_member_nonempty(w, "address", buf_str(&address));
     pages_put_flag(w, "isSelf", m->is_self);
     pages_put_flag(w, "isSuspect", m->is_suspect);
     if (json_parse(said, false, &mem, NULL)) {
-        json_put_key(w, S("says"));
-        json_put_raw(w, said);
+        json_member_raw(w, "says", said);
     }
     json_object_end(w);
 }
@@ -130,7 +128,7 @@ static void on_answered(void *owner)
     const struct cluster_member alone = {.name = a->inquiry->all->name, .is_self = true};
     size_t count = 1;
     const struct cluster_member *members = cluster ? cluster_members(cluster, &count) : &alone;
-    pages_put_list_begin(&a->w, "members");
+    json_member_array(&a->w, "members");
     for (size_t i = 0; i < count; i++)
         put_member(a, &members[i]);
     json_array_end(&a->w);
@@ -153,10 +151,10 @@ void pages_ask_members(struct web_request *r, const struct json_writer *begun, s
 static void put_lag(struct json_writer *w, str peer, const struct cluster_lag *lag)
 {
     json_object_begin(w);
-    json_put_member(w, "peer", peer);
-    json_put_member(w, "key", lag->key);
-    pages_put_count(w, "bytes", lag->bytes);
-    pages_put_count(w, "ageMs", (uint64_t)(lag->age / DUR_MS(1)));
+    json_member_str(w, "peer", peer);
+    json_member_str(w, "key", lag->key);
+    json_member_u64(w, "bytes", lag->bytes);
+    json_member_u64(w, "ageMs", (uint64_t)(lag->age / DUR_MS(1)));
     pages_put_flag(w, "isSendingState", lag->is_sending_state);
     json_object_end(w);
 }
@@ -164,7 +162,7 @@ static void put_lag(struct json_writer *w, str peer, const struct cluster_lag *l
 static void put_lags(struct json_writer *w, struct cluster *cluster)
 {
     const struct cluster_stats *stats = cluster ? cluster_stats(cluster) : NULL;
-    pages_put_list_begin(w, "lags");
+    json_member_array(w, "lags");
     for (size_t i = 0; stats && i < stats->peer_count; i++) {
         const struct cluster_peer_stats *peer = &stats->peers[i];
         for (size_t k = 0; k < peer->lag_count; k++)
@@ -180,7 +178,7 @@ void pages_get_members(struct web_request *r, str id)
     const struct cluster_absent *absent =
         r->am->cluster ? cluster_absent_peers(r->am->cluster, r->x->mem, &count) : NULL;
     struct json_writer w = pages_answer_begin(r);
-    pages_put_list_begin(&w, "absent");
+    json_member_array(&w, "absent");
     for (size_t i = 0; i < count; i++)
         json_put_str(&w, absent[i].peer);
     json_array_end(&w);

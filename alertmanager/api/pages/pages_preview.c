@@ -39,10 +39,10 @@ static void put_text(struct preview *p, str text, bool is_html)
     struct err err = ERR_INIT;
     tpl_render(is_html ? c->html_templates : c->templates, text, &run, &out, &err);
     json_object_begin(&p->w);
-    json_put_member(&p->w, "field", buf_str(&p->field));
-    json_put_member(&p->w, "template", text);
-    json_put_member(&p->w, "text", buf_str(&out));
-    json_put_member_given(&p->w, "error", err_str(&err));
+    json_member_str(&p->w, "field", buf_str(&p->field));
+    json_member_str(&p->w, "template", text);
+    json_member_str(&p->w, "text", buf_str(&out));
+    json_member_nonempty(&p->w, "error", err_str(&err));
     json_object_end(&p->w);
 }
 
@@ -106,8 +106,8 @@ static void answer(struct web_request *r, const struct pages_group *g, str given
         .mem = mem,
     };
     p.data = notify_data(&integration, &message, message.alert_count);
-    pages_put_count(&p.w, "alerts", message.alert_count);
-    pages_put_list_begin(&p.w, "texts");
+    json_member_u64(&p.w, "alerts", message.alert_count);
+    json_member_array(&p.w, "texts");
     if (given.n)
         put_text(&p, given, false);
     else

@@ -24,12 +24,12 @@ struct exploration {
 static void put_matchers(struct exploration *e, const struct matchers *matchers)
 {
     defer(buf_done) struct buf text = {0};
-    pages_put_list_begin(&e->w, "matchers");
+    json_member_array(&e->w, "matchers");
     for (size_t i = 0; i < matchers->count; i++) {
         buf_clear(&text);
         buf_put_matcher(&text, &matchers->items[i]);
         json_object_begin(&e->w);
-        json_put_member(&e->w, "text", buf_str(&text));
+        json_member_str(&e->w, "text", buf_str(&text));
         pages_put_flag(&e->w, "fits", matcher_matches(&matchers->items[i], e->labels));
         json_object_end(&e->w);
     }
@@ -41,15 +41,14 @@ static void put_delivery(struct exploration *e, const struct route *route)
     struct json_writer *w = &e->w;
     defer(labels_unref_p) struct labels *group =
         route_group_labels(route, &e->am->labels, e->labels);
-    json_put_key(w, S("delivery"));
-    json_object_begin(w);
+    json_member_object(w, "delivery");
     json_put_key(w, S("labels"));
     json_put_labels(w, group);
     pages_put_time(w, "groupWait", route->group_wait);
     pages_put_time(w, "groupInterval", route->group_interval);
     pages_put_time(w, "repeatInterval", route->repeat_interval);
     pages_put_suppressions(w, e->am, e->labels, route);
-    pages_put_list_begin(w, "integrations");
+    json_member_array(w, "integrations");
     for (size_t i = 0; i < route->receiver->integration_count; i++)
         json_put_str(w, route->receiver->integrations[i]->ops->name);
     json_array_end(w);
@@ -63,15 +62,15 @@ static void put_route(struct exploration *e, const struct route *route)
     enum verdict verdict = e->verdicts[route->index];
     size_t left_out = 0;
     json_object_begin(w);
-    json_put_member(w, "id", route->id);
-    json_put_member(w, "receiver", route->receiver->name);
-    json_put_member(w, "verdict", str_c(NAMES[verdict]));
+    json_member_str(w, "id", route->id);
+    json_member_str(w, "receiver", route->receiver->name);
+    json_member_str(w, "verdict", str_c(NAMES[verdict]));
     pages_put_flag(w, "isEscalation", route->is_escalation);
     pages_put_flag(w, "continues", route->is_continue);
     put_matchers(e, &route->matchers);
     if (verdict == VERDICT_TAKES)
         put_delivery(e, route);
-    pages_put_list_begin(w, "routes");
+    json_member_array(w, "routes");
     for (size_t i = 0; i < route->child_count; i++) {
         const struct route *child = route->children[i];
         enum verdict *its = &e->verdicts[child->index];
@@ -83,7 +82,7 @@ static void put_route(struct exploration *e, const struct route *route)
             left_out++;
     }
     json_array_end(w);
-    pages_put_count(w, "leftOut", left_out);
+    json_member_u64(w, "leftOut", left_out);
     json_object_end(w);
 }
 

@@ -28,9 +28,9 @@ static void put_window(struct json_writer *w, struct pages_window window,
             window.at = i;
     }
     size_t from = pages_window_from(&window, count);
-    pages_put_count(w, "total", count);
-    pages_put_count(w, "from", from);
-    pages_put_list_begin(w, "items");
+    json_member_u64(w, "total", count);
+    json_member_u64(w, "from", from);
+    json_member_array(w, "items");
     for (size_t i = from; i < count && i < from + window.limit; i++)
         json_put_silence(w, items[i], now);
     json_array_end(w);
@@ -58,9 +58,9 @@ void pages_get_silences(struct web_request *r, str id)
             all[kept++] = all[i];
     }
     struct json_writer w = pages_answer_begin(r);
-    pages_put_count(&w, "active", by_state[SILENCE_ACTIVE]);
-    pages_put_count(&w, "pending", by_state[SILENCE_PENDING]);
-    pages_put_count(&w, "expired", by_state[SILENCE_EXPIRED]);
+    json_member_u64(&w, "active", by_state[SILENCE_ACTIVE]);
+    json_member_u64(&w, "pending", by_state[SILENCE_PENDING]);
+    json_member_u64(&w, "expired", by_state[SILENCE_EXPIRED]);
     put_window(&w, pages_window_read(&q.params), all, kept, now);
     api_query_done(&q);
     pages_answer_end(r, &w);

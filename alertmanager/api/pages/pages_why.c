@@ -39,8 +39,8 @@ static void put_integration(struct json_writer *w, struct web_request *r,
     pages_put_integration(w, in->ops->name, in->idx);
     if (last.entry) {
         pages_put_time(w, "notifiedAt", last.sent_at);
-        pages_put_count(w, "firing", last.entry->firing_count);
-        pages_put_count(w, "resolved", last.entry->resolved_count);
+        json_member_u64(w, "firing", last.entry->firing_count);
+        json_member_u64(w, "resolved", last.entry->resolved_count);
     }
     json_object_end(w);
 }
@@ -55,7 +55,7 @@ void pages_get_why(struct web_request *r, str id)
     const struct config_receiver *receiver = g.route->receiver;
     struct json_writer w = pages_answer_begin(r);
     pages_put_hash(&w, "id", pages_group_id(g.route, g.labels));
-    json_put_member(&w, "receiver", receiver->name);
+    json_member_str(&w, "receiver", receiver->name);
     pages_put_time(&w, "repeatInterval", g.route->repeat_interval);
     pages_put_flag(&w, "isEscalation", g.route->is_escalation);
     pages_put_flag(&w, "mayTest", r->am->opt.web_enable_receiver_tests);
@@ -63,7 +63,7 @@ void pages_get_why(struct web_request *r, str id)
         pages_put_time(
             &w, "nextAt",
             add_saturated(env_now(env), MAX(group_next_tick(g.live) - env_mono(env), 0)));
-    pages_put_list_begin(&w, "integrations");
+    json_member_array(&w, "integrations");
     for (size_t i = 0; i < receiver->integration_count; i++)
         put_integration(&w, r, &g, i);
     json_array_end(&w);

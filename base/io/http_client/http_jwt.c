@@ -66,12 +66,10 @@ static void put_claims(struct buf *out, struct env *env, const struct httpconf_o
     if (o->scope_count)
         put_claim(&w, o, S("scope"), buf_str(&scope));
     if (!is_overridden(o, S("iat"))) {
-        json_put_key(&w, S("iat"));
-        json_put_i64(&w, now_s);
+        json_member_i64(&w, "iat", now_s);
     }
     if (!is_overridden(o, S("exp"))) {
-        json_put_key(&w, S("exp"));
-        json_put_i64(&w, now_s + ASSERTION_LIFE_S);
+        json_member_i64(&w, "exp", now_s + ASSERTION_LIFE_S);
     }
     for (size_t i = 0; i < o->claim_count; i++) {
         json_put_key(&w, o->claims[i].name);
@@ -117,14 +115,11 @@ bool jwt_put(struct buf *out, struct env *env, const struct httpconf_oauth2 *o, 
     char algorithm[16];
     snprintf(algorithm, sizeof(algorithm), "RS%u", o->signature_bits ? o->signature_bits : 256);
     json_object_begin(&w);
-    json_put_key(&w, S("alg"));
-    json_put_str(&w, str_c(algorithm));
+    json_member_str(&w, "alg", str_c(algorithm));
     if (o->key_id.n) {
-        json_put_key(&w, S("kid"));
-        json_put_str(&w, o->key_id);
+        json_member_str(&w, "kid", o->key_id);
     }
-    json_put_key(&w, S("typ"));
-    json_put_str(&w, S("JWT"));
+    json_member_str(&w, "typ", S("JWT"));
     json_object_end(&w);
     put_claims(&claims, env, o);
 

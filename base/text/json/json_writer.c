@@ -233,14 +233,62 @@ void json_put_f64(struct json_writer *w, double x)
     }
 }
 
-void json_put_member(struct json_writer *w, const char *key, str value)
+void json_member_str(struct json_writer *w, const char *key, str value)
 {
     json_put_key(w, str_c(key));
     json_put_str(w, value);
 }
 
-void json_put_member_given(struct json_writer *w, const char *key, str value)
+void json_member_bool(struct json_writer *w, const char *key, bool value)
+{
+    json_put_key(w, str_c(key));
+    json_put_bool(w, value);
+}
+
+void json_member_i64(struct json_writer *w, const char *key, int64_t value)
+{
+    json_put_key(w, str_c(key));
+    json_put_i64(w, value);
+}
+
+void json_member_u64(struct json_writer *w, const char *key, uint64_t value)
+{
+    json_put_key(w, str_c(key));
+    json_put_u64(w, value);
+}
+
+void json_member_f64(struct json_writer *w, const char *key, double value)
+{
+    json_put_key(w, str_c(key));
+    json_put_f64(w, value);
+}
+
+void json_member_time(struct json_writer *w, const char *key, time_ns t, int32_t offset_s)
+{
+    json_put_key(w, str_c(key));
+    json_put_time(w, t, offset_s);
+}
+
+void json_member_raw(struct json_writer *w, const char *key, str text)
+{
+    json_put_key(w, str_c(key));
+    json_put_raw(w, text);
+}
+
+void json_member_object(struct json_writer *w, const char *key)
+{
+    json_put_key(w, str_c(key));
+    json_object_begin(w);
+}
+
+void json_member_array(struct json_writer *w, const char *key)
+{
+    json_put_key(w, str_c(key));
+    json_array_begin(w);
+}
+
+void json_member_nonempty(struct json_writer *w, const char *key, str value)
 {
     if (value.n)
-        json_put_member(w, key, value);
+        json_member_str(w, key, value);
 }

@@ -2,7 +2,8 @@
 // json_writer.h: JSON straight into a buffer: commas are kept track of, nothing is built first.
 //
 //   struct json_writer w = {.out = &body};
-//   json_object_begin(&w); json_put_key(&w, S("name")); json_put_str(&w, name);
+//   json_object_begin(&w);
+//   json_member_str(&w, "name", name);
 //   json_object_end(&w);
 #pragma once
 #include "base/core/buf.h"
@@ -34,9 +35,18 @@ void json_put_time(struct json_writer *w, time_ns t, int32_t offset_s); // RFC 3
 void json_put_null(struct json_writer *w);
 void json_put_raw(struct json_writer *w, str text); // one value, ready made
 
-// A member of an object whose value is a text; `given`: only if it is not empty.
-void json_put_member(struct json_writer *w, const char *key, str value);
-void json_put_member_given(struct json_writer *w, const char *key, str value);
+// A key with its value.
+void json_member_str(struct json_writer *w, const char *key, str value);
+void json_member_bool(struct json_writer *w, const char *key, bool value);
+void json_member_i64(struct json_writer *w, const char *key, int64_t value);
+void json_member_u64(struct json_writer *w, const char *key, uint64_t value);
+void json_member_f64(struct json_writer *w, const char *key, double value);
+void json_member_time(struct json_writer *w, const char *key, time_ns t, int32_t offset_s);
+void json_member_raw(struct json_writer *w, const char *key, str text);
+void json_member_nonempty(struct json_writer *w, const char *key, str value); // or nothing
+// A key with the beginning of its value, which the caller fills and ends.
+void json_member_object(struct json_writer *w, const char *key);
+void json_member_array(struct json_writer *w, const char *key);
 
 // "…" with the quotes, without a writer.
 void buf_put_json_str(struct buf *b, enum json_escape escape, str s);

@@ -6,7 +6,7 @@
 
 void chat_put_text(struct notify_attempt *a, struct json_writer *w, const char *name, str text)
 {
-    json_put_member_given(w, name, text_detail(&a->texts, name, text));
+    json_member_nonempty(w, name, text_detail(&a->texts, name, text));
 }
 
 static void put_field(struct notify_attempt *a, struct json_writer *w,
@@ -16,8 +16,7 @@ static void put_field(struct notify_attempt *a, struct json_writer *w,
     chat_put_text(a, w, "title", field->title);
     chat_put_text(a, w, "value", field->value);
     if (field->is_short.is_set || are_short) {
-        json_put_key(w, S("short"));
-        json_put_bool(w, field->is_short.is_set ? field->is_short.value : *are_short);
+        json_member_bool(w, "short", field->is_short.is_set ? field->is_short.value : *are_short);
     }
     json_object_end(w);
 }
@@ -27,8 +26,7 @@ void chat_put_fields(struct notify_attempt *a, struct json_writer *w,
 {
     if (fields->count == 0)
         return;
-    json_put_key(w, S("fields"));
-    json_array_begin(w);
+    json_member_array(w, "fields");
     for (size_t i = 0; i < fields->count; i++)
         put_field(a, w, YAML_LIST_AT(fields, struct chat_field, i), are_short);
     json_array_end(w);
