@@ -611,9 +611,8 @@ struct am *am_fold(struct env *env, const struct am_options *opt, void (*on_stop
     return am;
 }
 
-static void ignore_stopped(void *owner)
+static void ignore_stopped(UNUSED void *owner)
 {
-    (void)owner;
 }
 
 void am_free(struct am *am)

@@ -36,9 +36,9 @@ struct program {
 
 // ---- command line ------------------------------------------------------------------------------
 
-static bool read_args_file(void *owner, str path, struct arena *mem, str *ret, struct err *err)
+static bool read_args_file(UNUSED void *owner, str path, struct arena *mem, str *ret,
+                           struct err *err)
 {
-    (void)owner;
     FILE *file = fopen(arena_c(mem, path), "re");
     if (!file)
         return err_set(err, ERR_IO, "open %.*s: no such file or directory", STR(path));
@@ -85,9 +85,8 @@ static const char *find_variable(const char *name)
     return getenv(name);
 }
 
-static const char *find_variable_for(void *owner, const char *name)
+static const char *find_variable_for(UNUSED void *owner, const char *name)
 {
-    (void)owner;
     return getenv(name);
 }
 

@@ -46,9 +46,8 @@ struct program {
     struct histogram *turns; // NULL until there is an app that serves
 };
 
-static const char *find_env(void *owner, const char *name)
+static const char *find_env(UNUSED void *owner, const char *name)
 {
-    (void)owner;
     return getenv(name);
 }
 
@@ -96,10 +95,8 @@ static void on_signal(void *owner, int signum)
     vmalert_stop(p->app, on_stopped, p);
 }
 
-static void write_stdout(void *owner, enum log_level level, str line)
+static void write_stdout(UNUSED void *owner, UNUSED enum log_level level, str line)
 {
-    (void)owner;
-    (void)level;
     fwrite(line.p, 1, line.n, stdout);
     fflush(stdout);
 }

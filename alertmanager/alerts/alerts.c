@@ -92,9 +92,8 @@ void alerts_subscribe(struct alerts *s, struct alerts_subscriber *sub)
     list_append(&s->subscribers, &sub->node);
 }
 
-void alerts_unsubscribe(struct alerts *s, struct alerts_subscriber *sub)
+void alerts_unsubscribe(UNUSED struct alerts *s, struct alerts_subscriber *sub)
 {
-    (void)s;
     list_remove(&sub->node);
 }
 

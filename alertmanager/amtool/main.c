@@ -13,11 +13,10 @@
 
 #define PASSWD_ENTRY_BYTES_MAX 16384
 
-static bool find_file(void *owner, str path, struct err *err)
+static bool find_file(UNUSED void *owner, str path, struct err *err)
 {
     struct arena mem = {0};
     struct stat st;
-    (void)owner;
     int status = stat(arena_c(&mem, path), &st);
     arena_done(&mem);
     if (status != 0)

@@ -107,7 +107,7 @@ static size_t put_api_headers(const struct web_request *r, struct http_header *t
     return count;
 }
 
-static const struct http_header JSON_TYPE = {{"Content-Type", 12}, {"application/json", 16}};
+static const struct http_header JSON_TYPE = {S_INIT("Content-Type"), S_INIT("application/json")};
 
 static void reply_as_json(struct web_request *r, struct http_reply *reply)
 {

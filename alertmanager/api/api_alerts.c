@@ -204,9 +204,8 @@ static uint64_t demanded_bits(const struct matchers *filter)
     return bits;
 }
 
-void api_get_alerts(struct web_request *r, str id)
+void api_get_alerts(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct api_query query;
     if (!api_query_read(r, &query))
         return;

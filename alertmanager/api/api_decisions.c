@@ -203,9 +203,8 @@ static bool put_subjects(void *owner, struct json_writer *w, size_t full)
     return true;
 }
 
-void api_get_decisions(struct web_request *r, str id)
+void api_get_decisions(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct api_query query;
     if (!api_query_read(r, &query))
         return;

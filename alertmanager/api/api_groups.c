@@ -362,9 +362,8 @@ static void collect_slice(void *owner)
     begin_sorting(l);
 }
 
-void api_get_groups(struct web_request *r, str id)
+void api_get_groups(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct api_query query;
     if (!api_query_read(r, &query))
         return;

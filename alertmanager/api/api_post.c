@@ -214,9 +214,8 @@ static dur_ns time_waited(const struct am *am, const struct http_exchange *x)
     return waited >= WAIT_MIN && alerts_are_replicated(am->alerts) ? waited : 0;
 }
 
-void api_post_alerts(struct web_request *r, str id)
+void api_post_alerts(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct am *am = r->am;
     time_ns now = env_now(am->env);
     struct post *p = mem_new(struct post);

@@ -86,9 +86,8 @@ static void start(struct web_request *r, struct api_drafts *drafts)
     mem_free(q);
 }
 
-void api_test_receiver(struct web_request *r, str id)
+void api_test_receiver(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct api_drafts drafts;
     struct api_problem problem;
     if (!r->am->opt.web_enable_receiver_tests)

@@ -98,9 +98,8 @@ static void answer(struct web_request *r, struct silence_list *l)
     api_reply_list(r, &l->answer);
 }
 
-void api_get_silences(struct web_request *r, str id)
+void api_get_silences(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct err err = ERR_INIT;
     struct url_params params;
     struct matchers filter;
@@ -240,9 +239,8 @@ static void create(struct web_request *r, struct silence_input *in)
     c->what = c->is_update ? "update silence" : "create silence";
 }
 
-void api_post_silences(struct web_request *r, str id)
+void api_post_silences(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct silence_input in;
     struct api_problem problem;
     defer(api_decoding_end) struct api_decoding decoding = {.budget = r->am->env->budget};

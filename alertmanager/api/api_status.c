@@ -52,9 +52,8 @@ static void put_version(struct json_writer *w)
     json_object_end(w);
 }
 
-void api_get_status(struct web_request *r, str id)
+void api_get_status(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct am *am = r->am;
     time_ns created_at = am->api->created_at;
     defer(buf_done) struct buf body = {0};
@@ -86,9 +85,8 @@ static void put_trouble(struct json_writer *w, const struct trouble *t)
     json_object_end(w);
 }
 
-void api_get_troubles(struct web_request *r, str id)
+void api_get_troubles(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct troubles now = troubles_now(r->am, r->x->mem);
     defer(buf_done) struct buf body = {0};
     struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_HTML};
@@ -100,9 +98,8 @@ void api_get_troubles(struct web_request *r, str id)
     api_reply_json(r, 200, buf_str(&body));
 }
 
-void api_get_receivers(struct web_request *r, str id)
+void api_get_receivers(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     const struct config *config = r->am->runtime->config;
     struct err err = ERR_INIT;
     struct url_params params;

@@ -6,14 +6,14 @@ bool schema_time_parse(str text, struct gotime *ret, struct err *err)
     // A fraction of any length fits behind the seconds, but an offset without a colon is known only
     // behind exactly three or six digits.
     static const str layouts[] = {
-        {"2006-01-02T15:04:05Z07:00", 25},
-        {"2006-01-02T15:04:05.000000Z0700", 31},
-        {"2006-01-02T15:04:05.000Z0700", 28},
-        {"2006-01-02T15:04:05", 19},
-        {"2006-01-02T15:04Z", 17},
-        {"2006-01-02T15:04", 16},
-        {"2006-01-02 15:04:05", 19},
-        {"2006-01-02", 10},
+        S_INIT("2006-01-02T15:04:05Z07:00"),
+        S_INIT("2006-01-02T15:04:05.000000Z0700"),
+        S_INIT("2006-01-02T15:04:05.000Z0700"),
+        S_INIT("2006-01-02T15:04:05"),
+        S_INIT("2006-01-02T15:04Z"),
+        S_INIT("2006-01-02T15:04"),
+        S_INIT("2006-01-02 15:04:05"),
+        S_INIT("2006-01-02"),
     };
     if (text.n == 0) {
         *ret = gotime_utc(0, 0);

@@ -14,8 +14,8 @@
 #define USER_BYTES_MAX 256
 
 const struct http_header WEB_TEXT_HEADERS[WEB_TEXT_HEADER_COUNT] = {
-    {{"Content-Type", 12}, {"text/plain; charset=utf-8", 25}},
-    {{"X-Content-Type-Options", 22}, {"nosniff", 7}},
+    {S_INIT("Content-Type"), S_INIT("text/plain; charset=utf-8")},
+    {S_INIT("X-Content-Type-Options"), S_INIT("nosniff")},
 };
 
 str web_header(const struct web_request *r, str name)
@@ -151,7 +151,7 @@ static str status_text(int status)
 
 void web_redirect(struct web_request *r, int status, str path)
 {
-    static const str HTML = {"text/html; charset=utf-8", 24};
+    static const str HTML = S_INIT("text/html; charset=utf-8");
     struct buf to = {0}, body = {0};
     str query = status == 302 ? S("") : r->x->query; // only the way to the prefix forgets it
     struct url url = {.path = path, .raw_query = query};

@@ -35,8 +35,8 @@ static void serve_reload(struct web_request *r)
 static void reply_metrics(struct web_request *r)
 {
     static const struct http_header HEADERS = {
-        {"Content-Type", 12},
-        {"text/plain; version=0.0.4; charset=utf-8; escaping=underscores", 62}};
+        S_INIT("Content-Type"),
+        S_INIT("text/plain; version=0.0.4; charset=utf-8; escaping=underscores")};
     struct buf out = {0};
     bool is_open = negotiate_openmetrics(r->x);
     if (is_open)
@@ -108,7 +108,7 @@ static void serve_ui(struct web_request *r)
 
 static void serve_api_v1(struct web_request *r)
 {
-    static const struct http_header JSON = {{"Content-Type", 12}, {"application/json", 16}};
+    static const struct http_header JSON = {S_INIT("Content-Type"), S_INIT("application/json")};
     log_warn(&r->am->api->log, "v1 API received a request on a removed endpoint",
              LOG_STR("path", r->path), LOG_STR("method", r->x->method));
     struct http_reply reply = {

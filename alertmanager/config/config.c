@@ -29,9 +29,8 @@ static const struct yaml_field CONFIG_FIELDS[] = {
     {0},
 };
 
-static bool check_config(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_config(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     struct config *c = to;
     if (!c->global)
         c->global = config_global_default(b->mem);

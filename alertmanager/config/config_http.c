@@ -23,9 +23,8 @@ static bool is_tls_version(str s)
            str_eq(s, S("TLS13"));
 }
 
-static bool check_tls(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_tls(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct tls_conf *t = to;
     str version = is_tls_version(t->min_version) ? t->max_version : t->min_version;
     if (!is_tls_version(version))
@@ -164,9 +163,8 @@ static const struct yaml_field OAUTH2_FIELDS[] = {
     {0},
 };
 
-static bool check_oauth2_proxy(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_oauth2_proxy(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     return check_proxy(b, &((const struct oauth2_conf *)to)->proxy);
 }
 
@@ -206,9 +204,8 @@ bool oauth2_conf_check(struct yaml_binder *b, const struct oauth2_conf *o)
 
 // ---- the whole ---------------------------------------------------------------------------------
 
-static void http_defaults(struct yaml_binder *b, void *to)
+static void http_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct http_conf *c = to;
     c->follow_redirects = c->enable_http2 = true;
 }
@@ -263,9 +260,8 @@ static void convert_bearer(struct http_conf *c, struct arena *mem)
     c->bearer_token = c->bearer_token_file = S("");
 }
 
-static bool check_http(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_http(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     struct http_conf *c = to;
     bool has_bearer = c->bearer_token.n || c->bearer_token_file.n;
     if (c->bearer_token.n && c->bearer_token_file.n)

@@ -8,9 +8,8 @@
 
 // ---- tracing -----------------------------------------------------------------------------------
 
-static void tracing_defaults(struct yaml_binder *b, void *to)
+static void tracing_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     ((struct tracing_conf *)to)->client_type = S("grpc");
 }
 
@@ -26,9 +25,8 @@ static bool bind_client_type(struct yaml_binder *b, const struct yaml_node *node
     return true;
 }
 
-static bool check_tracing(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_tracing(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct tracing_conf *t = to;
     if (t->endpoint.n == 0)
         return yaml_fail(b, "tracing endpoint must be set");
@@ -189,9 +187,8 @@ static str join_sorted(const struct str_list *list, struct arena *mem)
     return buf_str(&joined);
 }
 
-static void kafka_defaults(struct yaml_binder *b, void *to)
+static void kafka_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct event_kafka_conf *k = to;
     k->client_id = S("alertmanager");
     k->format = S("json");
@@ -283,9 +280,8 @@ static bool add_outputs(struct yaml_binder *b, struct event_recorder_conf *r,
     return true;
 }
 
-static bool check_recorder(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_recorder(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     struct event_recorder_conf *r = to;
     return add_outputs(b, r, &r->files, &FILE_YAML) &&
            add_outputs(b, r, &r->stdouts, &STDOUT_YAML) &&

@@ -20,9 +20,8 @@ static_assert(RECEIVER_KIND_COUNT <= CONFIG_RECEIVER_KINDS, "a receiver has a li
 
 // ---- shared by the kinds -----------------------------------------------------------------------
 
-void receiver_defaults(struct yaml_binder *b, void *to)
+void receiver_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     ((struct integration_conf *)to)->send_resolved = true;
 }
 
@@ -60,9 +59,8 @@ static bool add_name_label(struct yaml_binder *b, struct config_receiver *r)
     return true;
 }
 
-static bool check_receiver(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_receiver(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     struct config_receiver *r = to;
     if (r->name.n == 0)
         return yaml_fail(b, "missing name in receiver");
@@ -137,11 +135,10 @@ static void warn(struct inheritance *in, const struct receiver_kind *kind, const
     in->warned = kind;
 }
 
-static bool inherit(void *owner, const struct receiver_kind *kind, size_t idx,
+static bool inherit(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,
                     struct integration_conf *conf)
 {
     struct inheritance *in = owner;
-    (void)idx;
     if (!conf && kind->null_bytes &&
         !kind->inherit(in->b, in->global, arena_alloc(in->b->mem, kind->null_bytes)))
         return false;
@@ -183,11 +180,10 @@ struct joining {
     str dir;
 };
 
-static bool join_dir(void *owner, const struct receiver_kind *kind, size_t idx,
+static bool join_dir(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,
                      struct integration_conf *conf)
 {
     struct joining *j = owner;
-    (void)idx;
     if (conf->written_http != j->config->global->http && !kind->keeps_relative_paths)
         http_conf_join_dir(conf->written_http, j->dir, &j->config->mem);
     return true;
@@ -265,10 +261,9 @@ void config_receivers_compile(struct config *c)
     }
 }
 
-static bool complete(void *owner, const struct receiver_kind *kind, size_t idx,
+static bool complete(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,
                      struct integration_conf *conf)
 {
-    (void)idx;
     if (kind->complete)
         kind->complete(conf, owner);
     return true;
@@ -290,12 +285,11 @@ struct opening {
     struct err *err;
 };
 
-static bool open_integration(void *owner, const struct receiver_kind *kind, size_t idx,
+static bool open_integration(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,
                              struct integration_conf *conf)
 {
     struct opening *o = owner;
     struct err err = ERR_INIT;
-    (void)idx;
     if (!kind->open || kind->open(o->env, conf, &o->config->mem, &err))
         return true;
     struct err before = *o->err;

@@ -189,9 +189,8 @@ static bool check_route_labels(struct yaml_binder *b, const struct config_route 
     return true;
 }
 
-static bool check_route(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_route(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     struct config_route *r = to;
     if (!check_names(b, &r->match) || !check_group_by(b, r))
         return false;
@@ -324,9 +323,8 @@ bool config_routes_check(struct yaml_binder *b, struct config *c)
 
 // ---- inhibit rules -----------------------------------------------------------------------------
 
-static bool check_rule(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_rule(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     struct config_rule *r = to;
     if (!check_names(b, &r->source_match) || !check_names(b, &r->target_match))
         return false;

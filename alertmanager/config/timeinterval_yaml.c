@@ -6,11 +6,13 @@
 #include "base/text/unicode.h"
 #include "base/text/yaml/yaml_print.h"
 
-static const str WEEKDAYS[] = {{"sunday", 6},   {"monday", 6}, {"tuesday", 7}, {"wednesday", 9},
-                               {"thursday", 8}, {"friday", 6}, {"saturday", 8}};
-static const str MONTHS[] = {{"january", 7},   {"february", 8}, {"march", 5},    {"april", 5},
-                             {"may", 3},       {"june", 4},     {"july", 4},     {"august", 6},
-                             {"september", 9}, {"october", 7},  {"november", 8}, {"december", 8}};
+static const str WEEKDAYS[] = {S_INIT("sunday"),    S_INIT("monday"),   S_INIT("tuesday"),
+                               S_INIT("wednesday"), S_INIT("thursday"), S_INIT("friday"),
+                               S_INIT("saturday")};
+static const str MONTHS[] = {S_INIT("january"), S_INIT("february"), S_INIT("march"),
+                             S_INIT("april"),   S_INIT("may"),      S_INIT("june"),
+                             S_INIT("july"),    S_INIT("august"),   S_INIT("september"),
+                             S_INIT("october"), S_INIT("november"), S_INIT("december")};
 
 // ---- ranges: "a", "a:b" ------------------------------------------------------------------------
 
@@ -198,9 +200,8 @@ static bool read_time(struct yaml_binder *b, str text, int64_t *ret)
     return yaml_fail(b, "couldn't parse timestamp %.*s, invalid format", STR(text));
 }
 
-static bool check_time(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_time(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     struct written_time *t = to;
     if (t->start.n == 0 || t->end.n == 0)
         return yaml_fail(b, "both start and end times must be provided");
@@ -391,16 +392,14 @@ const struct yaml_struct TIME_INTERVAL_YAML = {.type_name = "timeinterval.TimeIn
                                                .bytes = sizeof(struct time_interval),
                                                .fields = INTERVAL_FIELDS};
 
-static bool check_named(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_named(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     return ((const struct named_interval *)to)->name.n ||
            yaml_fail(b, "missing name in time interval");
 }
 
-static bool check_named_mute(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_named_mute(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     return ((const struct named_interval *)to)->name.n ||
            yaml_fail(b, "missing name in mute time interval");
 }

@@ -60,9 +60,8 @@ static void entry_update(struct dispatcher *d, struct group_entry *m, struct ale
         d->opt.on_grouped(d->opt.owner, &m->group->notify, a);
 }
 
-static void on_alert(void *owner, struct alert *a, bool is_created)
+static void on_alert(void *owner, struct alert *a, UNUSED bool is_created)
 {
-    (void)is_created;
     struct dispatcher *d = owner;
     struct dispatch_stats *stats = d->opt.stats;
     unsigned stands_for = ++stats->alerts <= TIMED_ONE_IN ? 1 : TIMED_ONE_IN;

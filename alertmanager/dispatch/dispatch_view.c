@@ -117,9 +117,8 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
     }
 }
 
-void group_release(struct notify_group *n, struct notify_alerts *alerts)
+void group_release(UNUSED struct notify_group *n, struct notify_alerts *alerts)
 {
-    (void)n;
     struct alert_refs *refs = alerts->refs;
     for (size_t i = 0; i < refs->count; i++)
         alert_unref(refs->alerts[i]);

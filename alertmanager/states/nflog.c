@@ -98,9 +98,8 @@ static void on_merged(void *owner, const void *item)
         log->opt.out.on_merged(log->opt.out.owner, e);
 }
 
-static void remove_entry(void *owner, void *item)
+static void remove_entry(UNUSED void *owner, void *item)
 {
-    (void)owner;
     mem_free(item);
 }
 

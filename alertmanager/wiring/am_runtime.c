@@ -65,7 +65,7 @@ static struct labels *render_labels(void *owner, const struct route *route,
 {
     struct am *am = owner;
     struct arena mem = {0};
-    static const struct integration_ops NO_OPS = {.name = {"", 0}};
+    static const struct integration_ops NO_OPS = {.name = S_INIT("")};
     struct integration integration = {
         .ops = &NO_OPS, .context = &am->runtime->config->context, .receiver = group->receiver};
     struct notify_message message = {

@@ -134,7 +134,7 @@ static void collect_store(struct am *am)
     if (!am->opt.features.alert_names_in_metrics && stats.limited)
         metric_get(m->limited, NULL)->value = (double)stats.limited;
     // Every version that is stored goes to each subscriber.
-    static const str subscribers[] = {{"dispatcher", 10}, {"inhibitor", 9}};
+    static const str subscribers[] = {S_INIT("dispatcher"), S_INIT("inhibitor")};
     double writes = (double)(stats.created + stats.merged);
     for (size_t i = 0; writes > 0 && i < ARRAY_LEN(subscribers); i++)
         metric_get(m->subscriber_writes, &subscribers[i])->value = writes;

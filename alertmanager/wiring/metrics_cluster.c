@@ -113,7 +113,7 @@ static void register_messages(struct metrics *r, const char *name, const char *h
                               struct metric *ret[2])
 {
     static const str types[] = {
-        [CLUSTER_FULL_STATE] = {"full_state", 10}, [CLUSTER_UPDATE] = {"update", 6}};
+        [CLUSTER_FULL_STATE] = S_INIT("full_state"), [CLUSTER_UPDATE] = S_INIT("update")};
     struct metric_family *f = metrics_family(r, METRIC_COUNTER, name, help, "msg_type", NULL, 0);
     for (size_t i = 0; i < ARRAY_LEN(types); i++)
         ret[i] = metric_get(f, &types[i]);
@@ -178,7 +178,7 @@ void am_metrics_register_cluster(struct am_metrics *m)
 void am_metrics_register_cluster_tls(struct am_metrics *m)
 {
     static const str uses[] = {
-        [TRANSPORT_PACKET] = {"packet", 6}, [TRANSPORT_STREAM] = {"stream", 6}};
+        [TRANSPORT_PACKET] = S_INIT("packet"), [TRANSPORT_STREAM] = S_INIT("stream")};
     struct metrics *r = m->registry;
     struct cluster_metrics *c = m->cluster;
     for (size_t i = 0; i < ARRAY_LEN(TLS_FAMILIES); i++) {

@@ -113,10 +113,10 @@ static void collect_integration(struct am_metrics *m, const struct counted_integ
 void am_metrics_collect_notifications(struct am *am)
 {
     static const str reasons[NOTIFY_SUPPRESSION_COUNT] = {
-        [SUPPRESSED_INHIBITION] = {"inhibition", 10},
-        [SUPPRESSED_ACTIVE_INTERVAL] = {"active_time_interval", 20},
-        [SUPPRESSED_MUTE_INTERVAL] = {"mute_time_interval", 18},
-        [SUPPRESSED_SILENCE] = {"silence", 7},
+        [SUPPRESSED_INHIBITION] = S_INIT("inhibition"),
+        [SUPPRESSED_ACTIVE_INTERVAL] = S_INIT("active_time_interval"),
+        [SUPPRESSED_MUTE_INTERVAL] = S_INIT("mute_time_interval"),
+        [SUPPRESSED_SILENCE] = S_INIT("silence"),
     };
     struct am_metrics *m = am->metrics;
     map_each (struct counted_integration, c, &m->counted)

@@ -69,8 +69,8 @@ static void register_silences(struct am_metrics *m)
 
 static void register_journals(struct am_metrics *m)
 {
-    static const str names[] = {
-        {"nflog", 5}, {"silences", 8}, {"alerts", 6}, {"ledger", 6}, {"acks", 4}};
+    static const str names[] = {S_INIT("nflog"), S_INIT("silences"), S_INIT("alerts"),
+                                S_INIT("ledger"), S_INIT("acks")};
     struct metric_family *bytes =
         metrics_family(m->registry, METRIC_GAUGE, "tocsin_journal_size_bytes",
                        "Bytes in the journals beside a snapshot.", "state", NULL, 0);

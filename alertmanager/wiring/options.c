@@ -6,9 +6,9 @@
 #include "base/text/regex/regex.h"
 
 // Any case of letters, unlike other enumerations.
-static bool parse_log_level(const struct flag *flag, str value, struct arena *mem, struct err *err)
+static bool parse_log_level(const struct flag *flag, str value, UNUSED struct arena *mem,
+                            struct err *err)
 {
-    (void)mem;
     enum log_level level;
     if (!log_level_parse(value, &level))
         return err_set(err, ERR_SYNTAX, "unrecognized log level %.*s", STR(value));
@@ -16,9 +16,9 @@ static bool parse_log_level(const struct flag *flag, str value, struct arena *me
     return true;
 }
 
-static bool parse_log_format(const struct flag *flag, str value, struct arena *mem, struct err *err)
+static bool parse_log_format(const struct flag *flag, str value, UNUSED struct arena *mem,
+                             struct err *err)
 {
-    (void)mem;
     if (!str_eq(value, S("logfmt")) && !str_eq(value, S("json")))
         return err_set(err, ERR_SYNTAX, "unrecognized log format %.*s", STR(value));
     *(str *)flag->to = value;

@@ -173,7 +173,7 @@ bool unquote_go(str literal, struct buf *out)
 
 static void put_marked(struct buf *b, const char *fmt)
 {
-    static const str VALUES[] = {{"\"%.*s\"", 6}, {"\"%s\"", 4}};
+    static const str VALUES[] = {S_INIT("\"%.*s\""), S_INIT("\"%s\"")};
     for (str rest = str_c(fmt); rest.n; rest = str_skip(rest, 1)) {
         size_t i = 0;
         while (i < ARRAY_LEN(VALUES) && !str_starts(rest, VALUES[i]))

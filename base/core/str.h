@@ -11,7 +11,10 @@ typedef struct str {
     size_t n;
 } str;
 
-#define S(literal) ((str){"" literal, sizeof(literal) - 1})
+// clang-format off
+#define S_INIT(literal) {"" literal, sizeof(literal) - 1} // for static initializers
+// clang-format on
+#define S(literal) ((str)S_INIT(literal))
 #define STR(s)     (int)(s).n, (s).p // for "%.*s"
 
 static inline str str_from(const void *p, size_t n)

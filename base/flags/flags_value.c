@@ -29,9 +29,10 @@ static bool go_flag_error(struct err *err, enum number_fault fault)
 
 static bool parse_bool(str s, bool *ret)
 {
-    static const str TRUE[] = {{"1", 1}, {"t", 1}, {"T", 1}, {"true", 4}, {"TRUE", 4}, {"True", 4}};
-    static const str FALSE[] = {{"0", 1},     {"f", 1},     {"F", 1},
-                                {"false", 5}, {"FALSE", 5}, {"False", 5}};
+    static const str TRUE[] = {S_INIT("1"),    S_INIT("t"),    S_INIT("T"),
+                               S_INIT("true"), S_INIT("TRUE"), S_INIT("True")};
+    static const str FALSE[] = {S_INIT("0"),     S_INIT("f"),     S_INIT("F"),
+                                S_INIT("false"), S_INIT("FALSE"), S_INIT("False")};
     for (size_t i = 0; i < ARRAY_LEN(TRUE); i++) {
         if (str_eq(s, TRUE[i]) || str_eq(s, FALSE[i])) {
             *ret = str_eq(s, TRUE[i]);
@@ -114,8 +115,9 @@ static const struct {
     str suffix;
     double factor;
 } SIZE_UNITS[] = {
-    {{"KB", 2}, 1e3},     {{"MB", 2}, 1e6},     {{"GB", 2}, 1e9},     {{"TB", 2}, 1e12},
-    {{"KiB", 3}, 0x1p10}, {{"MiB", 3}, 0x1p20}, {{"GiB", 3}, 0x1p30}, {{"TiB", 3}, 0x1p40},
+    {S_INIT("KB"), 1e3},     {S_INIT("MB"), 1e6},     {S_INIT("GB"), 1e9},
+    {S_INIT("TB"), 1e12},    {S_INIT("KiB"), 0x1p10}, {S_INIT("MiB"), 0x1p20},
+    {S_INIT("GiB"), 0x1p30}, {S_INIT("TiB"), 0x1p40},
 };
 
 // ret_text: the number with its suffix in canonical letters, in mem.

@@ -33,17 +33,15 @@ struct signal_handler {
 
 // ---- clock, chance -------------------------------------------------------------------------
 
-static time_ns uv_env_now(struct env *env)
+static time_ns uv_env_now(UNUSED struct env *env)
 {
-    (void)env;
     struct timespec ts;
     clock_gettime(CLOCK_REALTIME, &ts);
     return (time_ns)ts.tv_sec * 1000000000 + ts.tv_nsec;
 }
 
-static mono_ns uv_env_mono(struct env *env)
+static mono_ns uv_env_mono(UNUSED struct env *env)
 {
-    (void)env;
     return (mono_ns)uv_hrtime();
 }
 
@@ -197,10 +195,8 @@ static time_ns sink_now(void *owner)
 }
 
 // Whole lines, also when stderr is a pipe that someone made non-blocking.
-static void sink_write(void *owner, enum log_level level, str line)
+static void sink_write(UNUSED void *owner, UNUSED enum log_level level, str line)
 {
-    (void)owner;
-    (void)level;
     while (line.n) {
         ssize_t n = write(STDERR_FILENO, line.p, line.n);
         if (n >= 0) {

@@ -186,7 +186,7 @@ static void child_free(struct metric_child *child)
 
 static void *child_value(struct metric_family *f, const str *values)
 {
-    static const str OVERFLOW = {"overflow", 8};
+    static const str OVERFLOW = S_INIT("overflow");
     str overflow[METRIC_LABELS_MAX] = {0};
     struct child_key key = {values, f->value_count};
     uint64_t hash = key_hash(&key);

@@ -48,9 +48,8 @@ static bool is_suite(str name)
     return false;
 }
 
-static bool check_server_names(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_server_names(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct tlsconf *t = to;
     for (size_t i = 0; i < t->cipher_suites.count; i++) {
         str name = t->cipher_suites.items[i];
@@ -70,9 +69,8 @@ static unsigned given(const struct httpconf_secret *s, str ref)
     return (s->text.n > 0) + (s->file.n > 0) + (ref.n > 0);
 }
 
-static bool check_client(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_client(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct tlsconf *t = to;
     unsigned certs = given(&t->cert, t->cert_ref);
     unsigned keys = given(&t->key, t->key_ref);

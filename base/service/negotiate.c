@@ -69,7 +69,7 @@ void negotiate_gzip(const struct http_exchange *x, struct http_reply *reply)
 }
 
 #define OPENMETRICS "application/openmetrics-text; version=1.0.0; charset=utf-8"
-const struct http_header OPENMETRICS_TYPE = {{"Content-Type", 12},
+const struct http_header OPENMETRICS_TYPE = {S_INIT("Content-Type"),
                                              {OPENMETRICS, sizeof(OPENMETRICS) - 1}};
 
 bool negotiate_openmetrics(const struct http_exchange *x)

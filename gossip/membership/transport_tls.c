@@ -127,9 +127,8 @@ static void out_on_open(void *owner)
     buf_done(&o->waiting);
 }
 
-static void out_on_data(void *owner, str data)
+static void out_on_data(UNUSED void *owner, str data)
 {
-    (void)owner;
     (void)data; // there is nothing that it could say
 }
 

@@ -74,7 +74,7 @@ static void discord_begin(struct notify_attempt *a)
         attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)}, on_answer);
 }
 
-const struct integration_ops DISCORD_OPS = {.name = {"discord", 7},
+const struct integration_ops DISCORD_OPS = {.name = S_INIT("discord"),
                                             .start = attempt_start,
                                             .cancel = attempt_cancel,
                                             .begin = discord_begin};

@@ -123,16 +123,15 @@ static void incidentio_begin(struct notify_attempt *a)
                  on_answer);
 }
 
-const struct integration_ops INCIDENTIO_OPS = {.name = {"incidentio", 10},
+const struct integration_ops INCIDENTIO_OPS = {.name = S_INIT("incidentio"),
                                                .start = attempt_start,
                                                .cancel = attempt_cancel,
                                                .begin = incidentio_begin};
 
 // ---- answers -----------------------------------------------------------------------------------
 
-str incidentio_details(int status, str body, struct arena *mem)
+str incidentio_details(UNUSED int status, str body, struct arena *mem)
 {
-    (void)status;
     const json *answer = json_parse(body, true, mem, NULL);
     str parts[3]; // in the order in which they are told
     if (!answer || (!json_is_object(answer) && !json_is_null(answer)) ||

@@ -315,4 +315,4 @@ static void jira_begin(struct notify_attempt *a)
 }
 
 const struct integration_ops JIRA_OPS = {
-    .name = {"jira", 4}, .start = attempt_start, .cancel = attempt_cancel, .begin = jira_begin};
+    .name = S_INIT("jira"), .start = attempt_start, .cancel = attempt_cancel, .begin = jira_begin};

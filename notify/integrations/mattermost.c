@@ -154,7 +154,7 @@ static void mattermost_begin(struct notify_attempt *a)
         attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)}, on_answer);
 }
 
-const struct integration_ops MATTERMOST_OPS = {.name = {"mattermost", 10},
+const struct integration_ops MATTERMOST_OPS = {.name = S_INIT("mattermost"),
                                                .start = attempt_start,
                                                .cancel = attempt_cancel,
                                                .begin = mattermost_begin};

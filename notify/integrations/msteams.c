@@ -30,7 +30,7 @@ static void msteams_begin(struct notify_attempt *a)
                                           .put = put_message});
 }
 
-const struct integration_ops MSTEAMS_OPS = {.name = {"msteams", 7},
+const struct integration_ops MSTEAMS_OPS = {.name = S_INIT("msteams"),
                                             .start = attempt_start,
                                             .cancel = attempt_cancel,
                                             .begin = msteams_begin};

@@ -63,7 +63,7 @@ static void msteamsv2_begin(struct notify_attempt *a)
                                           .put = put_message});
 }
 
-const struct integration_ops MSTEAMSV2_OPS = {.name = {"msteamsv2", 9},
+const struct integration_ops MSTEAMSV2_OPS = {.name = S_INIT("msteamsv2"),
                                               .start = attempt_start,
                                               .cancel = attempt_cancel,
                                               .begin = msteamsv2_begin};

@@ -286,7 +286,7 @@ static void opsgenie_begin(struct notify_attempt *a)
     send_next(a);
 }
 
-const struct integration_ops OPSGENIE_OPS = {.name = {"opsgenie", 8},
+const struct integration_ops OPSGENIE_OPS = {.name = S_INIT("opsgenie"),
                                              .start = attempt_start,
                                              .cancel = attempt_cancel,
                                              .begin = opsgenie_begin};

@@ -326,7 +326,7 @@ static void pagerduty_begin(struct notify_attempt *a)
              on_v2_answer);
 }
 
-const struct integration_ops PAGERDUTY_OPS = {.name = {"pagerduty", 9},
+const struct integration_ops PAGERDUTY_OPS = {.name = S_INIT("pagerduty"),
                                               .start = attempt_start,
                                               .cancel = attempt_cancel,
                                               .begin = pagerduty_begin};

@@ -100,7 +100,7 @@ static void pushover_begin(struct notify_attempt *a)
                  attempt_judge_plain);
 }
 
-const struct integration_ops PUSHOVER_OPS = {.name = {"pushover", 8},
+const struct integration_ops PUSHOVER_OPS = {.name = S_INIT("pushover"),
                                              .start = attempt_start,
                                              .cancel = attempt_cancel,
                                              .begin = pushover_begin};

@@ -131,7 +131,7 @@ static void rocketchat_begin(struct notify_attempt *a)
                  on_answer);
 }
 
-const struct integration_ops ROCKETCHAT_OPS = {.name = {"rocketchat", 10},
+const struct integration_ops ROCKETCHAT_OPS = {.name = S_INIT("rocketchat"),
                                                .start = attempt_start,
                                                .cancel = attempt_cancel,
                                                .begin = rocketchat_begin};

@@ -62,7 +62,7 @@ static void put_actions(struct notify_attempt *a, struct json_writer *w,
 // Which of the attachment's texts are in Slack's markup.
 static void put_markup(struct json_writer *w, const struct str_list *configured)
 {
-    static const str USUAL[] = {{"fallback", 8}, {"pretext", 7}, {"text", 4}};
+    static const str USUAL[] = {S_INIT("fallback"), S_INIT("pretext"), S_INIT("text")};
     const str *names = configured->count ? configured->items : USUAL;
     size_t count = configured->count ? configured->count : ARRAY_LEN(USUAL);
     json_member_array(w, "mrkdwn_in");
@@ -297,5 +297,7 @@ static void slack_begin(struct notify_attempt *a)
         reply(a);
 }
 
-const struct integration_ops SLACK_OPS = {
-    .name = {"slack", 5}, .start = attempt_start, .cancel = attempt_cancel, .begin = slack_begin};
+const struct integration_ops SLACK_OPS = {.name = S_INIT("slack"),
+                                          .start = attempt_start,
+                                          .cancel = attempt_cancel,
+                                          .begin = slack_begin};

@@ -200,7 +200,7 @@ static void telegram_begin(struct notify_attempt *a)
         post(a);
 }
 
-const struct integration_ops TELEGRAM_OPS = {.name = {"telegram", 8},
+const struct integration_ops TELEGRAM_OPS = {.name = S_INIT("telegram"),
                                              .start = attempt_start,
                                              .cancel = attempt_cancel,
                                              .begin = telegram_begin};

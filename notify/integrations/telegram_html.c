@@ -36,7 +36,8 @@ static bool read_entity(str s, struct piece *ret)
     static const struct {
         str name;
         uint32_t rune;
-    } names[] = {{{"lt", 2}, '<'}, {{"gt", 2}, '>'}, {{"amp", 3}, '&'}, {{"quot", 4}, '"'}};
+    } names[] = {
+        {S_INIT("lt"), '<'}, {S_INIT("gt"), '>'}, {S_INIT("amp"), '&'}, {S_INIT("quot"), '"'}};
     size_t end = str_find(str_slice(s, 0, ENTITY_BYTES_MAX), ';');
     if (end == STR_NONE)
         return false;

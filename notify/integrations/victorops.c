@@ -82,7 +82,7 @@ static void victorops_begin(struct notify_attempt *a)
                  attempt_judge_plain);
 }
 
-const struct integration_ops VICTOROPS_OPS = {.name = {"victorops", 9},
+const struct integration_ops VICTOROPS_OPS = {.name = S_INIT("victorops"),
                                               .start = attempt_start,
                                               .cancel = attempt_cancel,
                                               .begin = victorops_begin};

@@ -31,5 +31,7 @@ static void webex_begin(struct notify_attempt *a)
                      attempt_judge_plain);
 }
 
-const struct integration_ops WEBEX_OPS = {
-    .name = {"webex", 5}, .start = attempt_start, .cancel = attempt_cancel, .begin = webex_begin};
+const struct integration_ops WEBEX_OPS = {.name = S_INIT("webex"),
+                                          .start = attempt_start,
+                                          .cancel = attempt_cancel,
+                                          .begin = webex_begin};

@@ -256,7 +256,7 @@ static size_t data_alerts_max(const struct integration *integration)
     return conf->max_alerts ? (size_t)conf->max_alerts : SIZE_MAX;
 }
 
-const struct integration_ops WEBHOOK_OPS = {.name = {"webhook", 7},
+const struct integration_ops WEBHOOK_OPS = {.name = S_INIT("webhook"),
                                             .start = attempt_start,
                                             .cancel = attempt_cancel,
                                             .begin = webhook_begin,

@@ -212,5 +212,7 @@ static void wechat_begin(struct notify_attempt *a)
         ask_for_token(a);
 }
 
-const struct integration_ops WECHAT_OPS = {
-    .name = {"wechat", 6}, .start = attempt_start, .cancel = attempt_cancel, .begin = wechat_begin};
+const struct integration_ops WECHAT_OPS = {.name = S_INIT("wechat"),
+                                           .start = attempt_start,
+                                           .cancel = attempt_cancel,
+                                           .begin = wechat_begin};

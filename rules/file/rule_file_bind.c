@@ -53,9 +53,8 @@ static bool bind_params(struct yaml_binder *b, const struct yaml_node *node, voi
 }
 
 // `to` begins with a pointer to its node.
-static bool keep_node(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool keep_node(UNUSED struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
-    (void)b;
     *(const struct yaml_node **)to = node;
     return true;
 }
@@ -81,9 +80,8 @@ static const struct yaml_struct RULE_STRUCT = {.type_name = "config.rule",
                                                .fields = RULE_FIELDS,
                                                .check = keep_node};
 
-static void group_defaults(struct yaml_binder *b, void *to)
+static void group_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct group_raw *g = to;
     g->eval_alignment = true;
 }

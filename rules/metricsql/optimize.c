@@ -94,7 +94,7 @@ struct mql_filters mql_trim_filters(struct mql_filters filters, const struct mql
 
 static struct mql_filters of_selector(struct arena *mem, const struct mql_selector *s)
 {
-    static const str NAME = {"__name__", 8};
+    static const str NAME = S_INIT("__name__");
     struct mql_filters common = NO_FILTERS;
     for (size_t i = 0; i < s->count; i++) {
         struct mql_filters f = mql_filters_without(mem, s->alternatives[i], &NAME, 1);

@@ -46,10 +46,9 @@ void skipped_files_done(struct skipped_files *s)
     *s = (struct skipped_files){0};
 }
 
-static bool next_row(void *owner, const void *what, struct metric_row *row)
+static bool next_row(void *owner, UNUSED const void *what, struct metric_row *row)
 {
     const struct skipped_files *s = owner;
-    (void)what;
     if (row->at[0] == s->count)
         return false;
     row->values[0] = s->items[row->at[0]++].name;

@@ -60,10 +60,9 @@ DEFER_PTR(struct notifier_config, notifier_config_unref)
 // ---- parsing -----------------------------------------------------------------------------------
 
 static void note_unknown(struct yaml_binder *b, const struct yaml_struct *type,
-                         const struct yaml_node *key, void *to)
+                         const struct yaml_node *key, UNUSED void *to)
 {
     struct buf *names = b->user;
-    (void)to;
     if (type != &NOTIFIER_CONFIG_YAML)
         return; // inside of sections nobody looks
     if (names->n)

@@ -51,11 +51,11 @@ static bool is_up(const struct http_response *response)
            (response->status / 100 == 2 || response->status == 400 || response->status == 422);
 }
 
-static void on_response(void *owner, const struct http_response *response, const struct err *why)
+static void on_response(void *owner, const struct http_response *response,
+                        UNUSED const struct err *why)
 {
     struct attempt *a = owner;
     struct notifier_probe *p = a->probe;
-    (void)why;
     a->call = NULL;
     if (is_up(response)) {
         finish(p, a->to);

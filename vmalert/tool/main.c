@@ -77,9 +77,8 @@ static void on_signal(int signum)
     caught_signal = signum;
 }
 
-static bool is_cancelled(void *owner)
+static bool is_cancelled(UNUSED void *owner)
 {
-    (void)owner;
     return caught_signal != 0;
 }
 
@@ -94,9 +93,8 @@ static void on_progress(void *owner, double share)
     console_show_progress(&p->console, share, env_mono(p->env));
 }
 
-static const char *find_env(void *owner, const char *name)
+static const char *find_env(UNUSED void *owner, const char *name)
 {
-    (void)owner;
     return getenv(name);
 }
 

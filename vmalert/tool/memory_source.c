@@ -66,11 +66,9 @@ static void world_timer_cancel(struct env *env, struct timer *t)
 }
 
 // Nobody waits meanwhile.
-static void world_work(struct env *env, enum work_class class, void (*run)(void *job),
+static void world_work(UNUSED struct env *env, UNUSED enum work_class class, void (*run)(void *job),
                        void (*on_done)(void *job), void *job)
 {
-    (void)env;
-    (void)class;
     run(job);
     on_done(job);
 }

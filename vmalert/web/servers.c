@@ -166,9 +166,8 @@ void vmalert_servers_stop(struct vmalert *v, void (*on_stopped)(void *owner))
     env_timer_set(v->env, &v->stop_timer, v->stop_at);
 }
 
-static void ignore_stopped(void *owner)
+static void ignore_stopped(UNUSED void *owner)
 {
-    (void)owner;
 }
 
 void vmalert_servers_free(struct vmalert *v)

@@ -14,8 +14,8 @@
 #define WEB_METRICS_PIECE_BYTES  ((size_t)128 << 10)
 
 static const struct http_header TEXT_HEADERS[] = {
-    {{"Content-Type", 12}, {"text/plain; charset=utf-8", 25}},
-    {{"X-Content-Type-Options", 22}, {"nosniff", 7}},
+    {S_INIT("Content-Type"), S_INIT("text/plain; charset=utf-8")},
+    {S_INIT("X-Content-Type-Options"), S_INIT("nosniff")},
 };
 
 // Connections end when they are old, not all in the same moment: up to a tenth later, by their
@@ -69,7 +69,7 @@ void web_respond_text(struct vmalert *v, struct http_exchange *x, int status, st
 
 void web_respond_json(struct vmalert *v, struct http_exchange *x, str body)
 {
-    static const struct http_header JSON = {{"Content-Type", 12}, {"application/json", 16}};
+    static const struct http_header JSON = {S_INIT("Content-Type"), S_INIT("application/json")};
     struct http_reply r = {.status = 200, .headers = &JSON, .header_count = 1, .body = body};
     web_respond(v, x, &r);
 }
@@ -346,9 +346,9 @@ static bool strip_prefix(struct vmalert *v, struct http_exchange *x, str *path)
 static void serve_options(struct vmalert *v, struct http_exchange *x)
 {
     static const struct http_header CORS[] = {
-        {{"Access-Control-Allow-Origin", 27}, {"*", 1}},
-        {{"Access-Control-Allow-Methods", 28}, {"*", 1}},
-        {{"Access-Control-Allow-Headers", 28}, {"*", 1}},
+        {S_INIT("Access-Control-Allow-Origin"), S_INIT("*")},
+        {S_INIT("Access-Control-Allow-Methods"), S_INIT("*")},
+        {S_INIT("Access-Control-Allow-Headers"), S_INIT("*")},
     };
     struct http_reply r = {.status = 204, .headers = CORS, .header_count = ARRAY_LEN(CORS)};
     if (v->opt->server.disable_cors)

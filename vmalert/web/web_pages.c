@@ -29,7 +29,8 @@ static void put_expanded(struct buf *out, str text, const struct placeholder *va
 
 static void serve_shell(struct vmalert *v, struct http_exchange *x, str page, str base)
 {
-    static const struct http_header HTML = {{"Content-Type", 12}, {"text/html; charset=utf-8", 24}};
+    static const struct http_header HTML = {S_INIT("Content-Type"),
+                                            S_INIT("text/html; charset=utf-8")};
     bool is_proxied = http_header_find(x->headers, x->header_count, S("X-Forwarded-For")).n > 0;
     struct buf skipped = {.mem = x->mem};
     buf_put_skipped_files(&skipped, &v->skipped_files);
@@ -116,8 +117,8 @@ bool web_serve_ui(struct vmalert *v, struct http_exchange *x, str path)
 void web_serve_favicon(struct vmalert *v, struct http_exchange *x)
 {
     static const struct http_header HEADERS[] = {
-        {{"Content-Type", 12}, {"image/x-icon", 12}},
-        {{"Cache-Control", 13}, {"max-age=3600", 12}},
+        {S_INIT("Content-Type"), S_INIT("image/x-icon")},
+        {S_INIT("Cache-Control"), S_INIT("max-age=3600")},
     };
     struct http_reply r = {.status = 200,
                            .headers = HEADERS,

@@ -118,9 +118,8 @@ static void look(void *owner)
     census_wait(&w->pages->census, &w->waiter);
 }
 
-void pages_get_changes(struct web_request *r, str id)
+void pages_get_changes(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct url_params params;
     struct watcher *w = mem_new(struct watcher);
     dur_ns timeout = r->am->opt.web_timeout;

@@ -171,9 +171,8 @@ static void put_lags(struct json_writer *w, struct cluster *cluster)
     json_array_end(w);
 }
 
-void pages_get_members(struct web_request *r, str id)
+void pages_get_members(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     size_t count = 0;
     const struct cluster_absent *absent =
         r->am->cluster ? cluster_absent_peers(r->am->cluster, r->x->mem, &count) : NULL;

@@ -117,9 +117,8 @@ static void answer(struct web_request *r, const struct pages_group *g, str given
     pages_answer_end(r, &p.w);
 }
 
-void pages_post_preview(struct web_request *r, str id)
+void pages_post_preview(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct pages_group g;
     if (!pages_group_read(r, &g))
         return;

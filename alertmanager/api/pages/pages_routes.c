@@ -86,9 +86,8 @@ static void put_route(struct exploration *e, const struct route *route)
     json_object_end(w);
 }
 
-void pages_get_routes(struct web_request *r, str id)
+void pages_get_routes(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     const struct config *config = r->am->runtime->config;
     defer(route_list_done) struct route_list taking = {0};
     defer(labels_unref_p) struct labels *labels = pages_labels_read(r);

@@ -36,9 +36,8 @@ static void put_window(struct json_writer *w, struct pages_window window,
     json_array_end(w);
 }
 
-void pages_get_silences(struct web_request *r, str id)
+void pages_get_silences(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct api_query q;
     if (!api_query_read(r, &q))
         return;

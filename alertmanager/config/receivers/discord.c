@@ -3,18 +3,16 @@
 
 #include "alertmanager/config/receivers/kinds.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct discord_conf *c = to;
     c->base.send_resolved = true;
     c->title = S("{{ template \"discord.default.title\" . }}");
     c->message = S("{{ template \"discord.default.message\" . }}");
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct discord_conf *c = to;
     return check_exactly_one(b, c->webhook_url.is_set, c->webhook_url_file.n > 0, "webhook_url",
                              "webhook_url_file");

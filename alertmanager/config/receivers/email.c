@@ -5,9 +5,8 @@
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/model/tlsconf.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct email_conf *c = to;
     c->html = S("{{ template \"email.default.html\" . }}");
 }
@@ -46,9 +45,8 @@ static bool check_threading(struct yaml_binder *b, const struct email_conf *c)
            yaml_fail(b, "threading.thread_by_date must be either 'none' or 'daily'");
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     struct email_conf *c = to;
     if (c->to.n == 0)
         return yaml_fail(b, "missing to address in email config");

@@ -5,9 +5,8 @@
 #include "base/env/files.h"
 #include "notify/integrations/common/attempt.h"
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct incidentio_conf *c = to;
     const struct http_conf *http = c->base.written_http;
     bool has_token = c->alert_source_token.n || c->alert_source_token_file.n;
@@ -25,11 +24,10 @@ static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
 }
 
 // The file is read at each attempt; here it only has to be there.
-static bool open_token_file(struct env *env, void *conf, struct arena *mem, struct err *err)
+static bool open_token_file(struct env *env, void *conf, UNUSED struct arena *mem, struct err *err)
 {
     const struct incidentio_conf *c = conf;
     defer(buf_wipe) struct buf content = {0};
-    (void)mem;
     return c->alert_source_token_file.n == 0 ||
            env_file_read(env, c->alert_source_token_file, ATTEMPT_FILE_BYTES_MAX, &content, err) ||
            err_wrap(err, "failed to read alert_source_token_file");

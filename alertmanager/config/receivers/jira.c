@@ -3,9 +3,8 @@
 
 #include "alertmanager/config/receivers/kinds.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct jira_conf *c = to;
     c->base.send_resolved = true;
     c->api_type = S("auto");
@@ -46,9 +45,8 @@ static bool text_is_empty(const void *from)
 
 // ---- checks ------------------------------------------------------------------------------------
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct jira_conf *c = to;
     if (c->project.n == 0)
         return yaml_fail(b, "missing project in jira_config");

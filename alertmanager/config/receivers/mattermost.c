@@ -4,9 +4,8 @@
 #include "alertmanager/config/receivers/chat.h"
 #include "notify/integrations/common/chat.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct mattermost_conf *c = to;
     c->base.send_resolved = true;
     c->username = S("{{ template \"mattermost.default.username\" . }}");
@@ -17,9 +16,8 @@ static void set_defaults(struct yaml_binder *b, void *to)
     c->own.fallback = S("{{ template \"mattermost.default.fallback\" . }}");
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct mattermost_conf *c = to;
     if (c->webhook_url.is_set && c->webhook_url_file.n)
         return yaml_fail(b, "at most one of webhook_url & webhook_url_file must be configured");

@@ -3,9 +3,8 @@
 
 #include "alertmanager/config/receivers/kinds.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct msteams_conf *c = to;
     c->base.send_resolved = true;
     c->title = S("{{ template \"msteams.default.title\" . }}");
@@ -13,9 +12,8 @@ static void set_defaults(struct yaml_binder *b, void *to)
     c->text = S("{{ template \"msteams.default.text\" . }}");
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct msteams_conf *c = to;
     return check_exactly_one(b, c->webhook_url.is_set, c->webhook_url_file.n > 0, "webhook_url",
                              "webhook_url_file");

@@ -3,18 +3,16 @@
 
 #include "alertmanager/config/receivers/kinds.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct msteamsv2_conf *c = to;
     c->base.send_resolved = true;
     c->title = S("{{ template \"msteamsv2.default.title\" . }}");
     c->text = S("{{ template \"msteamsv2.default.text\" . }}");
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct msteamsv2_conf *c = to;
     return check_exactly_one(b, c->webhook_url.is_set, c->webhook_url_file.n > 0, "webhook_url",
                              "webhook_url_file");
@@ -22,9 +20,8 @@ static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
 
 // Of this kind alone an http_config without a proxy takes the global one's; other settings of
 // proxies stay its own.
-static bool inherit(struct yaml_binder *b, const struct config_global *g, void *conf)
+static bool inherit(UNUSED struct yaml_binder *b, const struct config_global *g, void *conf)
 {
-    (void)b;
     struct http_conf *own = ((struct msteamsv2_conf *)conf)->base.written_http;
     if (own && !own->proxy.url.is_set && g->http)
         own->proxy.url = g->http->proxy.url;

@@ -6,9 +6,8 @@
 
 #define TYPES "^(team|teams|user|escalation|schedule)$"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct opsgenie_conf *c = to;
     c->base.send_resolved = true;
     c->message = S("{{ template \"opsgenie.default.message\" . }}");
@@ -20,8 +19,8 @@ static void set_defaults(struct yaml_binder *b, void *to)
 
 static bool is_type(str type) // TYPES
 {
-    static const str NAMES[] = {
-        {"team", 4}, {"teams", 5}, {"user", 4}, {"escalation", 10}, {"schedule", 8}};
+    static const str NAMES[] = {S_INIT("team"), S_INIT("teams"), S_INIT("user"),
+                                S_INIT("escalation"), S_INIT("schedule")};
     for (size_t i = 0; i < ARRAY_LEN(NAMES); i++) {
         if (str_eq(type, NAMES[i]))
             return true;
@@ -54,9 +53,8 @@ static bool check_responder(struct yaml_binder *b, const struct opsgenie_respond
     return is_type(r.type) || fail_responder(b, &r, "type does not match valid options " TYPES);
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct opsgenie_conf *c = to;
     if (!check_at_most_one(b, c->api_key, c->api_key_file, "api_key & api_key_file"))
         return false;

@@ -3,9 +3,8 @@
 
 #include "alertmanager/config/receivers/kinds.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct pagerduty_conf *c = to;
     c->base.send_resolved = true;
     c->description = S("{{ template \"pagerduty.default.description\" .}}");
@@ -16,10 +15,10 @@ static void set_defaults(struct yaml_binder *b, void *to)
 // ---- details that are always there -------------------------------------------------------------
 
 static const struct yaml_str_pair DEFAULT_DETAILS[] = {
-    {{"firing", 6}, {"{{ .Alerts.Firing | toJson }}", 29}},
-    {{"resolved", 8}, {"{{ .Alerts.Resolved | toJson }}", 31}},
-    {{"num_firing", 10}, {"{{ .Alerts.Firing | len }}", 26}},
-    {{"num_resolved", 12}, {"{{ .Alerts.Resolved | len }}", 28}},
+    {S_INIT("firing"), S_INIT("{{ .Alerts.Firing | toJson }}")},
+    {S_INIT("resolved"), S_INIT("{{ .Alerts.Resolved | toJson }}")},
+    {S_INIT("num_firing"), S_INIT("{{ .Alerts.Firing | len }}")},
+    {S_INIT("num_resolved"), S_INIT("{{ .Alerts.Resolved | len }}")},
 };
 
 static struct yaml_node *text_node(struct arena *mem, str text)
@@ -52,9 +51,8 @@ static const struct yaml_node *with_default_details(const struct yaml_node *writ
 
 // ---- checks ------------------------------------------------------------------------------------
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     struct pagerduty_conf *c = to;
     if (c->routing_key.n + c->routing_key_file.n + c->service_key.n + c->service_key_file.n == 0)
         return yaml_fail(b, "missing service or routing key in PagerDuty config");

@@ -3,9 +3,8 @@
 
 #include "alertmanager/config/receivers/kinds.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct pushover_conf *c = to;
     c->base.send_resolved = true;
     c->title = S("{{ template \"pushover.default.title\" . }}");
@@ -16,9 +15,8 @@ static void set_defaults(struct yaml_binder *b, void *to)
     c->expire = DUR_HOURS(1);
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct pushover_conf *c = to;
     if (!check_exactly_one(b, c->user_key.n > 0, c->user_key_file.n > 0, "user_key",
                            "user_key_file") ||

@@ -5,9 +5,8 @@
 #include "base/env/files.h"
 #include "notify/integrations/common/chat.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct rocketchat_conf *c = to;
     c->color = S("{{ if eq .Status \"firing\" }}red{{ else }}green{{ end }}");
     c->emoji = S("{{ template \"rocketchat.default.emoji\" . }}");
@@ -17,9 +16,8 @@ static void set_defaults(struct yaml_binder *b, void *to)
     c->title_link = S("{{ template \"rocketchat.default.titlelink\" . }}");
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct rocketchat_conf *c = to;
     if (c->has_token && c->token_file.n)
         return yaml_fail(b, "at most one of token & token_file must be configured");
@@ -57,10 +55,9 @@ static bool can_read(struct env *env, str file, struct err *err)
 }
 
 // The files are read at each attempt; here they only have to be there.
-static bool open_token_files(struct env *env, void *conf, struct arena *mem, struct err *err)
+static bool open_token_files(struct env *env, void *conf, UNUSED struct arena *mem, struct err *err)
 {
     const struct rocketchat_conf *c = conf;
-    (void)mem;
     return can_read(env, c->token_file, err) && can_read(env, c->token_id_file, err);
 }
 

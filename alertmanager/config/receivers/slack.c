@@ -6,9 +6,8 @@
 
 #define POST_URL "https://slack.com/api/chat.postMessage"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct slack_conf *c = to;
     c->color = S("{{ template \"slack.default.color\" . }}");
     c->username = S("{{ template \"slack.default.username\" . }}");
@@ -25,9 +24,8 @@ static void set_defaults(struct yaml_binder *b, void *to)
 
 // ---- checks ------------------------------------------------------------------------------------
 
-static bool check_confirmation(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_confirmation(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct slack_confirmation *c = to;
     return c->text.n || yaml_fail(b, "missing text in Slack confirmation configuration");
 }
@@ -58,9 +56,8 @@ static bool has_token(const struct slack_conf *c)
     return c->app_token.n || c->app_token_file.n;
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     struct slack_conf *c = to;
     if (c->api_url.is_set && c->api_url_file.n)
         return yaml_fail(b, "at most one of api_url & api_url_file must be configured");

@@ -5,9 +5,8 @@
 
 // ---- sigv4 -------------------------------------------------------------------------------------
 
-static bool check_sigv4(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check_sigv4(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct sns_sigv4 *c = to;
     if ((c->access_key.n == 0) != (c->secret_key.n == 0))
         return yaml_fail(b, "must provide a AWS SigV4 Access key and Secret Key if credentials are "
@@ -37,9 +36,8 @@ static const struct yaml_struct SIGV4_YAML = {.type_name = "sigv4.plain",
 
 // ---- the integration ---------------------------------------------------------------------------
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct sns_conf *c = to;
     c->base.send_resolved = true;
     c->subject = S("{{ template \"sns.default.subject\" . }}");
@@ -47,9 +45,8 @@ static void set_defaults(struct yaml_binder *b, void *to)
 }
 
 // One of the three; upstream lets all three pass, and so does this: such a file has to load.
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct sns_conf *c = to;
     bool is_odd = (c->target_arn.n > 0) ^ (c->topic_arn.n > 0) ^ (c->phone_number.n > 0);
     return is_odd || yaml_fail(b, "must provide either a Target ARN, Topic ARN, or Phone Number "

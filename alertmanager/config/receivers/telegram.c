@@ -3,9 +3,8 @@
 
 #include "alertmanager/config/receivers/kinds.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct telegram_conf *c = to;
     c->base.send_resolved = true;
     c->message = S("{{ template \"telegram.default.message\" . }}");
@@ -18,9 +17,8 @@ static bool is_parse_mode(str mode)
            str_eq(mode, S("HTML"));
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct telegram_conf *c = to;
     if (!check_at_most_one(b, c->bot_token, c->bot_token_file, "bot_token & bot_token_file"))
         return false;

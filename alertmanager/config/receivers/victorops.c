@@ -4,9 +4,8 @@
 #include "alertmanager/config/receivers/kinds.h"
 #include "notify/integrations/common/endpoint.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct victorops_conf *c = to;
     c->base.send_resolved = true;
     c->message_type = S("CRITICAL");
@@ -30,9 +29,8 @@ static bool check_custom_fields(struct yaml_binder *b, const struct yaml_str_map
     return true;
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct victorops_conf *c = to;
     if (c->routing_key.n == 0)
         return yaml_fail(b, "missing Routing key in VictorOps config");

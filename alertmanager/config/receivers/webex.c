@@ -3,18 +3,16 @@
 
 #include "alertmanager/config/receivers/kinds.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct webex_conf *c = to;
     c->base.send_resolved = true;
     c->message = S("{{ template \"webex.default.message\" . }}");
 }
 
 // The bot's token is the receiver's own: that of the section `global` is not enough.
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct webex_conf *c = to;
     if (c->room_id.n == 0)
         return yaml_fail(b, "missing room_id on webex_config");

@@ -22,9 +22,8 @@ static bool bind_template_url(struct yaml_binder *b, const struct yaml_node *nod
     return true;
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     const struct webhook_conf *c = to;
     return check_exactly_one(b, c->url.is_set, c->url_file.n > 0, "url", "url_file");
 }

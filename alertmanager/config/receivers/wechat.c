@@ -4,9 +4,8 @@
 #include "alertmanager/config/receivers/kinds.h"
 #include "notify/integrations/common/endpoint.h"
 
-static void set_defaults(struct yaml_binder *b, void *to)
+static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
-    (void)b;
     struct wechat_conf *c = to;
     c->message = S("{{ template \"wechat.default.message\" . }}");
     c->to_user = S("{{ template \"wechat.default.to_user\" . }}");
@@ -15,9 +14,8 @@ static void set_defaults(struct yaml_binder *b, void *to)
     c->agent_id = S("{{ template \"wechat.default.agent_id\" . }}");
 }
 
-static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    (void)node;
     struct wechat_conf *c = to;
     if (c->message_type.n == 0)
         c->message_type = S("text");

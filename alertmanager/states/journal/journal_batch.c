@@ -15,9 +15,8 @@ static struct commit *newest(const struct journal_batch *b)
 }
 
 // After an error the records are in memory only. The journal reports that, and waiters continue.
-static void on_committed(void *owner, const struct err *err)
+static void on_committed(void *owner, UNUSED const struct err *err)
 {
-    (void)err;
     struct commit *commit = owner;
     list_remove(&commit->node);
     waiters_wake(&commit->waiters);

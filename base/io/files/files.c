@@ -57,9 +57,9 @@ static bool read_rest(int fd, str path, size_t bytes_max, struct buf *out, struc
     }
 }
 
-bool files_read(struct env *env, str path, size_t bytes_max, struct buf *out, struct err *err)
+bool files_read(UNUSED struct env *env, str path, size_t bytes_max, struct buf *out,
+                struct err *err)
 {
-    (void)env;
     defer(char_free_p) char *c = path_c(path);
     defer(close_p) int fd = c ? open(c, O_RDONLY | O_CLOEXEC) : -1;
     if (fd < 0)
@@ -71,10 +71,9 @@ bool files_read(struct env *env, str path, size_t bytes_max, struct buf *out, st
     return read_rest(fd, path, bytes_max, out, err);
 }
 
-bool files_read_at(struct env *env, str path, uint64_t offset, size_t bytes, struct buf *out,
+bool files_read_at(UNUSED struct env *env, str path, uint64_t offset, size_t bytes, struct buf *out,
                    struct err *err)
 {
-    (void)env;
     defer(char_free_p) char *c = path_c(path);
     defer(close_p) int fd = c ? open(c, O_RDONLY | O_CLOEXEC) : -1;
     if (fd < 0)
@@ -97,9 +96,8 @@ bool files_read_at(struct env *env, str path, uint64_t offset, size_t bytes, str
 
 // ---- names ---------------------------------------------------------------------------------
 
-bool files_rename(struct env *env, str from, str to, struct err *err)
+bool files_rename(UNUSED struct env *env, str from, str to, struct err *err)
 {
-    (void)env;
     defer(char_free_p) char *from_c = path_c(from);
     defer(char_free_p) char *to_c = path_c(to);
     if (from_c && to_c && rename(from_c, to_c) == 0) {
@@ -109,9 +107,8 @@ bool files_rename(struct env *env, str from, str to, struct err *err)
     return err_os(err, file_error_code(errno), errno, "rename %.*s %.*s", STR(from), STR(to));
 }
 
-bool files_dir_make(struct env *env, str path, struct err *err)
+bool files_dir_make(UNUSED struct env *env, str path, struct err *err)
 {
-    (void)env;
     defer(char_free_p) char *c = path_c(path);
     if (!c)
         return err_os(err, ERR_INVALID, EINVAL, "mkdir %.*s", STR(path));
@@ -220,9 +217,8 @@ bool dir_sync(const char *path)
     return fd >= 0 && fsync(fd) == 0;
 }
 
-void files_tidy(struct env *env, str path)
+void files_tidy(UNUSED struct env *env, str path)
 {
-    (void)env;
     str name;
     defer(char_free_p) char *dir = dir_c(path, &name);
     DIR *d = opendir(dir);

@@ -258,10 +258,9 @@ static bool glob_into(struct names *found, str pattern)
     return true;
 }
 
-bool files_glob(struct env *env, str pattern, struct arena *mem, str **ret, size_t *ret_count,
-                struct err *err)
+bool files_glob(UNUSED struct env *env, str pattern, struct arena *mem, str **ret,
+                size_t *ret_count, struct err *err)
 {
-    (void)env;
     if (pattern.n > PATH_MAX)
         return err_set(err, ERR_LIMIT, "pattern is longer than %d bytes", PATH_MAX);
     defer(names_done) struct names found = {.mem = mem};

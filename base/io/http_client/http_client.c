@@ -358,17 +358,16 @@ static void on_curl_timer_fired(void *owner)
 
 // A kept connection stays watched until it becomes readable. Usually the next request comes first,
 // and stopping and restarting a watch takes seven system calls.
-static void on_kept_socket(void *owner, int fd, int events)
+static void on_kept_socket(void *owner, int fd, UNUSED int events)
 {
     const struct http_client *c = owner;
-    (void)events;
     poll_drop(c->env, fd);
 }
 
 // Never fails: after a negative return value curl abandons every transfer.
-static int on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *owner, void *socket_data)
+static int on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *owner,
+                          UNUSED void *socket_data)
 {
-    (void)socket_data;
     struct http_client *c = owner;
     struct http_call *call = NULL; // none for a kept connection
     curl_easy_getinfo(easy, CURLINFO_PRIVATE, &call);
@@ -388,9 +387,8 @@ static int on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *owner, v
 }
 
 // A timeout of 0 fires in the next loop iteration, not inside curl. -1 cancels the timer.
-static int on_curl_timer(CURLM *multi, long timeout_ms, void *owner)
+static int on_curl_timer(UNUSED CURLM *multi, long timeout_ms, void *owner)
 {
-    (void)multi;
     struct http_client *c = owner;
     if (timeout_ms < 0)
         timer_queue_cancel(&c->env->timers, &c->curl_timer);

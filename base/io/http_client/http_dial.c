@@ -198,9 +198,8 @@ void http_dial_on_watch(void *owner)
     http_dial_watch(call);
 }
 
-static int on_new_socket(void *owner, curl_socket_t fd, curlsocktype purpose)
+static int on_new_socket(void *owner, curl_socket_t fd, UNUSED curlsocktype purpose)
 {
-    (void)purpose;
     struct http_call *call = owner;
     struct addr peer;
     if (call->dial.lookup_error.n) {

@@ -78,20 +78,18 @@ static void on_linger_end(void *owner)
 }
 
 // Until the other side closes as well: a reset would overtake the answer.
-static void on_linger(void *owner, int fd, int events)
+static void on_linger(void *owner, int fd, UNUSED int events)
 {
-    (void)events;
     char dropped[4096];
     ssize_t got = recv(fd, dropped, sizeof(dropped), 0);
     if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR))
         on_linger_end(owner);
 }
 
-static void on_first_byte(void *owner, int fd, int events)
+static void on_first_byte(void *owner, int fd, UNUSED int events)
 {
     static const char ANSWER[] = "HTTP/1.0 400 Bad Request\r\n\r\n"
                                  "Client sent an HTTP request to an HTTPS server.\n";
-    (void)events;
     struct pending_connection *p = owner;
     struct http_server *s = p->server;
     struct addr peer = p->peer;
@@ -127,9 +125,8 @@ static void after_proxy_header(struct http_server *s, int fd, const struct addr 
 // ---- PROXY headers -----------------------------------------------------------------------------
 
 // Not a byte more than the header: what follows is TLS or HTTP.
-static void on_readable(void *owner, int fd, int events)
+static void on_readable(void *owner, int fd, UNUSED int events)
 {
-    (void)events;
     struct pending_connection *p = owner;
     struct err err = ERR_INIT;
     for (;;) {

@@ -17,10 +17,8 @@ static void run(void *owner)
     MHD_run(d->mhd);
 }
 
-static void on_epoll_ready(void *owner, int fd, int events)
+static void on_epoll_ready(void *owner, UNUSED int fd, UNUSED int events)
 {
-    (void)fd;
-    (void)events;
     run(owner);
 }
 
@@ -107,18 +105,11 @@ static void call_on_its_loop(struct http_daemon *d, void (*fn)(void *owner))
 
 // The certificate is the session's by the time anybody asks (web_tls_apply); microhttpd only wants
 // to know that there is a way to one.
-static int no_certificate(gnutls_session_t session, const gnutls_datum_t *names, int name_count,
-                          const gnutls_pk_algorithm_t *algorithms, int algorithm_count,
-                          gnutls_pcert_st **certs, unsigned *cert_count, gnutls_privkey_t *key)
+static int no_certificate(UNUSED gnutls_session_t session, UNUSED const gnutls_datum_t *names,
+                          UNUSED int name_count, UNUSED const gnutls_pk_algorithm_t *algorithms,
+                          UNUSED int algorithm_count, UNUSED gnutls_pcert_st **certs,
+                          UNUSED unsigned *cert_count, UNUSED gnutls_privkey_t *key)
 {
-    (void)session;
-    (void)names;
-    (void)name_count;
-    (void)algorithms;
-    (void)algorithm_count;
-    (void)certs;
-    (void)cert_count;
-    (void)key;
     return -1;
 }
 

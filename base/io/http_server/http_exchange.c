@@ -81,11 +81,9 @@ static void on_last_visit(void *exchange)
     exchange_free(exchange);
 }
 
-void exchange_on_completed(void *cls, struct MHD_Connection *connection, void **context,
-                           enum MHD_RequestTerminationCode code)
+void exchange_on_completed(void *cls, UNUSED struct MHD_Connection *connection, void **context,
+                           UNUSED enum MHD_RequestTerminationCode code)
 {
-    (void)connection;
-    (void)code;
     struct http_daemon *d = cls;
     struct exchange *x = *context;
     if (!x)
@@ -220,10 +218,8 @@ void *exchange_on_uri(void *cls, const char *uri, struct MHD_Connection *connect
     return x;
 }
 
-size_t exchange_on_unescape(void *cls, struct MHD_Connection *connection, char *s)
+size_t exchange_on_unescape(UNUSED void *cls, UNUSED struct MHD_Connection *connection, char *s)
 {
-    (void)cls;
-    (void)connection;
     return strlen(s); // nobody reads microhttpd's view of the query
 }
 
@@ -234,10 +230,9 @@ struct header_copy {
     size_t cap;
 };
 
-static enum MHD_Result copy_header(void *cls, enum MHD_ValueKind kind, const char *name,
+static enum MHD_Result copy_header(void *cls, UNUSED enum MHD_ValueKind kind, const char *name,
                                    const char *value)
 {
-    (void)kind;
     struct header_copy *copy = cls;
     struct arena *mem = &copy->exchange->mem;
     if (copy->count < copy->cap)
@@ -481,14 +476,11 @@ static enum MHD_Result on_complete_request(struct exchange *x)
     return exchange_visit_core(x, http_server_on_request) ? exchange_queue_response(x) : MHD_YES;
 }
 
-enum MHD_Result exchange_on_request(void *cls, struct MHD_Connection *connection, const char *url,
-                                    const char *method, const char *version,
-                                    const char *upload_data, size_t *upload_data_size,
-                                    void **context)
+enum MHD_Result exchange_on_request(void *cls, UNUSED struct MHD_Connection *connection,
+                                    UNUSED const char *url, const char *method,
+                                    UNUSED const char *version, const char *upload_data,
+                                    size_t *upload_data_size, void **context)
 {
-    (void)connection;
-    (void)url;
-    (void)version;
     const struct http_daemon *d = cls;
     struct exchange *x = *context;
     if (!x || d->is_ending)

@@ -27,9 +27,8 @@ static void make_piece(void *exchange)
     exchange_return(x);
 }
 
-static ssize_t on_send(void *cls, uint64_t pos, char *to, size_t max)
+static ssize_t on_send(void *cls, UNUSED uint64_t pos, char *to, size_t max)
 {
-    (void)pos;
     struct exchange *x = cls;
     if (x->daemon->is_ending)
         return MHD_CONTENT_READER_END_WITH_ERROR;

@@ -149,7 +149,7 @@ static void answer(struct exchange *x, int status, const char *text, const struc
 
 static void answer_unauthorized(struct exchange *x)
 {
-    static const struct http_header BASIC = {{"WWW-Authenticate", 16}, {"Basic", 5}};
+    static const struct http_header BASIC = {S_INIT("WWW-Authenticate"), S_INIT("Basic")};
     answer(x, 401, "Unauthorized\n", &BASIC);
 }
 

@@ -136,9 +136,8 @@ static bool has_room(const struct env_uv *e)
                                 ACCEPTS_PER_TURN * CLIENT_SLOT_BYTES / 2));
 }
 
-static void on_acceptable(void *owner, int listen_fd, int events)
+static void on_acceptable(void *owner, int listen_fd, UNUSED int events)
 {
-    (void)events;
     struct acceptor *a = owner;
     const struct env_uv *e = a->env;
     for (int i = 0; i < ACCEPTS_PER_TURN && a->fd >= 0; i++) {

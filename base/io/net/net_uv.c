@@ -15,9 +15,8 @@ struct udp {
     bool is_ipv6;
 };
 
-static void on_udp_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret)
+static void on_udp_alloc(uv_handle_t *handle, UNUSED size_t suggested, uv_buf_t *ret)
 {
-    (void)suggested;
     struct udp *u = handle->data;
     *ret = uv_buf_init(u->env->read_buffer, READ_BUFFER_BYTES);
 }

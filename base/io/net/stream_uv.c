@@ -133,9 +133,8 @@ static void on_stream_timer(void *owner)
 
 // ---- reading -------------------------------------------------------------------------------
 
-static void on_stream_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret)
+static void on_stream_alloc(uv_handle_t *handle, UNUSED size_t suggested, uv_buf_t *ret)
 {
-    (void)suggested;
     struct stream *s = handle->data;
     *ret = uv_buf_init(s->env->read_buffer, READ_BUFFER_BYTES);
 }

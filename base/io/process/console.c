@@ -40,10 +40,8 @@ bool console_has_colours(int fd)
     return has_cursor(fd) && str_c(getenv("NO_COLOR")).n == 0;
 }
 
-static void write_log_line(void *owner, enum log_level level, str line)
+static void write_log_line(UNUSED void *owner, UNUSED enum log_level level, str line)
 {
-    (void)owner;
-    (void)level;
     fprintf(stderr, CLEAR_TO_END "%.*s", STR(line));
 }
 

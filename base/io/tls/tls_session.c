@@ -42,9 +42,8 @@ static ssize_t wire_push(gnutls_transport_ptr_t owner, const void *from, size_t 
     return (ssize_t)n;
 }
 
-static int wire_poll(gnutls_transport_ptr_t owner, unsigned timeout_ms)
+static int wire_poll(gnutls_transport_ptr_t owner, UNUSED unsigned timeout_ms)
 {
-    (void)timeout_ms;
     return ((struct tls_session *)owner)->in.n > 0;
 }
 
@@ -55,12 +54,11 @@ static int on_certificate(gnutls_session_t g)
     return ok ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
 
-static int on_certificate_wanted(gnutls_session_t g, const struct gnutls_cert_retr_st *wish,
+static int on_certificate_wanted(gnutls_session_t g, UNUSED const struct gnutls_cert_retr_st *wish,
                                  gnutls_pcert_st **ret_chain, unsigned *ret_count,
                                  gnutls_ocsp_data_st **ret_ocsp, unsigned *ret_ocsp_count,
                                  gnutls_privkey_t *ret_key, unsigned *ret_flags)
 {
-    (void)wish;
     const struct tls_session *s = gnutls_session_get_ptr(g);
     tls_creds_pair(s->creds, ret_chain, ret_count, ret_key);
     *ret_ocsp = NULL;

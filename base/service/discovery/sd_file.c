@@ -23,10 +23,9 @@ static const struct yaml_field FIELDS[] = {
 const struct yaml_struct FILE_SD_YAML = {
     .type_name = "notifier.FileSDConfigs", .bytes = sizeof(struct file_sd_conf), .fields = FIELDS};
 
-static bool prepare(void *conf, const struct sd_environment *from, str dir, struct arena *mem,
-                    struct err *err)
+static bool prepare(void *conf, UNUSED const struct sd_environment *from, str dir,
+                    struct arena *mem, struct err *err)
 {
-    (void)from;
     struct file_sd_conf *c = conf;
     if (c->files.count == 0)
         return err_set(err, ERR_INVALID, "`files` cannot be empty in `file_sd_config`");
@@ -124,10 +123,9 @@ static void on_timer(void *owner)
     sd->base.on_round(sd->base.owner);
 }
 
-static struct sd *start(const struct sd *base, const struct yaml_list *confs,
+static struct sd *start(const struct sd *base, UNUSED const struct yaml_list *confs,
                         const struct sd_options *opt)
 {
-    (void)confs;
     struct sd_file *sd = mem_new(struct sd_file);
     *sd = (struct sd_file){.base = *base, .interval = MAX(opt->interval, SD_INTERVAL_MIN)};
     list_init(&sd->files);

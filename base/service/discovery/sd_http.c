@@ -139,9 +139,9 @@ static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *o
     sd_targets_add_all(out, &http_of(sd)->items[conf_index].targets);
 }
 
-static bool is_pending(const struct sd *sd, size_t conf_index, const struct label_list *target)
+static bool is_pending(const struct sd *sd, size_t conf_index,
+                       UNUSED const struct label_list *target)
 {
-    (void)target;
     return !http_of(sd)->items[conf_index].is_read;
 }
 

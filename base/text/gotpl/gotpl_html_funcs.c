@@ -474,5 +474,5 @@ const struct tpl_func HTML_ESCAPERS[ESC_COUNT] = {
     [ESC_URL] = ESCAPER("urlescaper", esc_url),
     [ESC_URL_FILTER] = ESCAPER("urlfilter", esc_url_filter),
     [ESC_URL_NORMALIZE] = ESCAPER("urlnormalizer", esc_url_normalize),
-    [ESC_JOIN] = {.name = {"_eval_args_", 11}, .variadic = &TPL_ANY, .call = esc_join},
+    [ESC_JOIN] = {.name = S_INIT("_eval_args_"), .variadic = &TPL_ANY, .call = esc_join},
 };

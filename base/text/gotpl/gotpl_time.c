@@ -6,7 +6,7 @@
 
 static const struct gotime *time_of(const struct tpl_value *v)
 {
-    static const struct gotime ZERO = {.unix_s = GOTIME_ZERO_S, .zone = {"UTC", 3}};
+    static const struct gotime ZERO = {.unix_s = GOTIME_ZERO_S, .zone = S_INIT("UTC")};
     return v->obj ? v->obj : &ZERO;
 }
 

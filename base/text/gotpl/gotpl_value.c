@@ -59,7 +59,7 @@ static void byte_at(const struct tpl_value *v, size_t i, struct tpl_value *ret)
 }
 
 const struct tpl_type TPL_BYTES = {
-    .name = {"[]uint8", 7}, .kind = TPL_KIND_LIST, .elem = &TPL_UINT8, .at = byte_at};
+    .name = S_INIT("[]uint8"), .kind = TPL_KIND_LIST, .elem = &TPL_UINT8, .at = byte_at};
 
 // ---- access -----------------------------------------------------------------------------------
 

@@ -158,10 +158,9 @@ void aws_call(struct notify_attempt *a, const struct aws_call *call)
     send(a);
 }
 
-static str message_of(int status, str body, struct arena *mem)
+static str message_of(UNUSED int status, str body, struct arena *mem)
 {
     str message = S("");
-    (void)status;
     if (!aws_xml_text(body, S("Message"), mem, &message) &&
         !aws_xml_text(body, S("message"), mem, &message))
         return S("");

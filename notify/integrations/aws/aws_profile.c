@@ -11,9 +11,9 @@ static const struct {
     {                                                                                              \
         {#member, sizeof(#member) - 1}, offsetof(struct aws_profile, member)                       \
     }
-    {{"aws_access_key_id", 17}, offsetof(struct aws_profile, access_key)},
-    {{"aws_secret_access_key", 21}, offsetof(struct aws_profile, secret_key)},
-    {{"aws_session_token", 17}, offsetof(struct aws_profile, session_token)},
+    {S_INIT("aws_access_key_id"), offsetof(struct aws_profile, access_key)},
+    {S_INIT("aws_secret_access_key"), offsetof(struct aws_profile, secret_key)},
+    {S_INIT("aws_session_token"), offsetof(struct aws_profile, session_token)},
     SETTING(region),
     SETTING(role_arn),
     SETTING(source_profile),

@@ -251,7 +251,7 @@ static void on_ec2_token(struct notify_attempt *a, const struct http_response *r
 
 static void ask_ec2_token(struct notify_attempt *a)
 {
-    static const struct http_header LIFETIME = {{"X-aws-ec2-metadata-token-ttl-seconds", 36},
+    static const struct http_header LIFETIME = {S_INIT("X-aws-ec2-metadata-token-ttl-seconds"),
                                                 {EC2_TOKEN_SECONDS, sizeof(EC2_TOKEN_SECONDS) - 1}};
     struct aws_session *s = session_of(a);
     aws_call(a, &(struct aws_call){

@@ -8,8 +8,9 @@ static str take_markup(str *rest)
 {
     static const struct {
         str begin, end;
-    } SKIPPED[] = {
-        {{"<!--", 4}, {"-->", 3}}, {{"<![CDATA[", 9}, {"]]>", 3}}, {{"<?", 2}, {"?>", 2}}};
+    } SKIPPED[] = {{S_INIT("<!--"), S_INIT("-->")},
+                   {S_INIT("<![CDATA["), S_INIT("]]>")},
+                   {S_INIT("<?"), S_INIT("?>")}};
     str end = S(">");
     for (size_t i = 0; i < ARRAY_LEN(SKIPPED); i++) {
         if (str_starts(*rest, SKIPPED[i].begin))
@@ -56,11 +57,11 @@ static void put_entity(struct buf *out, str name)
     static const struct {
         str name;
         char c;
-    } ENTITIES[] = {{{"lt", 2}, '<'},
-                    {{"gt", 2}, '>'},
-                    {{"amp", 3}, '&'},
-                    {{"quot", 4}, '"'},
-                    {{"apos", 4}, '\''}};
+    } ENTITIES[] = {{S_INIT("lt"), '<'},
+                    {S_INIT("gt"), '>'},
+                    {S_INIT("amp"), '&'},
+                    {S_INIT("quot"), '"'},
+                    {S_INIT("apos"), '\''}};
     uint32_t rune;
     for (size_t i = 0; i < ARRAY_LEN(ENTITIES); i++) {
         if (str_eq(name, ENTITIES[i].name)) {

@@ -295,4 +295,4 @@ static void sns_begin(struct notify_attempt *a)
 }
 
 const struct integration_ops SNS_OPS = {
-    .name = {"sns", 3}, .start = attempt_start, .cancel = attempt_cancel, .begin = sns_begin};
+    .name = S_INIT("sns"), .start = attempt_start, .cancel = attempt_cancel, .begin = sns_begin};

@@ -52,7 +52,7 @@ static void post(struct notify_attempt *a);
 static int true_status(const struct http_response *response)
 {
     uint64_t status;
-    static const str CODE = {"HTTP error ", 11};
+    static const str CODE = S_INIT("HTTP error ");
     size_t at = str_find_str(response->body, CODE);
     if (response->status / 100 != 2)
         return response->status;

@@ -416,4 +416,4 @@ static void email_cancel(struct notify_attempt *a)
 }
 
 const struct integration_ops EMAIL_OPS = {
-    .name = {"email", 5}, .start = email_start, .cancel = email_cancel};
+    .name = S_INIT("email"), .start = email_start, .cancel = email_cancel};

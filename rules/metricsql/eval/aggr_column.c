@@ -51,18 +51,15 @@ double aggr_avg(struct aggr *a, size_t point, const double *values, size_t count
     return aggr_sum(a, point, values, count) / (double)count;
 }
 
-double aggr_count(struct aggr *a, size_t point, const double *values, size_t count)
+double aggr_count(struct aggr *a, size_t point, UNUSED const double *values, size_t count)
 {
     UNUSED_ARGS(a, point);
-    (void)values;
     return (double)count;
 }
 
-double aggr_group(struct aggr *a, size_t point, const double *values, size_t count)
+double aggr_group(struct aggr *a, size_t point, UNUSED const double *values, UNUSED size_t count)
 {
     UNUSED_ARGS(a, point);
-    (void)values;
-    (void)count;
     return 1;
 }
 
@@ -87,9 +84,8 @@ double aggr_geomean(struct aggr *a, size_t point, const double *values, size_t c
     return pow(product, 1 / (double)count);
 }
 
-double aggr_distinct(struct aggr *a, size_t point, const double *values, size_t count)
+double aggr_distinct(struct aggr *a, UNUSED size_t point, const double *values, size_t count)
 {
-    (void)point;
     size_t distinct = 0;
     const double *sorted = mql_sorted(&a->q->scratch, values, &count);
     for (size_t i = 0; i < count; i++)
@@ -97,22 +93,19 @@ double aggr_distinct(struct aggr *a, size_t point, const double *values, size_t 
     return (double)distinct;
 }
 
-double aggr_mode(struct aggr *a, size_t point, const double *values, size_t count)
+double aggr_mode(struct aggr *a, UNUSED size_t point, const double *values, size_t count)
 {
-    (void)point;
     double *sorted = mql_sorted(&a->q->scratch, values, &count);
     return mql_mode(NAN, sorted, count);
 }
 
-double aggr_mad(struct aggr *a, size_t point, const double *values, size_t count)
+double aggr_mad(struct aggr *a, UNUSED size_t point, const double *values, size_t count)
 {
-    (void)point;
     return mql_mad(&a->q->scratch, values, count);
 }
 
-double aggr_median(struct aggr *a, size_t point, const double *values, size_t count)
+double aggr_median(struct aggr *a, UNUSED size_t point, const double *values, size_t count)
 {
-    (void)point;
     return mql_quantile(&a->q->scratch, 0.5, values, count);
 }
 

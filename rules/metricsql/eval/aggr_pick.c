@@ -287,9 +287,9 @@ static uint64_t hash_of(const struct mql_series *s)
     return xxh64_digest(&x);
 }
 
-static bool has_less_hash(const void *ctx, const struct mql_series *x, const struct mql_series *y)
+static bool has_less_hash(UNUSED const void *ctx, const struct mql_series *x,
+                          const struct mql_series *y)
 {
-    (void)ctx;
     return hash_of(x) < hash_of(y);
 }
 

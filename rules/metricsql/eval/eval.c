@@ -127,10 +127,9 @@ bool args_check(struct eval *q, size_t count, size_t min, size_t max)
     return err_set(q->err, ERR_INVALID, "unexpected number of args; got %zu; want %zu", count, min);
 }
 
-bool arg_scalar(struct eval *q, const struct range *r, const struct mql_vec *arg, size_t index,
-                const double **ret)
+bool arg_scalar(struct eval *q, UNUSED const struct range *r, const struct mql_vec *arg,
+                size_t index, const double **ret)
 {
-    (void)r;
     if (arg->count != 1)
         return err_set(q->err, ERR_INVALID, "arg #%zu must be a scalar", index + 1);
     *ret = arg->items[0]->values;

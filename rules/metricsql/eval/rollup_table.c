@@ -4,34 +4,30 @@
 // ---- arguments ---------------------------------------------------------------------------------
 
 // f(series, a)
-static bool read_second(struct eval *q, const struct range *r, const struct mql_call *c,
+static bool read_second(struct eval *q, const struct range *r, UNUSED const struct mql_call *c,
                         const struct mql_vec *args, struct rollup_args *ret)
 {
-    (void)c;
     return arg_scalar(q, r, &args[1], 1, &ret->a);
 }
 
 // f(a, series)
-static bool read_first(struct eval *q, const struct range *r, const struct mql_call *c,
+static bool read_first(struct eval *q, const struct range *r, UNUSED const struct mql_call *c,
                        const struct mql_vec *args, struct rollup_args *ret)
 {
-    (void)c;
     return arg_scalar(q, r, &args[0], 0, &ret->a);
 }
 
 // f(series, a, b)
-static bool read_two(struct eval *q, const struct range *r, const struct mql_call *c,
+static bool read_two(struct eval *q, const struct range *r, UNUSED const struct mql_call *c,
                      const struct mql_vec *args, struct rollup_args *ret)
 {
-    (void)c;
     return arg_scalar(q, r, &args[1], 1, &ret->a) && arg_scalar(q, r, &args[2], 2, &ret->b);
 }
 
 // f("label", series)
-static bool read_label(struct eval *q, const struct range *r, const struct mql_call *c,
+static bool read_label(struct eval *q, const struct range *r, UNUSED const struct mql_call *c,
                        const struct mql_vec *args, struct rollup_args *ret)
 {
-    (void)c;
     return arg_string(q, r, &args[0], 0, &ret->label);
 }
 

@@ -172,9 +172,9 @@ int mql_series_cmp(const struct mql_series *a, const struct mql_series *b)
     return order;
 }
 
-static bool is_before(const void *ctx, const struct mql_series *a, const struct mql_series *b)
+static bool is_before(UNUSED const void *ctx, const struct mql_series *a,
+                      const struct mql_series *b)
 {
-    (void)ctx;
     return mql_series_cmp(a, b) < 0;
 }
 

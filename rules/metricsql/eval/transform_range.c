@@ -28,21 +28,18 @@ static void fill(double *values, size_t points, double v)
 
 // ---- running values ----------------------------------------------------------------------------
 
-double running_sum(double a, double b, size_t i)
+double running_sum(double a, double b, UNUSED size_t i)
 {
-    (void)i;
     return a + b;
 }
 
-double running_min(double a, double b, size_t i)
+double running_min(double a, double b, UNUSED size_t i)
 {
-    (void)i;
     return a < b ? a : b;
 }
 
-double running_max(double a, double b, size_t i)
+double running_max(double a, double b, UNUSED size_t i)
 {
-    (void)i;
     return a > b ? a : b;
 }
 

@@ -256,9 +256,8 @@ static void on_change(void *owner)
 }
 
 static struct sd *start(const struct sd *base, const struct yaml_list *confs,
-                        const struct sd_options *opt)
+                        UNUSED const struct sd_options *opt)
 {
-    (void)opt;
     struct sd_kubernetes *sd = mem_zalloc(sizeof(*sd) + confs->count * sizeof(*sd->items));
     sd->base = *base;
     sd->count = confs->count;
