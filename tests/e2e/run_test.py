@@ -3,7 +3,7 @@
 
     run_test.py <test file> [its arguments]
 
-The exit code is the file's own, or 77 if unittest skipped every test.
+The exit code is the file's own, 77 if unittest skipped every test, or 1 if the arguments select none.
 """
 
 import os
@@ -29,6 +29,8 @@ class SkipReportingResult(unittest.TextTestResult):
             print(f"\nSKIPPED: {part}{reason}", flush=True)
         if is_all_skipped:
             sys.exit(EXIT_SKIPPED)
+        if self.testsRun == 0 and self.wasSuccessful():
+            sys.exit("\nthe arguments select no test")
 
 
 if __name__ == "__main__":

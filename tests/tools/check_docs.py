@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Checks the manual's links, its index, its vocabulary, and the tests that docs/delivery.md names."""
+"""Checks the manual's links, its index, its vocabulary and that of the product's comments, and the tests that docs/delivery.md names."""
 
 import functools
 import pathlib
@@ -13,6 +13,9 @@ DOCS = ROOT / "docs"
 
 FENCED = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
 CODE_SPAN = re.compile(r"`[^`\n]*`")
+PRODUCT = ["alertmanager", "base", "gossip", "notify", "rules", "vmalert"]
+COMMENT_OR_LITERAL = re.compile(r"""//.*|/\*[\s\S]*?\*/|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'""")
+QUOTED = re.compile(r'`[^`]*`|"[^"]*"|\S*[/_]\S*|--\S+|\w+\.[ch]\b')  # and paths, identifiers and flags
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 
 # Words to avoid in prose, and the field's own. Released names that contain one go in code spans.
@@ -30,6 +33,11 @@ VOCABULARY = {
     r"(is|are) refused": "rejected",
     r"pages for people": "web UI",
     r"seam": "I/O interface",
+}
+COMMENT_VOCABULARY = VOCABULARY | {
+    r"spec": "the fact itself",
+    r"whoever|somebody|nobody": "the caller, the client, no peer",
+    r"news": "update, change",
 }
 
 
@@ -78,11 +86,31 @@ def check_links(page: pathlib.Path) -> Iterator[str]:
             yield f"{where}: {link} names no heading"
 
 
-def check_vocabulary(page: pathlib.Path) -> Iterator[str]:
-    for where, line in prose(page):
-        for words, better in VOCABULARY.items():
+def comments(source: pathlib.Path) -> Iterator[tuple[str, str]]:
+    """("file:line", a comment without code)"""
+    text, number, counted = source.read_text(encoding="utf-8"), 1, 0
+    for match in COMMENT_OR_LITERAL.finditer(text):
+        if match.group().startswith("/"):
+            number, counted = number + text.count("\n", counted, match.start()), match.start()
+            yield f"{source.relative_to(ROOT)}:{number}", QUOTED.sub("", match.group()[2:])
+
+
+def check_words(lines: Iterator[tuple[str, str]], vocabulary: dict[str, str]) -> Iterator[str]:
+    for where, line in lines:
+        for words, better in vocabulary.items():
             if match := re.search(rf"\b({words})\b", LINK.sub("", line), re.IGNORECASE):
                 yield f'{where}: instead of "{match.group()}", write: {better}'
+
+
+def check_vocabulary(page: pathlib.Path) -> Iterator[str]:
+    return check_words(prose(page), VOCABULARY)
+
+
+def check_comments() -> Iterator[str]:
+    for directory in PRODUCT:
+        for source in sorted((ROOT / directory).rglob("*")):
+            if source.suffix in (".c", ".h", ".cc"):
+                yield from check_words(comments(source), COMMENT_VOCABULARY)
 
 
 def check_index(pages: list[pathlib.Path]) -> Iterator[str]:
@@ -121,7 +149,7 @@ def main() -> int:
     manual = sorted(DOCS.rglob("*.md"))
     pages = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *manual]
     problems = [problem for page in pages for check in (check_links, check_vocabulary) for problem in check(page)]
-    problems += [*check_index(manual), *check_guarantees()]
+    problems += [*check_index(manual), *check_guarantees(), *check_comments()]
     print(*problems, f"{len(pages)} pages, {len(problems)} problems", sep="\n")
     return 1 if problems else 0
 
