@@ -15,7 +15,7 @@ struct acks {
     struct acks_options opt;
     struct store store;
     struct store_stats stats;
-    uint64_t seed, revision;
+    uint64_t seed;
     struct list changes;    // on their way to the disk
     struct buf resolutions; // records that wait for `timer`, so that a storm makes one commit
     struct timer timer;
@@ -71,9 +71,8 @@ static bool has_same_labels(const void *item, const void *other)
     return has_labels(item, ((const struct ack *)other)->labels);
 }
 
-static void *put(void *owner, void *old, void *item, UNUSED enum store_source from)
+static void *put(UNUSED void *owner, void *old, void *item, UNUSED enum store_source from)
 {
-    ((struct acks *)owner)->revision++;
     if (old)
         ack_free(old);
     return item;
