@@ -7,17 +7,17 @@
 //
 // A channel's capability says which peers take part, and how its full state travels:
 //
-//   CHANNEL_ANY_PEER  upstream peers too. The full state is part of memberlist's push/pull: on
-//                     joining, on returning, before a peer's turn, and once per push/pull interval.
-//                     An exchange holds CHANNEL_STATE_BYTES_MAX, or less when memory is short: high
-//                     priorities and new records first. Tocsin peers request the remainder;
-//                     upstream peers do not get it.
-//                     A small update may overtake others, and a peer passes it on if it was new
-//   CHANNEL_CLAIMS    Tocsin peers. Short-lived messages, see channel_send_datagram
+//   CHANNEL_ANY_PEER  All peers, upstream's included. The full state is part of memberlist's
+//                     push/pull, which runs when a peer joins or returns, before a peer notifies,
+//                     and once per push/pull interval. An exchange holds CHANNEL_STATE_BYTES_MAX,
+//                     or less when memory is short; high priorities and new records come first.
+//                     Tocsin peers request the remainder, and upstream peers do not get it.
+//                     A small update may overtake others, and a peer forwards it if it was new.
+//   CHANNEL_CLAIMS    Tocsin peers. It carries short-lived messages: see channel_send_datagram.
 //   CHANNEL_ALERTS    Tocsin peers that replicate alerts. Updates arrive in order and are never
-//                     passed on. Two peers exchange full states when one joins, restarts, returns
-//                     from the dead or falls too far behind, and on channel_resync
-//   CHANNEL_ACKS, CHANNEL_HISTORY   Tocsin peers that have these; they travel as the alerts do
+//                     forwarded. Two peers exchange full states when one joins, restarts, is alive
+//                     again after being declared dead or lags too far, and on channel_resync.
+//   CHANNEL_ACKS, CHANNEL_HISTORY   Tocsin peers with that feature. They work as CHANNEL_ALERTS.
 //
 // Thread: core. Callbacks come from the event loop, never from inside a channel_* call, and may
 // make such calls. Design: gossip/replication/replication.h. Wire: docs/wire/gossip.md.
@@ -30,9 +30,9 @@
 
 struct channel;
 
-#define CHANNEL_SMALL_BYTES_MAX   700                // half of a packet: two fit
-#define CHANNEL_UPDATE_BYTES_MAX  ((size_t)4 << 20)  // what newer upstream peers read as one record
-#define CHANNEL_STATE_BYTES_MAX   ((size_t)20 << 20) // of all states in one push/pull
+#define CHANNEL_SMALL_BYTES_MAX   700                // half of a packet, so that two updates fit
+#define CHANNEL_UPDATE_BYTES_MAX  ((size_t)4 << 20)  // the largest record that upstream reads
+#define CHANNEL_STATE_BYTES_MAX   ((size_t)20 << 20) // the total of all states in one push/pull
 #define CHANNEL_QUERY_BYTES_MAX   ((size_t)256 << 10)
 #define CHANNEL_QUERY_TIME_MAX    DUR_SECONDS(2)
 #define CHANNEL_MESSAGE_BYTES_MAX ((size_t)64 << 10)
@@ -52,51 +52,53 @@ enum channel_capability {
 };
 
 struct channel_record {
-    str bytes;    // without a length; until the next call. Empty: nobody needs it any more
-    time_ns time; // the newest go first where a push/pull has no room for all
+    str bytes;    // without a length prefix; valid until the next call. Empty: skip this record
+    time_ns time; // the newest records are sent first if a push/pull has no room for all
 };
 
-// Where records come from. Valid during the callback.
+// The peer that sent some records. Valid during the callback.
 struct channel_source {
-    str peer;          // its name; empty: unknown
+    str peer;          // the peer's name; empty: unknown
     uint64_t instance; // differs after each restart of that peer; 0: unknown
-    // Added to a time of that peer's monotonic clock, it gives ours. Records that have waited in a
-    // queue or a socket do not look newer for it. For CHANNEL_ALERTS only.
+    // Converts a time of that peer's monotonic clock to the local one, so that records that waited
+    // in a queue or a socket keep their true age. Set for CHANNEL_ALERTS only.
     dur_ns clock_offset;
 };
 
 struct channel_ops {
-    // The next record of the full state; false: there are no more. Several walks may be under way,
-    // and the state changes between two calls: a record that stays comes once all the same. Owners
-    // without a map may count in walk->at. NULL for a channel that has updates only.
+    // Returns the next record of the full state, or false after the last one. Several walks may be
+    // under way, and the state may change between calls; a record that exists throughout is
+    // returned exactly once. An owner without a map may keep an index in walk->at. NULL for a
+    // channel that has only updates.
     bool (*next)(void *owner, struct map_walk *walk, struct channel_record *ret);
 
-    // Merges length-prefixed records: some of an update, a full state or a response, cut between
-    // any two records. Hostile input: any bytes may come. `from` is never NULL. *ret_changed is how
-    // many records are different now, also when it fails half-way.
+    // Merges length-prefixed records from an update, a full state or a response, which may have
+    // been split between any two records. The input is untrusted. `from` is never NULL.
+    // *ret_changed is the number of records that changed, also after a failure half-way.
     bool (*merge)(void *owner, const struct channel_source *from, str records, size_t *ret_changed,
                   struct err *err);
 
-    // Optional. Appends length-prefixed records to `response` for a peer's channel_query, which
-    // comes whole. Hostile input. Records beyond the buffer's maximum are left out.
+    // Optional. Appends length-prefixed records to `response`, for a peer's channel_query. The
+    // query arrives in one piece and is untrusted. Records beyond the buffer's maximum are left
+    // out.
     void (*respond)(void *owner, const struct channel_source *from, str records,
                     struct buf *response);
 };
 
 struct channel_options {
-    str key; // copied, as are the ops
+    str key; // the channel copies the key and the ops
     enum channel_priority priority;
     enum channel_capability capability;
     const struct channel_ops *ops;
     void *owner;
 };
 
-// Sends length-prefixed records to every live peer with the capability. They are appended to a
-// buffer, or dropped if there is no such peer: the first to come gets the full state. A record
-// above CHANNEL_UPDATE_BYTES_MAX is not sent and counts as dropped.
+// Queues length-prefixed records for every live peer with the capability. Without such a peer they
+// are dropped, since a peer that joins later gets the full state. A record above
+// CHANNEL_UPDATE_BYTES_MAX is not sent and counts as dropped.
 void channel_broadcast(struct channel *ch, str records);
 
-// The same, but not back to the peer that they came from.
+// Like channel_broadcast, but skips the peer that sent the records.
 void channel_relay(struct channel *ch, str records, const struct channel_source *from);
 
 // Exchanges the full state with every capable peer again, in both directions.
@@ -105,17 +107,17 @@ void channel_resync(struct channel *ch);
 // Sends at most CHANNEL_QUERY_BYTES_MAX of records to every live capable peer; each response goes
 // to ops.merge. `w` is woken when all peers have responded or failed, at the latest after
 // CHANNEL_QUERY_TIME_MAX. Peers that are suspect or whose last connection failed are not waited
-// for. One query per channel at a time: the next may start when `w` is woken or removed.
-// True: there is nobody to ask, and `w` is not woken. For CHANNEL_ALERTS only.
+// for. A channel runs one query at a time: the next may start when `w` is woken or removed. Returns
+// true, and never wakes `w`, if there is no peer to query. For CHANNEL_ALERTS only.
 bool channel_query(struct channel *ch, str records, struct waiter *w);
 
 size_t channel_peer_count(const struct channel *ch); // live peers with the capability; O(1)
 bool channel_has_peer(const struct channel *ch, str name);
-size_t channel_peers_ahead(const struct channel *ch); // of these, those at a lower position
+size_t channel_peers_ahead(const struct channel *ch); // live capable peers at a lower position
 
 // Sends a short-lived message that is not part of a state to the capable peer of that name, or to
-// all of them if the name is empty; it goes to ops.merge there. It may be lost, late or duplicated,
-// and no peer passes it on. Up to 1100 bytes fit into a packet. Where packets may not arrive, it
-// also travels over TCP. On a channel whose updates arrive in order it travels only over TCP, and
-// may have up to CHANNEL_MESSAGE_BYTES_MAX.
+// all of them if the name is empty. The receiver passes it to ops.merge. It may be lost, late or
+// duplicated, and no peer forwards it. Up to 1100 bytes fit into a packet. If packets to a peer may
+// be failing, the message is also sent over TCP. On a channel whose updates arrive in order it is
+// sent only over TCP, and may have up to CHANNEL_MESSAGE_BYTES_MAX.
 void channel_send_datagram(struct channel *ch, str peer, str message);

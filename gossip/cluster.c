@@ -21,7 +21,7 @@ bool cluster_may_warn(struct cluster *c)
     return c->warnings++ < WARNINGS_PER_MINUTE;
 }
 
-// ---- what swim tells -----------------------------------------------------------------------
+// ---- SWIM's callbacks ---------------------------------------------------------------------------
 
 static void members_changed(struct cluster *c)
 {
@@ -115,7 +115,7 @@ static const struct swim_ops SWIM_OPS = {
     on_ack,  local_state, remote_state, on_left,    on_link,
 };
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static struct swim *start_swim(struct cluster *c)
 {
@@ -136,7 +136,7 @@ static struct swim *start_swim(struct cluster *c)
                     &SWIM_OPS, c);
 }
 
-// Upstream takes only an address where TLS listens, never a name.
+// With TLS, upstream accepts only an IP address to listen on, never a name.
 static struct transport *open_transport(struct cluster *c, const struct cluster_options *options,
                                         str bind_host, const struct addr *bind, struct err *err)
 {
@@ -180,7 +180,7 @@ static bool cluster_start(struct cluster *c, const struct cluster_options *optio
     if (!options_take(c, options, err) || !options_bind(c, &bind_host, &bind, err) ||
         !options_advertise(c, &advertise, err) || !discovery_init(c, options, err))
         return false;
-    uint16_t port = advertise.port; // given, or 0
+    uint16_t port = advertise.port; // 0 if the flag has no port
     if (!advertise.ip_bytes && addr_is_unspecified(&bind) &&
         !advertise_find(c, bind_host, &advertise, err))
         return false;
@@ -304,7 +304,7 @@ static void drain(struct cluster *c)
     swim_leave(c->swim);
 }
 
-// Waits for the goodbye to be spread, and for the last updates as well.
+// Waits until the leave message and the last updates have been sent.
 static void leave_step(void *owner)
 {
     struct cluster *c = owner;
@@ -342,7 +342,7 @@ void cluster_leave(struct cluster *c, dur_ns timeout,
     drain(c);
 }
 
-// ---- questions -----------------------------------------------------------------------------
+// ---- queries ------------------------------------------------------------------------------------
 
 bool cluster_is_ready(const struct cluster *c)
 {
@@ -380,7 +380,7 @@ static int by_name(const void *a, const void *b)
     return str_cmp((*(struct member *const *)a)->name, (*(struct member *const *)b)->name);
 }
 
-// The live members sorted by name, in the arena of answers.
+// Returns the live members sorted by name, allocated in c->results.
 static struct member **sorted_members(struct cluster *c, size_t *ret_count)
 {
     const struct members *all = &c->swim->members;
@@ -418,7 +418,7 @@ const struct cluster_member *cluster_members(struct cluster *c, size_t *ret_coun
     return out;
 }
 
-// The lag of a peer in each replicated state that it shares with us.
+// Returns the peer's lag in each replicated state that it shares with this peer.
 static const struct cluster_lag *peer_lags(struct cluster *c, const struct peer *p,
                                            size_t *ret_count)
 {
@@ -443,7 +443,8 @@ const struct cluster_stats *cluster_stats(struct cluster *c)
     for (size_t i = 0; i < st->peer_count; i++) {
         peers[i] = live[i]->stats;
         peers[i].name = arena_str(&c->answers, live[i]->name);
-        peers[i].alive_messages += live[i] == s->self; // a node begins by telling itself
+        // Memberlist counts a node's own first alive message.
+        peers[i].alive_messages += live[i] == s->self;
         peers[i].lags = peer_lags(c, live[i]->peer, &peers[i].lag_count);
     }
     struct cluster_channel_stats *channels =
@@ -491,8 +492,8 @@ void cluster_unwatch(struct cluster_watch *w)
     list_remove(&w->link);
 }
 
-// The first watch that has not heard everything; a call may remove any watch, so each search starts
-// over.
+// Returns the first watch that has not been called about the latest change. A callback may remove
+// any watch, so each search starts from the beginning.
 static struct cluster_watch *watch_behind(struct cluster *c)
 {
     list_each (node, &c->watches) {

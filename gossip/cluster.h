@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// cluster.h: one peer of a cluster of Alertmanagers, on the wire of memberlist 0.5 and 0.6.
+// cluster.h: one peer of a cluster of Alertmanagers, which speaks the protocol of memberlist 0.5
+// and 0.6.
 //
-// Members find each other through a list of host names (asked again and again: peers come late and
-// move), watch each other with SWIM probes, and replicate named states (channel.h). Every member
-// can compute the same order of all names; its own place in it says how long it waits for others.
+// Members find each other through a list of host names, which is resolved repeatedly because peers
+// start late and change their addresses. They detect failures with SWIM probes, and replicate named
+// states (channel.h). Every member sorts the names alike, and its position in that order decides
+// how long it waits before it notifies.
 //
-// Life: cluster_new, cluster_channel for each state, cluster_join, cluster_settle, …,
-// cluster_leave, cluster_free. Nothing blocks. Log lines go to env->log with component=cluster.
+// Call order: cluster_new, cluster_channel for each state, cluster_join, cluster_settle, …,
+// cluster_leave, cluster_free. No call blocks. Log lines go to env->log with component=cluster.
 // Thread: core. Memory: bounded by the limits below. Wire: packet.h.
 #pragma once
 #include "base/core/err.h"
@@ -19,8 +21,8 @@
 
 struct cluster;
 
-#define CLUSTER_MEMBERS_MAX     1024 // names kept, dead ones included; further ones are ignored
-#define CLUSTER_PEERS_MAX       1024 // addresses behind the peer list, and failed addresses kept
+#define CLUSTER_MEMBERS_MAX     1024 // including dead members; further names are ignored
+#define CLUSTER_PEERS_MAX       1024 // limits both the resolved and the failed addresses
 #define CLUSTER_NAME_BYTES_MAX  255
 #define CLUSTER_LABEL_BYTES_MAX 255
 #define CLUSTER_CHANNELS_MAX    8
@@ -29,7 +31,7 @@ struct cluster;
 
 // One address of a network interface, for finding an address to advertise.
 struct cluster_interface {
-    struct addr addr; // port unused
+    struct addr addr; // the port is unused
     uint8_t prefix_bits;
     bool is_up;
     bool has_default_route;
@@ -37,16 +39,16 @@ struct cluster_interface {
 
 // The --cluster.* flags. Texts are copied by cluster_new.
 struct cluster_options {
-    str bind_addr;      // "host:port"; host an IP, possibly in brackets, or empty
-    str advertise_addr; // "IP:port"; empty: discover
+    str bind_addr;      // "host:port"; the host is an IP address, possibly in brackets, or empty
+    str advertise_addr; // "IP:port"; empty: chosen from the interfaces
     str peer_name;      // empty: a new ULID, so that names sort by start time
     const str *peers;   // "host:port" each
     size_t peer_count;
-    const str *searches; // as people know them; what they find comes by cluster_found_peers
+    const str *searches; // the discovery searches' display names; see cluster_found_peers
     size_t search_count;
     str label; // at most CLUSTER_LABEL_BYTES_MAX
 
-    dur_ns peer_timeout; // unit of waiting per position
+    dur_ns peer_timeout; // a peer waits this long for each peer at a lower position
     dur_ns peers_resolve_timeout;
     dur_ns gossip_interval;
     dur_ns pushpull_interval;
@@ -57,69 +59,71 @@ struct cluster_options {
     dur_ns reconnect_interval;
     dur_ns reconnect_timeout; // how long a failed address is tried
 
-    // Needed during cluster_new only. NULL: packets over UDP, streams over TCP, for all to read.
+    // Read only during cluster_new. NULL: packets use UDP and streams TCP, without TLS.
     const struct cluster_tls *tls;
-    str encryption_key_file; // ours, not upstream's (keyring.h); empty: nothing is encrypted
+    str encryption_key_file; // a Tocsin extension (keyring.h); empty: no encryption
 
-    bool allow_insecure_public_advertise; // a public IP will do where there is no private one
+    bool allow_insecure_public_advertise; // advertise a public IP if there is no private one
 
-    size_t state_bytes_max; // of a full state that we send; 0: CHANNEL_STATE_BYTES_MAX
+    // Limits the full state that this peer sends; 0: CHANNEL_STATE_BYTES_MAX.
+    size_t state_bytes_max;
 
-    const struct cluster_interface *interfaces; // of this machine, in the system's order
+    const struct cluster_interface *interfaces; // this machine's, in the system's order
     size_t interface_count;
 };
 
-// The flags' defaults; no peers, no interfaces.
+// Returns the flags' defaults, without peers or interfaces.
 struct cluster_options cluster_options_default(void);
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
-// Opens the sockets and makes this node alive, alone. NULL on failure. Errors, with upstream's
-// texts: a bad address, name, label or peer, a duration that is not positive (ERR_INVALID), no
-// address to advertise (ERR_NOT_FOUND), an address in use (ERR_NETWORK), certificates or keys that
-// are no good.
+// Opens the sockets and starts a cluster whose only member is this node. Returns NULL on failure,
+// with upstream's error texts: an invalid address, name, label or peer, or a duration that is not
+// positive (ERR_INVALID); no address to advertise (ERR_NOT_FOUND); an address in use (ERR_NETWORK);
+// unusable certificates or keys.
 struct cluster *cluster_new(struct env *env, const struct cluster_options *options,
                             struct err *err);
-// Reads the file of encryption keys again. False: it is bad; the keys in force stay. Without such a
-// file there is nothing to do.
+// Reloads the file of encryption keys, if there is one. If the file is invalid, this returns false
+// and the current keys stay active.
 bool cluster_reload_keys(struct cluster *c, struct err *err);
-void cluster_free(struct cluster *c); // closes everything at once, without saying goodbye
+void cluster_free(struct cluster *c); // closes everything at once, without a leave message
 
 // Registers a replicated state, before cluster_join. Upstream's keys are "nfl" and "sil"; peers
 // that do not know a key ignore its updates. The channel belongs to the cluster. A channel without
 // a full state may come at any time, but adds no capability after cluster_join.
 struct channel *cluster_channel(struct cluster *c, const struct channel_options *options);
 
-// Looks the peers up and exchanges states with every address, all at the same time; keeps looking
-// for new and failed ones from then on.
+// Resolves the peer names and exchanges states with all their addresses in parallel. From then on,
+// the cluster keeps looking for new peers and retrying failed ones.
 void cluster_join(struct cluster *c);
 
-// All that options.searches[index] stands for now, "host:port" each; after cluster_join, which
-// lasts until each search has told once. New ones are exchanged with at once. Those that are
-// missing are not tried any more, and a member there has left unless it answers within
-// CLUSTER_LAST_CALL.
+// Reports the current result of options.searches[index], as "host:port" texts. Call it after
+// cluster_join; joining lasts until each search has reported once. States are exchanged with new
+// addresses at once. Addresses that have gone are no longer retried, and a member at such an
+// address counts as having left unless it responds within CLUSTER_LAST_CALL.
 #define CLUSTER_LAST_CALL DUR_MS(500)
 void cluster_found_peers(struct cluster *c, size_t index, const str *peers, size_t count);
 
-// Starts waiting for the cluster to be complete. It is when every address that the first look-up
-// gave has exchanged states or failed, and the number of members has not changed for three polls
-// (a poll each ten gossip intervals); at the latest after settle_timeout.
+// Starts waiting for the cluster to settle. It has settled when every address from the first lookup
+// has exchanged states or failed, and the number of members has not changed for three polls, which
+// are ten gossip intervals apart. The wait ends after settle_timeout in any case.
 void cluster_settle(struct cluster *c);
 
-// Gives unacknowledged updates up to a second, then says goodbye to the peers and stops all tasks
-// but gossiping that. on_done comes once, from the event loop: ERR_NONE, or ERR_TIMEOUT ("timeout
-// waiting for leave broadcast").
+// Waits up to a second for updates to be acknowledged, then gossips a leave message and stops all
+// other tasks. on_done is called once, from the event loop, with ERR_NONE or with ERR_TIMEOUT
+// ("timeout waiting for leave broadcast").
 void cluster_leave(struct cluster *c, dur_ns timeout,
                    void (*on_done)(void *owner, const struct err *err), void *owner);
 
-// ---- questions -----------------------------------------------------------------------------
+// ---- queries ------------------------------------------------------------------------------------
 
 bool cluster_is_ready(const struct cluster *c);
 str cluster_self_name(const struct cluster *c);         // valid for the cluster's life
-struct addr cluster_self_addr(const struct cluster *c); // advertised
+struct addr cluster_self_addr(const struct cluster *c); // the advertised address
 dur_ns cluster_peer_timeout(const struct cluster *c);
 
-// Place of our name among the members' names in byte order, from 0. Suspects count.
+// Returns the index of this peer's name among the members' names, in byte order. Suspect members
+// count.
 size_t cluster_position(const struct cluster *c);
 
 struct cluster_member {
@@ -130,57 +134,64 @@ struct cluster_member {
     bool is_synced; // states have been exchanged with it since it joined
 };
 
-// The members, ourselves included, sorted by name. Valid until the next turn of the event loop.
+// Returns the members, including this peer, sorted by name. The result is valid until the next
+// event loop iteration.
 const struct cluster_member *cluster_members(struct cluster *c, size_t *ret_count);
 size_t cluster_member_count(const struct cluster *c);
 
-// A peer that should be there and is not: an address that does not answer, or a name without one.
+// An expected peer that is missing: an address that does not respond, or a name that does not
+// resolve.
 struct cluster_absent {
-    str peer;      // "10.0.0.7:9094"; a name as it was given
-    mono_ns since; // of a name: when joining began
+    str peer;      // an address such as "10.0.0.7:9094", or a name as it was configured
+    mono_ns since; // for a name, this is when joining began
 };
 
-// Those absent now, in mem. Addresses are given up after reconnect_timeout.
+// Returns the missing peers, allocated in mem. An address is dropped after reconnect_timeout.
 const struct cluster_absent *cluster_absent_peers(const struct cluster *c, struct arena *mem,
                                                   size_t *ret_count);
 
-// ---- before one's turn ---------------------------------------------------------------------
+// ---- before this peer notifies ------------------------------------------------------------------
 
-#define CLUSTER_CATCH_UP_MAX DUR_SECONDS(2) // longer nobody is waited for
+#define CLUSTER_CATCH_UP_MAX DUR_SECONDS(2) // the longest wait for responses
 
-// A member waits its position times peer_timeout for those in front of it. Then it may still not
-// have heard what they did: packets get lost. This asks the live ones in front, the first few, for
-// their states. When one in front has died a moment ago it is asked as well, for it may live, and
-// so are those behind us, who may have heard its last words. After a pause of our process everybody
-// is asked, until all have been heard.
+// A peer waits its position times peer_timeout for the peers at lower positions. It may still have
+// missed their notifications, because packets get lost. This function requests the states of the
+// first few live peers at lower positions. If one of those has just been declared dead, it is
+// queried too, since it may be alive, and so are the peers at higher positions, which may have
+// received its last updates. After a pause of this process all peers are queried, until all have
+// responded.
 //
-// w is told when the answers are merged, or when CLUSTER_CATCH_UP_MAX is over. Many who ask at the
-// same time share the answers; rounds begin at least a second apart. True: there is nobody to ask.
+// `w` is woken when the responses are merged, or after CLUSTER_CATCH_UP_MAX. Concurrent callers
+// share one round of requests, and rounds start at least a second apart. Returns true if there is
+// no peer to query.
 bool cluster_is_caught_up(struct cluster *c, struct waiter *w);
 
-// When this process last went on after a pause: it was stopped, or moved with its machine. What it
-// knew then may be over, and what it was told meanwhile may not have been read yet. 0: never.
+// Returns when this process last resumed after a pause, such as SIGSTOP or a migration of its
+// machine, or 0 if it never has. Its state may then be outdated, and its sockets may hold unread
+// updates.
 mono_ns cluster_woke_at(struct cluster *c);
 
-// How much longer than its position says a member should wait, because its own probes fail and it
-// may be the one that does not hear: a second for each point of cluster_stats.health_score. 0 where
-// there is nobody to hear from.
+// Returns how much longer this peer should wait before it notifies: one second for each point of
+// cluster_stats.health_score. A peer whose own probes fail may be missing the others' updates.
+// Returns 0 if there are no other peers.
 dur_ns cluster_hesitation(const struct cluster *c);
 
 // ---- events --------------------------------------------------------------------------------
 
-// Embedded in whoever watches; unlinked with cluster_unwatch before it dies.
+// Embedded in the watcher, which calls cluster_unwatch before it is freed.
 struct cluster_watch {
     struct list link;
-    void (*on_ready)(void *owner);   // once; NULL: not interested. Ready already: in the next turn
-    void (*on_members)(void *owner); // members came, went, or became suspect; NULL: not interested
+    // Called once; in the next loop iteration if the cluster is ready already. May be NULL.
+    void (*on_ready)(void *owner);
+    // Called after members have joined, left or become suspect. May be NULL.
+    void (*on_members)(void *owner);
     void *owner;
-    uint64_t seen_change; // the cluster's own notes
+    uint64_t seen_change; // this and the next member are private to the cluster
     bool is_told_ready;
 };
 
 void cluster_watch(struct cluster *c, struct cluster_watch *w);
-void cluster_unwatch(struct cluster_watch *w); // not watching: nothing
+void cluster_unwatch(struct cluster_watch *w); // does nothing if `w` is not watching
 
 // ---- metrics -------------------------------------------------------------------------------
 
@@ -191,38 +202,38 @@ extern const double cluster_oversize_bounds_s[CLUSTER_OVERSIZE_BUCKETS];
 
 enum cluster_msg { CLUSTER_FULL_STATE, CLUSTER_UPDATE };
 
-// What one peer has not acknowledged of one channel.
+// The updates of one channel that one peer has not acknowledged.
 struct cluster_lag {
     str key;
     uint64_t bytes;
-    dur_ns age;            // of the oldest such update; 0: there is none
-    bool is_sending_state; // a full state is due or under way, apart from push/pull
+    dur_ns age;            // the age of the oldest such update; 0: there is none
+    bool is_sending_state; // a full state is due or being sent, outside push/pull
 };
 
 struct cluster_peer_stats {
     str name;
     uint64_t alive_messages;
-    uint64_t ping_buckets[CLUSTER_PING_BUCKETS + 1]; // not cumulative; the last one: above all
+    uint64_t ping_buckets[CLUSTER_PING_BUCKETS + 1]; // not cumulative; the last bucket is +Inf
     uint64_t ping_count;
     double ping_sum_s;
-    const struct cluster_lag *lags; // of the replicated states that it shares with us
+    const struct cluster_lag *lags; // one for each replicated state that the peer shares
     size_t lag_count;
 };
 
 struct cluster_channel_stats {
     str key;
     uint64_t oversize_sent;    // batches delivered, per peer
-    uint64_t oversize_failed;  // attempts that failed; they are repeated
-    uint64_t oversize_dropped; // updates given up; a full state carries them
+    uint64_t oversize_failed;  // failed attempts, which are retried
+    uint64_t oversize_dropped; // updates that were dropped; a full state carries them
     uint64_t oversize_buckets[CLUSTER_OVERSIZE_BUCKETS + 1]; // durations of deliveries
     double oversize_sum_s;
 
-    // Not upstream's.
-    uint64_t overflows;          // a peer fell off the change log
-    uint64_t full_states;        // begun on links
+    // Upstream has no counterpart of these.
+    uint64_t overflows;          // times that a peer lagged beyond the change log
+    uint64_t full_states;        // transfers of the full state that began on links
     uint64_t merges_failed;      // received messages that were rejected, in whole or in part
-    uint64_t queries;            // channel_query
-    uint64_t queries_incomplete; // of these, ended by the time limit
+    uint64_t queries;            // calls of channel_query
+    uint64_t queries_incomplete; // queries that ended by their time limit
 };
 
 struct cluster_stats {
@@ -239,16 +250,16 @@ struct cluster_stats {
     uint64_t messages_pruned;
     uint64_t name_conflicts;
 
-    // Not upstream's: rounds of cluster_is_caught_up, and those that somebody left unanswered; what
-    // the limits refused.
+    // Upstream has no counterpart of the counters from here on. catch_ups counts the rounds of
+    // cluster_is_caught_up; in an incomplete one, a peer did not respond.
     uint64_t catch_ups, catch_ups_incomplete;
     uint64_t states_cut;      // full states sent without the records that did not fit
-    uint64_t rest_questions;  // for what did not fit into others'
-    uint64_t packets_refused; // malformed, of another label, of unknown type
-    uint64_t streams_refused; // malformed or more than fit
-    uint64_t frames_refused;  // on links: malformed, oversized or out of turn
-    uint64_t members_refused; // more than CLUSTER_MEMBERS_MAX names
-    uint64_t secrets_refused; // packets and streams that no key of ours opens
+    uint64_t rest_questions;  // requests for records that did not fit into a peer's full state
+    uint64_t packets_refused; // malformed, or with another label or an unknown type
+    uint64_t streams_refused; // malformed, or beyond a limit
+    uint64_t frames_refused;  // malformed, oversized or unexpected frames on links
+    uint64_t members_refused; // names beyond CLUSTER_MEMBERS_MAX
+    uint64_t secrets_refused; // packets and streams that no local key decrypts
     uint64_t streams_open;
 
     struct transport_stats tls; // zeros without TLS
@@ -260,5 +271,5 @@ struct cluster_stats {
     size_t channel_count;
 };
 
-// All values at this moment. Valid until the next turn of the event loop.
+// Returns the current values, which are valid until the next event loop iteration.
 const struct cluster_stats *cluster_stats(struct cluster *c);

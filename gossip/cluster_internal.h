@@ -1,37 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
-// cluster_internal.h: what the files of a cluster share; not for others.
+// cluster_internal.h: the private declarations of the cluster's files.
 //
-//   cluster.c      life, settling, leaving, questions, metrics
+//   cluster.c      lifecycle, settling, leaving, queries, metrics
 //   options.c      flags, name, addresses
-//   membership/    who is in the cluster: SWIM on memberlist's wire (swim.h), finding peers
-//                  (discovery.c)
-//   replication/   what the live members share (replication.h)
+//   membership/    who is in the cluster: SWIM with memberlist's protocol (swim.h), and finding
+//                  peers (discovery.c)
+//   replication/   the states that the live members share (replication.h)
 #pragma once
 #include "gossip/cluster.h"
 #include "gossip/membership/swim.h"
 #include "gossip/replication/replication.h"
 
 #define PEERS_REFRESH_INTERVAL DUR_SECONDS(15)
-#define PEERS_SEEK_INTERVAL    DUR_SECONDS(2) // while we are alone or names are unknown at start
+#define PEERS_SEEK_INTERVAL    DUR_SECONDS(2) // after the start, while peers are missing
 #define PEERS_SEEK_TIME        DUR_MINUTES(1)
-#define PEER_ADDRS_MAX         256 // addresses behind one name
-#define DIALS_MAX              64  // exchanges under way for joining; further ones wait
+#define PEER_ADDRS_MAX         256 // addresses for one name
+#define DIALS_MAX              64  // concurrent exchanges for joining; further ones wait
 #define SETTLE_OK_POLLS        3
 #define DRAIN_TIME_MAX         DUR_SECONDS(1)
 #define DRAIN_POLL             DUR_MS(5)
-#define WARNINGS_PER_MINUTE    20 // of those that anybody who can send packets can cause
+#define WARNINGS_PER_MINUTE    20 // limits the warnings that a remote sender can cause
 
 // ---- options.c -----------------------------------------------------------------------------
 
-// Checks and copies them, and chooses the name.
+// Validates and copies the options, and chooses the peer's name.
 bool options_take(struct cluster *c, const struct cluster_options *o, struct err *err);
-// The address to listen on, and its host as it was given.
+// Returns the address to listen on, and its host as it was given.
 bool options_bind(struct cluster *c, str *ret_host, struct addr *ret, struct err *err);
-// The address that a flag gives to advertise; ip_bytes 0: none.
+// Returns the address that the flag says to advertise. Without one, ip_bytes is 0.
 bool options_advertise(const struct cluster *c, struct addr *ret, struct err *err);
-// The address to advertise for a node that listens everywhere.
+// Chooses the address to advertise for a node that listens on all interfaces.
 bool advertise_find(struct cluster *c, str bind_host, struct addr *ret, struct err *err);
-void advertise_warn(struct cluster *c, const struct addr *advertise); // if nobody can reach it
+// Warns if peers cannot reach it.
+void advertise_warn(struct cluster *c, const struct addr *advertise);
 
 // ---- membership/discovery.c ----------------------------------------------------------------
 
@@ -42,20 +43,20 @@ struct peer_search {
     bool has_told;
 };
 
-// One "host:port", given or found.
+// One "host:port" from the flags or from a search.
 struct peer_host {
-    const struct peer_search *search; // that found it; NULL: it was given
+    const struct peer_search *search; // the search that found it; NULL: it comes from the flags
     struct cluster *cluster;
     str text; // as given
     str host;
     uint16_t port;
-    struct addr *addrs; // the last good answer
+    struct addr *addrs; // the result of the last successful lookup
     size_t addr_count;
-    bool is_literal;   // an IP needs no look-up
-    bool is_looked_up; // the first look-up has ended, one way or the other
-    bool is_awaited;   // by joining
+    bool is_literal;   // the host is an IP address and needs no lookup
+    bool is_looked_up; // the first lookup has succeeded or failed
+    bool is_awaited;   // joining waits for this host
     struct dns_query *query;
-    char bytes[]; // of text
+    char bytes[]; // the storage of `text`
 };
 
 // An address that should be a member and is not.
@@ -67,14 +68,14 @@ struct failed_peer {
 
 enum dial_purpose { DIAL_JOIN, DIAL_REFRESH, DIAL_RECONNECT, DIAL_LAST_CALL };
 
-// An exchange with an address, under way or waiting for its turn.
+// A state exchange with an address, running or queued.
 struct dial {
     struct list link;
     struct cluster *cluster;
     struct addr addr;
     enum dial_purpose purpose;
-    struct session *session; // NULL: waiting
-    struct timer deadline;   // of a last call
+    struct session *session; // NULL while it is queued
+    struct timer deadline;   // for DIAL_LAST_CALL
 };
 
 struct discovery {
@@ -82,16 +83,17 @@ struct discovery {
     size_t host_count;
     struct peer_search *searches;
     size_t search_count;
-    struct list failed;      // oldest first
-    struct addr unnamed[64]; // a ring: members that still responded when their name dropped them
+    struct list failed; // oldest first
+    // A ring of members that still responded after DNS or a search had dropped their address.
+    struct addr unnamed[64];
     size_t unnamed_count;
     struct list dials;
     struct timer refresh_timer;
     struct timer reconnect_timer;
     mono_ns joined_at;    // when joining began
-    size_t joins_pending; // first look-ups and first exchanges that have not ended
+    size_t joins_pending; // first lookups and first exchanges that have not ended
     size_t joins_succeeded;
-    struct buf join_errors; // a line for each that failed, until joining has ended
+    struct buf join_errors; // one line for each failure, kept until joining has ended
     size_t join_error_count;
     bool is_joining;
 };
@@ -102,21 +104,22 @@ void discovery_done(struct cluster *c);
 void discovery_join(struct cluster *c);
 void discovery_on_join(struct cluster *c, const struct member *m);
 void discovery_on_leave(struct cluster *c, const struct member *m);
-bool discovery_have_unlike(const struct cluster *c); // an address that is not loopback
+// Is any peer's address not a loopback address?
+bool discovery_have_unlike(const struct cluster *c);
 
 // ---- cluster.c -----------------------------------------------------------------------------
 
 enum leave_state {
     LEAVE_NONE,
-    LEAVE_DRAINING,   // peers get their last updates while they still count us as alive
-    LEAVE_ANNOUNCING, // the goodbye is being gossiped
+    LEAVE_DRAINING,   // the last updates are being sent, while peers still consider this one alive
+    LEAVE_ANNOUNCING, // the leave message is being gossiped
     LEAVE_ANNOUNCED,
 };
 
 struct cluster {
     struct env *env;
     struct log log;
-    struct arena mem; // texts of the options
+    struct arena mem; // holds the options' texts
     struct cluster_options options;
     struct swim *swim;
     struct keyring *keyring; // NULL: nothing is encrypted
@@ -125,13 +128,13 @@ struct cluster {
     struct discovery discovery;
 
     struct list watches;
-    struct timer notify_timer; // calls to watches, from the event loop
+    struct timer notify_timer; // calls the watches from the event loop
     uint64_t change;           // counts changes among the members
 
     struct timer settle_timer;
     mono_ns settle_start;
     size_t settle_polls;
-    size_t settle_members; // at the last poll
+    size_t settle_members; // the member count at the last poll
     size_t settle_ok;
     bool is_ready;
 
@@ -141,12 +144,13 @@ struct cluster {
     void (*on_left)(void *owner, const struct err *err);
     void *left_owner;
 
-    mono_ns warnings_since; // start of the minute
-    unsigned warnings;      // in it
+    mono_ns warnings_since; // the start of the current minute
+    unsigned warnings;      // the count in that minute
 
     struct cluster_stats stats;
-    struct arena answers; // of cluster_members and cluster_stats
+    struct arena answers; // holds the results of cluster_members and cluster_stats
 };
 
-// May a warning be logged that a peer has caused? No flood of packets floods the log.
+// Returns whether a warning that a peer has caused may be logged now. The limit keeps a flood of
+// packets from flooding the log.
 bool cluster_may_warn(struct cluster *c);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The options of a cluster: defaults, checks, and what follows from them: name and addresses.
+// The cluster's options: defaults, validation, and the name and addresses that follow from them.
 #include "base/core/alloc.h"
 #include "base/text/unicode.h"
 #include "gossip/cluster_internal.h"
@@ -22,7 +22,8 @@ struct cluster_options cluster_options_default(void)
     };
 }
 
-// 48 bits of Unix milliseconds and 80 random ones, in Crockford's base32: names sort by age.
+// A ULID has 48 bits of Unix milliseconds and 80 random bits, in Crockford's base32. Names
+// therefore sort by start time.
 static str new_ulid(struct env *env, struct arena *mem)
 {
     static const char DIGITS[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -79,8 +80,8 @@ bool options_take(struct cluster *c, const struct cluster_options *o, struct err
         return err_set(err, ERR_INVALID, "peer name is too long: %zu > %d", o->peer_name.n,
                        CLUSTER_NAME_BYTES_MAX);
     c->options = *o;
-    c->options.peers = NULL; // peers.c has its own copy
-    c->options.tls = NULL;   // only for the start
+    c->options.peers = NULL; // discovery.c has its own copy
+    c->options.tls = NULL;   // valid only during cluster_new
     c->options.state_bytes_max = o->state_bytes_max ? o->state_bytes_max : CHANNEL_STATE_BYTES_MAX;
     c->options.encryption_key_file = arena_str(&c->mem, o->encryption_key_file);
     c->options.label = arena_str(&c->mem, o->label);
@@ -102,7 +103,7 @@ static void warn_unparsable(const struct cluster *c, const char *which, str host
     log_write(&c->log, LOG_WARN, LOG_WHERE, buf_str(&text), LOG_ATTRS());
 }
 
-// The address to listen on. A host that is no IP listens everywhere, as upstream does.
+// If the host is not an IP address, the node listens on all interfaces, as upstream does.
 bool options_bind(struct cluster *c, str *ret_host, struct addr *ret, struct err *err)
 {
     uint16_t port;
@@ -122,7 +123,7 @@ bool options_bind(struct cluster *c, str *ret_host, struct addr *ret, struct err
     return true;
 }
 
-// An address that the flag gives; ip_bytes 0: none, but the port counts if there is one.
+// The flag's port counts even if it has no host.
 bool options_advertise(const struct cluster *c, struct addr *ret, struct err *err)
 {
     str host;
@@ -148,8 +149,8 @@ bool options_advertise(const struct cluster *c, struct addr *ret, struct err *er
     return true;
 }
 
-// For a node that listens everywhere. Upstream refuses to start only for 0.0.0.0 itself; for others
-// it goes on with an address that nobody can reach.
+// If no address is found, upstream fails to start only when the host is literally 0.0.0.0. For
+// other hosts it continues with an unreachable address.
 bool advertise_find(struct cluster *c, str bind_host, struct addr *ret, struct err *err)
 {
     const struct cluster_options *o = &c->options;

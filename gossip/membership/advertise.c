@@ -10,7 +10,7 @@ static bool split_failed(str text, const char *why, struct err *err)
     return err_set(err, ERR_INVALID, "address %.*s: %s", STR(text), why);
 }
 
-// Cuts at the colon in front of the port, which is the last one.
+// Splits the text at its last colon, which precedes the port.
 static bool hostport_cut(str text, str *ret_host, str *ret_port, struct err *err)
 {
     size_t colon = str_find_last(text, ':');
@@ -66,7 +66,7 @@ struct network {
     uint8_t bits;
 };
 
-// RFC 6890, by the two questions asked of it.
+// The address blocks of RFC 6890 that are not forwardable, and those that are not public.
 static const struct network NOT_FORWARDABLE[] = {
     {"0.0.0.0", 8},          {"127.0.0.0", 8},     {"169.254.0.0", 16}, {"192.0.0.0", 24},
     {"192.0.2.0", 24},       {"198.51.100.0", 24}, {"203.0.113.0", 24}, {"240.0.0.0", 4},

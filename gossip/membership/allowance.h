@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // allowance.h: how much of the memory budget gossip uses.
 //
-// A large message gets a part of the memory that is free when it begins, so those that are under
-// way together cannot use up the rest. Small ones always pass: membership does not depend on
-// memory. Thread: any.
+// A large message gets a fraction of the memory that is free when it begins, so concurrent messages
+// cannot use up the rest. Small messages are always admitted, so that membership does not depend on
+// free memory. Thread: any.
 #pragma once
 #include "base/core/budget.h"
 
-// That part of what BUDGET_WORK has left, within the bounds. The upper one prevails.
+// Returns 1/divisor of what BUDGET_WORK has left, within the bounds. bytes_max wins over bytes_min.
 static inline size_t allowance(struct budget *b, unsigned divisor, size_t bytes_min,
                                size_t bytes_max)
 {
@@ -15,7 +15,8 @@ static inline size_t allowance(struct budget *b, unsigned divisor, size_t bytes_
     return (size_t)MIN(MAX(part, bytes_min), bytes_max);
 }
 
-// May a buffer that holds `held` bytes grow by `more`? Up to `granted` it does not ask.
+// Returns whether a buffer that holds `held` bytes may grow by `more`. The budget is not checked up
+// to a size of `granted`.
 static inline bool allowance_admits(struct budget *b, size_t held, size_t more, size_t granted)
 {
     return held + more <= granted || budget_take(b, BUDGET_WORK, more);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A sorted array of pointers: a queue holds few thousand entries, and moving 40 KB of pointers
-// costs less than chasing a tree.
+// The queue is a sorted array of pointers. It holds a few thousand entries at most, and moving 40
+// KB of pointers is cheaper than walking a tree.
 #include "gossip/membership/broadcast.h"
 
 #include "base/core/alloc.h"
@@ -8,8 +8,8 @@
 
 struct broadcast {
     struct broadcast_key key;
-    uint64_t sent_to; // bits of members
-    uint64_t burst;   // the last one that it was in
+    uint64_t sent_to; // the bits of the members that have been sent it
+    uint64_t burst;   // the last burst that included it
     uint64_t name_hash;
     uint32_t name_bytes;
     char bytes[]; // name, then message
@@ -61,7 +61,7 @@ bool broadcast_key_less(struct broadcast_key a, struct broadcast_key b)
     return a.id > b.id;
 }
 
-// Index of the first entry that is not before the key.
+// Returns the index of the first entry that does not sort before the key.
 static size_t queue_lower_bound(const struct broadcast_queue *q, struct broadcast_key key)
 {
     size_t low = 0, high = q->count;
@@ -95,7 +95,7 @@ static struct broadcast *queue_remove_at(struct broadcast_queue *q, size_t at)
     return b;
 }
 
-// The entry is out of the array already.
+// The caller has already removed the entry from the array.
 static void queue_finish(struct broadcast_queue *q, struct broadcast *b)
 {
     if (b->name_bytes)
@@ -137,7 +137,8 @@ static bool broadcast_is_wanted(const struct broadcast *b, struct broadcast_targ
     return !had_it || !(target.required & ~b->sent_to);
 }
 
-// Index of the best entry with that many transmissions that fits and is wanted, or q->count.
+// Returns the index of the first entry with that many transmissions that fits and that the target
+// needs, or q->count.
 static size_t queue_find_fitting(const struct broadcast_queue *q, uint32_t transmits, size_t bytes,
                                  struct broadcast_target target)
 {
@@ -171,7 +172,7 @@ size_t broadcast_take(struct broadcast_queue *q, struct parts *parts, str head, 
            parts->count < PACKET_PARTS_MAX && used + overhead < bytes_max) {
         size_t at = queue_find_fitting(q, transmits, bytes_max - used - overhead, target);
         if (at == q->count) {
-            // On to the next number of transmissions that any entry has.
+            // Skip to the next higher number of transmissions that any entry has.
             at =
                 queue_lower_bound(q, (struct broadcast_key){transmits + 1, UINT32_MAX, UINT64_MAX});
             if (at == q->count)

@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// broadcast.h: a transmit-limited queue: each message rides on a limited number of packets.
+// broadcast.h: a transmit-limited queue: each message is piggybacked on a limited number of
+// packets.
 //
-// Order of sending: fewest transmissions first, among those the longest that still fits, among
-// equal lengths the newest. A message is finished after broadcast_limit() transmissions, but not
-// before it has been sent to each member that is required (small clusters): until then a member
-// that has had it is passed over. So no member is missed because another was drawn twice.
-// Memory: BROADCASTS_MAX entries, each its message, its name, and 80 bytes.
+// Messages with the fewest transmissions are sent first, among those the longest that still fits,
+// and among equal lengths the newest. A message is finished after broadcast_limit() transmissions.
+// In a small cluster it must also have been sent to every member, and until then members that have
+// had it are skipped. So random selection cannot miss a member.
+// Memory: BROADCASTS_MAX entries, each with its message, its name, and 80 bytes.
 #pragma once
 #include "base/core/map.h"
 #include "base/core/str.h"
 #include "gossip/membership/packet.h"
 
-#define BROADCASTS_MAX  16384 // past it the queue is cut to BROADCASTS_KEPT
+#define BROADCASTS_MAX  16384 // a longer queue is cut to BROADCASTS_KEPT
 #define BROADCASTS_KEPT 12288
 
-// Who gets a packet. Members of small clusters have a bit each; 0 means no bookkeeping. Packets to
-// one member that follow each other at once are a burst: no message is in two of them.
+// The receiver of a packet. In a small cluster each member has a bit; with 0, receivers are not
+// tracked. Consecutive packets to one member form a burst, and no message is sent twice in a burst.
 struct broadcast_target {
-    uint64_t bit;      // of the receiver
-    uint64_t required; // of all members that every message must be sent to
-    uint64_t burst;    // its number; 0: none
+    uint64_t bit;      // the receiver's bit
+    uint64_t required; // the bits of the members that must get every message
+    uint64_t burst;    // the burst's number; 0: none
 };
 
 struct broadcast;
@@ -40,28 +41,28 @@ struct broadcast_queue {
 void broadcast_queue_init(struct broadcast_queue *q, uint64_t seed);
 void broadcast_queue_done(struct broadcast_queue *q);
 
-// How many packets a message rides on in a cluster of n nodes: multiplier · ⌈log10(n + 1)⌉.
+// Returns in how many packets a message is sent, for n nodes: multiplier · ⌈log10(n + 1)⌉.
 unsigned broadcast_limit(unsigned multiplier, size_t nodes);
 
-// Copies the message. A name that is not empty replaces the queued message of the same name.
-// known_to: bits of members that have it already.
+// Queues a copy of the message. If the name is not empty, it replaces the queued message of the
+// same name. known_to has the bits of the members that already have the message.
 void broadcast_add(struct broadcast_queue *q, str name, str message, uint64_t known_to);
 
-// Moves messages for one packet into `parts`, each behind `head`, while `overhead` and the bytes of
-// each fit into `bytes_max`. Returns the bytes used, overheads included.
+// Moves the messages for one packet into `parts`, each prefixed by `head`, while their sizes plus
+// `overhead` for each fit into `bytes_max`. Returns the bytes used, including the overheads.
 size_t broadcast_take(struct broadcast_queue *q, struct parts *parts, str head, size_t overhead,
                       size_t bytes_max, unsigned limit, struct broadcast_target target);
 
-// The member that owned the bit is gone or began anew: it has had none of the messages.
+// Marks all messages as not sent to the member with that bit, which has left or restarted.
 void broadcast_forget(struct broadcast_queue *q, uint64_t bit);
 
-// Cuts the queue from the end of the order.
+// Drops the messages that are last in the sending order, down to count_max.
 void broadcast_prune(struct broadcast_queue *q, size_t count_max);
 
-// The i-th message in the order of sending.
+// Returns the i-th message in the sending order.
 str broadcast_message_at(const struct broadcast_queue *q, size_t i);
 
-// The order: transmissions ascending, length descending, id descending.
+// The sending order: transmissions ascending, length descending, id descending.
 struct broadcast_key {
     uint32_t transmits;
     uint32_t bytes;

@@ -7,12 +7,12 @@
 #include "gossip/membership/allowance.h"
 #include "gossip/membership/packet.h"
 
-// The worker touches only these bytes, the result and the keys; the rest is the core thread's.
+// A job. on_done, owner and the keyring's reference count belong to the core thread.
 struct bulk {
     enum bulk_kind kind;
     struct budget *budget;
     struct buf head;
-    struct buf home; // of the bytes
+    struct buf home; // the buffer that holds `bytes`
     str bytes;
     struct buf label;
     struct keyring *keyring; // a reference, or NULL
@@ -62,7 +62,7 @@ static void work(struct bulk *b)
     }
 }
 
-// The input goes here too: giving back megabytes takes milliseconds.
+// The worker also frees the input, because freeing megabytes takes milliseconds.
 static void bulk_run(void *job)
 {
     struct bulk *b = job;

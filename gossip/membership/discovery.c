@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finding the others: the peer list is looked up again and again, because pods come late and move;
-// addresses that failed are tried until they have failed for too long.
+// Finds the other peers. The peer list is resolved repeatedly, because pods start late and change
+// their addresses. Failed addresses are retried until reconnect_timeout.
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/env/dns.h"
@@ -10,7 +10,7 @@
 static void discovery_refresh(void *owner);
 static void discovery_reconnect(void *owner);
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 #define JOIN_ERRORS_BYTES_MAX ((size_t)16 << 10)
 
@@ -50,7 +50,8 @@ static bool host_parse(struct peer_host *h, struct err *err)
         h->is_literal = h->is_looked_up = true;
         if (str_find_str(err_str(err), S(": invalid port")) == STR_NONE)
             return err_wrap(err, "split host/port for peer %.*s", STR(h->text));
-        join_failed(h->cluster, "resolve", h->text, err); // as a name that nobody knows
+        // An invalid port counts as an unknown name.
+        join_failed(h->cluster, "resolve", h->text, err);
         err_clear(err);
         return true;
     }
@@ -183,7 +184,7 @@ static void failed_remove(struct cluster *c, const struct addr *a)
         failed_free(f);
 }
 
-// The address counts, whatever name lives there now: a restart under another name is no failure.
+// The address is no longer failed, whatever the member's name: a peer may restart under a new one.
 void discovery_on_join(struct cluster *c, const struct member *m)
 {
     struct addr a = addr_normal(m->addr);
@@ -270,7 +271,7 @@ static void dial_done(void *owner, const struct err *err)
         return;
     }
     dial_count(c, d, err);
-    if (err->code == ERR_NONE) // whoever answered there is known now, under whatever address
+    if (err->code == ERR_NONE) // the peer there is a member now, perhaps under another address
         failed_remove(c, &d->addr);
     dial_free(d);
     if (is_join)
@@ -278,7 +279,7 @@ static void dial_done(void *owner, const struct err *err)
     dials_pump(c);
 }
 
-// The oldest DIALS_MAX dials are under way.
+// Starts the queued dials among the oldest DIALS_MAX.
 static void dials_pump(struct cluster *c)
 {
     size_t count = 0;
@@ -301,7 +302,7 @@ static struct dial *dial_find(const struct cluster *c, const struct addr *to)
     return NULL;
 }
 
-// All at the same time: an address that does not answer delays nobody.
+// Dials run in parallel, so an address that does not respond delays no other.
 static void discovery_dial(struct cluster *c, const struct addr *to, enum dial_purpose purpose)
 {
     struct discovery *p = &c->discovery;
@@ -317,10 +318,10 @@ static void discovery_dial(struct cluster *c, const struct addr *to, enum dial_p
     dials_pump(c);
 }
 
-// ---- looking up ----------------------------------------------------------------------------
+// ---- resolving names ----------------------------------------------------------------------------
 
-// At first everybody is exchanged with; later only addresses that are not members' and that the
-// reconnect loop does not care for already.
+// After the first lookup, every address is dialled. Later lookups dial only the addresses that
+// belong to no member and that the reconnect loop does not retry already.
 static void host_dial_addrs(struct cluster *c, const struct peer_host *h, bool is_first)
 {
     for (size_t i = 0; i < h->addr_count; i++) {
@@ -338,7 +339,7 @@ static void host_dial_addrs(struct cluster *c, const struct peer_host *h, bool i
 
 static void addr_forget(struct cluster *c, const struct addr *a);
 
-// An address that the name no longer has is no missing peer: its pod has been replaced.
+// An address that the name no longer resolves to is not a missing peer: its pod has been replaced.
 static void host_set_addrs(struct peer_host *h, const struct dns_record *records, size_t count)
 {
     struct addr *old = h->addrs;
@@ -367,7 +368,7 @@ static void host_answered(void *owner, const struct dns_record *records, size_t 
         join_failed(c, "resolve", h->text, err);
     else if (err->code != ERR_NONE)
         log_debug(&c->log, "cannot resolve peer", LOG_STR("peer", h->text), LOG_ERR(err));
-    if (err->code == ERR_NONE && count > 0) // otherwise the last good answer stays
+    if (err->code == ERR_NONE && count > 0) // otherwise the previous addresses stay
         host_set_addrs(h, records, MIN(count, PEER_ADDRS_MAX));
     h->is_looked_up = true;
     host_dial_addrs(c, h, is_first);
@@ -388,7 +389,8 @@ static void host_seek(struct peer_host *h, bool is_first)
                                h->cluster->options.peers_resolve_timeout, host_answered, h);
 }
 
-// Soon again while we are alone or a name is not known yet: at a rollout the names come one by one.
+// Lookups are more frequent shortly after the start, while this peer is alone or a name does not
+// resolve yet: during a rollout the names appear one by one.
 static dur_ns refresh_interval(const struct cluster *c)
 {
     bool is_seeking = members_live_count(&c->swim->members) < 2;
@@ -412,7 +414,7 @@ void discovery_join(struct cluster *c)
     struct discovery *p = &c->discovery;
     p->joined_at = env_mono(c->env);
     p->is_joining = true;
-    p->joins_pending = p->search_count + 1; // and ourselves, lest it end while it begins
+    p->joins_pending = p->search_count + 1; // the extra one keeps joining open during this loop
     for (size_t i = 0; i < p->host_count; i++)
         host_seek(p->hosts[i], true);
     join_ended(c);
@@ -421,9 +423,10 @@ void discovery_join(struct cluster *c)
     env_timer_after(c->env, &p->reconnect_timer, c->options.reconnect_interval);
 }
 
-// ---- what searches find --------------------------------------------------------------------
+// ---- the results of searches --------------------------------------------------------------------
 
-// They may have heard from us of somebody whom their own search never named, and so never misses.
+// Exchanges states with the members that have just joined. They may have learned of the departed
+// peer from this one, and their own search, which never listed it, will not report it as gone.
 static void tell_newcomers(struct cluster *c)
 {
     for (size_t i = 0; i < c->swim->members.count; i++) {
@@ -444,10 +447,10 @@ static void last_call_failed(void *owner)
     dial_free(d);
     failed_remove(c, &addr);
     swim_give_up(c->swim, &addr);
-    if (may_be_slow) // then it learns what we think of it, and refutes that
+    if (may_be_slow) // a slow peer learns that it was given up, and refutes that
         discovery_dial(c, &addr, DIAL_REFRESH);
     tell_newcomers(c);
-    discovery_refresh(c); // a successor may have been refused for its name
+    discovery_refresh(c); // a successor with the same name may have been rejected
     dials_pump(c);
 }
 
@@ -462,7 +465,8 @@ static bool is_named(const struct discovery *p, const struct addr *a)
     return false;
 }
 
-// A label that was taken from a living pod must not split the cluster: members are asked first.
+// Removing a label from a running pod must not split the cluster, so a member whose address is no
+// longer listed is dialled once before it is given up.
 static void addr_forget(struct cluster *c, const struct addr *a)
 {
     if (is_own_addr(c, a) || is_named(&c->discovery, a))
@@ -481,7 +485,8 @@ static void addr_forget(struct cluster *c, const struct addr *a)
     discovery_dial(c, a, DIAL_LAST_CALL);
 }
 
-// Such an address is still dialled, in case of a partition, but is not reported as missing.
+// Returns whether the address failed after DNS or a search had dropped it. It is still dialled, in
+// case of a partition, but is not reported as missing.
 static bool failed_after_losing_name(const struct discovery *p, const struct addr *a)
 {
     for (size_t i = 0; i < ARRAY_LEN(p->unnamed); i++) {

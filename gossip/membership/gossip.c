@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Packets that go out, each filled up with the news that its receiver needs; and the tick that
-// spreads news when nothing else is sent.
+// Outgoing packets, on which queued updates are piggybacked, and the gossip tick, which sends
+// updates when no other packet carries them.
 #include "gossip/membership/swim.h"
 
-#define MEMBER_NEWS_OVERHEAD 2 // of a message in a compound one: its length
-#define USER_NEWS_OVERHEAD   3 // and its type
+#define MEMBER_NEWS_OVERHEAD 2 // a part's length in a compound message
+#define USER_NEWS_OVERHEAD   3 // the length, and the type byte
 
-// ---- packets out ---------------------------------------------------------------------------
+// ---- outgoing packets ---------------------------------------------------------------------------
 
-// All others have to get every message while they are few.
+// In a small cluster every message must be sent to every other member.
 static struct broadcast_target broadcast_target_of(const struct swim *s, const struct member *m)
 {
     struct broadcast_target to = {.burst = s->burst};
@@ -19,9 +19,9 @@ static struct broadcast_target broadcast_target_of(const struct swim *s, const s
     return to;
 }
 
-// Transmissions of a message. Where all members are served it is twice for each, since one packet
-// may be lost, unless much is waiting. Never less than upstream's number, on which the speed of
-// agreement rests.
+// Returns how often a message is transmitted. In a small cluster that is twice for each member,
+// since a packet may be lost, or once if the queue is long. It is never less than upstream's
+// number, on which the speed of convergence depends.
 static unsigned transmit_limit(const struct broadcast_queue *q, unsigned multiplier, size_t nodes,
                                struct broadcast_target to)
 {
@@ -50,7 +50,7 @@ static size_t take_user_news(struct swim *s, struct parts *parts, size_t bytes_m
     return bytes;
 }
 
-// Adds queued news to a packet with room for bytes_max: about members, then the application's.
+// Adds queued updates to a packet with room for bytes_max: first membership, then user messages.
 static size_t take_broadcasts(struct swim *s, struct parts *parts, size_t bytes_max,
                               struct broadcast_target to)
 {
@@ -58,8 +58,8 @@ static size_t take_broadcasts(struct swim *s, struct parts *parts, size_t bytes_
     return used + take_user_news(s, parts, bytes_max - used, to);
 }
 
-// The same, but one message of the application has a place. On bad links members are suspected all
-// the time, and what is said about that would fill every packet (upstream: it does).
+// Like take_broadcasts, but reserves room for one user message. On lossy links members are
+// suspected all the time, and those messages would fill every packet, as they do in upstream.
 static void take_broadcasts_fairly(struct swim *s, struct parts *parts, size_t bytes_max,
                                    struct broadcast_target to)
 {
@@ -131,8 +131,8 @@ static bool has_news(const struct swim *s)
     return s->queue.count + s->user_queue.count > 0;
 }
 
-// The one of turn[i] … whose turn it is, which moves to turn[i]. Few are taken of many: cheaper
-// than putting all of them in order.
+// Returns the member of turn[i…] with the lowest gossip_order, and swaps it to turn[i]. Only a few
+// members are taken per tick, so this is cheaper than sorting.
 static struct member *turn_take(struct member **turn, size_t count, size_t i)
 {
     size_t first = i;
@@ -145,7 +145,7 @@ static struct member *turn_take(struct member **turn, size_t count, size_t i)
     return turn[i] = m;
 }
 
-// One packet of news; returns its bytes before compression, 0: there was nothing.
+// Sends one packet of updates. Returns its size before compression, or 0 if nothing was to be sent.
 static size_t gossip_packet_to(struct swim *s, struct member *m)
 {
     defer(parts_done) struct parts parts = {0};
@@ -159,7 +159,8 @@ static size_t gossip_packet_to(struct swim *s, struct member *m)
     return compound.n;
 }
 
-// Full packets mean that more is waiting: a storm of updates must not take minutes to pass.
+// Sends up to GOSSIP_BURST_MAX packets while they come out at least half full, so that a storm of
+// updates does not take minutes to spread.
 static bool gossip_to(struct swim *s, struct member *m)
 {
     size_t packets = 0;
@@ -180,18 +181,19 @@ static bool gossip_to(struct swim *s, struct member *m)
     return true;
 }
 
-// Timers that were due at the same time may run before the tick: they ask, too.
+// Detects a pause by a late gossip tick. Other timers may run before the tick does, so their
+// handlers call this too.
 mono_ns swim_woke_at(struct swim *s)
 {
     mono_ns now = env_mono(s->env);
     if (s->transport && now - s->gossip_due > PAUSE_MIN)
         s->woke_at = now;
-    s->gossip_due = MAX(s->gossip_due, now); // a tick behind many other timers is no pause
+    s->gossip_due = MAX(s->gossip_due, now); // a tick that waits for many other timers is no pause
     return s->woke_at;
 }
 
-// Members take turns in rounds of random order, so that none is left out by chance; who has nothing
-// to get does not use up a turn.
+// Members are served in rounds of random order, so that none is left out by chance. A member for
+// which nothing is queued keeps its place.
 void gossip_tick(void *owner)
 {
     struct swim *s = owner;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Packets that come in, taken apart and handed to whom they concern, in the order of their arrival.
+// Decodes incoming packets and passes their messages to the handlers, in the order of arrival.
 #include "gossip/membership/swim.h"
 
 struct incoming {
@@ -147,7 +147,7 @@ static void swim_handle(struct swim *s, struct incoming in, str message)
     packet_refused(s, &in, &err);
 }
 
-// Takes off label, encryption and checksum. `plain` holds what was encrypted.
+// Removes the label, the encryption and the checksum. `plain` receives the decrypted bytes.
 static bool packet_unwrap(struct swim *s, const struct addr *from, str packet, struct buf *plain,
                           str *ret_message, struct err *err)
 {

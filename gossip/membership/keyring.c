@@ -10,7 +10,7 @@
 
 #define PAD_BLOCK 16
 
-enum { SEALED_PADDED = 0, SEALED_PLAIN = 1 }; // versions
+enum { SEALED_PADDED = 0, SEALED_PLAIN = 1 }; // the format's versions
 
 struct keyring {
     unsigned refs;
@@ -23,7 +23,7 @@ struct keyring {
 static bool add_key(struct keyring *k, str text, struct err *err)
 {
     defer(buf_wipe) struct buf bytes = {0};
-    buf_reserve(&bytes, text.n); // all at once: growing would leave copies behind
+    buf_reserve(&bytes, text.n); // growing the buffer would leave copies of the key in memory
     if (!base64_decode(text, &bytes))
         return err_set(err, ERR_SYNTAX, "illegal base64 data");
     if (k->count == KEYRING_KEYS_MAX)
@@ -116,7 +116,7 @@ void keyring_seal_packet(const struct keyring *k, struct env *env, str message, 
     put_sealed(k, nonce_new(env), message, label, out);
 }
 
-// What is protected on a stream besides the message.
+// Appends the additional data that is authenticated with a stream's message.
 static void put_stream_data(struct buf *out, size_t n, str label)
 {
     buf_put_c(out, MSG_ENCRYPT);
@@ -187,7 +187,7 @@ bool keyring_open_stream(const struct keyring *k, str stream, str label, struct 
     return keyring_open_packet(k, sealed, buf_str(&data), out, err);
 }
 
-// ---- complaints ----------------------------------------------------------------------------
+// ---- limiting warnings --------------------------------------------------------------------------
 
 bool refusals_may_log(struct refusals *r, const struct addr *from, mono_ns now)
 {
@@ -207,7 +207,7 @@ bool refusals_may_log(struct refusals *r, const struct addr *from, mono_ns now)
     if (r->count < REFUSALS_REMEMBERED)
         oldest = r->count++;
     else if (now - r->seen[oldest].at < DUR_MINUTES(1))
-        return false; // so many at once: those that were named are enough
+        return false; // enough addresses have been logged in this minute
     r->seen[oldest].addr = ip;
     r->seen[oldest].at = now;
     return true;

@@ -2,12 +2,12 @@
 // keyring.h: shared secrets for the cluster's packets and streams, in memberlist's own format.
 //
 //   sealed   version nonce[12] ciphertext tag[16]      version 1; 0 has PKCS7 padding inside
-//   packet   [label] sealed                            protected as well: the label
-//   stream   [label] 0a len32 sealed                   protected as well: 0a len32, the label
+//   packet   [label] sealed                            also authenticated: the label
+//   stream   [label] 0a len32 sealed                   also authenticated: 0a len32, the label
 //
-// The first key seals, every key opens, so that keys can be rotated: add the new one everywhere as
-// the second, move it to the front everywhere, then drop the old one. Upstream's Alertmanager never
-// encrypts and refuses those who do.
+// The first key encrypts and every key decrypts, so keys can be rotated: add the new key everywhere
+// as the second, move it to the front everywhere, then drop the old one. Upstream's Alertmanager
+// never encrypts, and rejects peers that do.
 #pragma once
 #include "base/core/time.h"
 #include "base/env/addr.h"
@@ -16,19 +16,19 @@
 
 #define KEYRING_KEYS_MAX       16
 #define KEYRING_FILE_BYTES_MAX ((size_t)64 << 10)
-#define SEALED_OVERHEAD        (1 + AEAD_NONCE_BYTES + AEAD_TAG_BYTES) // of version 1
+#define SEALED_OVERHEAD        (1 + AEAD_NONCE_BYTES + AEAD_TAG_BYTES) // in version 1
 #define SEALED_STREAM_HEAD     5                                       // 0a len32
 
-struct keyring; // immutable, but for its count of references, which is the core thread's
+struct keyring; // immutable, except for its reference count, which only the core thread changes
 
-// A file's text: one key per line in base64, 16, 24 or 32 bytes; empty lines and those that begin
-// with '#' are skipped. Errors name the line: ERR_SYNTAX, ERR_INVALID, ERR_LIMIT.
+// Parses a key file: one key per line in base64, of 16, 24 or 32 bytes. Empty lines and lines that
+// begin with '#' are skipped. Errors name the line: ERR_SYNTAX, ERR_INVALID, ERR_LIMIT.
 struct keyring *keyring_parse(str text, struct err *err);
 struct keyring *keyring_read(struct env *env, str path, struct err *err);
 struct keyring *keyring_ref(struct keyring *k);
 void keyring_unref(struct keyring *k); // NULL is fine
 
-// What makes a message unlike all others under its key.
+// An AES-GCM nonce, which must never repeat under one key.
 struct nonce {
     uint8_t bytes[AEAD_NONCE_BYTES];
 };
@@ -37,30 +37,32 @@ struct nonce nonce_new(struct env *env);
 // Appends the sealed form of a packet's message.
 void keyring_seal_packet(const struct keyring *k, struct env *env, str message, str label,
                          struct buf *out);
-// Appends the message inside. Errors: ERR_INVALID ("no installed keys could decrypt the message"),
-// ERR_SYNTAX, ERR_UNSUPPORTED.
+// Decrypts a packet and appends its message. Errors: ERR_INVALID ("no installed keys could decrypt
+// the message"), ERR_SYNTAX, ERR_UNSUPPORTED.
 bool keyring_open_packet(const struct keyring *k, str sealed, str label, struct buf *out,
                          struct err *err);
 
-// The same with the head that a stream needs. Any thread.
+// Appends the sealed form of a stream's message, with its header. Thread: any.
 void keyring_seal_stream(const struct keyring *k, struct nonce nonce, str message, str label,
                          struct buf *out);
-// How long the sealed message of a stream is, its head included; 0: the head is not complete.
+// Returns the size of a stream's sealed message including its header, or 0 if the header is
+// incomplete.
 size_t sealed_stream_bytes(str stream);
 bool keyring_open_stream(const struct keyring *k, str stream, str label, struct buf *out,
                          struct err *err);
 
-// ---- the parts, for tests ------------------------------------------------------------------
+// ---- internals that tests use -------------------------------------------------------------------
 
 size_t sealed_bytes(unsigned version, size_t plain_bytes);
-// Takes the padding off. False: it is none.
+// Removes the padding of the text that starts at `from`. Returns false if the padding is invalid.
 bool pkcs7_remove(struct buf *b, size_t from);
 
-// ---- who may be complained about -----------------------------------------------------------
+// ---- limiting warnings --------------------------------------------------------------------------
 
 #define REFUSALS_REMEMBERED 64
 
-// One line per address and minute: those that anybody who can send packets can cause.
+// Limits the warnings about wrong keys to one per address and minute, since any sender can cause
+// them.
 struct refusals {
     struct {
         struct addr addr;

@@ -104,7 +104,7 @@ struct member *members_add(struct members *m, struct env *env, str name)
     member->state = MEMBER_DEAD;
     member->state_change = env_mono(env);
     member->stats.name = member->name;
-    member->bit = ~m->bits_used & (m->bits_used + 1); // the lowest free one, or 0
+    member->bit = ~m->bits_used & (m->bits_used + 1); // the lowest free bit, or 0
     m->bits_used |= member->bit;
     map_insert(&m->by_name, hash_seeded(m->seed, name), member);
     members_put_at(m, m->count++, member);

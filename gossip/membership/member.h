@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // member.h: what this node knows about every node, itself included.
 //
-// The name is the identity, the address an attribute. Records of dead and left nodes stay until
-// they are reaped, so that old news about them is recognised as old.
+// A member is identified by its name; its address may change. Members that are dead or have left
+// stay in the table until they are reaped, so that outdated messages about them are recognised.
 // Memory: at most MEMBERS_MAX records of about 1 KiB.
 #pragma once
 #include "base/core/list.h"
@@ -17,16 +17,16 @@
 struct swim;
 struct peer;
 
-// Do packets pass between us and a member? By our last probe of it.
+// Whether packets pass between this node and a member, according to the last probe.
 enum packet_path {
     PACKETS_UNCERTAIN, // no probe yet, or its ack came late or through another member
     PACKETS_PASS,
-    PACKETS_FAIL, // no ack came in a packet
+    PACKETS_FAIL, // no ack arrived in a packet
 };
 
 struct member {
-    str name;         // owned, as are meta's bytes
-    struct addr addr; // as it was told; set by members_set_addr
+    str name;         // owned, like `meta`
+    struct addr addr; // as advertised; set by members_set_addr
     str meta;
     uint8_t vsn[VSN_BYTES];
     uint32_t incarnation;
@@ -35,27 +35,27 @@ struct member {
 
     struct suspicion suspicion; // while suspect
     struct timer suspicion_timer;
-    struct swim *swim; // for the timer
+    struct swim *swim; // the timer's callback needs it
 
-    uint32_t index;        // in members.items
-    uint64_t bit;          // for broadcast_target; 0: more than 64 members
-    uint64_t gossip_order; // the smaller, the sooner its turn in this round of gossip
+    uint32_t index;        // the index in members.items
+    uint64_t bit;          // for broadcast_target; 0 if all 64 bits are in use
+    uint64_t gossip_order; // a lower value is served earlier in a round of gossip
     bool is_synced;        // states have been exchanged since it became alive
     bool wants_sync;
     mono_ns sync_not_before;
     enum packet_path packet_path;
-    bool skips_compression; // of push/pulls; set by the layer above
-    struct peer *peer;      // of the layer above, while it is live; NULL for ourselves
+    bool skips_compression; // push/pulls with it are not compressed; set by replication
+    struct peer *peer;      // replication's state while it is live; NULL for this node
     struct cluster_peer_stats stats;
 };
 
 struct members {
-    struct member **items; // in random order: the order of probing
+    struct member **items; // in random order, which is the order of probing
     size_t count;
     size_t cap;
-    size_t live_count; // of those that count: alive or suspect
+    size_t live_count; // the members that are alive or suspect
     struct map by_name;
-    struct map by_addr; // all that have an address
+    struct map by_addr; // the members that have an address
     uint64_t seed;
     uint64_t bits_used;
 };
@@ -64,13 +64,14 @@ void members_init(struct members *m, uint64_t seed);
 void members_done(struct members *m);
 
 struct member *members_find(const struct members *m, str name); // or NULL
-// The live member at that address (addr_normal), or NULL. After a restart under another name there
-// are two for a while: the one that is not suspect counts.
+// Returns the live member at that normalised address, or NULL. After a restart under a new name two
+// members share the address for a while; the one that is not suspect is returned.
 struct member *members_find_addr(const struct members *m, const struct addr *addr);
 
-// A record in state dead with incarnation 0, at a random place. NULL when the table is full.
+// Adds a member in state dead with incarnation 0, at a random index. Returns NULL if the table is
+// full.
 struct member *members_add(struct members *m, struct env *env, str name);
-void members_remove(struct members *m, struct member *member); // and frees it
+void members_remove(struct members *m, struct member *member); // also frees the member
 void members_set_state(struct members *m, struct member *member, enum member_state state);
 void members_set_addr(struct members *m, struct member *member, const struct addr *addr);
 

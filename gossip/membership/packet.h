@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// packet.h: what memberlist puts on the wire, as pure functions over bytes.
+// packet.h: encodes and decodes memberlist's wire format, without I/O.
 //
 //   packet  = [label] [crc] message           ≤ 1400 bytes as sent, 64 KiB as read
 //   stream  = [label] message                 the label only from the side that dialled
@@ -11,24 +11,26 @@
 //   user     08 bytes (packet)                pushPull  06 {header} {state}[n] user-state
 //            08 {UserMsgLen} bytes (stream)
 //
-// Numbers outside msgpack are big-endian. Texts that decoding hands out are borrowed from the input
-// or live in the arena it was given.
+// Numbers outside msgpack are big-endian. Decoded texts point into the input, or into the arena
+// that the caller passed.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/buf.h"
 #include "base/core/err.h"
 
-#define PACKET_BYTES_MAX      1400            // of a packet that we send
-#define PACKET_BYTES_READ_MAX ((size_t)65536) // of one that we read, compressed or not
-#define PACKET_PARTS_MAX      255             // of a compound
+#define PACKET_BYTES_MAX 1400 // the limit for sending
+// The limit for receiving, before and after decompression.
+#define PACKET_BYTES_READ_MAX ((size_t)65536)
+#define PACKET_PARTS_MAX      255 // parts of one compound message
 #define COMPOUND_DEPTH_MAX    4
 #define COMPRESS_DEPTH_MAX    2
-#define STREAM_BYTES_MAX      ((size_t)128 << 20) // of a message on a stream, compressed or not
-#define LABEL_BYTES_MAX       255
-#define NAME_BYTES_MAX        255
-#define META_BYTES_MAX        512
-#define VSN_BYTES             6     // PMin PMax PCur DMin DMax DCur
-#define STATES_MAX            65536 // member states in one push/pull
+// The limit for a stream's message, before and after decompression.
+#define STREAM_BYTES_MAX ((size_t)128 << 20)
+#define LABEL_BYTES_MAX  255
+#define NAME_BYTES_MAX   255
+#define META_BYTES_MAX   512
+#define VSN_BYTES        6     // PMin PMax PCur DMin DMax DCur
+#define STATES_MAX       65536 // member states in one push/pull
 
 enum msg_type {
     MSG_PING = 0,
@@ -48,21 +50,22 @@ enum msg_type {
     MSG_LABEL = 244,
 };
 
-// Not memberlist's. In place of a type: the stream is a link (gossip/replication/link.h).
+// A Tocsin extension: in place of a message type, this byte says that the stream is a link
+// (gossip/replication/link.h).
 #define LINK_MARKER 0x4c
 
 enum member_state { MEMBER_ALIVE = 0, MEMBER_SUSPECT = 1, MEMBER_DEAD = 2, MEMBER_LEFT = 3 };
 
 struct msg_ping {
     uint32_t seq_no;
-    str node; // who is meant; empty: anyone
+    str node; // the intended receiver; empty: any
     str source_addr;
     uint16_t source_port;
     str source_node;
 };
 
 struct msg_indirect_ping {
-    uint32_t seq_no; // of the requester
+    uint32_t seq_no; // the requester's sequence number
     str target;
     uint16_t port;
     str node;
@@ -85,10 +88,10 @@ struct msg_err {
     str error;
 };
 
-struct msg_suspect { // and dead
+struct msg_suspect { // also the body of a dead message
     uint32_t incarnation;
     str node;
-    str from; // of a dead message: equal to node when it left by itself
+    str from; // the accuser; in a dead message, `node` itself means that it left
 };
 
 struct msg_alive {
@@ -127,22 +130,23 @@ struct msg_compress {
 
 // ---- messages ------------------------------------------------------------------------------
 
-// Appends type byte and structure. `msg` is the struct that belongs to the type: msg_ping …
+// Appends the type byte and the structure. `msg` points to the struct for that type, such as
+// msg_ping.
 void message_put(struct buf *out, enum msg_type type, const void *msg);
 
-// Decodes the body of a message with a msgpack structure. Bytes behind it are ignored.
+// Decodes the body of a message with a msgpack structure. Trailing bytes are ignored.
 bool message_decode(enum msg_type type, str body, void *ret_msg, struct arena *mem,
                     struct err *err);
 
 enum scan_result { SCAN_MORE, SCAN_COMPLETE, SCAN_BAD };
 
-// The same for a body that comes in pieces: SCAN_MORE until it is all there.
+// Like message_decode, for a body that arrives in pieces. Returns SCAN_MORE until it is complete.
 enum scan_result message_scan(enum msg_type type, str body, void *ret_msg, struct arena *mem,
                               struct err *err);
 
 // ---- compound ------------------------------------------------------------------------------
 
-// Messages that travel together. Zero-initialised it is ready for use; parts_done frees.
+// The messages of one compound message. A zeroed struct is empty; parts_done frees it.
 struct parts {
     struct buf bytes;
     uint16_t part_bytes[PACKET_PARTS_MAX];
@@ -150,13 +154,15 @@ struct parts {
 };
 
 void parts_done(struct parts *p);
-void parts_add(struct parts *p, str head, str tail); // one message in two pieces; it must fit
-void parts_put_compound(const struct parts *p, struct buf *out); // one part: the message alone
+// Adds head + tail as one message, which must fit.
+void parts_add(struct parts *p, str head, str tail);
+// A single part is written without the wrapper.
+void parts_put_compound(const struct parts *p, struct buf *out);
 
 struct compound {
     str lengths; // 2 bytes each
     str bytes;
-    size_t truncated; // parts that run past the end, and all behind them
+    size_t truncated; // the number of parts that were cut off by the end of the packet
 };
 
 // Errors: ERR_SYNTAX ("missing compound length byte", "truncated len slice").
@@ -165,47 +171,49 @@ bool compound_next(struct compound *c, str *ret_part); // false: no further part
 
 // ---- wrappers ------------------------------------------------------------------------------
 
-// `label` in front; nothing if it is empty.
+// Appends the label header, unless the label is empty.
 void label_put(struct buf *out, str label);
 size_t label_overhead(str label);
 
-// Takes a label header off. Errors: ERR_SYNTAX (truncated or empty). is_short, if given, tells
-// that more bytes may help.
+// Splits off the label header. Errors: ERR_SYNTAX (truncated or empty). *ret_is_short, if given,
+// says whether more bytes could complete the header.
 bool label_remove(str data, str *ret_label, str *ret_rest, bool *ret_is_short, struct err *err);
 
-// The message inside a CRC wrapper, or the message itself. Errors: ERR_INVALID (checksum).
+// Returns the message inside a CRC wrapper, or the message itself if it has none. Errors:
+// ERR_INVALID (wrong checksum).
 bool crc_remove(str message, str *ret_message, struct err *err);
 
 // Appends the compress message around `message`.
 void compress_put(struct buf *out, str message);
 
-// The compressed bytes of a compress message's body that may come in pieces. Errors with SCAN_BAD:
-// ERR_SYNTAX, ERR_UNSUPPORTED (another algorithm).
+// Finds the compressed bytes in a compress message's body, which may arrive in pieces. Errors with
+// SCAN_BAD: ERR_SYNTAX, ERR_UNSUPPORTED (another algorithm).
 enum scan_result compress_scan(str body, struct arena *mem, str *ret_lzw, struct err *err);
 
-// The message inside a compress message's body. Errors: ERR_SYNTAX, ERR_UNSUPPORTED (another
-// algorithm), ERR_LIMIT (bytes_max).
+// Decompresses a compress message's body. Errors: ERR_SYNTAX, ERR_UNSUPPORTED (another algorithm),
+// ERR_LIMIT (bytes_max).
 bool decompress(str body, size_t bytes_max, struct arena *mem, struct buf *out, struct err *err);
 
-// A whole packet: compressed if that is shorter, with a checksum if wanted, with the label.
+// Appends a whole packet: the label, the checksum if wanted, and the message, compressed if that
+// makes it shorter.
 void packet_seal(struct buf *out, str message, bool has_crc, str label);
 
-// The message of a packet. Errors: as label_remove and crc_remove; ERR_INVALID for another label
-// ("discarding packet with unacceptable label \"x\"").
+// Returns the message of a packet. Errors: as label_remove and crc_remove; ERR_INVALID for another
+// label ("discarding packet with unacceptable label \"x\"").
 bool packet_open(str packet, str label, str *ret_message, struct err *err);
 
 // ---- push/pull -----------------------------------------------------------------------------
 
-// Finds out whether a push/pull body that comes in pieces is complete, without looking at any byte
-// twice. Zero-initialised it is at the start.
+// The state of checking whether a push/pull body that arrives in pieces is complete, without
+// scanning a byte twice. A zeroed struct is at the start.
 struct pushpull_scan {
     struct msg_pushpull header;
-    size_t at; // bytes looked at
+    size_t at; // bytes scanned so far
     int64_t states_done;
     bool has_header;
 };
 
-// body: what came so far, from the start. Errors with SCAN_BAD: ERR_SYNTAX, ERR_LIMIT.
+// `body` is all that has arrived so far. Errors with SCAN_BAD: ERR_SYNTAX, ERR_LIMIT.
 enum scan_result pushpull_scan(struct pushpull_scan *scan, str body, struct err *err);
 
 struct pushpull {
@@ -216,7 +224,7 @@ struct pushpull {
 };
 
 bool pushpull_decode(str body, struct arena *mem, struct pushpull *ret, struct err *err);
-void pushpull_put_head(struct buf *out, const struct pushpull *p); // up to the user state
+void pushpull_put_head(struct buf *out, const struct pushpull *p); // all but the user state
 
-// The body of a user message on a stream. SCAN_COMPLETE sets *ret_message.
+// Scans the body of a user message on a stream. SCAN_COMPLETE sets *ret_message.
 enum scan_result user_scan(str body, str *ret_message, struct err *err);

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The failure detector: one member is probed per interval. First a ping; when no ack comes in time,
-// pings through others and one over TCP; when none of them helped, suspicion (SWIM §3, Lifeguard
-// §IV-A: a node that has trouble itself takes more time before it accuses).
+// The failure detector probes one member per interval. It sends a ping; if no ack arrives in time,
+// it pings through other members and over TCP; if those fail too, the member becomes suspect (SWIM
+// §3). A node whose own health is poor waits longer before it suspects others (Lifeguard §IV-A).
 #include "base/core/alloc.h"
 #include "gossip/membership/swim.h"
 
-enum { PMAX_NACK = 4, PMAX_TCP_PING = 3 }; // PMax from which a peer knows nacks, pings over TCP
+// The PMax from which a peer supports nacks, and pings over TCP.
+enum { PMAX_NACK = 4, PMAX_TCP_PING = 3 };
 
 static void probe_tick(void *owner);
 static void probe_step(void *owner);
@@ -50,9 +51,10 @@ void probe_forget(struct swim *s, const struct member *m)
         probe_end(s);
 }
 
-// ---- choosing ------------------------------------------------------------------------------
+// ---- choosing a target --------------------------------------------------------------------------
 
-// The next member to probe, or NULL. Passing the end of the table reaps and shuffles it.
+// Returns the next member to probe, or NULL. At the end of the table, dead members are reaped and
+// the table is shuffled.
 static struct member *probe_next_target(struct swim *s)
 {
     for (size_t looked_at = 0; looked_at < s->members.count; looked_at++) {
@@ -69,8 +71,8 @@ static struct member *probe_next_target(struct swim *s)
 
 static void probe_begin(struct swim *s, struct member *target);
 
-// Ticks keep their beat. One that comes while a probe is under way is made up for afterwards,
-// further ones are dropped.
+// Ticks stay on a fixed schedule. If ticks occur while a probe is under way, one more probe starts
+// when that one ends.
 static void probe_tick(void *owner)
 {
     struct swim *s = owner;
@@ -167,7 +169,7 @@ static void probe_tcp_done(void *owner, const struct err *err)
     s->probe.is_reached_over_tcp = err->code == ERR_NONE;
 }
 
-// Up to INDIRECT_CHECKS random others that are alive.
+// Chooses up to INDIRECT_CHECKS random live members to ping the target.
 static size_t probe_choose_helpers(struct swim *s, struct member **helpers)
 {
     size_t count = 0, seen = 0;
@@ -221,12 +223,13 @@ static void probe_failed(struct swim *s)
         s->awareness = awareness_add(s->awareness, -1);
         return;
     }
-    // Helpers that could not answer either say that it may be us who cannot hear.
+    // If the helpers' nacks are missing too, the fault may be with this node.
     int missed = (int)p->nacks_expected - (int)p->nacks;
     s->awareness = awareness_add(s->awareness, p->nacks_expected ? MAX(missed, 0) : 1);
     log_debug(&s->log, "Suspect member has failed, no acks received",
               LOG_STR("peer", target->name));
-    // A target that restarted or refuted meanwhile has a higher one: that silence was not its own.
+    // The suspicion names the probed incarnation, so it does not apply to a target that has
+    // restarted or refuted since.
     swim_suspect(s, &(struct msg_suspect){p->incarnation, target->name, s->self->name});
 }
 
@@ -251,9 +254,10 @@ static void stats_add_ping(struct cluster_peer_stats *stats, dur_ns rtt)
     stats->ping_sum_s += dur_to_seconds(rtt);
 }
 
-// ---- answering -----------------------------------------------------------------------------
+// ---- responding ---------------------------------------------------------------------------------
 
-// Where the sender wants the answer: what it says, or where the packet came from.
+// Returns where to send the response: to the address in the message, or else to the packet's
+// source.
 static struct addr reply_addr(str source_addr, uint16_t source_port, const struct addr *from)
 {
     struct addr a;
@@ -288,11 +292,11 @@ void probe_on_ping(struct swim *s, const struct addr *from, str body)
 struct relay {
     struct list link;
     struct swim *swim;
-    uint32_t seq_no; // of our ping
+    uint32_t seq_no; // the sequence number of the relayed ping
     struct addr requester;
     uint32_t requester_seq_no;
     bool wants_nack;
-    struct timer timer; // no ack in time
+    struct timer timer; // fires if no ack arrives in time
 };
 
 static void relay_drop(struct swim *s, struct list *node)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Full-state exchange: with a random member now and then, and at once with a member that came or
-// came back, so that what it missed does not have to wait.
+// Exchanges full states: periodically with a random member, and at once with a member that has
+// joined or returned, so that it need not wait for what it missed.
 #include "base/core/alloc.h"
 #include "gossip/membership/swim.h"
 
-#define SYNC_DELAY       DUR_MS(500)    // lets the joiner's own exchange come first
-#define SYNC_SPACING     DUR_SECONDS(5) // between two attempts with one member
+#define SYNC_DELAY       DUR_MS(500)    // lets the joining member's own exchange happen first
+#define SYNC_SPACING     DUR_SECONDS(5) // the minimum between two attempts with one member
 #define SUSPECT_PATIENCE DUR_SECONDS(1)
 
 static void pushpull_tick(void *owner);
@@ -17,7 +17,8 @@ void pushpull_init(struct swim *s)
     timer_init(&s->sync_timer, sync_tick, s);
 }
 
-// Staggered, so that nodes started together do not all exchange at the same time.
+// The first exchange has a random delay, so that nodes that start together do not exchange
+// together.
 void pushpull_start(struct swim *s)
 {
     dur_ns interval = s->options.pushpull_interval;
@@ -39,8 +40,8 @@ static void pushpull_done(void *owner, const struct err *err)
         log_debug(&s->log, "Push/Pull with a member failed", LOG_ERR(err));
 }
 
-// One exchange at a time with each member, and none soon after one that took long: large states
-// would leave no time for anything else.
+// Only one exchange runs with each member, and a slow one is followed by a pause. Large states
+// would otherwise leave no time for anything else.
 static bool may_exchange(const struct swim *s, const struct member *m)
 {
     return m->sync_not_before <= env_mono(s->env) && !session_is_exchanging(s, m);
@@ -63,7 +64,7 @@ static void pushpull_tick(void *owner)
         swim_pushpull(s, &chosen->addr, false, pushpull_done, s);
 }
 
-// ---- members that came or came back --------------------------------------------------------
+// ---- members that joined or returned ------------------------------------------------------------
 
 void pushpull_wanted(struct swim *s, struct member *m)
 {
@@ -75,7 +76,8 @@ void pushpull_wanted(struct swim *s, struct member *m)
     m->sync_not_before = MAX(m->sync_not_before, soon);
 }
 
-// Is an exchange with it due? A suspect hears of the suspicion that way even if packets get lost.
+// Returns whether an exchange with the member is due. An exchange also informs a suspect member of
+// the suspicion when packets get lost.
 static bool wants_exchange(const struct member *m, mono_ns now)
 {
     switch (m->state) {
@@ -90,15 +92,15 @@ static bool wants_exchange(const struct member *m, mono_ns now)
     return false;
 }
 
-// Suspects are told again and again, so that a few lost packets do not make a member dead. One
-// exchange at a time: when a cluster starts, many members come at once.
+// Suspect members are pinged at every tick, so that a few lost packets do not make a member dead.
+// Each tick starts at most one exchange, because many members join at once when a cluster starts.
 static void sync_tick(void *owner)
 {
     struct swim *s = owner;
     mono_ns now = env_mono(s->env);
     env_timer_after(s->env, &s->sync_timer, SYNC_DELAY);
     if (members_live_count(&s->members) > FAIR_MEMBERS_MAX)
-        return; // the members it joined through have the states already
+        return; // in a large cluster, the member's own exchanges at joining suffice
     struct member *due = NULL;
     for (size_t i = 0; i < s->members.count; i++) {
         struct member *m = s->members.items[i];

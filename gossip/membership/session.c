@@ -5,14 +5,14 @@
 #include "base/core/invariant.h"
 #include "gossip/membership/allowance.h"
 
-#define PIECE_BYTES       ((size_t)256 << 10) // handed to the stream in one turn
-#define PENDING_BYTES_MAX ((size_t)1 << 20)   // handed to it and not sent yet; then we pause
+#define PIECE_BYTES       ((size_t)256 << 10) // written to the stream in one loop iteration
+#define PENDING_BYTES_MAX ((size_t)1 << 20)   // writing pauses while more than this is unsent
 #define WRITE_PAUSE       DUR_MS(5)
 
-// These are received whatever the memory budget says. The second is twice what a peer sends
-// that has no free memory either, so that two such peers can join.
-#define GRANTED_BYTES     ((size_t)16 << 10)  // by each session
-#define GRANTED_BYTES_ALL ((size_t)256 << 10) // by all together
+// Input up to these sizes is accepted without checking the memory budget. The second is twice what
+// a peer without free memory sends, so that two such peers can join.
+#define GRANTED_BYTES     ((size_t)16 << 10)  // for each session
+#define GRANTED_BYTES_ALL ((size_t)256 << 10) // for all sessions together
 
 static const struct stream_events SESSION_EVENTS;
 static void session_on_deadline(void *owner);
@@ -112,8 +112,8 @@ static bool is_writing(const struct session *n)
     return n->packing || timer_is_set(&n->write_timer);
 }
 
-// Megabytes would be copied and encrypted for longer than a turn may last. The deadline begins anew
-// with each piece: what is in front of it has gone.
+// Large messages are written in pieces, because copying and encrypting megabytes would block the
+// event loop. Each piece restarts the deadline, since the stream has made progress.
 static void session_write_piece(void *owner)
 {
     struct session *n = owner;
@@ -129,7 +129,7 @@ static void session_write_piece(void *owner)
     if (n->written < n->out.n)
         env_timer_after(env, &n->write_timer, 0);
     else if (n->kind == SESSION_SERVER)
-        session_end(n, NULL); // the response was all that it waited for
+        session_end(n, NULL); // an accepted session ends with its response
 }
 
 static void session_packed(void *owner, struct buf *result, const struct err *err)
@@ -145,7 +145,7 @@ static void session_packed(void *owner, struct buf *result, const struct err *er
     session_write_piece(n);
 }
 
-// The body goes out as it is: no worker, and no copy of megabytes.
+// Writes the body without compression or encryption, which needs no worker and no copy.
 static void write_plain(struct session *n, str head, struct buf *takes)
 {
     env_stream_write(n->swim->env, n->stream, head);
@@ -199,7 +199,7 @@ void session_finish(struct session *n)
         session_end(n, NULL);
 }
 
-// ---- our state -----------------------------------------------------------------------------
+// ---- the local state ----------------------------------------------------------------------------
 
 bool session_has_state(struct session *n, str remote)
 {
@@ -228,7 +228,7 @@ static struct session *session_dial(struct swim *s, enum session_kind kind, cons
     struct session *n = session_new(s, kind, to);
     n->on_done = on_done;
     n->owner = owner;
-    n->has_label = true; // responses carry none
+    n->has_label = true; // responses have no label
     n->stream = transport_dial(s->transport, &n->peer, &SESSION_EVENTS, n);
     return n;
 }
@@ -275,7 +275,7 @@ struct session *swim_send_user(struct swim *s, const struct addr *to, str messag
     return n;
 }
 
-// The state is taken now: connecting may have lasted, and what happened meanwhile belongs to it.
+// The state is written only now, so that it includes what has changed while connecting.
 static void session_on_open(void *owner)
 {
     struct session *n = owner;
@@ -314,7 +314,7 @@ static void session_on_data(void *owner, str data)
     struct swim *s = n->swim;
     bool is_understood = n->is_unsealed || n->unpacking || n->plain.n > 0;
     if (is_understood || (is_writing(n) && n->kind == SESSION_SERVER))
-        return; // it has said all that it may
+        return; // the peer's one message is complete, so more bytes are ignored
     struct err err = ERR_INIT;
     if (s->held_bytes + data.n > STREAMS_HELD_BYTES_MAX || n->in.n + data.n > STREAM_BYTES_MAX)
         err_set(&err, ERR_LIMIT, "stream message too large");
@@ -327,13 +327,14 @@ static void session_on_data(void *owner, str data)
     session_continue(n);
 }
 
-// A user message has no response: the other side closes when it has read it to the end. A message
-// that is being decompressed, or waits for our answer, was complete: it counts.
+// A user message has no response: the other side closes when it has read it to the end. A received
+// message that is being decompressed, or waits for the local state, was complete and is still
+// handled.
 static void session_on_close(void *owner, const struct err *why)
 {
     struct session *n = owner;
     bool is_sent = n->is_open && !is_writing(n);
-    n->stream = NULL; // gone
+    n->stream = NULL;
     env_timer_cancel(n->swim->env, &n->write_timer);
     session_note_failed_dial(n);
     if (n->unpacking)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Messages out of the bytes of a stream: without label, decrypted, decompressed, decoded.
+// Turns the bytes of a stream into messages: removes the label, decrypts, decompresses and decodes.
 #include "gossip/membership/session.h"
 
 void incoming_done(struct incoming_message *m)
@@ -52,7 +52,7 @@ static void session_unsealed(void *owner, struct buf *result, const struct err *
         session_refuse_unread(n, &err);
 }
 
-// The message in an encrypted one takes its place.
+// Replaces the encrypted message in n->in by its plain text.
 static enum scan_result unseal(struct session *n, struct err *err)
 {
     struct swim *s = n->swim;
@@ -84,7 +84,7 @@ static enum scan_result unseal(struct session *n, struct err *err)
     return take_unsealed(n, &plain, err) ? SCAN_COMPLETE : SCAN_BAD;
 }
 
-// All or nothing is encrypted.
+// With a keyring every message must be encrypted, and without one none may be.
 static enum scan_result read_sealed(struct session *n, struct err *err)
 {
     struct swim *s = n->swim;
@@ -124,7 +124,7 @@ static void unpack_later(struct session *n, str lzw)
 {
     defer(buf_done) struct buf copy = {0};
     bool is_in = lzw.p >= n->in.p && lzw.p < n->in.p + n->in.n;
-    if (!is_in) // it came as an array of numbers
+    if (!is_in) // msgpack encoded the bytes as an array of numbers
         buf_put(&copy, lzw);
     n->unpacking = bulk_start(n->swim->env,
                               &(struct bulk_input){
@@ -135,7 +135,7 @@ static void unpack_later(struct session *n, str lzw)
                               session_unpacked, n);
 }
 
-// Unpacks a compress message: at once if it is small, otherwise when the worker is done.
+// Decompresses a compress message: at once if it is small, otherwise on a worker.
 static enum scan_result unpack(struct session *n, struct arena *mem, struct err *err)
 {
     str body = str_skip(buf_str(&n->in), 1), lzw;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the messages of a conversation do.
+// Handles the messages of a session.
 #include "gossip/membership/session.h"
 
-// Updates made during a slow first exchange may have passed the other side by: another one follows.
-// Large states are always slow: exchanging them takes at most this part of the time.
+// A first exchange that takes longer than EXCHANGE_SLOW is repeated, because the peer may have
+// missed updates meanwhile. Large states are always slow, so exchanges take at most
+// 1/EXCHANGE_SHARE of the time.
 #define EXCHANGE_SLOW  DUR_SECONDS(1)
 #define EXCHANGE_SHARE 10
 
@@ -41,8 +42,8 @@ static void serve_ping(struct session *n, const struct msg_ping *ping)
     session_finish(n);
 }
 
-// The member that a stream's address belongs to. Accepted streams come from any port: only an IP
-// that one member alone has tells who it is.
+// Returns the member at a stream's remote address, or NULL. Accepted streams come from any port, so
+// they identify a member only if no other member has the same IP address.
 static struct member *member_at(const struct swim *s, const struct addr *peer, bool is_dialled)
 {
     if (is_dialled)
@@ -61,7 +62,7 @@ static struct member *member_at(const struct swim *s, const struct addr *peer, b
     return found;
 }
 
-// What a push/pull brought. `home` holds its bytes, and may be emptied.
+// Merges a received push/pull. `home` is the buffer that holds its bytes, and may be taken over.
 static bool merge_remote(struct session *n, const struct pushpull *remote, struct buf *home,
                          struct err *err)
 {
@@ -81,7 +82,8 @@ static bool merge_remote(struct session *n, const struct pushpull *remote, struc
     return true;
 }
 
-// Our own state goes out first, so that both sides send what they had before.
+// The local state is sent before the remote one is merged, so that the peer does not get its own
+// records back.
 static enum scan_result serve_pushpull(struct session *n, const struct pushpull *remote,
                                        struct buf *home)
 {

@@ -25,7 +25,8 @@ dur_ns suspicion_remaining(unsigned confirmations, unsigned expected, dur_ns ela
 void suspicion_start(struct suspicion *s, mono_ns now, str accuser, size_t nodes,
                      dur_ns probe_interval)
 {
-    // Neither the suspect nor the first accuser confirms; with too few others nobody is waited for.
+    // Neither the suspect nor the first accuser can confirm, so a small cluster expects no
+    // confirmation.
     unsigned expected = SUSPICION_MULTIPLIER - 2;
     if (nodes < expected + 2)
         expected = 0;

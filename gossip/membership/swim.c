@@ -7,7 +7,7 @@ const uint8_t SWIM_VSN[VSN_BYTES] = {1, 5, 2, 0, 0, 0};
 
 static void queue_finished(void *owner, str name, str message);
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct swim *swim_new(struct env *env, const struct swim_options *options,
                       const struct swim_ops *ops, void *owner)
@@ -105,7 +105,7 @@ void swim_start(struct swim *s, struct transport *takes, const struct addr *adve
 {
     s->transport = takes;
     struct member *self = swim_add_member(s, s->options.name);
-    assert(self); // the first of all
+    assert(self); // the table was empty
     s->self = self;
     members_set_addr(&s->members, self, advertise);
     memcpy(self->vsn, SWIM_VSN, VSN_BYTES);
@@ -122,7 +122,7 @@ void swim_start(struct swim *s, struct transport *takes, const struct addr *adve
     pushpull_start(s);
 }
 
-// Members that know us already accept the change only with a higher incarnation.
+// Members that already know this node accept the change only with a higher incarnation.
 void swim_set_meta(struct swim *s, str meta)
 {
     member_set_meta(s->self, meta);
@@ -171,7 +171,7 @@ static bool name_is_valid(str name)
     return name.n > 0 && name.n <= NAME_BYTES_MAX;
 }
 
-// Somebody claims something about us that is not so: a higher incarnation overrules it.
+// Overrules a false claim about this node by gossiping a higher incarnation.
 static void swim_refute(struct swim *s, uint32_t accused)
 {
     struct member *self = s->self;
@@ -198,7 +198,7 @@ static void member_take_alive(struct swim *s, struct member *m, const struct msg
         member_set_meta(m, a->meta);
 }
 
-// An alive message about another address than the one on record. True: it is accepted.
+// Returns whether an alive message with a different address than the known one is accepted.
 static bool swim_accept_moved(struct swim *s, struct member *m, const struct addr *addr)
 {
     if (m->state == MEMBER_LEFT)
@@ -239,7 +239,7 @@ void swim_alive(struct swim *s, const struct msg_alive *a)
     if (has_moved && !swim_accept_moved(s, m, &addr))
         return;
     if (is_self ? a->incarnation < m->incarnation : a->incarnation <= m->incarnation && !has_moved)
-        return; // old news
+        return; // the message is outdated
     member_drop_suspicion(s, m);
     if (is_self) {
         if (alive_is_news_about_us(s, a))
@@ -258,7 +258,7 @@ void swim_alive(struct swim *s, const struct msg_alive *a)
         member_became_alive(s, m);
         return;
     case MEMBER_SUSPECT:
-        pushpull_wanted(s, m); // what it missed while it was away
+        pushpull_wanted(s, m); // it may have missed updates while it was suspect
         s->ops->on_suspect(s->owner, m);
         break;
     case MEMBER_ALIVE:
@@ -295,7 +295,7 @@ void swim_suspect(struct swim *s, const struct msg_suspect *msg)
         break;
     case MEMBER_DEAD:
     case MEMBER_LEFT:
-        return; // only a newer alive message brings it back
+        return; // only a newer alive message changes that state
     }
     if (m == s->self) {
         log_debug(&s->log, "Refuting a suspect message", LOG_STR("from", msg->from));
@@ -330,7 +330,8 @@ void swim_dead(struct swim *s, const struct msg_suspect *msg)
     s->ops->on_leave(s->owner, m);
 }
 
-// Not gossiped: the news might overtake a successor of the same name.
+// The change is not gossiped, because it might overtake the alive message of a successor with the
+// same name.
 void swim_give_up(struct swim *s, const struct addr *addr)
 {
     for (size_t i = 0; i < s->members.count; i++) {
@@ -378,7 +379,7 @@ static const uint8_t *vsn_of(const struct msg_state *state)
     return state->vsn.n >= VSN_BYTES ? (const uint8_t *)state->vsn.p : NONE;
 }
 
-// Everybody must speak what all the living understand.
+// Every member's current protocol version must lie in the range that all live members support.
 static bool swim_verify_versions(const struct swim *s, const struct msg_state *states, size_t count,
                                  struct err *err)
 {
@@ -417,12 +418,12 @@ static void swim_merge_one(struct swim *s, const struct msg_state *r)
     case MEMBER_LEFT:
         swim_dead(s, &(struct msg_suspect){r->incarnation, r->name, r->name});
         return;
-    case MEMBER_DEAD: // it may be alive for us: suspect it, and let it refute
+    case MEMBER_DEAD: // this node may still reach it, so it gets a chance to refute
     case MEMBER_SUSPECT:
         swim_suspect(s, &(struct msg_suspect){r->incarnation, r->name, s->self->name});
         return;
     default:
-        return; // a number that means nothing
+        return; // an unknown state
     }
 }
 
@@ -442,7 +443,8 @@ static bool has_live_others(const struct swim *s)
     return members_live_count(&s->members) > (member_is_live(s->self) ? 1 : 0);
 }
 
-// The queue has sent our goodbye to everybody, or something newer about us replaced it.
+// Called when the queue has finished a message. The leave message finishes when it has been sent to
+// all members, or a newer message about this node has replaced it.
 static void queue_finished(void *owner, str name, str message)
 {
     struct swim *s = owner;

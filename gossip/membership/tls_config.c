@@ -4,7 +4,7 @@
 #include "base/env/files.h"
 
 struct tls_file {
-    struct tlsconf *server, *client; // NULL: not there
+    struct tlsconf *server, *client; // NULL if the section is missing or null
 };
 
 static const struct yaml_field FILE_FIELDS[] = {
@@ -22,7 +22,8 @@ bool cluster_tls_parse(str text, str dir, struct arena *mem, struct cluster_tls 
 {
     struct yaml_options options = {0};
     struct yaml_binder binder = {.mem = mem};
-    struct tls_file file = {.client = arena_new(mem, struct tlsconf)}; // absent: nothing special
+    // The defaults, if the key is absent.
+    struct tls_file file = {.client = arena_new(mem, struct tlsconf)};
     struct yaml_node *doc;
     if (!yaml_parse(text, &options, mem, &doc, err) ||
         !yaml_bind(&binder, doc, &CLUSTER_TLS_YAML, &file, err))
@@ -51,6 +52,6 @@ bool cluster_tls_read(struct env *env, str path, struct arena *mem, struct clust
         dir = S("");
     else if (dir.n == 0)
         dir = S("/");
-    // The texts of the tree are borrowed from the input.
+    // The parsed texts point into the input, so it is copied into mem.
     return cluster_tls_parse(arena_str(mem, buf_str(&text)), dir, mem, ret, err);
 }

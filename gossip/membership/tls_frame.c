@@ -13,7 +13,7 @@ enum {
     TAG_PACKET = 4 << 3 | 2
 };
 
-static void put_bytes(struct buf *out, unsigned tag, str value) // none for an empty value
+static void put_bytes(struct buf *out, unsigned tag, str value) // an empty value is omitted
 {
     if (value.n == 0)
         return;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// transport.h: how packets and streams travel between members. The protocol above knows no socket.
+// transport.h: carries packets and streams between members, so that the protocol needs no sockets.
 //
 // A packet may be lost; a stream carries one request and at most one response, or becomes a link.
 // Both use the same address, IP and port.
@@ -11,8 +11,8 @@ struct cluster_tls; // gossip/membership/tls_config.h
 
 struct transport_events {
     void (*on_packet)(void *owner, const struct addr *from, str packet);
-    // Must set the stream's events (env_stream_events) or close it before it returns. `head` is
-    // what has been read of the stream already.
+    // Must set the stream's events (env_stream_events) or close it before it returns. `head` holds
+    // the bytes that have already been read from the stream.
     void (*on_stream)(void *owner, struct stream *stream, const struct addr *from, str head);
 };
 
@@ -20,14 +20,14 @@ struct transport_ops {
     void (*send)(struct transport *, const struct addr *to, str packet);
     struct stream *(*dial)(struct transport *, const struct addr *to,
                            const struct stream_events *events, void *owner);
-    void (*close)(struct transport *); // and frees it
+    void (*close)(struct transport *); // also frees the transport
 };
 
 enum transport_use { TRANSPORT_PACKET, TRANSPORT_STREAM };
 
-// Of the TLS transport only.
+// Only the TLS transport keeps these.
 struct transport_stats {
-    uint64_t packet_bytes_sent, packet_bytes_received; // without frames and records
+    uint64_t packet_bytes_sent, packet_bytes_received; // without framing and TLS overhead
     uint64_t streams_sent, streams_received;
     uint64_t read_errors;     // malformed frames, broken connections
     uint64_t write_errors[2]; // by enum transport_use
@@ -36,7 +36,7 @@ struct transport_stats {
 
 struct transport {
     const struct transport_ops *ops;
-    struct addr bound;             // where it listens
+    struct addr bound;             // the listen address
     struct transport_stats *stats; // NULL: not TLS
 };
 
@@ -51,7 +51,7 @@ static inline struct stream *transport_dial(struct transport *t, const struct ad
     return t->ops->dial(t, to, events, owner);
 }
 
-// A stream that was dialled did not come to be open.
+// Counts a dialled stream that failed to connect.
 static inline void transport_count_failed_stream(struct transport *t)
 {
     if (t->stats)
@@ -64,13 +64,14 @@ static inline void transport_close(struct transport *t) // NULL is fine
         t->ops->close(t);
 }
 
-// UDP and TCP on one port; port 0 finds one that is free for both. NULL on failure: ERR_NETWORK.
+// Opens UDP and TCP on one port; port 0 finds one that is free for both. Returns NULL on failure,
+// with ERR_NETWORK.
 struct transport *transport_plain_open(struct env *env, const struct addr *bind,
                                        const struct transport_events *events, void *owner,
                                        struct err *err);
 
-// TLS over TCP alone, framed as upstream does (tls_frame.h). The configuration is copied. Errors:
-// ERR_INVALID, ERR_NOT_FOUND, ERR_IO (certificates), ERR_NETWORK.
+// Opens a transport that uses only TLS over TCP, framed as upstream does (tls_frame.h). The
+// configuration is copied. Errors: ERR_INVALID, ERR_NOT_FOUND, ERR_IO (certificates), ERR_NETWORK.
 struct transport *transport_tls_open(struct env *env, const struct addr *bind,
                                      const struct cluster_tls *conf,
                                      const struct transport_events *events, void *owner,

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Packets over UDP, streams over TCP. Packets leave from the port that listens.
+// The transport with packets over UDP and streams over TCP. Packets are sent from the listening
+// port.
 #include "base/core/alloc.h"
 #include "gossip/membership/transport.h"
 
-#define PORT_ATTEMPTS 10 // to find a port that is free for both
+#define PORT_ATTEMPTS 10 // attempts to find a port that is free for UDP and TCP
 
 struct plain {
     struct transport transport;

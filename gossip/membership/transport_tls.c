@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Packets and streams over TLS on TCP; no UDP.
+// The transport with packets and streams over TLS on TCP. It uses no UDP.
 //
-// Packets to one address travel on one kept connection, one way: answers come on a connection that
-// the other side dials. A connection that is being made holds a few packets back, one that does not
-// take any more loses them, as UDP would; none waits for another. A connection that fails is made
-// again with the next packet, after a pause that grows. Incoming packet connections are read until
-// they end. What looks like a stream (the first frame says so) is handed over.
+// Packets to one address use one persistent connection, in one direction; responses arrive on a
+// connection that the other side dials. A few packets are buffered while connecting. A congested
+// connection drops packets, as UDP would, and delays no other connection. After a failure, the next
+// packet reconnects, with backoff. An incoming connection whose first frame announces a stream is
+// handed to on_stream; the others are read until they close.
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/core/list.h"
@@ -15,11 +15,12 @@
 #include "gossip/membership/tls_frame.h"
 #include "gossip/membership/transport.h"
 
-#define OUTS_MAX              1024                // the least recently used one gives way
-#define OUT_WAITING_BYTES_MAX ((size_t)256 << 10) // frames held until the connection is open
-#define OUT_PENDING_BYTES_MAX ((size_t)1 << 20)   // given to the connection and not sent
+#define OUTS_MAX              1024 // beyond this, the least recently used connection is closed
+#define OUT_WAITING_BYTES_MAX ((size_t)256 << 10) // frames that are buffered while connecting
+// Packets are dropped while more than this is unsent.
+#define OUT_PENDING_BYTES_MAX ((size_t)1 << 20)
 #define DIAL_TIMEOUT          DUR_SECONDS(10)
-#define INS_MAX               2048 // the least recently heard one gives way
+#define INS_MAX               2048 // beyond this, the connection that has been idle longest is closed
 #define FIRST_FRAME_TIMEOUT   DUR_SECONDS(10)
 
 static const struct backoff DIAL_BACKOFF = {
@@ -33,25 +34,25 @@ struct tls_transport {
     struct listener *listener;
     const struct transport_events *events;
     void *owner;
-    struct buf from; // "10.0.0.1:9094": what packets say that they come from
+    struct buf from; // the source address that packet frames name, such as "10.0.0.1:9094"
 
-    uint64_t seed; // of the table
+    uint64_t seed; // the hash seed of outs_by_addr
     struct map outs_by_addr;
     struct list outs; // least recently used first
-    struct list ins;  // least recently heard first
+    struct list ins;  // least recently active first
     size_t in_count;
 };
 
-// A connection for packets, and what is remembered of one that failed.
+// An outgoing connection for packets. The struct outlives a failed connection, for the backoff.
 struct out {
     struct list link;
     struct tls_transport *transport;
     struct addr to;
-    struct stream *stream; // NULL: none
+    struct stream *stream; // NULL: not connected or connecting
     bool is_open;
-    struct buf waiting; // frames
-    struct timer timer; // while dialling
-    mono_ns retry_at;   // not dialled again before
+    struct buf waiting; // frames that wait for the connection to open
+    struct timer timer; // the timeout for connecting
+    mono_ns retry_at;   // the earliest time to dial again
     uint32_t failed_dials;
 };
 
@@ -61,10 +62,10 @@ struct in {
     struct stream *stream;
     struct addr from;
     struct buf bytes;
-    struct timer timer; // until the first frame
+    struct timer timer; // the timeout for the first frame
 };
 
-// ---- packets out ---------------------------------------------------------------------------
+// ---- outgoing packets ---------------------------------------------------------------------------
 
 static bool out_is_to(const void *item, const void *key)
 {
@@ -129,13 +130,13 @@ static void out_on_open(void *owner)
 
 static void out_on_data(UNUSED void *owner, str data)
 {
-    (void)data; // there is nothing that it could say
+    (void)data; // the peer sends nothing on this connection
 }
 
 static void out_on_close(void *owner, const struct err *why)
 {
     struct out *o = owner;
-    o->stream = NULL; // gone
+    o->stream = NULL;
     if (why->code != ERR_NONE || !o->is_open)
         out_failed(o);
     else
@@ -187,7 +188,7 @@ static void tls_send(struct transport *transport, const struct addr *to, str pac
         buf_put(&o->waiting, buf_str(&frame));
 }
 
-// ---- streams out ---------------------------------------------------------------------------
+// ---- outgoing streams ---------------------------------------------------------------------------
 
 static struct stream *tls_dial(struct transport *transport, const struct addr *to,
                                const struct stream_events *events, void *owner)
@@ -199,7 +200,7 @@ static struct stream *tls_dial(struct transport *transport, const struct addr *t
     return env_dial_tls(t->env, to, t->client, buf_str(&head), events, owner);
 }
 
-// ---- in ------------------------------------------------------------------------------------
+// ---- incoming connections -----------------------------------------------------------------------
 
 static void in_free(struct in *i)
 {
@@ -223,7 +224,7 @@ static void in_on_timer(void *owner)
     in_refuse(owner);
 }
 
-// The rest of the connection is a stream's.
+// Passes the connection on as a stream, with the bytes after its first frame.
 static void in_hand_over(struct in *i, size_t frame_bytes)
 {
     struct tls_transport *t = i->transport;
@@ -236,7 +237,8 @@ static void in_hand_over(struct in *i, size_t frame_bytes)
     t->events->on_stream(t->owner, stream, &from, str_skip(buf_str(&bytes), frame_bytes));
 }
 
-// A sender that listens everywhere is where its connection comes from, with the port it names.
+// If the frame names an unspecified IP address, the connection's source address is used with the
+// frame's port.
 static void in_take_packet(struct in *i, const struct frame *f)
 {
     struct tls_transport *t = i->transport;
@@ -286,7 +288,7 @@ static void in_on_data(void *owner, str data)
 static void in_on_close(void *owner, const struct err *why)
 {
     struct in *i = owner;
-    i->stream = NULL; // gone
+    i->stream = NULL;
     if (why->code != ERR_NONE)
         in_refuse(i);
     else
@@ -309,7 +311,7 @@ static void tls_on_accept(void *owner, struct stream *stream, const struct addr 
     env_timer_after(t->env, &i->timer, FIRST_FRAME_TIMEOUT);
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void tls_close(struct transport *transport)
 {

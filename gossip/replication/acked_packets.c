@@ -5,19 +5,20 @@
 #include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
 
-#define BURST_MAX   8          // updates that get packets in a BURST_TIME
-#define BURST_TIME  DUR_MS(50) // further ones share batches
+// At most this many updates get packets in one BURST_TIME; further ones are batched.
+#define BURST_MAX   8
+#define BURST_TIME  DUR_MS(50)
 #define UPDATES_MAX 1024
-#define SEQ_NOS     64 // of an update: one for each bit of a member
+#define SEQ_NOS     64 // sequence numbers per update: one for each member bit
 
-// After each attempt.
+// How long each attempt waits for the acks.
 static const dur_ns ACK_TIMEOUTS[] = {DUR_MS(200), DUR_MS(400), DUR_MS(800)};
 
 struct packet_update {
     struct list node;
     struct channel *channel;
-    uint64_t position; // in the change log, which may have dropped it
-    uint64_t unacked;  // bits of members
+    uint64_t position; // the position in the change log, which may have been trimmed past it
+    uint64_t unacked;  // the bits of the members that have not acknowledged it
     uint32_t first_seq_no;
     unsigned attempts;
     struct timer timer;
@@ -34,7 +35,7 @@ static void update_free(struct packet_update *u)
     mem_free(u);
 }
 
-// NULL: every cursor has passed it.
+// Returns NULL if every cursor has passed the change.
 static struct change *change_of(const struct packet_update *u)
 {
     const struct change_log *log = &u->channel->log;

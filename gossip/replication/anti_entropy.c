@@ -5,15 +5,15 @@
 #include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
 
-#define ROUND_SPACING DUR_MINUTES(1)  // between two rounds with one peer, at least
-#define ROUND_SHARE   10              // rounds take at most this part of the time
-#define ROUND_RETRY   DUR_SECONDS(10) // after a round that failed
+#define ROUND_SPACING DUR_MINUTES(1)  // the minimum between two rounds with one peer
+#define ROUND_SHARE   10              // rounds take at most one tenth of the time
+#define ROUND_RETRY   DUR_SECONDS(10) // the delay after a failed round
 
 static void round_continue(struct cluster *c);
 
 // ---- rounds --------------------------------------------------------------------------------
 
-// The peer whose round is due first, or NULL.
+// Returns the peer whose round is due first, or NULL.
 static struct peer *next_peer(const struct cluster *c)
 {
     struct peer *next = NULL;
@@ -95,7 +95,7 @@ static void on_timer(void *owner)
 
 // ---- the steps of a round ------------------------------------------------------------------
 
-// A response without a summary comes from another program that has taken the address.
+// A response without a summary means that another program now has the peer's address.
 static void on_response(void *owner, const struct err *err)
 {
     struct cluster *c = owner;

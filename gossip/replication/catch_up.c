@@ -3,9 +3,9 @@
 
 #include "gossip/cluster_internal.h"
 
-#define CATCH_UP_SPACING  DUR_SECONDS(1)  // between the starts of two rounds, at least
-#define CATCH_UP_SHARE    10              // a round takes at most this part of the time
-#define RECENT_DEATH_TIME DUR_SECONDS(10) // after a death at a lower position, all peers are asked
+#define CATCH_UP_SPACING  DUR_SECONDS(1)  // the minimum between the starts of two rounds
+#define CATCH_UP_SHARE    10              // rounds take at most one tenth of the time
+#define RECENT_DEATH_TIME DUR_SECONDS(10) // how long all peers are queried after a peer's death
 
 static bool is_asking(const struct catch_up *u)
 {
@@ -36,13 +36,13 @@ static bool has_death_ahead(const struct cluster *c)
     return false;
 }
 
-// Have the others not been heard since a pause? Only a round among all of them answers that.
+// Returns whether the process has been paused since the last round in which all peers responded.
 static bool has_slept(const struct cluster *c)
 {
     return swim_woke_at(c->swim) > c->replication.catch_up.heard_all_at;
 }
 
-// The first members by name that may know what we do not.
+// Lists the first members, by name, that may have updates that this peer lacks.
 static size_t members_to_ask(const struct cluster *c, const struct member **ret)
 {
     size_t count = 0;
@@ -84,7 +84,8 @@ static void round_end(struct cluster *c)
         session_cancel(u->requests[i].session);
         u->requests[i].session = NULL;
     }
-    // Large states take longer, and are asked for less often; but a notification may be waiting.
+    // Large states take longer, so they are requested less often. The spacing is capped because a
+    // notification may be waiting.
     dur_ns took = env_mono(c->env) - u->started;
     dur_ns spacing = MIN(mul_saturated(took, CATCH_UP_SHARE), c->options.peer_timeout / 4);
     u->not_before = add_saturated(u->started, MAX(CATCH_UP_SPACING, spacing));
@@ -115,7 +116,7 @@ static void on_response(void *owner, const struct err *err)
 static void round_start(struct cluster *c)
 {
     struct catch_up *u = &c->replication.catch_up;
-    if (list_is_empty(&u->waiting)) // they have gone
+    if (list_is_empty(&u->waiting)) // the callers have cancelled
         return;
     const struct member *asked[CATCH_UP_MEMBERS_MAX];
     size_t count = members_to_ask(c, asked);

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// catch_up.h: cluster_is_caught_up: push/pulls with the peers whose turn was before ours.
+// catch_up.h: implements cluster_is_caught_up by push/pulls with the peers at lower positions.
 //
-// They run in rounds. A round serves the callers that wait when it begins. A later caller waits for
-// the next round, because a response that is already on its way may lack what has just happened.
+// The push/pulls run in rounds. A round serves the callers that are waiting when it begins. A later
+// caller waits for the next round, because a response that is already on its way may lack what has
+// just happened.
 #pragma once
 #include "gossip/membership/swim.h"
 
-#define CATCH_UP_MEMBERS_MAX 4 // asked in a round: the first by name
+#define CATCH_UP_MEMBERS_MAX 4 // peers queried in one round: the first ones by name
 
 struct cluster;
 
 struct catch_up_request {
     struct cluster *cluster;
-    struct session *session; // NULL: it has responded or failed
+    struct session *session; // NULL after the peer has responded or failed
 };
 
 enum catch_up_state {
@@ -23,12 +24,12 @@ enum catch_up_state {
 
 struct catch_up {
     enum catch_up_state state;
-    struct list waiting, running; // struct waiter: for the next round, for this one
+    struct list waiting, running; // the waiters for the next round, and for the current one
     struct catch_up_request requests[CATCH_UP_MEMBERS_MAX];
-    struct waiter merged; // for the responses
-    struct timer timer;   // the start of a round, or its end
+    struct waiter merged; // woken when the responses are merged
+    struct timer timer;   // starts or ends a round
     mono_ns started, not_before;
-    mono_ns heard_all_at; // start of the last CATCH_UP_ASKING_ALL that had all responses
+    mono_ns heard_all_at; // the start of the last CATCH_UP_ASKING_ALL round that got all responses
     uint64_t rounds, incomplete;
 };
 

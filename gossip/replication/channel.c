@@ -5,7 +5,9 @@
 #include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
 
-#define DATAGRAM_PENDING_BYTES_MAX ((size_t)1 << 20) // on a link; behind more it would be stale
+// A datagram is dropped if its link has more unsent bytes than this, since it would arrive too
+// late.
+#define DATAGRAM_PENDING_BYTES_MAX ((size_t)1 << 20)
 
 // ---- registering ---------------------------------------------------------------------------
 
@@ -71,7 +73,7 @@ void channel_trim(struct channel *ch)
     change_log_trim(&ch->log, first);
 }
 
-// The cursors that are furthest behind fall off the log.
+// Shrinks the log to its limit by moving the cursors that lag most to the end.
 static void enforce_log_limit(struct channel *ch)
 {
     size_t bytes_max = change_log_bytes_max(ch->cluster->env->budget);
@@ -110,7 +112,7 @@ static void log_for_packets(struct channel *ch, str records, uint64_t origin, ui
             peer_schedule(p);
     }
     acked_packets_send(ch, position, receivers);
-    channel_trim(ch); // the receivers may all be dead, and have no cursors
+    channel_trim(ch); // all receivers may be dead, and so have no cursors
     enforce_log_limit(ch);
 }
 
@@ -123,7 +125,7 @@ void channel_gossip(struct channel *ch, str records, uint64_t known_to)
     swim_broadcast_user(ch->cluster->swim, buf_str(&message), known_to);
 }
 
-// False: the update needs a batch.
+// Returns false if the update must be sent in a batch instead.
 static bool send_in_packets(struct channel *ch, str records, uint64_t origin)
 {
     if (ch->capability != CHANNEL_ANY_PEER ||
@@ -174,7 +176,7 @@ void channel_resync(struct channel *ch)
         peer_cursor_resync(cursor_at(node));
 }
 
-// Nobody resends a datagram, so doubt about packets is enough.
+// Datagrams are never resent, so they use the link as soon as packets to the peer are in doubt.
 static bool travels_on_link(const struct channel *ch, const struct peer *p)
 {
     return (channel_needs_link(ch) || p->member->packet_path != PACKETS_PASS) &&

@@ -7,7 +7,7 @@
 static void put_field(struct buf *out, unsigned field, str value)
 {
     if (value.n == 0)
-        return; // proto3: the default is not written
+        return; // proto3 does not write default values
     pb_put_value(out, PB_TAG(field, PB_BYTES), value);
 }
 

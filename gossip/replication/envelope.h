@@ -4,8 +4,9 @@
 //   Part       0a len key  12 len data       an update
 //   FullState  0a len Part, …                all states of a peer, in any number of parts
 //
-// Read and written by hand: a full state is megabytes that need not be copied, and two bytes on the
-// wire can make an empty Part, for which generated code allocates fifty times as much.
+// They are read and written by hand, for two reasons. A full state has megabytes that need not be
+// copied. And an empty Part takes two bytes on the wire, for which generated code would allocate
+// fifty times as much.
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/err.h"
@@ -18,22 +19,25 @@ struct part {
 void part_put(struct buf *out, const struct part *p);
 size_t part_bytes(const struct part *p);
 
-// Unknown fields are skipped, of a repeated one the last counts. Errors: ERR_SYNTAX, also for a key
-// that is not UTF-8.
+// Unknown fields are skipped, and the last value of a repeated field counts. Errors: ERR_SYNTAX,
+// also for a key that is not UTF-8.
 bool part_read(str bytes, struct part *ret, struct err *err);
 
 void full_state_put(struct buf *out, const struct part *p); // appends one more part
 
-// Takes the next part off *bytes. False at the end (err->code ERR_NONE) or where it is malformed.
+// Takes the next part off *bytes. Returns false at the end (with ERR_NONE) or if the input is
+// malformed.
 bool full_state_next(str *bytes, struct part *ret, struct err *err);
 
 // Takes the next whole length-prefixed records off *records: at least one, and more while their
-// bytes, plus record_cost for each, stay within cost_max. Where none is whole: all that is left.
+// bytes, plus record_cost for each, stay within cost_max. If no record is whole, it takes all
+// remaining bytes.
 str records_take(str *records, size_t cost_max, size_t record_cost);
 
-// What a full state says beside its parts, between members like us (cluster.proto). Empty: nothing.
+// The fields that Tocsin peers add to a full state (cluster.proto). An empty text is an absent
+// field.
 struct full_state_extras {
-    str rest_at;       // the name of who has more records than these
+    str rest_at;       // the sender's name, if it has more records than fitted
     str summary;       // an encoded struct summary
     str wants_buckets; // an encoded struct buckets
     bool wants_summary;
@@ -41,4 +45,5 @@ struct full_state_extras {
 };
 
 void full_state_put_extras(struct buf *out, const struct full_state_extras *e);
-void full_state_extras(str state, struct full_state_extras *ret); // malformed: what stands in front
+// Reads the extras. From malformed input it reads the fields before the error.
+void full_state_extras(str state, struct full_state_extras *ret);

@@ -3,7 +3,7 @@
 
 #include "base/text/codec/cursor.h"
 
-#define MESSAGE_HEAD_BYTES 23 // up to the key
+#define MESSAGE_HEAD_BYTES 23 // the bytes before the key
 
 static void message_write(struct buf *out, const struct frame *f)
 {

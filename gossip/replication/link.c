@@ -5,7 +5,8 @@
 #include "base/core/invariant.h"
 #include "gossip/membership/allowance.h"
 
-#define GRANTED_BYTES ((size_t)1 << 20) // received, whatever the memory budget says: a usual batch
+// Input up to this size, a usual batch, is accepted without checking the memory budget.
+#define GRANTED_BYTES ((size_t)1 << 20)
 
 static const struct stream_events LINK_EVENTS;
 static void on_deadline(void *owner);
@@ -38,7 +39,7 @@ static struct link *link_new(struct links *all, struct swim *s, enum link_state 
 {
     struct link *l = mem_new(struct link);
     *l = (struct link){.links = all, .swim = s, .state = state, .remote = addr_normal(*remote)};
-    l->replies_owed = 1; // the hello
+    l->replies_owed = 1; // the other side's hello
     timer_init(&l->deadline, on_deadline, l);
     deadline_restart(l);
     return l;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// link.h: a lasting connection between two Tocsin peers that carries frames in both directions.
+// link.h: a persistent connection between two Tocsin peers that carries frames in both directions.
 //
 // A link starts as a memberlist stream, so it has the cluster's port, label, TLS and encryption.
 // Each side's first frame is a hello. Frames are not compressed. The link fails when the other side
@@ -8,21 +8,21 @@
 //   dialled    LINK_DIALLING ─► LINK_GREETING ─► LINK_OPEN
 //   accepted                    LINK_GREETING ─► LINK_OPEN
 //
-// Memory: an incomplete frame counts toward STREAMS_HELD_BYTES_MAX, and a large one asks the
-// budget. A peer that leaves LINK_PENDING_BYTES_MAX unread loses its link.
+// Memory: an incomplete frame counts toward STREAMS_HELD_BYTES_MAX, and a large one needs room in
+// the memory budget. The link is closed if the peer leaves LINK_PENDING_BYTES_MAX unread.
 #pragma once
 #include "gossip/membership/swim.h"
 #include "gossip/replication/frame.h"
 
-#define LINKS_ANONYMOUS_MAX    256 // accepted, and without a valid hello yet
+#define LINKS_ANONYMOUS_MAX    256 // accepted links that have not sent a valid hello yet
 #define LINK_PENDING_BYTES_MAX ((size_t)64 << 20)
 
 struct link;
 struct peer;
 
 struct link_events {
-    // Must not close this link. False: the link fails with that error, and unless the error is
-    // ERR_NOT_FOUND the frame counts as refused.
+    // Must not close this link. Returning false fails the link with that error, and the frame
+    // counts as rejected unless the error is ERR_NOT_FOUND.
     bool (*on_frame)(void *owner, struct link *link, const struct frame *f, struct err *err);
     // The link is freed when this returns.
     void (*on_failure)(void *owner, struct link *link, const struct err *err);
@@ -33,7 +33,7 @@ struct links {
     const struct link_events *events;
     void *owner;
     struct list anonymous;
-    uint64_t frames_refused; // malformed, oversized or out of turn; each ends its link
+    uint64_t frames_refused; // malformed, oversized or unexpected; each closes its link
 };
 
 enum link_state {
@@ -50,25 +50,26 @@ struct link {
     enum link_state state;
     struct stream *stream;
     struct addr remote;
-    struct buf in;        // received and not handled yet
-    mono_ns last_sent_at; // of the last frame read, on the other side's clock
-    size_t replies_owed;  // by the other side
+    struct buf in;        // bytes that were received and are not handled yet
+    mono_ns last_sent_at; // sent_at of the last frame read, on the other side's clock
+    size_t replies_owed;  // replies that the other side has yet to send
     struct timer deadline;
-    str peer_name; // for our hello; borrowed from the peer
+    str peer_name; // the receiver's name in the hello; borrowed from the peer
 };
 
 void links_init(struct links *all, const struct link_events *events, void *owner);
-void links_done(struct links *all); // closes the anonymous ones
+void links_done(struct links *all); // closes the anonymous links
 
 struct link *link_dial(struct links *all, struct swim *s, struct peer *peer,
                        const struct member *member);
-// `head` is what has been read of the stream behind LINK_MARKER.
+// `head` holds the bytes after LINK_MARKER that have already been read from the stream.
 void link_accept(struct links *all, struct swim *s, struct stream *stream, const struct addr *from,
                  str head);
-// The other side's hello is accepted. A link that was anonymous responds with ours.
+// Opens the link after the other side's hello was accepted. An anonymous link responds with a
+// hello.
 void link_open(struct link *l, struct peer *peer, const struct member *member);
 void link_close(struct link *l); // no event follows; NULL is fine
 
 // Fills in the frame's times. A failure is reported from the event loop.
 void link_send(struct link *l, struct frame f);
-size_t link_pending_bytes(const struct link *l); // sent and not taken by the network yet
+size_t link_pending_bytes(const struct link *l); // bytes that the kernel has not accepted yet

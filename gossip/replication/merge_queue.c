@@ -6,10 +6,11 @@
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/allowance.h"
 
-#define SLICE_COST  ((size_t)64 << 10) // bytes: a millisecond's work
-#define RECORD_COST ((size_t)200)      // of a record beside its bytes
+#define SLICE_COST  ((size_t)64 << 10) // bytes that take about a millisecond to merge
+#define RECORD_COST ((size_t)200)      // the fixed cost of merging a record, in bytes
 
-#define GRANTED_BYTES ((size_t)2 << 20) // of updates, whatever the memory budget says
+// Updates up to this total are queued without checking the memory budget.
+#define GRANTED_BYTES ((size_t)2 << 20)
 
 #define UPDATE_WARNING S("merge broadcast")
 #define STATE_WARNING  S("merge remote state")
@@ -18,12 +19,12 @@ struct merge {
     struct list node;
     enum merge_lane lane;
     struct buf bytes;        // holds `parts` and `records`
-    str parts;               // of a push/pull, still to come
-    struct channel *channel; // of `records`
-    str records;             // still to be merged
+    str parts;               // the remaining parts of a push/pull
+    struct channel *channel; // the channel of `records`
+    str records;             // the records that are not merged yet
     struct channel_source from;
     struct list waiters;
-    char peer_name[]; // of `from`: the peer may leave meanwhile
+    char peer_name[]; // a copy of from.peer, since the peer may leave meanwhile
 };
 
 // ---- merging -------------------------------------------------------------------------------
@@ -42,8 +43,8 @@ static bool merge_records(struct channel *ch, const struct channel_source *from,
     return changed > 0;
 }
 
-// As upstream does, a peer passes on a small message that was new to it. The limit is on the
-// records here: the key may carry the message a few bytes over it, and a packet still holds it.
+// As upstream does, a peer forwards a small message that was new to it. The size limit applies to
+// the records alone: the key adds a few bytes, and the message still fits into a packet.
 static void merge_and_gossip(struct channel *ch, const struct peer *from, str records, str warning)
 {
     struct channel_source source = peer_source(from);
@@ -57,7 +58,7 @@ void merge_at_once(struct channel *ch, const struct peer *from, str message)
     merge_and_gossip(ch, from, message, UPDATE_WARNING);
 }
 
-// Takes the next part that we have a channel for. NULL: there are no more.
+// Takes the next part that has a local channel. Returns NULL after the last one.
 static struct channel *next_part(struct cluster *c, str *parts, str *ret_records)
 {
     struct err err = ERR_INIT;
@@ -80,7 +81,7 @@ static struct channel *next_part(struct cluster *c, str *parts, str *ret_records
 
 // ---- the queue -----------------------------------------------------------------------------
 
-// The first lane that is not empty, or LANE_COUNT.
+// Returns the first lane that is not empty, or LANE_COUNT.
 static enum merge_lane first_lane(const struct merge_queue *q)
 {
     enum merge_lane lane = LANE_HIGH;
@@ -97,7 +98,7 @@ static size_t queued_bytes(const struct merge_queue *q)
     return bytes;
 }
 
-// Of the updates in this lane and in those that are merged before it.
+// Returns the bytes of the updates in this lane and in the lanes that are merged before it.
 static size_t bytes_ahead(const struct merge_queue *q, enum merge_lane lane)
 {
     size_t bytes = 0;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// merge_queue.h: records of other peers on their way into our states.
+// merge_queue.h: received records that wait to be merged into the local states.
 //
-// A hundred thousand records take longer to merge than a probe waits for its ack, so they are
-// merged in slices, one per event loop iteration. The next slice comes from the first lane that has
-// any; within a lane the order of arrival holds. What fits into one slice and has nothing to wait
-// for is merged at once.
-// Memory: MERGE_QUEUE_BYTES_MAX, and what the memory budget admits. A lower priority cannot take
+// Merging a hundred thousand records takes longer than a probe waits for its ack, so records are
+// merged in slices, one per event loop iteration. The next slice comes from the first lane that is
+// not empty, and each lane keeps the order of arrival. Records that fit into one slice are merged
+// at once if none wait before them.
+// Memory: at most MERGE_QUEUE_BYTES_MAX, within the memory budget. A lower priority cannot use up
 // the room of a higher one.
 #pragma once
 #include "base/env/env.h"
@@ -31,11 +31,13 @@ void merge_queue_done(struct cluster *c);
 // this call. `from` and `merged` may be NULL. Error: ERR_LIMIT.
 bool merge_queue_add(struct channel *ch, const struct peer *from, str records,
                      struct waiter *merged, struct err *err);
-// The same for the user state of a push/pull. May take `home`, which holds it. False: no room.
+// Queues the user state of a push/pull. It may take over `home`, the buffer that holds the state.
+// Returns false if there is no room.
 bool merge_queue_add_state(struct cluster *c, const struct peer *from, str full_state,
                            struct buf *home);
-// For a message of at most a packet's size, which need not consist of records.
+// Merges a message of at most a packet's size, which need not consist of records.
 void merge_at_once(struct channel *ch, const struct peer *from, str message);
 
-// True: every push/pull so far is merged. Otherwise `w`, unless NULL, is woken when they are.
+// Returns true if every push/pull so far is merged. Otherwise `w`, unless NULL, is woken when they
+// are.
 bool merge_queue_await_states(struct cluster *c, struct waiter *w);

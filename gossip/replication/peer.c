@@ -9,7 +9,7 @@
 
 #define META_MAGIC S("AMX1")
 
-// A link that has lasted for the maximum resets it.
+// The backoff is reset by a link that has stayed open for its maximum interval.
 static const struct backoff DIAL_BACKOFF = {
     .first = DUR_MS(50), .max = DUR_SECONDS(5), .growth_percent = 100, .above_percent = 25};
 
@@ -55,7 +55,7 @@ static bool shares_channel(const struct peer *p, const struct channel *ch)
     return (shared_features(p) & needed) == needed;
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 void peer_new(struct cluster *c, struct member *m)
 {
@@ -83,7 +83,8 @@ void peer_free(struct peer *p)
     mem_free(p);
 }
 
-// What was under way on the link is sent again. Returns the link, or NULL.
+// Removes the peer's link and returns it, or NULL. Batches and queries that were under way on it
+// will be sent again.
 static struct link *detach_link(struct peer *p)
 {
     struct link *l = p->link;
@@ -159,7 +160,7 @@ void peer_schedule(struct peer *p)
         env_timer_set(p->cluster->env, &p->timer, now);
 }
 
-// Both return when they are due again.
+// This function and send_batches return the time at which they are due again.
 static mono_ns dial_if_due(struct peer *p)
 {
     struct cluster *c = p->cluster;
@@ -196,8 +197,8 @@ static void on_timer(void *owner)
 
 // ---- the link ------------------------------------------------------------------------------
 
-// The live peer that sent the hello, or NULL. The hello's alive message counts like any other: the
-// sender may have heard of us before we have heard of the sender.
+// Returns the live peer that sent the hello, or NULL. The hello's alive message is handled like any
+// other, because the sender may not be a known member yet.
 static struct peer *hello_sender(struct cluster *c, const struct msg_alive *alive)
 {
     struct addr claimed;
@@ -210,7 +211,8 @@ static struct peer *hello_sender(struct cluster *c, const struct msg_alive *aliv
     return addr_eq(&known, &claimed) ? m->peer : NULL;
 }
 
-// A hello on a second link: is that link the one to give way? Otherwise the peer has lost ours.
+// Decides, for a hello on a second link, whether the existing link stays. If it does not, the peer
+// has lost the existing link, or its new link takes precedence.
 static bool keeps_own_link(const struct peer *p, const struct frame *hello)
 {
     if (!p->link)
@@ -253,13 +255,14 @@ static bool on_hello(struct cluster *c, struct link *l, const struct frame *f, s
         peer_update(p, peer_meta_read(alive.meta));
     if (!p || !wants_link(p))
         return err_set(err, ERR_NOT_FOUND, "not a live peer that shares a capability");
-    // A link that gives way is left for its dialler to close, which then sees no failure.
+    // The dialler closes a link that is not kept, so that it does not count as a failure there.
     if (!keeps_own_link(p, f))
         attach_link(p, l);
     return true;
 }
 
-// A peer may have channels that we lack. Its requests get empty replies, so that it does not retry.
+// A peer may have channels that this one lacks. Its requests get empty replies, so that it does not
+// retry.
 static void on_foreign_frame(struct link *l, const struct frame *f)
 {
     if (f->type == FRAME_BATCH)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Of several versions of a record in one message, a receiver merges only the last, whatever their
+// If a message has several versions of a record, the receiver merges only the last, whatever their
 // timestamps (upstream: decodeState). A batch therefore keeps the order of the log, and records of
 // the full state, which are the newest, come last.
 #include "gossip/replication/peer_cursor.h"
@@ -9,9 +9,9 @@
 #include "base/text/codec/pb.h"
 #include "gossip/cluster_internal.h"
 
-#define PACKET_GRACE   DUR_MS(20)    // for the ack of a packet, before a batch repeats its update
-#define STREAM_SPACING DUR_MS(25)    // from the start of a stream that is not full to the next
-#define RECORD_COST    ((size_t)200) // of reading a record of the full state, as bytes copied
+#define PACKET_GRACE   DUR_MS(20) // the wait for a packet's ack, before a batch repeats the update
+#define STREAM_SPACING DUR_MS(25) // the minimum between two streams, unless the first was full
+#define RECORD_COST    ((size_t)200) // the fixed cost of reading a record, as bytes copied
 
 static const struct backoff STREAM_BACKOFF = {
     .first = DUR_SECONDS(1), .max = DUR_SECONDS(30), .growth_percent = 100, .above_percent = 25};
@@ -55,7 +55,7 @@ static bool is_needed(const struct peer_cursor *pc, const struct change *change)
     return !is_origin && !(change->acked_by & pc->peer->member->bit);
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 void peer_cursor_open(struct peer_cursor *pc, struct peer *p, struct channel *ch)
 {
@@ -122,7 +122,8 @@ static bool is_in_packet(const struct peer_cursor *pc, const struct change *chan
     return change->route == CHANGE_IN_PACKETS && !peer_prefers_link(pc->peer);
 }
 
-// A change that no packet carries starts a batch, once the packets before it have had their grace.
+// A batch is due when a change needs one, but not before the packets of earlier changes have had
+// PACKET_GRACE to be acknowledged.
 static mono_ns batch_due_at(const struct peer_cursor *pc)
 {
     const struct change_log *log = &pc->channel->log;
@@ -193,7 +194,7 @@ static void batch_build(struct peer_cursor *pc, mono_ns now)
         batch_add_state(pc);
 }
 
-// ---- sending it ----------------------------------------------------------------------------
+// ---- sending a batch ----------------------------------------------------------------------------
 
 static void stats_add_delivery(struct cluster_channel_stats *stats, dur_ns took)
 {
@@ -298,7 +299,7 @@ bool peer_cursor_is_behind(const struct peer_cursor *pc)
     return pc->state != CURSOR_OFF && pc->acked < pc->channel->log.end;
 }
 
-// ---- moving without a batch ----------------------------------------------------------------
+// ---- advancing without a batch ------------------------------------------------------------------
 
 void peer_cursor_skip(struct peer_cursor *pc)
 {
@@ -347,8 +348,9 @@ static void on_merged(void *owner)
     link_send(pc->peer->link, (struct frame){.type = FRAME_ACK, .key = pc->channel->key});
 }
 
-// Both peers usually want an exchange at once. The peer's request begins its own state, so ours
-// needs no request; and a transfer of which the peer had merged nothing is as good as a new one.
+// Both peers usually want an exchange at the same time. The peer's request comes with the start of
+// its own state, so the reply needs no request. A transfer of which the peer has acknowledged
+// nothing yet serves as that reply.
 static void on_state_requested(struct peer_cursor *pc)
 {
     if (!channel_needs_link(pc->channel) || pc->transfer == TRANSFER_STARTED)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// peer_cursor.h: how far one peer is in one channel, and the batch on its way there.
+// peer_cursor.h: one peer's position in one channel's change log, and the batch that is being sent
+// to it.
 //
 //        change log:   first ······ acked ── in the batch ── sent ── waiting ── end
 //
@@ -11,13 +12,15 @@
 //                                        ▲               │ failed
 //                                        └─ CURSOR_RETRY ◄┘
 //
-// A cursor that falls off the log jumps to its end, and the peer gets the full state. On a link the
-// full state fills batches behind the updates, so it delays none and is never in memory as a whole.
+// A cursor that lags beyond the log's limit jumps to its end, and the peer gets the full state. On
+// a link, each batch has the updates first and then a piece of the full state, so the transfer
+// delays no update and is never in memory as a whole.
 #pragma once
 #include "gossip/cluster.h"
 #include "gossip/replication/query.h"
 
-#define BATCH_BYTES_MAX ((size_t)256 << 10) // of updates, and as much again of a full state
+// A batch has this much of updates, and as much of a full state.
+#define BATCH_BYTES_MAX ((size_t)256 << 10)
 
 struct peer;
 struct session;
@@ -30,11 +33,11 @@ enum cursor_state {
     CURSOR_RETRY,
 };
 
-// What is owed to the peer once the present transfer has ended.
+// What must be sent to the peer after the current transfer of the full state.
 enum state_due {
     DUE_NOTHING,
-    DUE_STATE,    // our full state
-    DUE_EXCHANGE, // and a request for the peer's
+    DUE_STATE,    // the local full state
+    DUE_EXCHANGE, // the local full state, and a request for the peer's
 };
 
 enum state_transfer {
@@ -60,35 +63,37 @@ struct peer_cursor {
     struct batch batch;   // empty while idle
 
     struct session *stream;    // while CURSOR_ON_STREAM
-    mono_ns stream_not_before; // spacing, or backoff
-    uint32_t failed_streams;   // since the last one that succeeded
+    mono_ns stream_not_before; // the minimum spacing, or the backoff
+    uint32_t failed_streams;   // failures since the last stream that succeeded
 
     enum state_due due;
     enum state_transfer transfer;
-    struct map_walk walk; // of the transfer
+    struct map_walk walk; // the position of the full state's transfer
 
-    struct waiter merged; // for the peer's own batch, which we then acknowledge
+    struct waiter merged; // woken when the peer's batch is merged and can be acknowledged
     struct peer_query query;
 };
 
 // Starts at the end of the log. For a channel that needs a link, an exchange of states is due.
 void peer_cursor_open(struct peer_cursor *pc, struct peer *p, struct channel *ch);
-void peer_cursor_close(struct peer_cursor *pc); // what is unacknowledged counts as dropped
-// The peer's new process needs a full state from its start, and none of the updates so far.
+void peer_cursor_close(struct peer_cursor *pc); // unacknowledged updates count as dropped
+// Call when the peer has restarted: it needs a new full state, and none of the pending updates.
 void peer_cursor_restart(struct peer_cursor *pc);
 
-// Sends a batch if one is due. Returns when to call again; MONO_NEVER: an event will say.
+// Sends a batch if one is due. Returns when to call again, or MONO_NEVER to wait for peer_schedule.
 mono_ns peer_cursor_send(struct peer_cursor *pc);
-// Does a full batch under way hold lower priorities back?
+// Returns whether a full batch is under way, which holds back the channels of lower priority.
 bool peer_cursor_has_backlog(const struct peer_cursor *pc);
-bool peer_cursor_has_batch(const struct peer_cursor *pc); // one is under way, or will be
+bool peer_cursor_has_batch(const struct peer_cursor *pc); // a batch is under way or due
 bool peer_cursor_is_behind(const struct peer_cursor *pc); // an update is unacknowledged
 
-void peer_cursor_skip(struct peer_cursor *pc);     // passes the changes that the peer does not need
-void peer_cursor_resync(struct peer_cursor *pc);   // full states, in both directions
-void peer_cursor_overflow(struct peer_cursor *pc); // gives up the waiting changes, and resyncs
+void peer_cursor_skip(struct peer_cursor *pc);   // skips the changes that the peer does not need
+void peer_cursor_resync(struct peer_cursor *pc); // exchanges full states in both directions
+// Drops the waiting changes, and exchanges full states.
+void peer_cursor_overflow(struct peer_cursor *pc);
 
-// Frames of the peer. False: the frame is out of turn, or there is no room for it.
+// These handle the peer's frames. They return false if the frame is unexpected, or if there is no
+// room for it.
 bool peer_cursor_on_ack(struct peer_cursor *pc, struct err *err);
 bool peer_cursor_on_batch(struct peer_cursor *pc, uint8_t flags, str records, struct err *err);
 void peer_cursor_on_link_closed(struct peer_cursor *pc);

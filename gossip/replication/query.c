@@ -6,13 +6,13 @@
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/allowance.h"
 
-// Records beyond the size of a response are left out.
+// The size limit of a response depends on the free memory. Records beyond it are left out.
 #define RESPONSE_BYTES_MIN CHANNEL_UPDATE_BYTES_MAX
 #define RESPONSE_BYTES_MAX (LINK_PENDING_BYTES_MAX / 2)
-#define RESPONSE_SHARE     8  // of the free memory; the link holds a copy
-#define LENGTH_BYTES_MAX   10 // in front of a record
+#define RESPONSE_SHARE     8  // a response uses at most 1/8 of the free memory; the link copies it
+#define LENGTH_BYTES_MAX   10 // the longest length prefix of a record
 
-// ---- asking --------------------------------------------------------------------------------
+// ---- querying -----------------------------------------------------------------------------------
 
 static bool awaits_any(const struct channel *ch)
 {
@@ -115,7 +115,7 @@ void query_forget(struct peer_cursor *pc)
     pc->query.state = QUERY_NONE;
 }
 
-// A late response is merged all the same.
+// A response that arrives after the query has ended is still merged.
 bool query_on_response(struct peer_cursor *pc, const struct frame *f, struct err *err)
 {
     bool completes = pc->query.state == QUERY_SENT && f->id == pc->channel->query.id &&
@@ -126,7 +126,7 @@ bool query_on_response(struct peer_cursor *pc, const struct frame *f, struct err
 
 // ---- responding ----------------------------------------------------------------------------
 
-// A buffer that is full ends in a part of a record, or of its length.
+// A full buffer ends in a truncated record or length prefix, which this function cuts off.
 static str whole_records(const struct buf *response)
 {
     if (!response->is_full)

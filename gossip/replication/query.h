@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// query.h: channel_query, and the response to a peer's. Both travel on the peer's link.
+// query.h: implements channel_query, and responds to the queries of peers. Both use the link.
 #pragma once
 #include "base/env/env.h"
 #include "gossip/channel.h"
@@ -10,32 +10,33 @@ struct peer_cursor;
 // The latest query of a channel.
 struct query {
     uint32_t id;
-    struct buf records;  // until it ends
-    struct list waiters; // one, or none if it was removed
-    struct timer timer;  // its end; set while it runs
+    struct buf records;  // kept until the query ends
+    struct list waiters; // the caller's waiter, unless it has been removed
+    struct timer timer;  // ends the query; set while it runs
 };
 
 enum peer_query_state {
     QUERY_NONE,
     QUERY_DUE,  // waits for the link
-    QUERY_SENT, // until the response is merged
+    QUERY_SENT, // until the response has been merged
 };
 
-// One peer's part in it.
+// The state of the channel's query for one peer.
 struct peer_query {
     enum peer_query_state state;
     bool is_awaited;
-    struct waiter merged; // for the response
+    struct waiter merged; // woken when the response is merged
 };
 
 void query_init(struct channel *ch);
 void query_done(struct channel *ch);
 
-void query_send(struct peer_cursor *pc);         // if it is due; the link is open
-void query_resend(struct peer_cursor *pc);       // the link is gone: the next one carries the query
+void query_send(struct peer_cursor *pc);   // sends the query if it is due; the link must be open
+void query_resend(struct peer_cursor *pc); // the link has closed, so the next one carries the query
 void query_stop_waiting(struct peer_cursor *pc); // the peer is suspect or unreachable
-void query_forget(struct peer_cursor *pc);       // the cursor closes
+void query_forget(struct peer_cursor *pc);       // the cursor is closing
 
-// Frames of the peer. False: the frame is too long, or there is no room for it.
+// These handle the peer's frames. They return false if the frame is too long, or if there is no
+// room for it.
 bool query_respond(struct peer_cursor *pc, const struct frame *f, struct err *err);
 bool query_on_response(struct peer_cursor *pc, const struct frame *f, struct err *err);

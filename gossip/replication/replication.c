@@ -9,7 +9,7 @@ static struct peer *peer_at(const struct list *node)
     return list_item(node, struct peer, node);
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 void replication_init(struct cluster *c)
 {
@@ -84,7 +84,7 @@ bool replication_has_backlog(const struct cluster *c)
     return any_cursor(c, can_catch_up);
 }
 
-// A peer closes its link when it reads our goodbye, but still accepts memberlist streams.
+// A peer closes its link when it reads the leave message, but still accepts memberlist streams.
 static bool has_batch_for_stream(const struct peer_cursor *pc)
 {
     return peer_cursor_has_batch(pc) && !channel_needs_link(pc->channel);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // replication.h: the layer that carries channels (gossip/channel.h) between the live members.
 //
-// Updates. Each channel has one change log, and each peer a cursor in it. A cursor sends what lies
-// behind it in batches, one at a time, and advances when the peer acknowledges the batch.
+// Updates. Each channel has one change log, and each peer a cursor in it. A cursor sends the
+// changes after its position in batches, one at a time, and advances when the peer acknowledges the
+// batch.
 //
 //   channel_broadcast ─► change_log ─► peer_cursor ─┬─ link ──────────────┬─► merge_queue ─► merge
 //                            │                      └─ memberlist stream ─┤
@@ -11,18 +12,18 @@
 //   change_log.h     the bounded log that the cursors of a channel share
 //   peer_cursor.h    one peer's progress in one channel
 //   peer.h           a live peer: its capabilities, its cursors, its link
-//   link.h, frame.h  the lasting connection between two Tocsin peers, and its messages
-//   clock_offset.h   a peer's monotonic clock in terms of ours
-//   acked_packets.h  small updates in packets, which spare the cursors a stream
+//   link.h, frame.h  the persistent connection between two Tocsin peers, and its messages
+//   clock_offset.h   the offset from a peer's monotonic clock to the local one
+//   acked_packets.h  small updates in packets, which saves opening a stream
 //   query.h          a request to all peers
 //   merge_queue.h    received records, merged in slices and by priority
 //
-// Full states. Those of CHANNEL_ALERTS are batches of a cursor. Those that upstream peers share
-// travel in memberlist's push/pull:
+// Full states. A channel that needs a link sends its full state in the batches of a cursor. The
+// states that upstream peers share are sent in memberlist's push/pull:
 //
-//   state_writer.h   our side of a push/pull, written in slices
+//   state_writer.h   the local side of a push/pull, written in slices
 //   anti_entropy.h   requests for the records that did not fit into a push/pull
-//   catch_up.h       a push/pull with the peers at lower positions, before our turn
+//   catch_up.h       a push/pull with the peers at lower positions, before this peer notifies
 //
 // Thread: core. An idle cluster sets no timer here and sends nothing.
 #pragma once
@@ -39,23 +40,23 @@
 
 struct channel {
     struct cluster *cluster;
-    size_t index; // in replication.channels and peer.cursors
-    str key;      // owned
+    size_t index; // the index in replication.channels and peer.cursors
+    str key;      // a copy in the cluster's arena
     enum channel_priority priority;
     enum channel_capability capability;
     struct channel_ops ops;
     void *owner;
     struct change_log log;
-    struct list cursors; // of the capable peers
+    struct list cursors; // one for each capable peer
     struct query query;
     struct cluster_channel_stats stats;
 };
 
 struct replication {
     struct channel *channels[CLUSTER_CHANNELS_MAX];    // in order of registration
-    struct channel *by_priority[CLUSTER_CHANNELS_MAX]; // the same, highest first
+    struct channel *by_priority[CLUSTER_CHANNELS_MAX]; // the same channels, highest priority first
     size_t channel_count;
-    struct peer_meta self; // what we advertise
+    struct peer_meta self; // the meta data that this peer advertises
     struct list peers;
     struct links links;
     struct acked_packets acked_packets;
@@ -69,29 +70,34 @@ void replication_init(struct cluster *c);
 void replication_done(struct cluster *c);
 // Advertises the capabilities of the channels registered so far.
 void replication_advertise(struct cluster *c);
-void replication_update_peers(struct cluster *c); // our channels or capabilities have changed
+// Call when the local channels or capabilities change.
+void replication_update_peers(struct cluster *c);
 
-// Is an update unacknowledged that a responsive peer could still get?
+// Returns whether a responsive peer has not acknowledged an update yet.
 bool replication_has_backlog(const struct cluster *c);
-// Is an update on its way by a means that outlasts our goodbye?
+// Returns whether an update is still being sent by a stream or in packets, which peers accept even
+// after the leave message.
 bool replication_is_sending(const struct cluster *c);
 
-// A memberlist user message, and the user state of a push/pull. `from` may be NULL. `home` holds
-// the state and may be emptied; false: there is no room for it now.
+// These handle a memberlist user message, and the user state of a push/pull. `from` may be NULL.
+// `home` is the buffer that holds the state, and may be taken over. The second returns false if
+// there is no room for the state.
 void replication_on_user(struct cluster *c, str message, const struct member *from);
 bool replication_on_state(struct cluster *c, str full_state, struct buf *home,
                           const struct member *from);
 
 struct channel *channel_find(const struct cluster *c, str key); // or NULL
 
-// Does the channel use links alone? Other messages do not say when they were written.
+// Returns whether the channel uses only links. Unlike frames, packets and streams carry no send
+// time.
 static inline bool channel_needs_link(const struct channel *ch)
 {
     return ch->capability >= CHANNEL_ALERTS;
 }
 
-// Queues a small update for memberlist's gossip. known_to: bits of the members that have it.
+// Queues a small update for memberlist's gossip. known_to has a bit for each member that already
+// has the update.
 void channel_gossip(struct channel *ch, str records, uint64_t known_to);
-void channel_schedule(struct channel *ch); // its cursors may have something to send
+void channel_schedule(struct channel *ch); // call when its cursors may have something to send
 // Frees the changes that every cursor has passed.
 void channel_trim(struct channel *ch);

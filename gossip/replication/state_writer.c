@@ -5,21 +5,22 @@
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/allowance.h"
 
-#define SLICE_COST       ((size_t)512 << 10) // bytes copied: less than a millisecond's work
-#define RECORD_COST      ((size_t)300)       // of looking at a record, as bytes copied
-#define PART_BYTES       ((size_t)256 << 10) // of records; then another part begins
-#define EXTRAS_BYTES_MAX ((size_t)64 << 10)  // of what is not records: heads of parts, a summary
-#define LENGTH_BYTES_MAX 4                   // in front of a record
+#define SLICE_COST       ((size_t)512 << 10) // bytes that take under a millisecond to copy
+#define RECORD_COST      ((size_t)300)       // the fixed cost of visiting a record, as bytes copied
+#define PART_BYTES       ((size_t)256 << 10) // a new part begins after this many bytes of records
+#define EXTRAS_BYTES_MAX ((size_t)64 << 10)  // reserved for the parts' headers and a summary
+#define LENGTH_BYTES_MAX 4                   // the longest length prefix of a record
 
-// Parts of the free memory. Compression and encryption each make a copy, and the peer needs room
-// too. Requested buckets get more, because a response that is cut may complete none of them.
+// A state uses at most this fraction (1/n) of the free memory: compression and encryption each make
+// a copy, and the peer needs room too. Requested buckets get more, because a truncated response may
+// complete none of them.
 #define STATE_SHARE     8
 #define BUCKETS_SHARE   3
 #define STATE_BYTES_MIN (2 * EXTRAS_BYTES_MAX)
 
 // ---- ages ----------------------------------------------------------------------------------
 
-// In milliseconds, eight classes for each doubling: the newer, the finer.
+// Classes are logarithmic in milliseconds, with eight for each doubling of the age.
 static unsigned age_class(const struct ages *a, time_ns time)
 {
     uint64_t age = (uint64_t)(MAX(sub_saturated(a->now, time), 0) / DUR_MS(1));
@@ -29,7 +30,7 @@ static unsigned age_class(const struct ages *a, time_ns time)
     return (log - 2) * 8 + (unsigned)(age >> (log - 3) & 7);
 }
 
-// True: there is room for all of them.
+// Finds how many age classes fit into `room`. Returns true if all do.
 static bool ages_fill(struct ages *a, size_t room)
 {
     for (a->full = 0; a->full < AGE_CLASSES && a->bytes[a->full] <= room; a->full++)
@@ -134,7 +135,7 @@ static void record_visit(struct cluster *c, const struct channel *ch,
     else if (bytes <= room_left(c))
         pb_put_record(&w->part, r->bytes);
     else
-        w->is_cut = true; // it has come since they were weighed, or buckets are uneven
+        w->is_cut = true; // the record was added after the first walk, or the buckets are uneven
     if (w->part.n >= PART_BYTES)
         part_end(w, ch);
 }
@@ -176,7 +177,7 @@ static void state_end(struct cluster *c)
     c->stats.messages_sent_bytes[CLUSTER_FULL_STATE] += first_request(w)->bytes.n;
 }
 
-// Goes on with the first request. True: its state is complete.
+// Writes the next slice of the first request. Returns true if its state is complete.
 static bool write_slice(struct cluster *c)
 {
     struct state_writer *w = &c->replication.state_writer;
@@ -198,7 +199,7 @@ static bool write_slice(struct cluster *c)
     return true;
 }
 
-// ---- all of them ---------------------------------------------------------------------------
+// ---- the queue of requests ----------------------------------------------------------------------
 
 static void writer_clear(struct state_writer *w)
 {
@@ -212,7 +213,7 @@ static void on_timer(void *owner)
 {
     struct cluster *c = owner;
     struct state_writer *w = &c->replication.state_writer;
-    if (list_is_empty(&w->requests)) { // the last one was given up
+    if (list_is_empty(&w->requests)) { // the last request was cancelled
         writer_clear(w);
         return;
     }

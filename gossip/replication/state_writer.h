@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// state_writer.h: the user state of a push/pull: the records of the CHANNEL_ANY_PEER channels, or
-// what anti_entropy.h requests of them.
+// state_writer.h: writes the user state of a push/pull: the records of the CHANNEL_ANY_PEER
+// channels, or the part of them that anti_entropy.h requests.
 //
-// States are written one after the other and in slices, one per event loop iteration: a million
-// records take longer than a probe waits. So that the newest records are taken where not all fit,
-// each channel is walked twice: first its records are weighed by age, then they are written as far
-// as there is room for their age.
+// States are written one after the other and in slices, one per event loop iteration, because a
+// million records take longer than a probe waits. If not all records fit, the newest are sent. Each
+// channel is therefore walked twice: the first walk sums the records' sizes by age, and the second
+// writes the ages that fit.
 // Memory: state_writer_bytes_max for each push/pull under way.
 #pragma once
 #include "gossip/membership/swim.h"
@@ -14,18 +14,18 @@
 
 struct cluster;
 
-struct ages { // of the records of a channel
+struct ages { // the sizes of a channel's records, by age class
     time_ns now;
     uint64_t bytes[AGE_CLASSES]; // newest first
-    unsigned full;               // up to here there is room for all
-    size_t room;                 // for some of the next class
+    unsigned full;               // the classes below this one fit entirely
+    size_t room;                 // the bytes that remain for records of class `full`
 };
 
 struct state_writer {
     struct list requests; // struct local_state; the first is being written
     struct timer timer;
     uint64_t last_number;
-    uint64_t number; // of the request that the fields below are for; 0: none
+    uint64_t number; // the request to which the members below belong; 0: none
     size_t bytes_max;
     size_t channel; // index in replication.by_priority
     struct map_walk walk;
@@ -38,9 +38,10 @@ struct state_writer {
 
 void state_writer_init(struct cluster *c);
 void state_writer_done(struct cluster *c);
-// The size of a state that is written now, by the memory that is free.
+// Returns the size limit of a state that is written now, which depends on the free memory.
 size_t state_writer_bytes_max(const struct cluster *c, enum state_request wants);
-// True: request->bytes are complete. False: its waiter is woken when they are.
+// Starts writing a state. Returns true if request->bytes are complete already; otherwise the
+// request's waiter is woken when they are.
 bool state_writer_add(struct cluster *c, struct local_state *request);
-// The same for a peer that has sent the state `remote`, which says what the peer wants.
+// Like state_writer_add, for a response. The peer's state `remote` says which records it wants.
 bool state_writer_respond(struct cluster *c, str remote, struct local_state *request);
