@@ -11,16 +11,6 @@ static void settle_poll(void *owner);
 static void leave_step(void *owner);
 static void notify(void *owner);
 
-bool cluster_may_warn(struct cluster *c)
-{
-    mono_ns now = env_mono(c->env);
-    if (now - c->warnings_since >= DUR_MINUTES(1)) {
-        c->warnings_since = now;
-        c->warnings = 0;
-    }
-    return c->warnings++ < WARNINGS_PER_MINUTE;
-}
-
 // ---- SWIM's callbacks ---------------------------------------------------------------------------
 
 static void members_changed(struct cluster *c)
@@ -227,7 +217,7 @@ void cluster_free(struct cluster *c)
     discovery_done(c);
     swim_free(c->swim);
     keyring_unref(c->keyring);
-    arena_done(&c->answers);
+    arena_done(&c->results);
     arena_done(&c->mem);
     mem_free(c);
 }
@@ -384,7 +374,7 @@ static int by_name(const void *a, const void *b)
 static struct member **sorted_members(struct cluster *c, size_t *ret_count)
 {
     const struct members *all = &c->swim->members;
-    struct member **live = arena_array(&c->answers, struct member *, all->count);
+    struct member **live = arena_array(&c->results, struct member *, all->count);
     size_t count = 0;
     for (size_t i = 0; i < all->count; i++) {
         if (member_is_live(all->items[i]))
@@ -403,12 +393,12 @@ size_t cluster_member_count(const struct cluster *c)
 
 const struct cluster_member *cluster_members(struct cluster *c, size_t *ret_count)
 {
-    arena_clear(&c->answers);
+    arena_clear(&c->results);
     struct member **live = sorted_members(c, ret_count);
-    struct cluster_member *out = arena_array(&c->answers, struct cluster_member, *ret_count);
+    struct cluster_member *out = arena_array(&c->results, struct cluster_member, *ret_count);
     for (size_t i = 0; i < *ret_count; i++) {
         out[i] = (struct cluster_member){
-            .name = arena_str(&c->answers, live[i]->name),
+            .name = arena_str(&c->results, live[i]->name),
             .addr = addr_normal(live[i]->addr),
             .is_self = live[i] == c->swim->self,
             .is_suspect = live[i]->state == MEMBER_SUSPECT,
@@ -422,7 +412,7 @@ const struct cluster_member *cluster_members(struct cluster *c, size_t *ret_coun
 static const struct cluster_lag *peer_lags(struct cluster *c, const struct peer *p,
                                            size_t *ret_count)
 {
-    struct cluster_lag *lags = arena_array(&c->answers, struct cluster_lag, CLUSTER_CHANNELS_MAX);
+    struct cluster_lag *lags = arena_array(&c->results, struct cluster_lag, CLUSTER_CHANNELS_MAX);
     *ret_count = 0;
     for (size_t i = 0; p && i < c->replication.channel_count; i++) {
         const struct peer_cursor *pc = &p->cursors[i];
@@ -436,19 +426,19 @@ const struct cluster_stats *cluster_stats(struct cluster *c)
 {
     struct cluster_stats *st = &c->stats;
     const struct swim *s = c->swim;
-    arena_clear(&c->answers);
+    arena_clear(&c->results);
     struct member **live = sorted_members(c, &st->peer_count);
     struct cluster_peer_stats *peers =
-        arena_array(&c->answers, struct cluster_peer_stats, st->peer_count);
+        arena_array(&c->results, struct cluster_peer_stats, st->peer_count);
     for (size_t i = 0; i < st->peer_count; i++) {
         peers[i] = live[i]->stats;
-        peers[i].name = arena_str(&c->answers, live[i]->name);
+        peers[i].name = arena_str(&c->results, live[i]->name);
         // Memberlist counts a node's own first alive message.
         peers[i].alive_messages += live[i] == s->self;
         peers[i].lags = peer_lags(c, live[i]->peer, &peers[i].lag_count);
     }
     struct cluster_channel_stats *channels =
-        arena_array(&c->answers, struct cluster_channel_stats, c->replication.channel_count);
+        arena_array(&c->results, struct cluster_channel_stats, c->replication.channel_count);
     for (size_t i = 0; i < c->replication.channel_count; i++)
         channels[i] = c->replication.channels[i]->stats;
     st->peers = peers;
@@ -481,7 +471,7 @@ const struct cluster_stats *cluster_stats(struct cluster *c)
 void cluster_watch(struct cluster *c, struct cluster_watch *w)
 {
     w->seen_change = c->change;
-    w->is_told_ready = false;
+    w->has_seen_ready = false;
     list_append(&c->watches, &w->link);
     if (c->is_ready)
         env_timer_after(c->env, &c->notify_timer, 0);
@@ -494,11 +484,11 @@ void cluster_unwatch(struct cluster_watch *w)
 
 // Returns the first watch that has not been called about the latest change. A callback may remove
 // any watch, so each search starts from the beginning.
-static struct cluster_watch *watch_behind(struct cluster *c)
+static struct cluster_watch *next_outdated_watch(struct cluster *c)
 {
     list_each (node, &c->watches) {
         struct cluster_watch *w = list_item(node, struct cluster_watch, link);
-        if (w->seen_change != c->change || w->is_told_ready != c->is_ready)
+        if (w->seen_change != c->change || w->has_seen_ready != c->is_ready)
             return w;
     }
     return NULL;
@@ -507,9 +497,9 @@ static struct cluster_watch *watch_behind(struct cluster *c)
 static void notify(void *owner)
 {
     struct cluster *c = owner;
-    for (struct cluster_watch *w; (w = watch_behind(c)) != NULL;) {
-        if (w->is_told_ready != c->is_ready) {
-            w->is_told_ready = true;
+    for (struct cluster_watch *w; (w = next_outdated_watch(c)) != NULL;) {
+        if (w->has_seen_ready != c->is_ready) {
+            w->has_seen_ready = true;
             if (w->on_ready)
                 w->on_ready(w->owner);
             continue;

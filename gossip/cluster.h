@@ -187,7 +187,7 @@ struct cluster_watch {
     void (*on_members)(void *owner);
     void *owner;
     uint64_t seen_change; // this and the next member are private to the cluster
-    bool is_told_ready;
+    bool has_seen_ready;
 };
 
 void cluster_watch(struct cluster *c, struct cluster_watch *w);

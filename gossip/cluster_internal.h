@@ -40,7 +40,7 @@ void advertise_warn(struct cluster *c, const struct addr *advertise);
 struct peer_search {
     str text;
     size_t found_count;
-    bool has_told;
+    bool has_reported;
 };
 
 // One "host:port" from the flags or from a search.
@@ -79,8 +79,7 @@ struct dial {
 };
 
 struct discovery {
-    struct peer_host **hosts;
-    size_t host_count;
+    VEC(struct peer_host *) hosts;
     struct peer_search *searches;
     size_t search_count;
     struct list failed; // oldest first
@@ -105,7 +104,7 @@ void discovery_join(struct cluster *c);
 void discovery_on_join(struct cluster *c, const struct member *m);
 void discovery_on_leave(struct cluster *c, const struct member *m);
 // Is any peer's address not a loopback address?
-bool discovery_have_unlike(const struct cluster *c);
+bool discovery_has_remote_peer(const struct cluster *c);
 
 // ---- cluster.c -----------------------------------------------------------------------------
 
@@ -148,9 +147,17 @@ struct cluster {
     unsigned warnings;      // the count in that minute
 
     struct cluster_stats stats;
-    struct arena answers; // holds the results of cluster_members and cluster_stats
+    struct arena results; // holds the results of cluster_members and cluster_stats
 };
 
 // Returns whether a warning that a peer has caused may be logged now. The limit keeps a flood of
 // packets from flooding the log.
-bool cluster_may_warn(struct cluster *c);
+static inline bool cluster_may_warn(struct cluster *c)
+{
+    mono_ns now = env_mono(c->env);
+    if (now - c->warnings_since >= DUR_MINUTES(1)) {
+        c->warnings_since = now;
+        c->warnings = 0;
+    }
+    return c->warnings++ < WARNINGS_PER_MINUTE;
+}

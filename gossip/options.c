@@ -62,7 +62,7 @@ static bool check_durations(const struct cluster_options *o, struct err *err)
     return true;
 }
 
-static bool refuse_label(str label, struct err *err)
+static bool reject_label(str label, struct err *err)
 {
     defer(buf_done) struct buf quoted = {.max = ERR_TEXT_BYTES};
     buf_put_quoted(&quoted, label);
@@ -75,7 +75,7 @@ bool options_take(struct cluster *c, const struct cluster_options *o, struct err
     if (!check_durations(o, err))
         return false;
     if (o->label.n > CLUSTER_LABEL_BYTES_MAX)
-        return refuse_label(o->label, err);
+        return reject_label(o->label, err);
     if (o->peer_name.n > CLUSTER_NAME_BYTES_MAX)
         return err_set(err, ERR_INVALID, "peer name is too long: %zu > %d", o->peer_name.n,
                        CLUSTER_NAME_BYTES_MAX);
@@ -175,7 +175,7 @@ bool advertise_find(struct cluster *c, str bind_host, struct addr *ret, struct e
 
 void advertise_warn(struct cluster *c, const struct addr *advertise)
 {
-    if (!discovery_have_unlike(c) ||
+    if (!discovery_has_remote_peer(c) ||
         (!addr_is_unspecified(advertise) && !addr_is_loopback(advertise)))
         return;
     defer(buf_done) struct buf addr = {0};

@@ -77,10 +77,7 @@ static size_t queue_lower_bound(const struct broadcast_queue *q, struct broadcas
 
 static void queue_insert(struct broadcast_queue *q, struct broadcast *b)
 {
-    if (q->count == q->cap) {
-        q->cap = MAX(64, q->cap * 2);
-        q->items = mem_resize(q->items, q->cap, sizeof(struct broadcast *));
-    }
+    vec_reserve(q, q->count + 1);
     size_t at = queue_lower_bound(q, b->key);
     memmove(q->items + at + 1, q->items + at, (q->count - at) * sizeof(struct broadcast *));
     q->items[at] = b;

@@ -10,6 +10,7 @@
 #pragma once
 #include "base/core/map.h"
 #include "base/core/str.h"
+#include "base/core/vec.h"
 #include "gossip/membership/packet.h"
 
 #define BROADCASTS_MAX  16384 // a longer queue is cut to BROADCASTS_KEPT
@@ -26,9 +27,7 @@ struct broadcast_target {
 struct broadcast;
 
 struct broadcast_queue {
-    struct broadcast **items; // sorted, next to send first
-    size_t count;
-    size_t cap;
+    VEC_MEMBERS(struct broadcast *); // sorted, the next to send first
     uint64_t next_id;
     struct map by_name;
     uint64_t seed;

@@ -31,8 +31,7 @@ static struct peer_host *host_add(struct cluster *c, str text)
         memcpy(h->bytes, text.p, text.n);
     h->cluster = c;
     h->text = str_from(h->bytes, text.n);
-    p->hosts = mem_resize(p->hosts, p->host_count + 1, sizeof(*p->hosts));
-    p->hosts[p->host_count++] = h;
+    vec_push(&p->hosts, h);
     return h;
 }
 
@@ -99,9 +98,9 @@ void discovery_stop(struct cluster *c)
     struct discovery *p = &c->discovery;
     env_timer_cancel(c->env, &p->refresh_timer);
     env_timer_cancel(c->env, &p->reconnect_timer);
-    for (size_t i = 0; i < p->host_count; i++) {
-        env_resolve_cancel(c->env, p->hosts[i]->query);
-        p->hosts[i]->query = NULL;
+    for (size_t i = 0; i < p->hosts.count; i++) {
+        env_resolve_cancel(c->env, p->hosts.items[i]->query);
+        p->hosts.items[i]->query = NULL;
     }
     while (!list_is_empty(&p->dials))
         dial_free(list_item(p->dials.next, struct dial, link));
@@ -118,9 +117,9 @@ void discovery_done(struct cluster *c)
     discovery_stop(c);
     while (!list_is_empty(&c->discovery.failed))
         failed_free(list_item(c->discovery.failed.next, struct failed_peer, link));
-    for (size_t i = 0; i < c->discovery.host_count; i++)
-        host_free(c->discovery.hosts[i]);
-    mem_free(c->discovery.hosts);
+    for (size_t i = 0; i < c->discovery.hosts.count; i++)
+        host_free(c->discovery.hosts.items[i]);
+    vec_done(&c->discovery.hosts);
     buf_done(&c->discovery.join_errors);
 }
 
@@ -143,10 +142,10 @@ static bool is_own_addr(const struct cluster *c, const struct addr *a)
     return addr_is_loopback(a);
 }
 
-bool discovery_have_unlike(const struct cluster *c)
+bool discovery_has_remote_peer(const struct cluster *c)
 {
-    for (size_t i = 0; i < c->discovery.host_count; i++) {
-        const struct peer_host *h = c->discovery.hosts[i];
+    for (size_t i = 0; i < c->discovery.hosts.count; i++) {
+        const struct peer_host *h = c->discovery.hosts.items[i];
         if (h->is_literal ? h->addr_count && !addr_is_loopback(&h->addrs[0])
                           : !str_eq(h->host, S("localhost")))
             return true;
@@ -356,8 +355,8 @@ static void host_set_addrs(struct peer_host *h, const struct dns_record *records
     dials_pump(h->cluster);
 }
 
-static void host_answered(void *owner, const struct dns_record *records, size_t count,
-                          const struct err *err)
+static void on_resolved(void *owner, const struct dns_record *records, size_t count,
+                        const struct err *err)
 {
     struct peer_host *h = owner;
     struct cluster *c = h->cluster;
@@ -386,7 +385,7 @@ static void host_seek(struct peer_host *h, bool is_first)
     h->cluster->discovery.joins_pending += is_first;
     if (!h->query)
         h->query = env_resolve(h->cluster->env, h->host, DNS_HOST,
-                               h->cluster->options.peers_resolve_timeout, host_answered, h);
+                               h->cluster->options.peers_resolve_timeout, on_resolved, h);
 }
 
 // Lookups are more frequent shortly after the start, while this peer is alone or a name does not
@@ -394,8 +393,8 @@ static void host_seek(struct peer_host *h, bool is_first)
 static dur_ns refresh_interval(const struct cluster *c)
 {
     bool is_seeking = members_live_count(&c->swim->members) < 2;
-    for (size_t i = 0; i < c->discovery.host_count; i++)
-        is_seeking |= c->discovery.hosts[i]->addr_count == 0;
+    for (size_t i = 0; i < c->discovery.hosts.count; i++)
+        is_seeking |= c->discovery.hosts.items[i]->addr_count == 0;
     bool is_early = env_mono(c->env) - c->discovery.joined_at < PEERS_SEEK_TIME;
     return is_seeking && is_early ? PEERS_SEEK_INTERVAL : PEERS_REFRESH_INTERVAL;
 }
@@ -405,8 +404,8 @@ static void discovery_refresh(void *owner)
     struct cluster *c = owner;
     struct discovery *p = &c->discovery;
     env_timer_after(c->env, &p->refresh_timer, refresh_interval(c));
-    for (size_t i = 0; i < p->host_count; i++)
-        host_seek(p->hosts[i], false);
+    for (size_t i = 0; i < p->hosts.count; i++)
+        host_seek(p->hosts.items[i], false);
 }
 
 void discovery_join(struct cluster *c)
@@ -415,10 +414,10 @@ void discovery_join(struct cluster *c)
     p->joined_at = env_mono(c->env);
     p->is_joining = true;
     p->joins_pending = p->search_count + 1; // the extra one keeps joining open during this loop
-    for (size_t i = 0; i < p->host_count; i++)
-        host_seek(p->hosts[i], true);
+    for (size_t i = 0; i < p->hosts.count; i++)
+        host_seek(p->hosts.items[i], true);
     join_ended(c);
-    if (p->host_count + p->search_count > 0)
+    if (p->hosts.count + p->search_count > 0)
         env_timer_after(c->env, &p->refresh_timer, refresh_interval(c));
     env_timer_after(c->env, &p->reconnect_timer, c->options.reconnect_interval);
 }
@@ -427,7 +426,7 @@ void discovery_join(struct cluster *c)
 
 // Exchanges states with the members that have just joined. They may have learned of the departed
 // peer from this one, and their own search, which never listed it, will not report it as gone.
-static void tell_newcomers(struct cluster *c)
+static void sync_new_members(struct cluster *c)
 {
     for (size_t i = 0; i < c->swim->members.count; i++) {
         const struct member *m = c->swim->members.items[i];
@@ -449,16 +448,16 @@ static void last_call_failed(void *owner)
     swim_give_up(c->swim, &addr);
     if (may_be_slow) // a slow peer learns that it was given up, and refutes that
         discovery_dial(c, &addr, DIAL_REFRESH);
-    tell_newcomers(c);
+    sync_new_members(c);
     discovery_refresh(c); // a successor with the same name may have been rejected
     dials_pump(c);
 }
 
 static bool is_named(const struct discovery *p, const struct addr *a)
 {
-    for (size_t i = 0; i < p->host_count; i++) {
-        for (size_t j = 0; j < p->hosts[i]->addr_count; j++) {
-            if (addr_eq(&p->hosts[i]->addrs[j], a))
+    for (size_t i = 0; i < p->hosts.count; i++) {
+        for (size_t j = 0; j < p->hosts.items[i]->addr_count; j++) {
+            if (addr_eq(&p->hosts.items[i]->addrs[j], a))
                 return true;
         }
     }
@@ -499,8 +498,8 @@ static bool failed_after_losing_name(const struct discovery *p, const struct add
 static void host_forget(struct cluster *c, size_t index)
 {
     struct discovery *p = &c->discovery;
-    struct peer_host *h = p->hosts[index];
-    p->hosts[index] = p->hosts[--p->host_count];
+    struct peer_host *h = p->hosts.items[index];
+    p->hosts.items[index] = p->hosts.items[--p->hosts.count];
     for (size_t i = 0; i < h->addr_count; i++)
         addr_forget(c, &h->addrs[i]);
     if (h->is_awaited)
@@ -511,14 +510,15 @@ static void host_forget(struct cluster *c, size_t index)
 static void host_found(struct cluster *c, const struct peer_search *search, str text)
 {
     struct err err = ERR_INIT;
-    for (size_t i = 0; i < c->discovery.host_count; i++) {
-        if (c->discovery.hosts[i]->search == search && str_eq(c->discovery.hosts[i]->text, text))
+    for (size_t i = 0; i < c->discovery.hosts.count; i++) {
+        if (c->discovery.hosts.items[i]->search == search &&
+            str_eq(c->discovery.hosts.items[i]->text, text))
             return;
     }
     struct peer_host *h = host_add(c, text);
     h->search = search;
     if (host_parse(h, &err))
-        host_seek(h, !search->has_told);
+        host_seek(h, !search->has_reported);
     else
         log_warn(&c->log, "cannot resolve peer", LOG_STR("peer", text), LOG_ERR(&err));
 }
@@ -533,18 +533,18 @@ void cluster_found_peers(struct cluster *c, size_t index, const str *peers, size
         log_warn(&c->log, "too many peers were found: the others are left out",
                  LOG_STR("peer", search->text), LOG_INT("max", PEER_ADDRS_MAX));
     search->found_count = count = MIN(count, PEER_ADDRS_MAX);
-    for (size_t i = p->host_count; i-- > 0;) {
-        bool stays = p->hosts[i]->search != search;
+    for (size_t i = p->hosts.count; i-- > 0;) {
+        bool stays = p->hosts.items[i]->search != search;
         for (size_t j = 0; j < count && !stays; j++)
-            stays = str_eq(peers[j], p->hosts[i]->text);
+            stays = str_eq(peers[j], p->hosts.items[i]->text);
         if (!stays)
             host_forget(c, i);
     }
     for (size_t i = 0; i < count; i++)
         host_found(c, search, peers[i]);
-    if (!search->has_told)
+    if (!search->has_reported)
         join_ended(c);
-    search->has_told = true;
+    search->has_reported = true;
     dials_pump(c);
 }
 
@@ -573,7 +573,7 @@ const struct cluster_absent *cluster_absent_peers(const struct cluster *c, struc
 {
     const struct discovery *p = &c->discovery;
     struct cluster_absent *absent = arena_array(
-        mem, struct cluster_absent, list_length(&p->failed) + p->host_count + p->search_count + 1);
+        mem, struct cluster_absent, list_length(&p->failed) + p->hosts.count + p->search_count + 1);
     size_t count = 0;
     list_each (node, &p->failed) {
         const struct failed_peer *f = list_item(node, struct failed_peer, link);
@@ -583,13 +583,13 @@ const struct cluster_absent *cluster_absent_peers(const struct cluster *c, struc
         buf_put_addr(&addr, &f->addr);
         absent[count++] = (struct cluster_absent){arena_str(mem, buf_str(&addr)), f->since};
     }
-    for (size_t i = 0; i < p->host_count; i++) {
-        const struct peer_host *h = p->hosts[i];
+    for (size_t i = 0; i < p->hosts.count; i++) {
+        const struct peer_host *h = p->hosts.items[i];
         if (h->is_looked_up && h->addr_count == 0)
             absent[count++] = (struct cluster_absent){arena_str(mem, h->text), p->joined_at};
     }
     for (size_t i = 0; i < p->search_count; i++) {
-        if (p->searches[i].has_told && p->searches[i].found_count == 0)
+        if (p->searches[i].has_reported && p->searches[i].found_count == 0)
             absent[count++] = (struct cluster_absent){p->searches[i].text, p->joined_at};
     }
     *ret_count = count;

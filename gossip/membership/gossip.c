@@ -3,8 +3,8 @@
 // updates when no other packet carries them.
 #include "gossip/membership/swim.h"
 
-#define MEMBER_NEWS_OVERHEAD 2 // a part's length in a compound message
-#define USER_NEWS_OVERHEAD   3 // the length, and the type byte
+#define MEMBER_UPDATE_OVERHEAD 2 // a part's length in a compound message
+#define USER_UPDATE_OVERHEAD   3 // the length, and the type byte
 
 // ---- outgoing packets ---------------------------------------------------------------------------
 
@@ -30,23 +30,23 @@ static unsigned transmit_limit(const struct broadcast_queue *q, unsigned multipl
     return MAX(broadcast_limit(multiplier, nodes), repeats * receivers);
 }
 
-static size_t take_member_news(struct swim *s, struct parts *parts, size_t bytes_max,
-                               struct broadcast_target to)
+static size_t take_member_updates(struct swim *s, struct parts *parts, size_t bytes_max,
+                                  struct broadcast_target to)
 {
     unsigned limit = transmit_limit(&s->queue, MEMBER_MULTIPLIER, s->members.count, to);
-    return broadcast_take(&s->queue, parts, S(""), MEMBER_NEWS_OVERHEAD, bytes_max, limit, to);
+    return broadcast_take(&s->queue, parts, S(""), MEMBER_UPDATE_OVERHEAD, bytes_max, limit, to);
 }
 
-static size_t take_user_news(struct swim *s, struct parts *parts, size_t bytes_max,
-                             struct broadcast_target to)
+static size_t take_user_updates(struct swim *s, struct parts *parts, size_t bytes_max,
+                                struct broadcast_target to)
 {
     size_t before = parts->count;
     unsigned limit = transmit_limit(&s->user_queue, s->options.user_multiplier,
                                     members_live_count(&s->members), to);
-    size_t bytes =
-        broadcast_take(&s->user_queue, parts, S("\x08"), USER_NEWS_OVERHEAD, bytes_max, limit, to);
+    size_t bytes = broadcast_take(&s->user_queue, parts, S("\x08"), USER_UPDATE_OVERHEAD, bytes_max,
+                                  limit, to);
     s->user_sent += parts->count - before;
-    s->user_sent_bytes += bytes - USER_NEWS_OVERHEAD * (parts->count - before);
+    s->user_sent_bytes += bytes - USER_UPDATE_OVERHEAD * (parts->count - before);
     return bytes;
 }
 
@@ -54,8 +54,8 @@ static size_t take_user_news(struct swim *s, struct parts *parts, size_t bytes_m
 static size_t take_broadcasts(struct swim *s, struct parts *parts, size_t bytes_max,
                               struct broadcast_target to)
 {
-    size_t used = take_member_news(s, parts, bytes_max, to);
-    return used + take_user_news(s, parts, bytes_max - used, to);
+    size_t used = take_member_updates(s, parts, bytes_max, to);
+    return used + take_user_updates(s, parts, bytes_max - used, to);
 }
 
 // Like take_broadcasts, but reserves room for one user message. On lossy links members are
@@ -65,10 +65,10 @@ static void take_broadcasts_fairly(struct swim *s, struct parts *parts, size_t b
 {
     size_t kept = 0, used = 0;
     if (s->user_queue.count > 0)
-        kept = broadcast_message_at(&s->user_queue, 0).n + USER_NEWS_OVERHEAD;
+        kept = broadcast_message_at(&s->user_queue, 0).n + USER_UPDATE_OVERHEAD;
     if (kept > 0 && kept < bytes_max) {
-        used = take_member_news(s, parts, bytes_max - kept, to);
-        used += take_user_news(s, parts, bytes_max - used, to);
+        used = take_member_updates(s, parts, bytes_max - kept, to);
+        used += take_user_updates(s, parts, bytes_max - used, to);
     }
     take_broadcasts(s, parts, bytes_max - used, to);
 }
@@ -119,30 +119,30 @@ void swim_broadcast_user(struct swim *s, str message, uint64_t known_to)
 
 // ---- gossip --------------------------------------------------------------------------------
 
-bool swim_wants_news(const struct swim *s, const struct member *m)
+bool swim_wants_updates(const struct swim *s, const struct member *m)
 {
     if (m == s->self || m->state == MEMBER_LEFT)
         return false;
     return m->state != MEMBER_DEAD || env_mono(s->env) - m->state_change <= GOSSIP_TO_DEAD;
 }
 
-static bool has_news(const struct swim *s)
+static bool has_updates(const struct swim *s)
 {
     return s->queue.count + s->user_queue.count > 0;
 }
 
-// Returns the member of turn[i…] with the lowest gossip_order, and swaps it to turn[i]. Only a few
-// members are taken per tick, so this is cheaper than sorting.
-static struct member *turn_take(struct member **turn, size_t count, size_t i)
+// Returns the member of receivers[i…] with the lowest gossip_order, and swaps it to receivers[i].
+// Only a few members are taken per tick, so this is cheaper than sorting.
+static struct member *take_next_receiver(struct member **receivers, size_t count, size_t i)
 {
     size_t first = i;
     for (size_t k = i + 1; k < count; k++) {
-        if (turn[k]->gossip_order < turn[first]->gossip_order)
+        if (receivers[k]->gossip_order < receivers[first]->gossip_order)
             first = k;
     }
-    struct member *m = turn[first];
-    turn[first] = turn[i];
-    return turn[i] = m;
+    struct member *m = receivers[first];
+    receivers[first] = receivers[i];
+    return receivers[i] = m;
 }
 
 // Sends one packet of updates. Returns its size before compression, or 0 if nothing was to be sent.
@@ -200,16 +200,16 @@ void gossip_tick(void *owner)
     swim_woke_at(s);
     env_timer_after(s->env, &s->gossip_timer, s->options.gossip_interval);
     s->gossip_due = add_saturated(env_mono(s->env), s->options.gossip_interval);
-    if (!has_news(s))
+    if (!has_updates(s))
         return;
     arena_clear(&s->scratch);
-    struct member **turn = arena_array(&s->scratch, struct member *, s->members.count);
+    struct member **receivers = arena_array(&s->scratch, struct member *, s->members.count);
     size_t count = 0;
     for (size_t i = 0; i < s->members.count; i++) {
-        if (swim_wants_news(s, s->members.items[i]))
-            turn[count++] = s->members.items[i];
+        if (swim_wants_updates(s, s->members.items[i]))
+            receivers[count++] = s->members.items[i];
     }
     size_t sent = 0;
-    for (size_t i = 0; i < count && sent < s->options.gossip_nodes && has_news(s); i++)
-        sent += gossip_to(s, turn_take(turn, count, i));
+    for (size_t i = 0; i < count && sent < s->options.gossip_nodes && has_updates(s); i++)
+        sent += gossip_to(s, take_next_receiver(receivers, count, i));
 }

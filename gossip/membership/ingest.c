@@ -10,7 +10,7 @@ struct incoming {
 
 static void swim_handle(struct swim *s, struct incoming in, str message);
 
-static bool packet_refused(struct swim *s, const struct incoming *in, const struct err *err)
+static bool reject_packet(struct swim *s, const struct incoming *in, const struct err *err)
 {
     s->packets_refused++;
     defer(buf_done) struct buf from = {0};
@@ -19,10 +19,10 @@ static bool packet_refused(struct swim *s, const struct incoming *in, const stru
     return false;
 }
 
-void swim_refuse_secret(struct swim *s, const struct addr *from, const struct err *err)
+void swim_reject_secret(struct swim *s, const struct addr *from, const struct err *err)
 {
     s->secrets_refused++;
-    if (!refusals_may_log(&s->refusals, from, env_mono(s->env)))
+    if (!rejections_may_log(&s->rejections, from, env_mono(s->env)))
         return;
     defer(buf_done) struct buf addr = {0};
     buf_put_addr(&addr, from);
@@ -36,11 +36,11 @@ static void handle_compound(struct swim *s, struct incoming in, str body)
     struct compound compound;
     if (++in.compound_depth > COMPOUND_DEPTH_MAX) {
         err_set(&err, ERR_LIMIT, "compound messages nested too deeply");
-        packet_refused(s, &in, &err);
+        reject_packet(s, &in, &err);
         return;
     }
     if (!compound_open(body, &compound, &err)) {
-        packet_refused(s, &in, &err);
+        reject_packet(s, &in, &err);
         return;
     }
     for (str part; compound_next(&compound, &part);)
@@ -48,7 +48,7 @@ static void handle_compound(struct swim *s, struct incoming in, str body)
     if (compound.truncated) {
         err_set(&err, ERR_SYNTAX, "Compound request had %zu truncated messages",
                 compound.truncated);
-        packet_refused(s, &in, &err);
+        reject_packet(s, &in, &err);
     }
 }
 
@@ -58,16 +58,16 @@ static void handle_compress(struct swim *s, struct incoming in, str body)
     defer(buf_done) struct buf plain = {0};
     if (++in.compress_depth > COMPRESS_DEPTH_MAX) {
         err_set(&err, ERR_LIMIT, "compressed messages nested too deeply");
-        packet_refused(s, &in, &err);
+        reject_packet(s, &in, &err);
         return;
     }
     if (decompress(body, PACKET_BYTES_READ_MAX, &s->scratch, &plain, &err))
         swim_handle(s, in, buf_str(&plain));
     else
-        packet_refused(s, &in, &err);
+        reject_packet(s, &in, &err);
 }
 
-static bool handle_member_news(struct swim *s, enum msg_type type, str body, struct err *err)
+static bool handle_member_update(struct swim *s, enum msg_type type, str body, struct err *err)
 {
     struct msg_alive alive;
     struct msg_suspect suspect;
@@ -86,7 +86,7 @@ static bool handle_member_news(struct swim *s, enum msg_type type, str body, str
     return true;
 }
 
-static bool handle_answer(struct swim *s, enum msg_type type, str body, struct err *err)
+static bool handle_response(struct swim *s, enum msg_type type, str body, struct err *err)
 {
     struct msg_ack ack;
     struct msg_nack nack;
@@ -118,14 +118,14 @@ static void swim_handle(struct swim *s, struct incoming in, str message)
         return;
     case MSG_ACK:
     case MSG_NACK:
-        if (!handle_answer(s, type, body, &err))
-            packet_refused(s, &in, &err);
+        if (!handle_response(s, type, body, &err))
+            reject_packet(s, &in, &err);
         return;
     case MSG_SUSPECT:
     case MSG_ALIVE:
     case MSG_DEAD:
-        if (!handle_member_news(s, type, body, &err))
-            packet_refused(s, &in, &err);
+        if (!handle_member_update(s, type, body, &err))
+            reject_packet(s, &in, &err);
         return;
     case MSG_COMPOUND:
         handle_compound(s, in, body);
@@ -144,7 +144,7 @@ static void swim_handle(struct swim *s, struct incoming in, str message)
         break;
     }
     err_set(&err, ERR_UNSUPPORTED, "msg type (%d) not supported", type);
-    packet_refused(s, &in, &err);
+    reject_packet(s, &in, &err);
 }
 
 // Removes the label, the encryption and the checksum. `plain` receives the decrypted bytes.
@@ -160,7 +160,7 @@ static bool packet_unwrap(struct swim *s, const struct addr *from, str packet, s
         return err_set(err, ERR_INVALID, "discarding packet with unacceptable label \"%.*s\"",
                        STR(got));
     if (!keyring_open_packet(s->keyring, packet, label, plain, err)) {
-        swim_refuse_secret(s, from, err);
+        swim_reject_secret(s, from, err);
         return false;
     }
     return crc_remove(buf_str(plain), ret_message, err);
@@ -176,7 +176,7 @@ void swim_on_packet(struct swim *s, const struct addr *from, str packet)
         return;
     if (packet.n > PACKET_BYTES_READ_MAX) {
         err_set(&err, ERR_LIMIT, "packet of %zu bytes", packet.n);
-        packet_refused(s, &in, &err);
+        reject_packet(s, &in, &err);
         return;
     }
     arena_clear(&s->scratch);
@@ -184,7 +184,7 @@ void swim_on_packet(struct swim *s, const struct addr *from, str packet)
     if (packet_unwrap(s, &normal, packet, &plain, &message, &err))
         swim_handle(s, in, message);
     else
-        packet_refused(s, &in, &err);
+        reject_packet(s, &in, &err);
 }
 
 static void on_packet(void *owner, const struct addr *from, str packet)

@@ -189,7 +189,7 @@ bool keyring_open_stream(const struct keyring *k, str stream, str label, struct 
 
 // ---- limiting warnings --------------------------------------------------------------------------
 
-bool refusals_may_log(struct refusals *r, const struct addr *from, mono_ns now)
+bool rejections_may_log(struct rejections *r, const struct addr *from, mono_ns now)
 {
     size_t oldest = 0;
     struct addr ip = *from;
@@ -204,7 +204,7 @@ bool refusals_may_log(struct refusals *r, const struct addr *from, mono_ns now)
         if (r->seen[i].at < r->seen[oldest].at)
             oldest = i;
     }
-    if (r->count < REFUSALS_REMEMBERED)
+    if (r->count < REJECTIONS_REMEMBERED)
         oldest = r->count++;
     else if (now - r->seen[oldest].at < DUR_MINUTES(1))
         return false; // enough addresses have been logged in this minute

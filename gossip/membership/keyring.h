@@ -59,16 +59,16 @@ bool pkcs7_remove(struct buf *b, size_t from);
 
 // ---- limiting warnings --------------------------------------------------------------------------
 
-#define REFUSALS_REMEMBERED 64
+#define REJECTIONS_REMEMBERED 64
 
 // Limits the warnings about wrong keys to one per address and minute, since any sender can cause
 // them.
-struct refusals {
+struct rejections {
     struct {
         struct addr addr;
         mono_ns at;
-    } seen[REFUSALS_REMEMBERED];
+    } seen[REJECTIONS_REMEMBERED];
     size_t count;
 };
 
-bool refusals_may_log(struct refusals *r, const struct addr *from, mono_ns now);
+bool rejections_may_log(struct rejections *r, const struct addr *from, mono_ns now);

@@ -94,10 +94,7 @@ struct member *members_add(struct members *m, struct env *env, str name)
 {
     if (m->count >= MEMBERS_MAX)
         return NULL;
-    if (m->count == m->cap) {
-        m->cap = MAX(16, m->cap * 2);
-        m->items = mem_resize(m->items, m->cap, sizeof(struct member *));
-    }
+    vec_reserve(m, m->count + 1);
     struct member *member = mem_new(struct member);
     member->name = str_from(mem_dup(name), name.n);
     member->meta = str_from(mem_dup(S("")), 0);

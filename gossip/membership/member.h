@@ -7,6 +7,7 @@
 #pragma once
 #include "base/core/list.h"
 #include "base/core/map.h"
+#include "base/core/vec.h"
 #include "base/env/env.h"
 #include "gossip/cluster.h"
 #include "gossip/membership/packet.h"
@@ -50,10 +51,8 @@ struct member {
 };
 
 struct members {
-    struct member **items; // in random order, which is the order of probing
-    size_t count;
-    size_t cap;
-    size_t live_count; // the members that are alive or suspect
+    VEC_MEMBERS(struct member *); // in random order, which is the order of probing
+    size_t live_count;            // the members that are alive or suspect
     struct map by_name;
     struct map by_addr; // the members that have an address
     uint64_t seed;

@@ -125,7 +125,7 @@ void probe_remind(struct swim *s, const struct member *suspect, uint32_t seq_no)
     swim_send_packet(s, &suspect->addr, buf_str(&compound), member_speaks_crc(suspect));
 }
 
-void swim_send_asking(struct swim *s, const struct member *to, str update, uint32_t seq_no)
+void swim_send_acked(struct swim *s, const struct member *to, str update, uint32_t seq_no)
 {
     defer(buf_done) struct buf ping = {0}, compound = {0};
     defer(parts_done) struct parts parts = {0};

@@ -256,8 +256,8 @@ struct session *swim_pushpull(struct swim *s, const struct addr *to, bool join,
     return n;
 }
 
-struct session *swim_ask(struct swim *s, const struct addr *to, struct buf *takes,
-                         swim_done_fn *on_done, void *owner)
+struct session *swim_request(struct swim *s, const struct addr *to, struct buf *takes,
+                             swim_done_fn *on_done, void *owner)
 {
     struct session *n = swim_pushpull(s, to, false, on_done, owner);
     n->local.bytes = *takes;
@@ -319,7 +319,7 @@ static void session_on_data(void *owner, str data)
     if (s->held_bytes + data.n > STREAMS_HELD_BYTES_MAX || n->in.n + data.n > STREAM_BYTES_MAX)
         err_set(&err, ERR_LIMIT, "stream message too large");
     if (err.code != ERR_NONE || !session_may_hold(n, data.n, &err)) {
-        session_refuse(n, &err);
+        session_reject(n, &err);
         return;
     }
     buf_put(&n->in, data);

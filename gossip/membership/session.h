@@ -93,7 +93,7 @@ enum scan_result read_user(const struct incoming_message *m, str *ret, struct er
 // Handles the received bytes as far as possible. This may end the session.
 void session_continue(struct session *n);
 // Ends the session because its input is invalid.
-void session_refuse(struct session *n, const struct err *err);
-// Like session_refuse, for a message that cannot be decoded at all. A peer that dialled gets an
+void session_reject(struct session *n, const struct err *err);
+// Like session_reject, for a message that cannot be decoded at all. A peer that dialled gets an
 // error message.
-void session_refuse_unread(struct session *n, const struct err *err);
+void session_reject_unread(struct session *n, const struct err *err);

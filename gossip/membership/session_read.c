@@ -31,7 +31,7 @@ static bool take_unsealed(struct session *n, struct buf *plain, struct err *err)
     if (err->code == ERR_NONE && plain->n == 0)
         err_set(err, ERR_SYNTAX, "empty encrypted message");
     if (err->code != ERR_NONE) {
-        swim_refuse_secret(s, &n->peer, err);
+        swim_reject_secret(s, &n->peer, err);
         return false;
     }
     session_hold(n, plain->n);
@@ -49,7 +49,7 @@ static void session_unsealed(void *owner, struct buf *result, const struct err *
     if (take_unsealed(n, result, &err))
         session_continue(n);
     else
-        session_refuse_unread(n, &err);
+        session_reject_unread(n, &err);
 }
 
 // Replaces the encrypted message in n->in by its plain text.
@@ -100,7 +100,7 @@ static enum scan_result read_sealed(struct session *n, struct err *err)
         return SCAN_BAD;
     }
     err_set(err, ERR_INVALID, "encryption is configured but remote state is not encrypted");
-    swim_refuse_secret(s, &n->peer, err);
+    swim_reject_secret(s, &n->peer, err);
     return SCAN_BAD;
 }
 
@@ -117,7 +117,7 @@ static void session_unpacked(void *owner, struct buf *result, const struct err *
     if (err.code == ERR_NONE)
         session_continue(n);
     else
-        session_refuse_unread(n, &err);
+        session_reject_unread(n, &err);
 }
 
 static void unpack_later(struct session *n, str lzw)

@@ -10,7 +10,7 @@
 
 // ---- the accepting side --------------------------------------------------------------------
 
-void session_refuse(struct session *n, const struct err *err)
+void session_reject(struct session *n, const struct err *err)
 {
     struct swim *s = n->swim;
     defer(buf_done) struct buf from = {0};
@@ -20,7 +20,7 @@ void session_refuse(struct session *n, const struct err *err)
     session_end(n, err);
 }
 
-void session_refuse_unread(struct session *n, const struct err *err)
+void session_reject_unread(struct session *n, const struct err *err)
 {
     if (n->kind != SESSION_SERVER) {
         session_end(n, err);
@@ -29,7 +29,7 @@ void session_refuse_unread(struct session *n, const struct err *err)
     defer(buf_done) struct buf message = {0};
     message_put(&message, MSG_ERR, &(struct msg_err){err_str(err)});
     session_write(n, S(""), &message);
-    session_refuse(n, err);
+    session_reject(n, err);
 }
 
 static void serve_ping(struct session *n, const struct msg_ping *ping)
@@ -95,7 +95,7 @@ static enum scan_result serve_pushpull(struct session *n, const struct pushpull 
     if (merge_remote(n, remote, home, &err))
         session_finish(n);
     else
-        session_refuse(n, &err);
+        session_reject(n, &err);
     return SCAN_COMPLETE;
 }
 
@@ -152,14 +152,14 @@ static void session_serve(struct session *n)
     if (result == SCAN_COMPLETE) {
         result = read_message(n, &m, &err);
         if (result == SCAN_BAD) {
-            session_refuse_unread(n, &err);
+            session_reject_unread(n, &err);
             return;
         }
     }
     if (result == SCAN_COMPLETE)
         result = serve_message(n, &m, &err);
     if (result == SCAN_BAD)
-        session_refuse(n, &err);
+        session_reject(n, &err);
 }
 
 // ---- the dialling side ---------------------------------------------------------------------

@@ -208,7 +208,7 @@ static bool swim_accept_moved(struct swim *s, struct member *m, const struct add
     return false;
 }
 
-static bool alive_is_news_about_us(const struct swim *s, const struct msg_alive *a)
+static bool alive_contradicts_self(const struct swim *s, const struct msg_alive *a)
 {
     const struct member *self = s->self;
     return a->incarnation != self->incarnation || !str_eq(a->meta, self->meta) ||
@@ -242,7 +242,7 @@ void swim_alive(struct swim *s, const struct msg_alive *a)
         return; // the message is outdated
     member_drop_suspicion(s, m);
     if (is_self) {
-        if (alive_is_news_about_us(s, a))
+        if (alive_contradicts_self(s, a))
             swim_refute(s, a->incarnation);
         return;
     }

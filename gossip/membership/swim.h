@@ -142,8 +142,8 @@ struct swim {
     size_t accepted_count;
     size_t held_bytes;
 
-    struct keyring *keyring;  // NULL: nothing is encrypted; borrowed, may be replaced
-    struct refusals refusals; // limits the warnings about wrong keys
+    struct keyring *keyring;      // NULL: nothing is encrypted; borrowed, may be replaced
+    struct rejections rejections; // limits the warnings about wrong keys
 
     struct arena scratch; // cleared for each packet and tick
     uint64_t packets_refused;
@@ -177,9 +177,9 @@ void swim_broadcast_user(struct swim *s, str message, uint64_t known_to);
 
 // Sends a user message to one member at once, in a packet with a ping. An ack with seq_no, which
 // the caller takes from s->seq_no, confirms that it has arrived.
-void swim_send_asking(struct swim *s, const struct member *to, str update, uint32_t seq_no);
+void swim_send_acked(struct swim *s, const struct member *to, str update, uint32_t seq_no);
 // Also for recently dead members.
-bool swim_wants_news(const struct swim *s, const struct member *m);
+bool swim_wants_updates(const struct swim *s, const struct member *m);
 
 // ---- sessions (session.c, pushpull.c) -----------------------------------------------------------
 
@@ -189,8 +189,8 @@ struct session *swim_pushpull(struct swim *s, const struct addr *to, bool join,
 
 // Like swim_pushpull, but sends a request for records (envelope.h) instead of the local state.
 // Takes the request's bytes.
-struct session *swim_ask(struct swim *s, const struct addr *to, struct buf *takes,
-                         swim_done_fn *on_done, void *owner);
+struct session *swim_request(struct swim *s, const struct addr *to, struct buf *takes,
+                             swim_done_fn *on_done, void *owner);
 
 // Sends a large user message on a stream. It is done when the other side has read it and closed.
 struct session *swim_send_user(struct swim *s, const struct addr *to, str message,
@@ -211,7 +211,7 @@ void swim_give_up(struct swim *s, const struct addr *addr);
 bool swim_merge(struct swim *s, const struct msg_state *states, size_t count, struct err *err);
 
 // Counts a message that no local key decrypts, and logs that once per address and minute.
-void swim_refuse_secret(struct swim *s, const struct addr *from, const struct err *err);
+void swim_reject_secret(struct swim *s, const struct addr *from, const struct err *err);
 // Returns the bytes that the label and encryption add to a packet.
 size_t swim_packet_overhead(const struct swim *s);
 

@@ -28,30 +28,30 @@ static void frame_put(struct buf *out, str message)
     buf_put(out, message);
 }
 
-void frame_put_stream(struct buf *out)
+void tls_frame_put_stream(struct buf *out)
 {
     defer(buf_done) struct buf message = {0};
     put_bytes(&message, TAG_VERSION, FRAME_VERSION);
     frame_put(out, buf_str(&message));
 }
 
-void frame_put_packet(struct buf *out, str from, str packet)
+void tls_frame_put_packet(struct buf *out, str from, str packet)
 {
     defer(buf_done) struct buf message = {0};
     put_bytes(&message, TAG_VERSION, FRAME_VERSION);
     buf_put_c(&message, TAG_KIND);
-    buf_put_c(&message, FRAME_PACKET);
+    buf_put_c(&message, TLS_FRAME_PACKET);
     put_bytes(&message, TAG_FROM, from);
     put_bytes(&message, TAG_PACKET, packet);
     frame_put(out, buf_str(&message));
 }
 
-static bool read_message(str message, struct frame *ret, struct err *err)
+static bool read_message(str message, struct tls_frame *ret, struct err *err)
 {
     struct cursor c = cursor_from(message);
-    struct frame f = {.from = S(""), .packet = S("")};
+    struct tls_frame f = {.from = S(""), .packet = S("")};
     str version = S("");
-    uint64_t kind = FRAME_STREAM;
+    uint64_t kind = TLS_FRAME_STREAM;
     while (cursor_left(&c) > 0) {
         uint64_t tag = pb_read_tag(&c);
         if (tag == TAG_VERSION)
@@ -74,20 +74,21 @@ static bool read_message(str message, struct frame *ret, struct err *err)
                        "unable to parse message: string field contains invalid UTF-8");
     if (!str_eq(version, FRAME_VERSION))
         return err_set(err, ERR_UNSUPPORTED, "tls memberlist message version incompatible");
-    if (kind != FRAME_STREAM && kind != FRAME_PACKET)
+    if (kind != TLS_FRAME_STREAM && kind != TLS_FRAME_PACKET)
         return err_set(err, ERR_UNSUPPORTED, "could not read from either stream or packet channel");
-    f.kind = (enum frame_kind)kind;
+    f.kind = (enum tls_frame_kind)kind;
     *ret = f;
     return true;
 }
 
-enum scan_result frame_scan(str bytes, struct frame *ret, size_t *ret_bytes, struct err *err)
+enum scan_result tls_frame_scan(str bytes, struct tls_frame *ret, size_t *ret_bytes,
+                                struct err *err)
 {
     struct cursor c = cursor_from(bytes);
     size_t n = cursor_u32le(&c);
     if (c.failed)
         return SCAN_MORE;
-    if (n > FRAME_BYTES_MAX) {
+    if (n > TLS_FRAME_BYTES_MAX) {
         err_set(err, ERR_LIMIT, "frame of %zu bytes", n);
         return SCAN_BAD;
     }

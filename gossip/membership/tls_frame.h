@@ -11,19 +11,20 @@
 #include "base/env/env.h"
 #include "gossip/membership/packet.h"
 
-#define FRAME_BYTES_MAX (PACKET_BYTES_READ_MAX + 512) // without the length prefix
+#define TLS_FRAME_BYTES_MAX (PACKET_BYTES_READ_MAX + 512) // without the length prefix
 
-enum frame_kind { FRAME_STREAM = 0, FRAME_PACKET = 1 };
+enum tls_frame_kind { TLS_FRAME_STREAM = 0, TLS_FRAME_PACKET = 1 };
 
-struct frame {
-    enum frame_kind kind;
+struct tls_frame {
+    enum tls_frame_kind kind;
     str from;   // the sender's listen address: "10.0.0.1:9094", or even "0.0.0.0:9094"
     str packet; // like `from`, this points into the input
 };
 
-void frame_put_stream(struct buf *out);
-void frame_put_packet(struct buf *out, str from, str packet);
+void tls_frame_put_stream(struct buf *out);
+void tls_frame_put_packet(struct buf *out, str from, str packet);
 
 // Scans the first frame of input that arrives in pieces. SCAN_COMPLETE sets *ret and the frame's
 // size. Errors with SCAN_BAD: ERR_LIMIT, ERR_SYNTAX, ERR_UNSUPPORTED (another version or kind).
-enum scan_result frame_scan(str bytes, struct frame *ret, size_t *ret_bytes, struct err *err);
+enum scan_result tls_frame_scan(str bytes, struct tls_frame *ret, size_t *ret_bytes,
+                                struct err *err);

@@ -117,20 +117,20 @@ static void out_write(struct out *o, str frame)
 static void out_on_open(void *owner)
 {
     struct out *o = owner;
-    struct frame frame;
+    struct tls_frame frame;
     size_t n;
     env_timer_cancel(o->transport->env, &o->timer);
     o->is_open = true;
     o->failed_dials = 0;
-    for (str rest = buf_str(&o->waiting); frame_scan(rest, &frame, &n, NULL) == SCAN_COMPLETE;
+    for (str rest = buf_str(&o->waiting); tls_frame_scan(rest, &frame, &n, NULL) == SCAN_COMPLETE;
          rest = str_skip(rest, n))
         out_write(o, str_slice(rest, 0, n));
     buf_done(&o->waiting);
 }
 
-static void out_on_data(UNUSED void *owner, str data)
+static void out_on_data(UNUSED void *owner, UNUSED str data)
 {
-    (void)data; // the peer sends nothing on this connection
+    // The peer sends nothing on this connection.
 }
 
 static void out_on_close(void *owner, const struct err *why)
@@ -172,7 +172,7 @@ static void tls_send(struct transport *transport, const struct addr *to, str pac
         t->stats.packets_dropped++;
         return;
     }
-    frame_put_packet(&frame, buf_str(&t->from), packet);
+    tls_frame_put_packet(&frame, buf_str(&t->from), packet);
     if (!o->stream) {
         o->stream = env_dial_tls(t->env, to, t->client, S(""), &OUT_EVENTS, o);
         env_timer_after(t->env, &o->timer, DIAL_TIMEOUT);
@@ -195,7 +195,7 @@ static struct stream *tls_dial(struct transport *transport, const struct addr *t
 {
     struct tls_transport *t = container_of(transport, struct tls_transport, transport);
     defer(buf_done) struct buf head = {0};
-    frame_put_stream(&head);
+    tls_frame_put_stream(&head);
     t->stats.streams_sent++;
     return env_dial_tls(t->env, to, t->client, buf_str(&head), events, owner);
 }
@@ -213,7 +213,7 @@ static void in_free(struct in *i)
     mem_free(i);
 }
 
-static void in_refuse(struct in *i)
+static void in_reject(struct in *i)
 {
     i->transport->stats.read_errors++;
     in_free(i);
@@ -221,7 +221,7 @@ static void in_refuse(struct in *i)
 
 static void in_on_timer(void *owner)
 {
-    in_refuse(owner);
+    in_reject(owner);
 }
 
 // Passes the connection on as a stream, with the bytes after its first frame.
@@ -239,7 +239,7 @@ static void in_hand_over(struct in *i, size_t frame_bytes)
 
 // If the frame names an unspecified IP address, the connection's source address is used with the
 // frame's port.
-static void in_take_packet(struct in *i, const struct frame *f)
+static void in_take_packet(struct in *i, const struct tls_frame *f)
 {
     struct tls_transport *t = i->transport;
     struct addr from;
@@ -261,22 +261,23 @@ static void in_on_data(void *owner, str data)
 {
     struct in *i = owner;
     struct tls_transport *t = i->transport;
-    struct frame frame;
+    struct tls_frame frame;
     size_t n, at = 0;
     list_remove(&i->link);
     list_append(&t->ins, &i->link);
     buf_put(&i->bytes, data);
     for (;;) {
-        enum scan_result result = frame_scan(str_skip(buf_str(&i->bytes), at), &frame, &n, NULL);
+        enum scan_result result =
+            tls_frame_scan(str_skip(buf_str(&i->bytes), at), &frame, &n, NULL);
         if (result == SCAN_MORE)
             break;
         if (result == SCAN_BAD) {
-            in_refuse(i);
+            in_reject(i);
             return;
         }
         at += n;
         env_timer_cancel(t->env, &i->timer);
-        if (frame.kind == FRAME_STREAM) {
+        if (frame.kind == TLS_FRAME_STREAM) {
             in_hand_over(i, at);
             return;
         }
@@ -290,7 +291,7 @@ static void in_on_close(void *owner, const struct err *why)
     struct in *i = owner;
     i->stream = NULL;
     if (why->code != ERR_NONE)
-        in_refuse(i);
+        in_reject(i);
     else
         in_free(i);
 }
@@ -301,7 +302,7 @@ static void tls_on_accept(void *owner, struct stream *stream, const struct addr 
 {
     struct tls_transport *t = owner;
     if (t->in_count >= INS_MAX)
-        in_refuse(list_item(t->ins.next, struct in, link));
+        in_reject(list_item(t->ins.next, struct in, link));
     struct in *i = mem_new(struct in);
     *i = (struct in){.transport = t, .stream = stream, .from = *from};
     timer_init(&i->timer, in_on_timer, i);

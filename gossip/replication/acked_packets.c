@@ -62,9 +62,9 @@ static void update_attempt(void *owner)
     }
     for (size_t i = 0; i < s->members.count; i++) {
         const struct member *m = s->members.items[i];
-        if ((u->unacked & m->bit) && swim_wants_news(s, m))
-            swim_send_asking(s, m, buf_str(&u->message),
-                             u->first_seq_no + (uint32_t)__builtin_ctzll(m->bit));
+        if ((u->unacked & m->bit) && swim_wants_updates(s, m))
+            swim_send_acked(s, m, buf_str(&u->message),
+                            u->first_seq_no + (uint32_t)__builtin_ctzll(m->bit));
     }
     env_timer_after(s->env, &u->timer, ACK_TIMEOUTS[u->attempts++]);
 }
@@ -89,7 +89,7 @@ uint64_t acked_packets_receivers(const struct cluster *c)
         return 0;
     for (size_t i = 0; i < members->count; i++) {
         const struct member *m = members->items[i];
-        if (!swim_wants_news(c->swim, m))
+        if (!swim_wants_updates(c->swim, m))
             continue;
         if (!m->bit && member_is_live(m))
             return 0;

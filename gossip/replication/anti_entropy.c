@@ -40,11 +40,11 @@ static void round_clear(struct anti_entropy *a)
     list_remove(&a->merged.node);
     list_remove(&a->own.waiter.node);
     buf_done(&a->own.bytes);
-    mem_free(a->ours);
-    mem_free(a->theirs);
+    mem_free(a->local);
+    mem_free(a->remote);
     a->state = ROUND_IDLE;
     a->request = NULL;
-    a->ours = a->theirs = NULL;
+    a->local = a->remote = NULL;
     a->from = NULL;
     a->next_bucket = 0;
 }
@@ -103,7 +103,7 @@ static void on_response(void *owner, const struct err *err)
     a->request = NULL;
     if (err->code != ERR_NONE)
         log_debug(&c->log, "Cannot request the rest of a peer's state", LOG_ERR(err));
-    if (err->code != ERR_NONE || !a->theirs)
+    if (err->code != ERR_NONE || !a->remote)
         round_end(c, err->code == ERR_NONE);
     else
         continue_when_merged(c);
@@ -117,7 +117,7 @@ static void send_request(struct cluster *c, struct full_state_extras request)
     full_state_put_extras(&state, &request);
     c->stats.rest_questions++;
     a->state = ROUND_REQUESTING;
-    a->request = swim_ask(c->swim, &a->from->member->addr, &state, on_response, c);
+    a->request = swim_request(c->swim, &a->from->member->addr, &state, on_response, c);
 }
 
 static void request_records(struct cluster *c)
@@ -125,7 +125,7 @@ static void request_records(struct cluster *c)
     struct anti_entropy *a = &c->replication.anti_entropy;
     struct buckets lacking;
     size_t response_bytes = state_writer_bytes_max(c, WANTS_NEWEST) / 2; // buckets differ in size
-    if (summary_lacks(a->ours, a->theirs, response_bytes, &a->next_bucket, &lacking))
+    if (summary_lacks(a->local, a->remote, response_bytes, &a->next_bucket, &lacking))
         send_request(c, (struct full_state_extras){
                             .wants_buckets = str_from(lacking.bits, sizeof(lacking.bits))});
     else
@@ -147,7 +147,7 @@ static void on_own_summary(void *owner)
     struct anti_entropy *a = &c->replication.anti_entropy;
     struct full_state_extras extras;
     full_state_extras(buf_str(&a->own.bytes), &extras);
-    a->ours = summary_of(extras.summary);
+    a->local = summary_of(extras.summary);
     buf_done(&a->own.bytes);
     request_records(c);
 }
@@ -162,9 +162,9 @@ static void round_continue(struct cluster *c)
     }
     if (c->leave_state != LEAVE_NONE) {
         round_clear(a);
-    } else if (!a->theirs) {
+    } else if (!a->remote) {
         send_request(c, (struct full_state_extras){.wants_summary = true});
-    } else if (a->ours) {
+    } else if (a->local) {
         request_records(c);
     } else {
         a->state = ROUND_SUMMARIZING;
@@ -201,8 +201,8 @@ void anti_entropy_take_extras(struct cluster *c, str full_state)
         m->peer->anti_entropy.has_more = true;
         round_schedule(c);
     }
-    if (extras.summary.n > 0 && a->state == ROUND_REQUESTING && !a->theirs)
-        a->theirs = summary_of(extras.summary);
+    if (extras.summary.n > 0 && a->state == ROUND_REQUESTING && !a->remote)
+        a->remote = summary_of(extras.summary);
 }
 
 void anti_entropy_forget(struct cluster *c, struct peer *p)

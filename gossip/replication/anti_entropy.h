@@ -26,12 +26,12 @@ enum round_state {
 
 struct anti_entropy {
     enum round_state state;
-    struct peer *from;             // NULL: no round has begun
-    struct session *request;       // while ROUND_REQUESTING
-    struct waiter merged;          // while ROUND_MERGING
-    struct local_state own;        // while ROUND_SUMMARIZING; becomes `local`
-    struct summary *ours, *theirs; // NULL: not known yet
-    unsigned next_bucket;          // the next bucket to compare
+    struct peer *from;              // NULL: no round has begun
+    struct session *request;        // while ROUND_REQUESTING
+    struct waiter merged;           // while ROUND_MERGING
+    struct local_state own;         // while ROUND_SUMMARIZING; becomes `local`
+    struct summary *local, *remote; // NULL: not known yet
+    unsigned next_bucket;           // the next bucket to compare
     mono_ns began;
     struct timer timer; // starts the next round
 };

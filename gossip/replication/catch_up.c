@@ -7,7 +7,7 @@
 #define CATCH_UP_SHARE    10              // rounds take at most one tenth of the time
 #define RECENT_DEATH_TIME DUR_SECONDS(10) // how long all peers are queried after a peer's death
 
-static bool is_asking(const struct catch_up *u)
+static bool is_querying(const struct catch_up *u)
 {
     for (size_t i = 0; i < ARRAY_LEN(u->requests); i++) {
         if (u->requests[i].session)
@@ -37,22 +37,22 @@ static bool has_death_ahead(const struct cluster *c)
 }
 
 // Returns whether the process has been paused since the last round in which all peers responded.
-static bool has_slept(const struct cluster *c)
+static bool was_paused(const struct cluster *c)
 {
-    return swim_woke_at(c->swim) > c->replication.catch_up.heard_all_at;
+    return swim_woke_at(c->swim) > c->replication.catch_up.synced_all_at;
 }
 
 // Lists the first members, by name, that may have updates that this peer lacks.
-static size_t members_to_ask(const struct cluster *c, const struct member **ret)
+static size_t members_to_query(const struct cluster *c, const struct member **ret)
 {
     size_t count = 0;
     const struct member *last = NULL;
-    bool are_all_asked = has_death_ahead(c) || has_slept(c);
+    bool queries_all = has_death_ahead(c) || was_paused(c);
     while (count < CATCH_UP_MEMBERS_MAX) {
         const struct member *next = NULL;
         for (size_t i = 0; i < c->swim->members.count; i++) {
             const struct member *m = c->swim->members.items[i];
-            if (m == c->swim->self || !(is_ahead(c, m) || are_all_asked) ||
+            if (m == c->swim->self || !(is_ahead(c, m) || queries_all) ||
                 !(member_is_live(m) || died_just_now(c, m)))
                 continue;
             if ((!last || str_cmp(m->name, last->name) > 0) &&
@@ -76,10 +76,10 @@ static void round_schedule(struct cluster *c)
 static void round_end(struct cluster *c)
 {
     struct catch_up *u = &c->replication.catch_up;
-    if (is_asking(u))
+    if (is_querying(u))
         u->incomplete++;
-    else if (u->state == CATCH_UP_ASKING_ALL)
-        u->heard_all_at = u->started;
+    else if (u->state == CATCH_UP_QUERYING_ALL)
+        u->synced_all_at = u->started;
     for (size_t i = 0; i < ARRAY_LEN(u->requests); i++) {
         session_cancel(u->requests[i].session);
         u->requests[i].session = NULL;
@@ -109,7 +109,7 @@ static void on_response(void *owner, const struct err *err)
     request->session = NULL;
     if (err->code != ERR_NONE)
         log_debug(&c->log, "Cannot catch up with a peer", LOG_ERR(err));
-    if (!is_asking(u) && merge_queue_await_states(c, &u->merged))
+    if (!is_querying(u) && merge_queue_await_states(c, &u->merged))
         on_merged(c);
 }
 
@@ -118,17 +118,17 @@ static void round_start(struct cluster *c)
     struct catch_up *u = &c->replication.catch_up;
     if (list_is_empty(&u->waiting)) // the callers have cancelled
         return;
-    const struct member *asked[CATCH_UP_MEMBERS_MAX];
-    size_t count = members_to_ask(c, asked);
+    const struct member *queried[CATCH_UP_MEMBERS_MAX];
+    size_t count = members_to_query(c, queried);
     for (struct list *node; (node = list_take_first(&u->waiting)) != NULL;)
         list_append(&u->running, node);
-    u->state = has_slept(c) ? CATCH_UP_ASKING_ALL : CATCH_UP_ASKING_AHEAD;
+    u->state = was_paused(c) ? CATCH_UP_QUERYING_ALL : CATCH_UP_QUERYING_AHEAD;
     u->started = env_mono(c->env);
     u->rounds++;
     for (size_t i = 0; i < count; i++) {
         u->requests[i] = (struct catch_up_request){.cluster = c};
         u->requests[i].session =
-            swim_pushpull(c->swim, &asked[i]->addr, false, on_response, &u->requests[i]);
+            swim_pushpull(c->swim, &queried[i]->addr, false, on_response, &u->requests[i]);
     }
     env_timer_after(c->env, &u->timer, count ? CLUSTER_CATCH_UP_MAX : 0);
 }
@@ -144,8 +144,8 @@ static void on_timer(void *owner)
 
 bool cluster_is_caught_up(struct cluster *c, struct waiter *w)
 {
-    const struct member *asked[CATCH_UP_MEMBERS_MAX];
-    if (c->leave_state != LEAVE_NONE || members_to_ask(c, asked) == 0)
+    const struct member *queried[CATCH_UP_MEMBERS_MAX];
+    if (c->leave_state != LEAVE_NONE || members_to_query(c, queried) == 0)
         return true;
     bool is_first = list_is_empty(&c->replication.catch_up.waiting);
     list_append(&c->replication.catch_up.waiting, &w->node);

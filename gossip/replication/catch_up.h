@@ -18,8 +18,8 @@ struct catch_up_request {
 
 enum catch_up_state {
     CATCH_UP_IDLE,
-    CATCH_UP_ASKING_AHEAD,
-    CATCH_UP_ASKING_ALL, // after a pause of this process
+    CATCH_UP_QUERYING_AHEAD,
+    CATCH_UP_QUERYING_ALL, // after a pause of this process
 };
 
 struct catch_up {
@@ -29,7 +29,8 @@ struct catch_up {
     struct waiter merged; // woken when the responses are merged
     struct timer timer;   // starts or ends a round
     mono_ns started, not_before;
-    mono_ns heard_all_at; // the start of the last CATCH_UP_ASKING_ALL round that got all responses
+    mono_ns
+        synced_all_at; // the start of the last CATCH_UP_QUERYING_ALL round that got all responses
     uint64_t rounds, incomplete;
 };
 

@@ -198,7 +198,7 @@ void channel_send_datagram(struct channel *ch, str peer, str message)
             swim_send_packet(ch->cluster->swim, &p->member->addr, buf_str(&packet), true);
         if (travels_on_link(ch, p))
             link_send(p->link,
-                      (struct frame){.type = FRAME_DATAGRAM, .key = ch->key, .body = message});
+                      (struct link_frame){.type = FRAME_DATAGRAM, .key = ch->key, .body = message});
     }
 }
 

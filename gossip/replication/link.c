@@ -115,16 +115,16 @@ static void on_close(void *owner, const struct err *why)
 
 // ---- writing -------------------------------------------------------------------------------
 
-static struct frame_secret secret_of(const struct link *l)
+static struct link_secret secret_of(const struct link *l)
 {
-    return (struct frame_secret){l->swim->keyring, l->swim->options.label};
+    return (struct link_secret){l->swim->keyring, l->swim->options.label};
 }
 
-static void write_frame(struct link *l, struct buf *out, struct frame f)
+static void write_frame(struct link *l, struct buf *out, struct link_frame f)
 {
     f.sent_at = env_mono(l->swim->env);
     f.echo = l->last_sent_at;
-    frame_put(out, &f, secret_of(l), l->swim->env);
+    link_frame_put(out, &f, secret_of(l), l->swim->env);
     env_stream_write(l->swim->env, l->stream, buf_str(out));
 }
 
@@ -132,8 +132,9 @@ static void write_hello(struct link *l, struct buf *out)
 {
     defer(buf_done) struct buf alive = {0};
     swim_put_alive(l->swim, &alive);
-    write_frame(l, out,
-                (struct frame){.type = FRAME_HELLO, .key = l->peer_name, .body = buf_str(&alive)});
+    write_frame(
+        l, out,
+        (struct link_frame){.type = FRAME_HELLO, .key = l->peer_name, .body = buf_str(&alive)});
 }
 
 static void on_connected(void *owner)
@@ -160,7 +161,7 @@ void link_open(struct link *l, struct peer *peer, const struct member *member)
         write_hello(l, &out);
 }
 
-void link_send(struct link *l, struct frame f)
+void link_send(struct link *l, struct link_frame f)
 {
     defer(buf_done) struct buf out = {0};
     if (!invariant(l->state == LINK_OPEN))
@@ -180,7 +181,7 @@ size_t link_pending_bytes(const struct link *l)
 
 // ---- reading -------------------------------------------------------------------------------
 
-static bool handle_frame(struct link *l, const struct frame *f, struct err *err)
+static bool handle_frame(struct link *l, const struct link_frame *f, struct err *err)
 {
     bool is_reply =
         f->type == FRAME_ACK || (f->type == FRAME_RESPONSE && !(f->flags & FRAME_HAS_MORE));
@@ -198,11 +199,11 @@ static bool handle_frames(struct link *l, str *input, struct err *err)
 {
     defer(buf_done) struct buf plain = {0};
     for (;;) {
-        struct frame f;
-        size_t bytes_max = l->state == LINK_OPEN ? FRAME_BYTES_MAX : FRAME_HELLO_BYTES_MAX;
-        enum scan_result result = frame_take(input, bytes_max, secret_of(l), &plain, &f, err);
+        struct link_frame f;
+        size_t bytes_max = l->state == LINK_OPEN ? LINK_FRAME_BYTES_MAX : FRAME_HELLO_BYTES_MAX;
+        enum scan_result result = link_frame_take(input, bytes_max, secret_of(l), &plain, &f, err);
         if (result == SCAN_BAD && err->code == ERR_INVALID)
-            swim_refuse_secret(l->swim, &l->remote, err);
+            swim_reject_secret(l->swim, &l->remote, err);
         if (result != SCAN_COMPLETE)
             return result == SCAN_MORE;
         if (!handle_frame(l, &f, err))

@@ -12,7 +12,7 @@
 // the memory budget. The link is closed if the peer leaves LINK_PENDING_BYTES_MAX unread.
 #pragma once
 #include "gossip/membership/swim.h"
-#include "gossip/replication/frame.h"
+#include "gossip/replication/link_frame.h"
 
 #define LINKS_ANONYMOUS_MAX    256 // accepted links that have not sent a valid hello yet
 #define LINK_PENDING_BYTES_MAX ((size_t)64 << 20)
@@ -23,7 +23,7 @@ struct peer;
 struct link_events {
     // Must not close this link. Returning false fails the link with that error, and the frame
     // counts as rejected unless the error is ERR_NOT_FOUND.
-    bool (*on_frame)(void *owner, struct link *link, const struct frame *f, struct err *err);
+    bool (*on_frame)(void *owner, struct link *link, const struct link_frame *f, struct err *err);
     // The link is freed when this returns.
     void (*on_failure)(void *owner, struct link *link, const struct err *err);
 };
@@ -71,5 +71,5 @@ void link_open(struct link *l, struct peer *peer, const struct member *member);
 void link_close(struct link *l); // no event follows; NULL is fine
 
 // Fills in the frame's times. A failure is reported from the event loop.
-void link_send(struct link *l, struct frame f);
+void link_send(struct link *l, struct link_frame f);
 size_t link_pending_bytes(const struct link *l); // bytes that the kernel has not accepted yet

@@ -213,7 +213,7 @@ static struct peer *hello_sender(struct cluster *c, const struct msg_alive *aliv
 
 // Decides, for a hello on a second link, whether the existing link stays. If it does not, the peer
 // has lost the existing link, or its new link takes precedence.
-static bool keeps_own_link(const struct peer *p, const struct frame *hello)
+static bool keeps_own_link(const struct peer *p, const struct link_frame *hello)
 {
     if (!p->link)
         return false;
@@ -240,7 +240,7 @@ static void attach_link(struct peer *p, struct link *l)
     peer_schedule(p);
 }
 
-static bool on_hello(struct cluster *c, struct link *l, const struct frame *f, struct err *err)
+static bool on_hello(struct cluster *c, struct link *l, const struct link_frame *f, struct err *err)
 {
     defer(arena_done) struct arena mem = {0};
     struct msg_alive alive;
@@ -263,15 +263,15 @@ static bool on_hello(struct cluster *c, struct link *l, const struct frame *f, s
 
 // A peer may have channels that this one lacks. Its requests get empty replies, so that it does not
 // retry.
-static void on_foreign_frame(struct link *l, const struct frame *f)
+static void on_foreign_frame(struct link *l, const struct link_frame *f)
 {
     if (f->type == FRAME_BATCH)
-        link_send(l, (struct frame){.type = FRAME_ACK, .key = f->key});
+        link_send(l, (struct link_frame){.type = FRAME_ACK, .key = f->key});
     else if (f->type == FRAME_QUERY)
-        link_send(l, (struct frame){.type = FRAME_RESPONSE, .id = f->id, .key = f->key});
+        link_send(l, (struct link_frame){.type = FRAME_RESPONSE, .id = f->id, .key = f->key});
 }
 
-static bool on_channel_frame(struct peer_cursor *pc, const struct frame *f, struct err *err)
+static bool on_channel_frame(struct peer_cursor *pc, const struct link_frame *f, struct err *err)
 {
     switch (f->type) {
     case FRAME_BATCH:
@@ -293,7 +293,7 @@ static bool on_channel_frame(struct peer_cursor *pc, const struct frame *f, stru
     return err_set(err, ERR_INVALID, "a hello on an open link");
 }
 
-static bool on_frame(void *owner, struct link *l, const struct frame *f, struct err *err)
+static bool on_frame(void *owner, struct link *l, const struct link_frame *f, struct err *err)
 {
     struct cluster *c = owner;
     if (f->type == FRAME_HELLO && !on_hello(c, l, f, err))

@@ -255,10 +255,10 @@ static void send_on_stream(struct peer_cursor *pc)
 
 static void send_on_link(struct peer_cursor *pc)
 {
-    link_send(pc->peer->link, (struct frame){.type = FRAME_BATCH,
-                                             .flags = pc->batch.flags,
-                                             .key = pc->channel->key,
-                                             .body = buf_str(&pc->batch.records)});
+    link_send(pc->peer->link, (struct link_frame){.type = FRAME_BATCH,
+                                                  .flags = pc->batch.flags,
+                                                  .key = pc->channel->key,
+                                                  .body = buf_str(&pc->batch.records)});
     cursor_enter(pc, CURSOR_ON_LINK);
 }
 
@@ -345,7 +345,7 @@ bool peer_cursor_on_ack(struct peer_cursor *pc, struct err *err)
 static void on_merged(void *owner)
 {
     struct peer_cursor *pc = owner;
-    link_send(pc->peer->link, (struct frame){.type = FRAME_ACK, .key = pc->channel->key});
+    link_send(pc->peer->link, (struct link_frame){.type = FRAME_ACK, .key = pc->channel->key});
 }
 
 // Both peers usually want an exchange at the same time. The peer's request comes with the start of

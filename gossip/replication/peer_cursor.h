@@ -48,7 +48,7 @@ enum state_transfer {
 
 struct batch {
     struct buf records;
-    uint8_t flags;   // enum frame_flag
+    uint8_t flags;   // enum link_frame_flag
     bool is_full;    // more updates were waiting
     bool ends_state; // it holds the last records of a full state
     mono_ns sent_at;

@@ -86,10 +86,10 @@ void query_send(struct peer_cursor *pc)
         return;
     const struct channel *ch = pc->channel;
     pc->query.state = QUERY_SENT;
-    link_send(pc->peer->link, (struct frame){.type = FRAME_QUERY,
-                                             .id = ch->query.id,
-                                             .key = ch->key,
-                                             .body = buf_str(&ch->query.records)});
+    link_send(pc->peer->link, (struct link_frame){.type = FRAME_QUERY,
+                                                  .id = ch->query.id,
+                                                  .key = ch->key,
+                                                  .body = buf_str(&ch->query.records)});
 }
 
 void query_resend(struct peer_cursor *pc)
@@ -116,7 +116,7 @@ void query_forget(struct peer_cursor *pc)
 }
 
 // A response that arrives after the query has ended is still merged.
-bool query_on_response(struct peer_cursor *pc, const struct frame *f, struct err *err)
+bool query_on_response(struct peer_cursor *pc, const struct link_frame *f, struct err *err)
 {
     bool completes = pc->query.state == QUERY_SENT && f->id == pc->channel->query.id &&
                      !(f->flags & FRAME_HAS_MORE) && !list_is_linked(&pc->query.merged.node);
@@ -138,7 +138,7 @@ static str whole_records(const struct buf *response)
     return str_slice(all, 0, end);
 }
 
-bool query_respond(struct peer_cursor *pc, const struct frame *f, struct err *err)
+bool query_respond(struct peer_cursor *pc, const struct link_frame *f, struct err *err)
 {
     struct channel *ch = pc->channel;
     struct channel_source from = peer_source(pc->peer);
@@ -156,11 +156,11 @@ bool query_respond(struct peer_cursor *pc, const struct frame *f, struct err *er
         bool fits = slice.n <= CHANNEL_UPDATE_BYTES_MAX;
         has_more = rest.n > 0;
         ch->stats.oversize_dropped += !fits;
-        link_send(pc->peer->link, (struct frame){.type = FRAME_RESPONSE,
-                                                 .flags = has_more ? FRAME_HAS_MORE : 0,
-                                                 .id = f->id,
-                                                 .key = ch->key,
-                                                 .body = fits ? slice : S("")});
+        link_send(pc->peer->link, (struct link_frame){.type = FRAME_RESPONSE,
+                                                      .flags = has_more ? FRAME_HAS_MORE : 0,
+                                                      .id = f->id,
+                                                      .key = ch->key,
+                                                      .body = fits ? slice : S("")});
     }
     return true;
 }

@@ -4,7 +4,7 @@
 #include "base/env/env.h"
 #include "gossip/channel.h"
 
-struct frame;
+struct link_frame;
 struct peer_cursor;
 
 // The latest query of a channel.
@@ -38,5 +38,5 @@ void query_forget(struct peer_cursor *pc);       // the cursor is closing
 
 // These handle the peer's frames. They return false if the frame is too long, or if there is no
 // room for it.
-bool query_respond(struct peer_cursor *pc, const struct frame *f, struct err *err);
-bool query_on_response(struct peer_cursor *pc, const struct frame *f, struct err *err);
+bool query_respond(struct peer_cursor *pc, const struct link_frame *f, struct err *err);
+bool query_on_response(struct peer_cursor *pc, const struct link_frame *f, struct err *err);

@@ -12,7 +12,8 @@
 //   change_log.h     the bounded log that the cursors of a channel share
 //   peer_cursor.h    one peer's progress in one channel
 //   peer.h           a live peer: its capabilities, its cursors, its link
-//   link.h, frame.h  the persistent connection between two Tocsin peers, and its messages
+//   link.h           the persistent connection between two Tocsin peers
+//   link_frame.h     the messages of a link
 //   clock_offset.h   the offset from a peer's monotonic clock to the local one
 //   acked_packets.h  small updates in packets, which saves opening a stream
 //   query.h          a request to all peers

@@ -57,20 +57,20 @@ bool summary_read(str bytes, struct summary *ret)
     return true;
 }
 
-bool summary_lacks(const struct summary *ours, const struct summary *theirs, size_t bytes_max,
+bool summary_lacks(const struct summary *local, const struct summary *remote, size_t bytes_max,
                    unsigned *next, struct buckets *ret)
 {
     uint64_t records = 0, bytes = 0;
     for (size_t i = 0; i < SUMMARY_BUCKETS; i++)
-        records += theirs->counts[i];
+        records += remote->counts[i];
     *ret = (struct buckets){0};
     for (; *next < SUMMARY_BUCKETS && bytes < bytes_max; ++*next) {
         unsigned i = *next;
-        bool is_same = theirs->sums[i] == ours->sums[i];
-        if (is_same || theirs->counts[i] == 0 || theirs->counts[i] < ours->counts[i])
+        bool is_same = remote->sums[i] == local->sums[i];
+        if (is_same || remote->counts[i] == 0 || remote->counts[i] < local->counts[i])
             continue;
         buckets_add(ret, i);
-        bytes += 1 + theirs->bytes / records * theirs->counts[i];
+        bytes += 1 + remote->bytes / records * remote->counts[i];
     }
     return bytes > 0;
 }

@@ -47,5 +47,5 @@ bool summary_read(str bytes, struct summary *ret); // returns false if it is mal
 // Selects the buckets to request: those from *next on in which the remote summary has records that
 // the local one lacks, up to about bytes_max of records. Advances *next past them. Returns false if
 // there are none left.
-bool summary_lacks(const struct summary *ours, const struct summary *theirs, size_t bytes_max,
+bool summary_lacks(const struct summary *local, const struct summary *remote, size_t bytes_max,
                    unsigned *next, struct buckets *ret);

@@ -86,22 +86,23 @@ static void put_hello(struct buf *out)
     message_put(&alive, MSG_ALIVE,
                 &(struct msg_alive){1, S("peer"), S("\x0a\0\0\2"), 9094, buf_str(&meta),
                                     str_from(SWIM_VSN, VSN_BYTES)});
-    frame_put(out, &(struct frame){.type = FRAME_HELLO, .key = S("us"), .body = buf_str(&alive)},
-              (struct frame_secret){0}, NULL);
+    link_frame_put(
+        out, &(struct link_frame){.type = FRAME_HELLO, .key = S("us"), .body = buf_str(&alive)},
+        (struct link_secret){0}, NULL);
 }
 
 static void put_frames(struct buf *out, str bytes)
 {
     for (struct cursor c = cursor_from(bytes); cursor_left(&c) > 0;) {
         uint8_t choice = cursor_u8(&c);
-        struct frame f = {.type = FRAME_BATCH + choice % 5,
-                          .flags = choice >> 6,
-                          .id = 1,
-                          .key = CHANNELS[choice / 5 % ARRAY_LEN(CHANNELS)].key};
+        struct link_frame f = {.type = FRAME_BATCH + choice % 5,
+                               .flags = choice >> 6,
+                               .id = 1,
+                               .key = CHANNELS[choice / 5 % ARRAY_LEN(CHANNELS)].key};
         f.sent_at = (mono_ns)((uint64_t)cursor_u8(&c) << 56);
         f.echo = (mono_ns)((uint64_t)cursor_u8(&c) << 56);
         f.body = cursor_bytes(&c, cursor_u8(&c));
-        frame_put(out, &f, (struct frame_secret){0}, NULL);
+        link_frame_put(out, &f, (struct link_secret){0}, NULL);
     }
 }
 

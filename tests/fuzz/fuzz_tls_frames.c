@@ -107,7 +107,7 @@ static const struct env_ops STAGE_OPS = {
 static void on_packet(void *owner, const struct addr *from, str packet)
 {
     struct stage *s = owner;
-    assert(packet.n > 0 && packet.n <= FRAME_BYTES_MAX);
+    assert(packet.n > 0 && packet.n <= TLS_FRAME_BYTES_MAX);
     buf_put_addr(&s->heard, from);
     buf_put(&s->heard, packet);
 }

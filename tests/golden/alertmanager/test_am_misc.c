@@ -88,7 +88,7 @@ static const char *run_encoding(const cJSON *v, struct arena *mem)
 static const char *run_tls_frame(const cJSON *v, struct arena *mem)
 {
     struct buf out = {.mem = mem};
-    frame_put_packet(&out, case_get_text(v, "from", mem), case_get_hex(v, "message", mem));
+    tls_frame_put_packet(&out, case_get_text(v, "from", mem), case_get_hex(v, "message", mem));
     struct buf hex = {.mem = mem};
     buf_put_hex(&hex, buf_str(&out));
     bool is_same = str_eq(buf_str(&out), case_get_hex(v, "bytes", mem));

@@ -422,8 +422,8 @@ static void links_work_with_a_label_and_encryption(void **state)
 
     struct cluster *c = lab->nodes[0].cluster; // a frame in clear text is not accepted
     defer(buf_done) struct buf frame = {0};
-    frame_put(&frame, &(struct frame){.type = FRAME_QUERY, .key = S("alr")},
-              (struct frame_secret){0}, NULL);
+    link_frame_put(&frame, &(struct link_frame){.type = FRAME_QUERY, .key = S("alr")},
+                   (struct link_secret){0}, NULL);
     env_stream_write(c->env, members_find(&c->swim->members, S("1"))->peer->link->stream,
                      buf_str(&frame));
     sim_run(lab->world, DUR_SECONDS(1));
@@ -773,8 +773,8 @@ static void bad_frames_end_the_link_and_are_counted(void **state)
     static const char OVERSIZED[] = {LINK_MARKER, 0x7f, 0, 0, 0},
                       TRUNCATED[] = {LINK_MARKER, 0, 0, 0, 1, 2};
     defer(buf_done) struct buf stray_ack = {0};
-    frame_put(&stray_ack, &(struct frame){.type = FRAME_ACK, .key = S("alr")},
-              (struct frame_secret){0}, NULL);
+    link_frame_put(&stray_ack, &(struct link_frame){.type = FRAME_ACK, .key = S("alr")},
+                   (struct link_secret){0}, NULL);
     const str inputs[] = {str_from(OVERSIZED, sizeof(OVERSIZED)),
                           str_from(TRUNCATED, sizeof(TRUNCATED)), S("no frame"),
                           buf_str(&stray_ack)};

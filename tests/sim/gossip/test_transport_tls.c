@@ -128,12 +128,12 @@ static void packets_and_streams_may_come_in_one_record(void **state)
     bench_init(&b, 1);
     defer(buf_done) struct buf bytes = {0};
     dial(&b);
-    frame_put_packet(&bytes, S("10.0.0.9:7"), S("one"));
-    frame_put_packet(&bytes, S("0.0.0.0:7946"), S("two"));
-    frame_put_packet(&bytes, S("[::]:7946"), S("three"));
-    frame_put_packet(&bytes, S("nonsense"), S("four"));
-    frame_put_packet(&bytes, S("10.0.0.9:7"), S(""));
-    frame_put_stream(&bytes);
+    tls_frame_put_packet(&bytes, S("10.0.0.9:7"), S("one"));
+    tls_frame_put_packet(&bytes, S("0.0.0.0:7946"), S("two"));
+    tls_frame_put_packet(&bytes, S("[::]:7946"), S("three"));
+    tls_frame_put_packet(&bytes, S("nonsense"), S("four"));
+    tls_frame_put_packet(&bytes, S("10.0.0.9:7"), S(""));
+    tls_frame_put_stream(&bytes);
     buf_put(&bytes, S("the stream"));
     say(&b, buf_str(&bytes));
     say(&b, S(" goes on"));
@@ -152,8 +152,8 @@ static void frames_come_byte_by_byte(void **state)
     struct bench b;
     bench_init(&b, 2);
     defer(buf_done) struct buf bytes = {0};
-    frame_put_packet(&bytes, S("10.0.0.9:7"), S("slow"));
-    frame_put_packet(&bytes, S("10.0.0.9:7"), S("again"));
+    tls_frame_put_packet(&bytes, S("10.0.0.9:7"), S("slow"));
+    tls_frame_put_packet(&bytes, S("10.0.0.9:7"), S("again"));
     dial(&b);
     for (size_t i = 0; i < bytes.n; i++)
         say(&b, str_slice(buf_str(&bytes), i, i + 1));

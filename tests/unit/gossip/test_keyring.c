@@ -243,20 +243,20 @@ static void streams_of_others_are_refused_aloud(void **state)
 static void complaints_are_few(void **state)
 {
     (void)state;
-    struct refusals r = {0};
+    struct rejections r = {0};
     struct addr a = {.ip = {10, 0, 0, 1}, .ip_bytes = 4, .port = 1};
-    assert_true(refusals_may_log(&r, &a, DUR_SECONDS(1)));
+    assert_true(rejections_may_log(&r, &a, DUR_SECONDS(1)));
     a.port = 2;
-    assert_false(refusals_may_log(&r, &a, DUR_SECONDS(60)));
-    assert_true(refusals_may_log(&r, &a, DUR_SECONDS(61)));
+    assert_false(rejections_may_log(&r, &a, DUR_SECONDS(60)));
+    assert_true(rejections_may_log(&r, &a, DUR_SECONDS(61)));
     int logged = 0;
     for (int i = 0; i < 1000; i++) {
         a.ip[2] = (uint8_t)(1 + i / 250);
         a.ip[3] = (uint8_t)(i % 250);
-        logged += refusals_may_log(&r, &a, DUR_SECONDS(62));
+        logged += rejections_may_log(&r, &a, DUR_SECONDS(62));
     }
-    assert_int_equal(logged, REFUSALS_REMEMBERED - 1);
-    assert_true(refusals_may_log(&r, &a, DUR_SECONDS(200)));
+    assert_int_equal(logged, REJECTIONS_REMEMBERED - 1);
+    assert_true(rejections_may_log(&r, &a, DUR_SECONDS(200)));
 }
 
 int test_keyring(void);

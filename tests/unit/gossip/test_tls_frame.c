@@ -13,10 +13,10 @@ static void frames_are_written_as_in_the_specification(void **state)
                                        "10.0.0.1:9094"
                                        "\x22\x03\0\1\2";
     defer(buf_done) struct buf out = {0};
-    frame_put_stream(&out);
+    tls_frame_put_stream(&out);
     check_str(buf_str(&out), STREAM);
     buf_clear(&out);
-    frame_put_packet(&out, S("10.0.0.1:9094"), str_from("\0\1\2", 3));
+    tls_frame_put_packet(&out, S("10.0.0.1:9094"), str_from("\0\1\2", 3));
     check_str(buf_str(&out), str_from(PACKET_BYTES, sizeof(PACKET_BYTES) - 1));
 }
 
@@ -24,23 +24,23 @@ static void frames_are_read_in_any_pieces(void **state)
 {
     (void)state;
     struct err err = ERR_INIT;
-    struct frame f;
+    struct tls_frame f;
     size_t n;
     defer(buf_done) struct buf packet = {0}, all = {0};
     buf_put_fill(&packet, 'p', PACKET_BYTES_READ_MAX);
-    frame_put_packet(&all, S("[::]:9094"), buf_str(&packet));
+    tls_frame_put_packet(&all, S("[::]:9094"), buf_str(&packet));
     size_t first = all.n;
-    frame_put_stream(&all);
+    tls_frame_put_stream(&all);
     buf_put(&all, S("rest"));
     for (size_t i = 0; i < first; i += i < 40 || i + 40 > first ? 1 : 997)
-        assert_int_equal(frame_scan(str_slice(buf_str(&all), 0, i), &f, &n, &err), SCAN_MORE);
-    assert_int_equal(frame_scan(buf_str(&all), &f, &n, &err), SCAN_COMPLETE);
+        assert_int_equal(tls_frame_scan(str_slice(buf_str(&all), 0, i), &f, &n, &err), SCAN_MORE);
+    assert_int_equal(tls_frame_scan(buf_str(&all), &f, &n, &err), SCAN_COMPLETE);
     assert_int_equal(n, first);
-    assert_int_equal(f.kind, FRAME_PACKET);
+    assert_int_equal(f.kind, TLS_FRAME_PACKET);
     check_str(f.from, S("[::]:9094"));
     check_str(f.packet, buf_str(&packet));
-    assert_int_equal(frame_scan(str_skip(buf_str(&all), first), &f, &n, &err), SCAN_COMPLETE);
-    assert_int_equal(f.kind, FRAME_STREAM);
+    assert_int_equal(tls_frame_scan(str_skip(buf_str(&all), first), &f, &n, &err), SCAN_COMPLETE);
+    assert_int_equal(f.kind, TLS_FRAME_STREAM);
     assert_int_equal(n, STREAM.n);
 }
 
@@ -64,9 +64,9 @@ static void other_frames_are_refused(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
         struct err err = ERR_INIT;
-        struct frame f;
+        struct tls_frame f;
         size_t n;
-        assert_int_equal(frame_scan(CASES[i].bytes, &f, &n, &err), SCAN_BAD);
+        assert_int_equal(tls_frame_scan(CASES[i].bytes, &f, &n, &err), SCAN_BAD);
         assert_int_equal(err.code, CASES[i].code);
     }
 }
@@ -75,11 +75,11 @@ static void unknown_fields_are_skipped(void **state)
 {
     (void)state;
     struct err err = ERR_INIT;
-    struct frame f;
+    struct tls_frame f;
     size_t n;
     str bytes = BYTES("\x15\0\0\0\x2d\1\2\3\4\x0a\x06v0.1.0\x32\x01x\x10\x01\x28\x80\x01");
-    assert_int_equal(frame_scan(bytes, &f, &n, &err), SCAN_COMPLETE);
-    assert_int_equal(f.kind, FRAME_PACKET);
+    assert_int_equal(tls_frame_scan(bytes, &f, &n, &err), SCAN_COMPLETE);
+    assert_int_equal(f.kind, TLS_FRAME_PACKET);
     assert_int_equal(f.packet.n, 0);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// frame.h: encodes and decodes the messages of a link. Numbers are big-endian.
+// link_frame.h: encodes and decodes the messages of a link. Numbers are big-endian.
 //
 //   frame     4c length[4] message            encrypted: 0a length[4] sealed(message)
 //   message   type flags id[4] sent_at[8] echo[8] len key body
@@ -7,10 +7,10 @@
 #include "gossip/membership/keyring.h"
 #include "gossip/membership/packet.h"
 
-#define FRAME_BYTES_MAX       ((size_t)16 << 20) // enough for a batch with two maximal records
+#define LINK_FRAME_BYTES_MAX  ((size_t)16 << 20) // enough for a batch with two maximal records
 #define FRAME_HELLO_BYTES_MAX ((size_t)4 << 10)
 
-enum frame_type {
+enum link_frame_type {
     FRAME_HELLO = 1, // key: the receiver's name; body: the sender's alive message
     FRAME_BATCH,     // body: records
     FRAME_ACK,       // confirms that the channel's last batch is merged
@@ -19,13 +19,13 @@ enum frame_type {
     FRAME_DATAGRAM,  // body: the message
 };
 
-enum frame_flag {
+enum link_frame_flag {
     FRAME_WANTS_STATE = 1, // on a batch: requests the receiver's full state
     FRAME_HAS_MORE = 2,    // on a response: another frame of the response follows
 };
 
-struct frame {
-    enum frame_type type;
+struct link_frame {
+    enum link_frame_type type;
     uint8_t flags;
     uint32_t id;
     mono_ns sent_at; // on the sender's clock
@@ -35,16 +35,17 @@ struct frame {
 };
 
 // The encryption of frames. Without a keyring they are sent in clear text.
-struct frame_secret {
+struct link_secret {
     const struct keyring *keyring;
     str label;
 };
 
 // `env` provides the nonce, if one is needed.
-void frame_put(struct buf *out, const struct frame *f, struct frame_secret secret, struct env *env);
+void link_frame_put(struct buf *out, const struct link_frame *f, struct link_secret secret,
+                    struct env *env);
 
 // Takes the first frame off *stream. The frame points into the stream or, if it was encrypted, into
 // `plain`. Errors: ERR_LIMIT above bytes_max, ERR_INVALID if the encryption does not match,
 // ERR_SYNTAX, ERR_UNSUPPORTED.
-enum scan_result frame_take(str *stream, size_t bytes_max, struct frame_secret secret,
-                            struct buf *plain, struct frame *ret, struct err *err);
+enum scan_result link_frame_take(str *stream, size_t bytes_max, struct link_secret secret,
+                                 struct buf *plain, struct link_frame *ret, struct err *err);

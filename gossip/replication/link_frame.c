@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gossip/replication/frame.h"
+#include "gossip/replication/link_frame.h"
 
 #include "base/text/codec/cursor.h"
 
 #define MESSAGE_HEAD_BYTES 23 // the bytes before the key
 
-static void message_write(struct buf *out, const struct frame *f)
+static void message_write(struct buf *out, const struct link_frame *f)
 {
     assert(f->key.n <= UINT8_MAX);
     buf_put_be(out, f->type, 1);
@@ -18,7 +18,8 @@ static void message_write(struct buf *out, const struct frame *f)
     buf_put(out, f->body);
 }
 
-void frame_put(struct buf *out, const struct frame *f, struct frame_secret secret, struct env *env)
+void link_frame_put(struct buf *out, const struct link_frame *f, struct link_secret secret,
+                    struct env *env)
 {
     if (!secret.keyring) {
         buf_put_c(out, LINK_MARKER);
@@ -31,11 +32,11 @@ void frame_put(struct buf *out, const struct frame *f, struct frame_secret secre
     keyring_seal_stream(secret.keyring, nonce_new(env), buf_str(&message), secret.label, out);
 }
 
-static bool message_read(str message, struct frame *ret, struct err *err)
+static bool message_read(str message, struct link_frame *ret, struct err *err)
 {
     struct cursor c = cursor_from(message);
     uint8_t type = cursor_u8(&c);
-    struct frame f = {.flags = cursor_u8(&c)};
+    struct link_frame f = {.flags = cursor_u8(&c)};
     f.id = cursor_u32be(&c);
     f.sent_at = (mono_ns)cursor_be(&c, 8);
     f.echo = (mono_ns)cursor_be(&c, 8);
@@ -61,8 +62,8 @@ static bool head_is_valid(uint8_t marker, size_t bytes, size_t bytes_max, bool i
            err_set(err, ERR_LIMIT, "frame of %zu bytes, more than %zu", bytes, bytes_max);
 }
 
-enum scan_result frame_take(str *stream, size_t bytes_max, struct frame_secret secret,
-                            struct buf *plain, struct frame *ret, struct err *err)
+enum scan_result link_frame_take(str *stream, size_t bytes_max, struct link_secret secret,
+                                 struct buf *plain, struct link_frame *ret, struct err *err)
 {
     struct cursor c = cursor_from(*stream);
     uint8_t marker = cursor_u8(&c);
