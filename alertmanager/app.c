@@ -2,7 +2,6 @@
 #include "alertmanager/app.h"
 
 #include "alertmanager/api/api.h"
-#include "alertmanager/dispatch/dispatch_memory.h"
 #include "alertmanager/wiring/am_events.h"
 #include "alertmanager/wiring/am_history.h"
 #include "alertmanager/wiring/am_traces.h"
@@ -44,14 +43,14 @@ bool am_external_url(str given, str hostname, uint16_t port, struct arena *mem, 
 static bool init_external_url(struct am *am, struct err *err)
 {
     str path = {0};
-    if (!am_external_url(am->opt.web_external_url, am->opt.hostname, am->addrs[0].port, &am->mem,
-                         &am->external_url, &path, err))
+    if (!am_external_url(am->opt.web_external_url, am->opt.hostname, am->web.addrs[0].port,
+                         &am->mem, &am->web.external_url, &path, err))
         return false;
     str prefix = am->opt.web_route_prefix.n ? am->opt.web_route_prefix : path;
     while (prefix.n && prefix.p[0] == '/')
         prefix = str_skip(prefix, 1);
     prefix = str_trim_right(prefix, '/');
-    am->route_prefix = prefix.n ? arena_printf(&am->mem, "/%.*s", STR(prefix)) : (str){0};
+    am->web.route_prefix = prefix.n ? arena_printf(&am->mem, "/%.*s", STR(prefix)) : (str){0};
     return true;
 }
 
@@ -95,14 +94,14 @@ static bool start_servers(struct am *am, struct err *err)
         return err_wrap(err, "alertmanager: HTTP listener failed");
     warn_of_empty_headers(am, &web);
     config->path = am->opt.web_config_file;
-    am->is_web_protected = web.has_tls || web.users.count > 0;
+    am->web.is_protected = web.has_tls || web.users.count > 0;
     bool is_activated = am->opt.web_systemd_socket;
     size_t count = is_activated ? am->opt.socket_count : am->opt.web_listen.count;
     if (count == 0)
         return err_set(err, ERR_NOT_FOUND,
                        "alertmanager/app: no socket activation file descriptors found");
-    am->servers = mem_array(struct http_server *, count);
-    am->addrs = mem_array(struct addr, count);
+    am->web.servers = mem_array(struct http_server *, count);
+    am->web.addrs = mem_array(struct addr, count);
     for (size_t i = 0; i < count; i++) {
         str listen = is_activated ? S("") : am->opt.web_listen.items[i];
         struct http_server_options options = {
@@ -113,214 +112,27 @@ static bool start_servers(struct am *am, struct err *err)
             .handle = am_serve,
             .owner = am,
             .web_config = config->path.n ? config : NULL,
-            .counts = &am->http,
+            .counts = &am->web.connections,
         };
-        struct addr *addr = &am->addrs[am->server_count];
+        struct addr *addr = &am->web.addrs[am->web.server_count];
         struct http_server *server = env_http_listen(am->env, &options, addr, err);
         if (!server && is_activated)
             return err_wrap(err, "alertmanager/app: systemd socket activation");
         if (!server)
             return err_wrap(err, "alertmanager/app: listen \"%.*s\"", STR(listen));
-        am->servers[am->server_count++] = server;
+        am->web.servers[am->web.server_count++] = server;
         log_listening(am, addr, web.has_tls);
     }
     return true;
 }
 
-// ---- states ------------------------------------------------------------------------------------
-
-static void report_load(struct am *am, const char *component, const struct journal_report *r)
-{
-    struct log log = log_with(&am->log, LOG_C("component", component));
-    if (r->damage.code != ERR_NONE)
-        log_error(&log, "Damaged state files: what could be read is used, a copy was set aside",
-                  LOG_INT("records", r->snapshot_records + r->journal_records),
-                  LOG_INT("bad_records", r->bad_records),
-                  LOG_INT("skipped_bytes", r->skipped_bytes), LOG_ERR(&r->damage));
-    if (r->torn_bytes)
-        log_warn(&log, "The last write before a crash was incomplete and is ignored",
-                 LOG_INT("bytes", r->torn_bytes));
-}
-
-static void report_set_aside(struct am *am, const char *component, const char *file,
-                             const struct journal_stats *stats)
-{
-    struct log log = log_with(&am->log, LOG_C("component", component));
-    str files = arena_printf(&am->mem, "%.*s/%s.set-aside.*",
-                             STR(str_trim_right(am->opt.storage_path, '/')), file);
-    if (stats->left_out > 0)
-        log_error(&log, "Stored state exceeds the memory budget; what is not loaded is set aside",
-                  LOG_INT("records", stats->left_out), LOG_STR("files", files));
-    else if (stats->set_aside > 0)
-        log_warn(&log, "State that was set aside is not loaded", LOG_STR("files", files));
-}
-
-static void on_maintenance(void *owner)
-{
-    struct am *am = owner;
-    nflog_maintain(am->nflog, NULL, NULL);
-    silences_maintain(am->silences, NULL, NULL);
-    if (am->alert_log)
-        alert_log_fold(am->alert_log);
-    if (am->acks)
-        acks_maintain(am->acks);
-    ledger_gc(&am->ledger);
-    if (am->ledger_file)
-        ledger_file_compact(am->ledger_file);
-    egress_gc(&am->egress, env_mono(am->env));
-    env_timer_after(am->env, &am->maintenance_timer, am->opt.data_maintenance_interval);
-}
-
-// What loads first has the first claim on memory.
-static bool start_states(struct am *am, struct err *err)
-{
-    str folder = str_trim_right(am->opt.storage_path, '/');
-    struct journal_report report = {0};
-    if (!env_dir_make(am->env, am->opt.storage_path, err))
-        return err_wrap(err, "unable to create data directory");
-    enum matcher_mode mode = am_matcher_mode(&am->opt);
-    am->silences = silences_new(am->env,
-                                &(struct silences_options){
-                                    .path = arena_printf(&am->mem, "%.*s/silences", STR(folder)),
-                                    .retention = am->opt.data_retention,
-                                    .count_max = (size_t)MAX(am->opt.silences_max, 0),
-                                    .silence_bytes_max = (size_t)MAX(am->opt.silence_bytes_max, 0),
-                                    .names = config_name_mode(mode),
-                                },
-                                &report, err);
-    if (!am->silences)
-        return err_wrap(err, "error creating silence");
-    report_load(am, "silences", &report);
-    report_set_aside(am, "silences", "silences", silences_journal_stats(am->silences));
-    am->nflog = nflog_new(am->env,
-                          &(struct nflog_options){
-                              .path = arena_printf(&am->mem, "%.*s/nflog", STR(folder)),
-                              .finished_at = nflog_adapter_finished_at,
-                              .retention = am->opt.data_retention,
-                          },
-                          &report, err);
-    if (!am->nflog)
-        return err_wrap(err, "error creating notification log");
-    report_load(am, "nflog", &report);
-    report_set_aside(am, "nflog", "nflog", nflog_journal_stats(am->nflog));
-    ledger_init(&am->ledger, &(struct ledger_options){
-                                 .env = am->env,
-                                 .log = nflog_adapter_init(&am->nflog_adapter, am->env, am->nflog),
-                                 .firing_owed_max = am->opt.dispatch_give_up_after,
-                                 .retention = am->opt.data_retention,
-                             });
-    timer_init(&am->maintenance_timer, on_maintenance, am);
-    env_timer_after(am->env, &am->maintenance_timer, am->opt.data_maintenance_interval);
-    return true;
-}
-
-// What upstream forgets at its end never stops a start.
-static void open_alert_log(struct am *am, const struct config *config)
-{
-    struct journal_report report = {0};
-    struct err err = ERR_INIT;
-    str folder = str_trim_right(am->opt.storage_path, '/');
-    struct alert_log_options options = {
-        .env = am->env,
-        .labels = &am->labels,
-        .path = arena_printf(&am->mem, "%.*s/alerts.state", STR(folder)),
-        .retention = am->opt.data_retention,
-        .safe_mode = am->opt.safe_mode,
-        .resolve_timeout = config->global->resolve_timeout,
-    };
-    am->alert_log = alert_log_open(&options, &report, &err);
-    if (!am->alert_log)
-        log_error(&am->log, "Alerts from before the restart cannot be read, and none will be kept",
-                  LOG_ERR(&err));
-    else
-        report_load(am, "alerts", &report);
-}
-
-static void open_ledger_file(struct am *am, struct task beside)
-{
-    struct journal_report report = {0};
-    struct err err = ERR_INIT;
-    str folder = str_trim_right(am->opt.storage_path, '/');
-    str path = arena_printf(&am->mem, "%.*s/ledger.state", STR(folder));
-    enum journal_start start = am->opt.safe_mode ? JOURNAL_SET_ASIDE : JOURNAL_LOAD;
-    am->ledger_file = ledger_file_open(&am->ledger, path, start, beside, &report, &err);
-    if (!am->ledger_file) {
-        log_error(&am->log, "The ledger cannot be read; a restart will forget owed notifications",
-                  LOG_ERR(&err));
-        return;
-    }
-    ledger_gc(&am->ledger); // of groups that resolved before a long downtime
-    report_load(am, "ledger", &report);
-    report_set_aside(am, "ledger", "ledger.state", ledger_file_stats(am->ledger_file));
-}
-
-static void open_acks(struct am *am)
-{
-    struct journal_report report = {0};
-    struct err err = ERR_INIT;
-    str folder = str_trim_right(am->opt.storage_path, '/');
-    const struct acks_options options = {
-        .env = am->env,
-        .labels = &am->labels,
-        .path = arena_printf(&am->mem, "%.*s/acks.state", STR(folder)),
-        .out = am_acks_out(am),
-    };
-    am->acks = acks_new(&options, &report, &err);
-    if (!am->acks) {
-        log_error(&am->log, "Acknowledgements cannot be read; this peer will not honour any",
-                  LOG_ERR(&err));
-        return;
-    }
-    report_load(am, "acks", &report);
-    report_set_aside(am, "acks", "acks.state", acks_journal_stats(am->acks));
-}
-
-static void on_episode(void *owner, struct alert *a, struct alert_episode episode)
-{
-    struct am *am = owner;
-    if (am->are_states_closed)
-        return;
-    if (am->acks && episode.outcome != OUTCOME_FIRING)
-        acks_resolve(am->acks, a);
-    am_history_episode(am, a, episode);
-}
-
-struct alerts_start {
-    struct am *am;
-    const struct config *config;
-};
-
-static void start_alerts(void *job)
-{
-    const struct alerts_start *start = job;
-    struct am *am = start->am;
-    open_alert_log(am, start->config);
-    am->alerts = alerts_new(&(struct alerts_options){
-        .env = am->env,
-        .labels = &am->labels,
-        .per_alertname_limit = (size_t)MAX(am->opt.alerts_per_name_limit, 0),
-        .gc_interval = am->opt.alerts_gc_interval,
-        .log = am->alert_log,
-    });
-    alerts_on_episode(am->alerts, on_episode, am);
-    struct dispatch_restore restore = {
-        .budget = am->env->budget,
-        .alerts = am->alerts,
-        .log_entry_count = nflog_stats(am->nflog)->store.count,
-        .forecast = {.labels = &am->labels, .root = start->config->route},
-    };
-    dispatch_restore_begin(&restore);
-    alerts_read_log(am->alerts);
-    dispatch_restore_end(&restore);
-    if (am->alert_log)
-        report_set_aside(am, "alerts", "alerts.state", alert_log_journal_stats(am->alert_log));
-}
+// ---- start -------------------------------------------------------------------------------------
 
 static void start_replication(struct am *am)
 {
     if (!am->cluster || !am->opt.cluster_replicate_alerts || am->opt.safe_mode)
         return;
-    if (!am_may_gossip_alerts(am)) {
+    if (!am_may_gossip_alerts(&am->opt, am->web.is_protected)) {
         log_warn(&am->log, "Alerts are not replicated, because the API is protected and gossip is "
                            "in clear text; encrypt gossip, or pass --cluster.replicate-alerts");
         return;
@@ -328,8 +140,6 @@ static void start_replication(struct am *am)
     am->replication = alert_replication_new(
         &(struct alert_replication_options){am->env, &am->labels, am->alerts, am->cluster});
 }
-
-// ---- start -------------------------------------------------------------------------------------
 
 static void log_start(struct am *am)
 {
@@ -385,7 +195,7 @@ static bool start(struct am *am, struct err *err)
     struct am_runtime *first = prepare(am, err);
     if (!first)
         return false;
-    if (!start_states(am, err)) {
+    if (!am_stores_open_required(am, err)) {
         am_runtime_free(first);
         return false;
     }
@@ -393,10 +203,10 @@ static bool start(struct am *am, struct err *err)
         log_write(&am->log, LOG_ERROR, LOG_WHERE, safe_mode_meaning(am->opt.safe_mode),
                   LOG_ATTRS());
     } else {
-        open_acks(am);
+        am_stores_open_acks(am);
         am_history_start(am);
     }
-    open_ledger_file(am, (struct task){start_alerts, &(struct alerts_start){am, first->config}});
+    am_stores_open_alerts_and_ledger(am, first->config);
     start_replication(am);
     am_cluster_join(am);
     am_metrics_watch_alerts(am);
@@ -414,7 +224,7 @@ static struct am *am_new_empty(struct env *env, const struct am_options *opt, st
     am->log = env->log;
     am->started_at = env_now(env);
     am->started_mono = env_mono(env);
-    list_init(&am->settle_waiters);
+    list_init(&am->gossip.settle_waiters);
     label_store_init(&am->labels, env_random(env));
     if (!am_options_check(&am->opt, err)) {
         label_store_done(&am->labels);
@@ -422,11 +232,11 @@ static struct am *am_new_empty(struct env *env, const struct am_options *opt, st
         return NULL;
     }
     am_metrics_init(am);
-    list_init(&am->retired);
-    claims_init(&am->claims, env);
-    outages_init(&am->outages, env);
-    decisions_init(&am->decisions, env, am->outages.seed);
-    templates_init_builtin(&am->builtin_templates);
+    list_init(&am->reload.retired);
+    claims_init(&am->delivery.claims, env);
+    outages_init(&am->delivery.outages, env);
+    decisions_init(&am->delivery.decisions, env, am->delivery.outages.seed);
+    templates_init_builtin(&am->reload.builtin_templates);
     return am;
 }
 
@@ -447,41 +257,38 @@ static void on_left(void *owner, const struct err *err)
     if (err->code != ERR_NONE)
         log_warn(&am->log, "teardown step failed", LOG_STR("step", S("cluster peer leave")),
                  LOG_ERR(err));
-    am->on_stopped(am->stop_owner);
+    am->stop.on_stopped(am->stop.owner);
 }
 
 static void leave(struct am *am)
 {
-    env_timer_cancel(am->env, &am->stop_timer);
+    am->stop.state = AM_LEAVING;
+    env_timer_cancel(am->env, &am->stop.timer);
     if (am->cluster)
         cluster_leave(am->cluster, AM_LEAVE_MAX, on_left, am);
     else
-        am->on_stopped(am->stop_owner);
+        am->stop.on_stopped(am->stop.owner);
 }
 
-static void on_state_closed(void *owner, const struct err *err)
+static void on_store_closed(void *owner, const struct err *err)
 {
     struct am *am = owner;
     if (err && err->code != ERR_NONE) {
-        am->is_snapshot_missing = true;
+        am->stop.is_snapshot_missing = true;
         log_error(&am->log, "teardown step failed", LOG_STR("step", S("maintenance")),
                   LOG_ERR(err));
     }
-    if (--am->stop_steps_open == 0 && !am->is_disk_lost)
+    if (--am->stop.open_count == 0 && am->stop.state == AM_CLOSING_STORES)
         leave(am);
 }
 
 // A large snapshot may take its time, but a disk that says nothing is not waited for.
-static void on_stop_timer(void *owner)
+static void check_disk(void *owner)
 {
     struct am *am = owner;
-    am->is_disk_lost = nflog_journal_stats(am->nflog)->is_silent ||
-                       silences_journal_stats(am->silences)->is_silent ||
-                       (am->acks && acks_journal_stats(am->acks)->is_silent) ||
-                       (am->alert_log && alert_log_journal_stats(am->alert_log)->is_silent) ||
-                       (am->ledger_file && ledger_file_stats(am->ledger_file)->is_silent);
-    if (!am->is_disk_lost) {
-        env_timer_after(am->env, &am->stop_timer, DUR_SECONDS(1));
+    am->stop.is_disk_lost = am_stores_disk_hangs(&am->stores);
+    if (!am->stop.is_disk_lost) {
+        env_timer_after(am->env, &am->stop.timer, DUR_SECONDS(1));
         return;
     }
     log_error(&am->log, "The disk does not respond; state that was not written is lost");
@@ -490,14 +297,14 @@ static void on_stop_timer(void *owner)
 
 static void on_drained(void *owner)
 {
-    on_state_closed(owner, NULL);
+    on_store_closed(owner, NULL);
 }
 
 static void on_history_closed(void *owner, const struct err *err)
 {
     struct am *am = owner;
-    am->is_history_stuck = err->code != ERR_NONE;
-    if (am->is_history_stuck)
+    am->stop.is_history_stuck = err->code != ERR_NONE;
+    if (am->stop.is_history_stuck)
         log_warn(&am->log, "The last history events are lost", LOG_ERR(err));
     on_drained(am);
 }
@@ -506,71 +313,63 @@ static void on_history_closed(void *owner, const struct err *err)
 static void drain(struct am *am)
 {
     if (am->history) {
-        am->stop_steps_open++;
+        am->stop.open_count++;
         history_close(am->history->store, on_history_closed, am);
     }
     if (am->events) {
-        am->stop_steps_open++;
+        am->stop.open_count++;
         am_events_put(am, &(struct event){.kind = EVENT_SHUTDOWN});
         recorder_drain(am->events->recorder, on_drained, am);
     }
     if (am->traces) {
-        am->stop_steps_open++;
-        am_traces_end_waits(am);
+        am->stop.open_count++;
+        am_traces_end_waits(am->traces);
         tracer_drain(am->traces->tracer, on_drained, am);
     }
 }
 
-static void close_states(struct am *am)
+static void close_stores(struct am *am)
 {
     api_abandon_all(am->api); // those that the servers have given up on
     am_runtime_free(am->runtime);
     am->runtime = NULL;
-    env_timer_cancel(am->env, &am->maintenance_timer);
-    am->are_states_closed = true;
-    am->stop_steps_open =
-        2 + (am->alert_log != NULL) + (am->ledger_file != NULL) + (am->acks != NULL);
+    am->stop.state = AM_CLOSING_STORES;
+    am->stop.open_count = am_stores_open_count(&am->stores);
     drain(am);
-    env_timer_cancel(am->env, &am->stop_timer);
-    timer_init(&am->stop_timer, on_stop_timer, am);
-    env_timer_after(am->env, &am->stop_timer, DUR_SECONDS(1));
-    if (am->alert_log)
-        alert_log_close(am->alert_log, on_state_closed, am);
-    if (am->ledger_file)
-        ledger_file_close(am->ledger_file, on_state_closed, am);
-    if (am->acks)
-        acks_close(am->acks, on_state_closed, am);
-    nflog_close(am->nflog, on_state_closed, am);
-    silences_close(am->silences, on_state_closed, am);
+    env_timer_cancel(am->env, &am->stop.timer);
+    timer_init(&am->stop.timer, check_disk, am);
+    env_timer_after(am->env, &am->stop.timer, DUR_SECONDS(1));
+    am_stores_close(am, on_store_closed);
 }
 
 static void continue_stopping(struct am *am)
 {
-    if (am->servers_open == 0 && !am->is_answer_awaited && list_is_empty(&am->retired))
-        close_states(am);
+    if (am->stop.state == AM_DRAINING_REST && am->stop.open_count == 0 &&
+        list_is_empty(&am->reload.retired))
+        close_stores(am);
 }
 
 static void on_server_stopped(void *owner)
 {
     struct am *am = owner;
-    am->servers_open--;
+    am->stop.open_count--;
     continue_stopping(am);
 }
 
 static void on_dispatcher_drained(void *owner)
 {
     struct am *am = owner;
-    am->is_answer_awaited = false;
+    am->stop.state = AM_DRAINING_REST;
     continue_stopping(am);
 }
 
 static void free_retired(struct am *am)
 {
-    list_each_safe (node, &am->retired)
+    list_each_safe (node, &am->reload.retired)
         am_runtime_free(list_item(node, struct am_runtime, node));
 }
 
-static void on_answers_late(void *owner)
+static void on_receivers_late(void *owner)
 {
     struct am *am = owner;
     log_warn(&am->log, "Receivers did not respond before the shutdown; their notifications may be "
@@ -581,33 +380,32 @@ static void on_answers_late(void *owner)
 
 void am_stop(struct am *am, void (*on_stopped)(void *owner), void *owner)
 {
-    size_t count = am->server_count;
-    am->is_stopping = true;
-    am->on_runtime_drained = continue_stopping;
-    am->on_stopped = on_stopped;
-    am->stop_owner = owner;
+    size_t count = am->web.server_count;
+    am->stop.state = AM_DRAINING_DISPATCHER;
+    am->stop.on_runtime_drained = continue_stopping;
+    am->stop.on_stopped = on_stopped;
+    am->stop.owner = owner;
     log_info(&am->log, "Shutting down gracefully");
-    am->servers_open = count;
-    am->server_count = 0;
+    am->stop.open_count = count;
+    am->web.server_count = 0;
     for (size_t i = 0; i < count; i++)
-        env_http_server_stop(am->env, am->servers[i], AM_STOP_GRACE, on_server_stopped, am);
-    am->is_answer_awaited = true;
+        env_http_server_stop(am->env, am->web.servers[i], AM_STOP_GRACE, on_server_stopped, am);
     dispatcher_drain(am->runtime->dispatcher, on_dispatcher_drained, am);
-    timer_init(&am->stop_timer, on_answers_late, am);
-    env_timer_after(am->env, &am->stop_timer, AM_ANSWER_MAX);
+    timer_init(&am->stop.timer, on_receivers_late, am);
+    env_timer_after(am->env, &am->stop.timer, AM_ANSWER_MAX);
 }
 
 struct am *am_fold(struct env *env, const struct am_options *opt, void (*on_stopped)(void *owner),
                    void *owner, struct err *err)
 {
     struct am *am = am_new_empty(env, opt, err);
-    if (!am || !start_states(am, err)) {
+    if (!am || !am_stores_open_required(am, err)) {
         am_free(am);
         return NULL;
     }
-    am->on_stopped = on_stopped;
-    am->stop_owner = owner;
-    close_states(am);
+    am->stop.on_stopped = on_stopped;
+    am->stop.owner = owner;
+    close_stores(am);
     return am;
 }
 
@@ -619,38 +417,38 @@ void am_free(struct am *am)
 {
     if (!am)
         return;
-    for (size_t i = 0; i < am->server_count; i++)
-        env_http_server_stop(am->env, am->servers[i], 0, ignore_stopped, NULL);
-    env_timer_cancel(am->env, &am->maintenance_timer);
-    env_timer_cancel(am->env, &am->stop_timer);
+    for (size_t i = 0; i < am->web.server_count; i++)
+        env_http_server_stop(am->env, am->web.servers[i], 0, ignore_stopped, NULL);
+    env_timer_cancel(am->env, &am->stores.maintenance_timer);
+    env_timer_cancel(am->env, &am->stop.timer);
     api_free(am->api);
     free_retired(am);
     am_runtime_free(am->runtime);
     am_events_free(am);
     am_history_free(am);
-    am_traces_free(am);
-    egress_done(&am->egress);
-    claims_done(&am->claims);
-    outages_done(&am->outages);
-    decisions_done(&am->decisions);
+    am_traces_free(am->traces);
+    egress_done(&am->delivery.egress);
+    claims_done(&am->delivery.claims);
+    outages_done(&am->delivery.outages);
+    decisions_done(&am->delivery.decisions);
     am_metrics_unwatch_alerts(am);
     alert_replication_free(am->replication);
-    alert_log_free(am->alert_log);
+    alert_log_free(am->stores.alert_log);
     alerts_free(am->alerts);
     am_cluster_free(am);
-    ledger_file_free(am->ledger_file);
+    ledger_file_free(am->stores.ledger_file);
     if (am->nflog) {
         ledger_done(&am->ledger);
-        nflog_adapter_done(&am->nflog_adapter);
+        nflog_adapter_done(&am->stores.nflog_adapter);
     }
     nflog_free(am->nflog);
     silences_free(am->silences);
     acks_free(am->acks);
     am_metrics_free(am);
     label_store_done(&am->labels);
-    mem_free(am->servers);
-    mem_free(am->addrs);
-    templates_done(&am->builtin_templates);
+    mem_free(am->web.servers);
+    mem_free(am->web.addrs);
+    templates_done(&am->reload.builtin_templates);
     arena_done(&am->mem);
     mem_free(am);
 }

@@ -20,8 +20,8 @@ bool am_external_url(str given, str hostname, uint16_t port, struct arena *mem, 
 struct am *am_new(struct env *env, const struct am_options *opt, struct err *err);
 
 // Graceful end: answers open requests and lets receivers answer, but begins nothing new; writes
-// snapshots, leaves the cluster. A disk that hangs is not waited for: then is_disk_lost, and only
-// the end of the process may follow.
+// snapshots, leaves the cluster. A disk that hangs is not waited for: then stop.is_disk_lost is
+// set, and only the end of the process may follow.
 void am_stop(struct am *am, void (*on_stopped)(void *owner), void *owner);
 
 // In place of am_new and am_stop: only folds the journals of silences and notification log into

@@ -164,7 +164,7 @@ static void on_signal(void *owner, int signum)
     if (signum == SIGHUP) {
         am_reload(p->am, &err);
         service_reloaded(err_str(&err));
-    } else if (!p->am->is_stopping) {
+    } else if (!am_is_stopping(p->am)) {
         service_stopping(&p->service);
         am_stop(p->am, on_stopped, p);
     }
@@ -200,10 +200,10 @@ static void run(struct program *p, struct am_options *opt)
     env_uv_on_signal(p->env, SIGINT, on_signal, p);
     service_ready(&p->service, p->env);
     env_uv_run(p->env);
-    if (p->am->is_disk_lost)
+    if (p->am->stop.is_disk_lost)
         _exit(1); // what follows would wait for it
     crash_file_close();
-    if (p->am->is_history_stuck)
+    if (p->am->stop.is_history_stuck)
         _exit(0); // the same; all states are on the disk
     p->turns = NULL;
     am_free(p->am);
@@ -233,7 +233,7 @@ static void fold(struct program *p, const struct am_options *opt, struct arena *
         exit(1);
     }
     env_uv_run(p->env);
-    if (p->am->is_disk_lost || p->am->is_snapshot_missing)
+    if (p->am->stop.is_disk_lost || p->am->stop.is_snapshot_missing)
         _exit(1); // it has been logged
     am_free(p->am);
     log_info(&p->env->log, "The journals are compacted", LOG_STR("path", opt->storage_path));
@@ -277,7 +277,6 @@ int main(int argc, char **argv)
     env_uv_log_sink_init(&sink, p.env);
     sink.format = str_eq(opt.log_format, S("json")) ? LOG_JSON : LOG_LOGFMT;
     log_level_parse(opt.log_level, &sink.level);
-    opt.sink = &sink;
     struct am_features features; // an error has a message of its own
     if (!am_features_parse(opt.enable_feature, &features, &err)) {
         log_error(&p.env->log, "error parsing the feature flag list", LOG_ERR(&err));

@@ -213,7 +213,7 @@ static void reply_created(const struct ack_call *c)
     json_member_u64(&w, "acknowledged", c->request.alert_count);
     json_member_u64(&w, "skipped", c->skipped_count);
     json_put_key(&w, S("unsupportedPeers"));
-    struct str_list peers = am_peers_without(r->am, r->am->ack_channel, r->x->mem);
+    struct str_list peers = am_peers_without(r->am, r->am->gossip.ack_channel, r->x->mem);
     json_put_strs(&w, peers.items, peers.count);
     json_object_end(&w);
     buf_put_c(&body, '\n');

@@ -9,7 +9,7 @@
 struct decision_list {
     struct am *am;
     struct api_query query;
-    struct map_walk walk; // over am->decisions
+    struct map_walk walk; // over am->delivery.decisions
     struct api_list answer;
 };
 
@@ -130,7 +130,7 @@ static void put_number(struct json_writer *w, const char *key, uint32_t value)
     json_member_u64(w, key, value);
 }
 
-static void put_decision(struct json_writer *w, struct am *am, const struct decision *d)
+static void put_decision(struct json_writer *w, struct cluster *cluster, const struct decision *d)
 {
     defer(buf_done) struct buf meaning = {0};
     put_meaning(&meaning, d);
@@ -142,8 +142,8 @@ static void put_decision(struct json_writer *w, struct am *am, const struct deci
     if (d->reason != NOTIFY_NONE)
         json_member_str(w, "reason", notify_reason_str(d->reason));
     json_member_str(w, "meaning", buf_str(&meaning));
-    if (am->cluster && d->kind != DECISION_TOLD_BY_PEER)
-        json_member_str(w, "member", cluster_self_name(am->cluster));
+    if (cluster && d->kind != DECISION_TOLD_BY_PEER)
+        json_member_str(w, "member", cluster_self_name(cluster));
     put_number(w, "firing", d->firing);
     put_number(w, "resolved", d->resolved);
     put_number(w, "acknowledged", d->acknowledged);
@@ -152,7 +152,7 @@ static void put_decision(struct json_writer *w, struct am *am, const struct deci
     json_object_end(w);
 }
 
-void json_put_decided(struct json_writer *w, struct am *am, const struct decided *d)
+void json_put_decided(struct json_writer *w, struct cluster *cluster, const struct decided *d)
 {
     defer(buf_done) struct buf integration = {0};
     buf_printf(&integration, "%.*s[%u]", STR(d->key.integration), d->key.idx);
@@ -164,7 +164,7 @@ void json_put_decided(struct json_writer *w, struct am *am, const struct decided
     json_member_str(w, "integration", buf_str(&integration));
     json_member_array(w, "decisions");
     for (uint32_t i = 0; i < d->count; i++)
-        put_decision(w, am, &d->items[i]);
+        put_decision(w, cluster, &d->items[i]);
     json_array_end(w);
     json_object_end(w);
 }
@@ -194,11 +194,11 @@ static bool put_subjects(void *owner, struct json_writer *w, size_t full)
     struct decision_list *l = owner;
     struct slice slice = slice_begin(l->am->env, API_LIST_SLICE);
     while (w->out->n < full && slice_goes_on(&slice)) {
-        const struct decided *d = map_walk_next(&l->am->decisions.subjects, &l->walk);
+        const struct decided *d = map_walk_next(&l->am->delivery.decisions.subjects, &l->walk);
         if (!d)
             return false;
         if (fits(l, d))
-            json_put_decided(w, l->am, d);
+            json_put_decided(w, l->am->cluster, d);
     }
     return true;
 }

@@ -133,7 +133,7 @@ static void finish(void *owner)
 
 static bool judge(struct post *p, struct alert_draft *d)
 {
-    struct am_api_counts *counts = &p->am->api_counts;
+    struct am_api_counts *counts = &p->am->web.counts;
     d->waited = p->waited;
     bool is_valid = alert_draft_complete(d, p->now, p->resolve_timeout, p->batch.names, &p->why);
     if (d->ends_at.t > p->now.t)
@@ -168,10 +168,10 @@ static void store_slice(void *owner)
 {
     struct post *p = owner;
     struct slice slice = slice_begin(p->am->env, API_PUT_SLICE / ROW);
-    am_traces_put_begin(p->am, p->r->spans[1], p->batch.drafts.count);
+    am_traces_put_begin(p->am->traces, p->r->spans[1], p->batch.drafts.count);
     while (p->next < p->batch.drafts.count && slice_goes_on(&slice))
         store_row(p);
-    am_traces_put_end(p->am);
+    am_traces_put_end(p->am->traces);
     if (p->next < p->batch.drafts.count) {
         env_timer_after(p->am->env, &p->timer, 0);
         return;

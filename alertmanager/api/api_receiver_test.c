@@ -77,7 +77,7 @@ static void start(struct web_request *r, struct api_drafts *drafts)
     struct test_request *q = mem_new(struct test_request);
     q->r = r;
     if (complete(r, drafts, &err))
-        q->test = receiver_test_new(r->am, &order, on_tested, q, &err);
+        q->test = receiver_test_new(r->am->runtime, &r->am->labels, &order, on_tested, q, &err);
     if (q->test) {
         web_on_cancel(r, request_free, q);
         return;

@@ -38,7 +38,7 @@ str web_user(const struct web_request *r)
 static void release_slot(struct web_request *r)
 {
     if (r->has_slot)
-        tally_subtract(r->am->api_counts.gets_open, 1);
+        tally_subtract(r->am->web.counts.gets_open, 1);
     r->has_slot = false;
 }
 
@@ -203,7 +203,7 @@ static str clean_path(str path, struct arena *mem)
 // What is below the route prefix goes on; false: answered.
 static bool strip_prefix(struct web_request *r, str *path)
 {
-    str prefix = r->am->route_prefix;
+    str prefix = r->am->web.route_prefix;
     if (prefix.n == 0)
         return true;
     if (str_starts(*path, prefix) && path->n > prefix.n && path->p[prefix.n] == '/') {
@@ -226,12 +226,12 @@ static bool strip_prefix(struct web_request *r, str *path)
 static bool take_slot(struct web_request *r, str path)
 {
     struct api *api = r->am->api;
-    path = str_skip(path, r->am->route_prefix.n);
+    path = str_skip(path, r->am->web.route_prefix.n);
     bool has_own_limit = str_starts(path, S(PAGES_PATH)) || str_starts(path, S(HISTORY_PATH));
     if (!str_eq(r->x->method, S("GET")) || has_own_limit)
         return true;
-    if (r->am->api_counts.gets_open >= api->get_slots) {
-        r->am->api_counts.gets_refused++;
+    if (r->am->web.counts.gets_open >= api->get_slots) {
+        r->am->web.counts.gets_refused++;
         web_reply_error(
             r, 503,
             arena_printf(r->x->mem,
@@ -239,7 +239,7 @@ static bool take_slot(struct web_request *r, str path)
                          api->get_slots));
         return false;
     }
-    r->am->api_counts.gets_open++;
+    r->am->web.counts.gets_open++;
     r->has_slot = true;
     return true;
 }
@@ -280,7 +280,7 @@ static void serve(struct web_request *r)
     if (!take_slot(r, path) || !strip_prefix(r, &path))
         return;
     if (str_eq(path, S("/api/v2"))) {
-        web_redirect(r, 307, arena_printf(x->mem, "%.*s/api/v2/", STR(r->am->route_prefix)));
+        web_redirect(r, 307, arena_printf(x->mem, "%.*s/api/v2/", STR(r->am->web.route_prefix)));
         return;
     }
     r->path = path;
@@ -289,7 +289,7 @@ static void serve(struct web_request *r)
         return;
     }
     // Ids and texts below are the client's own spelling; a prefix or "api" in escapes is not.
-    str below = str_skip(x->path, r->am->route_prefix.n);
+    str below = str_skip(x->path, r->am->web.route_prefix.n);
     if (str_starts(below, S("/api/v2/")))
         r->path = escaped_path(below, path, x->mem);
     api_serve(r);

@@ -97,7 +97,7 @@ static void serve_metrics(struct web_request *r)
 static void serve_ui(struct web_request *r)
 {
     struct buf to = {.mem = r->x->mem};
-    struct url url = {.path = arena_printf(r->x->mem, "%.*s/", STR(r->am->route_prefix)),
+    struct url url = {.path = arena_printf(r->x->mem, "%.*s/", STR(r->am->web.route_prefix)),
                       .fragment = str_trim_right(str_skip(r->path, strlen("/ui")), '/')};
     buf_put_url(&to, &url);
     if (url.fragment.n && r->x->query.n)
@@ -235,7 +235,7 @@ void web_serve_routed(struct web_request *r, str path)
     }
     str corrected = corrected_path(r, path);
     if (corrected.n) {
-        str prefix = r->am->route_prefix;
+        str prefix = r->am->web.route_prefix;
         web_redirect(r, str_eq(r->x->method, S("GET")) ? 301 : 307,
                      arena_printf(r->x->mem, "%.*s%.*s", STR(prefix), STR(corrected)));
         return;

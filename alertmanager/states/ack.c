@@ -374,11 +374,6 @@ const struct ack *acks_walk(struct acks *acks, struct map_walk *walk)
     return map_walk_next(&acks->store.items, walk);
 }
 
-const struct store_stats *acks_stats(const struct acks *acks)
-{
-    return &acks->stats;
-}
-
 const struct journal_stats *acks_journal_stats(const struct acks *acks)
 {
     return journal_stats(acks->store.journal);

@@ -103,7 +103,6 @@ bool acks_precede(const struct acks *acks, const struct alert *firing);
 const struct ack *acks_walk(struct acks *acks,
                             struct map_walk *walk); // in any state; NULL: no more
 
-const struct store_stats *acks_stats(const struct acks *acks);
 const struct journal_stats *acks_journal_stats(const struct acks *acks);
 
 // ---- ack_wire.c --------------------------------------------------------------------------------

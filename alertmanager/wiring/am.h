@@ -18,8 +18,7 @@
 #include "alertmanager/states/ack.h"
 #include "alertmanager/states/nflog.h"
 #include "alertmanager/states/silence.h"
-#include "alertmanager/wiring/ledger_file.h"
-#include "alertmanager/wiring/nflog_adapter.h"
+#include "alertmanager/wiring/am_stores.h"
 #include "alertmanager/wiring/options.h"
 #include "base/env/http_server.h"
 #include "base/metrics/metrics.h"
@@ -28,16 +27,9 @@
 struct am_metrics;
 struct api;
 
-// Counted by the API, shown by metrics.
-struct am_api_counts {
-    uint64_t received_firing, received_resolved, invalid; // alerts
-    size_t gets_open;
-    uint64_t gets_refused;
-};
-
 // What belongs to one loaded configuration; a reload replaces it as a whole.
 struct am_runtime {
-    struct list node; // in am->retired; not the one in force
+    struct list node; // in am->reload.retired, once another runtime is active
     struct am *am;
     struct config *config;
     struct templates templates;
@@ -51,6 +43,82 @@ struct am_runtime {
     struct list tests; // receiver_test.h
 };
 
+// The cluster's channels and callbacks (am_cluster.c). The pointers are NULL without a cluster.
+struct am_gossip {
+    struct peer_searches *peer_searches;
+    struct cluster_watch watch;
+    struct channel *nflog_channel, *silence_channel, *claim_channel, *ack_channel;
+    struct list settle_waiters;    // struct waiter; woken when the cluster has settled
+    uint64_t suspected_duplicates; // local notifications that a peer seems to have repeated
+};
+
+// The state of dispatching and delivery that all runtimes share, so that it survives reloads.
+struct am_delivery {
+    struct map egress; // see notify/delivery/egress.h
+    struct claims claims;
+    struct outages outages;
+    struct decisions decisions;
+    struct dispatch_stats dispatch_stats;
+    uint64_t suppressed[NOTIFY_SUPPRESSION_COUNT]; // alerts that flushes left out, by reason
+};
+
+// The API updates these counts, and the metrics export them.
+struct am_api_counts {
+    uint64_t received_firing, received_resolved, invalid; // alerts
+    size_t gets_open;
+    uint64_t gets_refused;
+};
+
+// The HTTP servers, one for each listen address.
+struct am_web {
+    struct http_server **servers;
+    struct addr *addrs;
+    size_t server_count;                   // 0 once the servers are stopping
+    struct http_server_counts connections; // summed over all servers
+    struct am_api_counts counts;
+    str external_url;  // without a trailing slash
+    str route_prefix;  // "" or "/am"
+    bool is_protected; // TLS or users were configured at the start
+};
+
+enum am_reload_state {
+    AM_RELOAD_NONE, // no configuration is active yet
+    AM_RELOAD_OK,
+    AM_RELOAD_FAILED, // the last reload failed, and the earlier configuration is still active
+};
+
+struct am_reloading {
+    enum am_reload_state state;
+    time_ns succeeded_at; // when the active configuration was applied
+    time_ns failed_since; // AM_RELOAD_FAILED: the first failure after that
+    struct err error;     // AM_RELOAD_FAILED: the latest failure
+    struct list retired;  // earlier runtimes whose requests to receivers are still under way
+    struct templates builtin_templates; // the base of each configuration's templates
+};
+
+// A shutdown passes through these states in order (app.c). am_fold begins at AM_CLOSING_STORES.
+enum am_stop_state {
+    AM_RUNNING,
+    AM_DRAINING_DISPATCHER, // waits for the responses to the active runtime's notifications
+    AM_DRAINING_REST,       // waits for the HTTP servers and the retired runtimes
+    AM_CLOSING_STORES,      // writes the snapshots and the last events and spans
+    AM_LEAVING,             // leaves the cluster; the final state
+};
+
+struct am_stopping {
+    enum am_stop_state state;
+    size_t open_count;  // servers that are still stopping; later, stores and outputs still closing
+    struct timer timer; // the deadline for receivers; later, the periodic check of the disk
+    void (*on_runtime_drained)(struct am *); // NULL in AM_RUNNING
+    void (*on_stopped)(void *owner);
+    void *owner;
+
+    // The result, for on_stopped.
+    bool is_disk_lost;        // a store's write never returned
+    bool is_history_stuck;    // the history's worker is still waiting for the disk
+    bool is_snapshot_missing; // a last compaction failed; the journals are complete
+};
+
 struct am {
     struct env *env;
     struct am_options opt;
@@ -60,64 +128,41 @@ struct am {
     mono_ns started_mono;
 
     struct label_store labels;
-    struct cluster *cluster; // NULL: no cluster
-    struct peer_searches *peer_searches;
-    struct cluster_watch watch;
-    struct channel *nflog_channel, *silence_channel, *claim_channel; // NULL: no cluster
-    struct channel *ack_channel;
-    struct list settle_waiters;
-    struct nflog *nflog;
-    struct nflog_adapter nflog_adapter; // this and the ledger exist once nflog does
-    struct ledger ledger;
-    struct ledger_file *ledger_file; // NULL: it cannot be read; the ledger is in memory only
-    struct silences *silences;
-    struct acks *acks;           // NULL: their files cannot be read, or in safe mode
-    struct alert_log *alert_log; // NULL: its files can't be read, alerts live in memory only
     struct alerts *alerts;
+    struct silences *silences;
+    struct acks *acks; // NULL in safe mode, or if their files cannot be read
+    struct nflog *nflog;
+    struct ledger ledger;    // initialized together with nflog
+    struct am_stores stores; // the files of those five
+
+    struct cluster *cluster; // NULL: no cluster
+    struct am_gossip gossip;
     struct alert_replication *replication; // NULL: alerts stay on this peer
-    struct templates builtin_templates;
-    struct am_runtime *runtime; // NULL before the first configuration is in force
-    struct list retired;        // runtimes before it, whose messages have yet to be answered
-    struct map egress;          // notify/delivery/egress.h; of all runtimes
-    struct claims claims;       // theirs and other members'
-    struct outages outages;     // of receivers; they outlive configurations
-    struct decisions decisions; // about groups; the same
-    struct am_events *events;   // am_events.h; NULL: none are recorded
-    struct am_traces *traces;   // am_traces.h; NULL: none were asked for
+
+    struct am_runtime *runtime; // the active configuration; NULL before the first
+    struct am_delivery delivery;
+
+    struct am_web web;
+    struct api *api;            // api/api.h
+    struct am_metrics *metrics; // metrics.h
+    struct am_events *events;   // am_events.h; NULL: no events are recorded
+    struct am_traces *traces;   // am_traces.h; NULL: tracing was never configured
     struct am_history *history; // am_history.h; NULL: disabled
-    struct timer maintenance_timer;
 
-    struct http_server **servers;
-    struct addr *addrs;
-    size_t server_count, servers_open;
-    struct http_server_counts http; // of all servers
-    str external_url;               // no slash at the end
-    str route_prefix;               // "" or "/am"
-    bool is_web_protected;          // by TLS or users, at the start
-    struct api *api;                // api/api.h
-    struct am_api_counts api_counts;
-
-    // Counted here, shown by metrics.
-    struct am_metrics *metrics;
-    struct dispatch_stats dispatch_stats;
-    uint64_t suppressed[NOTIFY_SUPPRESSION_COUNT];
-    uint64_t suspected_duplicates;
-    bool is_reload_ok;
-    time_ns reloaded_at;
-    time_ns reload_failed_at; // unless is_reload_ok: the first time since a good one
-    struct err reload_error;  // of the last time
-
-    bool is_stopping, are_states_closed;
-    bool is_disk_lost;        // it did not answer at the end
-    bool is_history_stuck;    // its worker still waited for the disk at the end
-    bool is_snapshot_missing; // a last fold has failed; the journals are complete
-    bool is_answer_awaited;   // of receivers, by the runtime in force
-    size_t stop_steps_open;
-    struct timer stop_timer;
-    void (*on_runtime_drained)(struct am *); // set while it stops
-    void (*on_stopped)(void *owner);
-    void *stop_owner;
+    struct am_reloading reload;
+    struct am_stopping stop;
 };
+
+static inline bool am_is_stopping(const struct am *am)
+{
+    return am->stop.state != AM_RUNNING;
+}
+
+// Once this is true, nothing may be written to a store.
+static inline bool am_stores_are_closed(const struct am *am)
+{
+    return am->stop.state >= AM_CLOSING_STORES;
+}
 
 // am_runtime.c: one configuration in force.
 struct am_runtime *am_runtime_new(struct am *am, struct config *config /* takes */,
@@ -133,7 +178,7 @@ void am_log_load_failed(struct am *am, const struct err *why);
 // Puts a configuration in force: the old dispatcher ends, groups are built anew.
 void am_runtime_apply(struct am *am, struct am_runtime *fresh /* takes */);
 // am_slips.c: logs which templates of the configuration cannot be rendered.
-void am_warn_of_slips(struct am *am, const struct am_runtime *r);
+void am_warn_of_slips(const struct log *log, const struct am_runtime *r);
 // Reads the configuration file again. False: it is bad; the one in force stays.
 bool am_reload(struct am *am, struct err *err);
 
@@ -144,8 +189,6 @@ void am_cluster_free(struct am *am);
 struct notify_cluster am_notify_cluster(struct am *am);
 // The names of the live peers that do not take part in a channel, which may be NULL.
 struct str_list am_peers_without(struct am *am, const struct channel *channel, struct arena *mem);
-// May alerts and their history travel by gossip? It must not be a way around the API's protection.
-bool am_may_gossip_alerts(const struct am *am);
 
 // am_acks.c: acknowledgements, and how they meet the alerts and the peers.
 struct acks_out am_acks_out(struct am *am);

@@ -6,8 +6,8 @@
 static void broadcast(void *owner, str records)
 {
     struct am *am = owner;
-    if (am->ack_channel)
-        channel_broadcast(am->ack_channel, records);
+    if (am->gossip.ack_channel)
+        channel_broadcast(am->gossip.ack_channel, records);
 }
 
 // The episode may have resolved here while the record was on its way. A resolution from before the
@@ -44,12 +44,12 @@ static bool merge(void *owner, const struct channel_source *from, str records, s
 {
     struct am *am = owner;
     *ret_changed = 0;
-    if (am->are_states_closed)
+    if (am_stores_are_closed(am))
         return true;
     if (!acks_merge(am->acks, records, ret_changed, err))
         return false;
     if (*ret_changed > 0)
-        channel_relay(am->ack_channel, records, from);
+        channel_relay(am->gossip.ack_channel, records, from);
     return true;
 }
 
@@ -57,11 +57,11 @@ void am_acks_join(struct am *am)
 {
     static const struct channel_ops OPS = {.next = next_record, .merge = merge};
     if (am->acks)
-        am->ack_channel = cluster_channel(am->cluster, &(struct channel_options){
-                                                           .key = S("ack"),
-                                                           .priority = CHANNEL_HIGH,
-                                                           .capability = CHANNEL_ACKS,
-                                                           .ops = &OPS,
-                                                           .owner = am,
-                                                       });
+        am->gossip.ack_channel = cluster_channel(am->cluster, &(struct channel_options){
+                                                                  .key = S("ack"),
+                                                                  .priority = CHANNEL_HIGH,
+                                                                  .capability = CHANNEL_ACKS,
+                                                                  .ops = &OPS,
+                                                                  .owner = am,
+                                                              });
 }

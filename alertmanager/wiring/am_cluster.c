@@ -25,7 +25,7 @@ static bool merge_nflog(void *owner, UNUSED const struct channel_source *from, s
 {
     struct am *am = owner;
     *ret_changed = 0;
-    if (am->are_states_closed)
+    if (am_stores_are_closed(am))
         return true;
     return nflog_merge(am->nflog, data, ret_changed, err);
 }
@@ -33,7 +33,7 @@ static bool merge_nflog(void *owner, UNUSED const struct channel_source *from, s
 static void broadcast_nflog(void *owner, str records)
 {
     struct am *am = owner;
-    channel_broadcast(am->nflog_channel, records);
+    channel_broadcast(am->gossip.nflog_channel, records);
 }
 
 static bool is_amendment(const struct nflog_entry *e)
@@ -51,7 +51,7 @@ static void on_own_replaced(void *owner, const struct nflog_entry *own,
     dur_ns turns = mul_saturated((int64_t)MAX(members, (size_t)2), am->opt.cluster_peer_timeout);
     if (by->timestamp - own->timestamp <= turns && nflog_entry_repeats(by, own) &&
         !is_amendment(by) && !is_amendment(own))
-        am->suspected_duplicates++;
+        am->gossip.suspected_duplicates++;
 }
 
 // Who sent a notification from before this process started is not known.
@@ -61,7 +61,7 @@ static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
     if (!am->runtime)
         return;
     struct notify_log_key key = nflog_adapter_key(merged);
-    struct notify_log_entry entry = nflog_adapter_entry(&am->nflog_adapter, merged);
+    struct notify_log_entry entry = nflog_adapter_entry(&am->stores.nflog_adapter, merged);
     const struct group *g = dispatcher_merge_entry(am->runtime->dispatcher, &key, &entry);
     if (!g || merged->notified_at < am->started_at || is_amendment(merged))
         return;
@@ -70,7 +70,7 @@ static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
                                   .since = merged->notified_at};
     key.group_key = group_notify(g)->group_key;
     key.receiver = group_notify(g)->receiver;
-    decisions_record(&am->decisions, &key, group_notify(g)->group_labels, &what, NULL);
+    decisions_record(&am->delivery.decisions, &key, group_notify(g)->group_labels, &what, NULL);
     am_history_log_entry(am, group_notify(g), &key, &entry);
 }
 
@@ -93,7 +93,7 @@ static bool merge_silences(void *owner, UNUSED const struct channel_source *from
 {
     struct am *am = owner;
     *ret_changed = 0;
-    if (am->are_states_closed)
+    if (am_stores_are_closed(am))
         return true;
     return silences_merge(am->silences, data, ret_changed, err);
 }
@@ -101,7 +101,7 @@ static bool merge_silences(void *owner, UNUSED const struct channel_source *from
 static void broadcast_silences(void *owner, str records)
 {
     struct am *am = owner;
-    channel_broadcast(am->silence_channel, records);
+    channel_broadcast(am->gossip.silence_channel, records);
 }
 
 static void on_silence_changed(void *owner, const struct silence *silence)
@@ -118,28 +118,28 @@ static bool hear_claims(void *owner, UNUSED const struct channel_source *from, s
                         size_t *ret_changed, struct err *err)
 {
     *ret_changed = 0; // nobody passes them on
-    return claims_hear(&((struct am *)owner)->claims, message, err);
+    return claims_hear(&((struct am *)owner)->delivery.claims, message, err);
 }
 
 static void tell_claims(void *owner, str message)
 {
-    channel_send_datagram(((struct am *)owner)->claim_channel, S(""), message);
+    channel_send_datagram(((struct am *)owner)->gossip.claim_channel, S(""), message);
 }
 
 static size_t count_listeners(void *owner, size_t *ret_ahead)
 {
     const struct am *am = owner;
-    *ret_ahead = channel_peers_ahead(am->claim_channel);
-    return channel_peer_count(am->claim_channel);
+    *ret_ahead = channel_peers_ahead(am->gossip.claim_channel);
+    return channel_peer_count(am->gossip.claim_channel);
 }
 
 static void join_claims(struct am *am)
 {
     static const struct channel_ops OPS = {.merge = hear_claims};
-    am->claim_channel = cluster_channel(
+    am->gossip.claim_channel = cluster_channel(
         am->cluster, &(struct channel_options){
                          .key = S("clm"), .capability = CHANNEL_CLAIMS, .ops = &OPS, .owner = am});
-    claims_join(&am->claims, &(struct claims_out){am, count_listeners, tell_claims},
+    claims_join(&am->delivery.claims, &(struct claims_out){am, count_listeners, tell_claims},
                 cluster_self_name(am->cluster), cluster_peer_timeout(am->cluster));
 }
 
@@ -186,18 +186,10 @@ bool am_cluster_start(struct am *am, struct err *err)
         options.tls = &tls;
     }
     const struct sd_environment from = {.env = am->env, .find = am->opt.env_find};
-    am->peer_searches = peer_searches_new(&options, &from, am_metrics_registry(am));
+    am->gossip.peer_searches = peer_searches_new(&options, &from, am_metrics_registry(am));
     am->cluster = cluster_new(am->env, &options, err);
-    return (am->cluster && peer_searches_start(am->peer_searches, am->cluster, err)) ||
+    return (am->cluster && peer_searches_start(am->gossip.peer_searches, am->cluster, err)) ||
            err_wrap(err, "unable to initialize gossip mesh");
-}
-
-bool am_may_gossip_alerts(const struct am *am)
-{
-    const struct am_options *o = &am->opt;
-    bool is_encrypted = o->cluster_tls_config.n > 0 || o->cluster_key_file.n > 0;
-    return !am->is_web_protected || is_encrypted ||
-           (o->is_replicate_alerts_given && o->cluster_replicate_alerts);
 }
 
 struct str_list am_peers_without(struct am *am, const struct channel *channel, struct arena *mem)
@@ -214,14 +206,14 @@ struct str_list am_peers_without(struct am *am, const struct channel *channel, s
 
 void am_cluster_free(struct am *am)
 {
-    peer_searches_free(am->peer_searches);
-    cluster_unwatch(&am->watch);
+    peer_searches_free(am->gossip.peer_searches);
+    cluster_unwatch(&am->gossip.watch);
     cluster_free(am->cluster);
 }
 
 static void on_ready(void *owner)
 {
-    waiters_wake(&((struct am *)owner)->settle_waiters);
+    waiters_wake(&((struct am *)owner)->gossip.settle_waiters);
 }
 
 static void on_members(void *owner)
@@ -240,11 +232,11 @@ void am_cluster_join(struct am *am)
     if (!am->cluster)
         return;
     // Silences first: a peer that lacks one tells what nobody wants to hear.
-    am->silence_channel = cluster_channel(
+    am->gossip.silence_channel = cluster_channel(
         am->cluster,
         &(struct channel_options){
             .key = S("sil"), .priority = CHANNEL_HIGH, .ops = &SILENCE_OPS, .owner = am});
-    am->nflog_channel = cluster_channel(
+    am->gossip.nflog_channel = cluster_channel(
         am->cluster,
         &(struct channel_options){
             .key = S("nfl"), .priority = CHANNEL_NORMAL, .ops = &NFLOG_OPS, .owner = am});
@@ -255,8 +247,9 @@ void am_cluster_join(struct am *am)
     join_claims(am);
     am_acks_join(am);
     am_history_join(am);
-    am->watch = (struct cluster_watch){.on_ready = on_ready, .on_members = on_members, .owner = am};
-    cluster_watch(am->cluster, &am->watch);
+    am->gossip.watch =
+        (struct cluster_watch){.on_ready = on_ready, .on_members = on_members, .owner = am};
+    cluster_watch(am->cluster, &am->gossip.watch);
     cluster_join(am->cluster);
     cluster_settle(am->cluster);
 }
@@ -270,7 +263,7 @@ static bool is_settled(void *owner)
 
 static void wait_settled(void *owner, struct waiter *w)
 {
-    list_append(&((struct am *)owner)->settle_waiters, &w->node);
+    list_append(&((struct am *)owner)->gossip.settle_waiters, &w->node);
 }
 
 static uint32_t position(void *owner)
@@ -292,7 +285,7 @@ static dur_ns stale_send_window(void *owner)
 {
     struct am *am = owner;
     size_t count = cluster_member_count(am->cluster);
-    size_t like_us = channel_peer_count(am->claim_channel) + 1;
+    size_t like_us = channel_peer_count(am->gossip.claim_channel) + 1;
     return like_us < count ? mul_saturated((int64_t)count - 1, cluster_peer_timeout(am->cluster))
                            : 0;
 }

@@ -67,7 +67,7 @@ static void start(struct am *am, struct config *config)
     recorder_configure(e->recorder, config);
     e->subscriber = (struct alerts_subscriber){.name = "events", .on_alert = on_alert, .owner = am};
     alerts_subscribe(am->alerts, &e->subscriber);
-    am->decisions.listener = (struct decisions_listener){on_told, on_muted, am};
+    am->delivery.decisions.listener = (struct decisions_listener){on_told, on_muted, am};
     am_events_put(am, &(struct event){.kind = EVENT_STARTUP,
                                       .version = S(AM_VERSION),
                                       .build = S(AM_BUILD_CONTEXT)});

@@ -62,7 +62,7 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh)
     struct am_runtime *old = am->runtime;
     log_unused_receivers(am, fresh->config);
     route_walk(fresh->config->route, warn_of_intervals, am);
-    am_warn_of_slips(am, fresh);
+    am_warn_of_slips(&am->log, fresh);
     am_events_configure(am, fresh->config);
     am_traces_configure(am, fresh->config);
     am->runtime = fresh;
@@ -73,9 +73,9 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh)
         dispatcher_move_waiters(old->dispatcher, fresh->dispatcher);
         am_runtime_retire(old);
     }
-    outages_reloaded(&am->outages, has_integration, fresh->config);
-    am->is_reload_ok = true;
-    am->reloaded_at = env_now(am->env);
+    outages_reloaded(&am->delivery.outages, has_integration, fresh->config);
+    am->reload.state = AM_RELOAD_OK;
+    am->reload.succeeded_at = env_now(am->env);
     am_metrics_reloaded(am);
 }
 
@@ -96,7 +96,7 @@ bool am_reload(struct am *am, struct err *err)
 {
     struct log log = log_with(&am->log, LOG_STR("component", S("configuration")));
     struct err why = ERR_INIT;
-    if (am->is_stopping)
+    if (am_is_stopping(am))
         return err_set(err, ERR_CANCELED, "shutting down");
     log_info(&log, "Loading configuration file", LOG_STR("file", am->opt.config_file));
     if (load_and_apply(am, &why)) {
@@ -105,10 +105,10 @@ bool am_reload(struct am *am, struct err *err)
                  LOG_STR("file", am->opt.config_file));
         return true;
     }
-    if (am->is_reload_ok)
-        am->reload_failed_at = env_now(am->env);
-    am->is_reload_ok = false;
-    am->reload_error = why;
+    if (am->reload.state == AM_RELOAD_OK)
+        am->reload.failed_since = env_now(am->env);
+    am->reload.state = AM_RELOAD_FAILED;
+    am->reload.error = why;
     am_log_load_failed(am, &why);
     if (err)
         *err = why;

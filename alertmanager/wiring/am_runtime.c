@@ -12,6 +12,13 @@
 #include "notify/templates/notify_data.h"
 #include "notify/templates/tplcache.h"
 
+// ---- hooks of the pipeline ---------------------------------------------------------------------
+
+static struct span *trace_flush(void *owner, const struct notify_group *group)
+{
+    return am_traces_flush(((struct am *)owner)->traces, group);
+}
+
 // ---- hooks of the dispatcher -------------------------------------------------------------------
 
 static dur_ns silenced_for(void *owner, const struct labels *labels)
@@ -25,8 +32,9 @@ static dur_ns silenced_for(void *owner, const struct labels *labels)
 
 static void on_grouped(void *owner, const struct notify_group *group, const struct alert *a)
 {
-    am_events_put(owner, &(struct event){.kind = EVENT_ALERT_GROUPED, .group = group, .alert = a});
-    am_traces_grouped(owner, group, a);
+    struct am *am = owner;
+    am_events_put(am, &(struct event){.kind = EVENT_ALERT_GROUPED, .group = group, .alert = a});
+    am_traces_grouped(am->traces, group, a);
 }
 
 static void on_resolved(void *owner, const struct notify_group *group, const struct alert *a)
@@ -98,7 +106,8 @@ struct am_runtime *am_runtime_new(struct am *am, struct config *config, struct e
     r->config = config;
     r->zones.env = am->env;
     list_init(&r->tests);
-    if (!templates_load(&r->templates, &am->builtin_templates, am->env, &config->templates, err)) {
+    if (!templates_load(&r->templates, &am->reload.builtin_templates, am->env, &config->templates,
+                        err)) {
         err_wrap(err, "failed to parse templates");
         am_runtime_free(r);
         return NULL;
@@ -116,7 +125,7 @@ struct am_runtime *am_runtime_new(struct am *am, struct config *config, struct e
         .texts = r->texts,
         .html_texts = r->html_texts,
         .failed_texts = am->metrics->failed_texts,
-        .external_url = am->external_url,
+        .external_url = am->web.external_url,
         .user_agent = S("Alertmanager/" AM_VERSION),
         .aws = am->opt.aws,
         .started_at = am->started_mono,
@@ -151,12 +160,12 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .ledger = &am->ledger,
         .counters = am_counters,
         .counters_owner = am,
-        .suppressed = am->suppressed,
-        .outages = &am->outages,
-        .decisions = &am->decisions,
-        .egress = &am->egress,
-        .claims = &am->claims,
-        .trace = r->config->tracing ? am_traces_flush : NULL,
+        .suppressed = am->delivery.suppressed,
+        .outages = &am->delivery.outages,
+        .decisions = &am->delivery.decisions,
+        .egress = &am->delivery.egress,
+        .claims = &am->delivery.claims,
+        .trace = r->config->tracing ? trace_flush : NULL,
         .on_attempt = am->history ? am_history_attempt : NULL,
         .owner = am,
     });
@@ -170,7 +179,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .acks = am->acks,
         .start_at = add_saturated(am->started_mono, am->opt.dispatch_start_delay),
         .is_safe_mode = am->opt.safe_mode != SAFE_MODE_OFF,
-        .stats = &am->dispatch_stats,
+        .stats = &am->delivery.dispatch_stats,
         .on_flush_failed = on_flush_failed,
         .render_labels = render_labels,
         .on_grouped = am->events || r->config->tracing ? on_grouped : NULL,
@@ -204,19 +213,19 @@ static void on_drained(void *owner)
     struct am_runtime *r = owner;
     struct am *am = r->am;
     am_runtime_free(r);
-    if (am->on_runtime_drained)
-        am->on_runtime_drained(am);
+    if (am->stop.on_runtime_drained)
+        am->stop.on_runtime_drained(am);
 }
 
 static void free_oldest(struct am *am)
 {
-    if (list_length(&am->retired) > RETIRED_MAX)
-        am_runtime_free(list_item(am->retired.next, struct am_runtime, node));
+    if (list_length(&am->reload.retired) > RETIRED_MAX)
+        am_runtime_free(list_item(am->reload.retired.next, struct am_runtime, node));
 }
 
 void am_runtime_retire(struct am_runtime *r)
 {
-    list_append(&r->am->retired, &r->node);
+    list_append(&r->am->reload.retired, &r->node);
     dispatcher_drain(r->dispatcher, on_drained, r);
     dispatcher_forget_alerts(r->dispatcher);
     inhibitor_free(take(&r->inhibitor));

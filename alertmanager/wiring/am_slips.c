@@ -27,18 +27,19 @@ static void on_problem(void *owner, const struct field_problem *p)
              LOG_STR("err", p->error));
 }
 
-void am_warn_of_slips(struct am *am, const struct am_runtime *r)
+void am_warn_of_slips(const struct log *log, const struct am_runtime *r)
 {
+    struct env *env = r->config->context.env;
     defer(buf_done) struct buf text = {0};
-    struct slips s = {.log = log_with(&am->log, LOG_STR("component", S("configuration")))};
-    const struct tplfuncs_context clock = {.now = env_now(am->env),
+    struct slips s = {.log = log_with(log, LOG_STR("component", S("configuration")))};
+    const struct tplfuncs_context clock = {.now = env_now(env),
                                            .local = r->config->context.local,
                                            .find_zone = r->config->context.find_zone,
                                            .owner = r->config->context.zones};
     static const struct tpl_limits LIMITS = {.steps = 20000, .memory_bytes = 1 << 20};
     struct text_checker texts = {.clock = &clock, .texts_max = TEXTS_MAX, .limits = &LIMITS};
     // Read once more, for the lines.
-    if (!env_file_read(am->env, r->config->path, FILE_BYTES_MAX, &text, NULL))
+    if (!env_file_read(env, r->config->path, FILE_BYTES_MAX, &text, NULL))
         return;
     field_check(buf_str(&text), &r->templates, &texts, on_problem, &s);
     text_checker_done(&texts);

@@ -31,7 +31,7 @@ static void wait_end(struct wait *w)
 void am_traces_configure(struct am *am, const struct config *config)
 {
     const struct tracing_conf *c = config->tracing;
-    am_traces_end_waits(am);
+    am_traces_end_waits(am->traces);
     if (!c) {
         if (am->traces)
             tracer_configure(am->traces->tracer, NULL);
@@ -55,39 +55,39 @@ void am_traces_configure(struct am *am, const struct config *config)
     tracer_configure(am->traces->tracer, &options);
 }
 
-void am_traces_end_waits(struct am *am)
+void am_traces_end_waits(struct am_traces *t)
 {
-    if (!am->traces)
+    if (!t)
         return;
-    map_each (struct wait, w, &am->traces->waits)
+    map_each (struct wait, w, &t->waits)
         wait_end(w);
-    map_done(&am->traces->waits);
+    map_done(&t->waits);
 }
 
-void am_traces_free(struct am *am)
+void am_traces_free(struct am_traces *t)
 {
-    if (!am->traces)
+    if (!t)
         return;
-    am_traces_end_waits(am);
-    tracer_free(am->traces->tracer);
-    mem_free(take(&am->traces));
+    am_traces_end_waits(t);
+    tracer_free(t->tracer);
+    mem_free(t);
 }
 
 // ---- from a request to a group -----------------------------------------------------------------
 
-void am_traces_put_begin(struct am *am, const struct span *request, size_t count)
+void am_traces_put_begin(struct am_traces *t, const struct span *request, size_t count)
 {
     if (!request)
         return;
-    am->traces->put = span_child(request, SPAN_PRODUCER, "provider.mem.Put");
-    am->traces->put_count = 0;
-    span_set_int(am->traces->put, "alerting.alerts.count", count);
+    t->put = span_child(request, SPAN_PRODUCER, "provider.mem.Put");
+    t->put_count = 0;
+    span_set_int(t->put, "alerting.alerts.count", count);
 }
 
-void am_traces_put_end(struct am *am)
+void am_traces_put_end(struct am_traces *t)
 {
-    if (am->traces)
-        span_end(take(&am->traces->put));
+    if (t)
+        span_end(take(&t->put));
 }
 
 static void wait_for_flush(struct am_traces *t, const struct notify_group *group,
@@ -117,9 +117,8 @@ static struct span *span_of_alert(const struct span *parent, const char *name,
     return s;
 }
 
-void am_traces_grouped(struct am *am, const struct notify_group *group, const struct alert *a)
+void am_traces_grouped(struct am_traces *t, const struct notify_group *group, const struct alert *a)
 {
-    struct am_traces *t = am->traces;
     if (!t || !t->put)
         return;
     const struct span *put = t->put_count++ < AM_TRACED_ALERTS_MAX ? t->put : NULL;
@@ -135,10 +134,9 @@ void am_traces_grouped(struct am *am, const struct notify_group *group, const st
     span_end(routed);
 }
 
-struct span *am_traces_flush(void *am, const struct notify_group *group)
+struct span *am_traces_flush(struct am_traces *t, const struct notify_group *group)
 {
     static const char NAME[] = "dispatch.AggregationGroup.flush";
-    struct am_traces *t = ((struct am *)am)->traces;
     struct wait *w = map_remove(&t->waits, wait_hash(group), is_wait_of, group);
     if (!w)
         return span_begin(t->tracer, S(""), SPAN_INTERNAL, NAME);

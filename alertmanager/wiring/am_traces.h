@@ -21,13 +21,16 @@ struct am_traces {
     struct map waits; // by group
 };
 
-void am_traces_configure(struct am *am,
-                         const struct config *config); // before its dispatcher begins
-void am_traces_end_waits(struct am *am);
-void am_traces_free(struct am *am); // after all that may have spans
+// Creates am->traces if necessary. Call it before the configuration's dispatcher starts.
+void am_traces_configure(struct am *am, const struct config *config);
 
-// Around each slice in which a request stores alerts; count: all that it has.
-void am_traces_put_begin(struct am *am, const struct span *request, size_t count);
-void am_traces_put_end(struct am *am);
-void am_traces_grouped(struct am *am, const struct notify_group *group, const struct alert *a);
-struct span *am_traces_flush(void *am, const struct notify_group *group); // pipeline_options.trace
+// Except for am_traces_flush, the following do nothing if `t` is NULL.
+void am_traces_end_waits(struct am_traces *t);
+void am_traces_free(struct am_traces *t); // after everything that may hold a span
+
+// These two enclose each slice in which a request stores alerts. `count` is the request's total.
+void am_traces_put_begin(struct am_traces *t, const struct span *request, size_t count);
+void am_traces_put_end(struct am_traces *t);
+void am_traces_grouped(struct am_traces *t, const struct notify_group *group,
+                       const struct alert *a);
+struct span *am_traces_flush(struct am_traces *t, const struct notify_group *group);

@@ -70,11 +70,11 @@ static void register_http(struct am_metrics *m)
 
 static void collect_http(struct am *am)
 {
-    metric_set(am->metrics->gets_open, (double)am->api_counts.gets_open);
-    metric_set(am->metrics->gets_refused, (double)am->api_counts.gets_refused);
-    metric_set(am->metrics->connections, (double)am->http.open);
-    metric_set(am->metrics->displaced, (double)am->http.displaced);
-    metric_set(am->metrics->accept_errors, (double)am->http.accept_errors);
+    metric_set(am->metrics->gets_open, (double)am->web.counts.gets_open);
+    metric_set(am->metrics->gets_refused, (double)am->web.counts.gets_refused);
+    metric_set(am->metrics->connections, (double)am->web.connections.open);
+    metric_set(am->metrics->displaced, (double)am->web.connections.displaced);
+    metric_set(am->metrics->accept_errors, (double)am->web.connections.accept_errors);
 }
 
 // ---- alerts ------------------------------------------------------------------------------------
@@ -124,7 +124,7 @@ static void collect_store(struct am *am)
     if (!am->alerts)
         return;
     struct alerts_stats stats = alerts_stats(am->alerts);
-    const struct am_api_counts *counts = &am->api_counts;
+    const struct am_api_counts *counts = &am->web.counts;
     metric_set(m->received_firing, (double)counts->received_firing);
     metric_set(m->received_resolved, (double)counts->received_resolved);
     metric_set(m->invalid, (double)counts->invalid);
@@ -220,7 +220,7 @@ static void register_alerts(struct am *am)
 static void collect_dispatcher(struct am *am)
 {
     struct am_metrics *m = am->metrics;
-    const struct dispatch_stats *s = &am->dispatch_stats;
+    const struct dispatch_stats *s = &am->delivery.dispatch_stats;
     if (am->runtime)
         metric_set(m->groups, (double)dispatcher_group_count(am->runtime->dispatcher));
     m->alert_processing->count = s->alerts;
@@ -231,8 +231,8 @@ static void collect_config(struct am *am)
 {
     struct am_metrics *m = am->metrics;
     metric_set(m->config_hash, am->runtime ? am->runtime->config->hash : 0);
-    metric_set(m->is_reload_ok, am->is_reload_ok);
-    metric_set(m->reloaded_at, am->reloaded_at ? (double)am->reloaded_at / 1e9 : 0);
+    metric_set(m->is_reload_ok, am->reload.state == AM_RELOAD_OK);
+    metric_set(m->reloaded_at, am->reload.succeeded_at ? (double)am->reload.succeeded_at / 1e9 : 0);
 }
 
 void am_metrics_reloaded(struct am *am)

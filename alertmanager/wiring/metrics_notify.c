@@ -122,14 +122,14 @@ void am_metrics_collect_notifications(struct am *am)
     map_each (struct counted_integration, c, &m->counted)
         collect_integration(m, c);
     for (size_t i = 0; i < NOTIFY_SUPPRESSION_COUNT; i++) {
-        if (am->suppressed[i])
-            metric_get(m->suppressed, &reasons[i])->value = (double)am->suppressed[i];
+        if (am->delivery.suppressed[i])
+            metric_get(m->suppressed, &reasons[i])->value = (double)am->delivery.suppressed[i];
     }
-    metric_set(m->claims_held, am->claims.ours.count);
-    metric_set(m->claims_waited_for, (double)am->claims.stats.waits);
-    metric_set(m->claims_lapsed, (double)am->claims.stats.lapsed);
-    metric_set(m->claims_dropped, (double)am->claims.stats.dropped);
-    metric_set(m->suspected_duplicates, (double)am->suspected_duplicates);
+    metric_set(m->claims_held, am->delivery.claims.ours.count);
+    metric_set(m->claims_waited_for, (double)am->delivery.claims.stats.waits);
+    metric_set(m->claims_lapsed, (double)am->delivery.claims.stats.lapsed);
+    metric_set(m->claims_dropped, (double)am->delivery.claims.stats.dropped);
+    metric_set(m->suspected_duplicates, (double)am->gossip.suspected_duplicates);
     metric_set(m->given_up, (double)am->ledger.given_up);
     metric_set(m->queued, am->runtime ? (double)pipeline_queued_count(am->runtime->pipeline) : 0);
     metric_set(m->ledger_records, am->ledger.records.count);

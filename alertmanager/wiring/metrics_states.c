@@ -203,21 +203,21 @@ static void collect_silences(struct am *am)
 
 static void collect_alerts(struct am *am)
 {
-    set_own(am->metrics, 2, alert_log_journal_stats(am->alert_log));
-    metric_set(am->metrics->not_durable, (double)alert_log_stats(am->alert_log)->too_large);
+    set_own(am->metrics, 2, alert_log_journal_stats(am->stores.alert_log));
+    metric_set(am->metrics->not_durable, (double)alert_log_stats(am->stores.alert_log)->too_large);
     metric_set(am->metrics->unconfirmed, (double)alerts_stats(am->alerts).unconfirmed);
 }
 
 void am_metrics_collect_states(struct am *am)
 {
-    if (am->alert_log && !am->are_states_closed)
+    if (am->stores.alert_log && !am_stores_are_closed(am))
         collect_alerts(am);
-    if (am->ledger_file && !am->are_states_closed)
-        set_own(am->metrics, 3, ledger_file_stats(am->ledger_file));
-    if (am->acks && !am->are_states_closed)
+    if (am->stores.ledger_file && !am_stores_are_closed(am))
+        set_own(am->metrics, 3, ledger_file_stats(am->stores.ledger_file));
+    if (am->acks && !am_stores_are_closed(am))
         set_own(am->metrics, 4, acks_journal_stats(am->acks));
-    if (am->nflog && !am->are_states_closed)
+    if (am->nflog && !am_stores_are_closed(am))
         collect_nflog(am);
-    if (am->silences && !am->are_states_closed)
+    if (am->silences && !am_stores_are_closed(am))
         collect_silences(am);
 }

@@ -304,3 +304,10 @@ enum matcher_mode am_matcher_mode(const struct am_options *o)
         return MATCHER_CLASSIC;
     return o->features.utf8_strict_mode ? MATCHER_UTF8 : MATCHER_FALLBACK;
 }
+
+bool am_may_gossip_alerts(const struct am_options *o, bool is_web_protected)
+{
+    bool is_encrypted = o->cluster_tls_config.n > 0 || o->cluster_key_file.n > 0;
+    return !is_web_protected || is_encrypted ||
+           (o->is_replicate_alerts_given && o->cluster_replicate_alerts);
+}

@@ -67,7 +67,6 @@ struct am_options {
     const struct outlets *outlets; // for events (base/env/outlet.h); NULL: none
     bool has_real_files;           // SQLite needs them for a history on disk
     bool has_history_in_memory;    // for simulations; without either there is no history
-    struct log_sink *sink;         // NULL: none
 };
 
 // A comma separated list, as --enable-feature takes it. Errors: ERR_INVALID.
@@ -85,3 +84,7 @@ struct am_options am_options_default(struct arena *mem);
 bool am_options_check(struct am_options *opt, struct err *err);
 
 enum matcher_mode am_matcher_mode(const struct am_options *opt);
+
+// Returns whether alerts and their history may be gossiped. Gossip in clear text would bypass a
+// protected API, so that combination needs an explicit --cluster.replicate-alerts.
+bool am_may_gossip_alerts(const struct am_options *opt, bool is_web_protected);

@@ -15,7 +15,7 @@ static struct labels *mark_labels(struct receiver_test *t, const struct alert_dr
     struct label *labels = arena_array(&t->mem, struct label, d->label_count + 1);
     memcpy(labels, d->labels, d->label_count * sizeof(*labels));
     labels[d->label_count] = (struct label){S(TEST_LABEL), S(TEST_LABEL_TEXT)};
-    return labels_get(&t->am->labels, labels, d->label_count + 1);
+    return labels_get(t->labels, labels, d->label_count + 1);
 }
 
 // Whichever of these a template shows, it says so.
@@ -36,7 +36,7 @@ static struct labels *mark_annotations(struct receiver_test *t, const struct ale
         if (is_told(a->name))
             a->value = arena_printf(&t->mem, TEST_TEXT ": %.*s", STR(a->value));
     }
-    return labels_get(&t->am->labels, marked, count);
+    return labels_get(t->labels, marked, count);
 }
 
 static void take_alert(struct receiver_test *t, const struct alert_draft *d, time_ns now)
@@ -66,7 +66,7 @@ static void make_group(struct receiver_test *t, const struct config_receiver *re
     t->group = (struct notify_group){
         .receiver = receiver->name,
         .group_key = buf_str(&key),
-        .group_labels = labels_get(&t->am->labels, &label, name.n > 0),
+        .group_labels = labels_get(t->labels, &label, name.n > 0),
         .route_id = S("test"),
         .flush_id = 1,
         .uuid = "",
@@ -87,10 +87,10 @@ static void end_trial(struct receiver_trial *trial)
 {
     struct receiver_test *t = trial->test;
     trial->attempt = NULL;
-    trial->took = env_mono(t->am->env) - t->started_at;
+    trial->took = env_mono(t->env) - t->started_at;
     if (--t->open_count > 0)
         return;
-    env_timer_cancel(t->am->env, &t->timer);
+    env_timer_cancel(t->env, &t->timer);
     t->on_done(t->owner);
 }
 
@@ -133,7 +133,7 @@ void receiver_test_free(struct receiver_test *t)
 {
     if (!t)
         return;
-    env_timer_cancel(t->am->env, &t->timer);
+    env_timer_cancel(t->env, &t->timer);
     list_remove(&t->node);
     for (size_t i = 0; i < t->trial_count; i++) {
         struct receiver_trial *trial = &t->trials[i];
@@ -186,7 +186,7 @@ static void start_trial(struct receiver_trial *trial)
         .alerts = t->alerts,
         .alert_count = t->alert_count,
         .reason = t->is_resolved ? NOTIFY_ALL_RESOLVED : NOTIFY_FIRST,
-        .key = random_key(t->am->env, &trial->mem),
+        .key = random_key(t->env, &trial->mem),
         .deadline = t->started_at + RECEIVER_TEST_TIME,
         .mem = &trial->mem,
         .witness = &trial->witness,
@@ -203,28 +203,30 @@ static size_t count_tests(const struct list *tests)
     return count;
 }
 
-struct receiver_test *receiver_test_new(struct am *am, const struct receiver_test_order *order,
+struct receiver_test *receiver_test_new(struct am_runtime *runtime, struct label_store *labels,
+                                        const struct receiver_test_order *order,
                                         void (*on_done)(void *owner), void *owner, struct err *err)
 {
-    const struct config_receiver *receiver =
-        config_find_receiver(am->runtime->config, order->receiver);
+    struct env *env = runtime->config->context.env;
+    const struct config_receiver *receiver = config_find_receiver(runtime->config, order->receiver);
     if (!receiver) {
         err_set(err, ERR_NOT_FOUND, "there is no receiver \"%.*s\"", STR(order->receiver));
         return NULL;
     }
-    if (count_tests(&am->runtime->tests) >= RECEIVER_TESTS_MAX) {
+    if (count_tests(&runtime->tests) >= RECEIVER_TESTS_MAX) {
         err_set(err, ERR_LIMIT, "%d tests are under way, try again later", RECEIVER_TESTS_MAX);
         return NULL;
     }
     struct receiver_test *t = mem_new(struct receiver_test);
     *t = (struct receiver_test){
-        .am = am,
+        .env = env,
+        .labels = labels,
         .is_resolved = true,
-        .started_at = env_mono(am->env),
+        .started_at = env_mono(env),
         .on_done = on_done,
         .owner = owner,
     };
-    list_append(&am->runtime->tests, &t->node);
+    list_append(&runtime->tests, &t->node);
     timer_init(&t->timer, on_late, t);
     if (!choose(t, receiver, order->integration, err)) {
         receiver_test_free(t);
@@ -232,10 +234,10 @@ struct receiver_test *receiver_test_new(struct am *am, const struct receiver_tes
     }
     t->alerts = arena_array(&t->mem, struct notify_alert, order->alert_count);
     for (size_t i = 0; i < order->alert_count; i++)
-        take_alert(t, &order->alerts[i], env_now(am->env));
+        take_alert(t, &order->alerts[i], env_now(env));
     make_group(t, receiver);
     t->open_count = t->trial_count;
-    env_timer_after(am->env, &t->timer, RECEIVER_TEST_TIME);
+    env_timer_after(env, &t->timer, RECEIVER_TEST_TIME);
     for (size_t i = 0; i < t->trial_count; i++)
         start_trial(&t->trials[i]);
     return t;

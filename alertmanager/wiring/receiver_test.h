@@ -29,7 +29,8 @@ struct receiver_trial { // of one integration
 
 struct receiver_test {
     struct list node; // in am_runtime.tests
-    struct am *am;
+    struct env *env;
+    struct label_store *labels;
     struct notify_group group;
     struct notify_alert *alerts;
     size_t alert_count;
@@ -52,7 +53,8 @@ struct receiver_test_order {
 };
 
 // NULL: nothing was begun. Errors: ERR_NOT_FOUND, ERR_LIMIT.
-struct receiver_test *receiver_test_new(struct am *am, const struct receiver_test_order *order,
+struct receiver_test *receiver_test_new(struct am_runtime *runtime, struct label_store *labels,
+                                        const struct receiver_test_order *order,
                                         void (*on_done)(void *owner), void *owner, struct err *err);
 void receiver_test_free(struct receiver_test *t); // also while it lasts: then on_done is not called
 

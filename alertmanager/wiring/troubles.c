@@ -56,7 +56,7 @@ static str meaning_of_outage(const struct outage *x, struct arena *mem)
 
 static void add_receivers(const struct am *am, struct arena *mem, struct troubles *ret)
 {
-    map_each (struct outage, x, &am->outages.items) {
+    map_each (struct outage, x, &am->delivery.outages.items) {
         struct trouble *t = add(ret, TROUBLE_RECEIVER);
         if (!t)
             continue;
@@ -67,16 +67,18 @@ static void add_receivers(const struct am *am, struct arena *mem, struct trouble
     }
 }
 
-// stats is NULL for a state whose files could not be opened.
-static void add_state(const struct am *am, struct troubles *ret, str name,
-                      const struct journal_stats *stats, str meaning)
+// A store whose files could not be opened has been unwritable since the start.
+static void add_unwritable_store(const struct am *am, enum am_store_id id, struct troubles *ret)
 {
-    struct trouble *t = !stats || stats->is_broken ? add(ret, TROUBLE_STATE) : NULL;
+    const struct journal_stats *stats = am->stores.journals[id];
+    bool is_disabled = id == AM_STORE_ACKS && am->opt.safe_mode;
+    bool is_unwritable = stats ? stats->is_broken : !is_disabled;
+    struct trouble *t = is_unwritable ? add(ret, TROUBLE_STATE) : NULL;
     if (!t)
         return;
-    t->name = name;
+    t->name = str_c(AM_STORES[id].name);
     t->since = stats ? stats->broken_since : am->started_at;
-    t->meaning = meaning;
+    t->meaning = str_c(AM_STORES[id].unwritable_effect);
 }
 
 static void add_unwritten_history(const struct history *h, struct troubles *ret)
@@ -95,24 +97,10 @@ static void add_unwritten_history(const struct history *h, struct troubles *ret)
 
 static void add_states(const struct am *am, struct troubles *ret)
 {
-    if (am->are_states_closed)
+    if (am_stores_are_closed(am))
         return;
-    add_state(am, ret, S("nflog"), nflog_journal_stats(am->nflog),
-              S("The notification log cannot be written to disk: a restart may cause duplicate "
-                "notifications."));
-    add_state(am, ret, S("silences"), silences_journal_stats(am->silences),
-              S("Silences cannot be written to disk: they can be expired, but new ones are "
-                "rejected, and a restart may undo recent changes."));
-    add_state(am, ret, S("alerts"), am->alert_log ? alert_log_journal_stats(am->alert_log) : NULL,
-              S("Alerts are notified, but kept in memory only: after a restart they are unknown "
-                "until they are sent again, and resolved notifications may be lost."));
-    if (!am->opt.safe_mode)
-        add_state(am, ret, S("acks"), am->acks ? acks_journal_stats(am->acks) : NULL,
-                  S("Acknowledgements cannot be stored: this peer rejects new ones, and a restart "
-                    "may undo recent changes."));
-    add_state(am, ret, S("ledger"), am->ledger_file ? ledger_file_stats(am->ledger_file) : NULL,
-              S("Delivery state is kept in memory only: a restart may lose notifications about "
-                "alerts that resolved while their receiver was failing."));
+    for (enum am_store_id id = 0; id < AM_STORE_COUNT; id++)
+        add_unwritable_store(am, id, ret);
     if (am->history)
         add_unwritten_history(am->history->store, ret);
 }
@@ -129,9 +117,14 @@ static bool is_recent_loss(const struct am *am, time_ns at)
     return at != 0 && env_now(am->env) - at < LOSS_SHOWN_FOR;
 }
 
-static void add_state_losses(const struct am *am, struct arena *mem, struct troubles *ret, str name,
-                             const struct journal_stats *stats, const char *effect)
+static void add_store_losses(const struct am *am, enum am_store_id id, struct arena *mem,
+                             struct troubles *ret)
 {
+    const struct journal_stats *stats = am->stores.journals[id];
+    if (!stats)
+        return;
+    str name = str_c(AM_STORES[id].name);
+    const char *effect = AM_STORES[id].loss_effect;
     if (stats->damage.code != ERR_NONE && is_recent_loss(am, am->started_at))
         add_loss(ret, name, am->started_at,
                  arena_printf(mem,
@@ -168,24 +161,10 @@ static void add_history_losses(const struct am *am, struct arena *mem, struct tr
 
 static void add_losses(const struct am *am, struct arena *mem, struct troubles *ret)
 {
-    if (am->are_states_closed)
+    if (am_stores_are_closed(am))
         return;
-    add_state_losses(am, mem, ret, S("nflog"), nflog_journal_stats(am->nflog),
-                     "Notifications may be sent again.");
-    add_state_losses(
-        am, mem, ret, S("silences"), silences_journal_stats(am->silences),
-        "Check the silences: unless a peer has them, some may be missing or outdated.");
-    if (am->alert_log)
-        add_state_losses(am, mem, ret, S("alerts"), alert_log_journal_stats(am->alert_log),
-                         "Missing alerts are not notified, not even as resolved, until they are "
-                         "sent again.");
-    if (am->acks)
-        add_state_losses(am, mem, ret, S("acks"), acks_journal_stats(am->acks),
-                         "Check the acknowledgements: unless a peer has them, some may be missing "
-                         "or outdated.");
-    if (am->ledger_file)
-        add_state_losses(am, mem, ret, S("ledger"), ledger_file_stats(am->ledger_file),
-                         "Notifications that were owed about resolved alerts may be lost.");
+    for (enum am_store_id id = 0; id < AM_STORE_COUNT; id++)
+        add_store_losses(am, id, mem, ret);
     if (am->history)
         add_history_losses(am, mem, ret);
 }
@@ -209,12 +188,12 @@ static void add_peers(const struct am *am, struct arena *mem, struct troubles *r
 
 static void add_configuration(const struct am *am, struct troubles *ret)
 {
-    struct trouble *t = am->is_reload_ok ? NULL : add(ret, TROUBLE_CONFIGURATION);
+    struct trouble *t = am->reload.state == AM_RELOAD_OK ? NULL : add(ret, TROUBLE_CONFIGURATION);
     if (!t)
         return;
     t->name = am->opt.config_file;
-    t->since = am->reload_failed_at;
-    t->error = err_str(&am->reload_error);
+    t->since = am->reload.failed_since;
+    t->error = err_str(&am->reload.error);
     t->meaning = S("The configuration file could not be loaded. Notifications go by the one before "
                    "it.");
 }

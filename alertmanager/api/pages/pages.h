@@ -114,4 +114,5 @@ void pages_put_integration(struct json_writer *w, str kind, uint32_t idx); // "w
 void pages_ask_members(struct web_request *r, const struct json_writer *begun, str question);
 void pages_on_question(void *owner, struct question *q);
 void pages_put_decisions(struct json_writer *w, struct am *am, str question); // pages_why.c
-void pages_put_failures(struct json_writer *w, struct am *am);                // pages_failures.c
+void pages_put_failures(struct json_writer *w,
+                        const struct am_delivery *delivery); // pages_failures.c

@@ -80,7 +80,7 @@ static void store_next_batch(void *owner, const struct err *previous)
         if (a)
             c->batch[c->request.alert_count++] = a;
     }
-    if (c->r->am->is_stopping)
+    if (am_is_stopping(c->r->am))
         err_set(&err, ERR_CANCELED, "shutting down");
     if (err.code != ERR_NONE || c->request.alert_count == 0 ||
         !acks_add(c->r->am->acks, &c->request, store_next_batch, c, &err))

@@ -193,7 +193,7 @@ static void request_free(void *owner)
 static void go_on(void *owner)
 {
     struct survey_request *q = owner;
-    if (q->pages->am->is_stopping) {
+    if (am_is_stopping(q->pages->am)) {
         web_abandon(q->r);
     } else if (survey_go_on(&q->survey)) {
         if (q->survey.step == SURVEY_HAS_NO_MEMORY)

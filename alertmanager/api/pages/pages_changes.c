@@ -49,8 +49,8 @@ static uint64_t revision_now(const struct pages *p)
     const struct nflog_stats *log = nflog_stats(am->nflog);
     uint64_t hash = hash_mix(p->census.figures.details, log->written + log->store.merged);
     hash = hash_mix(hash, p->census.figures.acks.digest);
-    hash = hash_mix(hash, (uint64_t)am->reloaded_at + am->is_reload_ok);
-    map_each (const struct outage, outage, &am->outages.items)
+    hash = hash_mix(hash, (uint64_t)am->reload.succeeded_at + (am->reload.state == AM_RELOAD_OK));
+    map_each (const struct outage, outage, &am->delivery.outages.items)
         hash = hash_mix(hash, outage->waiting.count);
     return hash_mix(hash, hash_peers(am)) >> 12;
 }
@@ -58,7 +58,7 @@ static uint64_t revision_now(const struct pages *p)
 // The peers that may notify although an alert is acknowledged.
 static void put_peers_without_acks(struct json_writer *w, struct am *am, struct arena *mem)
 {
-    struct str_list unsupported = am_peers_without(am, am->ack_channel, mem);
+    struct str_list unsupported = am_peers_without(am, am->gossip.ack_channel, mem);
     json_put_key(w, S("unsupportedPeers"));
     json_put_strs(w, unsupported.items, unsupported.count);
     json_member_array(w, "unreachablePeers");
@@ -102,7 +102,7 @@ static void on_counted(void *owner)
     struct watcher *w = owner;
     struct am *am = w->pages->am;
     uint64_t revision = revision_now(w->pages);
-    if (am->is_stopping) {
+    if (am_is_stopping(am)) {
         web_abandon(w->r);
     } else if (revision == w->since && env_mono(am->env) + LOOK_EVERY < w->until) {
         env_timer_after(am->env, &w->timer, LOOK_EVERY);

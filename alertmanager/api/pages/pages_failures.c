@@ -13,10 +13,10 @@ static bool has_room(const struct json_writer *w, size_t bytes_max)
     return w->out->n + ITEM_ROOM_BYTES <= bytes_max;
 }
 
-static void put_integrations(struct json_writer *w, struct am *am)
+static void put_integrations(struct json_writer *w, const struct outages *outages)
 {
     json_member_array(w, "integrations");
-    map_each (const struct outage, outage, &am->outages.items) {
+    map_each (const struct outage, outage, &outages->items) {
         if (outage->waiting.count == 0 || !has_room(w, INQUIRY_ANSWER_BYTES_MAX / 2))
             continue;
         json_object_begin(w);
@@ -51,9 +51,9 @@ static void put_group(struct json_writer *w, const struct decided *d,
 }
 
 // False: some did not fit.
-static bool put_groups(struct json_writer *w, struct am *am)
+static bool put_groups(struct json_writer *w, const struct decisions *decisions)
 {
-    const struct list *all = &am->decisions.by_news;
+    const struct list *all = &decisions->by_news;
     for (const struct list *node = all->prev; node != all; node = node->prev) {
         const struct decided *d = list_item(node, const struct decided, node);
         const struct decision *failure = current_failure(d);
@@ -65,12 +65,12 @@ static bool put_groups(struct json_writer *w, struct am *am)
     return true;
 }
 
-void pages_put_failures(struct json_writer *w, struct am *am)
+void pages_put_failures(struct json_writer *w, const struct am_delivery *delivery)
 {
     json_object_begin(w);
-    put_integrations(w, am);
+    put_integrations(w, &delivery->outages);
     json_member_array(w, "groups");
-    bool is_complete = am->outages.items.count == 0 || put_groups(w, am);
+    bool is_complete = delivery->outages.items.count == 0 || put_groups(w, &delivery->decisions);
     json_array_end(w);
     pages_put_flag(w, "lacksGroups", !is_complete);
     json_object_end(w);

@@ -50,7 +50,7 @@ static void put_sight(struct json_writer *w, const struct pages *p, struct arena
     json_object_begin(w);
     json_member_str(w, "version", S(TOCSIN_VERSION));
     pages_put_time(w, "startedAt", am->started_at);
-    pages_put_time(w, "loadedAt", am->reloaded_at);
+    pages_put_time(w, "loadedAt", am->reload.succeeded_at);
     pages_put_hash(w, "configuration", (uint64_t)am->runtime->config->hash);
     put_tally(w, S("members"), &members);
     put_tally(w, S("alerts"), &p->census.figures.alerts);
@@ -70,12 +70,12 @@ static void answer_question(void *owner)
     struct pages *p = q->all->out.owner;
     struct buf text = {.mem = &q->mem};
     struct json_writer w = {.out = &text, .escape = JSON_ESCAPE_HTML};
-    if (!p->am->is_stopping && q->text.p[0] == PAGES_QUESTION_SIGHT)
+    if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUESTION_SIGHT)
         put_sight(&w, p, &q->mem);
-    if (!p->am->is_stopping && q->text.p[0] == PAGES_QUESTION_DECISIONS)
+    if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUESTION_DECISIONS)
         pages_put_decisions(&w, p->am, q->text);
-    if (!p->am->is_stopping && q->text.p[0] == PAGES_QUESTION_FAILURES)
-        pages_put_failures(&w, p->am);
+    if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUESTION_FAILURES)
+        pages_put_failures(&w, &p->am->delivery);
     question_answer(q, buf_str(&text));
 }
 

@@ -15,13 +15,13 @@ void pages_put_decisions(struct json_writer *w, struct am *am, str question)
     struct cursor c = cursor_from(str_skip(question, 1));
     uint64_t fingerprint = cursor_be(&c, 8), subject = cursor_be(&c, 8);
     json_array_begin(w);
-    map_each (const struct decided, d, &am->decisions.subjects) {
+    map_each (const struct decided, d, &am->delivery.decisions.subjects) {
         if (!d->group_labels || d->group_labels->fingerprint != fingerprint ||
             pages_subject_id(d->key.group_key, d->key.receiver) != subject)
             continue;
         struct json_writer before = *w;
         size_t bytes = w->out->n;
-        json_put_decided(w, am, d);
+        json_put_decided(w, am->cluster, d);
         if (w->out->n + DECIDED_ROOM_BYTES > INQUIRY_ANSWER_BYTES_MAX) {
             *w = before;
             w->out->n = bytes;

@@ -118,7 +118,7 @@ FAULTS = [
     Fault("ack-unlists-escalated-alerts", "notify/ledger/plan.c",
           " || e->state == EPISODE_SENT)\n        return a;", " || !e)\n        return a;"),
     Fault("ack-not-replicated", "alertmanager/wiring/am_acks.c",
-          "if (am->are_states_closed)", "if (true)"),
+          "if (am_stores_are_closed(am))", "if (true)"),
     Fault("ack-not-durable", "alertmanager/states/ack.c",
           ".path = opt->path,", ""),
     Fault("ack-lets-log-entry-expire", "notify/ledger/plan.c",

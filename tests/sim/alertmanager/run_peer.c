@@ -203,5 +203,5 @@ void run_peer_replace_disk(struct run_peer *p)
 // No flag does this, so it is the one place where the test writes to a program's memory.
 void run_peer_disable_claims(struct run_peer *p)
 {
-    p->am->claims.out.count = NULL;
+    p->am->delivery.claims.out.count = NULL;
 }

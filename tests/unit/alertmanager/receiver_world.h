@@ -233,7 +233,6 @@ static inline void receiver_world_init(struct receiver_world *w, const char *con
                                 .now = receiver_log_now,
                                 .write = receiver_log_write,
                                 .owner = w};
-    w->api.opt.sink = &w->sink;
     w->api.fake.env.log = log_root(&w->sink);
     w->api.opt.web_external_url = S("http://am.example.com");
     w->api.opt.web_route_prefix = S("/");

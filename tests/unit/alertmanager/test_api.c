@@ -584,7 +584,7 @@ static void a_list_of_groups_is_of_one_configuration(void **state)
         assert_true(am_reload(w.am, NULL));
         assert_true(dispatcher_group_count(replaced) > 0);
         fake_env_settle(&w.fake);
-        assert_true(list_is_empty(&w.am->retired));
+        assert_true(list_is_empty(&w.am->reload.retired));
         world_take_stream(&w);
         const json *list = json_parse(buf_str(&w.body), false, &w.mem, NULL);
         assert_int_equal(json_count(list), steps < 2 ? 1 : 3001);

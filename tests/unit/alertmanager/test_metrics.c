@@ -152,7 +152,7 @@ static void counters_of_an_integration_show(void **state)
     c->requests = 4;
     c->failed[FAILURE_RATE_LIMITED] = 1;
     c->on_latency(c->owner, 7);
-    w.am->suppressed[SUPPRESSED_SILENCE] = 2;
+    w.am->delivery.suppressed[SUPPRESSED_SILENCE] = 2;
     scrape(&w);
     check_line(&w, "alertmanager_notifications_total{integration=\"webhook\"} 3");
     check_line(&w, "alertmanager_notification_requests_total{integration=\"webhook\"} 4");

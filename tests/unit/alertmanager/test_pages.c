@@ -100,7 +100,7 @@ static int seconds_until_answered(struct api_world *w)
                     NULL, NULL, 0);
     int seconds = 0;
     for (; !w->is_answered; seconds++) {
-        assert_int_equal(w->am->api_counts.gets_open, 0);
+        assert_int_equal(w->am->web.counts.gets_open, 0);
         fake_env_advance(&w->fake, DUR_SECONDS(1));
     }
     assert_int_equal(w->status, 200);

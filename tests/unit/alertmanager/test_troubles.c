@@ -15,7 +15,7 @@ static void receiver_fails(struct api_world *w, const char *group, const char *w
 {
     struct err err = ERR_INIT;
     err_set(&err, ERR_NETWORK, "%s", why);
-    outages_failed(&w->am->outages, &TEAM_X, str_c(group), w->fake.now, &err);
+    outages_failed(&w->am->delivery.outages, &TEAM_X, str_c(group), w->fake.now, &err);
 }
 
 #define check_metric(w, line)                                                                      \
@@ -43,8 +43,8 @@ static void a_receiver_that_fails_is_told_until_it_works(void **state)
     check_metric(&w, "tocsin_trouble_since_timestamp_seconds{kind=\"receiver\","
                      "name=\"team-x/webhook[0]\"} 1.7675712e+09");
 
-    outages_settled(&w.am->outages, &TEAM_X, S("{}:{a=\"1\"}"));
-    outages_delivered(&w.am->outages, &TEAM_X, S("{}:{a=\"2\"}"));
+    outages_settled(&w.am->delivery.outages, &TEAM_X, S("{}:{a=\"1\"}"));
+    outages_delivered(&w.am->delivery.outages, &TEAM_X, S("{}:{a=\"2\"}"));
     check_answer(&w, "GET", "/api/v2/troubles", NULL, 200, "[]\n");
     check_metric(&w, "tocsin_troubles{kind=\"receiver\"} 0");
     assert_true(str_find_str(buf_str(&w.body), S("tocsin_trouble_since")) == STR_NONE);
@@ -189,7 +189,7 @@ static void fail_an_invariant(void)
     struct api_world w;
     api_world_start(&w, CONFIG);
     invariants_tolerate(true);
-    invariant(w.am->is_stopping);
+    invariant(am_is_stopping(w.am));
     check_metric(&w, "tocsin_troubles{kind=\"internal\"} 1");
     api_world_ask(&w, "GET", "/api/v2/troubles", NULL);
     assert_true(str_find_str(buf_str(&w.body), S("\"name\":\"test_troubles.c:")) != STR_NONE);

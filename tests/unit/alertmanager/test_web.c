@@ -127,7 +127,7 @@ static void get_concurrency(void **state)
     check_answer(&w, "GET", "/-/healthy", NULL, 503,
                  "Limit of concurrent GET requests reached (1), try again later.\n\n");
     check_answer(&w, "HEAD", "/-/healthy", NULL, 200, "");
-    assert_int_equal(w.am->api_counts.gets_refused, 1);
+    assert_int_equal(w.am->web.counts.gets_refused, 1);
     held.done(held.owner);
     w.is_stream_held = false;
     check_answer(&w, "GET", "/-/healthy", NULL, 200, "OK");
@@ -149,7 +149,7 @@ static void timeout_answers_in_place_of_the_handler(void **state)
     fake_env_advance(&w.fake, DUR_MS(1));
     assert_int_equal(w.status, 503);
     check_str(buf_str(&w.body), S("Exceeded configured timeout of 2s.\n"));
-    assert_int_equal(w.am->api_counts.gets_open, 0);
+    assert_int_equal(w.am->web.counts.gets_open, 0);
     fake_env_advance(&w.fake, DUR_DAYS(1)); // the worker ends with nobody waiting
     api_world_stop(&w);
 }
