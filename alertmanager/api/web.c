@@ -73,10 +73,10 @@ void web_reply(struct web_request *r, const struct http_reply *reply)
     r->cancel = NULL;
     web_trace_end(r, reply->status);
     if (r->handler)
-        am_metrics_http(r->am, r->handler, x->method, reply->status,
+        am_metrics_http(r->am->metrics, r->handler, x->method, reply->status,
                         env_mono(r->am->env) - r->started_at);
     if (r->is_routed)
-        am_metrics_http_size(r->am, r->handler, x->method, reply->body.n);
+        am_metrics_http_size(r->am->metrics, r->handler, x->method, reply->body.n);
     if (!reply->next) {
         release_slot(r);
         request_free(r);

@@ -201,7 +201,8 @@ struct metrics *am_metrics_registry(struct am *am);
 void am_metrics_watch_alerts(struct am *am); // once the store is there
 void am_metrics_unwatch_alerts(struct am *am);
 struct notify_counters *am_counters(void *owner, const struct integration *integration);
-void am_metrics_reloaded(struct am *am); // counts receivers, integrations, rules
+void am_metrics_reloaded(struct am *am); // creates the series of the integrations
 // A request was answered: by a route's pattern, in lower-case method.
-void am_metrics_http(struct am *am, const char *handler, str method, int status, dur_ns took);
-void am_metrics_http_size(struct am *am, const char *handler, str method, size_t bytes);
+void am_metrics_http(struct am_metrics *m, const char *handler, str method, int status,
+                     dur_ns took);
+void am_metrics_http_size(struct am_metrics *m, const char *handler, str method, size_t bytes);

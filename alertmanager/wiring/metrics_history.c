@@ -1,41 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 // Families of the history.
-#include "alertmanager/wiring/am_history.h"
+#include "alertmanager/history/history.h"
 #include "alertmanager/wiring/metrics.h"
 
-void am_metrics_register_history(struct am_metrics *m)
+void am_metrics_collect_history(struct metrics *r, const struct history *history)
 {
-    struct metrics *r = m->registry;
-    m->history_written = metrics_counter(r, "tocsin_history_events_written_total",
-                                         "Events of this peer that were written to the history.");
-    m->history_dropped = metrics_counter(r, "tocsin_history_events_dropped_total",
-                                         "Events that were dropped because the history's queue was "
-                                         "full. The history shows them as a gap.");
-    m->history_errors = metrics_counter(r, "tocsin_history_errors_total",
-                                        "Failed reads and writes of the history's database.");
-    m->history_queued = metrics_gauge(r, "tocsin_history_events_queued",
-                                      "Events that wait to be written to the history.");
-    m->history_bytes =
-        metrics_gauge(r, "tocsin_history_size_bytes", "Size of the history on disk.");
-    m->history_bytes_max = metrics_gauge(r, "tocsin_history_max_size_bytes",
-                                         "Size limit of the history, by --history.max-size and the "
-                                         "volume's size and free space.");
-    m->history_complete_since = metrics_gauge(
-        r, "tocsin_history_pruned_until_timestamp_seconds",
-        "Events before this time were removed because of their age or the size limit.");
-}
-
-void am_metrics_collect_history(struct am *am)
-{
-    struct am_metrics *m = am->metrics;
-    if (!am->history)
-        return;
-    const struct history_stats *s = history_stats(am->history->store);
-    metric_set(m->history_written, (double)s->written);
-    metric_set(m->history_dropped, (double)s->dropped);
-    metric_set(m->history_errors, (double)s->errors);
-    metric_set(m->history_queued, (double)s->queued);
-    metric_set(m->history_bytes, (double)s->db.bytes);
-    metric_set(m->history_bytes_max, (double)s->db.bytes_max);
-    metric_set(m->history_complete_since, dur_to_seconds(s->db.complete_since));
+    static const struct history_stats DISABLED;
+    const struct history_stats *s = history ? history_stats(history) : &DISABLED;
+    const struct am_metric rows[] = {
+        COUNTER("tocsin_history_events_written_total", s->written,
+                "Events of this peer that were written to the history."),
+        COUNTER("tocsin_history_events_dropped_total", s->dropped,
+                "Events that were dropped because the history's queue was "
+                "full. The history shows them as a gap."),
+        COUNTER("tocsin_history_errors_total", s->errors,
+                "Failed reads and writes of the history's database."),
+        GAUGE("tocsin_history_events_queued", s->queued,
+              "Events that wait to be written to the history."),
+        GAUGE("tocsin_history_size_bytes", s->db.bytes, "Size of the history on disk."),
+        GAUGE("tocsin_history_max_size_bytes", s->db.bytes_max,
+              "Size limit of the history, by --history.max-size and the "
+              "volume's size and free space."),
+        GAUGE("tocsin_history_pruned_until_timestamp_seconds", dur_to_seconds(s->db.complete_since),
+              "Events before this time were removed because of their age or the size limit."),
+    };
+    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Families of notifications, by integration (spec: Alertmanager metrics §5).
+// Families of notifications, by integration.
 #include "alertmanager/wiring/metrics.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
@@ -11,6 +11,12 @@ static const char *const INTEGRATIONS[] = {
     "email",   "pagerduty", "wechat",     "pushover", "slack",      "opsgenie",
     "webhook", "victorops", "sns",        "telegram", "discord",    "webex",
     "msteams", "msteamsv2", "incidentio", "jira",     "rocketchat", "mattermost",
+};
+
+// The counters of one kind of integration, or of one kind in one receiver.
+struct counted_integration {
+    str integration, receiver; // on the heap; the receiver is empty unless it is a label
+    struct notify_counters counters;
 };
 
 static bool has_key(const void *item, const void *key)
@@ -85,8 +91,7 @@ static void count_configured(struct am *am)
     }
 }
 
-// After each load of a configuration.
-void am_metrics_count_integrations(struct am *am)
+void am_metrics_reloaded(struct am *am)
 {
     if (am->opt.features.receiver_name_in_metrics) {
         count_configured(am);
@@ -121,18 +126,37 @@ void am_metrics_collect_notifications(struct am *am)
     struct am_metrics *m = am->metrics;
     map_each (struct counted_integration, c, &m->counted)
         collect_integration(m, c);
+
+    const struct am_delivery *d = &am->delivery;
+    struct metric_family *suppressed = am_metrics_emptied(
+        m->registry, METRIC_COUNTER, "alertmanager_notifications_suppressed_total", "reason",
+        "Alerts left out of a flush because they were muted, by reason.");
     for (size_t i = 0; i < NOTIFY_SUPPRESSION_COUNT; i++) {
-        if (am->delivery.suppressed[i])
-            metric_get(m->suppressed, &reasons[i])->value = (double)am->delivery.suppressed[i];
+        if (d->suppressed[i])
+            metric_set(metric_get(suppressed, &reasons[i]), (double)d->suppressed[i]);
     }
-    metric_set(m->claims_held, am->delivery.claims.ours.count);
-    metric_set(m->claims_waited_for, (double)am->delivery.claims.stats.waits);
-    metric_set(m->claims_lapsed, (double)am->delivery.claims.stats.lapsed);
-    metric_set(m->claims_dropped, (double)am->delivery.claims.stats.dropped);
-    metric_set(m->suspected_duplicates, (double)am->gossip.suspected_duplicates);
-    metric_set(m->given_up, (double)am->ledger.given_up);
-    metric_set(m->queued, am->runtime ? (double)pipeline_queued_count(am->runtime->pipeline) : 0);
-    metric_set(m->ledger_records, am->ledger.records.count);
+
+    const struct am_metric rows[] = {
+        GAUGE("tocsin_claims_held", d->claims.ours.count,
+              "Notifications that this peer has claimed and is sending."),
+        COUNTER("tocsin_claims_waited_for_total", d->claims.stats.waits,
+                "Times that a notification began to wait because another peer was sending it."),
+        COUNTER("tocsin_claims_lapsed_total", d->claims.stats.lapsed,
+                "Waits for a sending peer that ended because its claim expired."),
+        COUNTER("tocsin_claims_dropped_total", d->claims.stats.dropped,
+                "Claims that were not sent or not stored because of a limit."),
+        GAUGE("tocsin_notifications_queued",
+              am->runtime ? pipeline_queued_count(am->runtime->pipeline) : 0,
+              "Notifications that wait for a free connection to their integration."),
+        COUNTER("tocsin_notifications_given_up_total", am->ledger.given_up,
+                "Resolved alerts whose notification could not be delivered in time, once per "
+                "destination."),
+        GAUGE("tocsin_ledger_records", am->ledger.records.count,
+              "Pairs of group and destination whose delivery state is kept."),
+        COUNTER("tocsin_notifications_suspected_duplicates_total", am->gossip.suspected_duplicates,
+                "Notifications of this peer that another peer appears to have duplicated."),
+    };
+    am_metrics_set(m->registry, rows, ARRAY_LEN(rows), "", NULL);
 }
 
 void am_metrics_register_notifications(struct am_metrics *m)
@@ -160,33 +184,6 @@ void am_metrics_register_notifications(struct am_metrics *m)
         m->registry, METRIC_COUNTER, "tocsin_notification_template_failures_total",
         "Templated fields that failed to render and were left out of a notification.",
         "receiver,integration,field,template", NULL, 0);
-    m->suppressed = metrics_family(
-        m->registry, METRIC_COUNTER, "alertmanager_notifications_suppressed_total",
-        "Alerts left out of a flush because they were muted, by reason.", "reason", NULL, 0);
-    struct metrics *all = m->registry;
-    m->claims_held = metrics_gauge(all, "tocsin_claims_held",
-                                   "Notifications that this peer has claimed and is sending.");
-    m->claims_waited_for = metrics_counter(
-        all, "tocsin_claims_waited_for_total",
-        "Times that a notification began to wait because another peer was sending it.");
-    m->claims_lapsed =
-        metrics_counter(all, "tocsin_claims_lapsed_total",
-                        "Waits for a sending peer that ended because its claim expired.");
-    m->claims_dropped =
-        metrics_counter(all, "tocsin_claims_dropped_total",
-                        "Claims that were not sent or not stored because of a limit.");
-    m->queued =
-        metrics_gauge(all, "tocsin_notifications_queued",
-                      "Notifications that wait for a free connection to their integration.");
-    m->given_up = metrics_counter(
-        all, "tocsin_notifications_given_up_total",
-        "Resolved alerts whose notification could not be delivered in time, once per destination.");
-    m->ledger_records =
-        metrics_gauge(all, "tocsin_ledger_records",
-                      "Pairs of group and destination whose delivery state is kept.");
-    m->suspected_duplicates =
-        metrics_counter(m->registry, "tocsin_notifications_suspected_duplicates_total",
-                        "Notifications of this peer that another peer appears to have duplicated.");
 }
 
 void am_metrics_free_notifications(struct am_metrics *m)

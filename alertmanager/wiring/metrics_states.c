@@ -1,223 +1,135 @@
 // SPDX-License-Identifier: Apache-2.0
-// Families of the notification log, the silences and the log of alerts (spec: Alertmanager metrics
-// §6, §7).
+// Families of the stores on disk.
 #include "alertmanager/wiring/metrics.h"
 
 #define NFLOG    "alertmanager_nflog"
 #define SILENCES "alertmanager_silences"
 
-static struct histogram *summary(struct metrics *r, const char *name, const char *help)
+// Upstream has these families for both the notification log and the silences.
+#define UPSTREAM_STORE_ROWS(prefix, store, journal, queries, query_errors)                         \
+    SUMMARY(prefix "_gc_duration_seconds", (store).gc_runs, dur_to_seconds((store).gc_ns),         \
+            "Duration of a garbage collection, in seconds."),                                      \
+        SUMMARY(prefix "_snapshot_duration_seconds", (journal)->folds,                             \
+                dur_to_seconds((journal)->fold_ns),                                                \
+                "Duration of writing a snapshot, in seconds."),                                    \
+        GAUGE(prefix "_snapshot_size_bytes", (journal)->snapshot_bytes,                            \
+              "Size of the last snapshot, in bytes."),                                             \
+        COUNTER(prefix "_maintenance_total", (store).gc_runs, "Rounds of maintenance."),           \
+        COUNTER(prefix "_maintenance_errors_total", (journal)->fold_errors,                        \
+                "Rounds of maintenance that failed."),                                             \
+        COUNTER(prefix "_queries_total", queries, "Queries."),                                     \
+        COUNTER(prefix "_query_errors_total", query_errors,                                        \
+                "Queries that failed or found nothing."),                                          \
+        COUNTER(prefix "_gossip_messages_propagated_total", (store).merged,                        \
+                "Gossip messages merged and passed on.")
+
+// A query is a lookup in memory, far below the first bucket's bound, so it is counted, not timed.
+static void set_query_durations(struct metrics *r, const char *name, uint64_t queries)
 {
-    return histogram_get(metrics_family(r, METRIC_SUMMARY, name, help, "", NULL, 0), NULL);
+    struct histogram *h =
+        metrics_histogram(r, name, "Duration of a query, in seconds.", METRIC_BUCKETS_DEFAULT,
+                          ARRAY_LEN(METRIC_BUCKETS_DEFAULT));
+    h->count = h->counts[0] = queries;
 }
 
-static struct histogram *durations(struct metrics *r, const char *name, const char *help)
+static void set_rejected(struct metrics *r, enum am_store_id id, const struct store_stats *s)
 {
-    return metrics_histogram(r, name, help, METRIC_BUCKETS_DEFAULT,
-                             ARRAY_LEN(METRIC_BUCKETS_DEFAULT));
-}
-
-#define REGISTER_STATE(r, prefix)                                                                  \
-    (struct state_metrics)                                                                         \
-    {                                                                                              \
-        .gc = summary((r), prefix "_gc_duration_seconds",                                          \
-                      "Duration of a garbage collection, in seconds."),                            \
-        .snapshot = summary((r), prefix "_snapshot_duration_seconds",                              \
-                            "Duration of writing a snapshot, in seconds."),                        \
-        .query =                                                                                   \
-            durations((r), prefix "_query_duration_seconds", "Duration of a query, in seconds."),  \
-        .snapshot_bytes = metrics_gauge((r), prefix "_snapshot_size_bytes",                        \
-                                        "Size of the last snapshot, in bytes."),                   \
-        .maintenance =                                                                             \
-            metrics_counter((r), prefix "_maintenance_total", "Rounds of maintenance."),           \
-        .maintenance_errors = metrics_counter((r), prefix "_maintenance_errors_total",             \
-                                              "Rounds of maintenance that failed."),               \
-        .queries = metrics_counter((r), prefix "_queries_total", "Queries."),                      \
-        .query_errors = metrics_counter((r), prefix "_query_errors_total",                         \
-                                        "Queries that failed or found nothing."),                  \
-        .propagated = metrics_counter((r), prefix "_gossip_messages_propagated_total",             \
-                                      "Gossip messages merged and passed on."),                    \
-    }
-
-static void register_silences(struct am_metrics *m)
-{
-    struct metrics *r = m->registry;
-    struct metric_family *states =
-        metrics_family(r, METRIC_GAUGE, SILENCES, "Silences held, by state.", "state", NULL, 0);
-    for (int i = 0; i < 3; i++) {
-        str state = silence_state_str((enum silence_state)i);
-        m->silences_by_state[i] = metric_get(states, &state);
-    }
-    m->silence_gc_errors = metrics_counter(r, SILENCES "_gc_errors_total",
-                                           "Silences that could not be garbage collected.");
-    struct metric_family *compile =
-        metrics_family(r, METRIC_COUNTER, SILENCES "_matcher_compile_errors_total",
-                       "Silences whose matchers did not compile.", "stage", NULL, 0);
-    m->compile_errors_index = metric_get(compile, &S("index"));
-    m->compile_errors_load = metric_get(compile, &S("load_snapshot"));
-    m->silences_scanned = metrics_counter(r, SILENCES "_query_silences_scanned_total",
-                                          "Silences evaluated against label sets.");
-    m->silences_skipped = metrics_counter(r, SILENCES "_query_silences_skipped_total",
-                                          "Silences skipped by the index or the cache.");
-    m->silence_sizes[0] =
-        metrics_gauge(r, SILENCES "_state_size", "Silences in the state that is replicated.");
-    m->silence_sizes[1] =
-        metrics_gauge(r, SILENCES "_matcher_index_size", "Silences in the index by matchers.");
-    m->silence_sizes[2] =
-        metrics_gauge(r, SILENCES "_version_index_size", "Silences in the index by version.");
-}
-
-static void register_journals(struct am_metrics *m)
-{
-    static const str names[] = {S_INIT("nflog"), S_INIT("silences"), S_INIT("alerts"),
-                                S_INIT("ledger"), S_INIT("acks")};
-    struct metric_family *bytes =
-        metrics_family(m->registry, METRIC_GAUGE, "tocsin_journal_size_bytes",
-                       "Bytes in the journals beside a snapshot.", "state", NULL, 0);
-    struct metric_family *errors =
-        metrics_family(m->registry, METRIC_COUNTER, "tocsin_journal_append_errors_total",
-                       "Writes to a journal that failed.", "state", NULL, 0);
-    struct metric_family *broken = metrics_family(
-        m->registry, METRIC_GAUGE, "tocsin_journal_broken",
-        "Whether state in memory could not be written to the disk.", "state", NULL, 0);
-    struct metric_family *left_out = metrics_family(
-        m->registry, METRIC_GAUGE, "tocsin_state_records_not_loaded",
-        "Stored records that did not fit into memory at the start.", "state", NULL, 0);
-    struct metric_family *set_aside =
-        metrics_family(m->registry, METRIC_GAUGE, "tocsin_state_copies_set_aside",
-                       "Copies of state files with records that are not loaded, as of the start.",
-                       "state", NULL, 0);
-    struct metric_family *rejected = metrics_family(
-        m->registry, METRIC_COUNTER, "tocsin_state_records_rejected_total",
+    struct metric_family *f = metrics_family(
+        r, METRIC_COUNTER, "tocsin_state_records_rejected_total",
         "Silences and notification log entries rejected by a limit on their number or by the "
         "memory budget.",
         "source,state", NULL, 0);
-    for (size_t i = 0; i < ARRAY_LEN(m->own_rejected); i++) {
-        m->own_rejected[i] = metric_get(rejected, (str[]){S("local"), names[i]});
-        m->peer_rejected[i] = metric_get(rejected, (str[]){S("peer"), names[i]});
-    }
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        m->left_out[i] = metric_get(left_out, &names[i]);
-        m->set_aside[i] = metric_get(set_aside, &names[i]);
-        m->journal_bytes[i] = metric_get(bytes, &names[i]);
-        m->journal_errors[i] = metric_get(errors, &names[i]);
-        m->journal_broken[i] = metric_get(broken, &names[i]);
-    }
-    m->evicted = metrics_counter(
-        m->registry, "tocsin_nflog_entries_evicted_total",
-        "Notification log entries of long resolved groups that gave way because memory was short.");
-    m->unconfirmed =
-        metrics_gauge(m->registry, "tocsin_alerts_unconfirmed",
-                      "Restored alerts that no sender or peer has confirmed since the start.");
-    m->not_durable = metrics_counter(m->registry, "tocsin_alerts_not_durable_total",
-                                     "Alerts too large to be kept over a restart.");
+    str name = str_c(AM_STORES[id].name);
+    metric_set(metric_get(f, (str[]){S("local"), name}), (double)s->write_over_limit);
+    metric_set(metric_get(f, (str[]){S("peer"), name}), (double)s->merge_over_limit);
 }
 
-void am_metrics_register_states(struct am_metrics *m)
+static void collect_nflog(struct metrics *r, const struct nflog *nflog)
 {
-    m->nflog = REGISTER_STATE(m->registry, NFLOG);
-    m->silences = REGISTER_STATE(m->registry, SILENCES);
-    register_silences(m);
-    register_journals(m);
+    const struct nflog_stats *s = nflog_stats(nflog);
+    const struct journal_stats *journal = nflog_journal_stats(nflog);
+    const struct am_metric rows[] = {
+        COUNTER("tocsin_nflog_entries_evicted_total", s->evicted,
+                "Notification log entries of long resolved groups that gave way because memory was "
+                "short."),
+        UPSTREAM_STORE_ROWS(NFLOG, s->store, journal, s->queries, s->query_misses),
+    };
+    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    set_query_durations(r, NFLOG "_query_duration_seconds", s->queries);
+    set_rejected(r, AM_STORE_NFLOG, &s->store);
 }
 
-// ---- values ------------------------------------------------------------------------------------
-
-static void set_journal(struct state_metrics *s, const struct journal_stats *j)
+static void collect_silences(struct metrics *r, struct silences *silences)
 {
-    s->snapshot->count = j->folds;
-    s->snapshot->sum = dur_to_seconds(j->fold_ns);
-    metric_set(s->snapshot_bytes, (double)j->snapshot_bytes);
-    metric_set(s->maintenance_errors, (double)j->fold_errors);
+    const struct silences_stats *s = silences_stats(silences);
+    const struct journal_stats *journal = silences_journal_stats(silences);
+    const struct am_metric rows[] = {
+        COUNTER(SILENCES "_gc_errors_total", s->gc_errors,
+                "Silences that could not be garbage collected."),
+        COUNTER(SILENCES "_query_silences_scanned_total", s->evaluated,
+                "Silences evaluated against label sets."),
+        COUNTER(SILENCES "_query_silences_skipped_total", s->skipped,
+                "Silences skipped by the index or the cache."),
+        GAUGE(SILENCES "_state_size", s->store.count, "Silences in the state that is replicated."),
+        GAUGE(SILENCES "_matcher_index_size", s->store.count, "Silences in the index by matchers."),
+        GAUGE(SILENCES "_version_index_size", s->store.count, "Silences in the index by version."),
+        UPSTREAM_STORE_ROWS(SILENCES, s->store, journal, s->queries, s->query_errors),
+    };
+    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    set_query_durations(r, SILENCES "_query_duration_seconds", s->queries);
+    set_rejected(r, AM_STORE_SILENCES, &s->store);
+
+    struct metric_family *errors =
+        am_metrics_emptied(r, METRIC_COUNTER, SILENCES "_matcher_compile_errors_total", "stage",
+                           "Silences whose matchers did not compile.");
+    metric_set(metric_get(errors, &S("index")), (double)s->compile_errors_index);
+    metric_set(metric_get(errors, &S("load_snapshot")), (double)s->compile_errors_load);
+
+    size_t counts[3];
+    silences_count(silences, counts);
+    for (size_t i = 0; i < ARRAY_LEN(counts); i++)
+        am_metrics_set(r, &GAUGE(SILENCES, counts[i], "Silences held, by state."), 1, "state",
+                       (str[]){silence_state_str((enum silence_state)i)});
 }
 
-static void set_own(struct am_metrics *m, size_t state, const struct journal_stats *j)
+// Both values are 0 if alerts are kept in memory only.
+static void collect_alert_log(struct metrics *r, const struct alert_log *log,
+                              const struct alerts *alerts)
 {
-    metric_set(m->journal_bytes[state], (double)j->journal_bytes);
-    metric_set(m->journal_errors[state], (double)j->append_errors);
-    metric_set(m->journal_broken[state], j->is_broken);
-    metric_set(m->left_out[state], (double)j->left_out);
-    metric_set(m->set_aside[state], j->set_aside);
+    const struct am_metric rows[] = {
+        GAUGE("tocsin_alerts_unconfirmed", log ? alerts_stats(alerts).unconfirmed : 0,
+              "Restored alerts that no sender or peer has confirmed since the start."),
+        COUNTER("tocsin_alerts_not_durable_total", log ? alert_log_stats(log)->too_large : 0,
+                "Alerts too large to be kept over a restart."),
+    };
+    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
 }
 
-static void set_rejected(struct am_metrics *m, size_t state, const struct store_stats *s)
+static void collect_journal(struct metrics *r, const struct am_stores *stores, enum am_store_id id)
 {
-    metric_set(m->own_rejected[state], (double)s->write_over_limit);
-    metric_set(m->peer_rejected[state], (double)s->merge_over_limit);
-}
-
-// A query is a look-up in memory, far below the first bucket's bound: counted, not timed.
-static void set_queries(struct state_metrics *s, uint64_t queries, uint64_t errors)
-{
-    s->query->counts[0] = queries;
-    s->query->count = queries;
-    metric_set(s->queries, (double)queries);
-    metric_set(s->query_errors, (double)errors);
-}
-
-static void set_gc(struct state_metrics *s, uint64_t runs, dur_ns took)
-{
-    s->gc->count = runs;
-    s->gc->sum = dur_to_seconds(took);
-    metric_set(s->maintenance, (double)runs);
-}
-
-static void collect_nflog(struct am *am)
-{
-    struct state_metrics *s = &am->metrics->nflog;
-    const struct nflog_stats *stats = nflog_stats(am->nflog);
-    const struct journal_stats *journal = nflog_journal_stats(am->nflog);
-    set_gc(s, stats->store.gc_runs, stats->store.gc_ns);
-    set_journal(s, journal);
-    set_queries(s, stats->queries, stats->query_misses);
-    metric_set(s->propagated, (double)stats->store.merged);
-    metric_set(am->metrics->evicted, (double)stats->evicted);
-    set_own(am->metrics, 0, journal);
-    set_rejected(am->metrics, 0, &stats->store);
-}
-
-static void collect_silences(struct am *am)
-{
-    struct am_metrics *m = am->metrics;
-    struct state_metrics *s = &m->silences;
-    const struct silences_stats *stats = silences_stats(am->silences);
-    const struct journal_stats *journal = silences_journal_stats(am->silences);
-    size_t by_state[3];
-    set_gc(s, stats->store.gc_runs, stats->store.gc_ns);
-    set_journal(s, journal);
-    set_queries(s, stats->queries, stats->query_errors);
-    metric_set(s->propagated, (double)stats->store.merged);
-    silences_count(am->silences, by_state);
-    for (int i = 0; i < 3; i++) {
-        metric_set(m->silences_by_state[i], (double)by_state[i]);
-        metric_set(m->silence_sizes[i], (double)stats->store.count);
-    }
-    metric_set(m->silence_gc_errors, (double)stats->gc_errors);
-    metric_set(m->compile_errors_index, (double)stats->compile_errors_index);
-    metric_set(m->compile_errors_load, (double)stats->compile_errors_load);
-    metric_set(m->silences_scanned, (double)stats->evaluated);
-    metric_set(m->silences_skipped, (double)stats->skipped);
-    set_own(m, 1, journal);
-    set_rejected(m, 1, &stats->store);
-}
-
-static void collect_alerts(struct am *am)
-{
-    set_own(am->metrics, 2, alert_log_journal_stats(am->stores.alert_log));
-    metric_set(am->metrics->not_durable, (double)alert_log_stats(am->stores.alert_log)->too_large);
-    metric_set(am->metrics->unconfirmed, (double)alerts_stats(am->alerts).unconfirmed);
+    static const struct journal_stats NOT_OPEN;
+    const struct journal_stats *s = stores->journals[id] ? stores->journals[id] : &NOT_OPEN;
+    const struct am_metric rows[] = {
+        GAUGE("tocsin_journal_size_bytes", s->journal_bytes,
+              "Bytes in the journals beside a snapshot."),
+        COUNTER("tocsin_journal_append_errors_total", s->append_errors,
+                "Writes to a journal that failed."),
+        GAUGE("tocsin_journal_broken", s->is_broken,
+              "Whether state in memory could not be written to the disk."),
+        GAUGE("tocsin_state_records_not_loaded", s->left_out,
+              "Stored records that did not fit into memory at the start."),
+        GAUGE("tocsin_state_copies_set_aside", s->set_aside,
+              "Copies of state files with records that are not loaded, as of the start."),
+    };
+    am_metrics_set(r, rows, ARRAY_LEN(rows), "state", (str[]){str_c(AM_STORES[id].name)});
 }
 
 void am_metrics_collect_states(struct am *am)
 {
-    if (am->stores.alert_log && !am_stores_are_closed(am))
-        collect_alerts(am);
-    if (am->stores.ledger_file && !am_stores_are_closed(am))
-        set_own(am->metrics, 3, ledger_file_stats(am->stores.ledger_file));
-    if (am->acks && !am_stores_are_closed(am))
-        set_own(am->metrics, 4, acks_journal_stats(am->acks));
-    if (am->nflog && !am_stores_are_closed(am))
-        collect_nflog(am);
-    if (am->silences && !am_stores_are_closed(am))
-        collect_silences(am);
+    struct metrics *r = am->metrics->registry;
+    collect_nflog(r, am->nflog);
+    collect_silences(r, am->silences);
+    collect_alert_log(r, am->stores.alert_log, am->alerts);
+    for (enum am_store_id id = 0; id < AM_STORE_COUNT; id++)
+        collect_journal(r, &am->stores, id);
 }
