@@ -12,8 +12,8 @@ static bool is_inhibited(void *owner, struct notify_group *group, const struct l
     struct alert_mark *mark = group_alert_mark(group_from_notify(group), labels);
     if (mark) {
         mark->is_seen = true;
-        if (hit && !mark->is_inhibited && m->on_muted)
-            m->on_muted(m->owner, NULL, labels, SUPPRESSED_INHIBITION);
+        if (hit && !mark->is_inhibited && m->on_newly_muted)
+            m->on_newly_muted(m->owner, NULL, labels, SUPPRESSED_INHIBITION);
         mark->is_inhibited = hit;
     }
     return hit;
@@ -29,8 +29,8 @@ static bool is_silenced(void *owner, struct notify_group *group, const struct la
     struct alert_mark *mark = group_alert_mark(group_from_notify(group), labels);
     if (mark) {
         mark->is_seen = true;
-        if (hit && !mark->is_silenced && m->on_muted)
-            m->on_muted(m->owner, NULL, labels, SUPPRESSED_SILENCE);
+        if (hit && !mark->is_silenced && m->on_newly_muted)
+            m->on_newly_muted(m->owner, NULL, labels, SUPPRESSED_SILENCE);
         mark->is_silenced = hit;
         mark->was_silenced |= hit;
     }
@@ -83,13 +83,13 @@ static void mark_time_muted(const struct muting *m, struct group *g, bool is_mut
     const struct route *r = group_route(g);
     if (is_muted)
         group_time_muted(g);
-    if (!m->on_muted || r->active_names.count + r->mute_names.count == 0)
+    if (!m->on_newly_muted || r->active_names.count + r->mute_names.count == 0)
         return;
     for (size_t i = 0; i < group_alert_count(g); i++) {
         const struct labels *labels = group_alert_at(g, i).alert->labels;
         struct alert_mark *mark = group_alert_mark(g, labels);
         if (is_muted && !mark->is_time_muted)
-            m->on_muted(m->owner, r, labels, how);
+            m->on_newly_muted(m->owner, r, labels, how);
         mark->is_time_muted = is_muted;
     }
 }

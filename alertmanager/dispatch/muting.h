@@ -22,8 +22,8 @@ struct muting {
     dur_ns (*silenced_for)(void *owner, const struct labels *labels);
     // An alert is muted in a way that it was not at its group's last flush. The route is NULL
     // unless its time intervals are the cause. May be NULL.
-    void (*on_muted)(void *owner, const struct route *, const struct labels *,
-                     enum notify_suppression how);
+    void (*on_newly_muted)(void *owner, const struct route *, const struct labels *,
+                           enum notify_suppression how);
     void *owner;
 };
 

@@ -18,16 +18,18 @@ static void on_alert(void *owner, struct alert *a, bool is_created)
         am_events_put(owner, &(struct event){.kind = EVENT_ALERT_CREATED, .alert = a});
 }
 
-static void on_told(void *owner, const struct decided_message *m)
+void am_events_attempt(struct am *am, const struct attempt_report *report)
 {
-    am_events_put(owner, &(struct event){
-                             .kind = EVENT_NOTIFICATION,
-                             .group = m->group,
-                             .route = group_route(group_from_notify(m->group)),
-                             .integration = m->integration,
-                             .alerts = m->alerts,
-                             .reason = m->reason,
-                         });
+    if (!am->events || !report->result->is_delivered)
+        return;
+    am_events_put(am, &(struct event){
+                          .kind = EVENT_NOTIFICATION,
+                          .group = report->group,
+                          .route = group_route(group_from_notify(report->group)),
+                          .integration = report->integration,
+                          .alerts = report->alerts,
+                          .reason = report->reason,
+                      });
 }
 
 static void put_inhibited(struct am *am, const struct labels *labels)
@@ -54,8 +56,8 @@ static void put_silenced(struct am *am, const struct labels *labels)
     mem_free(kept);
 }
 
-// The pipeline only asks whether; by what is asked here.
-static void on_muted(void *owner, const struct labels *labels, enum notify_suppression how)
+// The pipeline knows only that the alert is muted, so the rule or the silences are looked up here.
+void am_events_muted(void *owner, const struct labels *labels, enum notify_suppression how)
 {
     (how == SUPPRESSED_INHIBITION ? put_inhibited : put_silenced)(owner, labels);
 }
@@ -67,7 +69,6 @@ static void start(struct am *am, struct config *config)
     recorder_configure(e->recorder, config);
     e->subscriber = (struct alerts_subscriber){.name = "events", .on_alert = on_alert, .owner = am};
     alerts_subscribe(am->alerts, &e->subscriber);
-    am->delivery.decisions.listener = (struct decisions_listener){on_told, on_muted, am};
     am_events_put(am, &(struct event){.kind = EVENT_STARTUP,
                                       .version = S(AM_VERSION),
                                       .build = S(AM_BUILD_CONTEXT)});

@@ -11,8 +11,11 @@ struct am_events {
     struct alerts_subscriber subscriber;
 };
 
-// Before the configuration's dispatcher begins. The first time, it begins to listen to the store of
-// alerts and to the decisions.
+// Call it before the configuration's dispatcher starts. The first call creates am->events and
+// subscribes to the alerts.
 void am_events_configure(struct am *am, struct config *config);
 void am_events_put(struct am *am, struct event *e);
+void am_events_attempt(struct am *am, const struct attempt_report *report);
+// A delivery_observer's on_muted. The owner is the am, whose events must be enabled.
+void am_events_muted(void *owner, const struct labels *labels, enum notify_suppression how);
 void am_events_free(struct am *am); // before the store

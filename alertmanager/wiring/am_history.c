@@ -280,9 +280,8 @@ static str integration_name(str kind, uint32_t idx, struct arena *mem)
     return arena_printf(mem, "%.*s[%u]", STR(kind), idx);
 }
 
-void am_history_attempt(void *owner, const struct attempt_report *report)
+void am_history_attempt(struct am *am, const struct attempt_report *report)
 {
-    struct am *am = owner;
     const struct notify_result *result = report->result;
     enum history_kind kind = result->is_delivered ? HISTORY_DELIVERED : HISTORY_FAILED;
     struct arena *mem = begin_event(am, kind);

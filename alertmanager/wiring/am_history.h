@@ -19,6 +19,7 @@ void am_history_join(struct am *am);  // before cluster_join
 void am_history_free(struct am *am);
 
 void am_history_episode(struct am *am, struct alert *a, struct alert_episode episode);
+void am_history_attempt(struct am *am, const struct attempt_report *report);
 void am_history_ack(struct am *am, const struct ack *ack);
 // `expired_by` is the user whose request has expired the silence, or empty.
 void am_history_silence(struct am *am, const struct silence *s, str expired_by);
@@ -26,7 +27,6 @@ void am_history_silence(struct am *am, const struct silence *s, str expired_by);
 void am_history_log_entry(struct am *am, const struct notify_group *group,
                           const struct notify_log_key *key, const struct notify_log_entry *entry);
 
-// Callbacks; the owner is the am.
+// The on_newly_muted of struct muting. The owner is the am.
 void am_history_muted(void *owner, const struct route *route, const struct labels *labels,
                       enum notify_suppression how);
-void am_history_attempt(void *owner, const struct attempt_report *report);

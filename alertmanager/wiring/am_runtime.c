@@ -14,9 +14,15 @@
 
 // ---- hooks of the pipeline ---------------------------------------------------------------------
 
-static struct span *trace_flush(void *owner, const struct notify_group *group)
+static struct span *begin_flush_span(void *owner, const struct notify_group *group)
 {
     return am_traces_flush(((struct am *)owner)->traces, group);
+}
+
+static void on_attempt(void *owner, const struct attempt_report *report)
+{
+    am_history_attempt(owner, report);
+    am_events_attempt(owner, report);
 }
 
 // ---- hooks of the dispatcher -------------------------------------------------------------------
@@ -150,7 +156,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .env = am->env,
         .inhibitor = r->inhibitor,
         .silenced_for = silenced_for,
-        .on_muted = am->history ? am_history_muted : NULL,
+        .on_newly_muted = am->history ? am_history_muted : NULL,
         .owner = am,
     };
     r->pipeline = pipeline_new(&(struct pipeline_options){
@@ -165,9 +171,13 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .decisions = &am->delivery.decisions,
         .egress = &am->delivery.egress,
         .claims = &am->delivery.claims,
-        .trace = r->config->tracing ? trace_flush : NULL,
-        .on_attempt = am->history ? am_history_attempt : NULL,
-        .owner = am,
+        .observer =
+            {
+                .begin_span = r->config->tracing ? begin_flush_span : NULL,
+                .on_muted = am->events ? am_events_muted : NULL,
+                .on_attempt = am->history || am->events ? on_attempt : NULL,
+                .owner = am,
+            },
     });
     r->dispatcher = dispatcher_new(&(struct dispatcher_options){
         .env = am->env,

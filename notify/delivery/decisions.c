@@ -157,19 +157,3 @@ void decisions_record(struct decisions *all, const struct notify_log_key *key,
     list_remove(&d->node);
     list_append(&all->by_news, &d->node);
 }
-
-void decisions_record_sent(struct decisions *all, const struct decision *what,
-                           const struct decided_message *m)
-{
-    struct notify_log_key key = notify_log_key_of(m->group, m->integration);
-    decisions_record(all, &key, m->group->group_labels, what, NULL);
-    if (all && all->listener.on_told)
-        all->listener.on_told(all->listener.owner, m);
-}
-
-void decisions_record_muted(struct decisions *all, const struct labels *alert,
-                            enum notify_suppression how)
-{
-    if (all && all->listener.on_muted)
-        all->listener.on_muted(all->listener.owner, alert, how);
-}

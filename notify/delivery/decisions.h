@@ -61,28 +61,11 @@ struct decided { // about one group, for one integration
     char texts[];
 };
 
-// What a decision to tell was about; borrowed.
-struct decided_message {
-    struct notify_group *group;
-    const struct integration *integration;
-    const struct notify_alerts *alerts;
-    enum notify_reason reason;
-};
-
-// Hears of decisions as they are made, alert by alert, of which only numbers are kept here: for
-// events. All NULL: nobody does.
-struct decisions_listener {
-    void (*on_told)(void *owner, const struct decided_message *m);
-    void (*on_muted)(void *owner, const struct labels *alert, enum notify_suppression how);
-    void *owner;
-};
-
 struct decisions {
     struct env *env;
     uint64_t seed;
     struct map subjects; // struct decided
     struct list by_news; // the same, the latest last
-    struct decisions_listener listener;
 };
 
 void decisions_init(struct decisions *all, struct env *env, uint64_t seed); // of its map's hashes
@@ -93,9 +76,3 @@ void decisions_done(struct decisions *all);
 void decisions_record(struct decisions *all, const struct notify_log_key *key,
                       const struct labels *group_labels, const struct decision *what,
                       const struct err *why);
-// The same for DECISION_TOLD, of which the listener hears.
-void decisions_record_sent(struct decisions *all, const struct decision *what,
-                           const struct decided_message *m);
-// A flush has found an alert inhibited or silenced; its decisions will count it.
-void decisions_record_muted(struct decisions *all, const struct labels *alert,
-                            enum notify_suppression how);

@@ -125,8 +125,7 @@ static struct decision decision_of(const struct delivery *d, enum decision_kind 
                             .reason = plan->reason,
                             .firing = (uint32_t)plan_firing_count(plan),
                             .resolved = (uint32_t)plan_resolved_count(plan),
-                            .attempts = d->retries.count,
-                            .since = d->opt.tick};
+                            .attempts = d->retries.count};
     memcpy(what.muted, d->attempt.alerts.muted_by, sizeof(what.muted));
     return what;
 }
@@ -137,9 +136,7 @@ static void report_delivered(struct delivery *d)
     const struct notify_alerts *alerts = &d->attempt.alerts;
     struct decision what = decision_of(d, DECISION_TOLD);
     outages_delivered(opt->pipeline->opt.outages, opt->integration, opt->group->group_key);
-    decisions_record_sent(
-        opt->pipeline->opt.decisions, &what,
-        &(struct decided_message){opt->group, opt->integration, alerts, what.reason});
+    record_decision(opt, what, NULL);
     span_end(d->report.retries);
     struct span *s = pipeline_span(opt->span, "notify.SetNotifiesStage.Exec", alerts->count);
     span_set_text(s, "alerting.group.key", opt->group->group_key);
@@ -150,11 +147,11 @@ static void report_delivered(struct delivery *d)
 
 static void report_outcome(const struct delivery *d, const struct notify_result *result)
 {
-    const struct pipeline_options *p = &d->opt.pipeline->opt;
+    const struct delivery_observer *o = &d->opt.pipeline->opt.observer;
     const struct ledger_record *r = d->opt.record;
-    if (!p->on_attempt)
+    if (!o->on_attempt)
         return;
-    p->on_attempt(p->owner, &(struct attempt_report){
+    o->on_attempt(o->owner, &(struct attempt_report){
                                 .group = d->opt.group,
                                 .integration = d->opt.integration,
                                 .alerts = &d->attempt.alerts,

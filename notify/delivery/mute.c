@@ -45,8 +45,8 @@ static bool drop_muted(const struct pipeline *p, muted_fn *is_muted, struct noti
             return false;
         struct notify_alert *a = &alerts->items[at->next];
         if (is_muted(p->opt.muters.owner, group, a->labels)) {
-            if (suppressed)
-                decisions_record_muted(p->opt.decisions, a->labels, reason);
+            if (suppressed && p->opt.observer.on_muted)
+                p->opt.observer.on_muted(p->opt.observer.owner, a->labels, reason);
             continue;
         }
         notify_alerts_swap(alerts, at->next, at->kept++);

@@ -109,7 +109,7 @@ mono_ns pipeline_deadline(const struct pipeline *p, const struct notify_group *g
 
 static void begin_spans(struct flush *f)
 {
-    f->span = f->pipeline->opt.trace(f->pipeline->opt.owner, f->group);
+    f->span = f->pipeline->opt.observer.begin_span(f->pipeline->opt.observer.owner, f->group);
     f->stages = span_child(f->span, SPAN_INTERNAL, "notify.RoutingStage.Exec");
     f->muting.parent = f->stages;
     span_set_text(f->span, "alerting.aggregation_group.key", f->group->group_key);
@@ -218,7 +218,7 @@ struct flush *pipeline_flush_start(struct pipeline *p, struct notify_group *grou
         .errors = {.max = ERR_TEXT_BYTES},
         .part_count = group->integration_count,
     };
-    if (p->opt.trace)
+    if (p->opt.observer.begin_span)
         begin_spans(f);
     timer_init(&f->timer, on_slice, f);
     env_timer_after(p->opt.env, &f->timer, 0);

@@ -26,7 +26,7 @@ struct notify_counters {
 
 // An attempt that has ended; borrowed for the call.
 struct attempt_report {
-    const struct notify_group *group;
+    struct notify_group *group;
     const struct integration *integration;
     const struct notify_alerts *alerts; // with their roles
     enum notify_reason reason;
@@ -34,6 +34,18 @@ struct attempt_report {
     uint64_t notification_id; // the same on all peers, until the destination accepts a notification
     uint32_t number;          // among the attempts of this delivery, from 1
     const struct notify_result *result;
+};
+
+// How code outside notify/ follows deliveries: the history, events and traces. Each callback may be
+// NULL.
+struct delivery_observer {
+    // Begins and returns the span of a flush.
+    struct span *(*begin_span)(void *owner, const struct notify_group *);
+    // Called at every flush, for each alert that is inhibited or silenced.
+    void (*on_muted)(void *owner, const struct labels *alert, enum notify_suppression how);
+    // Called after every attempt, successful or not.
+    void (*on_attempt)(void *owner, const struct attempt_report *);
+    void *owner;
 };
 
 struct pipeline_options {
@@ -49,10 +61,7 @@ struct pipeline_options {
     struct outages *outages;     // hears what becomes of attempts; NULL: not wanted
     struct decisions *decisions; // and what is decided; NULL: not wanted
     struct claims *claims;       // of the whole process; NULL: there are no peers
-    // Begins the span of a flush; NULL: none is traced.
-    struct span *(*trace)(void *owner, const struct notify_group *);
-    void (*on_attempt)(void *owner, const struct attempt_report *); // may be NULL
-    void *owner;                                                    // of these two
+    struct delivery_observer observer;
 };
 
 struct pipeline;
