@@ -16,18 +16,17 @@ struct acks {
     struct store store;
     struct store_stats stats;
     uint64_t seed;
-    struct list changes;    // on their way to the disk
     struct buf resolutions; // records that wait for `timer`, so that a storm makes one commit
     struct timer timer;
 };
 
 struct change {
-    struct list node;
-    struct acks *acks;
-    struct buf records;    // empty: they have taken effect already
-    file_done_fn *on_done; // NULL: cancelled
-    void *owner;
+    struct store_change pending;
+    struct buf records; // each with its length in front
 };
+
+static void change_apply(struct store_change *pending);
+static void change_free(struct store_change *pending);
 
 // ---- acknowledgements as the store's items -----------------------------------------------------
 
@@ -96,11 +95,10 @@ static void broadcast(const struct acks *acks, str records)
         acks->opt.out.broadcast(acks->opt.out.owner, records);
 }
 
-static void write_records(struct acks *acks, str records, file_done_fn *on_done, void *owner)
+static void add_to_journal(struct acks *acks, str records)
 {
     for (str record; pb_take_record(&records, SIZE_MAX, &record, NULL) == PB_RECORD;)
         journal_add(acks->store.journal, record);
-    journal_commit(acks->store.journal, on_done, owner);
 }
 
 // ---- life --------------------------------------------------------------------------------------
@@ -111,7 +109,8 @@ static void commit_resolutions(void *owner)
     env_timer_cancel(acks->opt.env, &acks->timer);
     if (acks->resolutions.n == 0)
         return;
-    write_records(acks, buf_str(&acks->resolutions), NULL, NULL);
+    add_to_journal(acks, buf_str(&acks->resolutions));
+    journal_commit(acks->store.journal, NULL, NULL);
     broadcast(acks, buf_str(&acks->resolutions));
     buf_done(&acks->resolutions);
 }
@@ -128,11 +127,12 @@ struct acks *acks_new(const struct acks_options *opt, struct journal_report *rep
         .put = put,
         .on_merged = on_changed,
         .remove = remove_ack,
+        .apply_change = change_apply,
+        .free_change = change_free,
     };
     struct acks *acks = mem_new(struct acks);
     acks->opt = *opt;
     acks->seed = opt->labels->symbols.seed;
-    list_init(&acks->changes);
     timer_init(&acks->timer, commit_resolutions, acks);
     const struct store_options store = {
         .ops = &OPS,
@@ -163,21 +163,12 @@ void acks_close(struct acks *acks, file_done_fn *on_done, void *owner)
     journal_close(acks->store.journal, on_done, owner);
 }
 
-static void change_free(struct change *c)
-{
-    list_remove(&c->node);
-    buf_done(&c->records);
-    mem_free(c);
-}
-
 void acks_free(struct acks *acks)
 {
     if (!acks)
         return;
     env_timer_cancel(acks->opt.env, &acks->timer);
     store_done(&acks->store);
-    list_each_safe (node, &acks->changes)
-        change_free(list_item(node, struct change, node));
     buf_done(&acks->resolutions);
     mem_free(acks);
 }
@@ -199,39 +190,31 @@ static void apply(struct acks *acks, str record)
     on_changed(acks, ack);
 }
 
-static void change_apply(struct change *c)
+static void change_apply(struct store_change *pending)
 {
-    if (c->records.n == 0)
-        return;
-    str record, rest = buf_str(&c->records);
-    while (pb_take_record(&rest, SIZE_MAX, &record, NULL) == PB_RECORD)
-        apply(c->acks, record);
-    broadcast(c->acks, buf_str(&c->records));
+    struct acks *acks = pending->store->opt.owner;
+    str records = buf_str(&container_of(pending, struct change, pending)->records);
+    for (str record, rest = records; pb_take_record(&rest, SIZE_MAX, &record, NULL) == PB_RECORD;)
+        apply(acks, record);
+    broadcast(acks, records);
+}
+
+static void change_free(struct store_change *pending)
+{
+    struct change *c = container_of(pending, struct change, pending);
     buf_done(&c->records);
+    mem_free(c);
 }
 
-static void on_durable(void *owner, const struct err *err)
-{
-    struct change *c = owner;
-    bool has_failed = err->code != ERR_NONE && c->records.n > 0;
-    if (!has_failed)
-        change_apply(c);
-    file_done_fn *on_done = c->on_done;
-    owner = c->owner;
-    change_free(c);
-    if (on_done)
-        on_done(owner, has_failed ? err : &(struct err)ERR_INIT);
-}
-
-static struct change *commit(struct acks *acks, struct buf *records /* takes */,
-                             file_done_fn *on_done, void *owner)
+static struct store_change *commit(struct acks *acks, struct buf *records /* takes */,
+                                   file_done_fn *on_done, void *owner)
 {
     struct change *c = mem_new(struct change);
-    *c = (struct change){.acks = acks, .records = *records, .on_done = on_done, .owner = owner};
+    c->records = *records;
     *records = (struct buf){0};
-    list_append(&acks->changes, &c->node);
-    write_records(acks, buf_str(&c->records), on_durable, c);
-    return c;
+    add_to_journal(acks, buf_str(&c->records));
+    store_commit(&acks->store, &c->pending, on_done, owner);
+    return &c->pending;
 }
 
 // Gives `ack` a version that wins against the stored one, and appends it with its length.
@@ -291,9 +274,9 @@ bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn
         if (!store_admits(&acks->store, old, bytes, err))
             return false;
     }
-    struct change *c = commit(acks, &records, on_done, owner);
+    struct store_change *c = commit(acks, &records, on_done, owner);
     if (shortens)
-        change_apply(c);
+        store_apply_now(c);
     return true;
 }
 
@@ -314,17 +297,13 @@ bool acks_undo(struct acks *acks, str id, const uint64_t *fingerprint, struct ac
     }
     if (records.n == 0)
         return err_set(err, ERR_NOT_FOUND, "no active acknowledgement has this ID");
-    change_apply(commit(acks, &records, on_done, owner));
+    store_apply_now(commit(acks, &records, on_done, owner));
     return true;
 }
 
 void acks_cancel(struct acks *acks, const void *owner)
 {
-    list_each (node, &acks->changes) {
-        struct change *c = list_item(node, struct change, node);
-        if (c->owner == owner)
-            c->on_done = NULL;
-    }
+    store_cancel(&acks->store, owner);
 }
 
 // ---- resolutions and peers ---------------------------------------------------------------------

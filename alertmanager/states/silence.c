@@ -128,13 +128,14 @@ struct silences *silences_new(struct env *env, const struct silences_options *op
         .put = put,
         .on_merged = on_changed,
         .remove = remove_slot,
+        .apply_change = silence_change_apply,
+        .free_change = silence_change_free,
     };
     struct silences *s = mem_new(struct silences);
     s->env = env;
     s->opt = *opt;
     s->seed = env_random(env);
     silence_index_init(&s->index, s->seed, &s->stats);
-    list_init(&s->changes);
     const struct store_options store = {
         .ops = &OPS,
         .owner = s,
@@ -169,7 +170,6 @@ void silences_free(struct silences *s)
     if (!s)
         return;
     store_done(&s->store);
-    silences_forget_changes(s);
     silence_index_done(&s->index);
     arena_done(&s->scratch);
     buf_done(&s->encoded);

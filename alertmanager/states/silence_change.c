@@ -6,56 +6,36 @@
 #include "base/core/alloc.h"
 
 struct silence_change {
-    struct list link; // silences.changes
+    struct store_change pending;
     struct silences *silences;
     struct silence_stored *versions[2]; // what is replaced ends, and what replaces it
     size_t count;                       // 0: they have taken effect already
-    file_done_fn *on_done;              // NULL: nobody waits
-    void *owner;
 };
 
 // ---- on the way ---------------------------------------------------------------------------------
 
-static struct silence_change *change_new(struct silences *s, file_done_fn *on_done, void *owner)
+static struct silence_change *change_new(struct silences *s)
 {
     struct silence_change *c = mem_new(struct silence_change);
-    *c = (struct silence_change){.silences = s, .on_done = on_done, .owner = owner};
+    c->silences = s;
     return c;
 }
 
-static void change_apply(struct silence_change *c)
+void silence_change_apply(struct store_change *pending)
 {
+    struct silence_change *c = container_of(pending, struct silence_change, pending);
     size_t count = c->count;
     c->count = 0;
     for (size_t i = 0; i < count; i++)
         silences_accept(c->silences, c->versions[i]);
 }
 
-static void change_free(struct silence_change *c)
+void silence_change_free(struct store_change *pending)
 {
-    list_remove(&c->link);
+    struct silence_change *c = container_of(pending, struct silence_change, pending);
     for (size_t i = 0; i < c->count; i++)
         silence_stored_free(c->versions[i]);
     mem_free(c);
-}
-
-static void on_durable(void *owner, const struct err *err)
-{
-    struct silence_change *c = owner;
-    bool has_failed = err->code != ERR_NONE && c->count > 0;
-    if (!has_failed)
-        change_apply(c);
-    file_done_fn *on_done = c->on_done;
-    owner = c->owner;
-    change_free(c);
-    if (on_done)
-        on_done(owner, has_failed ? err : &(struct err)ERR_INIT);
-}
-
-static void change_start(struct silence_change *c)
-{
-    list_append(&c->silences->changes, &c->link);
-    journal_commit(c->silences->store.journal, on_durable, c);
 }
 
 // The record in silences.encoded.
@@ -70,18 +50,8 @@ static const struct silence *change_add(struct silence_change *c)
 
 void silences_cancel(struct silences *s, const void *owner)
 {
-    list_each (node, &s->changes) {
-        struct silence_change *c = list_item(node, struct silence_change, link);
-        if (c->owner == owner)
-            c->on_done = NULL;
-    }
+    store_cancel(&s->store, owner);
     journal_cancel(s->store.journal, owner);
-}
-
-void silences_forget_changes(struct silences *s)
-{
-    list_each_safe (node, &s->changes)
-        change_free(list_item(node, struct silence_change, link));
 }
 
 // ---- what is changed ----------------------------------------------------------------------------
@@ -91,8 +61,8 @@ static const struct silence_stored *newest(const struct silences *s, str id)
 {
     const struct silence_slot *slot = silences_slot(s, id);
     const struct silence_stored *found = slot ? slot->stored : NULL;
-    list_each (node, &s->changes) {
-        const struct silence_change *c = list_item(node, struct silence_change, link);
+    list_each (node, &s->store.changes) {
+        const struct silence_change *c = list_item(node, struct silence_change, pending.node);
         for (size_t i = 0; i < c->count; i++) {
             const struct silence_stored *v = c->versions[i];
             if (str_eq(v->pub.id, id) && (!found || v->pub.updated_at > found->pub.updated_at))
@@ -105,8 +75,8 @@ static const struct silence_stored *newest(const struct silences *s, str id)
 static size_t count_with_new(const struct silences *s)
 {
     size_t count = s->store.items.count;
-    list_each (node, &s->changes) {
-        const struct silence_change *c = list_item(node, struct silence_change, link);
+    list_each (node, &s->store.changes) {
+        const struct silence_change *c = list_item(node, struct silence_change, pending.node);
         count += c->count > 0 && !silences_slot(s, c->versions[c->count - 1]->pub.id);
     }
     return count;
@@ -144,15 +114,15 @@ bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *ow
     if (!old)
         return err_set(err, ERR_NOT_FOUND, "silence not found");
     time_ns now = env_now(s->env);
-    struct silence_change *c = change_new(s, on_done, owner);
+    struct silence_change *c = change_new(s);
     const struct silence_slot *slot = silences_slot(s, id);
     bool is_over = slot && slot->stored == old && silence_state(&old->pub, now) == SILENCE_EXPIRED;
     if (is_over) // once more: what the answer promises may not be on the disk yet
         journal_add(s->store.journal, old->record);
     else
         expire(c, old, now);
-    change_start(c);
-    change_apply(c);
+    store_commit(&s->store, &c->pending, on_done, owner);
+    store_apply_now(&c->pending);
     return true;
 }
 
@@ -233,7 +203,7 @@ const struct silence *silences_set(struct silences *s, const struct silence_inpu
         err_set(err, ERR_NOT_FOUND, "silence not found");
         return NULL;
     }
-    struct silence_change *c = change_new(s, on_done, owner);
+    struct silence_change *c = change_new(s);
     const struct silence *made = NULL;
     if (!old || !silence_can_update(&old->pub, &wanted, now))
         made = make_new(c, old, &wanted, now, err);
@@ -244,11 +214,11 @@ const struct silence *silences_set(struct silences *s, const struct silence_inpu
         mem_free(c);
         return NULL;
     }
-    change_start(c);
+    store_commit(&s->store, &c->pending, on_done, owner);
     const struct silence_slot *active = old ? silences_slot(s, in->id) : NULL;
     if (!active || !silence_is_lifted_by(&active->stored->pub, &wanted, now))
         return made;
     str id = arena_str(&s->scratch, made->id);
-    change_apply(c);
+    store_apply_now(&c->pending);
     return silences_find(s, id);
 }

@@ -3,7 +3,6 @@
 // silence_query.c (questions) share.
 #pragma once
 #include "alertmanager/states/silence_index.h"
-#include "base/core/list.h"
 
 struct silences {
     struct env *env;
@@ -12,7 +11,6 @@ struct silences {
     uint64_t next_serial;
     struct store store; // of struct silence_slot
     struct silence_index index;
-    struct list changes;  // struct silence_change: on their way to the disk, oldest first
     struct arena scratch; // of one decode or encode
     struct buf encoded;   // the record being written
     str *muting;          // the latest answer of silences_mutes
@@ -25,4 +23,7 @@ struct silence_slot *silences_slot(const struct silences *s, str id);
 struct silence_stored *silences_decode(struct silences *s, str record, struct err *err);
 // Puts a local change in force and tells the peers, unless they have sent a newer one meanwhile.
 void silences_accept(struct silences *s, struct silence_stored *takes);
-void silences_forget_changes(struct silences *s);
+
+// The two functions of store_ops that silence_change.c provides.
+void silence_change_apply(struct store_change *pending);
+void silence_change_free(struct store_change *pending);

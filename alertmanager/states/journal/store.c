@@ -133,6 +133,7 @@ bool store_open(struct store *s, struct env *env, const struct store_options *op
                 struct store_stats *stats, struct journal_report *report, struct err *err)
 {
     *s = (struct store){.env = env, .opt = *opt, .stats = stats};
+    list_init(&s->changes);
     const struct journal_options journal = {
         .path = opt->path,
         .kind = opt->kind,
@@ -145,9 +146,17 @@ bool store_open(struct store *s, struct env *env, const struct store_options *op
     return s->journal != NULL;
 }
 
+static void free_change(struct store_change *c)
+{
+    list_remove(&c->node);
+    c->store->opt.ops->free_change(c);
+}
+
 void store_done(struct store *s)
 {
     journal_free(s->journal);
+    list_each_safe (node, &s->changes)
+        free_change(list_item(node, struct store_change, node));
     map_each (void, item, &s->items)
         s->opt.ops->remove(s->opt.owner, item);
     map_done(&s->items);
@@ -162,6 +171,43 @@ str store_write(struct store *s, void *item)
     buf_clear(&s->framed);
     pb_put_record(&s->framed, record_of(s, item).bytes);
     return buf_str(&s->framed);
+}
+
+void store_apply_now(struct store_change *c)
+{
+    if (c->is_applied)
+        return;
+    c->is_applied = true;
+    c->store->opt.ops->apply_change(c);
+}
+
+static void on_durable(void *owner, const struct err *err)
+{
+    struct store_change *c = owner;
+    bool has_failed = err->code != ERR_NONE && !c->is_applied;
+    if (!has_failed)
+        store_apply_now(c);
+    file_done_fn *on_done = c->on_done;
+    owner = c->owner;
+    free_change(c);
+    if (on_done)
+        on_done(owner, has_failed ? err : &(struct err)ERR_INIT);
+}
+
+void store_commit(struct store *s, struct store_change *c, file_done_fn *on_done, void *owner)
+{
+    *c = (struct store_change){.store = s, .on_done = on_done, .owner = owner};
+    list_append(&s->changes, &c->node);
+    journal_commit(s->journal, on_durable, c);
+}
+
+void store_cancel(struct store *s, const void *owner)
+{
+    list_each (node, &s->changes) {
+        struct store_change *c = list_item(node, struct store_change, node);
+        if (c->owner == owner)
+            c->on_done = NULL;
+    }
 }
 
 // Of two records with one key the later one is kept, whatever their versions (upstream:

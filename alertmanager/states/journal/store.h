@@ -15,6 +15,7 @@
 // Thread: core. Memory: 24 bytes per item beside the item.
 #pragma once
 #include "alertmanager/states/journal/journal.h"
+#include "base/core/list.h"
 #include "base/core/map.h"
 
 #define STORE_RECORD_BYTES_MAX ((size_t)4 << 20) // from a peer; a longer one is rejected, never cut
@@ -31,6 +32,16 @@ struct store_record {
 
 enum store_source { STORE_FROM_DISK, STORE_FROM_PEER, STORE_FROM_OWNER };
 
+// A change by the owner that is being written to the journal. The owner embeds it in a struct that
+// holds the new records.
+struct store_change {
+    struct list node; // in store.changes
+    struct store *store;
+    bool is_applied;
+    file_done_fn *on_done; // NULL: no caller is waiting
+    void *owner;
+};
+
 struct store_ops {
     void *(*decode)(void *owner, str record, struct err *err); // NULL: malformed
     void (*discard)(void *item);                               // one that was never stored
@@ -44,6 +55,9 @@ struct store_ops {
     void *(*put)(void *owner, void *old, void *item, enum store_source from);
     void (*on_merged)(void *owner, const void *item); // a peer's record is stored
     void (*remove)(void *owner, void *item);          // frees a stored one
+    // Only for owners that call store_commit.
+    void (*apply_change)(struct store_change *); // stores and broadcasts its records; called once
+    void (*free_change)(struct store_change *);
 };
 
 struct store_options {
@@ -74,6 +88,7 @@ struct store {
     struct store_options opt;
     struct store_stats *stats; // the owner's
     struct map items;          // in order of addition
+    struct list changes;       // struct store_change, oldest first
     struct journal *journal;
     struct map_walk compaction;
     struct buf framed;
@@ -92,6 +107,17 @@ bool store_admits(struct store *s, const void *old, size_t record_bytes, struct 
 // Stores the owner's own item, which the owner adds to the journal. Returns the record with its
 // length, for the peers; it is valid until the next call.
 str store_write(struct store *s, void *item /* takes */);
+
+// Commits the records that the owner has added to the journal for this change. Once they are
+// durable, the change is applied and on_done is called. If the write fails, on_done gets the error
+// and nothing has changed.
+void store_commit(struct store *s, struct store_change *c /* takes */, file_done_fn *on_done,
+                  void *owner);
+// Applies a committed change without waiting for the disk. It is meant for a change that lifts
+// muting, which a broken disk must not prevent. Its on_done still waits, but never gets an error.
+void store_apply_now(struct store_change *c);
+// Drops the callbacks to `owner`. Its changes are still made.
+void store_cancel(struct store *s, const void *owner);
 
 // All or nothing: malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
 bool store_merge(struct store *s, str records, size_t *ret_changed, struct err *err);
