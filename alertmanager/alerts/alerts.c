@@ -187,14 +187,14 @@ static bool find_room(struct alerts *s, const struct alert *a, enum alert_origin
                        s->opt.alerts_max);
     }
     str name = alert_name(a);
-    if (alert_quota_admits(&s->quota, origin, name, alert_quota_bytes(a)))
+    struct alert_usage held = alert_quota_usage(&s->quota, name);
+    if (alert_quota_admits(&s->quota, origin, held, alert_quota_bytes(a)))
         return true;
-    size_t stored_count = alert_quota_usage(&s->quota, name).count;
-    alert_shedding_record(&s->shedding, name, stored_count);
+    alert_shedding_record(&s->shedding, name, held.count);
     collect_soon(s);
     return err_set(err, ERR_BUDGET,
                    "the memory budget has no room for more alerts named \"%.*s\": %zu are stored",
-                   STR(name), stored_count);
+                   STR(name), held.count);
 }
 
 static bool has_same_texts(const struct alert *a, const struct alert *b)
@@ -205,7 +205,8 @@ static bool has_same_texts(const struct alert *a, const struct alert *b)
 // Flushes and listings under way hold the known texts, so new ones need room for their whole size.
 static void keep_texts_without_room(struct alerts *s, struct alert *next, const struct alert *known)
 {
-    if (alert_quota_admits(&s->quota, ORIGIN_PEER, alert_name(next), alert_quota_bytes(next)))
+    struct alert_usage held = alert_quota_usage(&s->quota, alert_name(next));
+    if (alert_quota_admits(&s->quota, ORIGIN_PEER, held, alert_quota_bytes(next)))
         return;
     alert_share_texts(next, known);
     s->shedding.ignored_text_count++;

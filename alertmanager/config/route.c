@@ -175,15 +175,6 @@ void route_done(const struct route *root)
 
 // ---- matching ----------------------------------------------------------------------------------
 
-static void list_add(struct route_list *l, const struct route *r)
-{
-    if (l->count == l->cap) {
-        l->cap = l->cap ? l->cap * 2 : 8;
-        l->items = mem_resize((void *)l->items, l->cap, sizeof(void *));
-    }
-    l->items[l->count++] = r;
-}
-
 static bool match_into(const struct route *r, const struct labels *labels, struct route_list *out);
 
 static void match_children(const struct route *r, const struct labels *labels,
@@ -206,7 +197,7 @@ static bool match_into(const struct route *r, const struct labels *labels, struc
     size_t before = out->count;
     match_children(r, labels, out);
     if (out->count == before)
-        list_add(out, r);
+        vec_push(out, r);
     return true;
 }
 
@@ -217,8 +208,7 @@ void route_match(const struct route *root, const struct labels *labels, struct r
 
 void route_list_done(struct route_list *l)
 {
-    mem_free((void *)l->items);
-    *l = (struct route_list){0};
+    vec_done(l);
 }
 
 void route_walk(const struct route *root, void (*walk)(void *owner, const struct route *),

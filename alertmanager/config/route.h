@@ -9,6 +9,7 @@
 // lookup and not a thousand comparisons. For that a tree is asked by one thread only.
 #pragma once
 #include "base/core/time.h"
+#include "base/core/vec.h"
 #include "base/model/matcher.h"
 #include "base/text/yaml/yaml_bind.h"
 
@@ -60,8 +61,7 @@ void route_done(const struct route *root); // before its arena is freed; NULL is
 
 // The routes for these labels, appended to `out` in order. Never none.
 struct route_list {
-    const struct route **items; // heap; grows
-    size_t count, cap;
+    VEC_MEMBERS(const struct route *);
 };
 
 void route_match(const struct route *root, const struct labels *labels, struct route_list *out);

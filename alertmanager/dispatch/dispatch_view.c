@@ -18,33 +18,38 @@ struct alert_refs { // that a list of alerts lives on
 
 // A restored firing alert counts while its endsAt holds, once senders have had time to correct it.
 // A restored resolution waits for that time only where a peer may know a later episode.
+// Until the cluster has settled, peers may still appear.
+static bool may_have_peers(const struct group *g)
+{
+    const struct pipeline *pipeline = g->dispatcher->opt.pipeline;
+    return pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline);
+}
+
 static enum notify_evidence evidence_of(const struct group *g, const struct alert *a, time_ns now)
 {
     const struct alert_restored *r = alert_restored(a);
-    const struct pipeline *pipeline = g->dispatcher->opt.pipeline;
     if (g->dispatcher->opt.is_safe_mode && alert_is_resolved(a, now) && !alert_is_resolution(a) &&
-        (pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline)))
+        may_have_peers(g))
         return EVIDENCE_LOCAL;
     if (!r)
         return EVIDENCE_OBSERVED;
-    bool is_unconfirmed = alert_is_resolved(a, now)
-                              ? now < r->confirm_by &&
-                                    (pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline))
-                              : now < r->confirm_by || now >= r->promised_end;
+    bool is_unconfirmed = alert_is_resolved(a, now) ? now < r->confirm_by && may_have_peers(g)
+                                                    : now < r->confirm_by || now >= r->promised_end;
     return is_unconfirmed ? EVIDENCE_UNCONFIRMED : EVIDENCE_RESTORED;
 }
 
 // An escalation is flushed when the acknowledgement ends, as after a silence.
-static bool is_acknowledged(struct group *g, const struct alert *a, time_ns now)
+static bool is_acknowledged(struct group *g, const struct alert *a, const struct ack *ack,
+                            time_ns now)
 {
-    const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
-    struct alert_mark *mark =
-        ack && g->notify.is_escalation ? group_alert_mark(g, a->labels) : NULL;
+    if (!ack_covers(ack, a, now))
+        return false;
+    struct alert_mark *mark = g->notify.is_escalation ? group_alert_mark(g, a->labels) : NULL;
     if (mark) {
         mark->was_acknowledged = true;
         group_silenced_for(g, ack->ends_at - now);
     }
-    return ack != NULL;
+    return true;
 }
 
 static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash, time_ns now)
@@ -57,6 +62,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         schedule_await_peers(g, wait);
     if (is_resolved)
         alerts_record_expiry(alerts, a);
+    const struct ack *ack = is_resolved ? NULL : acks_find(g->dispatcher->opt.acks, a->labels);
     return (struct notify_alert){
         .labels = a->labels,
         .annotations = a->annotations,
@@ -69,8 +75,8 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .is_resolved = is_resolved,
         .has_expired = is_resolved && !alert_is_resolution(a),
         .is_overdue = !is_resolved && r && now >= MAX(r->confirm_by, r->promised_end),
-        .is_acknowledged = !is_resolved && is_acknowledged(g, a, now),
-        .follows_acknowledged = !is_resolved && acks_precede(g->dispatcher->opt.acks, a),
+        .is_acknowledged = ack && is_acknowledged(g, a, ack, now),
+        .follows_acknowledged = ack && ack_precedes(ack, a),
         .evidence = wait ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
 }

@@ -15,8 +15,7 @@
 struct writer {
     struct history_db *db;
     uint64_t source;
-    time_ns given_time, given_other_time; // of the event that is being written, before any merge
-    struct arena mem;                     // of one event
+    struct arena mem; // of one event
     struct buf details;
 };
 
@@ -39,11 +38,15 @@ static str details_of(struct writer *w, struct history_event e)
 }
 
 // A row is not exported to its source, so one that a merge has widened counts as this peer's own.
-static void insert(struct writer *w, const struct history_event *e)
+static uint64_t source_after_merge(const struct writer *w, const struct history_event *given,
+                                   const struct history_event *merged)
+{
+    return merged->time == given->time && merged->other_time == given->other_time ? w->source : 0;
+}
+
+static void insert(struct writer *w, const struct history_event *e, uint64_t source)
 {
     struct history_db *db = w->db;
-    uint64_t source =
-        e->time == w->given_time && e->other_time == w->given_other_time ? w->source : 0;
     uint64_t signature =
         e->kind == HISTORY_GAP ? UINT64_MAX : e->signature | history_signature(e->labels);
     sqlite3_stmt *s = history_sql(db, "INSERT INTO events VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
@@ -160,6 +163,7 @@ static size_t find_same_episodes(struct writer *w, const struct history_event *e
 
 static void write_episode(struct writer *w, struct history_event *e)
 {
+    const struct history_event given = *e;
     struct stored same[CANDIDATES_MAX];
     size_t count = find_same_episodes(w, e, same);
     if (count == 1 && !widens(e, &same[0].event))
@@ -168,14 +172,16 @@ static void write_episode(struct writer *w, struct history_event *e)
         absorb(e, &same[i].event);
         remove_episode(w, &same[i]);
     }
-    insert(w, e);
-    if (e->other_time)
-        insert(w, &(struct history_event){.kind = HISTORY_RESOLVED,
-                                          .subject = e->subject,
-                                          .time = e->other_time,
-                                          .other_time = e->time,
-                                          .labels = e->labels,
-                                          .outcome = e->outcome});
+    insert(w, e, source_after_merge(w, &given, e));
+    if (!e->other_time)
+        return;
+    const struct history_event end = {.kind = HISTORY_RESOLVED,
+                                      .subject = e->subject,
+                                      .time = e->other_time,
+                                      .other_time = e->time,
+                                      .labels = e->labels,
+                                      .outcome = e->outcome};
+    insert(w, &end, source_after_merge(w, &given, &end));
 }
 
 // ---- other events ------------------------------------------------------------------------------
@@ -212,6 +218,7 @@ static bool merge_duplicate(struct history_event *e, const struct history_event 
 
 static void write_event(struct writer *w, struct history_event *e)
 {
+    const struct history_event given = *e;
     bool is_exact = e->kind != HISTORY_MUTED && e->kind != HISTORY_FAILED;
     sqlite3_stmt *s = select_earlier(w, e, is_exact ? e->time : TIME_MAX);
     struct stored known;
@@ -224,7 +231,7 @@ static void write_event(struct writer *w, struct history_event *e)
     sqlite3_reset(s);
     if (is_known && !merge_duplicate(e, &known.event))
         return;
-    insert(w, e);
+    insert(w, e, source_after_merge(w, &given, e));
     if (is_known)
         remove_row(w, known.seq);
 }
@@ -246,8 +253,6 @@ static bool write_record(struct writer *w, str record)
     if (is_too_old(w, &e))
         return true;
     arena_clear(&w->mem);
-    w->given_time = e.time;
-    w->given_other_time = e.other_time;
     (e.kind == HISTORY_FIRING ? write_episode : write_event)(w, &e);
     return true;
 }

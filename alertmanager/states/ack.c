@@ -263,8 +263,7 @@ bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn
         };
         size_t bytes = put_successor(acks, ack, &records);
         count += !old;
-        const struct ack *covering = acks_covering(acks, a, env_now(acks->opt.env));
-        shortens |= covering && ack.ends_at < covering->ends_at;
+        shortens |= old && ack_covers(old, a, env_now(acks->opt.env)) && ack.ends_at < old->ends_at;
         if (bytes > STORE_RECORD_BYTES_MAX)
             return err_set(err, ERR_LIMIT, "the labels of an alert exceed %zu bytes",
                            STORE_RECORD_BYTES_MAX);
@@ -333,19 +332,26 @@ bool acks_merge(struct acks *acks, str records, size_t *ret_changed, struct err 
 
 // ---- reading -----------------------------------------------------------------------------------
 
-const struct ack *acks_covering(const struct acks *acks, const struct alert *firing, time_ns now)
+const struct ack *acks_find(const struct acks *acks, const struct labels *labels)
 {
-    const struct ack *ack = acks ? find(acks, firing->labels) : NULL;
-    bool covers = ack && ack->state == ACK_ACTIVE && now < ack->ends_at &&
-                  firing->starts_at.t <= ack->started_by;
-    return covers ? ack : NULL;
+    return acks ? find(acks, labels) : NULL;
 }
 
-bool acks_precede(const struct acks *acks, const struct alert *firing)
+bool ack_covers(const struct ack *ack, const struct alert *firing, time_ns now)
 {
-    const struct ack *ack = acks ? find(acks, firing->labels) : NULL;
-    return ack && (ack->state == ACK_RESOLVED ||
-                   (ack->state == ACK_ACTIVE && firing->starts_at.t > ack->started_by));
+    return ack->state == ACK_ACTIVE && now < ack->ends_at && firing->starts_at.t <= ack->started_by;
+}
+
+bool ack_precedes(const struct ack *ack, const struct alert *firing)
+{
+    return ack->state == ACK_RESOLVED ||
+           (ack->state == ACK_ACTIVE && firing->starts_at.t > ack->started_by);
+}
+
+const struct ack *acks_covering(const struct acks *acks, const struct alert *firing, time_ns now)
+{
+    const struct ack *ack = acks_find(acks, firing->labels);
+    return ack && ack_covers(ack, firing, now) ? ack : NULL;
 }
 
 const struct ack *acks_walk(struct acks *acks, struct map_walk *walk)

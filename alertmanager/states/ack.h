@@ -98,8 +98,12 @@ bool acks_merge(struct acks *acks, str records, size_t *ret_changed, struct err 
 
 // The acknowledgement that covers a firing alert now, or NULL. `acks` may be NULL.
 const struct ack *acks_covering(const struct acks *acks, const struct alert *firing, time_ns now);
-// Did an acknowledged episode of this firing alert come before the current one?
-bool acks_precede(const struct acks *acks, const struct alert *firing);
+// Returns the record of a label set in any state, or NULL. `acks` may be NULL.
+const struct ack *acks_find(const struct acks *acks, const struct labels *labels);
+// Given the record of a firing alert, these return whether it acknowledges the current episode, and
+// whether it acknowledged an earlier one.
+bool ack_covers(const struct ack *ack, const struct alert *firing, time_ns now);
+bool ack_precedes(const struct ack *ack, const struct alert *firing);
 const struct ack *acks_walk(struct acks *acks,
                             struct map_walk *walk); // in any state; NULL: no more
 

@@ -101,7 +101,8 @@ static bool admits(struct alerts_loaded *all, const struct alert_record *r,
         uint64_t held = known->version ? alert_quota_bytes(&known->version->alert) : bytes;
         return bytes <= held || budget_take(all->quota.budget, BUDGET_LOAD, bytes - held);
     }
-    return alert_quota_admits(&all->quota, ORIGIN_DISK, draft_name(&r->draft), bytes);
+    struct alert_usage usage = alert_quota_usage(&all->quota, draft_name(&r->draft));
+    return alert_quota_admits(&all->quota, ORIGIN_DISK, usage, bytes);
 }
 
 static void set_version(struct alerts_loaded *all, struct alert_loaded *l,

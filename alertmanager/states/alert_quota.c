@@ -56,9 +56,9 @@ static uint64_t essential_count(const struct alert_quota *q)
                ESSENTIAL_ALERTS_MAX);
 }
 
-bool alert_quota_admits(struct alert_quota *q, enum alert_origin origin, str name, uint64_t bytes)
+bool alert_quota_admits(struct alert_quota *q, enum alert_origin origin, struct alert_usage held,
+                        uint64_t bytes)
 {
-    struct alert_usage held = alert_quota_usage(q, name);
     uint64_t total = held.bytes + bytes, essential = essential_count(q);
     uint64_t tenth =
         budget_share(q->budget, origin == ORIGIN_DISK ? BUDGET_LOAD : BUDGET_STATE) / 10;

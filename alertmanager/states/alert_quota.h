@@ -41,8 +41,10 @@ void alert_quota_done(struct alert_quota *q);
 // An estimate, in which shared texts count for each alert.
 uint64_t alert_quota_bytes(const struct alert *a);
 
-// May the alerts of this name grow by so many bytes? The caller then adds the alert.
-bool alert_quota_admits(struct alert_quota *q, enum alert_origin origin, str name, uint64_t bytes);
+// Returns whether a name whose alert_quota_usage is `held` may grow by so many bytes. If so, the
+// caller adds the alert.
+bool alert_quota_admits(struct alert_quota *q, enum alert_origin origin, struct alert_usage held,
+                        uint64_t bytes);
 void alert_quota_add(struct alert_quota *q, const struct alert *a);
 void alert_quota_remove(struct alert_quota *q, const struct alert *a);
 

@@ -173,7 +173,7 @@ void silences_free(struct silences *s)
     silence_index_done(&s->index);
     arena_done(&s->scratch);
     buf_done(&s->encoded);
-    mem_free(s->muting);
+    vec_done(&s->muting);
     mem_free(s);
 }
 

@@ -3,6 +3,7 @@
 // silence_query.c (questions) share.
 #pragma once
 #include "alertmanager/states/silence_index.h"
+#include "base/core/vec.h"
 
 struct silences {
     struct env *env;
@@ -13,8 +14,7 @@ struct silences {
     struct silence_index index;
     struct arena scratch; // of one decode or encode
     struct buf encoded;   // the record being written
-    str *muting;          // the latest answer of silences_mutes
-    size_t muting_cap;
+    VEC(str) muting;      // the IDs that silences_mutes returned last
     struct silences_stats stats;
 };
 

@@ -16,21 +16,17 @@ bool silences_mutes(struct silences *s, struct labels *l, struct silence_ids *re
     time_ns ends_at = now;
     size_t matched;
     struct silence_slot *const *slots = silence_index_match(&s->index, l, &matched);
-    if (matched > s->muting_cap) {
-        s->muting_cap = matched * 2;
-        s->muting = mem_resize(s->muting, s->muting_cap, sizeof(*s->muting));
-    }
-    size_t count = 0;
+    s->muting.count = 0;
     for (size_t i = 0; i < matched; i++) {
         const struct silence *silence = &slots[i]->stored->pub;
         if (silence_state(silence, now) == SILENCE_ACTIVE) {
-            s->muting[count++] = silence->id;
+            vec_push(&s->muting, silence->id);
             ends_at = MAX(ends_at, silence->ends_at);
         }
     }
     if (ret)
-        *ret = (struct silence_ids){s->muting, count, ends_at};
-    return count > 0;
+        *ret = (struct silence_ids){s->muting.items, s->muting.count, ends_at};
+    return s->muting.count > 0;
 }
 
 static bool query_wants(const struct silences_query *q, const struct silence_slot *slot,

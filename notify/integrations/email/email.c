@@ -87,15 +87,6 @@ static bool put_envelope(struct notify_attempt *a, struct smtp_mail *ret, struct
 
 // ---- headers ------------------------------------------------------------------------------------
 
-static const struct yaml_str_pair *find_header(const struct email_conf *c, str name)
-{
-    for (size_t i = 0; i < c->headers.count; i++) {
-        if (str_eq(c->headers.items[i].key, name))
-            return &c->headers.items[i];
-    }
-    return NULL;
-}
-
 // Servers and people want to see who writes, to whom and what about.
 static str render_header(struct notify_attempt *a, const struct yaml_str_pair *h)
 {
@@ -128,9 +119,9 @@ static void put_written_headers(struct notify_attempt *a, struct buf *out)
     const struct email_conf *c = conf_of(a);
     const str first[] = {S("From"), S("To"), S("Subject")};
     for (size_t i = 0; i < ARRAY_LEN(first); i++) {
-        const struct yaml_str_pair *h = find_header(c, first[i]);
-        if (h)
-            put_header(a, h, out);
+        const str *value = yaml_str_map_find(&c->headers, first[i]);
+        if (value)
+            put_header(a, &(struct yaml_str_pair){first[i], *value}, out);
     }
     for (size_t i = 0; i < c->headers.count; i++) {
         const struct yaml_str_pair *h = &c->headers.items[i];

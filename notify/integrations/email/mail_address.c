@@ -14,7 +14,6 @@ struct parser {
     struct arena *mem;
     struct err *err;
     struct mail_addresses *out;
-    size_t cap; // of out->items
 };
 
 // ---- characters ---------------------------------------------------------------------------------
@@ -322,14 +321,7 @@ static bool add(struct parser *p, str name, str address)
     struct mail_addresses *out = p->out;
     if (out->count >= MAIL_ADDRESSES_MAX)
         return err_set(p->err, ERR_LIMIT, "mail: more than %d addresses", MAIL_ADDRESSES_MAX);
-    if (out->count == p->cap) {
-        p->cap = MAX(2 * p->cap, 4);
-        struct mail_address *items = arena_array(p->mem, struct mail_address, p->cap);
-        if (out->count)
-            memcpy(items, out->items, out->count * sizeof(*items));
-        out->items = items;
-    }
-    out->items[out->count++] = (struct mail_address){name, address};
+    vec_push_in(out, p->mem, (struct mail_address){name, address});
     return true;
 }
 

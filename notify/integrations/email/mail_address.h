@@ -5,6 +5,7 @@
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/err.h"
+#include "base/core/vec.h"
 
 #define MAIL_ADDRESSES_MAX 1000 // of one list
 
@@ -14,8 +15,7 @@ struct mail_address {
 };
 
 struct mail_addresses {
-    struct mail_address *items;
-    size_t count;
+    VEC_MEMBERS(struct mail_address);
 };
 
 // Everything lives in mem. An empty group gives no address. Errors: ERR_SYNTAX "mail: no address",
