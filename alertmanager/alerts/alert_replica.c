@@ -26,7 +26,7 @@ static void put_time(struct buf *out, int64_t t)
 static uint8_t flags_of(const struct alert_replica *r)
 {
     const struct alert *a = r->alert;
-    const struct alert_history *h = &r->history;
+    const struct alert_merge_state *h = &r->merge_state;
     return (r->is_only_compared ? FLAG_ONLY_COMPARED : 0) | (r->is_rollout ? FLAG_ROLLOUT : 0) |
            (a->is_remembered ? FLAG_REMEMBERED : 0) | (a->has_expired ? FLAG_EXPIRED : 0) |
            (h->resolution_seen_at != TIME_UNSET ? FLAG_RESOLUTION : 0);
@@ -34,7 +34,7 @@ static uint8_t flags_of(const struct alert_replica *r)
 
 void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct buf *out)
 {
-    const struct alert_history *h = &r->history;
+    const struct alert_merge_state *h = &r->merge_state;
     const uint8_t head[] = {FORMAT, flags_of(r), (uint8_t)h->phase};
     struct alert posted = *r->alert;
     posted.is_restored = false;
@@ -68,7 +68,7 @@ static time_ns take_arrival(struct cursor *c, dur_ns skew, time_ns now)
     return at == TIME_UNSET ? at : MIN(add_saturated(at, skew), now);
 }
 
-static void take_resolution(struct cursor *c, dur_ns skew, time_ns now, struct alert_history *h)
+static void take_resolution(struct cursor *c, dur_ns skew, time_ns now, struct alert_merge_state *h)
 {
     h->resolved_at = take_time(c);
     h->promised_until = take_time(c);
@@ -79,7 +79,8 @@ static void take_resolution(struct cursor *c, dur_ns skew, time_ns now, struct a
 
 // Where the clocks agree, endsAt stays the sender's to the nanosecond. An alert that was over when
 // it reached the writer is over here too.
-static void move_to_our_clock(struct alert *a, struct alert_history *h, dur_ns skew, time_ns now)
+static void move_to_our_clock(struct alert *a, struct alert_merge_state *h, dur_ns skew,
+                              time_ns now)
 {
     bool was_over =
         h->phase == PHASE_RESOLVED || add_saturated(a->ends_at.t, h->clock_shift) <= a->updated_at;
@@ -106,7 +107,7 @@ bool alert_replica_decode(const struct alert_replica_reader *reader, str record,
     uint8_t format = cursor_u8(&c), flags = cursor_u8(&c), phase = cursor_u8(&c);
     if (!c.failed && (format != FORMAT || flags & ~FLAGS_KNOWN || phase > PHASE_FIRING))
         return err_set(err, ERR_UNSUPPORTED, "replicated alert has an unknown format");
-    struct alert_history h = alert_history_implied(NULL);
+    struct alert_merge_state h = alert_merge_state_implied(NULL);
     uint64_t routes = cursor_u64le(&c);
     dur_ns skew = sub_saturated(reader->epoch, take_time(&c));
     h.phase = phase == PHASE_RESOLVED ? PHASE_RESOLVED : PHASE_FIRING;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// alert_replica.h: an alert with its history, as peers exchange it. Layout: docs/wire/alerts.md.
+// alert_replica.h: an alert with its merge state, as peers exchange it. Layout:
+// docs/wire/alerts.md.
 //
 // A record says where the writer's wall clock stood against its monotonic clock. The reader knows
 // the offset between the two monotonic clocks, so it gets the remaining lifetime right, whatever
@@ -13,7 +14,7 @@
 
 struct alert_replica {
     struct alert *alert;
-    struct alert_history history;
+    struct alert_merge_state merge_state;
     uint64_t routes;       // alert_replication's hash of the writer's routes
     bool is_only_compared; // but a resolution may end a restored copy
     bool is_rollout;       // the writer has started or got its routes a short while ago

@@ -45,7 +45,7 @@ static str encode_as(struct alert_replication *r, const struct alert *a, enum re
         copy.alert.annotations = &none;
     const struct alert_replica replica = {
         .alert = &copy.alert,
-        .history = alerts_history(r->opt.alerts, a),
+        .merge_state = alerts_merge_state_of(r->opt.alerts, a),
         .routes = r->routing.routes,
         .recipients = r->routing.recipients,
         .is_only_compared = a->is_restored || form != WHOLE,
@@ -185,7 +185,7 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
                  "Alerts are not replicated from a peer with other routes or destinations",
                  LOG_STR("peer", in->from->peer));
     enum replica_effect effect;
-    if (!alerts_merge(r->opt.alerts, replica->alert, &replica->history,
+    if (!alerts_merge(r->opt.alerts, replica->alert, &replica->merge_state,
                       is_alike && may_take(replica, known), &effect)) {
         r->stats.over_limit++;
         return;

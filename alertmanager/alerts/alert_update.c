@@ -10,12 +10,12 @@
 // reached it, so no post can exhaust the versions.
 static void enter(struct alert_update *u, enum alert_phase phase, int64_t step, time_ns sender_time)
 {
-    struct alert_history *h = &u->history;
+    struct alert_merge_state *h = &u->merge_state;
     h->version = MAX(add_saturated(h->version, step), MIN(sender_time, u->now));
     h->phase = phase;
 }
 
-static bool is_of_resolved_episode(const struct alert_history *h, const struct alert *a)
+static bool is_of_resolved_episode(const struct alert_merge_state *h, const struct alert *a)
 {
     return a->starts_at.t < h->resolved_at;
 }
@@ -31,9 +31,9 @@ static void merge_with_known(struct alert_update *u)
     next->updated_at = MAX(next->updated_at, known->updated_at); // the post may have waited
     const struct alert *later = next->starts_at.t > known->starts_at.t ? next : known;
     struct zoned_time start = later->starts_at;
-    bool keeps_later =
-        is_of_resolved_episode(&u->history, known) != is_of_resolved_episode(&u->history, next) ||
-        (next->is_remembered && later == known);
+    bool keeps_later = is_of_resolved_episode(&u->merge_state, known) !=
+                           is_of_resolved_episode(&u->merge_state, next) ||
+                       (next->is_remembered && later == known);
     if (alert_continues(known, next))
         alert_merge(known, next, u->now);
     if (keeps_later && start.t <= MIN(u->now, next->ends_at.t) &&
@@ -45,9 +45,9 @@ void alert_update_recall_resolution(struct alert_update *u)
 {
     struct alert *a = u->next;
     a->updated_at = u->now;
-    a->ends_at.t = MIN(u->history.resolved_at, u->now);
+    a->ends_at.t = MIN(u->merge_state.resolved_at, u->now);
     a->is_timeout = a->has_expired = false;
-    alert_set_changed_at(a, u->history.resolution_seen_at);
+    alert_set_changed_at(a, u->merge_state.resolution_seen_at);
 }
 
 // ---- firing reports ----------------------------------------------------------------------------
@@ -56,7 +56,7 @@ void alert_update_recall_resolution(struct alert_update *u)
 // overtake the last reports. A peer that is behind has merged the resolution with them.
 static bool is_overtaken_report(const struct alert_update *u)
 {
-    const struct alert_history *h = &u->history;
+    const struct alert_merge_state *h = &u->merge_state;
     time_ns until = MAX(add_saturated(h->resolution_seen_at, LATE_POST_MAX), u->resuming_until);
     return u->next->updated_at < until &&
            (u->next->ends_at.t <= add_saturated(h->promised_until, SAME_POST_WITHIN) ||
@@ -66,7 +66,7 @@ static bool is_overtaken_report(const struct alert_update *u)
 // To a clock that is behind, a resolution looks like a report.
 static bool is_covered_by_resolution(const struct alert_update *u)
 {
-    const struct alert_history *h = &u->history;
+    const struct alert_merge_state *h = &u->merge_state;
     time_ns end = u->next->ends_at.t;
     bool is_misread = end <= add_saturated(u->now, h->clock_lag);
     return end == h->resolved_at || (is_of_resolved_episode(h, u->next) &&
@@ -75,7 +75,7 @@ static bool is_covered_by_resolution(const struct alert_update *u)
 
 static bool is_of_finished_episode(const struct alert_update *u)
 {
-    const struct alert_history *h = &u->history;
+    const struct alert_merge_state *h = &u->merge_state;
     if (alert_update_is_firing(u, u->known))
         return is_of_resolved_episode(h, u->next) && !is_of_resolved_episode(h, u->known);
     return is_of_resolved_episode(h, u->next) ||
@@ -85,7 +85,7 @@ static bool is_of_finished_episode(const struct alert_update *u)
 // The resolution stays in the store, and so on the disk, while the sender keeps resending.
 static enum post_effect ignore_remembered(struct alert_update *u)
 {
-    u->history.remembered_until = MIN(u->next->ends_at.t, u->now + TOMBSTONE_KEPT_MIN);
+    u->merge_state.remembered_until = MIN(u->next->ends_at.t, u->now + TOMBSTONE_KEPT_MIN);
     if (u->known)
         return POST_IGNORED;
     alert_update_recall_resolution(u);
@@ -96,8 +96,8 @@ static enum post_effect start_firing(struct alert_update *u)
 {
     merge_with_known(u);
     enter(u, PHASE_FIRING, 1, u->next->starts_at.t);
-    u->history.clock_shift = 0;
-    u->history.remembered_until = TIME_UNSET;
+    u->merge_state.clock_shift = 0;
+    u->merge_state.remembered_until = TIME_UNSET;
     return POST_CHANGED;
 }
 
@@ -112,7 +112,7 @@ static bool needs_version(const struct alert *known, const struct alert *next, t
 
 static enum post_effect extend_firing(struct alert_update *u)
 {
-    struct alert_history *h = &u->history;
+    struct alert_merge_state *h = &u->merge_state;
     struct zoned_time posted_end = u->next->ends_at;
     bool is_later_report = posted_end.t > alert_posted_end(u->known, h);
     merge_with_known(u);
@@ -139,7 +139,7 @@ static enum post_effect on_firing(struct alert_update *u)
 
 static void store_resolution(struct alert_update *u)
 {
-    struct alert_history *h = &u->history;
+    struct alert_merge_state *h = &u->merge_state;
     time_ns ends_at = u->next->ends_at.t;
     h->resolution_seen_at = MAX(h->resolution_seen_at, u->next->updated_at);
     h->is_relayed = false;
@@ -150,7 +150,7 @@ static void store_resolution(struct alert_update *u)
 
 static enum post_effect resolve(struct alert_update *u)
 {
-    u->history.promised_until = alert_posted_end(u->known, &u->history);
+    u->merge_state.promised_until = alert_posted_end(u->known, &u->merge_state);
     enter(u, PHASE_RESOLVED, 1, u->next->ends_at.t);
     store_resolution(u);
     return POST_CHANGED;
@@ -160,7 +160,7 @@ static enum post_effect resolve(struct alert_update *u)
 // this clock alone. It makes no new version, and so loses against a firing replica.
 static enum post_effect confirm_resolved(struct alert_update *u)
 {
-    const struct alert_history *h = &u->history;
+    const struct alert_merge_state *h = &u->merge_state;
     time_ns end = u->next->ends_at.t;
     bool is_further =
         h->phase == PHASE_RESOLVED && is_of_resolved_episode(h, u->next) && end > h->resolved_at;
@@ -188,7 +188,7 @@ static bool may_have_waited(const struct alert_update *u)
 // Replicas of a sender name both times in every post, and each report has a later endsAt.
 static bool is_resent_by_replica(const struct alert_update *u)
 {
-    const struct alert_history *h = &u->history;
+    const struct alert_merge_state *h = &u->merge_state;
     const struct alert *known = u->known;
     time_ns end = u->next->ends_at.t;
     bool is_before_start = end <= known->starts_at.t && known->starts_at.t <= u->now;
@@ -207,7 +207,7 @@ static bool was_observed_after(const struct alert *known, time_ns end)
 
 static enum post_effect on_resolution(struct alert_update *u)
 {
-    const struct alert_history *h = &u->history;
+    const struct alert_merge_state *h = &u->merge_state;
     const struct alert *known = u->known;
     time_ns end = u->next->ends_at.t;
     if (!alert_is_resolution(u->next) || may_have_waited(u)) // R1

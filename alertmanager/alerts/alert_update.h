@@ -41,22 +41,22 @@
 // These functions use no clock and no I/O. alert_update.c has posts, alert_update_replica.c
 // replicas.
 #pragma once
-#include "alertmanager/alerts/alert_history.h"
+#include "alertmanager/alerts/alert_merge_state.h"
 
 #define LATE_POST_MAX   DUR_SECONDS(5)
 #define CLOCK_TOLERANCE DUR_SECONDS(1) // peers' clocks that differ by less count as equal
 
 struct alert_update {
-    const struct alert *known;    // NULL: the store has none
-    struct alert_history history; // of `known`, and afterwards of the result
-    struct alert *next;           // the update's own; may be changed or replaced
+    const struct alert *known;            // NULL: the store has none
+    struct alert_merge_state merge_state; // of `known`, and afterwards of the result
+    struct alert *next;                   // the update's own; may be changed or replaced
     time_ns now;
     time_ns expired_until;  // see alert_is_over
     time_ns resuming_until; // a post that was read before it may have waited through a pause
 };
 
 enum post_effect {
-    POST_IGNORED, // `known` stays; the history may have changed
+    POST_IGNORED, // `known` stays; the merge state may have changed
     POST_RESENT,  // `next` is to be stored, and peers need it only before their endsAt
     POST_CHANGED, // `next` is to be stored, and peers need it at once
 };
@@ -73,7 +73,8 @@ enum replica_effect {
 
 // `next` is the replica, in our clock. Without may_take it is only compared.
 enum replica_effect alert_update_by_replica(struct alert_update *u,
-                                            const struct alert_history *history, bool may_take);
+                                            const struct alert_merge_state *merge_state,
+                                            bool may_take);
 
 // ---- for both files ----------------------------------------------------------------------------
 
@@ -83,10 +84,10 @@ static inline bool alert_update_is_firing(const struct alert_update *u, const st
 }
 
 // The alert's endsAt as its sender wrote it.
-static inline time_ns alert_posted_end(const struct alert *a, const struct alert_history *h)
+static inline time_ns alert_posted_end(const struct alert *a, const struct alert_merge_state *h)
 {
     return sub_saturated(alert_promised_end(a), h->clock_shift);
 }
 
-// Makes `next` the resolution that the tombstone in u->history stands for.
+// Makes `next` the resolution that the tombstone in u->merge_state stands for.
 void alert_update_recall_resolution(struct alert_update *u);

@@ -6,7 +6,7 @@
 
 struct state {
     const struct alert *alert;
-    const struct alert_history *history;
+    const struct alert_merge_state *merge_state;
 };
 
 // ---- the order of states -----------------------------------------------------------------------
@@ -16,10 +16,12 @@ struct state {
 // by some peer's clock, and orders nothing.
 static int compare_ends(struct state a, struct state b)
 {
-    bool is_resolved = a.history->phase == PHASE_RESOLVED || b.history->phase == PHASE_RESOLVED;
+    bool is_resolved =
+        a.merge_state->phase == PHASE_RESOLVED || b.merge_state->phase == PHASE_RESOLVED;
     if (is_resolved || !a.alert || !b.alert) // a tombstone is resolved too
-        return COMPARE(a.history->phase, b.history->phase);
-    int order = COMPARE(alert_posted_end(a.alert, a.history), alert_posted_end(b.alert, b.history));
+        return COMPARE(a.merge_state->phase, b.merge_state->phase);
+    int order =
+        COMPARE(alert_posted_end(a.alert, a.merge_state), alert_posted_end(b.alert, b.merge_state));
     dur_ns later_by = sub_saturated(alert_promised_end(a.alert), alert_promised_end(b.alert));
     if (order != 0)
         return a.alert->is_timeout || b.alert->is_timeout ? COMPARE(later_by, 0) : order;
@@ -35,9 +37,9 @@ static int compare_texts(const struct alert *a, const struct alert *b)
 // Without an alert, a state is a tombstone.
 static int compare(struct state a, struct state b)
 {
-    int order = COMPARE(a.history->version, b.history->version);
+    int order = COMPARE(a.merge_state->version, b.merge_state->version);
     order = order ? order : compare_ends(a, b);
-    order = order ? order : COMPARE(a.history->resolved_at, b.history->resolved_at);
+    order = order ? order : COMPARE(a.merge_state->resolved_at, b.merge_state->resolved_at);
     if (order || !a.alert || !b.alert)
         return order;
     order = COMPARE(b.alert->is_remembered, a.alert->is_remembered);
@@ -46,24 +48,25 @@ static int compare(struct state a, struct state b)
 }
 
 // A restored alert has lost its version, and gives way to any replica that is not older.
-static bool replaces_restored(const struct alert_update *u, const struct alert_history *history)
+static bool replaces_restored(const struct alert_update *u,
+                              const struct alert_merge_state *merge_state)
 {
     time_ns starts_at = // a post without startsAt has its endsAt for it
         MIN(u->known->starts_at.t, u->known->updated_at);
     if (alert_update_is_firing(u, u->next))
         return true;
-    if (history->phase == PHASE_RESOLVED)
-        return starts_at < history->resolved_at || starts_at < history->version;
+    if (merge_state->phase == PHASE_RESOLVED)
+        return starts_at < merge_state->resolved_at || starts_at < merge_state->version;
     return alert_promised_end(u->known) <= u->next->ends_at.t;
 }
 
 // ---- our own sender's report, on top of the winner ---------------------------------------------
 
 // Peers that get a post without startsAt each take its arrival, so a small difference is none.
-static void extend_by_own(struct alert_update *u, const struct alert_history *own_history)
+static void extend_by_own(struct alert_update *u, const struct alert_merge_state *own_state)
 {
     const struct alert *own = u->known;
-    struct alert_history *h = &u->history;
+    struct alert_merge_state *h = &u->merge_state;
     struct alert *next = u->next;
     bool is_same_episode =
         (own->starts_at.t < h->resolved_at) == (next->starts_at.t < h->resolved_at);
@@ -71,34 +74,34 @@ static void extend_by_own(struct alert_update *u, const struct alert_history *ow
         next->starts_at = own->starts_at;
         h->version = add_saturated(h->version, 1);
     }
-    bool is_later = compare_ends((struct state){own, own_history}, (struct state){next, h}) > 0;
+    bool is_later = compare_ends((struct state){own, own_state}, (struct state){next, h}) > 0;
     if (is_later && !(own->is_timeout && own->updated_at < next->updated_at)) {
         next->ends_at = own->ends_at;
         next->updated_at = MAX(next->updated_at, own->updated_at);
         next->is_timeout = own->is_timeout;
         next->is_remembered = false;
-        h->clock_shift = own_history->clock_shift;
+        h->clock_shift = own_state->clock_shift;
     }
     next->is_replica = false;
 }
 
-static void repost_own(struct alert_update *u, const struct alert_history *own_history)
+static void repost_own(struct alert_update *u, const struct alert_merge_state *own_state)
 {
     struct alert_update post = *u;
     post.known = u->next;
     post.next = alert_copy(u->known);
-    post.next->ends_at.t = alert_posted_end(u->known, own_history);
+    post.next->ends_at.t = alert_posted_end(u->known, own_state);
     post.next->updated_at = MAX(u->known->updated_at, u->next->updated_at);
     bool is_ignored = alert_update_by_post(&post) == POST_IGNORED;
     alert_unref(is_ignored ? post.next : u->next);
     u->next = is_ignored ? u->next : post.next;
-    u->history = post.history;
+    u->merge_state = post.merge_state;
 }
 
-static void apply_own_report(struct alert_update *u, const struct alert_history *own_history)
+static void apply_own_report(struct alert_update *u, const struct alert_merge_state *own_state)
 {
     const struct alert *own = u->known;
-    const struct alert_history *h = &u->history;
+    const struct alert_merge_state *h = &u->merge_state;
     bool is_firing = alert_update_is_firing(u, u->next);
     if (!own || own->is_replica || own->is_remembered)
         return;
@@ -106,7 +109,7 @@ static void apply_own_report(struct alert_update *u, const struct alert_history 
         bool is_known = own->is_restored && own->ends_at.t <= h->resolved_at;
         if (is_firing && !is_known &&
             (own->updated_at > u->next->updated_at || u->next->is_remembered))
-            repost_own(u, own_history); // M3
+            repost_own(u, own_state); // M3
         return;
     }
     if (own->is_restored || !alert_update_is_firing(u, own))
@@ -115,41 +118,45 @@ static void apply_own_report(struct alert_update *u, const struct alert_history 
                          (h->phase == PHASE_FIRING && own->starts_at.t >= h->resolved_at);
     bool is_replaced = own->updated_at < u->next->updated_at && !alert_overlaps(own, u->next);
     if (is_unresolved && !is_firing)
-        repost_own(u, own_history); // M4
+        repost_own(u, own_state); // M4
     else if (is_unresolved && !is_replaced)
-        extend_by_own(u, own_history); // M5
+        extend_by_own(u, own_state); // M5
 }
 
 // ---- merging -----------------------------------------------------------------------------------
 
-static enum replica_effect take_replica(struct alert_update *u, const struct alert_history *history)
+static enum replica_effect take_replica(struct alert_update *u,
+                                        const struct alert_merge_state *merge_state)
 {
-    const struct alert_history own = u->history;
+    const struct alert_merge_state own = u->merge_state;
     defer(alert_unref_p) struct alert *replica = alert_copy(u->next);
-    u->history = *history;
-    u->history.remembered_until = own.remembered_until;
-    u->history.clock_lag = MAX(history->clock_lag, own.clock_lag);
-    u->history.is_relayed = own.is_relayed || history->resolved_at > own.resolved_at;
+    u->merge_state = *merge_state;
+    u->merge_state.remembered_until = own.remembered_until;
+    u->merge_state.clock_lag = MAX(merge_state->clock_lag, own.clock_lag);
+    u->merge_state.is_relayed = own.is_relayed || merge_state->resolved_at > own.resolved_at;
     apply_own_report(u, &own);
-    int order = compare((struct state){u->next, &u->history}, (struct state){replica, history});
+    int order =
+        compare((struct state){u->next, &u->merge_state}, (struct state){replica, merge_state});
     return order > 0 ? REPLICA_AMENDED : REPLICA_TAKEN;
 }
 
 enum replica_effect alert_update_by_replica(struct alert_update *u,
-                                            const struct alert_history *history, bool may_take)
+                                            const struct alert_merge_state *merge_state,
+                                            bool may_take)
 {
     if (u->known && u->known->is_restored) // M1
-        return may_take && replaces_restored(u, history) ? take_replica(u, history) : REPLICA_KNOWN;
-    bool is_unknown = u->history.version == TIME_UNSET;
+        return may_take && replaces_restored(u, merge_state) ? take_replica(u, merge_state)
+                                                             : REPLICA_KNOWN;
+    bool is_unknown = u->merge_state.version == TIME_UNSET;
     int order = is_unknown ? 1
-                           : compare((struct state){u->next, history},
-                                     (struct state){u->known, &u->history});
+                           : compare((struct state){u->next, merge_state},
+                                     (struct state){u->known, &u->merge_state});
     if (order > 0 && may_take) // M3 to M6
-        return take_replica(u, history);
+        return take_replica(u, merge_state);
     if (order >= 0) // M2, from here on
         return REPLICA_KNOWN;
     if (u->known)
-        return history->version < u->history.version ? REPLICA_OUTDATED : REPLICA_SHORTER;
+        return merge_state->version < u->merge_state.version ? REPLICA_OUTDATED : REPLICA_SHORTER;
     if (!alert_update_is_firing(u, u->next))
         return REPLICA_KNOWN;
     alert_update_recall_resolution(u);

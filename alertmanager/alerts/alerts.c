@@ -22,12 +22,12 @@ struct alerts {
     struct alerts_options opt;
     struct labels_map alerts;
     uint64_t *bits; // of their values, at the same places
-    struct alert_histories histories;
+    struct alert_merge_states merge_states;
     struct list subscribers;
     struct alert_limit limit;
     struct alert_quota quota;
     struct alert_shedding shedding;
-    uint64_t reserved_bytes; // see reserve_histories
+    uint64_t reserved_bytes; // see reserve_merge_states
     struct alerts_stats stats;
 
     alerts_post_fn *on_post;
@@ -59,9 +59,9 @@ struct alerts *alerts_new(const struct alerts_options *opt)
     s->expired_until = TIME_MAX;
     s->epoch = env_epoch(opt->env);
     s->backlog_began_at = s->backlog_until = env_mono(opt->env);
-    s->histories.seed = opt->labels->symbols.seed;
+    s->merge_states.seed = opt->labels->symbols.seed;
     alert_limit_init(&s->limit, opt->per_alertname_limit, env_random(opt->env));
-    s->quota = (struct alert_quota){.budget = opt->env->budget, .seed = s->histories.seed};
+    s->quota = (struct alert_quota){.budget = opt->env->budget, .seed = s->merge_states.seed};
     s->shedding.env = opt->env;
     timer_init(&s->gc_timer, on_gc, s);
     s->gc_started_at = env_mono(opt->env);
@@ -82,7 +82,7 @@ void alerts_free(struct alerts *s)
     alert_quota_done(&s->quota);
     labels_map_done(&s->alerts);
     mem_free(s->bits);
-    alert_histories_done(&s->histories);
+    alert_merge_states_done(&s->merge_states);
     alert_limit_done(&s->limit);
     mem_free(s);
 }
@@ -249,10 +249,10 @@ static bool is_admitted(struct alerts *s, const struct alert *a, time_ns now)
     return false;
 }
 
-struct alert_history alerts_history(const struct alerts *s, const struct alert *a)
+struct alert_merge_state alerts_merge_state_of(const struct alerts *s, const struct alert *a)
 {
-    return a->has_history ? *alert_histories_find(&s->histories, a->labels)
-                          : alert_history_implied(a);
+    return a->has_merge_state ? *alert_merge_states_find(&s->merge_states, a->labels)
+                              : alert_merge_state_implied(a);
 }
 
 static void follow_clock_back(struct alert *a, time_ns now)
@@ -268,10 +268,11 @@ static void begin_update(struct alerts *s, struct alert_update *u, struct alert 
 {
     if (known && known->updated_at > now && known->updated_at > env_now(s->opt.env))
         follow_clock_back(known, now);
-    const struct alert_history *stored =
-        !known || known->has_history ? alert_histories_find(&s->histories, next->labels) : NULL;
+    const struct alert_merge_state *stored =
+        !known || known->has_merge_state ? alert_merge_states_find(&s->merge_states, next->labels)
+                                         : NULL;
     u->known = known ? alert_ref(known) : NULL;
-    u->history = stored ? *stored : alert_history_implied(known);
+    u->merge_state = stored ? *stored : alert_merge_state_implied(known);
     u->next = next;
     u->now = now;
     u->expired_until = s->expired_until;
@@ -286,13 +287,13 @@ static void end_update(struct alert_update *u)
     alert_unref(u->next);
 }
 
-static void save_history(struct alerts *s, struct alert *a, const struct alert_update *u)
+static void save_merge_state(struct alerts *s, struct alert *a, const struct alert_update *u)
 {
-    a->has_history = !alert_history_is_implied(&u->history, a);
-    if (a->has_history)
-        alert_histories_put(&s->histories, a->labels, &u->history);
-    else if (!u->known || u->known->has_history)
-        alert_histories_remove(&s->histories, a->labels);
+    a->has_merge_state = !alert_merge_state_is_implied(&u->merge_state, a);
+    if (a->has_merge_state)
+        alert_merge_states_put(&s->merge_states, a->labels, &u->merge_state);
+    else if (!u->known || u->known->has_merge_state)
+        alert_merge_states_remove(&s->merge_states, a->labels);
 }
 
 // A replica of a later episode brings the time of its own start.
@@ -304,11 +305,11 @@ static void keep_changed_at(const struct alert_update *u)
         alert_set_changed_at(u->next, alert_changed_at(u->known, is_firing ? TIME_MIN : u->now));
 }
 
-// Every alert needs a history when it resolves, and a storm resolves all at once.
-static void reserve_histories(struct alerts *s)
+// Every alert needs a merge state when it resolves, and a storm resolves all at once.
+static void reserve_merge_states(struct alerts *s)
 {
-    size_t with_history = s->histories.items.count - s->histories.tombstone_count;
-    uint64_t bytes = (s->alerts.count - MIN(s->alerts.count, with_history)) * ALERT_HISTORY_BYTES;
+    size_t with_state = s->merge_states.items.count - s->merge_states.tombstone_count;
+    uint64_t bytes = (s->alerts.count - MIN(s->alerts.count, with_state)) * ALERT_MERGE_STATE_BYTES;
     budget_set_reserved(s->quota.budget, &s->reserved_bytes, bytes);
 }
 
@@ -318,7 +319,7 @@ static bool store_update(struct alerts *s, const struct alert_update *u)
     struct alert *a = u->next, *known = (struct alert *)u->known;
     if (!is_admitted(s, a, u->now))
         return false;
-    save_history(s, a, u);
+    save_merge_state(s, a, u);
     s->stats.unconfirmed += a->is_restored;
     if (known) {
         keep_changed_at(u);
@@ -333,7 +334,7 @@ static bool store_update(struct alerts *s, const struct alert_update *u)
         insert(s, a);
         s->stats.created++;
     }
-    reserve_histories(s);
+    reserve_merge_states(s);
     if (s->opt.log && !a->is_restored && is_worth_keeping(known, a, u->now))
         alert_log_put(s->opt.log, a);
     report_change(s, u);
@@ -352,13 +353,13 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
         return false;
     if (known && !has_same_texts(u.next, known))
         keep_texts_without_room(s, u.next, known);
-    bool was_resolved = u.history.phase == PHASE_RESOLVED;
+    bool was_resolved = u.merge_state.phase == PHASE_RESOLVED;
     enum post_effect effect = alert_update_by_post(&u);
-    s->stats.contested += was_resolved && u.history.phase == PHASE_FIRING &&
-                          u.next->starts_at.t < u.history.resolved_at;
+    s->stats.contested += was_resolved && u.merge_state.phase == PHASE_FIRING &&
+                          u.next->starts_at.t < u.merge_state.resolved_at;
     s->stats.ignored += effect == POST_IGNORED;
     if (effect == POST_IGNORED && known)
-        save_history(s, known, &u);
+        save_merge_state(s, known, &u);
     else if (effect != POST_IGNORED && store_update(s, &u) && s->on_post)
         s->on_post(s->post_owner, known, u.next, effect);
     return true;
@@ -385,7 +386,7 @@ bool alerts_restore(struct alerts *s, struct alert *a, struct err *err)
         return false;
     if (u.known && alert_continues(u.known, a))
         alert_merge(u.known, a, u.now);
-    u.history = alert_history_implied(a);
+    u.merge_state = alert_merge_state_implied(a);
     store_update(s, &u);
     return true;
 }
@@ -445,12 +446,13 @@ static void extend_backlog(struct alerts *s)
     s->backlog_until = now + BACKLOG_GAP_MAX;
 }
 
-bool alerts_merge(struct alerts *s, struct alert *replica, const struct alert_history *history,
-                  bool may_take, enum replica_effect *ret)
+bool alerts_merge(struct alerts *s, struct alert *replica,
+                  const struct alert_merge_state *merge_state, bool may_take,
+                  enum replica_effect *ret)
 {
     defer(end_update) struct alert_update u;
     begin_update(s, &u, alerts_find(s, replica->labels), replica, env_now(s->opt.env));
-    *ret = alert_update_by_replica(&u, history, may_take);
+    *ret = alert_update_by_replica(&u, merge_state, may_take);
     if (*ret == REPLICA_KNOWN || (u.known && *ret != REPLICA_TAKEN && *ret != REPLICA_AMENDED))
         return true;
     if (!alert_update_is_firing(&u, u.known) && alert_update_is_firing(&u, u.next) &&
@@ -473,19 +475,19 @@ void alerts_follow_clock(struct alerts *s)
     if (!alerts_are_replicated(s) || jump / CLOCK_TOLERANCE == 0)
         return;
     s->stats.clock_jumps++;
-    alert_histories_forget_clock_lag(&s->histories);
+    alert_merge_states_forget_clock_lag(&s->merge_states);
     move_time(&s->expired_until, jump);
     move_time(&s->resuming_until, jump);
     struct alert *a;
     for (size_t i = 0; (a = alerts_next(s, &i)) != NULL;) {
         if (a->is_restored || a->ends_at.t <= a->updated_at)
             continue;
-        struct alert_update u = {.known = a, .history = alerts_history(s, a)};
+        struct alert_update u = {.known = a, .merge_state = alerts_merge_state_of(s, a)};
         a->ends_at.t = add_saturated(a->ends_at.t, jump);
         move_time(&a->updated_at, jump);
-        move_time(&u.history.resolution_seen_at, jump);
-        u.history.clock_shift = add_saturated(u.history.clock_shift, jump);
-        save_history(s, a, &u);
+        move_time(&u.merge_state.resolution_seen_at, jump);
+        u.merge_state.clock_shift = add_saturated(u.merge_state.clock_shift, jump);
+        save_merge_state(s, a, &u);
     }
 }
 
@@ -517,7 +519,7 @@ static bool may_be_misread(const struct alerts *s, const struct alert *a, time_n
     if (!alerts_are_replicated(s) || a->is_replica || a->is_restored || !alert_is_resolution(a) ||
         sub_saturated(now, a->updated_at) >= EXPIRY_RECHECK)
         return false;
-    struct alert_history h = alerts_history(s, a);
+    struct alert_merge_state h = alerts_merge_state_of(s, a);
     return h.version == a->starts_at.t && h.promised_until < a->ends_at.t;
 }
 
@@ -572,8 +574,8 @@ struct alerts_stats alerts_stats(const struct alerts *s)
 {
     struct alerts_stats stats = s->stats;
     stats.count = s->alerts.count;
-    stats.tombstones = s->histories.tombstone_count;
-    stats.tombstones_evicted = s->histories.evicted;
+    stats.tombstones = s->merge_states.tombstone_count;
+    stats.tombstones_evicted = s->merge_states.evicted;
     return stats;
 }
 
@@ -589,9 +591,9 @@ static void drop(struct alerts *s, struct alert *a)
     report_expiry(s, a);
     labels_map_set(&s->alerts, a->labels, NULL);
     alert_quota_remove(&s->quota, a);
-    if (a->has_history)
-        alert_histories_drop_alert(&s->histories, a->labels, env_now(s->opt.env));
-    reserve_histories(s);
+    if (a->has_merge_state)
+        alert_merge_states_drop_alert(&s->merge_states, a->labels, env_now(s->opt.env));
+    reserve_merge_states(s);
     tally_subtract(s->stats.unconfirmed, a->is_restored);
     s->stats.dropped_end = MAX(s->stats.dropped_end, a->ends_at.t);
     list_each_safe (node, &s->subscribers) {
@@ -604,7 +606,7 @@ static void drop(struct alerts *s, struct alert *a)
 
 static bool is_garbage(const struct alerts *s, const struct alert *a, time_ns now)
 {
-    if (!alerts_is_over(s, a, now) || alerts_history(s, a).remembered_until > now)
+    if (!alerts_is_over(s, a, now) || alerts_merge_state_of(s, a).remembered_until > now)
         return false;
     list_each (node, &s->subscribers) {
         const struct alerts_subscriber *sub = list_item(node, struct alerts_subscriber, node);
@@ -621,7 +623,7 @@ static bool gc_slice(struct alerts *s, size_t count)
     time_ns now = env_now(s->opt.env);
     for (size_t i = 0; i < count; i++) {
         struct alert *a = alerts_next(s, &s->gc_cursor);
-        if (!a && !alert_histories_gc(&s->histories, count - i, now))
+        if (!a && !alert_merge_states_gc(&s->merge_states, count - i, now))
             return false;
         if (!a) {
             s->gc_cursor = 0;
@@ -640,7 +642,7 @@ static void on_gc(void *owner)
         s->gc_started_at = env_mono(s->opt.env);
         alert_limit_gc(&s->limit, env_now(s->opt.env));
         uint64_t bytes = budget_share(s->quota.budget, BUDGET_STATE) / TOMBSTONES_BUDGET_DIVISOR;
-        s->histories.tombstones_max = MIN(TOMBSTONES_MAX, bytes / ALERT_HISTORY_BYTES + 1);
+        s->merge_states.tombstones_max = MIN(TOMBSTONES_MAX, bytes / ALERT_MERGE_STATE_BYTES + 1);
     }
     mono_ns next = env_mono(s->opt.env);
     if (gc_slice(s, GC_PER_TURN))

@@ -101,8 +101,10 @@ void alerts_on_post(struct alerts *s, alerts_post_fn *on_post /* NULL: nobody */
 
 // See alert_update_by_replica. False: a limit leaves no room for the alert.
 bool alerts_merge(struct alerts *s, struct alert *replica /* takes */,
-                  const struct alert_history *history, bool may_take, enum replica_effect *ret);
-struct alert_history alerts_history(const struct alerts *s, const struct alert *a); // a stored one
+                  const struct alert_merge_state *merge_state, bool may_take,
+                  enum replica_effect *ret);
+struct alert_merge_state alerts_merge_state_of(const struct alerts *s,
+                                               const struct alert *a); // a stored one
 
 // In a cluster, keeps the remaining lifetimes if the wall clock has jumped. Call it before reading
 // and before a batch of alerts_merge.

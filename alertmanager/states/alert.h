@@ -21,7 +21,7 @@ struct alert {
     bool is_replica : 1;       // a peer has sent this version, and no sender of ours
     bool is_remembered : 1;    // its sender has resent it without a successful evaluation
     bool has_expired : 1;      // a flush has seen ends_at pass, and has set updated_at to it
-    bool has_history : 1;      // in the store's alert_histories
+    bool has_merge_state : 1;  // in the store's alert_merge_states
     uint32_t refs : 28;
     bool is_timeout : 1;  // the end was set by resolve_timeout, not by the sender
     bool is_restored : 1; // comes from before a restart, see struct alert_restored

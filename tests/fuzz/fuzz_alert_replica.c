@@ -28,7 +28,7 @@ static bool merge(struct peer *p, str record, enum replica_effect *ret)
     struct err err = ERR_INIT;
     bool is_valid = alert_replica_decode(&reader, record, &r, &err);
     check(is_valid == (err.code == ERR_NONE));
-    check(!is_valid || alerts_merge(p->alerts, r.alert, &r.history, !r.is_only_compared, ret));
+    check(!is_valid || alerts_merge(p->alerts, r.alert, &r.merge_state, !r.is_only_compared, ret));
     return is_valid;
 }
 
@@ -54,7 +54,7 @@ static void check_stored(struct peer *p)
         check(alert_record_decode(buf_str(&out), &p->scratch, &stored, NULL));
         buf_clear(&out);
         alert_replica_encode(
-            &(struct alert_replica){.alert = a, .history = alerts_history(p->alerts, a)},
+            &(struct alert_replica){.alert = a, .merge_state = alerts_merge_state_of(p->alerts, a)},
             env_epoch(&p->fake.env), &out);
         check(merge(p, buf_str(&out), &effect));
     }

@@ -91,7 +91,7 @@ FAULTS = [
     Fault("clock-times-replicated", "alertmanager/alerts/alert_replica.c",
           "h->clock_shift = add_saturated(h->clock_shift, skew);", ""),
     Fault("restored-beats-replica", "alertmanager/alerts/alert_update_replica.c",
-          "may_take && replaces_restored(u, history)", "false && replaces_restored(u, history)"),
+          "may_take && replaces_restored(u, merge_state)", "false && replaces_restored(u, merge_state)"),
     Fault("remembered-mark-ignored", "alertmanager/states/alert.c",
           ".is_remembered = d->is_remembered,", ""),
     Fault("remembered-does-not-extend", "alertmanager/alerts/alert_update.c",

@@ -154,7 +154,7 @@ static inline void put_replica(struct peer *p, struct buf *out)
 {
     const struct alert *a = alert_of(p);
     const struct alert_replica r = {.alert = (struct alert *)a,
-                                    .history = alerts_history(p->alerts, a),
+                                    .merge_state = alerts_merge_state_of(p->alerts, a),
                                     .is_only_compared = a->is_restored};
     alert_replica_encode(&r, env_epoch(&p->fake.env), out);
 }
@@ -168,7 +168,7 @@ static inline enum replica_effect merge_replica(struct peer *p, str record)
     enum replica_effect effect;
     assert_true(alert_replica_decode(&reader, record, &r, NULL));
     alerts_follow_clock(p->alerts);
-    assert_true(alerts_merge(p->alerts, r.alert, &r.history, !r.is_only_compared, &effect));
+    assert_true(alerts_merge(p->alerts, r.alert, &r.merge_state, !r.is_only_compared, &effect));
     return effect;
 }
 

@@ -231,7 +231,7 @@ static size_t play(struct peers *w, struct rand *r, struct buf records[STEPS])
 static void describe(const struct peer *p, struct buf *out)
 {
     const struct alert *a = alert_of(p);
-    struct alert_history h = alerts_history(p->alerts, a);
+    struct alert_merge_state h = alerts_merge_state_of(p->alerts, a);
     buf_printf(out, "%lld %d %lld %lld %lld ", (long long)h.version, h.phase,
                (long long)h.resolved_at, (long long)a->starts_at.t,
                h.phase == PHASE_RESOLVED ? 0 : (long long)a->ends_at.t);

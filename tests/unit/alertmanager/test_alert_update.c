@@ -207,7 +207,7 @@ static void put_result(const struct player *p, struct buf *out)
         buf_printf(out, "%s; none", p->effect);
         return;
     }
-    struct alert_history h = alerts_history(peer->alerts, a);
+    struct alert_merge_state h = alerts_merge_state_of(peer->alerts, a);
     const char *state = fires(&p->w, p->last)       ? "firing"
                         : h.phase == PHASE_RESOLVED ? "resolved"
                                                     : "expired";

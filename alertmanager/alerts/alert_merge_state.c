@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/alerts/alert_history.h"
+#include "alertmanager/alerts/alert_merge_state.h"
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
@@ -8,7 +8,7 @@
 struct item {
     uint64_t fingerprint;
     time_ns tombstone_until; // TIME_UNSET: the store has the alert
-    struct alert_history history;
+    struct alert_merge_state merge_state;
 };
 
 static time_ns implied_version(const struct alert *a)
@@ -16,9 +16,9 @@ static time_ns implied_version(const struct alert *a)
     return MIN(a->starts_at.t, a->updated_at);
 }
 
-struct alert_history alert_history_implied(const struct alert *a)
+struct alert_merge_state alert_merge_state_implied(const struct alert *a)
 {
-    struct alert_history h = {
+    struct alert_merge_state h = {
         .version = a ? implied_version(a) : TIME_UNSET,
         .phase = PHASE_FIRING,
         .resolved_at = TIME_UNSET,
@@ -34,42 +34,42 @@ struct alert_history alert_history_implied(const struct alert *a)
     return h;
 }
 
-bool alert_history_is_implied(const struct alert_history *h, const struct alert *a)
+bool alert_merge_state_is_implied(const struct alert_merge_state *h, const struct alert *a)
 {
     return h->phase == PHASE_FIRING && h->version == implied_version(a) && h->clock_shift == 0 &&
            h->resolved_at == TIME_UNSET && h->remembered_until == TIME_UNSET &&
            !alert_is_resolution(a);
 }
 
-// ---- the stored histories ----------------------------------------------------------------------
+// ---- the stored merge states -------------------------------------------------------------------
 
 static bool has_fingerprint(const void *item, const void *fingerprint)
 {
     return ((const struct item *)item)->fingerprint == *(const uint64_t *)fingerprint;
 }
 
-static struct item *find(const struct alert_histories *all, uint64_t fingerprint)
+static struct item *find(const struct alert_merge_states *all, uint64_t fingerprint)
 {
     if (all->items.count == 0)
         return NULL;
     return map_find(&all->items, hash_mix(fingerprint, all->seed), has_fingerprint, &fingerprint);
 }
 
-static void set_tombstone(struct alert_histories *all, struct item *item, time_ns until)
+static void set_tombstone(struct alert_merge_states *all, struct item *item, time_ns until)
 {
     tally_subtract(all->tombstone_count, item->tombstone_until != TIME_UNSET);
     all->tombstone_count += until != TIME_UNSET;
     item->tombstone_until = until;
 }
 
-static void remove_item(struct alert_histories *all, struct item *item)
+static void remove_item(struct alert_merge_states *all, struct item *item)
 {
     set_tombstone(all, item, TIME_UNSET);
     map_remove_item(&all->items, hash_mix(item->fingerprint, all->seed), item);
     mem_free(item);
 }
 
-void alert_histories_done(struct alert_histories *all)
+void alert_merge_states_done(struct alert_merge_states *all)
 {
     map_walk_end(&all->gc_walk);
     map_each (struct item, item, &all->items)
@@ -77,15 +77,15 @@ void alert_histories_done(struct alert_histories *all)
     map_done(&all->items);
 }
 
-const struct alert_history *alert_histories_find(const struct alert_histories *all,
-                                                 const struct labels *labels)
+const struct alert_merge_state *alert_merge_states_find(const struct alert_merge_states *all,
+                                                        const struct labels *labels)
 {
     const struct item *item = find(all, labels->fingerprint);
-    return item ? &item->history : NULL;
+    return item ? &item->merge_state : NULL;
 }
 
-void alert_histories_put(struct alert_histories *all, const struct labels *labels,
-                         const struct alert_history *h)
+void alert_merge_states_put(struct alert_merge_states *all, const struct labels *labels,
+                            const struct alert_merge_state *h)
 {
     struct item *item = find(all, labels->fingerprint);
     if (!item) {
@@ -94,10 +94,10 @@ void alert_histories_put(struct alert_histories *all, const struct labels *label
         map_insert(&all->items, hash_mix(item->fingerprint, all->seed), item);
     }
     set_tombstone(all, item, TIME_UNSET);
-    item->history = *h;
+    item->merge_state = *h;
 }
 
-void alert_histories_remove(struct alert_histories *all, const struct labels *labels)
+void alert_merge_states_remove(struct alert_merge_states *all, const struct labels *labels)
 {
     struct item *item = find(all, labels->fingerprint);
     if (item)
@@ -105,28 +105,28 @@ void alert_histories_remove(struct alert_histories *all, const struct labels *la
 }
 
 // A copy on some disk counts until the endsAt that the resolution cut short.
-void alert_histories_drop_alert(struct alert_histories *all, const struct labels *labels,
-                                time_ns now)
+void alert_merge_states_drop_alert(struct alert_merge_states *all, const struct labels *labels,
+                                   time_ns now)
 {
     struct item *item = find(all, labels->fingerprint);
     if (!item)
         return;
-    if (item->history.phase != PHASE_RESOLVED) {
+    if (item->merge_state.phase != PHASE_RESOLVED) {
         remove_item(all, item);
         return;
     }
     set_tombstone(all, item,
-                  CLAMP(item->history.promised_until, add_saturated(now, TOMBSTONE_KEPT_MIN),
+                  CLAMP(item->merge_state.promised_until, add_saturated(now, TOMBSTONE_KEPT_MIN),
                         add_saturated(now, TOMBSTONE_KEPT_MAX)));
 }
 
-void alert_histories_forget_clock_lag(struct alert_histories *all)
+void alert_merge_states_forget_clock_lag(struct alert_merge_states *all)
 {
     map_each (struct item, item, &all->items)
-        item->history.clock_lag = 0;
+        item->merge_state.clock_lag = 0;
 }
 
-bool alert_histories_gc(struct alert_histories *all, size_t count, time_ns now)
+bool alert_merge_states_gc(struct alert_merge_states *all, size_t count, time_ns now)
 {
     size_t tombstones_max = all->tombstones_max ? all->tombstones_max : TOMBSTONES_MAX;
     for (size_t i = 0; i < count; i++) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// alert_history.h: what a peer knows about a label set beyond its newest alert.
+// alert_merge_state.h: what a peer knows about a label set beyond its newest alert.
 //
 //             a resolution (R6, R8)
 //   FIRING ◄───────────────────────► RESOLVED        The rows are those of alert_update.h.
@@ -7,8 +7,8 @@
 //
 // An expiry is no phase: the alert's endsAt passes, and a later resend or a peer may move it again.
 //
-// Most alerts have never resolved. Their history follows from the alert and is not stored. The
-// history of a resolved alert outlives the alert as its tombstone.
+// Most alerts have never resolved. Their merge state follows from the alert and is not stored. The
+// merge state of a resolved alert outlives the alert as its tombstone.
 //
 // Thread: core. Nothing is kept on disk.
 #pragma once
@@ -16,17 +16,17 @@
 #include "base/core/map.h"
 
 // vmalert resends a remembered alert for a day by default.
-#define TOMBSTONE_KEPT_MIN  DUR_HOURS(25)
-#define TOMBSTONE_KEPT_MAX  DUR_HOURS(120)
-#define TOMBSTONES_MAX      250000 // above, the oldest are dropped early
-#define ALERT_HISTORY_BYTES 136    // with its place in the table
+#define TOMBSTONE_KEPT_MIN      DUR_HOURS(25)
+#define TOMBSTONE_KEPT_MAX      DUR_HOURS(120)
+#define TOMBSTONES_MAX          250000 // above, the oldest are dropped early
+#define ALERT_MERGE_STATE_BYTES 136    // with its place in the table
 
 enum alert_phase {      // the numbers are gossiped
     PHASE_RESOLVED = 0, // by a sender
     PHASE_FIRING = 3,   // until endsAt
 };
 
-struct alert_history {
+struct alert_merge_state {
     // Orders the states of one label set among all peers. It is a hybrid logical clock: a change
     // adds one, or moves on to its startsAt or endsAt as far as the local clock has reached that.
     // Peers that get the same posts therefore assign the same versions.
@@ -47,13 +47,13 @@ struct alert_history {
     time_ns remembered_until; // a sender resends the resolved episode from memory
 };
 
-// The history of an alert that has none stored. NULL: of a label set that is unknown.
-struct alert_history alert_history_implied(const struct alert *a);
-bool alert_history_is_implied(const struct alert_history *h, const struct alert *a);
+// The merge state of an alert that has none stored. NULL: of a label set that is unknown.
+struct alert_merge_state alert_merge_state_implied(const struct alert *a);
+bool alert_merge_state_is_implied(const struct alert_merge_state *h, const struct alert *a);
 
-// ---- the stored histories, by fingerprint ------------------------------------------------------
+// ---- the stored merge states, by fingerprint ---------------------------------------------------
 
-struct alert_histories {
+struct alert_merge_states {
     struct map items; // oldest first
     uint64_t seed;
     size_t tombstone_count;
@@ -62,18 +62,18 @@ struct alert_histories {
     struct map_walk gc_walk;
 };
 
-void alert_histories_done(struct alert_histories *all);
+void alert_merge_states_done(struct alert_merge_states *all);
 
-const struct alert_history *alert_histories_find(const struct alert_histories *all,
-                                                 const struct labels *labels); // or NULL
-void alert_histories_put(struct alert_histories *all, const struct labels *labels,
-                         const struct alert_history *h);
-void alert_histories_remove(struct alert_histories *all, const struct labels *labels);
-// The alert leaves the store. Its history becomes a tombstone if it has a resolution.
-void alert_histories_drop_alert(struct alert_histories *all, const struct labels *labels,
-                                time_ns now);
+const struct alert_merge_state *alert_merge_states_find(const struct alert_merge_states *all,
+                                                        const struct labels *labels); // or NULL
+void alert_merge_states_put(struct alert_merge_states *all, const struct labels *labels,
+                            const struct alert_merge_state *h);
+void alert_merge_states_remove(struct alert_merge_states *all, const struct labels *labels);
+// The alert leaves the store. Its merge state becomes a tombstone if it has a resolution.
+void alert_merge_states_drop_alert(struct alert_merge_states *all, const struct labels *labels,
+                                   time_ns now);
 
-void alert_histories_forget_clock_lag(struct alert_histories *all); // the clock has jumped
+void alert_merge_states_forget_clock_lag(struct alert_merge_states *all); // the clock has jumped
 
-// Looks at up to `count` histories, and drops old tombstones. True: that was the last of them.
-bool alert_histories_gc(struct alert_histories *all, size_t count, time_ns now);
+// Looks at up to `count` merge states, and drops old tombstones. True: that was the last of them.
+bool alert_merge_states_gc(struct alert_merge_states *all, size_t count, time_ns now);
