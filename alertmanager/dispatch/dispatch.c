@@ -71,7 +71,7 @@ static void on_alert(void *owner, struct alert *a, UNUSED bool is_created)
     for (struct group_entry *m = known ? known : placement_new(d, a->labels); m; m = entry_next(m))
         entry_update(d, m, a);
     if (!known)
-        orphans_match(d, a);
+        rerouted_match(d, a);
     if (is_timed)
         stats->alert_seconds += stands_for * dur_to_seconds(env_mono(d->opt.env) - begin);
 }
@@ -80,7 +80,7 @@ static bool needs_alert(void *owner, const struct alert *a)
 {
     const struct dispatcher *d = owner;
     return d->state < DISPATCHER_DELAYED || placement_find(d, a->labels) ||
-           orphans_need(d, a->labels);
+           rerouted_need(d, a->labels);
 }
 
 // ---- starting ----------------------------------------------------------------------------------
@@ -128,7 +128,7 @@ static void on_load_end(void *owner)
     struct dispatcher *d = owner;
     if (d->state == DISPATCHER_LOADING) {
         d->state = DISPATCHER_MATCHING;
-        orphans_search(d);
+        rerouted_search(d);
     }
     if (!list_is_empty(&d->waiters) && !timer_is_set(&d->wait_timer))
         env_timer_after(d->opt.env, &d->wait_timer, 0);
@@ -167,7 +167,7 @@ struct dispatcher *dispatcher_new(const struct dispatcher_options *opt)
     d->seed = env_random(opt->env);
     config_ref(opt->config);
     schedule_start(d);
-    orphans_init(d);
+    rerouted_init(d);
     list_init(&d->waiters);
     timer_init(&d->start_timer, on_start, d);
     timer_init(&d->wait_timer, on_wait_turn, d);
@@ -199,7 +199,7 @@ static void stop_flushing(struct dispatcher *d)
     d->state = DISPATCHER_DRAINING;
     env_timer_cancel(d->opt.env, &d->start_timer);
     schedule_stop(d);
-    orphans_stop(d);
+    rerouted_stop(d);
 }
 
 void dispatcher_drain(struct dispatcher *d, void (*on_drained)(void *owner), void *owner)
@@ -265,7 +265,7 @@ void dispatcher_free(struct dispatcher *d)
     map_each (struct group, g, &d->groups)
         group_dissolve(g);
     stop_flushing(d);
-    orphans_done(d);
+    rerouted_done(d);
     env_timer_cancel(d->opt.env, &d->drained_timer);
     map_done(&d->groups);
     map_done(&d->keys);

@@ -78,12 +78,12 @@ static void on_flushed(void *owner, const struct err *err)
     opt->stats->flushes_failed += err != NULL;
     if (err && opt->on_flush_failed)
         opt->on_flush_failed(opt->owner, &g->notify, g->entry_count, err);
-    orphans_group_flushed(g, f->began_at);
-    if (!g->orphan && pipeline_is_settled(opt->pipeline))
+    rerouted_group_flushed(g, f->began_at);
+    if (!g->rerouted && pipeline_is_settled(opt->pipeline))
         drop_resolved(g, f->began_at);
     flush_free(f);
     group_reserve_recount(g);
-    if (!g->orphan && g->entry_count == 0 && list_is_empty(&g->flushes))
+    if (!g->rerouted && g->entry_count == 0 && list_is_empty(&g->flushes))
         group_dissolve(g);
 }
 

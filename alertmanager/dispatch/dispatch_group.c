@@ -21,7 +21,7 @@ static bool is_group(const void *item, const void *key)
 {
     const struct group *g = item;
     const struct group_id *id = key;
-    return g->route == id->route && g->notify.group_labels == id->labels && !g->orphan;
+    return g->route == id->route && g->notify.group_labels == id->labels && !g->rerouted;
 }
 
 struct group *dispatcher_find(const struct dispatcher *d, const struct route *route,
@@ -96,7 +96,7 @@ void group_dissolve(struct group *g)
     group_cancel_flushes(g);
     schedule_cancel(g);
     group_reserve_end(g);
-    orphan_free(g->orphan);
+    rerouted_free(g->rerouted);
     map_remove_item(&d->groups, group_hash((struct group_id){g->route, labels}), g);
     map_remove_item(&d->keys, g->key_hash, g);
     text_free(g->notify.group_key);

@@ -8,13 +8,13 @@
 // dispatch.c routes and loads, dispatch_group.c has a group's entries, dispatch_schedule.c decides
 // when it is flushed, dispatch_flush.c flushes it, dispatch_view.c shows it to others,
 // dispatch_peers.c takes the peers' log entries, dispatch_memory.h reserves memory, and
-// dispatch_orphans.h follows open incidents through edits of the configuration.
+// dispatch_rerouted.h follows open incidents through edits of the configuration.
 #pragma once
 #include "alertmanager/dispatch/dispatch.h"
 #include "alertmanager/dispatch/dispatch_memory.h"
 #include "base/model/labels_map.h"
 
-struct orphan;
+struct rerouted_incident;
 
 struct group_entry {     // an alert in one group
     struct alert *alert; // newest version; NULL: it is not in the group now
@@ -59,8 +59,9 @@ struct group {
     struct notify_group notify; // what the pipeline sees
     struct dispatcher *dispatcher;
     const struct route *route;
-    struct orphan *orphan; // not NULL: the group has no entries, and only closes this incident
-    uint64_t key_hash;     // in dispatcher->keys
+    struct rerouted_incident
+        *rerouted;     // not NULL: the group has no entries, and only closes this incident
+    uint64_t key_hash; // in dispatcher->keys
 
     struct group_entry **entries;
     uint32_t entry_count, entry_cap;
@@ -76,8 +77,8 @@ struct group {
     char uuid[UUID_BYTES + 1];
 };
 
-struct orphans {
-    struct map all;       // struct orphan, by group labels and destination
+struct rerouted_incidents {
+    struct map all;       // struct rerouted_incident, by group labels and destination
     struct map by_record; // the same, by the address of the record
     struct map by_alert;  // the same, once for each of their alerts, by its labels
     struct map unmatched; // ledger records, once for each open episode that no alert has matched
@@ -93,7 +94,7 @@ struct orphans {
 
 enum dispatcher_state {
     DISPATCHER_LOADING,  // the store's alerts are put into groups
-    DISPATCHER_MATCHING, // the first search for orphans
+    DISPATCHER_MATCHING, // the first search for rerouted incidents
     DISPATCHER_DELAYED,  // until start_at
     DISPATCHER_RUNNING,
     DISPATCHER_DRAINING, // no flush begins
@@ -108,7 +109,7 @@ struct dispatcher {
     struct map keys;   // the same groups by notify.group_key
     uint64_t seed;     // of the hashes of keys
     struct route_list scratch;
-    struct orphans orphans;
+    struct rerouted_incidents rerouted;
 
     struct timer start_timer;
     struct list ready; // groups with a tick that is due, oldest first
@@ -132,7 +133,7 @@ struct dispatcher {
 struct group_entry *placement_find(const struct dispatcher *d, const struct labels *labels);
 void placement_free_if_unused(struct dispatcher *d, struct labels *labels); // in no group any more
 struct group *dispatcher_find_by_key(const struct dispatcher *d, const struct notify_log_key *key);
-void dispatcher_matched(struct dispatcher *d); // a search for orphans has ended
+void dispatcher_matched(struct dispatcher *d); // a search for rerouted incidents has ended
 void dispatcher_flush_ended(struct dispatcher *d);
 
 // ---- dispatch_group.c --------------------------------------------------------------------------
@@ -161,7 +162,7 @@ void schedule_await_peers(struct group *g, dur_ns wait); // see alerts_awaits_pe
 // The group continues an incident from before a reload or restart, or one that a peer opened.
 void schedule_resume(struct group *g, const struct ledger_record *r,
                      const struct ledger_episode *e);
-void schedule_orphan(struct group *g, const struct ledger_record *r); // its group is new
+void schedule_rerouted(struct group *g, const struct ledger_record *r); // its group is new
 void schedule_follow_peer(struct group *g, const struct ledger_record *r);
 void schedule_start(struct dispatcher *d); // sets up the dispatcher's timers
 void schedule_stop(struct dispatcher *d);
@@ -179,28 +180,31 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
 void group_release(struct notify_group *n, struct notify_alerts *alerts);
 struct labels *group_render(struct notify_group *n, const struct notify_alerts *alerts);
 
-// ---- dispatch_orphans.c, dispatch_orphan_search.c ----------------------------------------------
+// ---- dispatch_rerouted.c, dispatch_rerouted_search.c
+// ----------------------------------------------
 
-void orphans_init(struct dispatcher *d);
-void orphans_search(struct dispatcher *d);
-void orphans_stop(struct dispatcher *d);
-void orphans_done(struct dispatcher *d);                   // after all groups were dissolved
-void orphans_match(struct dispatcher *d, struct alert *a); // an alert that was just placed
-bool orphans_need(const struct dispatcher *d, const struct labels *labels);
+void rerouted_init(struct dispatcher *d);
+void rerouted_search(struct dispatcher *d);
+void rerouted_stop(struct dispatcher *d);
+void rerouted_done(struct dispatcher *d);                   // after all groups were dissolved
+void rerouted_match(struct dispatcher *d, struct alert *a); // an alert that was just placed
+bool rerouted_need(const struct dispatcher *d, const struct labels *labels);
 // A peer has changed a record that has no group under its key. Returns the group that inherited it.
-struct group *orphans_record_changed(struct dispatcher *d, const struct ledger_record *r);
+struct group *rerouted_record_changed(struct dispatcher *d, const struct ledger_record *r);
 // Searches if a peer has opened an episode whose alert the flush did not have.
-void orphans_group_flushed(struct group *g, time_ns began_at);
+void rerouted_group_flushed(struct group *g, time_ns began_at);
 
 struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_record *own);
 
-struct rerouted { // an alert that is not in a group, but is open in one of the group's records
+struct rerouted_alert { // an alert that is not in a group, but is open in one of the group's
+                        // records
     struct alert *alert;
     uint64_t hash;
     const struct ledger_record *record;
 };
 
-size_t group_put_rerouted(const struct group *g, struct buf *out); // how many
-// At a tick of the orphan's group. False: no flush is needed; the group may be dissolved.
-bool orphan_tick(struct orphan *o);
-void orphan_free(struct orphan *o); // by group_dissolve; NULL is fine
+size_t group_put_rerouted_alerts(const struct group *g, struct buf *out); // how many
+// At a tick of the rerouted incident's group. False: no flush is needed; the group may be
+// dissolved.
+bool rerouted_tick(struct rerouted_incident *o);
+void rerouted_free(struct rerouted_incident *o); // by group_dissolve; NULL is fine

@@ -9,7 +9,7 @@ static bool has_log_key(const void *item, const void *log_key)
 {
     const struct group *g = item;
     const struct notify_log_key *key = log_key;
-    return !g->orphan && str_eq(g->notify.group_key, key->group_key) &&
+    return !g->rerouted && str_eq(g->notify.group_key, key->group_key) &&
            str_eq(g->notify.receiver, key->receiver);
 }
 
@@ -37,7 +37,7 @@ static bool has_destination(const void *item, const void *logged)
 {
     const struct group *g = item;
     const struct logged *l = logged;
-    return !g->orphan && str_eq(g->notify.group_key, l->group_key) &&
+    return !g->rerouted && str_eq(g->notify.group_key, l->group_key) &&
            integration_for(g->route->receiver, l->entry);
 }
 
@@ -70,7 +70,7 @@ static struct group *merge_entry(struct dispatcher *d, const struct notify_log_k
     if (!r || d->state == DISPATCHER_DRAINING)
         return g;
     delivery_record_changed(r);
-    g = g ? g : orphans_record_changed(d, r);
+    g = g ? g : rerouted_record_changed(d, r);
     if (!g)
         return NULL;
     g->has_merged_entry = true;

@@ -101,7 +101,7 @@ void schedule_resume(struct group *g, const struct ledger_record *r, const struc
         schedule_follow_peer(g, r);
 }
 
-void schedule_orphan(struct group *g, const struct ledger_record *r)
+void schedule_rerouted(struct group *g, const struct ledger_record *r)
 {
     g->schedule.state = GROUP_ACTIVE;
     tick_within(g, TICK_REGULAR, 0);
@@ -247,7 +247,7 @@ static void run_ticks(struct group *g)
         g->entries[i]->mark.was_silenced = g->entries[i]->mark.was_acknowledged = false;
     await_confirmation(g);
     arm(g);
-    if (!g->orphan || orphan_tick(g->orphan))
+    if (!g->rerouted || rerouted_tick(g->rerouted))
         group_flush(g);
 }
 

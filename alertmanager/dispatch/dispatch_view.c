@@ -100,8 +100,8 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
     if (g->entry_count >= RECOUNTED_ENTRIES_MIN) // the notification needs the room
         group_reserve_recount(g);
     defer(buf_done) struct buf list = {0};
-    size_t count = g->entry_count + group_put_rerouted(g, &list);
-    const struct rerouted *rerouted = (const struct rerouted *)list.p;
+    size_t count = g->entry_count + group_put_rerouted_alerts(g, &list);
+    const struct rerouted_alert *rerouted = (const struct rerouted_alert *)list.p;
     *ret = (struct notify_alerts){.total = count, .count = count};
     ret->items = arena_alloc_raw(&ret->mem, count * sizeof(*ret->items));
     struct alert_refs *refs = arena_alloc_raw(&ret->mem, sizeof(*refs) + count * sizeof(void *));

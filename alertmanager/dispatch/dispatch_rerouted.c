@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which group flushes an orphan, and with which alerts.
-#include "alertmanager/dispatch/dispatch_orphans.h"
+// Which group flushes a rerouted incident, and with which alerts.
+#include "alertmanager/dispatch/dispatch_rerouted.h"
 
 #include "base/core/alloc.h"
 #include "notify/delivery/delivery.h"
@@ -10,16 +10,16 @@ static bool is_same(const void *item, const void *other)
     return item == other;
 }
 
-// ---- which group flushes an orphan -------------------------------------------------------------
+// ---- which group flushes a rerouted incident ---------------------------------------------------
 
 struct inheritance {
     const struct group *heir;
-    struct orphan **best; // the one with the lowest key, so that all peers choose alike
+    struct rerouted_incident **best; // the one with the lowest key, so that all peers choose alike
 };
 
 static bool consider(const void *item, const void *inheritance)
 {
-    struct orphan *o = (struct orphan *)item;
+    struct rerouted_incident *o = (struct rerouted_incident *)item;
     const struct inheritance *in = inheritance;
     if (o->heir == in->heir->route && ledger_is_open(o->record) &&
         (!*in->best || str_cmp(o->record->key.group_key, (*in->best)->record->key.group_key) < 0))
@@ -27,94 +27,96 @@ static bool consider(const void *item, const void *inheritance)
     return false;
 }
 
-static bool has_key_of(const struct group *g, const struct orphan *o)
+static bool has_key_of(const struct group *g, const struct rerouted_incident *o)
 {
     return str_eq(g->notify.group_key, o->record->key.group_key);
 }
 
 bool group_prefers_own(const struct group *g, const struct ledger_record *own,
-                       const struct orphan *o)
+                       const struct rerouted_incident *o)
 {
     return own && !has_key_of(g, o) &&
            (ledger_is_open(own) || own->last.version > o->record->last.version);
 }
 
-// The orphan whose record the group flushes for a destination, or NULL. `own` may be NULL.
-static struct orphan *orphan_of(const struct group *g, uint64_t destination,
-                                const struct ledger_record *own)
+// The rerouted incident whose record the group flushes for a destination, or NULL. `own` may be
+// NULL.
+static struct rerouted_incident *rerouted_of(const struct group *g, uint64_t destination,
+                                             const struct ledger_record *own)
 {
-    const struct map *all = &g->dispatcher->orphans.all;
-    if (g->orphan || all->count == 0)
-        return g->orphan;
-    uint64_t hash = orphan_hash(g->notify.group_labels, destination);
-    struct orphan *inherited = NULL;
+    const struct map *all = &g->dispatcher->rerouted.all;
+    if (g->rerouted || all->count == 0)
+        return g->rerouted;
+    uint64_t hash = rerouted_hash(g->notify.group_labels, destination);
+    struct rerouted_incident *inherited = NULL;
     map_find(all, hash, consider, &(struct inheritance){g, &inherited});
     if (inherited && !group_prefers_own(g, own, inherited))
         return inherited;
     return own && ledger_is_open(own) ? map_find(all, hash, has_record, own) : NULL;
 }
 
-static struct orphan *orphan_at(const struct group *g, size_t i)
+static struct rerouted_incident *rerouted_at(const struct group *g, size_t i)
 {
-    if (g->dispatcher->orphans.all.count == 0)
+    if (g->dispatcher->rerouted.all.count == 0)
         return NULL;
-    return orphan_of(g, g->notify.integrations[i]->destination, group_own_record(g, i));
+    return rerouted_of(g, g->notify.integrations[i]->destination, group_own_record(g, i));
 }
 
 const struct ledger_record *group_record(const struct group *g, size_t i)
 {
-    const struct orphan *o = orphan_at(g, i);
+    const struct rerouted_incident *o = rerouted_at(g, i);
     return o ? o->record : group_own_record(g, i);
 }
 
-const struct ledger_record *group_own_record_beside(const struct group *g, const struct orphan *o)
+const struct ledger_record *group_own_record_beside(const struct group *g,
+                                                    const struct rerouted_incident *o)
 {
     struct notify_log_key key = notify_log_key_of(&g->notify, o->integration);
     key.receiver = g->notify.receiver;
     return ledger_find(o->record->ledger, &key, o->record->destination);
 }
 
-struct group *orphan_find_host(const struct orphan *o)
+struct group *rerouted_find_host(const struct rerouted_incident *o)
 {
     const struct dispatcher *d = o->group->dispatcher;
     struct group *g = o->heir ? dispatcher_find(d, o->heir, o->group->notify.group_labels)
                               : dispatcher_find_by_key(d, &o->record->key);
     for (size_t i = 0; g && i < g->notify.integration_count; i++) {
-        if (orphan_at(g, i) == o)
+        if (rerouted_at(g, i) == o)
             return g;
     }
     return NULL;
 }
 
-// ---- an orphan's alerts ------------------------------------------------------------------------
+// ---- a rerouted incident's alerts --------------------------------------------------------------
 
-void orphan_add_alert(struct orphan *o, struct labels *labels)
+void rerouted_add_alert(struct rerouted_incident *o, struct labels *labels)
 {
     if (map_find(&o->alerts, labels_hash(labels), is_same, labels))
         return;
     map_insert(&o->alerts, labels_hash(labels), labels_ref(labels));
-    map_insert(&o->group->dispatcher->orphans.by_alert, labels_hash(labels), o);
+    map_insert(&o->group->dispatcher->rerouted.by_alert, labels_hash(labels), o);
 }
 
-static void remove_alert(struct orphan *o, struct labels *labels)
+static void remove_alert(struct rerouted_incident *o, struct labels *labels)
 {
     map_remove_item(&o->alerts, labels_hash(labels), labels);
-    map_remove_item(&o->group->dispatcher->orphans.by_alert, labels_hash(labels), o);
+    map_remove_item(&o->group->dispatcher->rerouted.by_alert, labels_hash(labels), o);
     labels_unref(labels);
 }
 
-bool orphans_need(const struct dispatcher *d, const struct labels *labels)
+bool rerouted_need(const struct dispatcher *d, const struct labels *labels)
 {
-    return map_find(&d->orphans.by_alert, labels_hash(labels), map_eq_any, NULL) != NULL;
+    return map_find(&d->rerouted.by_alert, labels_hash(labels), map_eq_any, NULL) != NULL;
 }
 
-// A peer may open an incident under the heir's own key. The orphan is then left with all alerts
-// that the heir has notified under the old one.
+// A peer may open an incident under the heir's own key. The rerouted incident is then left with all
+// alerts that the heir has notified under the old one.
 struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_record *own)
 {
     struct group *g = group_from_notify(n);
-    struct orphan *o = orphan_of(g, own->destination, own);
-    if (!o || g->orphan)
+    struct rerouted_incident *o = rerouted_of(g, own->destination, own);
+    if (!o || g->rerouted)
         return o ? o->record : own;
     group_drain(o->group); // its notifications would lack this group's alerts
     if (o->record == own)
@@ -122,43 +124,43 @@ struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_
     bool is_renamed = has_key_of(g, o);
     if (is_renamed ? !(own->sender && o->record->sender) : ledger_is_unsent(o->record)) {
         delivery_move_record(own, o->record);
-        orphans_search_soon(g->dispatcher);
+        rerouted_search_soon(g->dispatcher);
         return own;
     }
     for (size_t i = 0; i < g->entry_count; i++)
-        orphan_add_alert(o, g->entries[i]->alert->labels);
+        rerouted_add_alert(o, g->entries[i]->alert->labels);
     return o->record;
 }
 
 // A rerouted alert that keeps firing must not keep the incident of a group's own alerts open.
-static bool is_listed(const struct group *g, const struct rerouted *item)
+static bool is_listed(const struct group *g, const struct rerouted_alert *item)
 {
     const struct ledger_episode *e = ledger_episode(item->record, item->hash);
-    if (g->orphan || (e->state != EPISODE_SENT && e->state != EPISODE_OPEN))
+    if (g->rerouted || (e->state != EPISODE_SENT && e->state != EPISODE_OPEN))
         return episode_is_open(e);
     return alerts_is_over(g->dispatcher->opt.alerts, item->alert, env_now(g->dispatcher->opt.env));
 }
 
-size_t group_put_rerouted(const struct group *g, struct buf *out)
+size_t group_put_rerouted_alerts(const struct group *g, struct buf *out)
 {
     for (size_t i = 0; i < g->notify.integration_count; i++) {
-        const struct orphan *o = orphan_at(g, i);
+        const struct rerouted_incident *o = rerouted_at(g, i);
         const struct labels *labels;
         for (size_t at = 0; o && (labels = map_next(&o->alerts, &at)) != NULL;) {
             if (group_find_entry(g, labels))
                 continue;
-            struct rerouted item = {alerts_find(g->dispatcher->opt.alerts, labels),
-                                    labels_xxh64(labels), o->record};
+            struct rerouted_alert item = {alerts_find(g->dispatcher->opt.alerts, labels),
+                                          labels_xxh64(labels), o->record};
             if (item.alert && is_listed(g, &item))
                 buf_put(out, str_from(&item, sizeof(item)));
         }
     }
-    return out->n / sizeof(struct rerouted);
+    return out->n / sizeof(struct rerouted_alert);
 }
 
 // Without a destination nothing can be sent, but an edit may bring it back: a later episode must
 // not look notified then.
-static void drop_finished(struct orphan *o)
+static void drop_finished(struct rerouted_incident *o)
 {
     const struct dispatcher_options *opt = &o->group->dispatcher->opt;
     struct ledger_edit edit = {.record = o->record};
@@ -178,8 +180,9 @@ static void drop_finished(struct orphan *o)
     ledger_edit_end(&edit);
 }
 
-// A peer that does not know the orphan notifies the same alerts under the heir's own key.
-static void cancel_sent_by_heir(struct orphan *o)
+// A peer that does not know the rerouted incident notifies the same alerts under the heir's own
+// key.
+static void cancel_sent_by_heir(struct rerouted_incident *o)
 {
     const struct group *g =
         dispatcher_find(o->group->dispatcher, o->heir, o->group->notify.group_labels);
@@ -195,9 +198,9 @@ static void cancel_sent_by_heir(struct orphan *o)
     ledger_edit_end(&edit);
 }
 
-bool orphan_tick(struct orphan *o)
+bool rerouted_tick(struct rerouted_incident *o)
 {
-    struct group *host = orphan_find_host(o);
+    struct group *host = rerouted_find_host(o);
     if (o->heir && !host)
         cancel_sent_by_heir(o);
     drop_finished(o);
@@ -208,15 +211,15 @@ bool orphan_tick(struct orphan *o)
     return false;
 }
 
-void orphan_free(struct orphan *o)
+void rerouted_free(struct rerouted_incident *o)
 {
     if (!o)
         return;
-    struct orphans *all = &o->group->dispatcher->orphans;
+    struct rerouted_incidents *all = &o->group->dispatcher->rerouted;
     map_each (struct labels, labels, &o->alerts)
         remove_alert(o, labels);
     map_done(&o->alerts);
-    map_remove_item(&all->all, orphan_hash(o->group->notify.group_labels, o->record->destination),
+    map_remove_item(&all->all, rerouted_hash(o->group->notify.group_labels, o->record->destination),
                     o);
     map_remove_item(&all->by_record, hash_mix((uintptr_t)o->record, 0), o);
     o->record->refs--;

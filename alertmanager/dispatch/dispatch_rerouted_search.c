@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the orphans of the ledger, their alerts and their heirs.
-#include "alertmanager/dispatch/dispatch_orphans.h"
+// Finds the rerouted incidents of the ledger, their alerts and their heirs.
+#include "alertmanager/dispatch/dispatch_rerouted.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "notify/delivery/delivery.h"
@@ -43,7 +43,7 @@ static bool is_home(const void *item, const void *record)
 static void index_route(void *owner, const struct route *route)
 {
     struct dispatcher *d = owner;
-    map_insert(&d->orphans.routes, hash_seeded(d->seed, route->key), (void *)route);
+    map_insert(&d->rerouted.routes, hash_seeded(d->seed, route->key), (void *)route);
 }
 
 // A group key is "<route key>:{<labels>}", and both parts may contain ":{".
@@ -51,12 +51,12 @@ static const struct route *find_home(struct dispatcher *d, const struct ledger_r
 {
     const struct route *home = NULL;
     str key = r->key.group_key;
-    if (d->orphans.routes.count == 0)
+    if (d->rerouted.routes.count == 0)
         route_walk(d->opt.config->route, index_route, d);
     for (size_t i = 0; !home && i + 1 < key.n; i++) {
         if (key.p[i] == ':' && key.p[i + 1] == '{')
-            home = map_find(&d->orphans.routes, hash_seeded(d->seed, str_slice(key, 0, i)), is_home,
-                            r);
+            home = map_find(&d->rerouted.routes, hash_seeded(d->seed, str_slice(key, 0, i)),
+                            is_home, r);
     }
     return home;
 }
@@ -79,7 +79,7 @@ static const struct integration *find_replacement(const struct config *c,
     return NULL;
 }
 
-static void pass_to_replacement(struct dispatcher *d, const struct orphan *o)
+static void pass_to_replacement(struct dispatcher *d, const struct rerouted_incident *o)
 {
     const struct integration *in = find_replacement(d->opt.config, o->record);
     o->record->key.idx = LEDGER_IDX_NONE; // what a later edit adds there replaces nothing
@@ -89,32 +89,32 @@ static void pass_to_replacement(struct dispatcher *d, const struct orphan *o)
     struct ledger_record *to = ledger_open(d->opt.ledger, o->record->key.group_key, in);
     ledger_sync(to, &o->group->notify);
     ledger_inherit(to, o->record);
-    orphans_search_soon(d);
+    rerouted_search_soon(d);
 }
 
-static struct orphan *orphan_get(struct dispatcher *d, struct ledger_record *r,
-                                 const struct alert *a)
+static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledger_record *r,
+                                              const struct alert *a)
 {
     struct labels *labels = group_key_labels(r->key.group_key, d->opt.labels, a->labels);
-    uint64_t hash = orphan_hash(labels, r->destination);
-    struct orphan *o = map_find(&d->orphans.all, hash, has_record, r);
+    uint64_t hash = rerouted_hash(labels, r->destination);
+    struct rerouted_incident *o = map_find(&d->rerouted.all, hash, has_record, r);
     if (o) {
         labels_unref(labels);
         return o;
     }
-    o = mem_new(struct orphan);
+    o = mem_new(struct rerouted_incident);
     o->record = r;
     o->integration = find_integration(d->opt.config, r);
     o->home = find_home(d, r);
     o->group = group_create(d, o->home ? o->home : d->opt.config->route, labels, r->key.group_key);
-    o->group->orphan = o;
+    o->group->rerouted = o;
     o->group->notify.receiver = o->integration ? o->integration->receiver : r->key.receiver;
     o->group->notify.integrations = &o->integration;
     o->group->notify.integration_count = o->integration != NULL;
     group_reserve_recount(o->group);
     r->refs++;
-    map_insert(&d->orphans.all, hash, o);
-    map_insert(&d->orphans.by_record, hash_mix((uintptr_t)r, 0), o);
+    map_insert(&d->rerouted.all, hash, o);
+    map_insert(&d->rerouted.by_record, hash_mix((uintptr_t)r, 0), o);
     if (o->integration && str_eq(o->integration->receiver, r->key.receiver))
         ledger_open(d->opt.ledger, r->key.group_key, o->integration);
     ledger_sync(r, &o->group->notify);
@@ -122,12 +122,12 @@ static struct orphan *orphan_get(struct dispatcher *d, struct ledger_record *r,
         pass_to_replacement(d, o);
     if (!o->home && r->group_interval > 0)
         o->group->notify.group_interval = r->group_interval;
-    schedule_orphan(o->group, r);
+    schedule_rerouted(o->group, r);
     return o;
 }
 
 // Services route on the receiver's name, so another receiver inherits only after a rename.
-static bool may_inherit(const struct group *g, const struct orphan *o)
+static bool may_inherit(const struct group *g, const struct rerouted_incident *o)
 {
     const struct ledger_record *r = o->record;
     const struct integration *in = integration_in(g->route->receiver, r);
@@ -143,9 +143,9 @@ static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r
             is_home(m->group->route, r))
             return;
     }
-    struct orphan *o = orphan_get(d, r, a);
+    struct rerouted_incident *o = rerouted_get(d, r, a);
     const struct ledger_episode *e = ledger_episode(r, hash);
-    orphan_add_alert(o, a->labels);
+    rerouted_add_alert(o, a->labels);
     for (struct group_entry *m = placement; m; m = entry_next(m)) {
         if (m->alert && may_inherit(m->group, o) &&
             !group_prefers_own(m->group, group_own_record_beside(m->group, o), o) &&
@@ -156,9 +156,9 @@ static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r
     }
 }
 
-void orphans_match(struct dispatcher *d, struct alert *a)
+void rerouted_match(struct dispatcher *d, struct alert *a)
 {
-    struct map *unmatched = &d->orphans.unmatched;
+    struct map *unmatched = &d->rerouted.unmatched;
     if (unmatched->count == 0)
         return;
     uint64_t hash = labels_xxh64(a->labels);
@@ -172,7 +172,7 @@ void orphans_match(struct dispatcher *d, struct alert *a)
 
 // ---- searching ---------------------------------------------------------------------------------
 
-static void clear_unmatched(struct orphans *all)
+static void clear_unmatched(struct rerouted_incidents *all)
 {
     map_each (struct ledger_record, r, &all->unmatched)
         r->refs--;
@@ -182,7 +182,7 @@ static void clear_unmatched(struct orphans *all)
 static void on_searched(void *owner)
 {
     struct dispatcher *d = owner;
-    struct orphans *all = &d->orphans;
+    struct rerouted_incidents *all = &d->rerouted;
     mono_ns now = env_mono(d->opt.env);
     all->next_at = now + MAX(SEARCH_SPACING, (now - all->started_at) * SEARCH_SHARE);
     if (all->is_wanted)
@@ -192,7 +192,7 @@ static void on_searched(void *owner)
 
 static void on_alert(void *owner, struct alert *a)
 {
-    orphans_match(owner, a);
+    rerouted_match(owner, a);
 }
 
 // The URL in the record's place has another token, and the former URL has left the receiver. While
@@ -232,7 +232,7 @@ static void index_record(struct dispatcher *d, struct ledger_record *r)
     for (size_t i = 0; i < r->count; i++) {
         const struct ledger_episode *e = &r->episodes[i];
         if (episode_is_shown(e) || (needs_heir && e->state == EPISODE_CLOSED)) {
-            map_insert(&d->orphans.unmatched, e->hash, r);
+            map_insert(&d->rerouted.unmatched, e->hash, r);
             r->refs++;
         }
     }
@@ -242,9 +242,9 @@ static void index_record(struct dispatcher *d, struct ledger_record *r)
 static bool index_episodes(struct dispatcher *d)
 {
     if (d->opt.is_safe_mode)
-        return true; // no episode is indexed, so no orphan is found
+        return true; // no episode is indexed, so no rerouted incident is found
     for (struct slice slice = slice_begin(d->opt.env, SEARCH_SLICE); slice_goes_on(&slice);) {
-        struct ledger_record *r = map_walk_next(&d->opt.ledger->records, &d->orphans.records);
+        struct ledger_record *r = map_walk_next(&d->opt.ledger->records, &d->rerouted.records);
         if (!r)
             return true;
         follow_rotation(d, r);
@@ -254,9 +254,9 @@ static bool index_episodes(struct dispatcher *d)
     return false;
 }
 
-void orphans_search(struct dispatcher *d)
+void rerouted_search(struct dispatcher *d)
 {
-    struct orphans *all = &d->orphans;
+    struct rerouted_incidents *all = &d->rerouted;
     if (!all->records.map) {
         clear_unmatched(all);
         all->started_at = env_mono(d->opt.env);
@@ -274,12 +274,12 @@ void orphans_search(struct dispatcher *d)
 
 static void on_timer(void *owner)
 {
-    orphans_search(owner);
+    rerouted_search(owner);
 }
 
-void orphans_search_soon(struct dispatcher *d)
+void rerouted_search_soon(struct dispatcher *d)
 {
-    struct orphans *all = &d->orphans;
+    struct rerouted_incidents *all = &d->rerouted;
     if (d->state == DISPATCHER_LOADING || d->state == DISPATCHER_DRAINING)
         return;
     all->is_wanted = true;
@@ -288,17 +288,17 @@ void orphans_search_soon(struct dispatcher *d)
 }
 
 // During a rollout, and after a start with an empty disk, peers report incidents of other routes.
-struct group *orphans_record_changed(struct dispatcher *d, const struct ledger_record *r)
+struct group *rerouted_record_changed(struct dispatcher *d, const struct ledger_record *r)
 {
-    const struct orphan *o =
-        map_find(&d->orphans.by_record, hash_mix((uintptr_t)r, 0), has_record, r);
-    struct group *host = o ? orphan_find_host(o) : NULL;
+    const struct rerouted_incident *o =
+        map_find(&d->rerouted.by_record, hash_mix((uintptr_t)r, 0), has_record, r);
+    struct group *host = o ? rerouted_find_host(o) : NULL;
     if (!host && ledger_is_open(r))
-        orphans_search_soon(d);
+        rerouted_search_soon(d);
     return host;
 }
 
-void orphans_group_flushed(struct group *g, time_ns began_at)
+void rerouted_group_flushed(struct group *g, time_ns began_at)
 {
     if (!g->has_merged_entry)
         return;
@@ -310,32 +310,32 @@ void orphans_group_flushed(struct group *g, time_ns began_at)
             if (!episode_is_open(e))
                 continue;
             if (e->seen_s < ledger_seconds(began_at))
-                orphans_search_soon(g->dispatcher);
+                rerouted_search_soon(g->dispatcher);
             else if (e->at >= began_at - DUR_SECONDS(1)) // too recent to tell
                 g->has_merged_entry = true;
         }
     }
 }
 
-void orphans_init(struct dispatcher *d)
+void rerouted_init(struct dispatcher *d)
 {
-    timer_init(&d->orphans.timer, on_timer, d);
-    d->orphans.alerts = (struct alerts_walk){.visit = on_alert, .on_end = on_searched, .owner = d};
+    timer_init(&d->rerouted.timer, on_timer, d);
+    d->rerouted.alerts = (struct alerts_walk){.visit = on_alert, .on_end = on_searched, .owner = d};
 }
 
-void orphans_stop(struct dispatcher *d)
+void rerouted_stop(struct dispatcher *d)
 {
-    env_timer_cancel(d->opt.env, &d->orphans.timer);
-    map_walk_end(&d->orphans.records);
-    alerts_walk_cancel(&d->orphans.alerts);
-    clear_unmatched(&d->orphans);
+    env_timer_cancel(d->opt.env, &d->rerouted.timer);
+    map_walk_end(&d->rerouted.records);
+    alerts_walk_cancel(&d->rerouted.alerts);
+    clear_unmatched(&d->rerouted);
 }
 
-void orphans_done(struct dispatcher *d)
+void rerouted_done(struct dispatcher *d)
 {
-    invariant(d->orphans.all.count == 0);
-    map_done(&d->orphans.all);
-    map_done(&d->orphans.by_record);
-    map_done(&d->orphans.by_alert);
-    map_done(&d->orphans.routes);
+    invariant(d->rerouted.all.count == 0);
+    map_done(&d->rerouted.all);
+    map_done(&d->rerouted.by_record);
+    map_done(&d->rerouted.by_alert);
+    map_done(&d->rerouted.routes);
 }

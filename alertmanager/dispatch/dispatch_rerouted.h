@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// dispatch_rerouted.h: open incidents through edits of the configuration.
+//
+// A rerouted incident is a ledger record with open episodes whose alerts the routes no longer lead
+// to it. Its destination is still owed their resolutions, under the key that it knows. One group at
+// a time flushes the record, together with those rerouted alerts:
+//
+//   1. the group with the record's key, where the route still exists and has other alerts;
+//   2. the heir, where the route is gone: a group with the same labels and destination that now has
+//      one of the alerts. It continues the incident under the old key, so nothing is sent again;
+//   3. otherwise the rerouted incident's own group, which has no alerts and only closes the
+//   incident.
+//
+// Nothing of this is stored: every dispatcher derives it from the ledger and the alerts.
+#pragma once
+#include "alertmanager/dispatch/dispatch_internal.h"
+#include "base/core/hash.h"
+#include "notify/ledger/ledger_wire.h"
+
+struct rerouted_incident {
+    struct ledger_record *record;          // a reference
+    const struct integration *integration; // NULL: the destination left the configuration
+    const struct route *home;              // the record's route; NULL: it is gone
+    const struct route *heir;              // NULL: none
+    struct group *group;                   // its own; owns the rerouted incident
+    struct map alerts;                     // struct labels, references
+};
+
+// Does the group stay with its own record, which may be NULL, rather than inherit the rerouted
+// incident's?
+bool group_prefers_own(const struct group *g, const struct ledger_record *own,
+                       const struct rerouted_incident *o);
+// The record under the group's own key for the rerouted incident's destination, or NULL.
+const struct ledger_record *group_own_record_beside(const struct group *g,
+                                                    const struct rerouted_incident *o);
+// The group with alerts of its own that flushes the rerouted incident, or NULL.
+struct group *rerouted_find_host(const struct rerouted_incident *o);
+void rerouted_add_alert(struct rerouted_incident *o, struct labels *labels);
+void rerouted_search_soon(struct dispatcher *d);
+
+// ---- for the maps of struct rerouted_incidents
+// -------------------------------------------------------------
+
+static inline uint64_t rerouted_hash(const struct labels *group_labels, uint64_t destination)
+{
+    return hash_mix(labels_hash(group_labels), ledger_identity(destination));
+}
+
+static inline bool has_record(const void *item, const void *record)
+{
+    return ((const struct rerouted_incident *)item)->record == record;
+}
