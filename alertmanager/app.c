@@ -395,8 +395,8 @@ void am_stop(struct am *am, void (*on_stopped)(void *owner), void *owner)
     env_timer_after(am->env, &am->stop.timer, AM_ANSWER_MAX);
 }
 
-struct am *am_fold(struct env *env, const struct am_options *opt, void (*on_stopped)(void *owner),
-                   void *owner, struct err *err)
+struct am *am_compact(struct env *env, const struct am_options *opt,
+                      void (*on_stopped)(void *owner), void *owner, struct err *err)
 {
     struct am *am = am_new_empty(env, opt, err);
     if (!am || !am_stores_open_required(am, err)) {

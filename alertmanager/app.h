@@ -27,8 +27,8 @@ void am_stop(struct am *am, void (*on_stopped)(void *owner), void *owner);
 // In place of am_new and am_stop: only folds the journals of silences and notification log into
 // the snapshots, which are all that upstream reads. Afterwards is_snapshot_missing and is_disk_lost
 // say whether it failed. Errors: those of am_new about flags and files.
-struct am *am_fold(struct env *env, const struct am_options *opt, void (*on_stopped)(void *owner),
-                   void *owner, struct err *err);
+struct am *am_compact(struct env *env, const struct am_options *opt,
+                      void (*on_stopped)(void *owner), void *owner, struct err *err);
 
 // After on_stopped, or once the env is dead (kill -9 in the simulator).
 void am_free(struct am *am); // NULL is fine

@@ -222,12 +222,12 @@ static bool check_owner(const char *folder, struct err *err)
                    folder, (unsigned)st.st_uid);
 }
 
-static void fold(struct program *p, const struct am_options *opt, struct arena *mem)
+static void compact(struct program *p, const struct am_options *opt, struct arena *mem)
 {
     struct err err = ERR_INIT;
     if (lock_storage(p->env, opt->storage_path, &err) &&
         check_owner(arena_c(mem, opt->storage_path), &err))
-        p->am = am_fold(p->env, opt, on_stopped, p, &err);
+        p->am = am_compact(p->env, opt, on_stopped, p, &err);
     if (!p->am) {
         log_error(&p->env->log, "The journals cannot be compacted", LOG_ERR(&err));
         exit(1);
@@ -283,7 +283,7 @@ int main(int argc, char **argv)
         exit(1);
     }
     if (opt.storage_fold) {
-        fold(&p, &opt, &mem); // without a budget: the snapshots must get every record
+        compact(&p, &opt, &mem); // without a budget: the snapshots must get every record
     } else {
         p.budget =
             process_budget_start(p.env, (struct memory_flags){.ratio = opt.gomemlimit_ratio});

@@ -153,7 +153,7 @@ struct acks *acks_new(const struct acks_options *opt, struct journal_report *rep
 void acks_maintain(struct acks *acks)
 {
     store_gc(&acks->store);
-    journal_fold(acks->store.journal, NULL, NULL);
+    journal_compact(acks->store.journal, NULL, NULL);
 }
 
 void acks_close(struct acks *acks, file_done_fn *on_done, void *owner)

@@ -5,7 +5,7 @@
 #include "base/core/alloc.h"
 #include "base/service/disk/frames.h"
 
-#define FOLD_PART 1024 // alerts in one part of the snapshot, at most
+#define SNAPSHOT_PART_ALERTS 1024 // alerts in one part of the snapshot, at most
 
 void alert_log_put(struct alert_log *log, const struct alert *a)
 {
@@ -29,7 +29,7 @@ bool alert_log_is_durable(struct alert_log *log, struct waiter *w)
 
 // ---- folding -----------------------------------------------------------------------------------
 
-static void fold_put(struct alert_log *log, const struct alert *a, struct buf *out)
+static void marshal_alert(struct alert_log *log, const struct alert *a, struct buf *out)
 {
     buf_clear(&log->record);
     alert_record_encode(a, log->number, &log->record);
@@ -42,23 +42,23 @@ static void fold_put(struct alert_log *log, const struct alert *a, struct buf *o
 // Repetitions replace versions and are not journalled, so the newest version is written, and not
 // the one that was there when the fold began. A record's number says which records of the journal
 // are in it.
-static bool fold_part(void *owner, bool is_first, struct buf *out)
+static bool marshal(void *owner, bool is_first, struct buf *out)
 {
     struct alert_log *log = owner;
     if (is_first)
-        log->fold_cursor = log->stats.left_out = 0;
-    for (size_t i = 0; i < FOLD_PART && out->n < SNAPSHOT_PART_BYTES; i++) {
-        const struct alert *a = log->holder.next(log->holder.owner, &log->fold_cursor);
+        log->snapshot_cursor = log->stats.left_out = 0;
+    for (size_t i = 0; i < SNAPSHOT_PART_ALERTS && out->n < SNAPSHOT_PART_BYTES; i++) {
+        const struct alert *a = log->holder.next(log->holder.owner, &log->snapshot_cursor);
         if (!a)
             return false;
-        fold_put(log, a, out);
+        marshal_alert(log, a, out);
     }
     return true;
 }
 
-void alert_log_fold(struct alert_log *log)
+void alert_log_compact(struct alert_log *log)
 {
-    journal_fold(log->journal, NULL, NULL);
+    journal_compact(log->journal, NULL, NULL);
 }
 
 // ---- life --------------------------------------------------------------------------------------
@@ -81,7 +81,7 @@ struct alert_log *alert_log_open(const struct alert_log_options *opt, struct jou
         .meanwhile = "a restart forgets new alerts and unsent resolved notifications",
         .is_framed = true,
         .start = STARTS[opt->safe_mode],
-        .hooks = {.load = alert_log_load, .marshal = fold_part, .owner = log},
+        .hooks = {.load = alert_log_load, .marshal = marshal, .owner = log},
     };
     log->journal = journal_open(opt->env, &journal, report, err);
     journal_batch_init(&log->batch, opt->env, log->journal);

@@ -71,7 +71,7 @@ void alert_log_put(struct alert_log *log, const struct alert *a);
 // so.
 bool alert_log_is_durable(struct alert_log *log, struct waiter *w);
 
-void alert_log_fold(struct alert_log *log); // a new snapshot: every --data.maintenance-interval
+void alert_log_compact(struct alert_log *log); // a new snapshot: every --data.maintenance-interval
 void alert_log_close(struct alert_log *log, file_done_fn *on_done, void *owner); // see journal.h
 void alert_log_free(struct alert_log *log);                                      // NULL is fine
 

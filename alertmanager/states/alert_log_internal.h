@@ -30,7 +30,7 @@ struct alert_log {
     struct buf record; // being encoded
     struct journal_batch batch;
 
-    size_t fold_cursor; // among the holder's alerts
+    size_t snapshot_cursor; // among the holder's alerts
 
     bool is_closing;
 };

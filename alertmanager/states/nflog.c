@@ -270,5 +270,5 @@ size_t nflog_gc(struct nflog *log)
 void nflog_maintain(struct nflog *log, file_done_fn *on_done, void *owner)
 {
     nflog_gc(log);
-    journal_fold(log->store.journal, on_done, owner);
+    journal_compact(log->store.journal, on_done, owner);
 }

@@ -226,5 +226,5 @@ size_t silences_gc(struct silences *s)
 void silences_maintain(struct silences *s, file_done_fn *on_done, void *owner)
 {
     silences_gc(s);
-    journal_fold(s->store.journal, on_done, owner);
+    journal_compact(s->store.journal, on_done, owner);
 }

@@ -96,7 +96,7 @@ struct am_reloading {
     struct templates builtin_templates; // the base of each configuration's templates
 };
 
-// A shutdown passes through these states in order (app.c). am_fold begins at AM_CLOSING_STORES.
+// A shutdown passes through these states in order (app.c). am_compact begins at AM_CLOSING_STORES.
 enum am_stop_state {
     AM_RUNNING,
     AM_DRAINING_DISPATCHER, // waits for the responses to the active runtime's notifications

@@ -30,7 +30,7 @@ static void close_silences(struct am *am, file_done_fn *on_closed)
 static void maintain_alerts(struct am *am)
 {
     if (am->stores.alert_log)
-        alert_log_fold(am->stores.alert_log);
+        alert_log_compact(am->stores.alert_log);
 }
 
 static void close_alerts(struct am *am, file_done_fn *on_closed)

@@ -102,7 +102,7 @@ struct ledger_file *ledger_file_open(struct ledger *ledger, str path, enum journ
 
 void ledger_file_compact(struct ledger_file *f)
 {
-    journal_fold(f->journal, NULL, NULL);
+    journal_compact(f->journal, NULL, NULL);
 }
 
 void ledger_file_close(struct ledger_file *f, file_done_fn *on_done, void *owner)

@@ -9,13 +9,13 @@
 #define UPSTREAM_STORE_ROWS(prefix, store, journal, queries, query_errors)                         \
     SUMMARY(prefix "_gc_duration_seconds", (store).gc_runs, dur_to_seconds((store).gc_ns),         \
             "Duration of a garbage collection, in seconds."),                                      \
-        SUMMARY(prefix "_snapshot_duration_seconds", (journal)->folds,                             \
-                dur_to_seconds((journal)->fold_ns),                                                \
+        SUMMARY(prefix "_snapshot_duration_seconds", (journal)->compactions,                       \
+                dur_to_seconds((journal)->compaction_ns),                                          \
                 "Duration of writing a snapshot, in seconds."),                                    \
         GAUGE(prefix "_snapshot_size_bytes", (journal)->snapshot_bytes,                            \
               "Size of the last snapshot, in bytes."),                                             \
         COUNTER(prefix "_maintenance_total", (store).gc_runs, "Rounds of maintenance."),           \
-        COUNTER(prefix "_maintenance_errors_total", (journal)->fold_errors,                        \
+        COUNTER(prefix "_maintenance_errors_total", (journal)->compaction_errors,                  \
                 "Rounds of maintenance that failed."),                                             \
         COUNTER(prefix "_queries_total", queries, "Queries."),                                     \
         COUNTER(prefix "_query_errors_total", query_errors,                                        \

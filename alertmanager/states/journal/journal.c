@@ -47,8 +47,8 @@ void journal_answer(struct journal *j, struct list *waits, const struct err *err
 
 void journal_cancel(struct journal *j, const void *owner)
 {
-    struct list *const lists[] = {&j->appending, &j->refused, &j->answering, &j->folding,
-                                  &j->next_fold};
+    struct list *const lists[] = {&j->appending, &j->refused, &j->answering, &j->compacting,
+                                  &j->next_compaction};
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         list_each (node, lists[i]) {
             struct journal_wait *w = list_item(node, struct journal_wait, link);
@@ -81,7 +81,7 @@ void journal_note_gap(struct journal *j, const struct err *why)
     j->why = *why;
     j->has_gap = true;
     journal_check_health(j);
-    journal_schedule_fold(j);
+    journal_schedule_compaction(j);
 }
 
 // ---- files --------------------------------------------------------------------------------------
@@ -217,7 +217,7 @@ static bool is_disk_behind(const struct journal *j)
 }
 
 // The commit waits for the fold that has its records, which slows their senders down.
-static void leave_to_fold(struct journal *j, file_done_fn *on_done, void *owner)
+static void leave_to_compaction(struct journal *j, file_done_fn *on_done, void *owner)
 {
     struct err err = ERR_INIT;
     err_set(&err, ERR_LIMIT, "write %s: %llu bytes are waiting for the disk",
@@ -244,13 +244,13 @@ void journal_commit(struct journal *j, file_done_fn *on_done, void *owner)
         return;
     }
     if (is_disk_behind(j)) {
-        leave_to_fold(j, on_done, owner);
+        leave_to_compaction(j, on_done, owner);
         return;
     }
     f->is_live = true;
     journal_append(j, &j->pending, on_done, owner);
     j->pending = (struct buf){0};
-    journal_schedule_fold(j);
+    journal_schedule_compaction(j);
 }
 
 // ---- life ---------------------------------------------------------------------------------------
@@ -282,7 +282,7 @@ struct journal *journal_open(struct env *env, const struct journal_options *opt,
     list_init(&j->answering);
     timer_init(&j->look, on_look, j);
     timer_init(&j->refuse, on_refuse, j);
-    journal_fold_init(j);
+    journal_compaction_init(j);
     if (opt->path.n == 0)
         return j;
     j->path = mem_dup(opt->path);
@@ -307,12 +307,12 @@ void journal_free(struct journal *j)
         return;
     env_timer_cancel(j->env, &j->look);
     env_timer_cancel(j->env, &j->refuse);
-    journal_fold_done(j);
+    journal_compaction_done(j);
     waits_free(&j->appending);
     waits_free(&j->refused);
     waits_free(&j->answering);
-    waits_free(&j->folding);
-    waits_free(&j->next_fold);
+    waits_free(&j->compacting);
+    waits_free(&j->next_compaction);
     for (unsigned i = 0; i < JOURNAL_FILES; i++)
         mem_free(j->files[i].path);
     buf_done(&j->pending);

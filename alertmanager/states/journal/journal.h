@@ -38,9 +38,10 @@ struct journal;
 
 #define SNAPSHOT_PART_BYTES       ((size_t)256 << 10)  // encoded and written at a time
 #define JOURNAL_WAITING_BYTES_MAX ((uint64_t)64 << 20) // however large the budget is
-#define JOURNAL_FOLD_BYTES_MIN                                                                     \
-    ((uint64_t)16 << 20)                   // a journal shorter than this is not folded early
-#define JOURNAL_FIRST_FOLD DUR_SECONDS(10) // after a life's first record, in upstream's format
+#define JOURNAL_COMPACT_BYTES_MIN                                                                  \
+    ((uint64_t)16 << 20) // a journal shorter than this is not folded early
+#define JOURNAL_FIRST_COMPACTION                                                                   \
+    DUR_SECONDS(10) // after a life's first record, in upstream's format
 #define JOURNAL_ANSWER_MAX DUR_SECONDS(5)
 #define JOURNAL_RETRY      DUR_SECONDS(10)
 
@@ -108,8 +109,8 @@ struct journal_report {
 struct journal_stats {
     uint64_t appended_records;
     uint64_t append_errors;
-    uint64_t folds, fold_errors;
-    dur_ns fold_ns;          // over all folds, successful ones
+    uint64_t compactions, compaction_errors;
+    dur_ns compaction_ns;    // over all folds, successful ones
     uint64_t snapshot_bytes; // of the last one written or read
     uint64_t journal_bytes;  // in both journals
     uint64_t left_out;       // records that did not fit into memory at the start
@@ -140,7 +141,7 @@ void journal_commit(struct journal *j, file_done_fn *on_done, void *owner);
 void journal_cancel(struct journal *j, const void *owner);
 
 // Folds the state into a new snapshot; on_done may be NULL.
-void journal_fold(struct journal *j, file_done_fn *on_done, void *owner);
+void journal_compact(struct journal *j, file_done_fn *on_done, void *owner);
 
 // A last fold, then all files are closed; on_done comes at the end, with the fold's error if it
 // failed (the journals are complete then). Only journal_free may follow. A disk that hangs keeps it

@@ -124,22 +124,22 @@ void journal_leave_out(struct journal *j, size_t count)
 void journal_set_aside(struct journal *j)
 {
     struct journal_asides *a = &j->asides;
-    if (a->is_planned || !invariant(j->path && j->step == FOLD_NONE))
+    if (a->is_planned || !invariant(j->path && j->step == COMPACTION_NONE))
         return;
     unsigned which = a->states[0] != ASIDE_NONE;
     a->is_planned = true;
     list_init(&a->after);
     plan_copy(j, which);
     j->stats.set_aside = count_found(a) + (a->states[which] == ASIDE_NONE);
-    journal_schedule_fold(j);
+    journal_schedule_compaction(j);
 }
 
 // ---- taking the steps ---------------------------------------------------------------------------
 
 static struct list *steps_due(struct journal *j)
 {
-    assert(j->step == FOLD_SETTING_ASIDE || j->step == FOLD_REMOVING);
-    return j->step == FOLD_SETTING_ASIDE ? &j->asides.before : &j->asides.after;
+    assert(j->step == COMPACTION_SETTING_ASIDE || j->step == COMPACTION_REMOVING);
+    return j->step == COMPACTION_SETTING_ASIDE ? &j->asides.before : &j->asides.after;
 }
 
 // A step that failed stays for the next fold. A file that is not there needs no copy.

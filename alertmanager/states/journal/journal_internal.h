@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// journal_internal.h: what journal.c (appending), journal_fold.c (folding, closing),
+// journal_internal.h: what journal.c (appending), journal_compact.c (folding, closing),
 // journal_load.c (start-up) and journal_aside.c (copies of files) share.
 #pragma once
 #include "alertmanager/states/journal/journal.h"
@@ -17,8 +17,8 @@ struct journal_file {
     struct appender *appender; // NULL: nothing is appended to it
     uint64_t generation;       // of its header; the file with the higher one is the younger
     uint64_t bytes;
-    bool is_live;   // may hold records that the snapshot lacks
-    bool is_folded; // the snapshot being written will have them all
+    bool is_live;      // may hold records that the snapshot lacks
+    bool is_compacted; // the snapshot being written will have them all
 };
 
 enum aside_state {
@@ -47,15 +47,15 @@ struct journal_wait { // somebody waiting for an append or a fold
     unsigned looks;      // at the disk that found no answer
 };
 
-enum fold_step {
-    FOLD_NONE,
-    FOLD_SETTING_ASIDE, // files are copied
+enum compaction_step {
+    COMPACTION_NONE,
+    COMPACTION_SETTING_ASIDE, // files are copied
     // Appends go to the other file, and the one that they have left answers the last of them. What
     // the owner makes of the answers is in the state that is encoded then.
-    FOLD_LEAVING,
-    FOLD_WRITING,  // a part is encoded when the one before it is written
-    FOLD_REMOVING, // copies that the new snapshot has made superfluous
-    FOLD_WRITTEN,  // a file that has failed meanwhile is being closed
+    COMPACTION_LEAVING,
+    COMPACTION_WRITING,  // a part is encoded when the one before it is written
+    COMPACTION_REMOVING, // copies that the new snapshot has made superfluous
+    COMPACTION_WRITTEN,  // a file that has failed meanwhile is being closed
 };
 
 struct journal {
@@ -85,14 +85,14 @@ struct journal {
     struct timer kick; // begins the next fold, outside of any caller's stack
     mono_ns retry_at;  // not before that, unless somebody asks for a fold
 
-    enum fold_step step;
+    enum compaction_step step;
     struct replacement *snapshot; // NULL unless a further part is to be written
-    mono_ns fold_start;
-    uint64_t fold_bytes; // of the snapshot being written
-    bool fills_gap;      // what was in memory only when it was encoded is in it
-    struct err fold_err;
-    struct list folding;   // journal_wait: answered by the fold under way
-    struct list next_fold; // journal_wait: by the one after it
+    mono_ns compaction_start;
+    uint64_t compaction_bytes; // of the snapshot being written
+    bool fills_gap;            // what was in memory only when it was encoded is in it
+    struct err compaction_err;
+    struct list compacting;      // journal_wait: answered by the fold under way
+    struct list next_compaction; // journal_wait: by the one after it
 
     struct journal_asides asides;
 
@@ -124,11 +124,12 @@ void journal_note_gap(struct journal *j, const struct err *why);
 void journal_answer_refused(struct journal *j); // soon, if commits wait for a fold
 void journal_check_health(struct journal *j);   // the log hears of a change
 
-// ---- journal_fold.c -----------------------------------------------------------------------------
+// ---- journal_compact.c
+// -----------------------------------------------------------------------------
 
-void journal_fold_init(struct journal *j);
-void journal_fold_done(struct journal *j);
-void journal_schedule_fold(struct journal *j); // if there is a reason for one
+void journal_compaction_init(struct journal *j);
+void journal_compaction_done(struct journal *j);
+void journal_schedule_compaction(struct journal *j); // if there is a reason for one
 void journal_file_closed(struct journal *j);
 
 // ---- journal_aside.c ----------------------------------------------------------------------------

@@ -220,6 +220,6 @@ bool journal_load(struct journal *j, const struct journal_options *opt,
     journal_asides_plan(j, l.own_left_out, l.loading.left_out == 0);
     if (l.start != JOURNAL_LOAD && l.has_records)
         journal_set_aside(j);
-    journal_schedule_fold(j);
+    journal_schedule_compaction(j);
     return true;
 }

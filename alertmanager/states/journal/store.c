@@ -115,7 +115,7 @@ static bool load(void *owner, struct journal_loading *l, str record, struct err 
     return true;
 }
 
-static bool compact(void *owner, bool is_first, struct buf *out)
+static bool marshal(void *owner, bool is_first, struct buf *out)
 {
     struct store *s = owner;
     if (is_first)
@@ -140,7 +140,7 @@ bool store_open(struct store *s, struct env *env, const struct store_options *op
         .meanwhile = opt->meanwhile,
         .must_be_readable = opt->must_be_readable,
         .set_aside_merged_for = opt->retention,
-        .hooks = {.load = load, .marshal = compact, .owner = s},
+        .hooks = {.load = load, .marshal = marshal, .owner = s},
     };
     s->journal = journal_open(env, &journal, report, err);
     return s->journal != NULL;

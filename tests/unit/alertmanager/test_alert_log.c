@@ -242,7 +242,7 @@ static void a_resolved_alert_comes_back_until_it_is_collected(void **state)
     fake_env_advance(&w.fake, DUR_MINUTES(30)); // no subscriber needs it
     assert_null(find(&w, "A"));
     assert_int_equal(alerts_stats(w.alerts).unconfirmed, 0);
-    alert_log_fold(w.log);
+    alert_log_compact(w.log);
     fake_env_settle(&w.fake);
     world_crash(&w, 0);
     assert_null(find(&w, "A"));
@@ -344,7 +344,7 @@ static void a_fold_writes_the_newest_promise(void **state)
     fake_env_advance(&w.fake, DUR_SECONDS(100));
     put(&w, "A", -100, 240);
     time_ns promised = find(&w, "A")->ends_at.t;
-    alert_log_fold(w.log);
+    alert_log_compact(w.log);
     fake_env_settle(&w.fake);
     assert_int_equal(w.fake.replace_count, 1);
     world_crash(&w, 0);
@@ -374,7 +374,7 @@ static void a_fold_in_parts_loses_nothing(void **state)
             put(&w, name, 0, 240);
         }
         fake_env_settle(&w.fake);
-        alert_log_fold(w.log);
+        alert_log_compact(w.log);
         fake_env_step(&w.fake);
         fake_env_step(&w.fake); // between two parts
         name_of(EARLY, name);
@@ -431,7 +431,7 @@ static void a_flipped_byte_costs_one_alert_at_most(void **state)
         world_init(&w);
         put(&w, "A", 0, 240);
         put(&w, "B", 0, 240);
-        alert_log_fold(w.log);
+        alert_log_compact(w.log);
         fake_env_settle(&w.fake);
         struct buf *file = fake_file(&w.fake, STATE);
         bool is_end = at >= file->n;
@@ -455,7 +455,7 @@ static void a_cut_snapshot_keeps_what_is_whole(void **state)
     world_init(&w);
     put(&w, "A", 0, 240);
     put(&w, "B", 0, 240);
-    alert_log_fold(w.log);
+    alert_log_compact(w.log);
     fake_env_settle(&w.fake);
     fake_file(&w.fake, STATE)->n--;
     world_crash(&w, 0);
@@ -509,7 +509,7 @@ static void a_record_that_is_too_large_is_counted(void **state)
     struct waiter waiter = {.on_done = answered, .owner = &w};
     assert_true(alerts_are_durable(w.alerts, &waiter));
     assert_int_equal(alert_log_stats(w.log)->too_large, 1);
-    alert_log_fold(w.log);
+    alert_log_compact(w.log);
     fake_env_settle(&w.fake);
     assert_int_equal(alert_log_stats(w.log)->left_out, 1);
     world_done(&w);
@@ -566,7 +566,7 @@ static void a_small_name_behind_a_storm_is_loaded_and_the_rest_is_set_aside(void
     for (int n = 0; n < STORM_COUNT; n++)
         put_sized(&w, "Storm", n, 3600, 4000);
     put(&w, "Small", 0, 3600);
-    alert_log_fold(w.log);
+    alert_log_compact(w.log);
     crash_with_room(&w, &budget, 64 << 10);
     size_t count = alerts_stats(w.alerts).count;
     assert_non_null(find(&w, "Small"));
@@ -599,7 +599,7 @@ static void no_older_version_stands_in_for_one_that_is_left_out(void **state)
         fake_env_settle(&w.fake);
         buf_put(&journal, buf_str(fake_file(&w.fake, STATE ".journal")));
         if (is_folded)
-            alert_log_fold(w.log);
+            alert_log_compact(w.log);
         fake_env_settle(&w.fake);
         fake_file_set(&w.fake, STATE ".journal", buf_str(&journal));
         crash_with_room(&w, &budget, 64 << 10);

@@ -204,7 +204,7 @@ static void fold_writes_the_snapshot_and_empties_the_journal(void **state)
     kv_init(&kv);
     kv_put(&kv, 'a', 1);
     kv_put(&kv, 'z', 9);
-    journal_fold(kv.journal, kv_answered, kv_write_new(&kv));
+    journal_compact(kv.journal, kv_answered, kv_write_new(&kv));
     fake_env_settle(&kv.fake);
     assert_int_equal(kv.answers, 3);
     check_str(buf_str(fake_file(&kv.fake, SNAPSHOT)), S("\003a=1\003z=9"));
@@ -286,7 +286,7 @@ static void a_flipped_byte_costs_one_record_at_most(void **state)
     kv_init(&kv);
     kv_put(&kv, 'a', 1);
     kv_put(&kv, 'b', 1);
-    journal_fold(kv.journal, NULL, NULL);
+    journal_compact(kv.journal, NULL, NULL);
     fake_env_settle(&kv.fake);
     kv_put(&kv, 'c', 1);
     kv_put(&kv, 'd', 1);
@@ -343,7 +343,7 @@ static void a_damaged_file_is_not_replaced_before_its_copy_is_there(void **state
     fake_env_settle(&kv.fake);
     check_str(buf_str(fake_file(&kv.fake, SNAPSHOT)), S("\003a=1\003b=2\011c="));
     kv.fake.is_replace_failing = false;
-    journal_fold(kv.journal, kv_answered, kv_write_new(&kv));
+    journal_compact(kv.journal, kv_answered, kv_write_new(&kv));
     fake_env_settle(&kv.fake);
     assert_int_equal(kv.errors, 0);
     check_str(buf_str(fake_file(&kv.fake, SNAPSHOT)), S("\003a=1\003b=2"));
@@ -384,7 +384,7 @@ static void kv_live(struct kv *kv)
         kv_put(kv, 'a', round);
         kv_put(kv, (char)('a' + round), round);
         fake_env_step(&kv->fake);
-        journal_fold(kv->journal, kv_answered, kv_write_new(kv));
+        journal_compact(kv->journal, kv_answered, kv_write_new(kv));
         for (uint64_t i = 0; i < 6 && !kv->fake.is_dead; i++) {
             kv_put(kv, 'k', round * 10 + i); // between any two steps of the fold
             fake_env_step(&kv->fake);
@@ -419,7 +419,7 @@ static void a_crash_at_any_byte_loses_nothing_acknowledged(void **state)
         assert_int_equal(kv.report.damage.code, ERR_NONE);
         check_all_durable_is_there(&kv);
         kv_put(&kv, 'y', 1); // life goes on
-        journal_fold(kv.journal, kv_answered, kv_write_new(&kv));
+        journal_compact(kv.journal, kv_answered, kv_write_new(&kv));
         kv_put(&kv, 'z', 1);
         fake_env_settle(&kv.fake);
         kv_crash(&kv);
@@ -438,19 +438,19 @@ static void a_failed_fold_keeps_both_journals(void **state)
     fake_env_settle(&kv.fake);
     kv.fake.is_replace_failing = true;
     for (uint64_t i = 2; i < 5; i++) {
-        journal_fold(kv.journal, kv_answered, kv_write_new(&kv));
+        journal_compact(kv.journal, kv_answered, kv_write_new(&kv));
         kv_put(&kv, 'b', i);
         fake_env_settle(&kv.fake);
     }
     assert_int_equal(kv.errors, 3);
-    assert_int_equal(journal_stats(kv.journal)->fold_errors, 3);
+    assert_int_equal(journal_stats(kv.journal)->compaction_errors, 3);
     assert_null(fake_file(&kv.fake, SNAPSHOT));
     kv_crash(&kv); // both have records
     assert_int_equal(kv.report.journal_records, 4);
     assert_int_equal(kv.versions[0], 1);
     assert_int_equal(kv.versions[1], 4);
     for (uint64_t i = 5; i < 8; i++) { // now they are folded one after the other
-        journal_fold(kv.journal, kv_answered, kv_write_new(&kv));
+        journal_compact(kv.journal, kv_answered, kv_write_new(&kv));
         kv_put(&kv, 'b', i);
         fake_env_settle(&kv.fake);
     }
@@ -627,7 +627,7 @@ static void cancelled_callbacks_do_not_come_but_records_stay(void **state)
     kv_init(&kv);
     kv_add(&kv, 'a', 1);
     journal_commit(kv.journal, kv_close_done, &kv);
-    journal_fold(kv.journal, kv_close_done, &kv);
+    journal_compact(kv.journal, kv_close_done, &kv);
     journal_cancel(kv.journal, &kv);
     fake_env_settle(&kv.fake);
     assert_false(kv.is_closed);
@@ -673,7 +673,7 @@ static void many_short_lives_do_not_make_it_long(void **state)
         journal_add(kv.journal, buf_str(&record));
         journal_commit(kv.journal, NULL, NULL);
         fake_env_settle(&kv.fake);
-        assert_true(journal_stats(kv.journal)->journal_bytes < JOURNAL_FOLD_BYTES_MIN);
+        assert_true(journal_stats(kv.journal)->journal_bytes < JOURNAL_COMPACT_BYTES_MIN);
         kv_crash(&kv);
     }
     assert_int_equal(kv.versions[0], 1);
@@ -707,7 +707,7 @@ static void without_a_path_everything_succeeds(void **state)
     kv.journal = journal_open(&kv.fake.env, &opt, NULL, NULL);
     kv_put(&kv, 'a', 1);
     assert_int_equal(kv.answers, 0);
-    journal_fold(kv.journal, kv_answered, kv_write_new(&kv));
+    journal_compact(kv.journal, kv_answered, kv_write_new(&kv));
     fake_env_settle(&kv.fake);
     assert_int_equal(kv.answers, 2);
     assert_int_equal(kv.errors, 0);
@@ -760,7 +760,7 @@ static void a_fold_in_parts_loses_nothing_acknowledged(void **state)
         kv_put(&kv, 'a', 1);
         kv_put(&kv, 'z', 1);
         fake_env_settle(&kv.fake);
-        journal_fold(kv.journal, kv_answered, kv_write_new(&kv));
+        journal_compact(kv.journal, kv_answered, kv_write_new(&kv));
         for (uint64_t i = 0; i < 10; i++) {
             fake_env_step(&kv.fake);
             kv_put(&kv, (char)('a' + i), 2 + i); // some encoded already, some not
@@ -785,7 +785,7 @@ static void a_framed_snapshot_that_ends_early_is_damaged(void **state)
     kv_open_parts(&kv);
     kv_put(&kv, 'a', 1);
     kv_put(&kv, 'b', 1);
-    journal_fold(kv.journal, NULL, NULL);
+    journal_compact(kv.journal, NULL, NULL);
     fake_env_settle(&kv.fake);
     fake_file(&kv.fake, SNAPSHOT)->n--;
     journal_free(kv.journal);
@@ -860,7 +860,7 @@ static void kv_init_four(struct kv *kv, struct test_budget *budget)
     kv_init(kv);
     kv_put(kv, 'a', 1);
     kv_put(kv, 'b', 1);
-    journal_fold(kv->journal, NULL, NULL);
+    journal_compact(kv->journal, NULL, NULL);
     fake_env_settle(&kv->fake);
     kv_put(kv, 'c', 1);
     kv_put(kv, 'd', 1);

@@ -14,13 +14,14 @@
 static bool is_long(const struct journal *j)
 {
     return journal_bytes(j) >=
-           CLAMP(4 * j->stats.snapshot_bytes, JOURNAL_FOLD_BYTES_MIN, BYTES_MAX);
+           CLAMP(4 * j->stats.snapshot_bytes, JOURNAL_COMPACT_BYTES_MIN, BYTES_MAX);
 }
 
 // Upstream reads the snapshot alone, and whoever tries us out may go back within minutes.
 static bool lacks_first_snapshot(const struct journal *j)
 {
-    return !j->is_framed && j->stats.folds == 0 && (j->files[0].is_live || j->files[1].is_live);
+    return !j->is_framed && j->stats.compactions == 0 &&
+           (j->files[0].is_live || j->files[1].is_live);
 }
 
 static bool has_aside_steps(const struct journal *j)
@@ -28,25 +29,25 @@ static bool has_aside_steps(const struct journal *j)
     return !list_is_empty(&j->asides.before) || !list_is_empty(&j->asides.after);
 }
 
-void journal_schedule_fold(struct journal *j)
+void journal_schedule_compaction(struct journal *j)
 {
-    if (j->step != FOLD_NONE || j->closing > 0 || j->is_closing)
+    if (j->step != COMPACTION_NONE || j->closing > 0 || j->is_closing)
         return; // whoever ends that comes here again
     mono_ns at = env_mono(j->env);
-    if (list_is_empty(&j->next_fold)) {
+    if (list_is_empty(&j->next_compaction)) {
         bool is_urgent = j->has_gap || has_aside_steps(j) || is_long(j);
         if (!is_urgent && !lacks_first_snapshot(j))
             return;
-        at = MAX(is_urgent ? at : at + JOURNAL_FIRST_FOLD, j->retry_at);
+        at = MAX(is_urgent ? at : at + JOURNAL_FIRST_COMPACTION, j->retry_at);
     }
     if (!timer_is_set(&j->kick) || timer_deadline(&j->kick) > at)
         env_timer_set(j->env, &j->kick, at);
 }
 
-void journal_fold(struct journal *j, file_done_fn *on_done, void *owner)
+void journal_compact(struct journal *j, file_done_fn *on_done, void *owner)
 {
-    journal_wait_add(j, &j->next_fold, on_done, owner);
-    journal_schedule_fold(j);
+    journal_wait_add(j, &j->next_compaction, on_done, owner);
+    journal_schedule_compaction(j);
 }
 
 // ---- the end ------------------------------------------------------------------------------------
@@ -63,49 +64,49 @@ static void empty_files(struct journal *j)
 {
     for (unsigned i = 0; i < JOURNAL_FILES; i++) {
         struct journal_file *f = &j->files[i];
-        if (i != j->current && f->is_folded && f->is_live)
+        if (i != j->current && f->is_compacted && f->is_live)
             journal_empty_file(j, f);
     }
     struct journal_file *f = &j->files[j->current];
-    if (f->is_folded && !f->appender)
+    if (f->is_compacted && !f->appender)
         journal_begin_file(j, j->current, 0);
 }
 
-static void fold_succeeded(struct journal *j)
+static void compaction_succeeded(struct journal *j)
 {
     empty_files(j);
-    j->stats.folds++;
-    j->stats.fold_ns += env_mono(j->env) - j->fold_start;
-    j->stats.snapshot_bytes = j->fold_bytes;
+    j->stats.compactions++;
+    j->stats.compaction_ns += env_mono(j->env) - j->compaction_start;
+    j->stats.snapshot_bytes = j->compaction_bytes;
     // A gap that came meanwhile is filled at once, unless it is the journals that can't be written.
     j->retry_at = env_mono(j->env) + (j->files[j->current].appender ? 0 : JOURNAL_RETRY);
     journal_check_health(j);
 }
 
-static void fold_failed(struct journal *j)
+static void compaction_failed(struct journal *j)
 {
-    j->stats.fold_errors++;
+    j->stats.compaction_errors++;
     j->has_gap |= j->fills_gap;
     j->retry_at = env_mono(j->env) + JOURNAL_RETRY;
 }
 
-static void fold_end(struct journal *j)
+static void compaction_end(struct journal *j)
 {
-    struct err err = j->fold_err;
-    j->step = FOLD_NONE;
+    struct err err = j->compaction_err;
+    j->step = COMPACTION_NONE;
     if (err.code != ERR_NONE)
-        fold_failed(j);
+        compaction_failed(j);
     else if (j->path)
-        fold_succeeded(j);
+        compaction_succeeded(j);
     j->stats.journal_bytes = journal_bytes(j);
     if (!j->has_gap || err.code != ERR_NONE)
         journal_answer_refused(j);
-    journal_answer(j, &j->folding, &err);
+    journal_answer(j, &j->compacting, &err);
     if (j->is_closing) {
         journal_close_file(j, &j->files[j->current]);
         close_end(j);
     } else {
-        journal_schedule_fold(j);
+        journal_schedule_compaction(j);
     }
 }
 
@@ -113,9 +114,9 @@ static void fold_end(struct journal *j)
 
 static void written(struct journal *j)
 {
-    j->step = FOLD_WRITTEN;
+    j->step = COMPACTION_WRITTEN;
     if (j->closing == 0)
-        fold_end(j);
+        compaction_end(j);
 }
 
 // A copy that cannot be removed is merged again at the next start, which changes nothing.
@@ -131,14 +132,14 @@ static void write_part(struct journal *j, bool is_first);
 static void on_part_written(void *owner, const struct err *err)
 {
     struct journal *j = owner;
-    j->fold_err = *err;
+    j->compaction_err = *err;
     if (err->code != ERR_NONE) {
         j->snapshot = NULL;
         written(j);
     } else if (j->snapshot) {
         write_part(j, false);
     } else {
-        j->step = FOLD_REMOVING;
+        j->step = COMPACTION_REMOVING;
         journal_asides_run(j, on_removed);
     }
 }
@@ -149,19 +150,19 @@ static void write_part(struct journal *j, bool is_first)
     if (is_first && j->is_framed)
         frames_put_header(&part, str_c(j->kind), 1);
     bool is_last = !j->hooks.marshal(j->hooks.owner, is_first, &part);
-    j->fold_bytes += part.n;
+    j->compaction_bytes += part.n;
     env_replacement_write(j->env, is_last ? take(&j->snapshot) : j->snapshot, &part, is_last,
                           on_part_written, j);
 }
 
 static void write_snapshot(struct journal *j)
 {
-    j->step = FOLD_WRITING;
+    j->step = COMPACTION_WRITING;
     j->fills_gap = j->has_gap;
     j->has_gap = false;
     for (unsigned i = 0; i < JOURNAL_FILES; i++)
-        j->files[i].is_folded = !j->files[i].appender;
-    j->fold_bytes = 0;
+        j->files[i].is_compacted = !j->files[i].appender;
+    j->compaction_bytes = 0;
     j->snapshot = env_replacement_open(j->env, str_c(j->path));
     write_part(j, true);
 }
@@ -174,7 +175,7 @@ static void leave_file(struct journal *j)
 {
     struct journal_file *now = &j->files[j->current], *other = &j->files[1 - j->current];
     bool is_worn = now->is_live || !now->appender;
-    j->step = FOLD_LEAVING;
+    j->step = COMPACTION_LEAVING;
     if (is_worn && !other->is_live) {
         journal_begin_file(j, 1 - j->current, 0);
         journal_close_file(j, now);
@@ -192,12 +193,12 @@ static void on_set_aside(void *owner, const struct err *err)
         leave_file(j);
         return;
     }
-    if (j->stats.fold_errors == 0)
+    if (j->stats.compaction_errors == 0)
         log_error(&j->log,
                   "Cannot copy state files; no snapshot replaces them until a retry succeeds",
                   LOG_ERR(err));
-    j->fold_err = *err;
-    fold_end(j);
+    j->compaction_err = *err;
+    compaction_end(j);
 }
 
 static void on_kick(void *owner)
@@ -205,16 +206,16 @@ static void on_kick(void *owner)
     struct journal *j = owner;
     if (j->closing > 0)
         return; // the disk has not answered: its answer comes back here
-    for (struct list *node; (node = list_take_first(&j->next_fold)) != NULL;)
-        list_append(&j->folding, node);
-    j->fold_err = (struct err)ERR_INIT;
-    j->fold_start = env_mono(j->env);
+    for (struct list *node; (node = list_take_first(&j->next_compaction)) != NULL;)
+        list_append(&j->compacting, node);
+    j->compaction_err = (struct err)ERR_INIT;
+    j->compaction_start = env_mono(j->env);
     j->fills_gap = false;
     if (!j->path) {
-        fold_end(j);
+        compaction_end(j);
         return;
     }
-    j->step = FOLD_SETTING_ASIDE;
+    j->step = COMPACTION_SETTING_ASIDE;
     journal_asides_run(j, on_set_aside);
 }
 
@@ -224,28 +225,28 @@ void journal_file_closed(struct journal *j)
         return;
     j->stats.is_silent = false;
     switch (j->step) {
-    case FOLD_NONE:
+    case COMPACTION_NONE:
         if (j->is_closing)
             close_end(j);
         else
-            journal_schedule_fold(j);
+            journal_schedule_compaction(j);
         return;
-    case FOLD_LEAVING:
+    case COMPACTION_LEAVING:
         write_snapshot(j);
         return;
-    case FOLD_WRITTEN:
-        fold_end(j);
+    case COMPACTION_WRITTEN:
+        compaction_end(j);
         return;
-    case FOLD_SETTING_ASIDE:
-    case FOLD_WRITING:
-    case FOLD_REMOVING:
+    case COMPACTION_SETTING_ASIDE:
+    case COMPACTION_WRITING:
+    case COMPACTION_REMOVING:
         return; // these go on by themselves
     }
 }
 
 // ---- life ---------------------------------------------------------------------------------------
 
-static void on_last_fold(void *owner, const struct err *err)
+static void on_last_compaction(void *owner, const struct err *err)
 {
     struct journal *j = owner;
     j->close_err = *err;
@@ -259,19 +260,19 @@ void journal_close(struct journal *j, file_done_fn *on_done, void *owner)
     j->close_owner = owner;
     if (j->files[j->current].appender)
         journal_append(j, &(struct buf){0}, NULL, NULL); // whoever stops us wants to know
-    journal_fold(j, on_last_fold, j);
+    journal_compact(j, on_last_compaction, j);
 }
 
-void journal_fold_init(struct journal *j)
+void journal_compaction_init(struct journal *j)
 {
-    list_init(&j->folding);
-    list_init(&j->next_fold);
+    list_init(&j->compacting);
+    list_init(&j->next_compaction);
     timer_init(&j->kick, on_kick, j);
     list_init(&j->asides.before);
     list_init(&j->asides.after);
 }
 
-void journal_fold_done(struct journal *j)
+void journal_compaction_done(struct journal *j)
 {
     env_timer_cancel(j->env, &j->kick);
     arena_done(&j->asides.mem);
