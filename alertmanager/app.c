@@ -5,7 +5,7 @@
 #include "alertmanager/wiring/am_events.h"
 #include "alertmanager/wiring/am_history.h"
 #include "alertmanager/wiring/am_traces.h"
-#include "alertmanager/wiring/troubles.h"
+#include "alertmanager/wiring/health.h"
 #include "alertmanager/wiring/version.h"
 #include "base/core/alloc.h"
 #include "base/env/files.h"

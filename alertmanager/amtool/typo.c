@@ -5,7 +5,7 @@
 
 // How many letters are added, lost, wrong or swapped with their neighbour (optimal string
 // alignment).
-static size_t count_slips(str a, str b)
+static size_t count_edits(str a, str b)
 {
     size_t d[WORD_BYTES_MAX + 1][WORD_BYTES_MAX + 1] = {{0}};
     if (a.n > WORD_BYTES_MAX || b.n > WORD_BYTES_MAX)
@@ -34,9 +34,9 @@ str typo_proposal(const struct flags *f, const struct flags_chosen *chosen, size
     const char *nearest = NULL;
     for (size_t i = 0; i < count && str_find(word, '=') == STR_NONE; i++) {
         str name = str_c(list[i].name);
-        size_t slips = word.n >= 3 && str_starts(name, word) ? 1 : count_slips(word, name);
-        if (slips < fewest && !list[i].is_hidden && !str_eq(word, name)) {
-            fewest = slips;
+        size_t edits = word.n >= 3 && str_starts(name, word) ? 1 : count_edits(word, name);
+        if (edits < fewest && !list[i].is_hidden && !str_eq(word, name)) {
+            fewest = edits;
             nearest = list[i].name;
         }
     }

@@ -20,7 +20,7 @@ static const struct operation OPERATIONS[] = {
     {"POST", "/api/v2/alerts", "/api/v2/alerts", api_post_alerts},
     {"GET", "/api/v2/alerts/groups", "/api/v2/alerts/groups", api_get_groups},
     {"GET", "/api/v2/status", "/api/v2/status", api_get_status},
-    {"GET", "/api/v2/troubles", "/api/v2/troubles", api_get_troubles},
+    {"GET", "/api/v2/troubles", "/api/v2/troubles", api_get_health_problems},
     {"GET", "/api/v2/decisions", "/api/v2/decisions", api_get_decisions},
     {"GET", "/api/v2/receivers", "/api/v2/receivers", api_get_receivers},
     {"POST", "/api/v2/receivers/test", "/api/v2/receivers/test", api_test_receiver},

@@ -179,8 +179,8 @@ void api_get_alerts(struct web_request *r, str id);
 void api_post_alerts(struct web_request *r, str id);
 void api_get_groups(struct web_request *r, str id);
 void api_get_status(struct web_request *r, str id);
-void api_get_troubles(struct web_request *r, str id);  // ours, for the status page
-void api_get_decisions(struct web_request *r, str id); // ours, for `amtool why`
+void api_get_health_problems(struct web_request *r, str id); // ours, for the status page
+void api_get_decisions(struct web_request *r, str id);       // ours, for `amtool why`
 void api_get_receivers(struct web_request *r, str id);
 void api_test_receiver(struct web_request *r, str id); // ours, for `amtool receivers test`
 void api_get_silences(struct web_request *r, str id);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /api/v2/status, /api/v2/troubles and /api/v2/receivers.
 #include "alertmanager/api/api.h"
-#include "alertmanager/wiring/troubles.h"
+#include "alertmanager/wiring/health.h"
 #include "alertmanager/wiring/version.h"
 
 static void put_addr_text(struct json_writer *w, const struct addr *a)
@@ -72,10 +72,10 @@ void api_get_status(struct web_request *r, UNUSED str id)
     api_reply_json(r, 200, buf_str(&body));
 }
 
-static void put_trouble(struct json_writer *w, const struct trouble *t)
+static void put_problem(struct json_writer *w, const struct health_problem *t)
 {
     json_object_begin(w);
-    json_member_str(w, "kind", trouble_kind_str(t->kind));
+    json_member_str(w, "kind", health_problem_kind_str(t->kind));
     json_member_str(w, "name", t->name);
     if (t->since != TIME_UNSET) {
         json_member_time(w, "since", t->since, 0);
@@ -85,14 +85,14 @@ static void put_trouble(struct json_writer *w, const struct trouble *t)
     json_object_end(w);
 }
 
-void api_get_troubles(struct web_request *r, UNUSED str id)
+void api_get_health_problems(struct web_request *r, UNUSED str id)
 {
-    struct troubles now = troubles_now(r->am, r->x->mem);
+    struct health_problems now = health_problems_now(r->am, r->x->mem);
     defer(buf_done) struct buf body = {0};
     struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_HTML};
     json_array_begin(&w);
     for (size_t i = 0; i < now.count; i++)
-        put_trouble(&w, &now.items[i]);
+        put_problem(&w, &now.items[i]);
     json_array_end(&w);
     buf_put_c(&body, '\n');
     api_reply_json(r, 200, buf_str(&body));

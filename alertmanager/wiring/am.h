@@ -177,8 +177,8 @@ struct config *am_config_load(struct am *am, struct err *err);
 void am_log_load_failed(struct am *am, const struct err *why);
 // Puts a configuration in force: the old dispatcher ends, groups are built anew.
 void am_runtime_apply(struct am *am, struct am_runtime *fresh /* takes */);
-// am_slips.c: logs which templates of the configuration cannot be rendered.
-void am_warn_of_slips(const struct log *log, const struct am_runtime *r);
+// am_template_errors.c: logs which templates of the configuration cannot be rendered.
+void am_warn_of_template_errors(const struct log *log, const struct am_runtime *r);
 // Reads the configuration file again. False: it is bad; the one in force stays.
 bool am_reload(struct am *am, struct err *err);
 

@@ -271,21 +271,21 @@ static void collect_build(struct metrics *r)
 
 // ---- health problems ---------------------------------------------------------------------------
 
-static void collect_troubles(struct metrics *r, struct am *am)
+static void collect_health(struct metrics *r, struct am *am)
 {
     defer(arena_done) struct arena mem = {0};
-    struct troubles now = troubles_now(am, &mem);
-    for (enum trouble_kind kind = 0; kind < TROUBLE_KIND_COUNT; kind++)
+    struct health_problems now = health_problems_now(am, &mem);
+    for (enum health_problem_kind kind = 0; kind < PROBLEM_KIND_COUNT; kind++)
         am_metrics_set(
             r, &GAUGE("tocsin_troubles", now.by_kind[kind], "Current health problems, by kind."), 1,
-            "kind", (str[]){trouble_kind_str(kind)});
+            "kind", (str[]){health_problem_kind_str(kind)});
 
     struct metric_family *since =
         am_metrics_emptied(r, METRIC_GAUGE, "tocsin_trouble_since_timestamp_seconds", "kind,name",
                            "When a current health problem began, in Unix seconds.");
     for (size_t i = 0; i < now.count; i++) {
-        const struct trouble *t = &now.items[i];
-        const str labels[] = {trouble_kind_str(t->kind), t->name};
+        const struct health_problem *t = &now.items[i];
+        const str labels[] = {health_problem_kind_str(t->kind), t->name};
         if (t->since != TIME_UNSET)
             metric_set(metric_get(since, labels), dur_to_seconds(t->since));
     }
@@ -309,7 +309,7 @@ static void collect(void *owner)
     am_metrics_collect_states(am);
     am_metrics_collect_replication(r, am->alerts, am->replication);
     am_metrics_collect_history(r, am->history ? am->history->store : NULL);
-    collect_troubles(r, am);
+    collect_health(r, am);
     if (am->cluster)
         am_metrics_collect_cluster(r, am->cluster, am->opt.cluster_tls_config.n > 0);
 }

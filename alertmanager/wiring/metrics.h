@@ -5,7 +5,7 @@
 // with names and help texts, so a new metric is one row. A family is registered when it is first
 // exported; struct am_metrics holds only the families that change between scrapes.
 #pragma once
-#include "alertmanager/wiring/troubles.h"
+#include "alertmanager/wiring/health.h"
 #include "base/core/map.h"
 
 struct history;

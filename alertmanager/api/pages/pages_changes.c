@@ -4,7 +4,7 @@
 // A plain request that takes its time, and no stream of events: proxies that collect an answer
 // before they pass it on do no harm, and each round shows whether the login still holds.
 #include "alertmanager/api/pages/pages.h"
-#include "alertmanager/wiring/troubles.h"
+#include "alertmanager/wiring/health.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/text/web/assets.h"
@@ -77,11 +77,11 @@ static void put_peers_without_acks(struct json_writer *w, struct am *am, struct 
 
 static void put_problems(struct json_writer *w, struct am *am, struct arena *mem)
 {
-    struct troubles troubles = troubles_now(am, mem);
+    struct health_problems problems = health_problems_now(am, mem);
     json_member_object(w, "problems");
-    for (enum trouble_kind kind = 0; kind < TROUBLE_KIND_COUNT; kind++) {
-        if (troubles.by_kind[kind] > 0)
-            json_member_u64(w, trouble_kind_str(kind).p, troubles.by_kind[kind]);
+    for (enum health_problem_kind kind = 0; kind < PROBLEM_KIND_COUNT; kind++) {
+        if (problems.by_kind[kind] > 0)
+            json_member_u64(w, health_problem_kind_str(kind).p, problems.by_kind[kind]);
     }
     json_object_end(w);
 }

@@ -2,11 +2,11 @@
 // GET /api/v2/pages/members, and what members answer each other: JSON, which is passed on to the
 // page as it came.
 #include "alertmanager/api/pages/pages.h"
-#include "alertmanager/wiring/troubles.h"
+#include "alertmanager/wiring/health.h"
 #include "base/core/version.h"
 
-#define TROUBLES_TOLD_MAX 8
-#define NAME_ROOM_BYTES   1024 // for one more name, each byte escaped, and the answer's end
+#define PROBLEMS_LISTED_MAX 8
+#define NAME_ROOM_BYTES     1024 // for one more name, each byte escaped, and the answer's end
 
 // ---- answering ---------------------------------------------------------------------------------
 
@@ -46,7 +46,7 @@ static void put_sight(struct json_writer *w, const struct pages *p, struct arena
 {
     struct am *am = p->am;
     struct tally members = tally_members(am);
-    struct troubles troubles = troubles_now(am, mem);
+    struct health_problems problems = health_problems_now(am, mem);
     json_object_begin(w);
     json_member_str(w, "version", S(TOCSIN_VERSION));
     pages_put_time(w, "startedAt", am->started_at);
@@ -57,8 +57,8 @@ static void put_sight(struct json_writer *w, const struct pages *p, struct arena
     put_tally(w, S("silences"), &p->census.figures.silences);
     put_tally(w, S("acknowledgements"), &p->census.figures.acks);
     json_member_array(w, "troubles");
-    for (size_t i = 0; i < troubles.count && i < TROUBLES_TOLD_MAX; i++)
-        json_put_str(w, troubles.items[i].meaning);
+    for (size_t i = 0; i < problems.count && i < PROBLEMS_LISTED_MAX; i++)
+        json_put_str(w, problems.items[i].meaning);
     json_array_end(w);
     put_names(w, &p->census.figures);
     json_object_end(w);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Slips in the templates of a configuration that comes into force: they keep nobody from being
-// told, so nobody would hear of them before the first alert.
+// Logs the template errors of a configuration when it is applied. They do not prevent the load, so
+// they would otherwise go unnoticed until the first notification.
 #include "alertmanager/config/field_check.h"
 #include "alertmanager/wiring/am.h"
 #include "base/env/files.h"
@@ -11,14 +11,14 @@
 #define TEXTS_MAX      2000
 #define LOGGED_MAX     20
 
-struct slips {
+struct template_errors {
     struct log log;
     size_t count;
 };
 
 static void on_problem(void *owner, const struct field_problem *p)
 {
-    struct slips *s = owner;
+    struct template_errors *s = owner;
     if (p->verdict != TEXT_FAILS || s->count++ >= LOGGED_MAX)
         return;
     log_warn(&s->log,
@@ -27,11 +27,11 @@ static void on_problem(void *owner, const struct field_problem *p)
              LOG_STR("err", p->error));
 }
 
-void am_warn_of_slips(const struct log *log, const struct am_runtime *r)
+void am_warn_of_template_errors(const struct log *log, const struct am_runtime *r)
 {
     struct env *env = r->config->context.env;
     defer(buf_done) struct buf text = {0};
-    struct slips s = {.log = log_with(log, LOG_STR("component", S("configuration")))};
+    struct template_errors s = {.log = log_with(log, LOG_STR("component", S("configuration")))};
     const struct tplfuncs_context clock = {.now = env_now(env),
                                            .local = r->config->context.local,
                                            .find_zone = r->config->context.find_zone,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/wiring/troubles.h"
+#include "alertmanager/wiring/health.h"
 
 #include "alertmanager/wiring/am_history.h"
 #include "base/core/invariant.h"
@@ -7,38 +7,38 @@
 #define LOSS_SHOWN_FOR DUR_HOURS(24)
 #define LOSS_ENDS      " This problem ends 24 hours after the loss, or with a restart."
 
-str trouble_kind_str(enum trouble_kind kind)
+str health_problem_kind_str(enum health_problem_kind kind)
 {
     switch (kind) {
-    case TROUBLE_RECEIVER:
+    case PROBLEM_RECEIVER:
         return S("receiver");
-    case TROUBLE_STATE:
+    case PROBLEM_STATE:
         return S("state");
-    case TROUBLE_LOSS:
+    case PROBLEM_LOSS:
         return S("loss");
-    case TROUBLE_PEER:
+    case PROBLEM_PEER:
         return S("peer");
-    case TROUBLE_MEMORY:
+    case PROBLEM_MEMORY:
         return S("memory");
-    case TROUBLE_INTERNAL:
+    case PROBLEM_INTERNAL:
         return S("internal");
-    case TROUBLE_SAFE_MODE:
+    case PROBLEM_SAFE_MODE:
         return S("safe_mode");
-    case TROUBLE_CONFIGURATION:
-    case TROUBLE_KIND_COUNT:
+    case PROBLEM_CONFIGURATION:
+    case PROBLEM_KIND_COUNT:
         break;
     }
     return S("configuration");
 }
 
 // Counts one more. NULL: there are too many to describe it.
-static struct trouble *add(struct troubles *t, enum trouble_kind kind)
+static struct health_problem *add(struct health_problems *t, enum health_problem_kind kind)
 {
     t->by_kind[kind]++;
-    if (t->count == TROUBLES_MAX)
+    if (t->count == HEALTH_PROBLEMS_MAX)
         return NULL;
-    struct trouble *new = &t->items[t->count++];
-    *new = (struct trouble){.kind = kind, .since = TIME_UNSET};
+    struct health_problem *new = &t->items[t->count++];
+    *new = (struct health_problem){.kind = kind, .since = TIME_UNSET};
     return new;
 }
 
@@ -54,10 +54,10 @@ static str meaning_of_outage(const struct outage *x, struct arena *mem)
                         waiting, waiting == 1 ? " waits" : "s wait");
 }
 
-static void add_receivers(const struct am *am, struct arena *mem, struct troubles *ret)
+static void add_receivers(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
     map_each (struct outage, x, &am->delivery.outages.items) {
-        struct trouble *t = add(ret, TROUBLE_RECEIVER);
+        struct health_problem *t = add(ret, PROBLEM_RECEIVER);
         if (!t)
             continue;
         t->name = arena_printf(mem, "%s/%s", x->receiver, x->integration);
@@ -68,12 +68,13 @@ static void add_receivers(const struct am *am, struct arena *mem, struct trouble
 }
 
 // A store whose files could not be opened has been unwritable since the start.
-static void add_unwritable_store(const struct am *am, enum am_store_id id, struct troubles *ret)
+static void add_unwritable_store(const struct am *am, enum am_store_id id,
+                                 struct health_problems *ret)
 {
     const struct journal_stats *stats = am->stores.journals[id];
     bool is_disabled = id == AM_STORE_ACKS && am->opt.safe_mode;
     bool is_unwritable = stats ? stats->is_broken : !is_disabled;
-    struct trouble *t = is_unwritable ? add(ret, TROUBLE_STATE) : NULL;
+    struct health_problem *t = is_unwritable ? add(ret, PROBLEM_STATE) : NULL;
     if (!t)
         return;
     t->name = str_c(AM_STORES[id].name);
@@ -81,10 +82,10 @@ static void add_unwritable_store(const struct am *am, enum am_store_id id, struc
     t->meaning = str_c(AM_STORES[id].unwritable_effect);
 }
 
-static void add_unwritten_history(const struct history *h, struct troubles *ret)
+static void add_unwritten_history(const struct history *h, struct health_problems *ret)
 {
     time_ns since = history_failing_since(h);
-    struct trouble *t = since == TIME_UNSET ? NULL : add(ret, TROUBLE_STATE);
+    struct health_problem *t = since == TIME_UNSET ? NULL : add(ret, PROBLEM_STATE);
     if (!t)
         return;
     t->name = S("history");
@@ -95,7 +96,7 @@ static void add_unwritten_history(const struct history *h, struct troubles *ret)
                    "succeeds; --history.retention=0 disables the history.");
 }
 
-static void add_states(const struct am *am, struct troubles *ret)
+static void add_states(const struct am *am, struct health_problems *ret)
 {
     if (am_stores_are_closed(am))
         return;
@@ -105,11 +106,11 @@ static void add_states(const struct am *am, struct troubles *ret)
         add_unwritten_history(am->history->store, ret);
 }
 
-static void add_loss(struct troubles *ret, str name, time_ns since, str meaning, str error)
+static void add_loss(struct health_problems *ret, str name, time_ns since, str meaning, str error)
 {
-    struct trouble *t = add(ret, TROUBLE_LOSS);
+    struct health_problem *t = add(ret, PROBLEM_LOSS);
     if (t)
-        *t = (struct trouble){TROUBLE_LOSS, name, since, error, meaning};
+        *t = (struct health_problem){PROBLEM_LOSS, name, since, error, meaning};
 }
 
 static bool is_recent_loss(const struct am *am, time_ns at)
@@ -118,7 +119,7 @@ static bool is_recent_loss(const struct am *am, time_ns at)
 }
 
 static void add_store_losses(const struct am *am, enum am_store_id id, struct arena *mem,
-                             struct troubles *ret)
+                             struct health_problems *ret)
 {
     const struct journal_stats *stats = am->stores.journals[id];
     if (!stats)
@@ -141,7 +142,7 @@ static void add_store_losses(const struct am *am, enum am_store_id id, struct ar
                  S(""));
 }
 
-static void add_history_losses(const struct am *am, struct arena *mem, struct troubles *ret)
+static void add_history_losses(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
     const struct history_stats *stats = history_stats(am->history->store);
     if (is_recent_loss(am, stats->db.damaged_at))
@@ -159,7 +160,7 @@ static void add_history_losses(const struct am *am, struct arena *mem, struct tr
                  S(""));
 }
 
-static void add_losses(const struct am *am, struct arena *mem, struct troubles *ret)
+static void add_losses(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
     if (am_stores_are_closed(am))
         return;
@@ -169,13 +170,13 @@ static void add_losses(const struct am *am, struct arena *mem, struct troubles *
         add_history_losses(am, mem, ret);
 }
 
-static void add_peers(const struct am *am, struct arena *mem, struct troubles *ret)
+static void add_peers(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
     size_t count = 0;
     const struct cluster_absent *absent =
         am->cluster ? cluster_absent_peers(am->cluster, mem, &count) : NULL;
     for (size_t i = 0; i < count; i++) {
-        struct trouble *t = add(ret, TROUBLE_PEER);
+        struct health_problem *t = add(ret, PROBLEM_PEER);
         if (!t)
             continue;
         t->name = absent[i].peer;
@@ -186,9 +187,10 @@ static void add_peers(const struct am *am, struct arena *mem, struct troubles *r
     }
 }
 
-static void add_configuration(const struct am *am, struct troubles *ret)
+static void add_configuration(const struct am *am, struct health_problems *ret)
 {
-    struct trouble *t = am->reload.state == AM_RELOAD_OK ? NULL : add(ret, TROUBLE_CONFIGURATION);
+    struct health_problem *t =
+        am->reload.state == AM_RELOAD_OK ? NULL : add(ret, PROBLEM_CONFIGURATION);
     if (!t)
         return;
     t->name = am->opt.config_file;
@@ -198,12 +200,12 @@ static void add_configuration(const struct am *am, struct troubles *ret)
                    "it.");
 }
 
-static void add_shed_names(const struct am *am, struct arena *mem, struct troubles *ret)
+static void add_shed_names(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
     const struct shed_name *name;
     for (size_t i = 0;
          am->alerts && (name = alert_shedding_next(alerts_shedding(am->alerts), &i));) {
-        struct trouble *t = add(ret, TROUBLE_MEMORY);
+        struct health_problem *t = add(ret, PROBLEM_MEMORY);
         if (!t)
             continue;
         t->name = str_c(name->text);
@@ -216,10 +218,10 @@ static void add_shed_names(const struct am *am, struct arena *mem, struct troubl
     }
 }
 
-static void add_internal_errors(struct troubles *ret)
+static void add_internal_errors(struct health_problems *ret)
 {
     for (const struct invariant *check = invariants_failed(); check; check = check->next) {
-        struct trouble *t = add(ret, TROUBLE_INTERNAL);
+        struct health_problem *t = add(ret, PROBLEM_INTERNAL);
         if (!t)
             continue;
         t->name = str_c(check->where);
@@ -243,9 +245,9 @@ str safe_mode_meaning(enum safe_mode mode)
                    "were loaded. " SAFE_MODE_EFFECT);
 }
 
-static void add_safe_mode(const struct am *am, struct troubles *ret)
+static void add_safe_mode(const struct am *am, struct health_problems *ret)
 {
-    struct trouble *t = am->opt.safe_mode ? add(ret, TROUBLE_SAFE_MODE) : NULL;
+    struct health_problem *t = am->opt.safe_mode ? add(ret, PROBLEM_SAFE_MODE) : NULL;
     if (!t)
         return;
     t->name = am->opt.storage_path;
@@ -253,9 +255,10 @@ static void add_safe_mode(const struct am *am, struct troubles *ret)
     t->meaning = safe_mode_meaning(am->opt.safe_mode);
 }
 
-struct troubles troubles_now(struct am *am, struct arena *mem)
+struct health_problems health_problems_now(struct am *am, struct arena *mem)
 {
-    struct troubles ret = {.items = arena_array(mem, struct trouble, TROUBLES_MAX)};
+    struct health_problems ret = {.items =
+                                      arena_array(mem, struct health_problem, HEALTH_PROBLEMS_MAX)};
     add_receivers(am, mem, &ret);
     add_states(am, &ret);
     add_losses(am, mem, &ret);
