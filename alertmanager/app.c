@@ -392,7 +392,7 @@ void am_stop(struct am *am, void (*on_stopped)(void *owner), void *owner)
         env_http_server_stop(am->env, am->web.servers[i], AM_STOP_GRACE, on_server_stopped, am);
     dispatcher_drain(am->runtime->dispatcher, on_dispatcher_drained, am);
     timer_init(&am->stop.timer, on_receivers_late, am);
-    env_timer_after(am->env, &am->stop.timer, AM_ANSWER_MAX);
+    env_timer_after(am->env, &am->stop.timer, AM_RESPONSE_MAX);
 }
 
 struct am *am_compact(struct env *env, const struct am_options *opt,

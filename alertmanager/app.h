@@ -6,9 +6,9 @@
 #pragma once
 #include "alertmanager/wiring/am.h"
 
-#define AM_STOP_GRACE DUR_SECONDS(5)  // for open HTTP requests
-#define AM_ANSWER_MAX DUR_SECONDS(8)  // for receivers; containers are killed after 10 s
-#define AM_LEAVE_MAX  DUR_SECONDS(10) // for saying goodbye to the cluster
+#define AM_STOP_GRACE   DUR_SECONDS(5)  // for open HTTP requests
+#define AM_RESPONSE_MAX DUR_SECONDS(8)  // for receivers; containers are killed after 10 s
+#define AM_LEAVE_MAX    DUR_SECONDS(10) // for saying goodbye to the cluster
 
 // The URL under which people reach this server, without a slash at the end, and its path: the given
 // one, or made from the name of the machine. Errors: ERR_SYNTAX, ERR_INVALID.

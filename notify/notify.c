@@ -4,7 +4,7 @@
 #include "base/core/hash.h"
 #include "notify/truncate.h"
 
-#define ANSWER_RUNES_MAX 300 // of a service, for people
+#define RESPONSE_RUNES_MAX 300 // of a service, for people
 
 str notify_reason_str(enum notify_reason reason)
 {
@@ -43,14 +43,14 @@ str notify_failure_str(enum notify_failure f)
     return str_c(NAMES[f]);
 }
 
-void notify_witness_answer(struct notify_witness *w, unsigned code, str text)
+void notify_witness_response(struct notify_witness *w, unsigned code, str text)
 {
     bool is_cut;
     if (!w)
         return;
     text = str_trim(text);
-    w->answer = arena_printf(w->mem, "%u%s%.*s", code, text.n ? " " : "",
-                             STR(truncate_runes(text, ANSWER_RUNES_MAX, &is_cut, w->mem)));
+    w->response = arena_printf(w->mem, "%u%s%.*s", code, text.n ? " " : "",
+                               STR(truncate_runes(text, RESPONSE_RUNES_MAX, &is_cut, w->mem)));
 }
 
 void notify_message_shorten(struct notify_message *m, size_t alerts_max)

@@ -238,11 +238,11 @@ str notify_failure_str(enum notify_failure f); // "other", "clientError", …
 // What somebody who tries out a receiver wants to know of an attempt; notifications do without.
 struct notify_witness {
     struct arena *mem;
-    str answer;          // the service's last one: "200 ok"
+    str response;        // the service's last one: "200 ok"
     struct buf left_out; // texts whose templates failed, with the reasons: "footer: …; color: …"
 };
 
-void notify_witness_answer(struct notify_witness *w, unsigned code, str text); // NULL is fine
+void notify_witness_response(struct notify_witness *w, unsigned code, str text); // NULL is fine
 
 // What one attempt is asked to deliver. Borrowed until the attempt has ended.
 struct notify_message {

@@ -148,7 +148,7 @@ struct alert *alerts_find(const struct alerts *s, const struct labels *labels)
     return labels_map_find(&s->alerts, labels);
 }
 
-static void tell_stored(struct alerts *s, struct alert *a, bool is_created)
+static void notify_stored(struct alerts *s, struct alert *a, bool is_created)
 {
     list_each_safe (node, &s->subscribers) {
         struct alerts_subscriber *sub = list_item(node, struct alerts_subscriber, node);
@@ -157,7 +157,7 @@ static void tell_stored(struct alerts *s, struct alert *a, bool is_created)
     }
 }
 
-static void tell_limited(struct alerts *s, const struct alert *a)
+static void notify_limited(struct alerts *s, const struct alert *a)
 {
     s->stats.limited++;
     log_warn(&s->log, "error on set alert", LOG_STR("alertname", alert_name(a)),
@@ -245,7 +245,7 @@ static bool is_admitted(struct alerts *s, const struct alert *a, time_ns now)
     str name = s->limit.per_name ? alert_name(a) : S("");
     if (alert_limit_admit(&s->limit, name, a->labels->fingerprint, a->ends_at.t, now))
         return true;
-    tell_limited(s, a);
+    notify_limited(s, a);
     return false;
 }
 
@@ -338,7 +338,7 @@ static bool store_update(struct alerts *s, const struct alert_update *u)
     if (s->opt.log && !a->is_restored && is_worth_keeping(known, a, u->now))
         alert_log_put(s->opt.log, a);
     report_change(s, u);
-    tell_stored(s, a, !known);
+    notify_stored(s, a, !known);
     alert_unref(known); // last: subscribers compare the two versions
     return true;
 }

@@ -53,7 +53,7 @@ static void put_muted(struct buf *text, const struct decision *d)
     }
 }
 
-static void put_told(struct buf *text, const struct decision *d)
+static void put_notified(struct buf *text, const struct decision *d)
 {
     str reason = notify_reason_str(d->reason);
     buf_printf(text, "Notified (%.*s): ", STR(reason));
@@ -65,19 +65,19 @@ static void put_told(struct buf *text, const struct decision *d)
 static void put_no_news(struct buf *text, const struct decision *d)
 {
     buf_put(text, S("Nothing new"));
-    if (d->told_at == TIME_UNSET)
+    if (d->notified_at == TIME_UNSET)
         return;
     buf_put(text, S(" since the notification at "));
-    buf_put_time(text, d->told_at, 0, 0);
+    buf_put_time(text, d->notified_at, 0, 0);
 }
 
 static void put_meaning(struct buf *text, const struct decision *d)
 {
     switch (d->kind) {
-    case DECISION_TOLD:
-        put_told(text, d);
+    case DECISION_NOTIFIED:
+        put_notified(text, d);
         break;
-    case DECISION_TOLD_BY_PEER:
+    case DECISION_NOTIFIED_BY_PEER:
         buf_put(text, S("Notified by another peer: "));
         put_alerts(text, d);
         buf_put(text, d->firing ? S("") : S("all resolved"));
@@ -106,7 +106,7 @@ static void put_meaning(struct buf *text, const struct decision *d)
     case DECISION_WAITS_FOR_MEMBER:
         buf_put(text, S("Waiting for another peer, which is sending the notification"));
         break;
-    case DECISION_WAITS_FOR_ANSWER:
+    case DECISION_WAITS_FOR_RESPONSE:
         buf_put(text, S("Waiting for the response to an earlier notification"));
         break;
     case DECISION_KIND_COUNT:
@@ -142,7 +142,7 @@ static void put_decision(struct json_writer *w, struct cluster *cluster, const s
     if (d->reason != NOTIFY_NONE)
         json_member_str(w, "reason", notify_reason_str(d->reason));
     json_member_str(w, "meaning", buf_str(&meaning));
-    if (cluster && d->kind != DECISION_TOLD_BY_PEER)
+    if (cluster && d->kind != DECISION_NOTIFIED_BY_PEER)
         json_member_str(w, "member", cluster_self_name(cluster));
     put_number(w, "firing", d->firing);
     put_number(w, "resolved", d->resolved);

@@ -28,7 +28,7 @@ static void put_trial(struct json_writer *w, const struct receiver_trial *t)
     json_member_str(w, "status", t->test->is_resolved ? S("resolved") : S("firing"));
     json_member_bool(w, "delivered", t->is_delivered);
     json_member_u64(w, "milliseconds", (uint64_t)(t->took / DUR_MS(1)));
-    json_member_nonempty(w, "answer", t->witness.answer);
+    json_member_nonempty(w, "answer", t->witness.response);
     json_member_nonempty(w, "error", err_str(&t->err));
     json_member_nonempty(w, "leftOut", buf_str(&t->witness.left_out));
     json_object_end(w);

@@ -65,7 +65,7 @@ static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
     const struct group *g = dispatcher_merge_entry(am->runtime->dispatcher, &key, &entry);
     if (!g || merged->notified_at < am->started_at || is_amendment(merged))
         return;
-    const struct decision what = {.kind = DECISION_TOLD_BY_PEER,
+    const struct decision what = {.kind = DECISION_NOTIFIED_BY_PEER,
                                   .firing = merged->firing_count,
                                   .since = merged->notified_at};
     key.group_key = group_notify(g)->group_key;
@@ -114,14 +114,14 @@ static void on_silence_changed(void *owner, const struct silence *silence)
 
 // ---- claims ------------------------------------------------------------------------------------
 
-static bool hear_claims(void *owner, UNUSED const struct channel_source *from, str message,
-                        size_t *ret_changed, struct err *err)
+static bool receive_claims(void *owner, UNUSED const struct channel_source *from, str message,
+                           size_t *ret_changed, struct err *err)
 {
     *ret_changed = 0; // nobody passes them on
-    return claims_hear(&((struct am *)owner)->delivery.claims, message, err);
+    return claims_receive(&((struct am *)owner)->delivery.claims, message, err);
 }
 
-static void tell_claims(void *owner, str message)
+static void send_claims(void *owner, str message)
 {
     channel_send_datagram(((struct am *)owner)->gossip.claim_channel, S(""), message);
 }
@@ -135,11 +135,11 @@ static size_t count_listeners(void *owner, size_t *ret_ahead)
 
 static void join_claims(struct am *am)
 {
-    static const struct channel_ops OPS = {.merge = hear_claims};
+    static const struct channel_ops OPS = {.merge = receive_claims};
     am->gossip.claim_channel = cluster_channel(
         am->cluster, &(struct channel_options){
                          .key = S("clm"), .capability = CHANNEL_CLAIMS, .ops = &OPS, .owner = am});
-    claims_join(&am->delivery.claims, &(struct claims_out){am, count_listeners, tell_claims},
+    claims_join(&am->delivery.claims, &(struct claims_out){am, count_listeners, send_claims},
                 cluster_self_name(am->cluster), cluster_peer_timeout(am->cluster));
 }
 

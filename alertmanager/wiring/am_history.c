@@ -50,8 +50,8 @@ static bool next_record(void *owner, struct map_walk *walk, struct channel_recor
     return walk->at++ == 0;
 }
 
-static bool hear(void *owner, const struct channel_source *from, str records, size_t *ret_changed,
-                 struct err *err)
+static bool receive(void *owner, const struct channel_source *from, str records,
+                    size_t *ret_changed, struct err *err)
 {
     *ret_changed = 0;
     return history_sync_hear(((struct am_history *)owner)->sync, from->peer, records, err);
@@ -59,7 +59,7 @@ static bool hear(void *owner, const struct channel_source *from, str records, si
 
 void am_history_join(struct am *am)
 {
-    static const struct channel_ops OPS = {.next = next_record, .merge = hear};
+    static const struct channel_ops OPS = {.next = next_record, .merge = receive};
     struct am_history *h = am->history;
     if (!h || !am_may_gossip_alerts(&am->opt, am->web.is_protected))
         return;

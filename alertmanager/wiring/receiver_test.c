@@ -19,7 +19,7 @@ static struct labels *mark_labels(struct receiver_test *t, const struct alert_dr
 }
 
 // Whichever of these a template shows, it says so.
-static bool is_told(str annotation)
+static bool is_displayed(str annotation)
 {
     return str_eq(annotation, S("summary")) || str_eq(annotation, S("description")) ||
            str_eq(annotation, S("message"));
@@ -33,7 +33,7 @@ static struct labels *mark_annotations(struct receiver_test *t, const struct ale
     for (size_t i = 0; i < d->annotation_count; i++) {
         struct label *a = &marked[count++];
         *a = d->annotations[i];
-        if (is_told(a->name))
+        if (is_displayed(a->name))
             a->value = arena_printf(&t->mem, TEST_TEXT ": %.*s", STR(a->value));
     }
     return labels_get(t->labels, marked, count);

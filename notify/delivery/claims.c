@@ -36,7 +36,7 @@ static void flush(struct claims *all)
     buf_put(&message, buf_str(&all->records));
     buf_clear(&all->records);
     if (all->messages++ < CLAIM_MESSAGES_MAX)
-        all->out.tell(all->out.owner, buf_str(&message));
+        all->out.send(all->out.owner, buf_str(&message));
     else
         all->stats.dropped++;
 }
@@ -117,7 +117,7 @@ static bool is_better(const struct claim_record *h, str owner, const struct peer
     return goes_before(h->failures, owner, than->failures, than->owner);
 }
 
-static void hear_one(struct claims *all, str owner, const struct claim_record *h)
+static void receive_one(struct claims *all, str owner, const struct claim_record *h)
 {
     struct peer_claim *o = map_find(&all->others, h->key, others_has_key, &h->key);
     bool is_theirs = o && str_eq(o->owner, owner);
@@ -144,7 +144,7 @@ static void hear_one(struct claims *all, str owner, const struct claim_record *h
     others_take(all, o, owner, h);
 }
 
-bool claims_hear(struct claims *all, str message, struct err *err)
+bool claims_receive(struct claims *all, str message, struct err *err)
 {
     struct cursor c = cursor_from(message);
     str owner = S("");
@@ -159,7 +159,7 @@ bool claims_hear(struct claims *all, str message, struct err *err)
             if (c.failed || !has_owner || !claim_record_read(one, &h))
                 return err_set(err, ERR_SYNTAX, "malformed claim");
             if (!str_eq(owner, all->name))
-                hear_one(all, owner, &h);
+                receive_one(all, owner, &h);
         } else {
             pb_skip_value(&c, tag);
         }

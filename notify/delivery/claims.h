@@ -53,7 +53,7 @@
 struct claims_out { // to the other members that know claims
     void *owner;
     size_t (*count)(void *owner, size_t *ret_ahead); // ahead: whose position is lower than ours
-    void (*tell)(void *owner, str message);          // to all of them, at once
+    void (*send)(void *owner, str message);          // to all of them, at once
 };
 
 struct claims_stats {
@@ -81,7 +81,7 @@ void claims_join(struct claims *all, const struct claims_out *out, str name, dur
 void claims_done(struct claims *all); // ours have ended
 
 // From a peer. Errors: ERR_SYNTAX.
-bool claims_hear(struct claims *all, str message, struct err *err);
+bool claims_receive(struct claims *all, str message, struct err *err);
 
 // Ours; embedded in the delivery. One whose `all` is NULL is nobody's business.
 struct claim {

@@ -9,8 +9,8 @@
 str decision_kind_str(enum decision_kind kind)
 {
     static const char *const NAMES[DECISION_KIND_COUNT] = {
-        [DECISION_TOLD] = "told",
-        [DECISION_TOLD_BY_PEER] = "told by another member",
+        [DECISION_NOTIFIED] = "told",
+        [DECISION_NOTIFIED_BY_PEER] = "told by another member",
         [DECISION_NOTHING_NEW] = "nothing new",
         [DECISION_END_UNWANTED] = "end not wanted",
         [DECISION_MUTED] = "muted",
@@ -18,7 +18,7 @@ str decision_kind_str(enum decision_kind kind)
         [DECISION_WAITS_FOR_CLUSTER] = "waits for the cluster",
         [DECISION_WAITS_FOR_TURN] = "waits for its turn",
         [DECISION_WAITS_FOR_MEMBER] = "waits for another member",
-        [DECISION_WAITS_FOR_ANSWER] = "waits for an answer",
+        [DECISION_WAITS_FOR_RESPONSE] = "waits for an answer",
     };
     return str_c(NAMES[kind]);
 }
@@ -106,7 +106,7 @@ static struct decision *last_of(struct decided *d)
 
 static bool is_counted(enum decision_kind kind) // where there are several in a row
 {
-    return kind != DECISION_TOLD && kind != DECISION_TOLD_BY_PEER;
+    return kind != DECISION_NOTIFIED && kind != DECISION_NOTIFIED_BY_PEER;
 }
 
 // Is its news what the flush that ends now was about?

@@ -19,8 +19,8 @@
 #define DECISION_ERROR_BYTES_MAX 256 // of a text; the rest is cut off
 
 enum decision_kind {
-    DECISION_TOLD,
-    DECISION_TOLD_BY_PEER,
+    DECISION_NOTIFIED,
+    DECISION_NOTIFIED_BY_PEER,
     DECISION_NOTHING_NEW,
     DECISION_END_UNWANTED, // only ends, and send_resolved is off
     DECISION_MUTED,        // all of it
@@ -28,8 +28,8 @@ enum decision_kind {
     // What is waited for:
     DECISION_WAITS_FOR_CLUSTER, // that it settles
     DECISION_WAITS_FOR_TURN,
-    DECISION_WAITS_FOR_MEMBER, // that claims to be telling it
-    DECISION_WAITS_FOR_ANSWER, // to an earlier message
+    DECISION_WAITS_FOR_MEMBER,   // that claims to be telling it
+    DECISION_WAITS_FOR_RESPONSE, // to an earlier message
     DECISION_KIND_COUNT
 };
 
@@ -45,9 +45,10 @@ struct decision {
     uint32_t acknowledged;     // alerts
     // Alerts that were left out of it.
     uint32_t muted[NOTIFY_SUPPRESSION_COUNT];
-    time_ns since;   // when the flush that it is about began; of several the first one
-    time_ns at;      // of several the last one
-    time_ns told_at; // NOTHING_NEW: when, as the log says; TIME_UNSET: there was nothing to tell
+    time_ns since; // when the flush that it is about began; of several the first one
+    time_ns at;    // of several the last one
+    time_ns
+        notified_at; // NOTHING_NEW: when, as the log says; TIME_UNSET: there was nothing to tell
     char *error;     // FAILED: without secrets; NULL: none
 };
 

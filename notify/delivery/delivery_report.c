@@ -39,7 +39,7 @@ void delivery_report_nothing_due(const struct delivery_options *opt, const struc
 {
     const struct ledger_record *r = opt->record;
     struct decision what = {.kind = DECISION_NOTHING_NEW,
-                            .told_at = r->last.sent_at ? r->last.sent_at : TIME_UNSET,
+                            .notified_at = r->last.sent_at ? r->last.sent_at : TIME_UNSET,
                             .acknowledged = plan->acknowledged_count};
     memcpy(what.muted, alerts->muted_by, sizeof(what.muted));
     if (alerts->count == 0 && alerts->muted_count > 0) {
@@ -60,7 +60,7 @@ void delivery_report_wait(const struct delivery *d)
     else if (d->state == AWAIT_POSITION && d->position.position > 0)
         what = (struct decision){.kind = DECISION_WAITS_FOR_TURN, .turn = d->position.position};
     else if (d->state == AWAIT_EARLIER && d->opt.record->sender->state >= CONNECTING)
-        what.kind = DECISION_WAITS_FOR_ANSWER;
+        what.kind = DECISION_WAITS_FOR_RESPONSE;
     else if (d->state == AWAIT_PEER_CLAIM)
         what.kind = DECISION_WAITS_FOR_MEMBER;
     else
@@ -134,7 +134,7 @@ static void report_delivered(struct delivery *d)
 {
     const struct delivery_options *opt = &d->opt;
     const struct notify_alerts *alerts = &d->attempt.alerts;
-    struct decision what = decision_of(d, DECISION_TOLD);
+    struct decision what = decision_of(d, DECISION_NOTIFIED);
     outages_delivered(opt->pipeline->opt.outages, opt->integration, opt->group->group_key);
     record_decision(opt, what, NULL);
     span_end(d->report.retries);

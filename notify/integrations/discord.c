@@ -43,7 +43,7 @@ static str avatar_url(struct notify_attempt *a)
     return S("");
 }
 
-static void on_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     struct err err = ERR_INIT;
     if (response->status == 429)
@@ -71,7 +71,8 @@ static void discord_begin(struct notify_attempt *a)
     if (attempt_failed(a))
         attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
     else
-        attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)}, on_answer);
+        attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
+                     on_response);
 }
 
 const struct integration_ops DISCORD_OPS = {.name = S_INIT("discord"),

@@ -2,8 +2,8 @@
 #include "notify/integrations/incidentio.h"
 
 #include "base/model/httpconf.h"
-#include "notify/integrations/common/answer.h"
 #include "notify/integrations/common/attempt.h"
+#include "notify/integrations/common/response.h"
 #include "notify/integrations/webhook.h"
 
 #define BODY_BYTES_MAX     ((size_t)512 << 10)
@@ -78,7 +78,7 @@ static str make_body(struct notify_attempt *a)
 
 // ---- sending -----------------------------------------------------------------------------------
 
-static void on_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     attempt_judge(a, &RETRIER, response, S(""));
 }
@@ -120,7 +120,7 @@ static void incidentio_begin(struct notify_attempt *a)
                      .timeout = {"incident.io", conf->base.timeout},
                      .http = authorized(a, token),
                  },
-                 on_answer);
+                 on_response);
 }
 
 const struct integration_ops INCIDENTIO_OPS = {.name = S_INIT("incidentio"),
@@ -132,12 +132,12 @@ const struct integration_ops INCIDENTIO_OPS = {.name = S_INIT("incidentio"),
 
 str incidentio_details(UNUSED int status, str body, struct arena *mem)
 {
-    const json *answer = json_parse(body, true, mem, NULL);
+    const json *parsed = json_parse(body, true, mem, NULL);
     str parts[3]; // in the order in which they are told
-    if (!answer || (!json_is_object(answer) && !json_is_null(answer)) ||
-        !answer_text(answer, S("message"), &parts[0]) ||
-        !answer_text(answer, S("error"), &parts[1]) ||
-        !answer_texts(answer, S("errors"), S(", "), mem, &parts[2]))
+    if (!parsed || (!json_is_object(parsed) && !json_is_null(parsed)) ||
+        !response_text(parsed, S("message"), &parts[0]) ||
+        !response_text(parsed, S("error"), &parts[1]) ||
+        !response_texts(parsed, S("errors"), S(", "), mem, &parts[2]))
         return S("");
     struct buf text = {.mem = mem};
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {

@@ -14,8 +14,8 @@
 #include "notify/integrations/jira.h"
 
 #include "base/text/web/url.h"
-#include "notify/integrations/common/answer.h"
 #include "notify/integrations/common/endpoint.h"
+#include "notify/integrations/common/response.h"
 #include "notify/integrations/jira_issue.h"
 
 #define MEMO_ISSUE "issueId"
@@ -33,7 +33,7 @@ struct conversation {
     bool is_done;        // the issue's status is of the category "done"
     str transition;      // that it shall take
     const json *refused; // fields of the issue that Jira does not want, by name; NULL: it takes all
-    attempt_answer_fn *on_success;
+    attempt_response_fn *on_success;
 };
 
 // ---- what is remembered ------------------------------------------------------------------------
@@ -72,15 +72,15 @@ static void fail(struct notify_attempt *a, const char *wrapped_in)
 
 static void search(struct notify_attempt *a, str known_id);
 static void save(struct notify_attempt *a);
-static attempt_answer_fn on_saved;
+static attempt_response_fn on_saved;
 
 // A priority that the project does not know, a field that is on no screen: Jira names them all, and
 // an issue without them is better than none.
-static bool may_go_without(struct notify_attempt *a, str answer)
+static bool may_go_without(struct notify_attempt *a, str body)
 {
     static const char *const NEEDED[] = {"project", "issuetype", "summary", "labels"};
     struct conversation *c = a->state;
-    const json *fields = json_get_nocase(json_parse(answer, true, a->mem, NULL), S("errors"));
+    const json *fields = json_get_nocase(json_parse(body, true, a->mem, NULL), S("errors"));
     if (c->on_success != on_saved || c->refused || json_count(fields) == 0)
         return false;
     for (size_t i = 0; i < ARRAY_LEN(NEEDED); i++) {
@@ -96,7 +96,7 @@ static bool may_go_without(struct notify_attempt *a, str answer)
     return true;
 }
 
-static void on_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     const struct conversation *c = a->state;
     if (response->status == 400 && c->known_id.n)
@@ -111,7 +111,7 @@ static void on_answer(struct notify_attempt *a, const struct http_response *resp
 
 // on_success NULL: it is the last one.
 static void send(struct notify_attempt *a, const char *method, str url, str body, str prefix,
-                 attempt_answer_fn *on_success)
+                 attempt_response_fn *on_success)
 {
     struct conversation *c = a->state;
     c->prefix = prefix;
@@ -131,7 +131,7 @@ static void send(struct notify_attempt *a, const char *method, str url, str body
                      .is_url_shown = true,
                      .prefix = prefix,
                  },
-                 on_answer);
+                 on_response);
 }
 
 static str api_url(struct notify_attempt *a, str path)
@@ -156,9 +156,9 @@ static str transitions_url(struct notify_attempt *a)
 
 // ---- transition --------------------------------------------------------------------------------
 
-static const json *find_transition(const json *answer, str name)
+static const json *find_transition(const json *parsed, str name)
 {
-    json_each (t, json_get_nocase(answer, S("transitions"))) {
+    json_each (t, json_get_nocase(parsed, S("transitions"))) {
         if (str_eq(json_str(json_get_nocase(t, S("name"))), name))
             return t;
     }
@@ -168,12 +168,12 @@ static const json *find_transition(const json *answer, str name)
 static void on_transitions(struct notify_attempt *a, const struct http_response *response)
 {
     const struct conversation *c = a->state;
-    const json *answer = json_parse(response->body, false, a->mem, &a->err);
-    if (!answer) {
+    const json *parsed = json_parse(response->body, false, a->mem, &a->err);
+    if (!parsed) {
         fail(a, NULL);
         return;
     }
-    const json *found = find_transition(answer, c->transition);
+    const json *found = find_transition(parsed, c->transition);
     if (!found) {
         err_set(&a->err, ERR_NOT_FOUND, "can't find transition %.*s for issue %.*s",
                 STR(c->transition), STR(c->key));
@@ -233,16 +233,16 @@ static void save(struct notify_attempt *a)
 #define LOOK_UP "failed to look up existing issues"
 
 // Of several issues the first one counts.
-static bool read_found(struct notify_attempt *a, const json *answer)
+static bool read_found(struct notify_attempt *a, const json *parsed)
 {
     struct conversation *c = a->state;
-    const json *issues = json_get_nocase(answer, S("issues")), *first = json_first(issues);
-    bool is_answer = json_is_null(answer) || json_is_object(answer);
-    if (!is_answer || (!json_is_null(issues) && !json_is_array(issues)))
+    const json *issues = json_get_nocase(parsed, S("issues")), *first = json_first(issues);
+    bool is_valid = json_is_null(parsed) || json_is_object(parsed);
+    if (!is_valid || (!json_is_null(issues) && !json_is_array(issues)))
         return err_set(&a->err, ERR_SYNTAX, "the response is not a list of issues");
     if (!first)
         return true;
-    if (!answer_text(first, S("key"), &c->key) || c->key.n == 0)
+    if (!response_text(first, S("key"), &c->key) || c->key.n == 0)
         return err_set(&a->err, ERR_SYNTAX, "the issue in the response has no key");
     const json *status = json_get_nocase(json_get_nocase(first, S("fields")), S("status"));
     str category =
@@ -261,9 +261,9 @@ static bool read_found(struct notify_attempt *a, const json *answer)
 static void on_search(struct notify_attempt *a, const struct http_response *response)
 {
     struct conversation *c = a->state;
-    const json *answer = json_parse(response->body, false, a->mem, &a->err);
+    const json *parsed = json_parse(response->body, false, a->mem, &a->err);
     c->known_id = S("");
-    if (!answer || !read_found(a, answer))
+    if (!parsed || !read_found(a, parsed))
         fail(a, LOOK_UP);
     else if (!c->has_issue && attempt_is_resolved(a))
         attempt_succeed(a); // nobody has been told of it: there is nothing to close

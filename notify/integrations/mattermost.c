@@ -131,7 +131,7 @@ static void put_message(struct notify_attempt *a, str channel)
     json_object_end(&w);
 }
 
-static void on_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     static const struct retrier RETRIER = {0};
     attempt_judge(a, &RETRIER, response, chat_where(a, *(const str *)a->state));
@@ -151,7 +151,8 @@ static void mattermost_begin(struct notify_attempt *a)
     if (attempt_failed(a))
         attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
     else
-        attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)}, on_answer);
+        attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
+                     on_response);
 }
 
 const struct integration_ops MATTERMOST_OPS = {.name = S_INIT("mattermost"),

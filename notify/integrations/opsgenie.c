@@ -233,7 +233,7 @@ static void plan_firing(struct notify_attempt *a, struct plan *p)
 
 // ---- sending -----------------------------------------------------------------------------------
 
-static attempt_answer_fn on_answer;
+static attempt_response_fn on_response;
 
 static void send_next(struct notify_attempt *a)
 {
@@ -248,10 +248,10 @@ static void send_next(struct notify_attempt *a)
                      .body = r->body,
                      .is_url_shown = true,
                  },
-                 on_answer);
+                 on_response);
 }
 
-static void on_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     const struct plan *p = a->state;
     if (response->status / 100 == 2 && p->next < p->count)

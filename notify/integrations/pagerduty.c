@@ -2,9 +2,9 @@
 #include "notify/integrations/pagerduty.h"
 
 #include "base/text/unicode.h"
-#include "notify/integrations/common/answer.h"
 #include "notify/integrations/common/attempt.h"
 #include "notify/integrations/common/payload.h"
+#include "notify/integrations/common/response.h"
 
 #define V1_URL "https://events.pagerduty.com/generic/2010-04-15/create_event.json"
 
@@ -194,7 +194,7 @@ static bool give_up(struct notify_attempt *a, enum notify_failure why) // always
 }
 
 static void send(struct notify_attempt *a, str url, str body, const char *failure,
-                 attempt_answer_fn *on_answer)
+                 attempt_response_fn *on_response)
 {
     const struct pagerduty_conf *conf = a->integration->conf;
     attempt_send(a,
@@ -206,7 +206,7 @@ static void send(struct notify_attempt *a, str url, str body, const char *failur
                      .prefix = str_c(failure),
                      .on_no_response = on_no_response,
                  },
-                 on_answer);
+                 on_response);
 }
 
 static str read_key(struct notify_attempt *a, str key, str file, const char *usage)
@@ -257,7 +257,7 @@ static bool is_complete(struct notify_attempt *a, str key, const char *failure, 
     return true;
 }
 
-static void on_v1_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_v1_response(struct notify_attempt *a, const struct http_response *response)
 {
     struct notify_result verdict;
     retrier_judge(&V1_RETRIER, response->status, response->body, a->mem, &verdict);
@@ -285,7 +285,7 @@ static bool make_v1(struct notify_attempt *a, struct event *e)
     return is_complete(a, e->key, "failed to template PagerDuty v1 message", "service key");
 }
 
-static void on_v2_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_v2_response(struct notify_attempt *a, const struct http_response *response)
 {
     attempt_judge(a, &V2_RETRIER, response, S(""));
 }
@@ -320,10 +320,10 @@ static void pagerduty_begin(struct notify_attempt *a)
         return;
     if (is_v1)
         send(a, S(V1_URL), encode(a, &e, put_v1), "failed to post message to PagerDuty v1",
-             on_v1_answer);
+             on_v1_response);
     else
         send(a, conf->url.text, encode(a, &e, put_v2), "failed to post message to PagerDuty",
-             on_v2_answer);
+             on_v2_response);
 }
 
 const struct integration_ops PAGERDUTY_OPS = {.name = S_INIT("pagerduty"),
@@ -335,12 +335,12 @@ const struct integration_ops PAGERDUTY_OPS = {.name = S_INIT("pagerduty"),
 
 str pagerduty_details(int status, str body, struct arena *mem)
 {
-    const json *answer = status == 400 ? json_parse(body, true, mem, NULL) : NULL;
+    const json *parsed = status == 400 ? json_parse(body, true, mem, NULL) : NULL;
     str ignored, message, errors;
-    if (!answer || (!json_is_object(answer) && !json_is_null(answer)) ||
-        !answer_text(answer, S("status"), &ignored) ||
-        !answer_text(answer, S("message"), &message) ||
-        !answer_texts(answer, S("errors"), S(","), mem, &errors))
+    if (!parsed || (!json_is_object(parsed) && !json_is_null(parsed)) ||
+        !response_text(parsed, S("status"), &ignored) ||
+        !response_text(parsed, S("message"), &message) ||
+        !response_texts(parsed, S("errors"), S(","), mem, &errors))
         return S("");
     return arena_printf(mem, "%.*s: %.*s", STR(message), STR(errors));
 }

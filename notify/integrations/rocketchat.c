@@ -45,7 +45,7 @@ static void put_actions(struct notify_attempt *a, struct json_writer *w)
     json_array_end(w);
 }
 
-static void put_attachment(struct notify_attempt *a, struct json_writer *w, bool is_told)
+static void put_attachment(struct notify_attempt *a, struct json_writer *w, bool has_content)
 {
     const struct rocketchat_conf *conf = a->integration->conf;
     str title = text_heading(&a->texts, "title", conf->title);
@@ -53,7 +53,7 @@ static void put_attachment(struct notify_attempt *a, struct json_writer *w, bool
     json_object_begin(w);
     json_member_nonempty(w, "title", attempt_truncate(a, title, TITLE_RUNES_MAX, "title"));
     chat_put_text(a, w, "title_link", conf->title_link);
-    json_member_nonempty(w, "text", text_or_plain(&a->texts, text, is_told || title.n));
+    json_member_nonempty(w, "text", text_or_plain(&a->texts, text, has_content || title.n));
     chat_put_text(a, w, "image_url", conf->image_url);
     chat_put_text(a, w, "thumb_url", conf->thumb_url);
     chat_put_text(a, w, "color", conf->color);
@@ -79,7 +79,7 @@ static void put_message(struct notify_attempt *a, str channel)
 }
 
 // A message that was not taken is answered with a good status, too.
-static void on_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     static const struct retrier RETRIER = {0};
     str where = chat_where(a, *(const str *)a->state);
@@ -89,7 +89,7 @@ static void on_answer(struct notify_attempt *a, const struct http_response *resp
     }
     bool is_taken;
     str error;
-    bool is_understood = chat_answer(a, response->body, S("success"), &is_taken, &error) != NULL;
+    bool is_understood = chat_response(a, response->body, S("success"), &is_taken, &error) != NULL;
     if (is_understood && is_taken) {
         attempt_succeed(a);
         return;
@@ -128,7 +128,7 @@ static void rocketchat_begin(struct notify_attempt *a)
                      .body = attempt_body(a),
                      .needs_body = true,
                  },
-                 on_answer);
+                 on_response);
 }
 
 const struct integration_ops ROCKETCHAT_OPS = {.name = S_INIT("rocketchat"),

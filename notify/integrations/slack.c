@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/slack.h"
 
-#include "notify/integrations/common/answer.h"
 #include "notify/integrations/common/chat.h"
+#include "notify/integrations/common/response.h"
 
 #define TITLE_RUNES_MAX 1024
 #define POST_METHOD     S("/chat.postMessage")
@@ -71,18 +71,18 @@ static void put_markup(struct json_writer *w, const struct str_list *configured)
     json_array_end(w);
 }
 
-static void put_attachment(struct notify_attempt *a, struct json_writer *w, bool is_told)
+static void put_attachment(struct notify_attempt *a, struct json_writer *w, bool has_content)
 {
     const struct slack_conf *conf = a->integration->conf;
     str title = text_heading(&a->texts, "title", conf->title);
     str pretext = text_detail(&a->texts, "pretext", conf->pretext);
     str text = text_main(&a->texts, "text", conf->text);
-    is_told = is_told || title.n || pretext.n || conf->fields.count;
+    has_content = has_content || title.n || pretext.n || conf->fields.count;
     json_object_begin(w);
     json_member_nonempty(w, "title", attempt_truncate(a, title, TITLE_RUNES_MAX, "title"));
     chat_put_text(a, w, "title_link", conf->title_link);
     json_member_nonempty(w, "pretext", pretext);
-    json_member_str(w, "text", text_or_plain(&a->texts, text, is_told));
+    json_member_str(w, "text", text_or_plain(&a->texts, text, has_content));
     json_member_str(w, "fallback", text_heading(&a->texts, "fallback", conf->fallback));
     json_member_str(w, "callback_id", text_detail(&a->texts, "callback_id", conf->callback_id));
     chat_put_fields(a, w, &conf->fields, &conf->short_fields);
@@ -143,7 +143,7 @@ static void remember(struct notify_attempt *a, str timestamp, str channel)
 
 // ---- answers -----------------------------------------------------------------------------------
 
-static attempt_answer_fn on_answer;
+static attempt_response_fn on_response;
 static void post(struct notify_attempt *a);
 static void reply(struct notify_attempt *a);
 
@@ -168,7 +168,7 @@ static enum attempt_verdict verdict_on(str error)
 }
 
 // Somebody may have deleted the group's message, or it is too old to be edited.
-static void on_refusal(struct notify_attempt *a, str error)
+static void on_rejection(struct notify_attempt *a, str error)
 {
     const struct slack_message *m = a->state;
     enum attempt_verdict verdict = verdict_on(error);
@@ -186,17 +186,17 @@ static void on_json(struct notify_attempt *a, str body)
     const struct slack_message *m = a->state;
     bool is_taken;
     str error, timestamp, channel;
-    const json *v = chat_answer(a, body, S("ok"), &is_taken, &error);
+    const json *v = chat_response(a, body, S("ok"), &is_taken, &error);
     if (!v) {
         fail_at(a, FAIL_AND_RETRY);
         return;
     }
     if (!is_taken) {
-        on_refusal(a, error);
+        on_rejection(a, error);
         return;
     }
-    if (is_followed_up(conf) && m->way != SLACK_REPLY && answer_text(v, S("ts"), &timestamp) &&
-        answer_text(v, S("channel"), &channel) && timestamp.n && channel.n)
+    if (is_followed_up(conf) && m->way != SLACK_REPLY && response_text(v, S("ts"), &timestamp) &&
+        response_text(v, S("channel"), &channel) && timestamp.n && channel.n)
         remember(a, timestamp, channel);
     if (m->way == SLACK_UPDATE && conf->post_updates_to_thread)
         reply(a);
@@ -204,7 +204,7 @@ static void on_json(struct notify_attempt *a, str body)
         attempt_succeed(a);
 }
 
-static void on_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     static const struct retrier RETRIER = {0};
     const struct slack_message *m = a->state;
@@ -270,7 +270,7 @@ static void deliver(struct notify_attempt *a, const struct slack_message *m)
                      .needs_body = true,
                      .timeout = {"slack", conf->base.timeout},
                  },
-                 on_answer);
+                 on_response);
 }
 
 static void post(struct notify_attempt *a)

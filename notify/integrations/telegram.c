@@ -76,7 +76,7 @@ static void put_body(struct notify_attempt *a, const struct telegram_message *m)
     json_object_end(&w);
 }
 
-static attempt_answer_fn on_answer;
+static attempt_response_fn on_response;
 
 static void post(struct notify_attempt *a)
 {
@@ -93,7 +93,7 @@ static void post(struct notify_attempt *a)
                      .timeout = {"telegram", conf->base.timeout},
                      .prefix = S("telebot"),
                  },
-                 on_answer);
+                 on_response);
 }
 
 // ---- the answer --------------------------------------------------------------------------------
@@ -141,11 +141,11 @@ static str describe(str description)
 }
 
 // Telegram's own code counts: a server of its kind may answer with status 200 all the same.
-static void on_refusal(struct notify_attempt *a, const json *answer)
+static void on_rejection(struct notify_attempt *a, const json *parsed)
 {
-    const json *code = json_get_nocase(answer, S("error_code"));
-    const json *parameters = json_get(answer, S("parameters"));
-    str description = json_str(json_get_nocase(answer, S("description")));
+    const json *code = json_get_nocase(parsed, S("error_code"));
+    const json *parameters = json_get(parsed, S("parameters"));
+    str description = json_str(json_get_nocase(parsed, S("description")));
     if (drop_markup(a, description) || follow_chat(a, parameters)) {
         post(a);
         return;
@@ -163,18 +163,18 @@ static void fail_telebot(struct notify_attempt *a)
     attempt_fail(a, FAIL_AND_RETRY, FAILURE_OTHER);
 }
 
-static void on_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
-    const json *answer = json_parse(response->body, false, a->mem, &a->err);
-    if (!answer) {
+    const json *parsed = json_parse(response->body, false, a->mem, &a->err);
+    if (!parsed) {
         fail_telebot(a);
         return;
     }
-    if (!json_bool(json_get_nocase(answer, S("ok")))) {
-        on_refusal(a, answer);
+    if (!json_bool(json_get_nocase(parsed, S("ok")))) {
+        on_rejection(a, parsed);
         return;
     }
-    const json *result = json_get_nocase(answer, S("result"));
+    const json *result = json_get_nocase(parsed, S("result"));
     if (json_is_object(result) || json_is_null(result)) {
         attempt_succeed(a);
         return;

@@ -3,9 +3,9 @@
 
 #include "base/text/json/json.h"
 #include "base/text/web/url.h"
-#include "notify/integrations/common/answer.h"
 #include "notify/integrations/common/attempt.h"
 #include "notify/integrations/common/endpoint.h"
+#include "notify/integrations/common/response.h"
 #include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
@@ -28,9 +28,9 @@ static void fail_template(struct notify_attempt *a)
 }
 
 // Of an answer, or 0.
-static double code_of(const json *answer)
+static double code_of(const json *parsed)
 {
-    const json *code = answer ? json_get_nocase(answer, S("errcode")) : NULL;
+    const json *code = parsed ? json_get_nocase(parsed, S("errcode")) : NULL;
     return json_is_number(code) ? json_number(code) : 0;
 }
 
@@ -72,14 +72,14 @@ static void on_token(struct notify_attempt *a, const struct http_response *respo
 {
     const struct wechat_conf *conf = a->integration->conf;
     str token = S("");
-    const json *answer = json_parse(response->body, true, a->mem, &a->err); // whatever the status
-    if (answer && !answer_text(answer, S("access_token"), &token))
+    const json *parsed = json_parse(response->body, true, a->mem, &a->err); // whatever the status
+    if (parsed && !response_text(parsed, S("access_token"), &token))
         err_set(&a->err, ERR_INVALID, "json: cannot unmarshal access_token into a string");
-    else if (answer && token.n == 0)
+    else if (parsed && token.n == 0)
         err_set(&a->err, ERR_INVALID, "invalid APISecret for CorpID: %.*s", STR(conf->corp_id));
     if (attempt_failed(a)) {
         bool may_pass =
-            response->status == 429 || response->status / 100 == 5 || is_busy(code_of(answer));
+            response->status == 429 || response->status / 100 == 5 || is_busy(code_of(parsed));
         attempt_fail(a, may_pass ? FAIL_AND_RETRY : FAIL_FOR_GOOD, FAILURE_OTHER);
         return;
     }
@@ -122,7 +122,7 @@ static void ask_for_token(struct notify_attempt *a)
 
 // A refused message is tried again only with a new token, or when the service is less busy; what it
 // said is the error.
-static void on_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     if (response->status != 200) {
         err_set(&a->err, ERR_INVALID, "unexpected status code %d", response->status);
@@ -130,16 +130,16 @@ static void on_answer(struct notify_attempt *a, const struct http_response *resp
         return;
     }
     str text = S("");
-    const json *answer = json_parse(response->body, false, a->mem, &a->err);
-    const json *code = answer ? json_get_nocase(answer, S("errcode")) : NULL;
+    const json *parsed = json_parse(response->body, false, a->mem, &a->err);
+    const json *code = parsed ? json_get_nocase(parsed, S("errcode")) : NULL;
     bool is_known = json_is_null(code) || json_is_number(code);
-    if (answer && (!is_known || !answer_text(answer, S("errmsg"), &text)))
+    if (parsed && (!is_known || !response_text(parsed, S("errmsg"), &text)))
         err_set(&a->err, ERR_INVALID, "json: cannot unmarshal the response");
     if (attempt_failed(a)) {
         attempt_fail(a, FAIL_AND_RETRY, FAILURE_OTHER);
         return;
     }
-    double number = code_of(answer);
+    double number = code_of(parsed);
     if (number == 0) {
         attempt_succeed(a);
         return;
@@ -200,7 +200,7 @@ static void send_message(struct notify_attempt *a, str token)
                                    a->mem);
     attempt_send(a,
                  &(struct attempt_request){.url = url, .body = attempt_body(a), .needs_body = true},
-                 on_answer);
+                 on_response);
 }
 
 static void wechat_begin(struct notify_attempt *a)

@@ -23,14 +23,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
     fake_env_init(&fake);
     claims_init(&claims, &fake.env);
     struct err err = ERR_INIT;
-    bool is_good = claims_hear(&claims, str_from(bytes, n), &err);
+    bool is_good = claims_receive(&claims, str_from(bytes, n), &err);
     check(is_good == (err.code == ERR_NONE));
     struct claim ours = {.all = &claims,
                          .key = 42, // as in the corpus
                          .waiter = {.on_done = on_woken, .owner = &is_woken}};
     bool waits =
         claim_must_wait(&ours, (struct claim_wait){fake.mono, fake.mono + DUR_HOURS(1)}) != 0;
-    claims_hear(&claims, str_from(bytes, n), NULL); // once more
+    claims_receive(&claims, str_from(bytes, n), NULL); // once more
     fake_env_advance(&fake, CLAIM_LEASE + CLAIM_SPREAD);
     fake_env_advance(&fake, CLAIM_SPREAD);
     check(claims.others.count == 0 && is_woken == waits);

@@ -77,7 +77,7 @@ static void deliver_messages(struct cluster *c)
 {
     for (size_t m = 0; m < c->queued; m++) {
         for (size_t i = 0; i < PEERS; i++) { // the sender ignores its own message
-            bool is_valid = claims_hear(&c->peers[i].claims, buf_str(&c->queue[m]), NULL);
+            bool is_valid = claims_receive(&c->peers[i].claims, buf_str(&c->queue[m]), NULL);
             assert(is_valid);
         }
         buf_done(&c->queue[m]);

@@ -73,10 +73,10 @@ static bool is_passing(struct notify_attempt *a, const struct http_response *res
     return false;
 }
 
-static void on_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     if (!is_passing(a, response) || !wait_for_next_try(a))
-        caller_of(a)->call.on_answer(a, response);
+        caller_of(a)->call.on_response(a, response);
 }
 
 static void on_no_response(struct notify_attempt *a)
@@ -147,7 +147,7 @@ static void send(struct notify_attempt *a)
                      .is_url_shown = true,
                      .on_no_response = on_no_response,
                  },
-                 on_answer);
+                 on_response);
 }
 
 void aws_call(struct notify_attempt *a, const struct aws_call *call)
@@ -167,7 +167,7 @@ static str message_of(UNUSED int status, str body, struct arena *mem)
     return message;
 }
 
-void aws_call_refused(struct notify_attempt *a, const struct http_response *response)
+void aws_call_rejected(struct notify_attempt *a, const struct http_response *response)
 {
     static const int BUSY_CODES[] = {400}; // with a word for "too often" beside it
     static const struct retrier RETRIER = {.details = message_of};

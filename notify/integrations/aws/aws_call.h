@@ -14,13 +14,13 @@ struct aws_call {
     str url;                           // its path is not empty
     const struct http_header *headers; // of calls that are not signed
     size_t header_count;
-    str body;                     // a form
-    const char *service;          // that it is signed for, as a POST; NULL: it is not
-    const struct httpconf *http;  // how it is reached
-    dur_ns timeout;               // of one try; 0: the attempt's deadline alone
-    bool is_body_optional;        // the status of the response is the outcome
-    bool is_tried_once;           // what is wrong stays wrong
-    attempt_answer_fn *on_answer; // of the last try, whatever its status
+    str body;                         // a form
+    const char *service;              // that it is signed for, as a POST; NULL: it is not
+    const struct httpconf *http;      // how it is reached
+    dur_ns timeout;                   // of one try; 0: the attempt's deadline alone
+    bool is_body_optional;            // the status of the response is the outcome
+    bool is_tried_once;               // what is wrong stays wrong
+    attempt_response_fn *on_response; // of the last try, whatever its status
 };
 
 struct aws_caller { // the state of an attempt that makes calls begins with one
@@ -37,4 +37,4 @@ void aws_call(struct notify_attempt *a, const struct aws_call *call);
 
 // Ends the attempt with what AWS says in an answer other than 2xx: "unexpected status code 403:
 // <its message>", judged by the status. What is no error of AWS' own is tried again.
-void aws_call_refused(struct notify_attempt *a, const struct http_response *response);
+void aws_call_rejected(struct notify_attempt *a, const struct http_response *response);

@@ -64,7 +64,7 @@ static str xml_text(struct notify_attempt *a, str document, const char *name)
 static void on_role(struct notify_attempt *a, const struct http_response *response)
 {
     if (response->status / 100 != 2)
-        aws_call_refused(a, response);
+        aws_call_rejected(a, response);
     else
         take_keys(a, xml_text(a, response->body, "AccessKeyId"),
                   xml_text(a, response->body, "SecretAccessKey"),
@@ -88,7 +88,7 @@ static void call_sts(struct notify_attempt *a, const char *operation, struct url
                                    .body = buf_str(&body),
                                    .service = is_signed ? "sts" : NULL,
                                    .http = s->http,
-                                   .on_answer = on_role});
+                                   .on_response = on_role});
 }
 
 #define STS_PARAMS_MAX 6
@@ -149,13 +149,13 @@ static void exchange_identity(struct notify_attempt *a)
 
 static void take_json_keys(struct notify_attempt *a, str body)
 {
-    const json *answer = json_parse(body, true, a->mem, &a->err);
-    if (!answer)
+    const json *parsed = json_parse(body, true, a->mem, &a->err);
+    if (!parsed)
         fail(a);
     else
-        take_keys(a, json_str(json_get_nocase(answer, S("AccessKeyId"))),
-                  json_str(json_get_nocase(answer, S("SecretAccessKey"))),
-                  json_str(json_get_nocase(answer, S("Token"))));
+        take_keys(a, json_str(json_get_nocase(parsed, S("AccessKeyId"))),
+                  json_str(json_get_nocase(parsed, S("SecretAccessKey"))),
+                  json_str(json_get_nocase(parsed, S("Token"))));
 }
 
 // False: the attempt has failed.
@@ -195,11 +195,11 @@ static void ask_container(struct notify_attempt *a)
                                    .header_count = token.n > 0,
                                    .http = &NEAR,
                                    .timeout = NEAR_TIMEOUT,
-                                   .on_answer = on_container_keys});
+                                   .on_response = on_container_keys});
 }
 
 // Version 2 of the service: requests carry a token. `path`: below the service.
-static void ask_ec2(struct notify_attempt *a, str path, attempt_answer_fn *on_reply)
+static void ask_ec2(struct notify_attempt *a, str path, attempt_response_fn *on_reply)
 {
     struct aws_session *s = session_of(a);
     const struct http_header token = {S("X-aws-ec2-metadata-token"), s->ec2_token};
@@ -211,7 +211,7 @@ static void ask_ec2(struct notify_attempt *a, str path, attempt_answer_fn *on_re
                               .header_count = s->ec2_token.n > 0,
                               .http = &NEAR,
                               .timeout = NEAR_TIMEOUT,
-                              .on_answer = on_reply});
+                              .on_response = on_reply});
 }
 
 static void on_ec2_keys(struct notify_attempt *a, const struct http_response *response)
@@ -263,7 +263,7 @@ static void ask_ec2_token(struct notify_attempt *a)
                     .http = &NEAR,
                     .timeout = NEAR_TIMEOUT,
                     .is_tried_once = true, // most machines where it is missing are none
-                    .on_answer = on_ec2_token});
+                    .on_response = on_ec2_token});
 }
 
 void aws_session_start(struct notify_attempt *a, struct aws_session *s)

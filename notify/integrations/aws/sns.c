@@ -193,7 +193,7 @@ static void on_published(struct notify_attempt *a, const struct http_response *r
 {
     str id = S(""), sequence = S("");
     if (response->status / 100 != 2) {
-        aws_call_refused(a, response);
+        aws_call_rejected(a, response);
         return;
     }
     aws_xml_text(response->body, S("MessageId"), a->mem, &id);
@@ -216,7 +216,7 @@ static void publish(struct notify_attempt *a)
                                    .service = "sns",
                                    .http = s->http,
                                    .is_body_optional = true,
-                                   .on_answer = on_published});
+                                   .on_response = on_published});
 }
 
 // The http_config without its credentials: requests are signed instead. Of AWS' own client only

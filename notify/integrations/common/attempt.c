@@ -190,7 +190,7 @@ static void fail_redirected(struct notify_attempt *a)
     attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
 }
 
-static void on_response(void *owner, const struct http_response *response, const struct err *why)
+static void on_http_done(void *owner, const struct http_response *response, const struct err *why)
 {
     struct notify_attempt *a = owner;
     a->call = NULL;
@@ -200,10 +200,10 @@ static void on_response(void *owner, const struct http_response *response, const
     a->status = response ? response->status : 0;
     if (response) {
         if (a->message.witness)
-            notify_witness_answer(a->message.witness, (unsigned)response->status,
-                                  secrets_mask(all_secrets(a), response->body));
+            notify_witness_response(a->message.witness, (unsigned)response->status,
+                                    secrets_mask(all_secrets(a), response->body));
         a->retry_after = notify_retry_after(response, env_now(attempt_env(a)));
-        a->on_answer(a, response);
+        a->on_response(a, response);
         return;
     }
     a->err = *why;
@@ -237,7 +237,7 @@ static bool may_send(void *owner)
 #define OWN_HEADERS 3 // Content-Type, User-Agent, Traceparent
 
 void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
-                  attempt_answer_fn *on_answer)
+                  attempt_response_fn *on_response)
 {
     struct env *env = attempt_env(a);
     const struct integration_conf *conf = a->integration->conf;
@@ -263,7 +263,7 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
     a->prefix = arena_str(a->mem, r->prefix);
     a->http = r->http ? r->http : conf->http;
     add_secrets_of(a, r);
-    a->on_answer = on_answer;
+    a->on_response = on_response;
     a->on_no_response = r->on_no_response;
     struct http_request request = {
         .method = a->method,
@@ -281,7 +281,7 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
         .is_paced = true, // slots.h
         .may_send = may_send,
     };
-    a->call = env_http(env, &request, on_response, a);
+    a->call = env_http(env, &request, on_http_done, a);
 }
 
 void attempt_wait(struct notify_attempt *a, dur_ns delay, attempt_fn *on_waited)

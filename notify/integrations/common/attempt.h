@@ -33,7 +33,7 @@
 struct notify_attempt;
 
 // `response` lives until the function returns; its body may be copied to a->mem.
-typedef void attempt_answer_fn(struct notify_attempt *a, const struct http_response *response);
+typedef void attempt_response_fn(struct notify_attempt *a, const struct http_response *response);
 typedef void attempt_fn(struct notify_attempt *a);
 
 struct notify_attempt {
@@ -55,7 +55,7 @@ struct notify_attempt {
     void *owner;
     struct http_call *call;
     struct span *span; // of the call
-    attempt_answer_fn *on_answer;
+    attempt_response_fn *on_response;
     attempt_fn *on_no_response, *on_waited;
     struct attempt_timeout {
         const char *name; // "webhook"; NULL: an error does not speak of it
@@ -138,7 +138,7 @@ struct attempt_request {
 // Where there is no answer the attempt fails and is tried again: `Post "<redacted>": <cause>`.
 // A redirect that would drop the body fails it until the next flush.
 void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
-                  attempt_answer_fn *on_answer);
+                  attempt_response_fn *on_response);
 // Goes on after a pause, with no request under way.
 void attempt_wait(struct notify_attempt *a, dur_ns delay, attempt_fn *on_waited);
 

@@ -2,7 +2,7 @@
 #include "notify/integrations/common/chat.h"
 
 #include "base/text/unicode.h"
-#include "notify/integrations/common/answer.h"
+#include "notify/integrations/common/response.h"
 
 void chat_put_text(struct notify_attempt *a, struct json_writer *w, const char *name, str text)
 {
@@ -40,8 +40,8 @@ str chat_where(struct notify_attempt *a, str channel)
     return buf_str(&where);
 }
 
-static const json *parse_answer(struct notify_attempt *a, str body, str flag, bool *ret_is_taken,
-                                str *ret_error)
+static const json *parse_response(struct notify_attempt *a, str body, str flag, bool *ret_is_taken,
+                                  str *ret_error)
 {
     const json *v = json_parse(body, false, a->mem, &a->err);
     if (!v)
@@ -49,16 +49,16 @@ static const json *parse_answer(struct notify_attempt *a, str body, str flag, bo
     const json *taken = json_get_nocase(v, flag);
     *ret_is_taken = json_bool(taken);
     if ((json_is_object(v) || json_is_null(v)) && (json_is_bool(taken) || json_is_null(taken)) &&
-        answer_text(v, S("error"), ret_error))
+        response_text(v, S("error"), ret_error))
         return v;
     err_set(&a->err, ERR_SYNTAX, "json: a value is of another type");
     return NULL;
 }
 
-const json *chat_answer(struct notify_attempt *a, str body, str flag, bool *ret_is_taken,
-                        str *ret_error)
+const json *chat_response(struct notify_attempt *a, str body, str flag, bool *ret_is_taken,
+                          str *ret_error)
 {
-    const json *v = parse_answer(a, body, flag, ret_is_taken, ret_error);
+    const json *v = parse_response(a, body, flag, ret_is_taken, ret_error);
     if (!v) {
         struct buf shown = {.mem = a->mem};
         buf_put_quoted(&shown, body);

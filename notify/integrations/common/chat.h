@@ -23,5 +23,5 @@ str chat_where(struct notify_attempt *a, str channel);
 
 // The object that an answer with a good status holds, with what its member `flag` says and the text
 // of its member "error". NULL: it is none; a->err is set then.
-const json *chat_answer(struct notify_attempt *a, str body, str flag, bool *ret_is_taken,
-                        str *ret_error);
+const json *chat_response(struct notify_attempt *a, str body, str flag, bool *ret_is_taken,
+                          str *ret_error);

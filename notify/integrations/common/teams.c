@@ -64,7 +64,7 @@ static int true_status(const struct http_response *response)
 
 // Teams may count two bytes for each character: a message that is still too large is sent once more
 // with half of the text.
-static void on_answer(struct notify_attempt *a, const struct http_response *response)
+static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     struct teams_state *s = a->state;
     struct http_response judged = *response;
@@ -94,7 +94,8 @@ static void post(struct notify_attempt *a)
     if (attempt_failed(a))
         attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
     else
-        attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)}, on_answer);
+        attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
+                     on_response);
 }
 
 void teams_post(struct notify_attempt *a, const struct teams_message *m)

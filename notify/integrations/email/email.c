@@ -288,7 +288,7 @@ static void on_taken(void *owner, unsigned code, str text)
 {
     const struct notify_attempt *a = owner;
     if (a->message.witness)
-        notify_witness_answer(a->message.witness, code, secrets_mask(&a->secrets, text));
+        notify_witness_response(a->message.witness, code, secrets_mask(&a->secrets, text));
 }
 
 static void request_token(struct notify_attempt *a);

@@ -111,7 +111,8 @@ bool smtp_auth_begin(const struct smtp_auth *a, bool is_safe, struct buf *out, s
     return true;
 }
 
-static bool answer_login(const struct smtp_auth *a, str challenge, struct buf *out, struct err *err)
+static bool respond_login(const struct smtp_auth *a, str challenge, struct buf *out,
+                          struct err *err)
 {
     if (str_eq_nocase(challenge, S("username:")))
         buf_put_base64(out, a->username);
@@ -122,8 +123,8 @@ static bool answer_login(const struct smtp_auth *a, str challenge, struct buf *o
     return true;
 }
 
-static bool answer_cram_md5(const struct smtp_auth *a, str challenge, struct buf *out,
-                            struct err *err)
+static bool respond_cram_md5(const struct smtp_auth *a, str challenge, struct buf *out,
+                             struct err *err)
 {
     uint8_t digest[MD5_BYTES];
     if (!hmac_md5(a->secret, challenge, digest))
@@ -135,16 +136,16 @@ static bool answer_cram_md5(const struct smtp_auth *a, str challenge, struct buf
     return true;
 }
 
-bool smtp_auth_answer(const struct smtp_auth *a, str challenge, struct buf *out, struct err *err)
+bool smtp_auth_respond(const struct smtp_auth *a, str challenge, struct buf *out, struct err *err)
 {
     defer(buf_done) struct buf decoded = {0};
     if (!base64_decode(challenge, &decoded))
         return err_set(err, ERR_SYNTAX, "illegal base64 data in the server's challenge");
     switch (a->mechanism) {
     case SMTP_CRAM_MD5:
-        return answer_cram_md5(a, buf_str(&decoded), out, err);
+        return respond_cram_md5(a, buf_str(&decoded), out, err);
     case SMTP_LOGIN:
-        return answer_login(a, buf_str(&decoded), out, err);
+        return respond_login(a, buf_str(&decoded), out, err);
     case SMTP_XOAUTH2: // why the token is refused; the code follows an empty answer
         return true;
     case SMTP_PLAIN: // all has been said

@@ -41,4 +41,4 @@ const char *smtp_auth_type(enum smtp_mechanism m);
 bool smtp_auth_begin(const struct smtp_auth *a, bool is_safe, struct buf *out, struct err *err);
 
 // Appends the line that answers a challenge (of a reply 334; both in base64).
-bool smtp_auth_answer(const struct smtp_auth *a, str challenge, struct buf *out, struct err *err);
+bool smtp_auth_respond(const struct smtp_auth *a, str challenge, struct buf *out, struct err *err);

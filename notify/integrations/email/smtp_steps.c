@@ -201,7 +201,7 @@ static void on_auth_reply(struct smtp *c, const struct smtp_reply *reply)
     } else if (c->auth_rounds++ >= AUTH_ROUNDS_MAX) {
         err_set(&c->err, ERR_LIMIT, "more than %d challenges", AUTH_ROUNDS_MAX);
         auth_failed(c);
-    } else if (smtp_auth_answer(&c->auth, reply->text, &line, &c->err)) {
+    } else if (smtp_auth_respond(&c->auth, reply->text, &line, &c->err)) {
         say(c, SMTP_AUTH, "", buf_str(&line), "");
     } else {
         auth_failed(c);

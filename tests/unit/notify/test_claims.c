@@ -42,7 +42,7 @@ static void tell_others(void *owner, str message)
         struct member *m = &from->crowd->members[i];
         struct err err = ERR_INIT;
         if (m != from && !m->is_cut && !from->is_cut)
-            assert_true(claims_hear(&m->claims, message, &err));
+            assert_true(claims_receive(&m->claims, message, &err));
     }
 }
 
@@ -382,7 +382,7 @@ static void what_is_no_claim_is_refused(void **state)
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
         struct err err = ERR_INIT;
         str message = str_from(CASES[i].bytes, CASES[i].n);
-        assert_int_equal(claims_hear(&c.members[0].claims, message, &err), CASES[i].is_good);
+        assert_int_equal(claims_receive(&c.members[0].claims, message, &err), CASES[i].is_good);
     }
     assert_int_equal(c.members[0].claims.others.count, 0);
     crowd_done(&c);

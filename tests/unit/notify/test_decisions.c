@@ -58,12 +58,12 @@ static void equal_ones_in_a_row_are_counted(void **state)
     struct room r;
     room_init(&r);
     time_ns began = r.fake.now;
-    note(&r, S("g"), DECISION_TOLD);
-    note(&r, S("g"), DECISION_TOLD); // each message counts for itself
+    note(&r, S("g"), DECISION_NOTIFIED);
+    note(&r, S("g"), DECISION_NOTIFIED); // each message counts for itself
     for (int i = 0; i < 5; i++)
         note(&r, S("g"), DECISION_NOTHING_NEW);
     const struct decided *d = find(&r, S("g"));
-    check_kinds(d, DECISION_TOLD, DECISION_TOLD, DECISION_NOTHING_NEW);
+    check_kinds(d, DECISION_NOTIFIED, DECISION_NOTIFIED, DECISION_NOTHING_NEW);
     assert_int_equal(d->items[2].times, 5);
     assert_int_equal(d->items[2].since - began, DUR_SECONDS(3));
     assert_int_equal(d->items[2].at - began, DUR_SECONDS(7));
@@ -82,9 +82,9 @@ static void waiting_gives_way_to_what_comes_of_it(void **state)
     note(&r, S("g"), DECISION_FAILED);
     check_kinds(d, DECISION_FAILED);
     assert_int_equal(d->items[0].times, 2);
-    note(&r, S("g"), DECISION_WAITS_FOR_ANSWER);
-    note(&r, S("g"), DECISION_WAITS_FOR_ANSWER);
-    check_kinds(d, DECISION_FAILED, DECISION_WAITS_FOR_ANSWER);
+    note(&r, S("g"), DECISION_WAITS_FOR_RESPONSE);
+    note(&r, S("g"), DECISION_WAITS_FOR_RESPONSE);
+    check_kinds(d, DECISION_FAILED, DECISION_WAITS_FOR_RESPONSE);
     assert_int_equal(d->items[1].times, 2);
     room_done(&r);
 }
@@ -97,12 +97,12 @@ static void a_flush_whose_news_a_peer_told_has_that_for_its_outcome(void **state
     struct notify_log_key key = key_of(S("g"));
     time_ns began = r.fake.now;
     note(&r, S("g"), DECISION_WAITS_FOR_TURN);
-    note(&r, S("g"), DECISION_TOLD_BY_PEER);
+    note(&r, S("g"), DECISION_NOTIFIED_BY_PEER);
     decisions_record(&r.all, &key, NULL,
                      &(struct decision){.kind = DECISION_NOTHING_NEW, .since = began}, NULL);
-    check_kinds(find(&r, S("g")), DECISION_TOLD_BY_PEER);
+    check_kinds(find(&r, S("g")), DECISION_NOTIFIED_BY_PEER);
     note(&r, S("g"), DECISION_NOTHING_NEW); // the next one
-    check_kinds(find(&r, S("g")), DECISION_TOLD_BY_PEER, DECISION_NOTHING_NEW);
+    check_kinds(find(&r, S("g")), DECISION_NOTIFIED_BY_PEER, DECISION_NOTHING_NEW);
     room_done(&r);
 }
 
@@ -115,7 +115,7 @@ static void the_last_ones_are_kept_with_their_errors(void **state)
     struct err err = ERR_INIT;
     err_set(&err, ERR_IO, "%0*d", DECISION_ERROR_BYTES_MAX + 9, 0);
     for (int i = 0; i < 2 * DECISIONS_KEPT; i++) {
-        note(&r, S("g"), DECISION_TOLD);
+        note(&r, S("g"), DECISION_NOTIFIED);
         decisions_record(&r.all, &key, NULL, &(struct decision){.kind = DECISION_FAILED}, &err);
     }
     const struct decided *d = find(&r, S("g"));
@@ -133,13 +133,13 @@ static void where_there_are_too_many_the_one_without_news_goes(void **state)
     char name[16];
     for (int i = 0; i < DECISION_SUBJECTS_MAX; i++) {
         snprintf(name, sizeof(name), "%d", i);
-        note(&r, str_c(name), DECISION_TOLD);
+        note(&r, str_c(name), DECISION_NOTIFIED);
     }
-    note(&r, S("0"), DECISION_TOLD);
+    note(&r, S("0"), DECISION_NOTIFIED);
     note(&r, S("1"), DECISION_NOTHING_NEW);
     note(&r, S("quiet"), DECISION_NOTHING_NEW);
     assert_null(find(&r, S("quiet")));
-    note(&r, S("new"), DECISION_TOLD);
+    note(&r, S("new"), DECISION_NOTIFIED);
     assert_int_equal(r.all.subjects.count, DECISION_SUBJECTS_MAX);
     assert_non_null(find(&r, S("new")));
     assert_non_null(find(&r, S("0")));

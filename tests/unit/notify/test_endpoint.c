@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/common/endpoint.h"
 
-#include "notify/integrations/common/answer.h"
+#include "notify/integrations/common/response.h"
 #include "tests/support/check.h"
 
 static void paths_are_appended(void **state)
@@ -96,17 +96,17 @@ static void answers_are_read_as_strictly_as_go_does(void **state)
     const json *v = json_parse(S("{\"a\":\"x\",\"N\":null,\"n\":1,\"l\":[\"y\",null,\"z\"],"
                                  "\"m\":[\"y\",2],\"e\":[]}"),
                                false, &mem, NULL);
-    assert_true(answer_text(v, S("A"), &text)); // any case
+    assert_true(response_text(v, S("A"), &text)); // any case
     check_str(text, S("x"));
-    assert_true(answer_text(v, S("none"), &text));
+    assert_true(response_text(v, S("none"), &text));
     check_str(text, S(""));
-    assert_true(answer_text(v, S("N"), &text));
-    assert_false(answer_text(v, S("n"), &text));
-    assert_true(answer_texts(v, S("l"), S(", "), &mem, &text));
+    assert_true(response_text(v, S("N"), &text));
+    assert_false(response_text(v, S("n"), &text));
+    assert_true(response_texts(v, S("l"), S(", "), &mem, &text));
     check_str(text, S("y, , z"));
-    assert_false(answer_texts(v, S("m"), S(","), &mem, &text));
-    assert_false(answer_texts(v, S("a"), S(","), &mem, &text));
-    assert_true(answer_texts(v, S("e"), S(","), &mem, &text));
+    assert_false(response_texts(v, S("m"), S(","), &mem, &text));
+    assert_false(response_texts(v, S("a"), S(","), &mem, &text));
+    assert_true(response_texts(v, S("e"), S(","), &mem, &text));
     check_str(text, S(""));
     arena_done(&mem);
 }

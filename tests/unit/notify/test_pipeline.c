@@ -249,7 +249,7 @@ static size_t count_members(void *owner, size_t *ret_ahead)
 static void tell_member(void *owner, str message)
 {
     struct err err = ERR_INIT;
-    assert_true(claims_hear(&((struct rig *)owner)->members_claims, message, &err));
+    assert_true(claims_receive(&((struct rig *)owner)->members_claims, message, &err));
 }
 
 static size_t count_us(void *owner, size_t *ret_ahead)
@@ -262,7 +262,7 @@ static size_t count_us(void *owner, size_t *ret_ahead)
 static void tell_us(void *owner, str message)
 {
     struct err err = ERR_INIT;
-    assert_true(claims_hear(&((struct rig *)owner)->claims, message, &err));
+    assert_true(claims_receive(&((struct rig *)owner)->claims, message, &err));
 }
 
 static void claims_start(struct rig *r)
@@ -1702,7 +1702,7 @@ static void each_decision_can_be_asked_for(void **state)
     check_decided(r, DECISION_FAILED, 2);
     fake_env_advance(&r->fake, DUR_SECONDS(2));
     deliver(r, 2);
-    check_decided(r, DECISION_TOLD, 1);
+    check_decided(r, DECISION_NOTIFIED, 1);
     sync_log(r, 0, NULL);
     r->is_settled = true;
     flush_to(r, 1);

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "notify/integrations/common/answer.h"
+#include "notify/integrations/common/response.h"
 
 #include "base/core/buf.h"
 
-bool answer_text(const json *object, str name, str *ret)
+bool response_text(const json *object, str name, str *ret)
 {
     const json *v = json_get_nocase(object, name);
     *ret = json_str(v);
     return json_is_null(v) || json_is_string(v);
 }
 
-bool answer_texts(const json *object, str name, str separator, struct arena *mem, str *ret)
+bool response_texts(const json *object, str name, str separator, struct arena *mem, str *ret)
 {
     const json *list = json_get_nocase(object, name);
     *ret = S("");
