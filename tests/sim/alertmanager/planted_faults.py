@@ -191,12 +191,17 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("names", nargs="*", help="the faults to plant (default: all)")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
+    parser.add_argument("--check-patterns", action="store_true",
+                        help="only check that each text to replace still occurs exactly once")
     args = parser.parse_args()
     if unknown := set(args.names) - {fault.name for fault in FAULTS}:
         parser.error(f"unknown faults: {', '.join(sorted(unknown))}")
     faults = [fault for fault in FAULTS if not args.names or fault.name in args.names]
     if stale := [fault.name for fault in faults if not applies(fault)]:
         sys.exit(f"the text to replace does not occur exactly once: {', '.join(stale)}")
+    if args.check_patterns:
+        print(f"the patterns of {len(faults)} faults match")
+        return 0
 
     caught = 0
     with tempfile.TemporaryDirectory() as directory:
