@@ -180,8 +180,7 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
 void group_release(struct notify_group *n, struct notify_alerts *alerts);
 struct labels *group_render(struct notify_group *n, const struct notify_alerts *alerts);
 
-// ---- dispatch_rerouted.c, dispatch_rerouted_search.c
-// ----------------------------------------------
+// ---- dispatch_rerouted.c, dispatch_rerouted_search.c -------------------------------------------
 
 void rerouted_init(struct dispatcher *d);
 void rerouted_search(struct dispatcher *d);

@@ -8,8 +8,7 @@
 //   1. the group with the record's key, where the route still exists and has other alerts;
 //   2. the heir, where the route is gone: a group with the same labels and destination that now has
 //      one of the alerts. It continues the incident under the old key, so nothing is sent again;
-//   3. otherwise the rerouted incident's own group, which has no alerts and only closes the
-//   incident.
+//   3. otherwise the incident's own group, which has no alerts and only closes it.
 //
 // Nothing of this is stored: every dispatcher derives it from the ledger and the alerts.
 #pragma once
@@ -38,8 +37,7 @@ struct group *rerouted_find_host(const struct rerouted_incident *o);
 void rerouted_add_alert(struct rerouted_incident *o, struct labels *labels);
 void rerouted_search_soon(struct dispatcher *d);
 
-// ---- for the maps of struct rerouted_incidents
-// -------------------------------------------------------------
+// ---- for the maps of struct rerouted_incidents -------------------------------------------------
 
 static inline uint64_t rerouted_hash(const struct labels *group_labels, uint64_t destination)
 {

@@ -36,10 +36,11 @@ struct am_metric {
     uint64_t count;          // only in a summary
 };
 
-#define COUNTER(name, value, help)                                                                 \
-    ((struct am_metric){METRIC_COUNTER, name, help, (double)(value), 0})
-#define GAUGE(name, value, help)        ((struct am_metric){METRIC_GAUGE, name, help, (double)(value), 0})
-#define SUMMARY(name, count, sum, help) ((struct am_metric){METRIC_SUMMARY, name, help, sum, count})
+#define AM_METRIC(...) ((struct am_metric){__VA_ARGS__})
+
+#define COUNTER(name, value, help)      AM_METRIC(METRIC_COUNTER, name, help, (double)(value), 0)
+#define GAUGE(name, value, help)        AM_METRIC(METRIC_GAUGE, name, help, (double)(value), 0)
+#define SUMMARY(name, count, sum, help) AM_METRIC(METRIC_SUMMARY, name, help, sum, count)
 
 // Sets one series of each row's family. `label_names` is as for metrics_family; `label_values` may
 // be NULL if no label needs a value.

@@ -124,8 +124,7 @@ void journal_note_gap(struct journal *j, const struct err *why);
 void journal_answer_refused(struct journal *j); // soon, if commits wait for a fold
 void journal_check_health(struct journal *j);   // the log hears of a change
 
-// ---- journal_compact.c
-// -----------------------------------------------------------------------------
+// ---- journal_compact.c -------------------------------------------------------------------------
 
 void journal_compaction_init(struct journal *j);
 void journal_compaction_done(struct journal *j);
