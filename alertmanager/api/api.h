@@ -163,7 +163,7 @@ void json_put_strs(struct json_writer *w, const str *items, size_t count);
 void json_put_fingerprint(struct json_writer *w, uint64_t fingerprint);
 void json_put_ack_members(struct json_writer *w, const struct ack *ack); // of an open object
 void json_put_silence(struct json_writer *w, const struct silence *s, time_ns now);
-void json_put_decided(struct json_writer *w, struct am *am, const struct decided *d);
+void json_put_decided(struct json_writer *w, struct cluster *cluster, const struct decided *d);
 void json_put_str_map(struct json_writer *w, const struct yaml_str_map *map);
 
 // ---- acknowledgements (api_acks.c) -------------------------------------------------------------
@@ -179,8 +179,8 @@ void api_get_alerts(struct web_request *r, str id);
 void api_post_alerts(struct web_request *r, str id);
 void api_get_groups(struct web_request *r, str id);
 void api_get_status(struct web_request *r, str id);
-void api_get_troubles(struct web_request *r, str id);  // ours, for the status page
-void api_get_decisions(struct web_request *r, str id); // ours, for `amtool why`
+void api_get_health_problems(struct web_request *r, str id); // ours, for the status page
+void api_get_decisions(struct web_request *r, str id);       // ours, for `amtool why`
 void api_get_receivers(struct web_request *r, str id);
 void api_test_receiver(struct web_request *r, str id); // ours, for `amtool receivers test`
 void api_get_silences(struct web_request *r, str id);

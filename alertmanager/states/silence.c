@@ -128,13 +128,14 @@ struct silences *silences_new(struct env *env, const struct silences_options *op
         .put = put,
         .on_merged = on_changed,
         .remove = remove_slot,
+        .apply_change = silence_change_apply,
+        .free_change = silence_change_free,
     };
     struct silences *s = mem_new(struct silences);
     s->env = env;
     s->opt = *opt;
     s->seed = env_random(env);
     silence_index_init(&s->index, s->seed, &s->stats);
-    list_init(&s->changes);
     const struct store_options store = {
         .ops = &OPS,
         .owner = s,
@@ -169,11 +170,10 @@ void silences_free(struct silences *s)
     if (!s)
         return;
     store_done(&s->store);
-    silences_forget_changes(s);
     silence_index_done(&s->index);
     arena_done(&s->scratch);
     buf_done(&s->encoded);
-    mem_free(s->muting);
+    vec_done(&s->muting);
     mem_free(s);
 }
 
@@ -226,5 +226,5 @@ size_t silences_gc(struct silences *s)
 void silences_maintain(struct silences *s, file_done_fn *on_done, void *owner)
 {
     silences_gc(s);
-    journal_fold(s->store.journal, on_done, owner);
+    journal_compact(s->store.journal, on_done, owner);
 }

@@ -9,8 +9,8 @@
 str decision_kind_str(enum decision_kind kind)
 {
     static const char *const NAMES[DECISION_KIND_COUNT] = {
-        [DECISION_TOLD] = "told",
-        [DECISION_TOLD_BY_PEER] = "told by another member",
+        [DECISION_NOTIFIED] = "told",
+        [DECISION_NOTIFIED_BY_PEER] = "told by another member",
         [DECISION_NOTHING_NEW] = "nothing new",
         [DECISION_END_UNWANTED] = "end not wanted",
         [DECISION_MUTED] = "muted",
@@ -18,7 +18,7 @@ str decision_kind_str(enum decision_kind kind)
         [DECISION_WAITS_FOR_CLUSTER] = "waits for the cluster",
         [DECISION_WAITS_FOR_TURN] = "waits for its turn",
         [DECISION_WAITS_FOR_MEMBER] = "waits for another member",
-        [DECISION_WAITS_FOR_ANSWER] = "waits for an answer",
+        [DECISION_WAITS_FOR_RESPONSE] = "waits for an answer",
     };
     return str_c(NAMES[kind]);
 }
@@ -106,7 +106,7 @@ static struct decision *last_of(struct decided *d)
 
 static bool is_counted(enum decision_kind kind) // where there are several in a row
 {
-    return kind != DECISION_TOLD && kind != DECISION_TOLD_BY_PEER;
+    return kind != DECISION_NOTIFIED && kind != DECISION_NOTIFIED_BY_PEER;
 }
 
 // Is its news what the flush that ends now was about?
@@ -156,20 +156,4 @@ void decisions_record(struct decisions *all, const struct notify_log_key *key,
         return;
     list_remove(&d->node);
     list_append(&all->by_news, &d->node);
-}
-
-void decisions_record_sent(struct decisions *all, const struct decision *what,
-                           const struct decided_message *m)
-{
-    struct notify_log_key key = notify_log_key_of(m->group, m->integration);
-    decisions_record(all, &key, m->group->group_labels, what, NULL);
-    if (all && all->listener.on_told)
-        all->listener.on_told(all->listener.owner, m);
-}
-
-void decisions_record_muted(struct decisions *all, const struct labels *alert,
-                            enum notify_suppression how)
-{
-    if (all && all->listener.on_muted)
-        all->listener.on_muted(all->listener.owner, alert, how);
 }

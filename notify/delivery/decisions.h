@@ -19,8 +19,8 @@
 #define DECISION_ERROR_BYTES_MAX 256 // of a text; the rest is cut off
 
 enum decision_kind {
-    DECISION_TOLD,
-    DECISION_TOLD_BY_PEER,
+    DECISION_NOTIFIED,
+    DECISION_NOTIFIED_BY_PEER,
     DECISION_NOTHING_NEW,
     DECISION_END_UNWANTED, // only ends, and send_resolved is off
     DECISION_MUTED,        // all of it
@@ -28,8 +28,8 @@ enum decision_kind {
     // What is waited for:
     DECISION_WAITS_FOR_CLUSTER, // that it settles
     DECISION_WAITS_FOR_TURN,
-    DECISION_WAITS_FOR_MEMBER, // that claims to be telling it
-    DECISION_WAITS_FOR_ANSWER, // to an earlier message
+    DECISION_WAITS_FOR_MEMBER,   // that claims to be telling it
+    DECISION_WAITS_FOR_RESPONSE, // to an earlier message
     DECISION_KIND_COUNT
 };
 
@@ -45,9 +45,10 @@ struct decision {
     uint32_t acknowledged;     // alerts
     // Alerts that were left out of it.
     uint32_t muted[NOTIFY_SUPPRESSION_COUNT];
-    time_ns since;   // when the flush that it is about began; of several the first one
-    time_ns at;      // of several the last one
-    time_ns told_at; // NOTHING_NEW: when, as the log says; TIME_UNSET: there was nothing to tell
+    time_ns since; // when the flush that it is about began; of several the first one
+    time_ns at;    // of several the last one
+    time_ns
+        notified_at; // NOTHING_NEW: when, as the log says; TIME_UNSET: there was nothing to tell
     char *error;     // FAILED: without secrets; NULL: none
 };
 
@@ -61,28 +62,11 @@ struct decided { // about one group, for one integration
     char texts[];
 };
 
-// What a decision to tell was about; borrowed.
-struct decided_message {
-    struct notify_group *group;
-    const struct integration *integration;
-    const struct notify_alerts *alerts;
-    enum notify_reason reason;
-};
-
-// Hears of decisions as they are made, alert by alert, of which only numbers are kept here: for
-// events. All NULL: nobody does.
-struct decisions_listener {
-    void (*on_told)(void *owner, const struct decided_message *m);
-    void (*on_muted)(void *owner, const struct labels *alert, enum notify_suppression how);
-    void *owner;
-};
-
 struct decisions {
     struct env *env;
     uint64_t seed;
     struct map subjects; // struct decided
     struct list by_news; // the same, the latest last
-    struct decisions_listener listener;
 };
 
 void decisions_init(struct decisions *all, struct env *env, uint64_t seed); // of its map's hashes
@@ -93,9 +77,3 @@ void decisions_done(struct decisions *all);
 void decisions_record(struct decisions *all, const struct notify_log_key *key,
                       const struct labels *group_labels, const struct decision *what,
                       const struct err *why);
-// The same for DECISION_TOLD, of which the listener hears.
-void decisions_record_sent(struct decisions *all, const struct decision *what,
-                           const struct decided_message *m);
-// A flush has found an alert inhibited or silenced; its decisions will count it.
-void decisions_record_muted(struct decisions *all, const struct labels *alert,
-                            enum notify_suppression how);

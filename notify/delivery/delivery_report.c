@@ -39,7 +39,7 @@ void delivery_report_nothing_due(const struct delivery_options *opt, const struc
 {
     const struct ledger_record *r = opt->record;
     struct decision what = {.kind = DECISION_NOTHING_NEW,
-                            .told_at = r->last.sent_at ? r->last.sent_at : TIME_UNSET,
+                            .notified_at = r->last.sent_at ? r->last.sent_at : TIME_UNSET,
                             .acknowledged = plan->acknowledged_count};
     memcpy(what.muted, alerts->muted_by, sizeof(what.muted));
     if (alerts->count == 0 && alerts->muted_count > 0) {
@@ -60,7 +60,7 @@ void delivery_report_wait(const struct delivery *d)
     else if (d->state == AWAIT_POSITION && d->position.position > 0)
         what = (struct decision){.kind = DECISION_WAITS_FOR_TURN, .turn = d->position.position};
     else if (d->state == AWAIT_EARLIER && d->opt.record->sender->state >= CONNECTING)
-        what.kind = DECISION_WAITS_FOR_ANSWER;
+        what.kind = DECISION_WAITS_FOR_RESPONSE;
     else if (d->state == AWAIT_PEER_CLAIM)
         what.kind = DECISION_WAITS_FOR_MEMBER;
     else
@@ -125,8 +125,7 @@ static struct decision decision_of(const struct delivery *d, enum decision_kind 
                             .reason = plan->reason,
                             .firing = (uint32_t)plan_firing_count(plan),
                             .resolved = (uint32_t)plan_resolved_count(plan),
-                            .attempts = d->retries.count,
-                            .since = d->opt.tick};
+                            .attempts = d->retries.count};
     memcpy(what.muted, d->attempt.alerts.muted_by, sizeof(what.muted));
     return what;
 }
@@ -135,11 +134,9 @@ static void report_delivered(struct delivery *d)
 {
     const struct delivery_options *opt = &d->opt;
     const struct notify_alerts *alerts = &d->attempt.alerts;
-    struct decision what = decision_of(d, DECISION_TOLD);
+    struct decision what = decision_of(d, DECISION_NOTIFIED);
     outages_delivered(opt->pipeline->opt.outages, opt->integration, opt->group->group_key);
-    decisions_record_sent(
-        opt->pipeline->opt.decisions, &what,
-        &(struct decided_message){opt->group, opt->integration, alerts, what.reason});
+    record_decision(opt, what, NULL);
     span_end(d->report.retries);
     struct span *s = pipeline_span(opt->span, "notify.SetNotifiesStage.Exec", alerts->count);
     span_set_text(s, "alerting.group.key", opt->group->group_key);
@@ -150,11 +147,11 @@ static void report_delivered(struct delivery *d)
 
 static void report_outcome(const struct delivery *d, const struct notify_result *result)
 {
-    const struct pipeline_options *p = &d->opt.pipeline->opt;
+    const struct delivery_observer *o = &d->opt.pipeline->opt.observer;
     const struct ledger_record *r = d->opt.record;
-    if (!p->on_attempt)
+    if (!o->on_attempt)
         return;
-    p->on_attempt(p->owner, &(struct attempt_report){
+    o->on_attempt(o->owner, &(struct attempt_report){
                                 .group = d->opt.group,
                                 .integration = d->opt.integration,
                                 .alerts = &d->attempt.alerts,

@@ -4,7 +4,7 @@
 // A plain request that takes its time, and no stream of events: proxies that collect an answer
 // before they pass it on do no harm, and each round shows whether the login still holds.
 #include "alertmanager/api/pages/pages.h"
-#include "alertmanager/wiring/troubles.h"
+#include "alertmanager/wiring/health.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/text/web/assets.h"
@@ -49,8 +49,8 @@ static uint64_t revision_now(const struct pages *p)
     const struct nflog_stats *log = nflog_stats(am->nflog);
     uint64_t hash = hash_mix(p->census.figures.details, log->written + log->store.merged);
     hash = hash_mix(hash, p->census.figures.acks.digest);
-    hash = hash_mix(hash, (uint64_t)am->reloaded_at + am->is_reload_ok);
-    map_each (const struct outage, outage, &am->outages.items)
+    hash = hash_mix(hash, (uint64_t)am->reload.succeeded_at + (am->reload.state == AM_RELOAD_OK));
+    map_each (const struct outage, outage, &am->delivery.outages.items)
         hash = hash_mix(hash, outage->waiting.count);
     return hash_mix(hash, hash_peers(am)) >> 12;
 }
@@ -58,7 +58,7 @@ static uint64_t revision_now(const struct pages *p)
 // The peers that may notify although an alert is acknowledged.
 static void put_peers_without_acks(struct json_writer *w, struct am *am, struct arena *mem)
 {
-    struct str_list unsupported = am_peers_without(am, am->ack_channel, mem);
+    struct str_list unsupported = am_peers_without(am, am->gossip.ack_channel, mem);
     json_put_key(w, S("unsupportedPeers"));
     json_put_strs(w, unsupported.items, unsupported.count);
     json_member_array(w, "unreachablePeers");
@@ -77,11 +77,11 @@ static void put_peers_without_acks(struct json_writer *w, struct am *am, struct 
 
 static void put_problems(struct json_writer *w, struct am *am, struct arena *mem)
 {
-    struct troubles troubles = troubles_now(am, mem);
+    struct health_problems problems = health_problems_now(am, mem);
     json_member_object(w, "problems");
-    for (enum trouble_kind kind = 0; kind < TROUBLE_KIND_COUNT; kind++) {
-        if (troubles.by_kind[kind] > 0)
-            json_member_u64(w, trouble_kind_str(kind).p, troubles.by_kind[kind]);
+    for (enum health_problem_kind kind = 0; kind < PROBLEM_KIND_COUNT; kind++) {
+        if (problems.by_kind[kind] > 0)
+            json_member_u64(w, health_problem_kind_str(kind).p, problems.by_kind[kind]);
     }
     json_object_end(w);
 }
@@ -102,7 +102,7 @@ static void on_counted(void *owner)
     struct watcher *w = owner;
     struct am *am = w->pages->am;
     uint64_t revision = revision_now(w->pages);
-    if (am->is_stopping) {
+    if (am_is_stopping(am)) {
         web_abandon(w->r);
     } else if (revision == w->since && env_mono(am->env) + LOOK_EVERY < w->until) {
         env_timer_after(am->env, &w->timer, LOOK_EVERY);

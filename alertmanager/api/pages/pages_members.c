@@ -2,11 +2,11 @@
 // GET /api/v2/pages/members, and what members answer each other: JSON, which is passed on to the
 // page as it came.
 #include "alertmanager/api/pages/pages.h"
-#include "alertmanager/wiring/troubles.h"
+#include "alertmanager/wiring/health.h"
 #include "base/core/version.h"
 
-#define TROUBLES_TOLD_MAX 8
-#define NAME_ROOM_BYTES   1024 // for one more name, each byte escaped, and the answer's end
+#define PROBLEMS_LISTED_MAX 8
+#define NAME_ROOM_BYTES     1024 // for one more name, each byte escaped, and the answer's end
 
 // ---- answering ---------------------------------------------------------------------------------
 
@@ -46,19 +46,19 @@ static void put_sight(struct json_writer *w, const struct pages *p, struct arena
 {
     struct am *am = p->am;
     struct tally members = tally_members(am);
-    struct troubles troubles = troubles_now(am, mem);
+    struct health_problems problems = health_problems_now(am, mem);
     json_object_begin(w);
     json_member_str(w, "version", S(TOCSIN_VERSION));
     pages_put_time(w, "startedAt", am->started_at);
-    pages_put_time(w, "loadedAt", am->reloaded_at);
+    pages_put_time(w, "loadedAt", am->reload.succeeded_at);
     pages_put_hash(w, "configuration", (uint64_t)am->runtime->config->hash);
     put_tally(w, S("members"), &members);
     put_tally(w, S("alerts"), &p->census.figures.alerts);
     put_tally(w, S("silences"), &p->census.figures.silences);
     put_tally(w, S("acknowledgements"), &p->census.figures.acks);
     json_member_array(w, "troubles");
-    for (size_t i = 0; i < troubles.count && i < TROUBLES_TOLD_MAX; i++)
-        json_put_str(w, troubles.items[i].meaning);
+    for (size_t i = 0; i < problems.count && i < PROBLEMS_LISTED_MAX; i++)
+        json_put_str(w, problems.items[i].meaning);
     json_array_end(w);
     put_names(w, &p->census.figures);
     json_object_end(w);
@@ -70,12 +70,12 @@ static void answer_question(void *owner)
     struct pages *p = q->all->out.owner;
     struct buf text = {.mem = &q->mem};
     struct json_writer w = {.out = &text, .escape = JSON_ESCAPE_HTML};
-    if (!p->am->is_stopping && q->text.p[0] == PAGES_QUESTION_SIGHT)
+    if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUESTION_SIGHT)
         put_sight(&w, p, &q->mem);
-    if (!p->am->is_stopping && q->text.p[0] == PAGES_QUESTION_DECISIONS)
+    if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUESTION_DECISIONS)
         pages_put_decisions(&w, p->am, q->text);
-    if (!p->am->is_stopping && q->text.p[0] == PAGES_QUESTION_FAILURES)
-        pages_put_failures(&w, p->am);
+    if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUESTION_FAILURES)
+        pages_put_failures(&w, &p->am->delivery);
     question_answer(q, buf_str(&text));
 }
 

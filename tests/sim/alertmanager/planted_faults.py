@@ -72,7 +72,7 @@ FAULTS = [
           "? ROLE_RESOLVED :", "? ROLE_NEW_RESOLVED :"),
     Fault("ledger-not-loaded", "alertmanager/wiring/ledger_file.c",
           "return ledger_record_load(", "return true || ledger_record_load("),
-    Fault("edits-not-followed", "alertmanager/dispatch/dispatch_orphan_search.c",
+    Fault("edits-not-followed", "alertmanager/dispatch/dispatch_rerouted_search.c",
           "match(d, a, r, hash);", "(void)match;"),
     Fault("no-flush-after-silence", "alertmanager/dispatch/dispatch_schedule.c",
           "!has_been_unmuted(g)", "(has_been_unmuted(g) || true)"),
@@ -91,7 +91,7 @@ FAULTS = [
     Fault("clock-times-replicated", "alertmanager/alerts/alert_replica.c",
           "h->clock_shift = add_saturated(h->clock_shift, skew);", ""),
     Fault("restored-beats-replica", "alertmanager/alerts/alert_update_replica.c",
-          "may_take && replaces_restored(u, history)", "false && replaces_restored(u, history)"),
+          "may_take && replaces_restored(u, merge_state)", "false && replaces_restored(u, merge_state)"),
     Fault("remembered-mark-ignored", "alertmanager/states/alert.c",
           ".is_remembered = d->is_remembered,", ""),
     Fault("remembered-does-not-extend", "alertmanager/alerts/alert_update.c",
@@ -118,7 +118,7 @@ FAULTS = [
     Fault("ack-unlists-escalated-alerts", "notify/ledger/plan.c",
           " || e->state == EPISODE_SENT)\n        return a;", " || !e)\n        return a;"),
     Fault("ack-not-replicated", "alertmanager/wiring/am_acks.c",
-          "if (am->are_states_closed)", "if (true)"),
+          "if (am_stores_are_closed(am))", "if (true)"),
     Fault("ack-not-durable", "alertmanager/states/ack.c",
           ".path = opt->path,", ""),
     Fault("ack-lets-log-entry-expire", "notify/ledger/plan.c",
@@ -128,7 +128,7 @@ FAULTS = [
     Fault("reservation-wraps", "alertmanager/dispatch/dispatch_memory.c",
           "r->unlogged_count * record_bytes", "(deliveries - r->unlogged_count) * record_bytes",
           more=[Edit("alertmanager/dispatch/dispatch_memory.c", "+= !is_logged;", "+= is_logged;"),
-                Edit("alertmanager/dispatch/dispatch_orphan_search.c", "group_reserve_recount(o->group);", "")],
+                Edit("alertmanager/dispatch/dispatch_rerouted_search.c", "group_reserve_recount(o->group);", "")],
           fails_check="bytes <= RESERVATION_BYTES_MAX"),
     Fault("reservation-not-released", "alertmanager/dispatch/dispatch_memory.c",
           "set_reservation(g, 0);", "(void)g;", fails_check="never releases"),
@@ -191,12 +191,17 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("names", nargs="*", help="the faults to plant (default: all)")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
+    parser.add_argument("--check-patterns", action="store_true",
+                        help="only check that each text to replace still occurs exactly once")
     args = parser.parse_args()
     if unknown := set(args.names) - {fault.name for fault in FAULTS}:
         parser.error(f"unknown faults: {', '.join(sorted(unknown))}")
     faults = [fault for fault in FAULTS if not args.names or fault.name in args.names]
     if stale := [fault.name for fault in faults if not applies(fault)]:
         sys.exit(f"the text to replace does not occur exactly once: {', '.join(stale)}")
+    if args.check_patterns:
+        print(f"the patterns of {len(faults)} faults match")
+        return 0
 
     caught = 0
     with tempfile.TemporaryDirectory() as directory:

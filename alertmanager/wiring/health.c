@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/wiring/troubles.h"
+#include "alertmanager/wiring/health.h"
 
 #include "alertmanager/wiring/am_history.h"
 #include "base/core/invariant.h"
@@ -7,38 +7,38 @@
 #define LOSS_SHOWN_FOR DUR_HOURS(24)
 #define LOSS_ENDS      " This problem ends 24 hours after the loss, or with a restart."
 
-str trouble_kind_str(enum trouble_kind kind)
+str health_problem_kind_str(enum health_problem_kind kind)
 {
     switch (kind) {
-    case TROUBLE_RECEIVER:
+    case PROBLEM_RECEIVER:
         return S("receiver");
-    case TROUBLE_STATE:
+    case PROBLEM_STATE:
         return S("state");
-    case TROUBLE_LOSS:
+    case PROBLEM_LOSS:
         return S("loss");
-    case TROUBLE_PEER:
+    case PROBLEM_PEER:
         return S("peer");
-    case TROUBLE_MEMORY:
+    case PROBLEM_MEMORY:
         return S("memory");
-    case TROUBLE_INTERNAL:
+    case PROBLEM_INTERNAL:
         return S("internal");
-    case TROUBLE_SAFE_MODE:
+    case PROBLEM_SAFE_MODE:
         return S("safe_mode");
-    case TROUBLE_CONFIGURATION:
-    case TROUBLE_KIND_COUNT:
+    case PROBLEM_CONFIGURATION:
+    case PROBLEM_KIND_COUNT:
         break;
     }
     return S("configuration");
 }
 
 // Counts one more. NULL: there are too many to describe it.
-static struct trouble *add(struct troubles *t, enum trouble_kind kind)
+static struct health_problem *add(struct health_problems *t, enum health_problem_kind kind)
 {
     t->by_kind[kind]++;
-    if (t->count == TROUBLES_MAX)
+    if (t->count == HEALTH_PROBLEMS_MAX)
         return NULL;
-    struct trouble *new = &t->items[t->count++];
-    *new = (struct trouble){.kind = kind, .since = TIME_UNSET};
+    struct health_problem *new = &t->items[t->count++];
+    *new = (struct health_problem){.kind = kind, .since = TIME_UNSET};
     return new;
 }
 
@@ -54,10 +54,10 @@ static str meaning_of_outage(const struct outage *x, struct arena *mem)
                         waiting, waiting == 1 ? " waits" : "s wait");
 }
 
-static void add_receivers(const struct am *am, struct arena *mem, struct troubles *ret)
+static void add_receivers(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
-    map_each (struct outage, x, &am->outages.items) {
-        struct trouble *t = add(ret, TROUBLE_RECEIVER);
+    map_each (struct outage, x, &am->delivery.outages.items) {
+        struct health_problem *t = add(ret, PROBLEM_RECEIVER);
         if (!t)
             continue;
         t->name = arena_printf(mem, "%s/%s", x->receiver, x->integration);
@@ -67,22 +67,25 @@ static void add_receivers(const struct am *am, struct arena *mem, struct trouble
     }
 }
 
-// stats is NULL for a state whose files could not be opened.
-static void add_state(const struct am *am, struct troubles *ret, str name,
-                      const struct journal_stats *stats, str meaning)
+// A store whose files could not be opened has been unwritable since the start.
+static void add_unwritable_store(const struct am *am, enum am_store_id id,
+                                 struct health_problems *ret)
 {
-    struct trouble *t = !stats || stats->is_broken ? add(ret, TROUBLE_STATE) : NULL;
+    const struct journal_stats *stats = am->stores.journals[id];
+    bool is_disabled = id == AM_STORE_ACKS && am->opt.safe_mode;
+    bool is_unwritable = stats ? stats->is_broken : !is_disabled;
+    struct health_problem *t = is_unwritable ? add(ret, PROBLEM_STATE) : NULL;
     if (!t)
         return;
-    t->name = name;
+    t->name = str_c(AM_STORES[id].name);
     t->since = stats ? stats->broken_since : am->started_at;
-    t->meaning = meaning;
+    t->meaning = str_c(AM_STORES[id].unwritable_effect);
 }
 
-static void add_unwritten_history(const struct history *h, struct troubles *ret)
+static void add_unwritten_history(const struct history *h, struct health_problems *ret)
 {
     time_ns since = history_failing_since(h);
-    struct trouble *t = since == TIME_UNSET ? NULL : add(ret, TROUBLE_STATE);
+    struct health_problem *t = since == TIME_UNSET ? NULL : add(ret, PROBLEM_STATE);
     if (!t)
         return;
     t->name = S("history");
@@ -93,35 +96,21 @@ static void add_unwritten_history(const struct history *h, struct troubles *ret)
                    "succeeds; --history.retention=0 disables the history.");
 }
 
-static void add_states(const struct am *am, struct troubles *ret)
+static void add_states(const struct am *am, struct health_problems *ret)
 {
-    if (am->are_states_closed)
+    if (am_stores_are_closed(am))
         return;
-    add_state(am, ret, S("nflog"), nflog_journal_stats(am->nflog),
-              S("The notification log cannot be written to disk: a restart may cause duplicate "
-                "notifications."));
-    add_state(am, ret, S("silences"), silences_journal_stats(am->silences),
-              S("Silences cannot be written to disk: they can be expired, but new ones are "
-                "rejected, and a restart may undo recent changes."));
-    add_state(am, ret, S("alerts"), am->alert_log ? alert_log_journal_stats(am->alert_log) : NULL,
-              S("Alerts are notified, but kept in memory only: after a restart they are unknown "
-                "until they are sent again, and resolved notifications may be lost."));
-    if (!am->opt.safe_mode)
-        add_state(am, ret, S("acks"), am->acks ? acks_journal_stats(am->acks) : NULL,
-                  S("Acknowledgements cannot be stored: this peer rejects new ones, and a restart "
-                    "may undo recent changes."));
-    add_state(am, ret, S("ledger"), am->ledger_file ? ledger_file_stats(am->ledger_file) : NULL,
-              S("Delivery state is kept in memory only: a restart may lose notifications about "
-                "alerts that resolved while their receiver was failing."));
+    for (enum am_store_id id = 0; id < AM_STORE_COUNT; id++)
+        add_unwritable_store(am, id, ret);
     if (am->history)
         add_unwritten_history(am->history->store, ret);
 }
 
-static void add_loss(struct troubles *ret, str name, time_ns since, str meaning, str error)
+static void add_loss(struct health_problems *ret, str name, time_ns since, str meaning, str error)
 {
-    struct trouble *t = add(ret, TROUBLE_LOSS);
+    struct health_problem *t = add(ret, PROBLEM_LOSS);
     if (t)
-        *t = (struct trouble){TROUBLE_LOSS, name, since, error, meaning};
+        *t = (struct health_problem){PROBLEM_LOSS, name, since, error, meaning};
 }
 
 static bool is_recent_loss(const struct am *am, time_ns at)
@@ -129,9 +118,14 @@ static bool is_recent_loss(const struct am *am, time_ns at)
     return at != 0 && env_now(am->env) - at < LOSS_SHOWN_FOR;
 }
 
-static void add_state_losses(const struct am *am, struct arena *mem, struct troubles *ret, str name,
-                             const struct journal_stats *stats, const char *effect)
+static void add_store_losses(const struct am *am, enum am_store_id id, struct arena *mem,
+                             struct health_problems *ret)
 {
+    const struct journal_stats *stats = am->stores.journals[id];
+    if (!stats)
+        return;
+    str name = str_c(AM_STORES[id].name);
+    const char *effect = AM_STORES[id].loss_effect;
     if (stats->damage.code != ERR_NONE && is_recent_loss(am, am->started_at))
         add_loss(ret, name, am->started_at,
                  arena_printf(mem,
@@ -148,7 +142,7 @@ static void add_state_losses(const struct am *am, struct arena *mem, struct trou
                  S(""));
 }
 
-static void add_history_losses(const struct am *am, struct arena *mem, struct troubles *ret)
+static void add_history_losses(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
     const struct history_stats *stats = history_stats(am->history->store);
     if (is_recent_loss(am, stats->db.damaged_at))
@@ -166,37 +160,23 @@ static void add_history_losses(const struct am *am, struct arena *mem, struct tr
                  S(""));
 }
 
-static void add_losses(const struct am *am, struct arena *mem, struct troubles *ret)
+static void add_losses(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
-    if (am->are_states_closed)
+    if (am_stores_are_closed(am))
         return;
-    add_state_losses(am, mem, ret, S("nflog"), nflog_journal_stats(am->nflog),
-                     "Notifications may be sent again.");
-    add_state_losses(
-        am, mem, ret, S("silences"), silences_journal_stats(am->silences),
-        "Check the silences: unless a peer has them, some may be missing or outdated.");
-    if (am->alert_log)
-        add_state_losses(am, mem, ret, S("alerts"), alert_log_journal_stats(am->alert_log),
-                         "Missing alerts are not notified, not even as resolved, until they are "
-                         "sent again.");
-    if (am->acks)
-        add_state_losses(am, mem, ret, S("acks"), acks_journal_stats(am->acks),
-                         "Check the acknowledgements: unless a peer has them, some may be missing "
-                         "or outdated.");
-    if (am->ledger_file)
-        add_state_losses(am, mem, ret, S("ledger"), ledger_file_stats(am->ledger_file),
-                         "Notifications that were owed about resolved alerts may be lost.");
+    for (enum am_store_id id = 0; id < AM_STORE_COUNT; id++)
+        add_store_losses(am, id, mem, ret);
     if (am->history)
         add_history_losses(am, mem, ret);
 }
 
-static void add_peers(const struct am *am, struct arena *mem, struct troubles *ret)
+static void add_peers(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
     size_t count = 0;
     const struct cluster_absent *absent =
         am->cluster ? cluster_absent_peers(am->cluster, mem, &count) : NULL;
     for (size_t i = 0; i < count; i++) {
-        struct trouble *t = add(ret, TROUBLE_PEER);
+        struct health_problem *t = add(ret, PROBLEM_PEER);
         if (!t)
             continue;
         t->name = absent[i].peer;
@@ -207,24 +187,25 @@ static void add_peers(const struct am *am, struct arena *mem, struct troubles *r
     }
 }
 
-static void add_configuration(const struct am *am, struct troubles *ret)
+static void add_configuration(const struct am *am, struct health_problems *ret)
 {
-    struct trouble *t = am->is_reload_ok ? NULL : add(ret, TROUBLE_CONFIGURATION);
+    struct health_problem *t =
+        am->reload.state == AM_RELOAD_OK ? NULL : add(ret, PROBLEM_CONFIGURATION);
     if (!t)
         return;
     t->name = am->opt.config_file;
-    t->since = am->reload_failed_at;
-    t->error = err_str(&am->reload_error);
+    t->since = am->reload.failed_since;
+    t->error = err_str(&am->reload.error);
     t->meaning = S("The configuration file could not be loaded. Notifications go by the one before "
                    "it.");
 }
 
-static void add_shed_names(const struct am *am, struct arena *mem, struct troubles *ret)
+static void add_shed_names(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
     const struct shed_name *name;
     for (size_t i = 0;
          am->alerts && (name = alert_shedding_next(alerts_shedding(am->alerts), &i));) {
-        struct trouble *t = add(ret, TROUBLE_MEMORY);
+        struct health_problem *t = add(ret, PROBLEM_MEMORY);
         if (!t)
             continue;
         t->name = str_c(name->text);
@@ -237,10 +218,10 @@ static void add_shed_names(const struct am *am, struct arena *mem, struct troubl
     }
 }
 
-static void add_internal_errors(struct troubles *ret)
+static void add_internal_errors(struct health_problems *ret)
 {
     for (const struct invariant *check = invariants_failed(); check; check = check->next) {
-        struct trouble *t = add(ret, TROUBLE_INTERNAL);
+        struct health_problem *t = add(ret, PROBLEM_INTERNAL);
         if (!t)
             continue;
         t->name = str_c(check->where);
@@ -264,9 +245,9 @@ str safe_mode_meaning(enum safe_mode mode)
                    "were loaded. " SAFE_MODE_EFFECT);
 }
 
-static void add_safe_mode(const struct am *am, struct troubles *ret)
+static void add_safe_mode(const struct am *am, struct health_problems *ret)
 {
-    struct trouble *t = am->opt.safe_mode ? add(ret, TROUBLE_SAFE_MODE) : NULL;
+    struct health_problem *t = am->opt.safe_mode ? add(ret, PROBLEM_SAFE_MODE) : NULL;
     if (!t)
         return;
     t->name = am->opt.storage_path;
@@ -274,9 +255,10 @@ static void add_safe_mode(const struct am *am, struct troubles *ret)
     t->meaning = safe_mode_meaning(am->opt.safe_mode);
 }
 
-struct troubles troubles_now(struct am *am, struct arena *mem)
+struct health_problems health_problems_now(struct am *am, struct arena *mem)
 {
-    struct troubles ret = {.items = arena_array(mem, struct trouble, TROUBLES_MAX)};
+    struct health_problems ret = {.items =
+                                      arena_array(mem, struct health_problem, HEALTH_PROBLEMS_MAX)};
     add_receivers(am, mem, &ret);
     add_states(am, &ret);
     add_losses(am, mem, &ret);
