@@ -37,7 +37,7 @@ struct alert_history alert_history_implied(const struct alert *a)
 bool alert_history_is_implied(const struct alert_history *h, const struct alert *a)
 {
     return h->phase == PHASE_FIRING && h->version == implied_version(a) && h->clock_shift == 0 &&
-           h->resolved_at == TIME_UNSET && h->remembered_until == TIME_UNSET &&
+           h->waited == 0 && h->resolved_at == TIME_UNSET && h->remembered_until == TIME_UNSET &&
            !alert_is_resolution(a);
 }
 

@@ -19,7 +19,7 @@
 #define TOMBSTONE_KEPT_MIN  DUR_HOURS(25)
 #define TOMBSTONE_KEPT_MAX  DUR_HOURS(120)
 #define TOMBSTONES_MAX      250000 // above, the oldest are dropped early
-#define ALERT_HISTORY_BYTES 136    // with its place in the table
+#define ALERT_HISTORY_BYTES 144    // with its place in the table
 
 enum alert_phase {      // the numbers are gossiped
     PHASE_RESOLVED = 0, // by a sender
@@ -44,6 +44,7 @@ struct alert_history {
     bool is_relayed; // a peer has sent the resolution, and no sender has posted it here
     dur_ns
         clock_lag; // behind a peer, if the endsAt of a resolution has shown that the peer is right
+    dur_ns waited; // between the arrival of the latest post and updated_at; 0 but after a pause
     time_ns remembered_until; // a sender resends the resolved episode from memory
 };
 

@@ -38,6 +38,7 @@ void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct b
     const uint8_t head[] = {FORMAT, flags_of(r), (uint8_t)h->phase};
     struct alert posted = *r->alert;
     posted.is_restored = false;
+    posted.updated_at = alert_arrived_at(r->alert, h);
     posted.ends_at.t = alert_posted_end(r->alert, h);
     buf_put(out, str_from(head, sizeof(head)));
     put_time(out, (int64_t)r->routes);

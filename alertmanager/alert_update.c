@@ -11,8 +11,13 @@
 static void enter(struct alert_update *u, enum alert_phase phase, int64_t step, time_ns sender_time)
 {
     struct alert_history *h = &u->history;
-    h->version = MAX(add_saturated(h->version, step), MIN(sender_time, u->now));
+    h->version = MAX(add_saturated(h->version, step), MIN(sender_time, u->now - u->waited));
     h->phase = phase;
+}
+
+static time_ns arrival(const struct alert_update *u)
+{
+    return u->next->updated_at - u->waited;
 }
 
 static bool is_of_resolved_episode(const struct alert_history *h, const struct alert *a)
@@ -28,7 +33,6 @@ static void merge_with_known(struct alert_update *u)
     struct alert *next = u->next;
     if (!known)
         return;
-    next->updated_at = MAX(next->updated_at, known->updated_at); // the post may have waited
     const struct alert *later = next->starts_at.t > known->starts_at.t ? next : known;
     struct zoned_time start = later->starts_at;
     bool keeps_later =
@@ -58,7 +62,7 @@ static bool is_overtaken_report(const struct alert_update *u)
 {
     const struct alert_history *h = &u->history;
     time_ns until = MAX(add_saturated(h->resolution_seen_at, LATE_POST_MAX), u->resuming_until);
-    return u->next->updated_at < until &&
+    return u->next->updated_at < until && !u->next->is_timeout &&
            (u->next->ends_at.t <= add_saturated(h->promised_until, SAME_POST_WITHIN) ||
             h->clock_lag >= CLOCK_TOLERANCE);
 }
@@ -141,7 +145,7 @@ static void store_resolution(struct alert_update *u)
 {
     struct alert_history *h = &u->history;
     time_ns ends_at = u->next->ends_at.t;
-    h->resolution_seen_at = MAX(h->resolution_seen_at, u->next->updated_at);
+    h->resolution_seen_at = MAX(h->resolution_seen_at, arrival(u));
     h->is_relayed = false;
     h->clock_shift = 0;
     merge_with_known(u);
@@ -174,10 +178,12 @@ static enum post_effect confirm_resolved(struct alert_update *u)
 }
 
 // While the process was paused, a firing report may have waited in its socket until it expired.
-// That takes a pause which is longer than the alert's lifetime.
+// Where its arrival is unknown, a pause that is longer than the alert's lifetime suggests that.
 static bool may_have_waited(const struct alert_update *u)
 {
     time_ns end = u->next->ends_at.t;
+    if (u->waited > 0)
+        return end > arrival(u);
     if (!alert_update_is_firing(u, u->known))
         return end > u->expired_until;
     dur_ns lifetime = sub_saturated(alert_promised_end(u->known), u->known->updated_at);
@@ -210,7 +216,7 @@ static enum post_effect on_resolution(struct alert_update *u)
     const struct alert_history *h = &u->history;
     const struct alert *known = u->known;
     time_ns end = u->next->ends_at.t;
-    if (!alert_is_resolution(u->next) || may_have_waited(u)) // R1
+    if (may_have_waited(u)) // R1
         return POST_IGNORED;
     if (!alert_update_is_firing(u, known))
         return confirm_resolved(u);
@@ -229,7 +235,7 @@ static enum post_effect on_resolution(struct alert_update *u)
 static bool is_overtaken(const struct alert_update *u)
 {
     dur_ns doubt = alert_continues(u->known, u->next) ? 0 : SAME_POST_WITHIN;
-    return add_saturated(u->next->updated_at, doubt) < u->known->updated_at;
+    return arrival(u) + doubt < alert_arrived_at(u->known, &u->history);
 }
 
 enum post_effect alert_update_by_post(struct alert_update *u)
@@ -237,5 +243,10 @@ enum post_effect alert_update_by_post(struct alert_update *u)
     bool is_resolution = alert_is_resolved(u->next, u->now);
     if (u->known && is_resolution != alert_is_resolution(u->known) && is_overtaken(u)) // P1
         return POST_IGNORED;
-    return is_resolution ? on_resolution(u) : on_firing(u);
+    time_ns latest =
+        u->known ? MAX(arrival(u), alert_arrived_at(u->known, &u->history)) : arrival(u);
+    enum post_effect effect = is_resolution ? on_resolution(u) : on_firing(u);
+    if (effect != POST_IGNORED)
+        u->history.waited = u->next->updated_at - latest;
+    return effect;
 }

@@ -50,6 +50,7 @@ struct alert_update {
     const struct alert *known;    // NULL: the store has none
     struct alert_history history; // of `known`, and afterwards of the result
     struct alert *next;           // the update's own; may be changed or replaced
+    dur_ns waited;                // between the arrival of a post and next->updated_at
     time_ns now;
     time_ns expired_until;  // see alert_is_over
     time_ns resuming_until; // a post that was read before it may have waited through a pause
@@ -86,6 +87,13 @@ static inline bool alert_update_is_firing(const struct alert_update *u, const st
 static inline time_ns alert_posted_end(const struct alert *a, const struct alert_history *h)
 {
     return sub_saturated(alert_promised_end(a), h->clock_shift);
+}
+
+// The order of posts goes by this time, and replicas carry it. Local timers and the ledger count
+// from updated_at, when the post was read, so that this peer notifies what only it has received.
+static inline time_ns alert_arrived_at(const struct alert *a, const struct alert_history *h)
+{
+    return a->has_expired ? a->updated_at : a->updated_at - h->waited;
 }
 
 // Makes `next` the resolution that the tombstone in u->history stands for.

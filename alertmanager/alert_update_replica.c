@@ -71,14 +71,17 @@ static void extend_by_own(struct alert_update *u, const struct alert_history *ow
         next->starts_at = own->starts_at;
         h->version = add_saturated(h->version, 1);
     }
+    time_ns arrived_at = alert_arrived_at(own, own_history);
     bool is_later = compare_ends((struct state){own, own_history}, (struct state){next, h}) > 0;
-    if (is_later && !(own->is_timeout && own->updated_at < next->updated_at)) {
+    if (is_later && !(own->is_timeout && arrived_at < next->updated_at)) {
         next->ends_at = own->ends_at;
-        next->updated_at = MAX(next->updated_at, own->updated_at);
         next->is_timeout = own->is_timeout;
         next->is_remembered = false;
         h->clock_shift = own_history->clock_shift;
     }
+    arrived_at = MAX(arrived_at, next->updated_at);
+    next->updated_at = MAX(next->updated_at, own->updated_at);
+    h->waited = next->updated_at - arrived_at;
     next->is_replica = false;
 }
 
@@ -89,6 +92,8 @@ static void repost_own(struct alert_update *u, const struct alert_history *own_h
     post.next = alert_copy(u->known);
     post.next->ends_at.t = alert_posted_end(u->known, own_history);
     post.next->updated_at = MAX(u->known->updated_at, u->next->updated_at);
+    post.waited =
+        post.next->updated_at - MAX(alert_arrived_at(u->known, own_history), u->next->updated_at);
     bool is_ignored = alert_update_by_post(&post) == POST_IGNORED;
     alert_unref(is_ignored ? post.next : u->next);
     u->next = is_ignored ? u->next : post.next;
@@ -102,18 +107,19 @@ static void apply_own_report(struct alert_update *u, const struct alert_history 
     bool is_firing = alert_update_is_firing(u, u->next);
     if (!own || own->is_replica || own->is_remembered)
         return;
+    time_ns arrived_at = alert_arrived_at(own, own_history);
     if (alert_is_resolution(own)) {
         bool is_known = own->is_restored && own->ends_at.t <= h->resolved_at;
-        if (is_firing && !is_known &&
-            (own->updated_at > u->next->updated_at || u->next->is_remembered))
+        if (is_firing && !is_known && (arrived_at > u->next->updated_at || u->next->is_remembered))
             repost_own(u, own_history); // M3
         return;
     }
     if (own->is_restored || !alert_update_is_firing(u, own))
         return;
-    bool is_unresolved = own->updated_at > h->resolution_seen_at ||
+    bool is_unresolved = arrived_at > h->resolution_seen_at ||
                          (h->phase == PHASE_FIRING && own->starts_at.t >= h->resolved_at);
-    bool is_replaced = own->updated_at < u->next->updated_at && !alert_overlaps(own, u->next);
+    bool is_replaced = arrived_at < u->next->updated_at && !alert_overlaps(own, u->next) &&
+                       !alert_overlaps(u->next, own);
     if (is_unresolved && !is_firing)
         repost_own(u, own_history); // M4
     else if (is_unresolved && !is_replaced)

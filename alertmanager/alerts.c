@@ -273,6 +273,7 @@ static void begin_update(struct alerts *s, struct alert_update *u, struct alert 
     u->known = known ? alert_ref(known) : NULL;
     u->history = stored ? *stored : alert_history_implied(known);
     u->next = next;
+    u->waited = 0;
     u->now = now;
     u->expired_until = s->expired_until;
     if (now - PAUSE_LAG_MIN > s->expired_until)
@@ -347,7 +348,8 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
     struct labels *labels = alert_draft_labels(s->opt.labels, d);
     struct alert *known = alerts_find(s, labels);
     defer(end_update) struct alert_update u;
-    begin_update(s, &u, known, alert_new_after(known, labels, d, now - d->waited), now);
+    begin_update(s, &u, known, alert_new_after(known, labels, d, now), now);
+    u.waited = d->waited;
     if (!known && !find_room(s, u.next, ORIGIN_SENDER, err))
         return false;
     if (known && !has_same_texts(u.next, known))

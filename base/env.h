@@ -212,7 +212,7 @@ struct http_exchange {
     struct addr peer;
     str user; // by basic authentication, or else by a verified client certificate; may be empty
     mono_ns connected_at; // when its connection was accepted; 0: not known
-    mono_ns arrived_at;   // when the kernel had the whole body, or a little later; 0: not known
+    mono_ns arrived_at;   // when a request with a body began to wait for this process; 0: not known
     struct arena *mem;    // lives as long as the exchange
     void *prepared;       // what the server's prepare() has made; NULL: nothing
     void (*reply)(struct http_exchange *, const struct http_reply *); // exactly once, any time

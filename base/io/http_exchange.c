@@ -7,7 +7,8 @@
 
 #include <netinet/tcp.h>
 
-#define KERNEL_TICK_MAX DUR_MS(10) // the resolution of the times in TCP_INFO
+#define FIRST_REQUEST_WITHIN DUR_SECONDS(2)
+#define KERNEL_TICK_MAX      DUR_MS(10) // the resolution of the times in TCP_INFO
 
 // ---- life ----------------------------------------------------------------------------------
 
@@ -215,6 +216,7 @@ void *exchange_on_uri(void *cls, const char *uri, struct MHD_Connection *connect
     p->peer = c->peer;
     p->user = arena_str(&x->mem, web_tls_client_name(c->tls));
     p->connected_at = c->opened_at;
+    c->request_count++;
     x->slot = &c->slot;
     note_progress(x);
     return x;
@@ -461,13 +463,23 @@ void exchange_return(struct exchange *x)
 }
 
 // The kernel also receives while the process is paused.
-static mono_ns last_received_at(const struct exchange *x)
+mono_ns socket_received_at(int fd)
 {
     struct tcp_info info;
     socklen_t bytes = sizeof(info);
-    if (getsockopt(connection_fd(x), IPPROTO_TCP, TCP_INFO, &info, &bytes) != 0)
+    if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &bytes) != 0)
         return 0;
-    return env_mono(&x->env->env) - DUR_MS(info.tcpi_last_data_recv) + KERNEL_TICK_MAX;
+    return (mono_ns)uv_hrtime() - DUR_MS(info.tcpi_last_data_recv) + KERNEL_TICK_MAX;
+}
+
+// A client that was waiting when its connection was accepted may have been unable to send the
+// request, because of the TLS handshake or a full socket buffer.
+static mono_ns request_arrived_at(const struct exchange *x)
+{
+    const struct connection *c = container_of(x->slot, struct connection, slot);
+    bool was_waiting = c->waiting_since != 0 && c->request_count == 1 &&
+                       loop_now(x->env) - c->opened_at < FIRST_REQUEST_WITHIN;
+    return was_waiting ? c->waiting_since : socket_received_at(connection_fd(x));
 }
 
 static enum MHD_Result on_complete_request(struct exchange *x)
@@ -475,7 +487,7 @@ static enum MHD_Result on_complete_request(struct exchange *x)
     const struct http_server_options *opt = &x->server->opt;
     list_remove(&x->receive_link);
     x->public.body = buf_str(&x->body);
-    x->public.arrived_at = x->body.n > 0 ? last_received_at(x) : 0;
+    x->public.arrived_at = x->body.n > 0 ? request_arrived_at(x) : 0;
     if (opt->prepare && !x->daemon->is_stopping)
         opt->prepare(opt->owner, &x->public);
     return exchange_visit_core(x, http_server_on_request) ? exchange_queue_response(x) : MHD_YES;

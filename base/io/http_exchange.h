@@ -65,8 +65,13 @@ struct connection {
     struct client_slot slot;
     struct addr peer;
     mono_ns opened_at;
+    mono_ns waiting_since; // socket_received_at, when it was accepted; 0: it had not waited
+    uint64_t request_count;
     struct web_tls *tls; // NULL: plain
 };
+
+// When the kernel last received data, or else the connection; at most 10 ms late. 0: not TCP.
+mono_ns socket_received_at(int fd);
 
 enum exchange_state {
     EXCHANGE_NEW,        // only the request line is known

@@ -10,6 +10,8 @@
 
 // ---- connections ---------------------------------------------------------------------------
 
+#define ACCEPT_DELAY_MIN DUR_MS(500) // a connection that has waited this long follows a pause
+
 static bool start_daemon(struct http_server *s, size_t number)
 {
     struct env_uv *loop = side_loop_get(s->env, number);
@@ -38,6 +40,8 @@ void http_server_add_connection(struct http_server *s, int fd, const struct addr
     c->daemon = s->daemons[c->loop];
     c->peer = *peer;
     c->opened_at = (mono_ns)uv_hrtime();
+    mono_ns received_at = socket_received_at(fd);
+    c->waiting_since = received_at < c->opened_at - ACCEPT_DELAY_MIN ? received_at : 0;
     c->tls = s->has_tls ? web_tls_new(s->access) : NULL;
     slot_acquire(s->env, &c->slot, fd);
     s->connection_counts[c->loop]++;

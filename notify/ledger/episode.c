@@ -42,14 +42,16 @@ static bool is_outdated_firing(const struct ledger_episode *e, const struct noti
 }
 
 // A later episode has been notified since this copy of the alert resolved. A posted resolution
-// ends every episode that began before its endsAt, whichever startsAt it has. An expiry is notified
-// once: a peer that then notifies "firing" has a sender that this peer does not hear.
+// ends every episode that began or was notified before its endsAt; a startsAt may lie in the
+// future. An expiry is notified once: a peer that then notifies "firing" has a sender that this
+// peer lacks.
 static bool is_outdated_resolution(const struct ledger_episode *e, const struct notify_alert *a)
 {
     bool is_posted = a->evidence == EVIDENCE_OBSERVED && a->ends_at.t < a->updated_at;
     bool is_later_episode =
         e->starts_at > a->starts_at.t || (a->has_expired && e->origin == ORIGIN_SAME_START);
-    return is_later_episode && e->at > a->changed_at && !(is_posted && a->ends_at.t > e->starts_at);
+    return is_later_episode && e->at > a->changed_at &&
+           !(is_posted && a->ends_at.t > MIN(e->starts_at, e->at));
 }
 
 static void owe_firing(struct ledger_episode *e, const struct notify_alert *a, time_ns now)

@@ -2,7 +2,7 @@
 """Alerts are replicated between peers, so that posting to one of them is enough."""
 
 import base64
-import contextlib
+import concurrent.futures
 import http.client
 import json
 import os
@@ -144,29 +144,30 @@ class Replication(unittest.TestCase):
         """A script names no startsAt. The paused peer lacks the last post of each alert."""
         paused, *others = peers = self.cluster("abc")
 
-        def post_to(running, names, **times):
-            body = json.dumps([{"labels": {"alertname": name}, **times} for name in names])
-            for am in running:
-                self.call(am, "/api/v2/alerts", json.loads(body))
-            return body
+        def post(to, name, size=0, **times):
+            body = [{"labels": {"alertname": name}, "annotations": {"text": "x" * size}, **times}]
+            for am in to:
+                if am is paused and is_paused:
+                    waiting.append(pool.submit(self.call, am, "/api/v2/alerts", body))
+                else:
+                    self.call(am, "/api/v2/alerts", body)
 
-        def post_to_all(names, **times):
-            waiting = self.enterContext(contextlib.closing(http.client.HTTPConnection(paused.address)))
-            waiting.request("POST", "/api/v2/alerts", post_to(others, names, **times), {"Content-Type": "application/json"})
-            return waiting
-
-        post_to(peers, ["Again"])
+        pool, waiting, is_paused = self.enterContext(concurrent.futures.ThreadPoolExecutor()), [], False
+        post(peers, "Again")
         self.sink.wait(1, alive=peers)
         os.kill(paused.pid, signal.SIGSTOP)
+        is_paused = True
         try:
-            waiting = [post_to_all(["Again"], endsAt=rfc3339()), post_to_all(["Over"])]
+            post(peers, "Again", size=1 << 20, endsAt=rfc3339())  # more than a socket's buffer takes
+            post(peers, "Over")
             self.sink.wait(3, alive=others)
-            post_to(others, ["Again"])
-            post_to(others, ["Over"], endsAt=rfc3339())
+            post(others, "Again")
+            post(others, "Over", endsAt=rfc3339())
             self.sink.wait(5, alive=others)
         finally:
             os.kill(paused.pid, signal.SIGCONT)
-        self.assertEqual([c.getresponse().status for c in waiting], [200, 200])
+        for response in waiting:
+            response.result()
         self.expect_listed(peers, ["Again"])
         holds("nothing more is notified", lambda: len(self.sink.find()) == 5, 5, seen=self.sink.find)
         self.expect_listed(peers, ["Again"])

@@ -139,6 +139,12 @@ static const struct {
     {"M5: a clock that is behind", "0-3600 0:0..240 0>1 @200 2:0..250 2>0 1:0..260 0>1",
      "amended; firing 0..260"},
 
+    {"M5: an older report that waited", "@10 0:10.. @20 0:10.. @40 1:10..^30 1>0 1:10..15^25 1>0",
+     "amended; firing 10"},
+
+    {"M5: the same start", "2:0..240 @20 0:0..260 @21 1:0..261 1>0 @30 2:0..10^15 2>0",
+     "amended; firing 0..261"},
+
     {"M6", "0:0..240 0>1", "taken; firing 0..240"},
     {"M6: a later end", "1:0..240 0:0..300 0>1", "taken; firing 0..300"},
     {"M6: the far future", "0:..9999999999999 0>1 @10 1:..10 1>0", "taken; resolved 10..10"},

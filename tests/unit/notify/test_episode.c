@@ -47,6 +47,8 @@ static const struct {
     {"E8: sent", "SENT s10 t20", "resolved s10 t90 unconfirmed", "SENT s10 t20 OMITTED"},
     {"E8: a later episode", "SENT s40 t45", "resolved s10 e30 t30", "SENT s40 t45 OMITTED"},
     {"E9", "NONE", "resolved s10 t90", "UNSENT s10 t90 RESOLVED"},
+    {"E8: not by a future start", "SENT s400 t45", "resolved s50 e50 t30 u60",
+     "RESOLVING s400 t45 NEW_RESOLVED"},
     {"E8: without send_resolved", "SENT s10 t20", "resolved s10 t90 unconfirmed unwanted",
      "SENT s10 t20 OMITTED"},
     {"E10", "SENT s10 t20", "resolved s10 t90 unwanted", "CLOSED s10 t90 UNWANTED"},
