@@ -37,7 +37,7 @@ struct alert_merge_state alert_merge_state_implied(const struct alert *a)
 bool alert_merge_state_is_implied(const struct alert_merge_state *h, const struct alert *a)
 {
     return h->phase == PHASE_FIRING && h->version == implied_version(a) && h->clock_shift == 0 &&
-           h->resolved_at == TIME_UNSET && h->remembered_until == TIME_UNSET &&
+           h->waited == 0 && h->resolved_at == TIME_UNSET && h->remembered_until == TIME_UNSET &&
            !alert_is_resolution(a);
 }
 
