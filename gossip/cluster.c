@@ -454,11 +454,11 @@ const struct cluster_stats *cluster_stats(struct cluster *c)
     st->messages_pruned = s->user_queue.pruned;
     st->catch_ups = c->replication.catch_up.rounds;
     st->catch_ups_incomplete = c->replication.catch_up.incomplete;
-    st->packets_refused = s->packets_refused;
-    st->streams_refused = s->streams_refused;
-    st->frames_refused = c->replication.links.frames_refused;
-    st->members_refused = s->members_refused;
-    st->secrets_refused = s->secrets_refused;
+    st->packets_rejected = s->packets_rejected;
+    st->streams_rejected = s->streams_rejected;
+    st->frames_rejected = c->replication.links.frames_rejected;
+    st->members_rejected = s->members_rejected;
+    st->secrets_rejected = s->secrets_rejected;
     st->streams_open = s->accepted_count;
     st->is_tls = s->transport->stats != NULL;
     if (st->is_tls)

@@ -174,7 +174,7 @@ mono_ns cluster_woke_at(struct cluster *c);
 // Returns how much longer this peer should wait before it notifies: one second for each point of
 // cluster_stats.health_score. A peer whose own probes fail may be missing the others' updates.
 // Returns 0 if there are no other peers.
-dur_ns cluster_hesitation(const struct cluster *c);
+dur_ns cluster_extra_wait(const struct cluster *c);
 
 // ---- events --------------------------------------------------------------------------------
 
@@ -253,13 +253,13 @@ struct cluster_stats {
     // Upstream has no counterpart of the counters from here on. catch_ups counts the rounds of
     // cluster_is_caught_up; in an incomplete one, a peer did not respond.
     uint64_t catch_ups, catch_ups_incomplete;
-    uint64_t states_cut;      // full states sent without the records that did not fit
-    uint64_t rest_questions;  // requests for records that did not fit into a peer's full state
-    uint64_t packets_refused; // malformed, or with another label or an unknown type
-    uint64_t streams_refused; // malformed, or beyond a limit
-    uint64_t frames_refused;  // malformed, oversized or unexpected frames on links
-    uint64_t members_refused; // names beyond CLUSTER_MEMBERS_MAX
-    uint64_t secrets_refused; // packets and streams that no local key decrypts
+    uint64_t states_cut;       // full states sent without the records that did not fit
+    uint64_t rest_requests;    // requests for records that did not fit into a peer's full state
+    uint64_t packets_rejected; // malformed, or with another label or an unknown type
+    uint64_t streams_rejected; // malformed, or beyond a limit
+    uint64_t frames_rejected;  // malformed, oversized or unexpected frames on links
+    uint64_t members_rejected; // names beyond CLUSTER_MEMBERS_MAX
+    uint64_t secrets_rejected; // packets and streams that no local key decrypts
     uint64_t streams_open;
 
     struct transport_stats tls; // zeros without TLS

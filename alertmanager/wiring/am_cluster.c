@@ -273,7 +273,7 @@ static uint32_t position(void *owner)
 
 static dur_ns health_delay(void *owner)
 {
-    return cluster_hesitation(((struct am *)owner)->cluster);
+    return cluster_extra_wait(((struct am *)owner)->cluster);
 }
 
 static bool has_peers(void *owner)

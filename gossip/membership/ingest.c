@@ -12,7 +12,7 @@ static void swim_handle(struct swim *s, struct incoming in, str message);
 
 static bool reject_packet(struct swim *s, const struct incoming *in, const struct err *err)
 {
-    s->packets_refused++;
+    s->packets_rejected++;
     defer(buf_done) struct buf from = {0};
     buf_put_addr(&from, in->from);
     log_debug(&s->log, "Cannot read packet", LOG_STR("from", buf_str(&from)), LOG_ERR(err));
@@ -21,7 +21,7 @@ static bool reject_packet(struct swim *s, const struct incoming *in, const struc
 
 void swim_reject_secret(struct swim *s, const struct addr *from, const struct err *err)
 {
-    s->secrets_refused++;
+    s->secrets_rejected++;
     if (!rejections_may_log(&s->rejections, from, env_mono(s->env)))
         return;
     defer(buf_done) struct buf addr = {0};

@@ -277,7 +277,7 @@ void probe_on_ping(struct swim *s, const struct addr *from, str body)
 {
     struct msg_ping ping;
     if (!message_decode(MSG_PING, body, &ping, &s->scratch, NULL)) {
-        s->packets_refused++;
+        s->packets_rejected++;
         return;
     }
     if (ping.node.n > 0 && !str_eq(ping.node, s->self->name)) {
@@ -326,7 +326,7 @@ void probe_on_indirect_ping(struct swim *s, const struct addr *from, str body)
     if (!message_decode(MSG_INDIRECT_PING, body, &msg, &s->scratch, NULL) ||
         !addr_from_bytes(msg.target, msg.port ? msg.port : s->self->addr.port, &target) ||
         list_length(&s->relays) >= RELAYS_MAX || s->is_leaving) {
-        s->packets_refused++;
+        s->packets_rejected++;
         return;
     }
     struct relay *r = mem_new(struct relay);

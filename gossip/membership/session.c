@@ -355,7 +355,7 @@ static const struct stream_events SESSION_EVENTS = {session_on_open, session_on_
 void session_accept(struct swim *s, struct stream *stream, const struct addr *from, str head)
 {
     if (s->accepted_count >= STREAMS_OPEN_MAX) {
-        s->streams_refused++;
+        s->streams_rejected++;
         env_stream_close(s->env, stream);
         return;
     }

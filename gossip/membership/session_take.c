@@ -15,7 +15,7 @@ void session_reject(struct session *n, const struct err *err)
     struct swim *s = n->swim;
     defer(buf_done) struct buf from = {0};
     buf_put_addr(&from, &n->peer);
-    s->streams_refused++;
+    s->streams_rejected++;
     log_debug(&s->log, "Cannot read stream", LOG_STR("from", buf_str(&from)), LOG_ERR(err));
     session_end(n, err);
 }

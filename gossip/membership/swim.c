@@ -82,7 +82,7 @@ static struct member *swim_add_member(struct swim *s, str name)
         swim_reap(s);
     struct member *m = members_add(&s->members, s->env, name);
     if (!m) {
-        s->members_refused++;
+        s->members_rejected++;
         return NULL;
     }
     m->swim = s;

@@ -146,10 +146,10 @@ struct swim {
     struct rejections rejections; // limits the warnings about wrong keys
 
     struct arena scratch; // cleared for each packet and tick
-    uint64_t packets_refused;
-    uint64_t streams_refused;
-    uint64_t members_refused;
-    uint64_t secrets_refused;            // packets and streams that no local key decrypts
+    uint64_t packets_rejected;
+    uint64_t streams_rejected;
+    uint64_t members_rejected;
+    uint64_t secrets_rejected;           // packets and streams that no local key decrypts
     uint64_t user_sent, user_sent_bytes; // transmissions of user messages in packets
 };
 

@@ -115,7 +115,7 @@ static void send_request(struct cluster *c, struct full_state_extras request)
     defer(buf_done) struct buf state = {0};
     request.skips_compression = a->from->member->skips_compression;
     full_state_put_extras(&state, &request);
-    c->stats.rest_questions++;
+    c->stats.rest_requests++;
     a->state = ROUND_REQUESTING;
     a->request = swim_request(c->swim, &a->from->member->addr, &state, on_response, c);
 }

@@ -159,7 +159,7 @@ mono_ns cluster_woke_at(struct cluster *c)
     return swim_woke_at(c->swim);
 }
 
-dur_ns cluster_hesitation(const struct cluster *c)
+dur_ns cluster_extra_wait(const struct cluster *c)
 {
     bool is_alone = members_live_count(&c->swim->members) < 2;
     return is_alone ? 0 : DUR_SECONDS((int64_t)c->swim->awareness);

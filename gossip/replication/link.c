@@ -59,7 +59,7 @@ void link_accept(struct links *all, struct swim *s, struct stream *stream, const
                  str head)
 {
     if (list_length(&all->anonymous) >= LINKS_ANONYMOUS_MAX) {
-        s->streams_refused++;
+        s->streams_rejected++;
         env_stream_close(s->env, stream);
         return;
     }
@@ -237,7 +237,7 @@ static void on_data(void *owner, str data)
     struct link *l = owner;
     struct err err = ERR_INIT;
     if (!read_data(l, data, &err)) {
-        l->links->frames_refused += err.code != ERR_NOT_FOUND;
+        l->links->frames_rejected += err.code != ERR_NOT_FOUND;
         link_fail(l, &err);
     } else if (l->state == LINK_OPEN && !is_congested(l)) {
         deadline_restart(l);

@@ -33,7 +33,7 @@ struct links {
     const struct link_events *events;
     void *owner;
     struct list anonymous;
-    uint64_t frames_refused; // malformed, oversized or unexpected; each closes its link
+    uint64_t frames_rejected; // malformed, oversized or unexpected; each closes its link
 };
 
 enum link_state {

@@ -120,7 +120,7 @@ void replication_on_user(struct cluster *c, str message, const struct member *fr
     else if (part.data.n <= PACKET_BYTES_READ_MAX)
         merge_at_once(ch, peer, part.data);
     else if (!merge_queue_add(ch, peer, part.data, NULL, &err))
-        c->swim->streams_refused++;
+        c->swim->streams_rejected++;
 }
 
 bool replication_on_state(struct cluster *c, str full_state, struct buf *home,

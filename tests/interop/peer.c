@@ -131,11 +131,11 @@ static void on_usr1(void *owner, int signum)
            s->members, s->position, s->health_score, s->messages_queued, s->failed_peers,
            s->peers_joined, s->peers_left, s->messages_received[CLUSTER_FULL_STATE],
            s->messages_received[CLUSTER_UPDATE], s->messages_sent[CLUSTER_UPDATE],
-           s->packets_refused, s->streams_refused, s->name_conflicts, s->reconnections,
+           s->packets_rejected, s->streams_rejected, s->name_conflicts, s->reconnections,
            s->reconnections_failed, s->refresh_join, s->refresh_join_failed);
     printf("secrets refused=%zu tls=%d packet_bytes=%zu/%zu streams=%zu/%zu errors=%zu/%zu/%zu "
            "dropped=%zu\n",
-           s->secrets_refused, s->is_tls, s->tls.packet_bytes_sent, s->tls.packet_bytes_received,
+           s->secrets_rejected, s->is_tls, s->tls.packet_bytes_sent, s->tls.packet_bytes_received,
            s->tls.streams_sent, s->tls.streams_received, s->tls.read_errors,
            s->tls.write_errors[TRANSPORT_PACKET], s->tls.write_errors[TRANSPORT_STREAM],
            s->tls.packets_dropped);

@@ -214,9 +214,9 @@ static void a_newcomer_learns_more_than_fits_and_the_newest_first(void **state)
     for (size_t i = 0; i < 3; i++)
         assert_int_equal(cluster_stats(lab->nodes[i].cluster)->peers_left, 0);
     // Who has everything asks for summaries, not for records.
-    uint64_t before = cluster_stats(poor->cluster)->rest_questions;
+    uint64_t before = cluster_stats(poor->cluster)->rest_requests;
     sim_run(lab->world, DUR_MINUTES(10));
-    assert_true(cluster_stats(poor->cluster)->rest_questions <= before + 20);
+    assert_true(cluster_stats(poor->cluster)->rest_requests <= before + 20);
     lab_free(lab);
 }
 

@@ -21,7 +21,7 @@ static void three_find_each_other_and_agree_on_their_places(void **state)
         assert_int_equal(s->failed_peers, 0);
         assert_int_equal(s->peers_joined, 3);
         assert_int_equal(s->peer_count, 3);
-        assert_int_equal(s->packets_refused + s->streams_refused, 0);
+        assert_int_equal(s->packets_rejected + s->streams_rejected, 0);
     }
     lab_free(lab);
 }
@@ -495,7 +495,7 @@ static void noise_and_silent_connections_do_no_harm(void **state)
         sim_run(lab->world, DUR_MS(1));
     }
     const struct cluster_stats *s = cluster_stats(lab->nodes[0].cluster);
-    assert_true(s->packets_refused > 500);
+    assert_true(s->packets_rejected > 500);
     assert_true(s->streams_open <= 256);
     sim_run(lab->world, DUR_SECONDS(15)); // silent connections are closed after the tcp timeout
     assert_true(cluster_stats(lab->nodes[0].cluster)->streams_open < 5);

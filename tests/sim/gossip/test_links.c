@@ -418,7 +418,7 @@ static void links_work_with_a_label_and_encryption(void **state)
     restart(&lab->nodes[2]);
     assert_true(reaches(alerts(2), 5000, DUR_MS(100)));
     for (size_t i = 0; i < 3; i++)
-        assert_int_equal(cluster_stats(lab->nodes[i].cluster)->secrets_refused, 0);
+        assert_int_equal(cluster_stats(lab->nodes[i].cluster)->secrets_rejected, 0);
 
     struct cluster *c = lab->nodes[0].cluster; // a frame in clear text is not accepted
     defer(buf_done) struct buf frame = {0};
@@ -427,7 +427,7 @@ static void links_work_with_a_label_and_encryption(void **state)
     env_stream_write(c->env, members_find(&c->swim->members, S("1"))->peer->link->stream,
                      buf_str(&frame));
     sim_run(lab->world, DUR_SECONDS(1));
-    assert_int_equal(cluster_stats(lab->nodes[1].cluster)->secrets_refused, 1);
+    assert_int_equal(cluster_stats(lab->nodes[1].cluster)->secrets_rejected, 1);
     finish(lab);
 }
 
@@ -761,7 +761,7 @@ static void peers_converge_after_random_faults(void **state)
             assert_int_equal(channel_peer_count(alerts(i)->channel), PEERS_MAX - 1);
             assert_int_equal(alerts(i)->count, alerts(0)->count);
             assert_int_equal(change_log_bytes(&alerts(i)->channel->log), 0);
-            assert_int_equal(cluster_stats(lab->nodes[i].cluster)->frames_refused, 0);
+            assert_int_equal(cluster_stats(lab->nodes[i].cluster)->frames_rejected, 0);
         }
         finish(lab);
     }
@@ -785,7 +785,7 @@ static void bad_frames_end_the_link_and_are_counted(void **state)
         env_stream_write(c->env, p->link->stream, inputs[i]);
         broadcast(alerts(0), i, i + 1, 0);
         assert_true(reaches(alerts(1), i + 1, DUR_SECONDS(1)));
-        assert_int_equal(cluster_stats(lab->nodes[1].cluster)->frames_refused, i + 1);
+        assert_int_equal(cluster_stats(lab->nodes[1].cluster)->frames_rejected, i + 1);
         sim_run(lab->world, DUR_SECONDS(1));
     }
     finish(lab);

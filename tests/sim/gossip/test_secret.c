@@ -102,7 +102,7 @@ static void live_a_life(void (*on_options)(struct node *, struct cluster_options
         assert_int_equal(cluster_stats(lab->nodes[i].cluster)->peers_left, 0);
         wait_record(lab, 0, 3, add_record(&lab->nodes[i], 0), DUR_SECONDS(5));
         wait_record(lab, 0, 3, add_record(&lab->nodes[i], LARGE_BYTES), DUR_SECONDS(5));
-        assert_int_equal(cluster_stats(lab->nodes[i].cluster)->secrets_refused, 0);
+        assert_int_equal(cluster_stats(lab->nodes[i].cluster)->secrets_rejected, 0);
     }
     // A killed one is dead soon, and back soon, with what it missed.
     node_crash(&lab->nodes[2]);
@@ -203,7 +203,7 @@ static void refuse_the_last_one(void (*on_options)(struct node *, struct cluster
     assert_int_equal(member_count(&lab->nodes[0]), 3);
     assert_int_equal(member_count(&lab->nodes[3]), 1);
     assert_false(has_record(&lab->nodes[3], record));
-    assert_true(cluster_stats(lab->nodes[0].cluster)->secrets_refused > 0);
+    assert_true(cluster_stats(lab->nodes[0].cluster)->secrets_rejected > 0);
     lab_free(lab);
 }
 
@@ -241,7 +241,7 @@ static void keys_change_without_a_pause(void **state)
     check_err(&err, "cannot use the keys in /keys: line 1: key size must be 16, 24 or 32 bytes");
     wait_record(lab, 0, 3, add_record(&lab->nodes[0], 0), DUR_SECONDS(3));
     for (size_t i = 0; i < 3; i++) {
-        assert_int_equal(cluster_stats(lab->nodes[i].cluster)->secrets_refused, 0);
+        assert_int_equal(cluster_stats(lab->nodes[i].cluster)->secrets_rejected, 0);
         assert_int_equal(cluster_stats(lab->nodes[i].cluster)->peers_left, 0);
     }
     lab_free(lab);

@@ -101,7 +101,7 @@ static void packets_are_sealed_and_others_refused(void **state)
     message_put(&ping, MSG_PING, &(struct msg_ping){7, S("a"), str_from(from.ip, 4), 9094, S("b")});
     swim_on_packet(w->swim, &from, buf_str(&ping)); // in the clear
     assert_int_equal(w->packet_count, 0);
-    assert_int_equal(w->swim->secrets_refused, 1);
+    assert_int_equal(w->swim->secrets_rejected, 1);
     keyring_seal_packet(k, &w->env, buf_str(&ping), S(""), &packet);
     swim_on_packet(w->swim, &from, buf_str(&packet));
     assert_int_equal(w->packet_count, 1); // the ack, with the news that we are alive
@@ -188,7 +188,7 @@ static void large_streams_are_sealed_by_a_worker(void **state)
         still_run(w, 1); // piece by piece
         assert_true(w->stream.is_closed);
         assert_int_equal(w->swim->held_bytes, 0);
-        assert_int_equal(w->swim->secrets_refused, is_damaged);
+        assert_int_equal(w->swim->secrets_rejected, is_damaged);
         assert_int_equal(w->remote.n, is_damaged ? 0 : text.n);
         assert_true(answer(w, k, &plain)); // the state, or what was wrong
         assert_true(
@@ -213,11 +213,11 @@ static void streams_of_others_are_refused_aloud(void **state)
     message_put(&ping, MSG_PING, &(struct msg_ping){7, S("a"), S(""), 0, S("b")});
     still_stream(w, buf_str(&ping), 1000);
     assert_true(answer(w, k, &plain)); // an error message
-    assert_int_equal(w->swim->secrets_refused, 1);
+    assert_int_equal(w->swim->secrets_rejected, 1);
     keyring_seal_stream(other, nonce_new(&w->env), buf_str(&ping), S(""), &sealed);
     still_stream(w, buf_str(&sealed), 1000);
-    assert_int_equal(w->swim->secrets_refused, 2);
-    assert_int_equal(w->swim->streams_refused, 2);
+    assert_int_equal(w->swim->secrets_rejected, 2);
+    assert_int_equal(w->swim->streams_rejected, 2);
     still_stream(w, str_from("\x0a\xff\xff\xff\xff", 5), 1000); // 4 GiB are announced
     assert_true(w->stream.is_closed);
 
@@ -226,7 +226,7 @@ static void streams_of_others_are_refused_aloud(void **state)
     keyring_seal_stream(k, nonce_new(&w->env), str_slice(buf_str(&ping), 0, 4), S(""), &sealed);
     still_stream(w, buf_str(&sealed), 1000);
     assert_true(w->stream.is_closed);
-    assert_int_equal(w->swim->streams_refused, 4);
+    assert_int_equal(w->swim->streams_rejected, 4);
 
     w->swim->keyring = NULL; // who does not encrypt says so, as upstream does
     still_stream(w, buf_str(&sealed), 1000);

@@ -258,7 +258,7 @@ static void the_table_is_bounded(void **state)
         learn(w, name, (uint8_t)i, 1);
     }
     assert_int_equal(w->swim->members.count, MEMBERS_MAX);
-    assert_int_equal(w->swim->members_refused, 2000 - (MEMBERS_MAX - 1));
+    assert_int_equal(w->swim->members_rejected, 2000 - (MEMBERS_MAX - 1));
     still_free(w);
 }
 
