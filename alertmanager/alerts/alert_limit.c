@@ -4,8 +4,8 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
-struct stay {              // of one alert in a bucket
-    struct heap_node node; // by the alert's end
+struct stay {              // one admitted alert in a bucket
+    struct heap_node node; // keyed by the alert's endsAt
     uint64_t fingerprint;
 };
 

@@ -104,7 +104,8 @@ void alert_merge_states_remove(struct alert_merge_states *all, const struct labe
         remove_item(all, item);
 }
 
-// A copy on some disk counts until the endsAt that the resolution cut short.
+// The tombstone lasts until the endsAt that the resolution cut short, since a peer may restore a
+// firing copy until then.
 void alert_merge_states_drop_alert(struct alert_merge_states *all, const struct labels *labels,
                                    time_ns now)
 {

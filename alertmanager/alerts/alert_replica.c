@@ -78,8 +78,8 @@ static void take_resolution(struct cursor *c, dur_ns skew, time_ns now, struct a
     take_time(c);
 }
 
-// Where the clocks agree, endsAt stays the sender's to the nanosecond. An alert that was over when
-// it reached the writer is over here too.
+// Converts the times to the local clock. If the clocks agree, endsAt stays exactly the sender's. An
+// alert that had resolved when it reached the writer is resolved here too.
 static void move_to_our_clock(struct alert *a, struct alert_merge_state *h, dur_ns skew,
                               time_ns now)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Changes of alerts on their way to the peers, and from them.
+// Sends changes of alerts to the peers, and merges theirs.
 #include "alertmanager/alerts/alert_replica.h"
 #include "alertmanager/alerts/alert_replication_internal.h"
 #include "base/core/alloc.h"
@@ -10,7 +10,7 @@
 #define TEXTS_PER_SECOND_MAX 100
 #define TEXTS_LIFETIME_MAX   DUR_MINUTES(10)
 
-#define LOG_INTERVAL DUR_HOURS(1) // of each warning
+#define LOG_INTERVAL DUR_HOURS(1) // between two warnings of one kind
 
 static bool may_log(const struct alert_replication *r, mono_ns *logged_at)
 {
@@ -35,7 +35,7 @@ enum record_form {
     FOR_QUERY, // whole, or without annotations if it would exceed QUERY_RECORD_BYTES_MAX
 };
 
-// Into r->record. Empty: the record exceeds ALERT_REPLICA_BYTES_MAX.
+// Encodes the alert into r->record. Returns an empty text if it exceeds ALERT_REPLICA_BYTES_MAX.
 static str encode_as(struct alert_replication *r, const struct alert *a, enum record_form form)
 {
     static struct labels none;
@@ -56,7 +56,8 @@ static str encode_as(struct alert_replication *r, const struct alert *a, enum re
     return r->record.is_full ? S("") : buf_str(&r->record);
 }
 
-// Empty: the alert is too large, also if only its queries would be.
+// Returns an empty text if the alert is too large, or would be too large for a query even without
+// annotations.
 static str encode(struct alert_replication *r, const struct alert *a, enum record_form form)
 {
     str record = encode_as(r, a, form == FOR_QUERY ? WHOLE : form);
@@ -87,7 +88,7 @@ bool replication_put_query_record(struct alert_replication *r, const struct aler
     return put_record(encode(r, a, FOR_QUERY), out);
 }
 
-// except: NULL, or the peer that has it already.
+// `except` is the peer that already has the alert, or NULL.
 static void send_alert(struct alert_replication *r, const struct alert *a, enum record_form form,
                        const struct channel_source *except)
 {
@@ -150,7 +151,7 @@ static bool next_record(void *owner, struct map_walk *walk, struct channel_recor
 
 struct incoming {
     const struct channel_source *from;
-    struct buf *response; // NULL: the records are no query
+    struct buf *response; // NULL: the records are not a query
     size_t changed;
 };
 
@@ -204,7 +205,7 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
     }
 }
 
-// A bad record is dropped, and the others count.
+// A malformed record is skipped, and the others are merged.
 static bool merge_records(struct alert_replication *r, struct incoming *in, str records,
                           struct err *err)
 {
@@ -247,7 +248,7 @@ static void on_query(void *owner, const struct channel_source *from, str records
     merge_records(owner, &(struct incoming){.from = from, .response = response}, records, NULL);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void on_members(void *owner)
 {

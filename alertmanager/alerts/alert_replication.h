@@ -4,12 +4,13 @@
 //   post ─► alerts ── a start or a resolution ─────► channel ─► peers: merge, and relay what is new
 //             └────── endsAt comes near ─── query ─► channel ─► peers: respond if theirs is later
 //
-// A plain resend is not sent on, so senders that post to every peer cause no traffic between them.
-// A peer that gets no resends asks the others when half of an alert's lifetime is over, and again
-// just before its end. Until that query has its responses, the alert does not count as expired.
+// A plain resend is not forwarded, so senders that post to every peer cause no traffic between
+// them. A peer that gets no resends queries the others when half of an alert's lifetime is over,
+// and again just before its endsAt. Until that query has its responses, the alert does not count as
+// expired.
 //
-// A peer takes alerts only from peers with the same routes and recipients: some clusters share only
-// silences.
+// A peer accepts alerts only from peers with the same routes and recipients, because some clusters
+// share only silences.
 //
 // Thread: core. Memory: 4 bytes per alert, while there are peers.
 #pragma once
@@ -28,18 +29,18 @@ struct alert_replication_options {
 
 struct alert_replication_stats {
     uint64_t sent;         // records; one that goes to several peers counts once
-    uint64_t queried;      // alerts that peers were asked about
-    uint64_t too_large;    // to be sent
-    uint64_t taken, known; // of the peers' records
+    uint64_t queried;      // alerts that were included in a query
+    uint64_t too_large;    // alerts that were too large to be sent
+    uint64_t taken, known; // this line and the next count the peers' records by outcome
     uint64_t other_routes, over_limit, malformed;
 };
 
-// Registers the channel: before cluster_join.
+// Registers the channel, so call it before cluster_join.
 struct alert_replication *alert_replication_new(const struct alert_replication_options *opt);
 void alert_replication_free(struct alert_replication *r); // before the cluster; NULL is fine
 
-// The active configuration. When its routes or recipients change, also by the contents of a file,
-// that costs one slow_hash, and all alerts are exchanged again.
+// Sets the active configuration. When its routes or recipients change, also through the contents of
+// a file, one slow_hash is computed and all alerts are exchanged again.
 void alert_replication_set_config(struct alert_replication *r, struct config *config);
 
 const struct alert_replication_stats *alert_replication_stats(const struct alert_replication *r);

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Queries before an expiry. Each round asks the peers about the alerts that are due, in batches,
-// and then lets the store believe the expiries up to EXPIRY_LEAD after the round's start. Rounds
-// run ahead of the clock, so an expiry is late only while a peer does not respond or after a pause.
+// Queries the peers before alerts expire. Each round queries them about the alerts that are due, in
+// batches, and then lets alerts expire up to EXPIRY_LEAD after the round's start. Rounds run ahead
+// of the clock, so an expiry is late only while a peer does not respond, or after a pause.
 #include "alertmanager/alerts/alert_replication_internal.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/env/slice.h"
 
 #define QUERY_BYTES     ((size_t)64 << 10)
-#define SCAN_STEPS_MAX  1024            // of a slice
-#define SCAN_STEP_ITEMS 1024            // that are not due count as one step
+#define SCAN_STEPS_MAX  1024            // steps in one slice
+#define SCAN_STEP_ITEMS 1024            // this many alerts that are not due count as one step
 #define ROUND_TIME_MAX  DUR_SECONDS(10) // a longer round holds back no expiry
-#define PAUSE_MIN       DUR_SECONDS(3)  // a round that is so late follows a pause
-#define RECONNECT_TIME  DUR_SECONDS(5)  // for peers that have taken us for dead
+#define PAUSE_MIN       DUR_SECONDS(3)  // a round that is this late follows a pause
+#define RECONNECT_TIME  DUR_SECONDS(5)  // for peers that have declared this one dead
 #define CHECK_NEVER     UINT32_MAX
 
 static void on_timer(void *owner);
@@ -83,7 +83,7 @@ static void begin_round(struct alert_replication *r)
     x->began_mono = env_mono(r->opt.env);
 }
 
-// Fills the query. False: the slice is over first.
+// Fills the query. Returns false if the time slice ends first.
 static bool scan(struct alert_replication *r)
 {
     struct expiry *x = &r->expiry;

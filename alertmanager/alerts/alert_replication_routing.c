@@ -12,7 +12,8 @@
 #define ROLLOUT_TIME_MAX DUR_MINUTES(10)
 #define FILE_BYTES_MAX   ((size_t)64 << 10)
 
-// Files change without a reload. Many of them are read less often.
+// Files change without a reload, so they are reread. The more files there are, the longer the
+// interval.
 #define REREAD_INTERVAL          DUR_SECONDS(2)
 #define REREAD_INTERVAL_PER_FILE DUR_MS(10)
 
@@ -24,8 +25,8 @@ static void hash_text(struct xxh64 *hash, str text)
     xxh64_update(hash, text);
 }
 
-// Everything that decides which destination gets an alert, and in which group. A destination may
-// contain a secret, so only the few bits of its tag count.
+// Hashes everything that decides which destination gets an alert, and in which group. A destination
+// may contain a secret, so only its short tag is hashed.
 static void hash_route(void *hash, const struct route *route)
 {
     const uint64_t shape[] = {route->child_count, route->is_continue, route->is_grouped_by_all,
@@ -53,9 +54,9 @@ static uint64_t hash_routes(const struct route *root)
 
 struct reading {
     struct env *env;
-    struct buf text; // of one receiver
+    struct buf text; // the settings of the current receiver
     size_t file_count;
-    struct err error; // of the last file that could not be read
+    struct err error; // the last error in reading a file
     uint8_t digest[SHA256_BYTES];
 };
 
@@ -90,7 +91,7 @@ static void read_receiver(struct reading *in, const struct config_receiver *rece
         in->digest[i] ^= digest[i];
 }
 
-// A file that cannot be read may turn out to name anybody, so the hash then equals no peer's.
+// An unreadable file might name any recipient, so the hash is then random and equals no peer's.
 static uint64_t hash_recipients(const struct reading *in, uint64_t salt)
 {
     uint64_t hash;
@@ -124,7 +125,7 @@ static void update(struct alert_replication *r, uint64_t routes)
         channel_resync(r->channel);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void on_timer(void *owner)
 {

@@ -17,8 +17,7 @@ static str shorten(str name)
     return name;
 }
 
-// A free or outdated place, or that of a smaller name. NULL: all listed names are at least as
-// large.
+// Returns a free or outdated entry, or that of a much smaller name. Returns NULL if there is none.
 static struct shed_name *choose_place(struct alert_shedding *s, size_t stored_count)
 {
     struct shed_name *smallest = s->names;
@@ -30,7 +29,8 @@ static struct shed_name *choose_place(struct alert_shedding *s, size_t stored_co
     }
     if (s->name_count < SHED_NAMES_MAX)
         return &s->names[s->name_count++];
-    return smallest->stored_count < stored_count / 2 ? smallest : NULL; // equals do not alternate
+    // The margin keeps similar names from alternating.
+    return smallest->stored_count < stored_count / 2 ? smallest : NULL;
 }
 
 static struct shed_name *find_or_add(struct alert_shedding *s, str text, size_t stored_count)

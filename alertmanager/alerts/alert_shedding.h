@@ -10,7 +10,7 @@
 
 #define SHED_NAMES_MAX      10
 #define SHED_NAME_BYTES_MAX 200            // a longer name is cut
-#define SHED_NAME_KEPT      DUR_MINUTES(5) // after its last rejection
+#define SHED_NAME_KEPT      DUR_MINUTES(5) // how long a name is listed after its last rejection
 
 struct shed_name {
     char text[SHED_NAME_BYTES_MAX + 1];
@@ -24,12 +24,12 @@ struct alert_shedding {
     struct env *env;
     struct shed_name names[SHED_NAMES_MAX];
     size_t name_count;
-    uint64_t rejected_count;     // of all names, since the start
+    uint64_t rejected_count;     // for all names, since the start
     uint64_t ignored_text_count; // resends whose new annotations had no room
 };
 
 void alert_shedding_record(struct alert_shedding *s, str name, size_t stored_count);
 
-// The names that had a rejection within SHED_NAME_KEPT:
-// for (size_t i = 0; (name = alert_shedding_next(s, &i)); ).
+// Iterates over the names that had a rejection within SHED_NAME_KEPT:
+//   for (size_t i = 0; (name = alert_shedding_next(s, &i));)
 const struct shed_name *alert_shedding_next(const struct alert_shedding *s, size_t *cursor);

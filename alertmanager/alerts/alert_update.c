@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a sender's post makes of the known state. The numbers are the rows in alert_update.h.
+// Applies a sender's post to the known state. The row numbers are those of alert_update.h.
 #include "alertmanager/alerts/alert_update.h"
 
-#define SAME_POST_WITHIN   DUR_MS(500)    // one post reaches several peers at nearly the same time
-#define OVERTAKEN_BY_MAX   DUR_SECONDS(5) // between the posts of one evaluation, by two replicas
-#define PAUSE_BEGAN_WITHIN DUR_SECONDS(4) // before expired_until, which runs ahead of the clock
+#define SAME_POST_WITHIN DUR_MS(500) // one post reaches several peers at nearly the same time
+// The gap between two sender replicas' posts of one evaluation.
+#define OVERTAKEN_BY_MAX   DUR_SECONDS(5)
+#define PAUSE_BEGAN_WITHIN DUR_SECONDS(4) // a pause began at most this long before expired_until
 
-// The only function that changes the phase. A sender's time counts as far as the local clock has
-// reached it, so no post can exhaust the versions.
+// The only function that changes the phase. The version follows the sender's time only up to the
+// post's arrival, so no post can exhaust the versions.
 static void enter(struct alert_update *u, enum alert_phase phase, int64_t step, time_ns sender_time)
 {
     struct alert_merge_state *h = &u->merge_state;
@@ -57,7 +58,7 @@ void alert_update_recall_resolution(struct alert_update *u)
 // ---- firing reports ----------------------------------------------------------------------------
 
 // A sender posts to each peer on a connection of its own, so a peer's copy of the resolution may
-// overtake the last reports. A peer that is behind has merged the resolution with them.
+// overtake the last reports. A peer whose clock is behind has merged the resolution with them.
 static bool is_overtaken_report(const struct alert_update *u)
 {
     const struct alert_merge_state *h = &u->merge_state;
@@ -67,7 +68,7 @@ static bool is_overtaken_report(const struct alert_update *u)
             h->clock_lag >= CLOCK_TOLERANCE);
 }
 
-// To a clock that is behind, a resolution looks like a report.
+// If the local clock is behind, a resolution looks like a firing report.
 static bool is_covered_by_resolution(const struct alert_update *u)
 {
     const struct alert_merge_state *h = &u->merge_state;
@@ -121,7 +122,7 @@ static enum post_effect extend_firing(struct alert_update *u)
     bool is_later_report = posted_end.t > alert_posted_end(u->known, h);
     merge_with_known(u);
     bool is_changed = h->clock_shift == 0 && needs_version(u->known, u->next, posted_end.t);
-    if (is_later_report) // the merge has compared it with an endsAt that was moved to this clock
+    if (is_later_report) // the merge has compared the post with a shifted endsAt
         u->next->ends_at = posted_end;
     if (u->next->ends_at.t == posted_end.t)
         h->clock_shift = 0;
@@ -177,8 +178,8 @@ static enum post_effect confirm_resolved(struct alert_update *u)
     return is_changed ? POST_CHANGED : POST_RESENT;
 }
 
-// While the process was paused, a firing report may have waited in its socket until it expired.
-// Where its arrival is unknown, a pause that is longer than the alert's lifetime suggests that.
+// Returns whether the resolution may be a firing report that expired in the socket during a pause.
+// If its arrival time is unknown, a pause longer than the alert's lifetime suggests that.
 static bool may_have_waited(const struct alert_update *u)
 {
     time_ns end = u->next->ends_at.t;
@@ -220,8 +221,8 @@ static enum post_effect on_resolution(struct alert_update *u)
         return POST_IGNORED;
     if (!alert_update_is_firing(u, known))
         return confirm_resolved(u);
-    // To a clock that is ahead, a report looks like a resolution if a slightly later one overtook
-    // it.
+    // If the local clock is ahead, a report that a slightly later one has overtaken looks like a
+    // resolution.
     if (end >= alert_posted_end(known, h) - (h->clock_shift > 0 ? OVERTAKEN_BY_MAX : 0)) // R2, R3
         return known->is_restored ? confirm_resolved(u) : POST_IGNORED;
     if (is_resent_by_replica(u)) // R4
@@ -231,7 +232,8 @@ static enum post_effect on_resolution(struct alert_update *u)
     return resolve(u); // R6
 }
 
-// A replica's arrival may be a little later than the post's, which matters between two episodes.
+// Returns whether the post arrived before the known one. Posts of different episodes need a margin,
+// because peers get the same post at slightly different times.
 static bool is_overtaken(const struct alert_update *u)
 {
     dur_ns doubt = alert_continues(u->known, u->next) ? 0 : SAME_POST_WITHIN;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// alert_update.h: what a post, or a peer's replica, makes of the known state of a label set.
+// alert_update.h: how a post, or a peer's replica, changes the known state of a label set.
 //
 // docs/delivery.md has the principles. In short, one sender is believed as upstream believes it,
 // and no rule estimates how often a sender posts. A report is a post that has not expired; a
@@ -47,13 +47,13 @@
 #define CLOCK_TOLERANCE DUR_SECONDS(1) // peers' clocks that differ by less count as equal
 
 struct alert_update {
-    const struct alert *known;            // NULL: the store has none
-    struct alert_merge_state merge_state; // of `known`, and afterwards of the result
-    struct alert *next;                   // the update's own; may be changed or replaced
-    dur_ns waited;                        // between the arrival of a post and next->updated_at
+    const struct alert *known;            // NULL: the store has no such alert
+    struct alert_merge_state merge_state; // that of `known`, and afterwards of the result
+    struct alert *next;                   // owned by the update, which may change or replace it
+    dur_ns waited;                        // how long the post waited before next->updated_at
     time_ns now;
     time_ns expired_until;  // see alert_is_over
-    time_ns resuming_until; // a post that was read before it may have waited through a pause
+    time_ns resuming_until; // a post that was read earlier may have waited through a pause
 };
 
 enum post_effect {
@@ -65,19 +65,20 @@ enum post_effect {
 enum post_effect alert_update_by_post(struct alert_update *u);
 
 enum replica_effect {
-    REPLICA_KNOWN,    // `known` stays, and the peer has the same
-    REPLICA_SHORTER,  // `known` stays; it has the same version and ends later
-    REPLICA_OUTDATED, // `known` stays, and the peer needs it. Without one, `next` is the resolution
-    REPLICA_TAKEN,    // `next` is to be stored
-    REPLICA_AMENDED,  // the same, with our sender's report, which the peer needs
+    REPLICA_KNOWN,   // `known` stays, and the peer has the same
+    REPLICA_SHORTER, // `known` stays; it has the same version and ends later
+    // `known` stays, and the peer needs it; for a tombstone, `next` is its resolution.
+    REPLICA_OUTDATED,
+    REPLICA_TAKEN,   // `next` is to be stored
+    REPLICA_AMENDED, // `next` is to be stored; it has a local sender's report, which the peer needs
 };
 
-// `next` is the replica, in our clock. Without may_take it is only compared.
+// `next` is the replica, converted to the local clock. Without may_take it is only compared.
 enum replica_effect alert_update_by_replica(struct alert_update *u,
                                             const struct alert_merge_state *merge_state,
                                             bool may_take);
 
-// ---- for both files ----------------------------------------------------------------------------
+// ---- shared by both source files ----------------------------------------------------------------
 
 static inline bool alert_update_is_firing(const struct alert_update *u, const struct alert *a)
 {
@@ -90,8 +91,9 @@ static inline time_ns alert_posted_end(const struct alert *a, const struct alert
     return sub_saturated(alert_promised_end(a), h->clock_shift);
 }
 
-// The order of posts goes by this time, and replicas carry it. Local timers and the ledger count
-// from updated_at, when the post was read, so that this peer notifies what only it has received.
+// Returns when the alert's latest post arrived. Posts are ordered by this time, and replicas carry
+// it. Local timers and the ledger use updated_at, when the post was read, so that this peer still
+// notifies a post that only it has received.
 static inline time_ns alert_arrived_at(const struct alert *a, const struct alert_merge_state *h)
 {
     return a->has_expired ? a->updated_at : a->updated_at - h->waited;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a peer's replica makes of the known state. The numbers are the rows in alert_update.h.
+// Applies a peer's replica to the known state. The row numbers are those of alert_update.h.
 #include "alertmanager/alerts/alert_update.h"
 
 #define COMPARE(a, b) (((a) > (b)) - ((a) < (b)))
@@ -11,9 +11,9 @@ struct state {
 
 // ---- the order of states -----------------------------------------------------------------------
 
-// The sender's endsAt orders its reports. Of one report that peers see through different clocks the
-// longer lifetime counts, but not what it gains by being relayed. An endsAt from resolve_timeout is
-// by some peer's clock, and orders nothing.
+// The sender's endsAt orders its reports. If peers with different clocks have the same report, the
+// longer remaining lifetime wins, beyond CLOCK_TOLERANCE. An endsAt from resolve_timeout is on some
+// peer's clock, so only its lifetime is compared.
 static int compare_ends(struct state a, struct state b)
 {
     bool is_resolved =
@@ -47,7 +47,7 @@ static int compare(struct state a, struct state b)
     return order ? order : compare_texts(a.alert, b.alert);
 }
 
-// A restored alert has lost its version, and gives way to any replica that is not older.
+// A restored alert has lost its version, so any replica that is not older replaces it.
 static bool replaces_restored(const struct alert_update *u,
                               const struct alert_merge_state *merge_state)
 {
@@ -60,9 +60,9 @@ static bool replaces_restored(const struct alert_update *u,
     return alert_promised_end(u->known) <= u->next->ends_at.t;
 }
 
-// ---- our own sender's report, on top of the winner ---------------------------------------------
+// ---- applying a local sender's report to the winning replica ------------------------------------
 
-// Peers that get a post without startsAt each take its arrival, so a small difference is none.
+// Each peer gives a post without startsAt its own arrival time, so a small difference is ignored.
 static void extend_by_own(struct alert_update *u, const struct alert_merge_state *own_state)
 {
     const struct alert *own = u->known;

@@ -7,7 +7,7 @@
 #include "base/core/invariant.h"
 #include "base/model/labels_map.h"
 
-#define GC_PER_TURN                4096 // alerts looked at in one loop turn
+#define GC_SLICE_ALERTS            4096 // alerts that one loop iteration checks
 #define GC_INTERVAL_WHILE_SHEDDING DUR_SECONDS(10)
 #define TOMBSTONES_BUDGET_DIVISOR  16
 
@@ -16,12 +16,12 @@
 #define BACKLOG_GAP_MAX  DUR_SECONDS(1) // between two batches
 #define BACKLOG_WAIT_MAX DUR_SECONDS(10)
 #define EXPIRY_RECHECK   DUR_SECONDS(1)
-#define PAUSE_LAG_MIN    DUR_SECONDS(2) // expired_until lags more only after a pause of the process
+#define PAUSE_LAG_MIN    DUR_SECONDS(2) // expired_until lags by more only after a pause
 
 struct alerts {
     struct alerts_options opt;
     struct labels_map alerts;
-    uint64_t *bits; // of their values, at the same places
+    uint64_t *bits; // alerts_value_bits of each alert, by labels_number
     struct alert_merge_states merge_states;
     struct list subscribers;
     struct alert_limit limit;
@@ -114,7 +114,7 @@ static void report_episode(struct alerts *s, struct alert *a, enum alert_outcome
             (struct alert_episode){outcome, began_at, ended_at ? MAX(began_at, ended_at) : 0});
 }
 
-// For an alert that is over. Its expiry is new until alerts_record_expiry has marked it.
+// Reports the expiry of an alert that is over, unless alerts_record_expiry has already marked it.
 static void report_expiry(struct alerts *s, struct alert *a)
 {
     if (a->ends_at.t > a->updated_at)
@@ -177,7 +177,7 @@ static void collect_soon(struct alerts *s)
         env_timer_set(s->opt.env, &s->gc_timer, at);
 }
 
-// For an alert that is not stored yet.
+// Checks the limits for an alert that is not stored yet.
 static bool find_room(struct alerts *s, const struct alert *a, enum alert_origin origin,
                       struct err *err)
 {
@@ -202,7 +202,8 @@ static bool has_same_texts(const struct alert *a, const struct alert *b)
     return a->annotations == b->annotations && a->generator_url == b->generator_url;
 }
 
-// Flushes and listings under way hold the known texts, so new ones need room for their whole size.
+// Running flushes and listings reference the known texts, so new texts need room for their whole
+// size. Without room, the alert keeps the known ones.
 static void keep_texts_without_room(struct alerts *s, struct alert *next, const struct alert *known)
 {
     struct alert_usage held = alert_quota_usage(&s->quota, alert_name(next));
@@ -212,18 +213,17 @@ static void keep_texts_without_room(struct alerts *s, struct alert *next, const 
     s->shedding.ignored_text_count++;
 }
 
-// Would a restart know less without this version? The end that a sender promises anew at each
-// repetition is worked out from the last one kept; so only one that was brought forward, or put
-// off much further than before, makes a difference.
-static bool is_worth_keeping(const struct alert *known, const struct alert *news, time_ns now)
+// Returns whether this version must go to the alert log. A plain resend need not, since a restart
+// derives its endsAt. An earlier or much later endsAt must.
+static bool is_worth_keeping(const struct alert *known, const struct alert *next, time_ns now)
 {
-    if (!known || !has_same_texts(known, news) || known->starts_at.t != news->starts_at.t ||
-        known->is_timeout != news->is_timeout)
+    if (!known || !has_same_texts(known, next) || known->starts_at.t != next->starts_at.t ||
+        known->is_timeout != next->is_timeout)
         return true;
-    bool was_resolved = alert_is_resolved(known, now), is_resolved = alert_is_resolved(news, now);
+    bool was_resolved = alert_is_resolved(known, now), is_resolved = alert_is_resolved(next, now);
     if (was_resolved || is_resolved)
-        return was_resolved != is_resolved || known->ends_at.t != news->ends_at.t;
-    return news->ends_at.t < alert_promised_end(known) || alert_outlasts(news, known);
+        return was_resolved != is_resolved || known->ends_at.t != next->ends_at.t;
+    return next->ends_at.t < alert_promised_end(known) || alert_outlasts(next, known);
 }
 
 static void insert(struct alerts *s, struct alert *a)
@@ -262,7 +262,7 @@ static void follow_clock_back(struct alert *a, time_ns now)
     a->updated_at = now;
 }
 
-// The update takes `next`, and a reference to the known version; end_update gives both back.
+// The update takes `next`, and references the known version. end_update releases both.
 static void begin_update(struct alerts *s, struct alert_update *u, struct alert *known,
                          struct alert *next, time_ns now)
 {
@@ -297,7 +297,8 @@ static void save_merge_state(struct alerts *s, struct alert *a, const struct ale
         alert_merge_states_remove(&s->merge_states, a->labels);
 }
 
-// A replica of a later episode brings the time of its own start.
+// Keeps the time at which the alert began to fire or resolved, if that state continues. A replica
+// of a later episode has its own.
 static void keep_changed_at(const struct alert_update *u)
 {
     bool is_firing = alert_update_is_firing(u, u->next);
@@ -314,7 +315,7 @@ static void reserve_merge_states(struct alerts *s)
     budget_set_reserved(s->quota.budget, &s->reserved_bytes, bytes);
 }
 
-// False: the limit per name leaves the alert out.
+// Returns false if the limit per name rejects the alert.
 static bool store_update(struct alerts *s, const struct alert_update *u)
 {
     struct alert *a = u->next, *known = (struct alert *)u->known;
@@ -370,7 +371,7 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
 bool alerts_put(struct alerts *s, const struct alert_draft *drafts, size_t count, time_ns now,
                 size_t *ret_done, struct err *err)
 {
-    if (now != s->last_put_at) // a request has one time, and reading the clocks is not cheap
+    if (now != s->last_put_at) // once per request, since reading the clocks is not cheap
         alerts_follow_clock(s);
     s->last_put_at = now;
     for (*ret_done = 0; *ret_done < count; ++*ret_done) {
@@ -553,8 +554,8 @@ size_t alerts_numbers_end(const struct alerts *s)
     return s->alerts.end;
 }
 
-// Four bits are best for about a dozen labels: then one alert in thirteen is looked at in vain, and
-// with six labels one in a hundred.
+// Four bits per value are best for about a dozen labels: the false positive rate is then 1 in 13,
+// and with six labels 1 in 100.
 uint64_t alerts_value_bits(str value)
 {
     uint64_t hash = hash_seeded(0, value), bits = 0;
@@ -586,7 +587,7 @@ const struct alert_shedding *alerts_shedding(const struct alerts *s)
     return &s->shedding;
 }
 
-// ---- collecting what is over -------------------------------------------------------------------
+// ---- garbage collection -------------------------------------------------------------------------
 
 static void drop(struct alerts *s, struct alert *a)
 {
@@ -618,8 +619,8 @@ static bool is_garbage(const struct alerts *s, const struct alert *a, time_ns no
     return true;
 }
 
-// Looks at up to `count` alerts, and after the last one at the tombstones. True: that was the last
-// of them.
+// Checks up to `count` alerts, and after the last one the tombstones. Returns true when all are
+// done.
 static bool gc_slice(struct alerts *s, size_t count)
 {
     time_ns now = env_now(s->opt.env);
@@ -647,7 +648,7 @@ static void on_gc(void *owner)
         s->merge_states.tombstones_max = MIN(TOMBSTONES_MAX, bytes / ALERT_MERGE_STATE_BYTES + 1);
     }
     mono_ns next = env_mono(s->opt.env);
-    if (gc_slice(s, GC_PER_TURN))
+    if (gc_slice(s, GC_SLICE_ALERTS))
         next = add_saturated(s->gc_started_at, s->opt.gc_interval);
     env_timer_set(s->opt.env, &s->gc_timer, next);
 }

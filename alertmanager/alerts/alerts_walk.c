@@ -11,7 +11,7 @@ static void walk_slice(struct alerts_walk *w, size_t count)
         w->alerts = NULL;
 }
 
-static void on_turn(void *owner)
+static void on_slice(void *owner)
 {
     struct alerts_walk *w = owner;
     walk_slice(w, ALERTS_BATCH_MAX);
@@ -26,7 +26,7 @@ void alerts_walk_begin(struct alerts_walk *w, struct env *env, const struct aler
     w->env = env;
     w->alerts = alerts;
     w->cursor = 0;
-    timer_init(&w->timer, on_turn, w);
+    timer_init(&w->timer, on_slice, w);
     walk_slice(w, ALERTS_BATCH_MAX);
     if (!alerts_walk_is_done(w))
         env_timer_after(env, &w->timer, 0);

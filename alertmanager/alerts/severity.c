@@ -15,10 +15,10 @@ enum severity severity_of(str severity, str priority)
         {"warning", "warn", "medium", "average", "minor", "ticket", "p2", "p3"},
         {"info", "information", "informational", "notice", "low", "p4", "p5"},
     };
-    str said = severity.n ? severity : priority;
+    str value = severity.n ? severity : priority;
     for (enum severity s = 0; s < SEVERITY_OTHER; s++) {
         for (const char *const *word = WORDS[s]; *word; word++) {
-            if (str_eq_nocase(said, str_c(*word)))
+            if (str_eq_nocase(value, str_c(*word)))
                 return s;
         }
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// severity.h: how bad an alert is, for showing it to people. Nothing is decided by it.
+// severity.h: an alert's severity for display. It affects no routing or delivery.
 #pragma once
 #include "base/core/str.h"
 
@@ -7,5 +7,6 @@ enum severity { SEVERITY_CRITICAL, SEVERITY_WARNING, SEVERITY_INFO, SEVERITY_OTH
 
 str severity_str(enum severity s); // "critical", …; NUL-terminated
 
-// By the values of these two labels, in the words that are usual: "page", "Major", "P3".
+// Classifies the values of the labels `severity` and `priority` by common words: "page", "Major",
+// "P3".
 enum severity severity_of(str severity, str priority);

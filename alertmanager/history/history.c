@@ -10,11 +10,11 @@
 #define WRITE_DELAY DUR_MS(100)
 #define RETRY_DELAY DUR_SECONDS(10)
 #define WRITE_SLOW  DUR_SECONDS(10)
-#define PRUNE_EVERY DUR_SECONDS(10) // also notices that the volume is filling up
+#define PRUNE_EVERY DUR_SECONDS(10) // pruning also notices that the volume is filling up
 
 #define QUEUE_BUDGET_SHARE 32
 #define QUEUE_BYTES_MAX    ((uint64_t)64 << 20)
-#define EPISODE_BYTES      128 // an entry, and the version that it keeps alive
+#define EPISODE_BYTES      128 // a queue entry, and the alert version that it references
 #define BATCH_BYTES        ((size_t)512 << 10)
 #define BATCH_EPISODES     1024
 #define CHUNK_EPISODES     256
@@ -32,7 +32,7 @@ struct episode_chunk {
     struct episode_entry items[CHUNK_EPISODES];
 };
 
-struct event_chunk { // of about BATCH_BYTES
+struct event_chunk { // holds about BATCH_BYTES
     struct list node;
     size_t count;
     struct buf records;
@@ -48,7 +48,7 @@ struct history {
 
     struct list events, episodes; // chunks, oldest first
     uint64_t event_bytes, episode_count;
-    struct history_event gap; // not yet queued, if lost_count > 0
+    struct history_event gap; // the gap event that is not queued yet, if lost_count > 0
 
     mono_ns batch_taken_at;
     struct list tasks;
@@ -56,14 +56,14 @@ struct history {
     file_done_fn *on_closed;
     void *close_owner;
 
-    // The worker's, while a task that refers to them is under way.
+    // The worker owns these members while a task is running.
     struct history_db *db;
     struct history_task *running;
     time_ns now;
     struct history_db_status status;
     struct err error;
     struct history_task write, prune, close;
-    struct event_chunk *batch; // stays until it is written
+    struct event_chunk *batch; // kept until it has been written
     bool has_more_to_prune;
 };
 
@@ -281,7 +281,7 @@ static void run_write(struct history_task *task, struct history_db *db)
     history_db_write(db, buf_str(&container_of(task, struct history, write)->batch->records), 0);
 }
 
-// One gap stands for all that a storm or an outage of the disk has dropped.
+// One gap event covers everything that was dropped during a storm or a disk outage.
 static void put_gap(struct history *h)
 {
     if (h->gap.lost_count == 0 || h->stats.queued > BATCH_EPISODES)
@@ -350,7 +350,7 @@ static void on_pruned(struct history_task *task, UNUSED const struct err *err)
         env_timer_after(h->opt.env, &h->prune_timer, h->has_more_to_prune ? 0 : PRUNE_EVERY);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void end_closing(struct history *h, const struct err *err)
 {
@@ -383,7 +383,8 @@ static void on_disk_silent(void *owner)
     end_closing(owner, &err);
 }
 
-// After half of the time the backlog becomes a gap.
+// Halfway through HISTORY_STOP_MAX, the events that are still queued are dropped and recorded as a
+// gap.
 static void on_stop_timer(void *owner)
 {
     struct history *h = owner;

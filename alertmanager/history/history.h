@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// history.h: what has happened: episodes, mutings, notifications, silences, acknowledgements.
+// history.h: the record of past episodes, mutings, notifications, silences and acknowledgements.
 //
 //   core:    history_put ─► queues ─► batch ─┐   history_query.h    history_sync.h ◄─► peers
 //                                            ▼        ▼                  ▼
@@ -22,50 +22,53 @@ struct history;
 struct history_options {
     struct env *env;
     struct history_db_options db; // its texts are borrowed
-    // The database has new rows, or another ID. May be NULL.
+    // Called when the database has new rows or a new ID. May be NULL.
     void (*on_changed)(void *owner);
     void *owner;
 };
 
 struct history_stats {
     struct history_db_status db;
-    uint64_t written, dropped; // own events
-    time_ns dropped_at;        // the last time; 0: never
+    uint64_t written, dropped; // this peer's own events
+    time_ns dropped_at;        // when an event was last dropped; 0: never
     uint64_t errors;           // tasks that failed
     size_t queued;
-    struct err error; // of the last write, if that has failed
+    struct err error; // the last write's error, if it failed
 };
 
 struct history *history_new(const struct history_options *opt);
-// Writes what is queued and closes the database. on_closed comes within HISTORY_STOP_MAX; with an
-// error the worker is still waiting for the disk, and history_free must not be called.
+// Writes what is queued and closes the database. on_closed is called within HISTORY_STOP_MAX. If it
+// gets an error, the worker is still waiting for the disk, and history_free must not be called.
 void history_close(struct history *h, file_done_fn *on_closed, void *owner);
 void history_free(struct history *h); // NULL is fine
 const struct history_stats *history_stats(const struct history *h);
-// Since when events wait for a write that has failed or gets no response; TIME_UNSET: none do.
+// Returns since when events have been waiting for a write that fails or hangs, or TIME_UNSET.
 time_ns history_failing_since(const struct history *h);
 
 // ---- recording ---------------------------------------------------------------------------------
 
-// Is there room for such an event? If not, it counts as dropped, and the caller need not make it.
-// Events about single alerts leave half of the room to the others.
+// Returns whether the queue has room for an event of that kind. If not, the event counts as
+// dropped, and the caller need not build it. Events about single alerts may fill only half of the
+// queue.
 bool history_admits(struct history *h, enum history_kind kind);
-void history_put(struct history *h, const struct history_event *e); // copies it
+void history_put(struct history *h, const struct history_event *e); // copies the event
 
-// An episode has begun, or has resolved. The queue keeps a reference, and the event is made later.
+// Records that an episode has begun or resolved. The queue references the alert, and builds the
+// event later.
 void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode);
 
 // ---- tasks, for the other files of this directory ----------------------------------------------
 
 struct history_task {
     struct list node;
-    void (*run)(struct history_task *, struct history_db *); // on the worker
-    // On the core thread; always comes, with ERR_CANCELED if the history is closed first.
+    void (*run)(struct history_task *, struct history_db *); // runs on the worker
+    // Runs on the core thread. It gets ERR_CANCELED if the history is closed first.
     void (*on_done)(struct history_task *, const struct err *);
 };
 
-// Tasks run in order, after the events that were put before them unless there is a backlog.
-// False: the history is closing, and no callback comes.
+// Tasks run in order, after the events that were put before them unless there is a backlog. Returns
+// false, without a callback, if the history is closing.
 bool history_submit(struct history *h, struct history_task *task);
-// Takes back a task that has not called back. False: it is running, and will.
+// Cancels a task that has not called back yet. Returns false if it is already running; its callback
+// then follows.
 bool history_withdraw(struct history *h, struct history_task *task);

@@ -14,23 +14,24 @@
 #define FORMAT     1 // PRAGMA user_version
 #define PAGE_BYTES 4096
 
-#define VOLUME_SHARE      10                    // the history takes at most this part of the volume
-#define RESERVE_BYTES_MAX ((uint64_t)128 << 20) // it does not grow into this much free space,
-#define RESERVE_SHARE     4                     // or this part of a small volume
-#define SHRINK_SHARE      8 // with less than this part of the reserve free, it gives space back
-#define WAL_BYTES_MAX     ((uint64_t)16 << 20) // counts towards the size
+#define VOLUME_SHARE 10 // the history uses at most 1/10 of the volume
+// The history leaves a reserve free: this much, or 1/RESERVE_SHARE of a small volume.
+#define RESERVE_BYTES_MAX ((uint64_t)128 << 20)
+#define RESERVE_SHARE     4
+#define SHRINK_SHARE      8 // it shrinks when less than 1/8 of the reserve is free
+#define WAL_BYTES_MAX     ((uint64_t)16 << 20) // counts towards the size limit
 #define WAL_SHARE         4
 
-#define COPY_PIECE_BYTES ((size_t)4 << 20) // between two syncs
+#define COPY_PIECE_BYTES ((size_t)4 << 20) // bytes that are copied between two syncs
 
-#define PRUNE_ROWS       256 // in one transaction
-#define PRUNE_ROUNDS_MAX 32  // in one use
+#define PRUNE_ROWS       256 // rows that one transaction deletes
+#define PRUNE_ROUNDS_MAX 32  // transactions in one call
 
 static const char *const SETTINGS[] = {
     "PRAGMA locking_mode = EXCLUSIVE", // needs no shared memory, so it works on any file system
     "PRAGMA page_size = 4096",         "PRAGMA auto_vacuum = INCREMENTAL",
     "PRAGMA journal_mode = WAL",
-    "PRAGMA synchronous = NORMAL", // only checkpoints compete with the journals' syncs
+    "PRAGMA synchronous = NORMAL", // so only checkpoints sync, and compete with the journals
     "PRAGMA temp_store = MEMORY",      "PRAGMA secure_delete = OFF",
 };
 
@@ -141,7 +142,8 @@ static bool copy_file(const struct history_db *db, enum file from, enum file to)
     return out >= 0 && close(out) == 0 && bytes == 0;
 }
 
-// SQLite would open such a file for reading only. The copy leaves the volume's reserve alone.
+// SQLite would open a read-only file for reading only, so it is replaced by a writable copy, if
+// that fits beside the volume's reserve.
 static void replace_if_read_only(struct history_db *db, enum file file)
 {
     if (!is_denied(db, file, W_OK) || bytes_of(db, file) > db->spare_bytes)
@@ -177,7 +179,7 @@ static void require_room(struct history_db *db)
         fail(db, SQLITE_FULL, "the volume has too little space for the history");
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct history_db *history_db_new(const struct history_db_options *opt)
 {
@@ -213,8 +215,8 @@ static void create_schema(struct history_db *db)
     history_sql_run(db, history_sql(db, "COMMIT"));
 }
 
-// Copies of one backup on several peers get different IDs. Sequence numbers continue from the
-// clock, because peers may have seen rows that a power loss or a restore has taken back.
+// The ID includes the host and path, so copies of one backup differ. Sequence numbers continue from
+// the clock, because peers may have seen rows that a power loss or a restore has removed.
 static void read_state(struct history_db *db)
 {
     char host[256] = "";
@@ -293,7 +295,7 @@ bool history_db_end(struct history_db *db, struct history_db_status *ret, struct
         sqlite3_reset(s);
     if (db->sqlite && !sqlite3_get_autocommit(db->sqlite))
         sqlite3_exec(db->sqlite, "ROLLBACK", NULL, NULL, NULL);
-    // Our statements are constant, so SQLITE_ERROR means that the schema is not ours.
+    // The statements are constant, so SQLITE_ERROR means that the file has a foreign schema.
     int code = db->error_code;
     if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR)
         set_aside(db);
@@ -306,7 +308,7 @@ bool history_db_end(struct history_db *db, struct history_db_status *ret, struct
 
 // ---- pruning -----------------------------------------------------------------------------------
 
-// Drops the oldest events before `until`. False: there were none.
+// Drops up to PRUNE_ROWS of the oldest events before `until`. Returns false if there were none.
 static bool drop_oldest(struct history_db *db, time_ns until)
 {
     time_ns newest = 0;
@@ -334,7 +336,7 @@ static int64_t count_free_pages(struct history_db *db)
     return history_sql_number(db, history_sql(db, "PRAGMA freelist_count"));
 }
 
-// True: the file is still too large.
+// Prunes and shrinks the file. Returns true if it is still too large.
 static bool fit_size(struct history_db *db, size_t added_bytes)
 {
     measure(db);

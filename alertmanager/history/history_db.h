@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // history_db.h: the history's SQLite database.
 //
-// history_db.c has the file and its size, history_db_write.c merges events into it, and
-// history_db_scan.c reads them. Unlike all other state, SQLite reaches the disk without
-// base/env/env.h.
+// history_db.c manages the file and its size, history_db_write.c merges events into it, and
+// history_db_scan.c reads them. Unlike all other state, SQLite reaches the disk without base/env.
 //
 // Every peer sees an alert's episodes for itself and also imports the other peers' events, so
 // writing an event merges it with its duplicates. A row that changes gets the next sequence
@@ -20,68 +19,68 @@
 #define HISTORY_DB_CACHE_KIB 2048
 #define HISTORY_DB_BYTES_MIN ((uint64_t)2 << 20)
 
-// An alert that starts this much later than its open episode has missed that episode's resolution.
+// If an alert starts this much later than its open episode, that episode's resolution was missed.
 #define HISTORY_MISSED_RESOLUTION DUR_MINUTES(10)
 
 struct history_db;
 
 struct history_db_options {
-    const char *directory; // NULL: the database is in memory, and ends with the process
+    const char *directory; // NULL: the database is kept in memory only
     str peer;
     dur_ns retention;
     uint64_t bytes_max;
-    uint64_t seed; // random
+    uint64_t seed; // a random number, from which a new database's ID is derived
 };
 
 struct history_db_status {
-    uint64_t id;       // of this database, among the peers'; 0: it is not open
-    uint64_t last_seq; // of its newest row
+    uint64_t id;       // identifies this database among the peers'; 0: it is not open
+    uint64_t last_seq; // the newest row's sequence number
     uint64_t bytes, bytes_max;
-    time_ns complete_since; // older events were dropped for their age or the size
-    uint64_t damaged_count; // files that were set aside, as damaged or unreadable
-    time_ns damaged_at;     // the last time; 0: never
+    time_ns complete_since; // older events were dropped by the age or size limit
+    uint64_t damaged_count; // files that were set aside as damaged or unreadable
+    time_ns damaged_at;     // when that last happened; 0: never
 };
 
 struct history_db *history_db_new(const struct history_db_options *opt); // opens nothing yet
 void history_db_close(struct history_db *db);
 void history_db_free(struct history_db *db); // after history_db_close
 
-// Every use lies between these two. The first opens the database if need be, after replacing files
-// that it may not write or read. The second sets a damaged one aside, so that the next use starts a
-// new one.
+// These two enclose every use. history_db_begin opens the database if necessary, after replacing
+// files that it may not write or read. history_db_end sets a damaged database aside, so that the
+// next use starts a new one.
 void history_db_begin(struct history_db *db, time_ns now);
 bool history_db_end(struct history_db *db, struct history_db_status *ret, struct err *err);
 
-// Drops what is too old or exceeds the size. True: there is more to drop.
+// Drops events that are too old or exceed the size limit. Returns true if there is more to drop.
 bool history_db_prune(struct history_db *db);
 
 // ---- history_db_write.c ------------------------------------------------------------------------
 
-// Merges length-prefixed events. `source` is the ID of the database that they come from, or 0.
-// Returns how many were malformed, and skipped.
+// Merges length-prefixed events. `source` is the ID of the database that they come from, or 0 for
+// local ones. Returns how many were skipped as malformed.
 size_t history_db_write(struct history_db *db, str events, uint64_t source);
 
-// How far the rows of a peer's database have been imported.
+// The cursor is the sequence number up to which a peer's database has been imported.
 uint64_t history_db_cursor(struct history_db *db, uint64_t source);
 void history_db_set_cursor(struct history_db *db, uint64_t source, uint64_t seq);
 
-// Appends the events after sequence number `after` that did not come from `reader`, up to
-// HISTORY_EVENT_BYTES_MAX. Returns the sequence number that they go through.
+// Appends the events after sequence number `after` that did not come from the database `reader`, up
+// to HISTORY_EVENT_BYTES_MAX. Returns the last sequence number that it has covered.
 uint64_t history_db_export(struct history_db *db, uint64_t after, uint64_t reader, struct buf *out);
 
 // ---- history_db_scan.c -------------------------------------------------------------------------
 
 struct history_filter {
     time_ns from, to; // `to` is excluded
-    unsigned kinds;   // HISTORY_KIND_BIT
+    unsigned kinds;   // a mask of HISTORY_KIND_BIT
     // A notification matches if one of its alerts does. A gap always matches.
     struct matchers matchers;
     bool has_fingerprint;
     uint64_t fingerprint;
-    str receiver; // not empty: only its notifications
+    str receiver; // if set, only this receiver's notifications match
 };
 
-struct history_position { // the same on all peers
+struct history_position { // an event's sort key, which is the same on all peers
     time_ns time;
     int64_t subject;
     enum history_kind kind;
@@ -90,16 +89,17 @@ struct history_position { // the same on all peers
 // Visits the matching events, newest first, in slices between which the database may change.
 struct history_scan {
     struct history_filter filter;
-    struct history_position position; // of the last event that was looked at
-    // Gets an event that is borrowed for the call. Of an alert's event it has the head and the
-    // label alertname only, until history_scan_complete. False ends the scan before this event.
+    struct history_position position; // the last event that was examined
+    // Called for each matching event, which is borrowed. An alert's event has only its kind,
+    // subject, times and the label alertname, until history_scan_complete. Returning false ends the
+    // scan before this event.
     bool (*visit)(struct history_scan *, struct history_db *, struct history_event *);
     enum { SCAN_UNDER_WAY, SCAN_STOPPED, SCAN_EXHAUSTED } state;
 
     // Private.
     size_t steps;
     int64_t seq;
-    struct map alerts; // by fingerprint: whether they match
+    struct map alerts; // caches whether each fingerprint matches
     struct arena alerts_mem, row_mem;
 };
 
@@ -110,5 +110,6 @@ void history_scan_complete(struct history_scan *scan, struct history_db *db, str
                            struct history_event *e);
 
 str history_db_labels(struct history_db *db, uint64_t fingerprint, struct arena *mem); // or empty
-// When the destination accepted the notification that a HISTORY_FAILED event is about; 0: never.
+// Returns when the destination accepted the notification that a HISTORY_FAILED event is about, or
+// 0.
 time_ns history_db_delivered_at(struct history_db *db, const struct history_event *failed);

@@ -5,8 +5,8 @@
 
 #include "alertmanager/history/history_db.h"
 
-// The columns that history_db_row reads.
-#define IS_GAP "kind = 8" // a partial index needs the number in the text
+// The test for a gap, and the columns that history_db_row reads.
+#define IS_GAP "kind = 8" // a partial index needs a literal number
 static_assert(HISTORY_GAP == 8, "IS_GAP");
 
 #define EVENT_COLUMNS "seq, kind, subject, time, other_time, details"
@@ -16,19 +16,19 @@ struct history_db {
     struct arena mem;
     const char *path;
     sqlite3 *sqlite;       // NULL: closed
-    struct map statements; // by the address of their SQL
+    struct map statements; // prepared statements, by the address of their SQL
     time_ns now;
     struct history_db_status status;
-    uint64_t spare_bytes; // that the volume has for another file
-    time_ns pruned_until; // the time of the newest event that was dropped for the size
-    bool has_lost_file;   // no gap has been written for it yet
+    uint64_t spare_bytes; // what the volume can spare for a copy of a file
+    time_ns pruned_until; // the time of the newest event that the size limit has dropped
+    bool has_lost_file;   // a file was set aside, and its gap is not written yet
 
-    int error_code; // SQLite's; SQLITE_OK: none since history_db_begin
+    int error_code; // the first SQLite error since history_db_begin, or SQLITE_OK
     struct err error;
 };
 
-// A prepared statement, reset and with these integers as its first parameters. `sql` is a literal.
-// NULL after an error; the functions below accept that.
+// Returns a prepared statement, reset and with these integers as its first parameters. `sql` must
+// be a literal. After an error it returns NULL, which the functions below accept.
 sqlite3_stmt *history_sql_with(struct history_db *db, const char *sql, const int64_t *numbers,
                                size_t count);
 #define history_sql(db, sql, ...)                                                                  \
@@ -38,13 +38,14 @@ sqlite3_stmt *history_sql_with(struct history_db *db, const char *sql, const int
 void history_sql_bind(sqlite3_stmt *s, int index, str bytes);  // borrowed until the statement ends
 bool history_sql_next(struct history_db *db, sqlite3_stmt *s); // false: no more rows, or an error
 void history_sql_run(struct history_db *db, sqlite3_stmt *s);
-int64_t history_sql_number(struct history_db *db, sqlite3_stmt *s); // of the first row, or 0
-str history_sql_bytes(sqlite3_stmt *s, int column);                 // until the next row
+int64_t history_sql_number(struct history_db *db, sqlite3_stmt *s); // the first row's value, or 0
+str history_sql_bytes(sqlite3_stmt *s, int column);                 // valid until the next row
 
-// The event in a row of EVENT_COLUMNS, with texts in mem. An alert's event has no labels.
+// Returns the event in a row of EVENT_COLUMNS, with its texts in mem. An alert's event lacks its
+// labels.
 struct history_event history_db_row(sqlite3_stmt *s, struct arena *mem);
 
-// Before a transaction that adds about so many bytes. Fails if the volume has no room.
+// Prunes before a transaction that adds about that many bytes. Fails if the volume has no room.
 void history_db_make_room(struct history_db *db, size_t bytes);
 time_ns history_db_complete_since(const struct history_db *db); // see history_db_status
 void history_db_write_gap(struct history_db *db, time_ns since, str cause);

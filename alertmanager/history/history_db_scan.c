@@ -3,17 +3,17 @@
 // not match costs no visit to the table.
 #include "alertmanager/history/history_db_internal.h"
 
-#define SLICE_STEPS       100000 // about 50 ms
-#define LOOKUP_STEPS      8      // an index entry is one
+#define SLICE_STEPS       100000 // a slice of this many steps takes about 50 ms
+#define LOOKUP_STEPS      8      // the cost of a table lookup; an index entry costs one step
 #define ALERTS_CACHED_MAX 30000
-#define RETRIED_WITHIN    DUR_HOURS(1) // a delivery after a longer pause is about something else
+#define RETRIED_WITHIN    DUR_HOURS(1) // a later delivery is not a retry of the failed notification
 
 struct cached_alert {
     bool matches;
-    str name; // as a label set
+    str name; // the alertname, encoded as a label set
 };
 
-static str stored_labels(struct history_db *db, uint64_t fingerprint) // until the next call
+static str stored_labels(struct history_db *db, uint64_t fingerprint) // valid until the next call
 {
     sqlite3_stmt *s =
         history_sql(db, "SELECT labels FROM alerts WHERE fingerprint = ?", (int64_t)fingerprint);
@@ -74,7 +74,8 @@ static const struct cached_alert *find_alert(struct history_scan *scan, struct h
     return alert;
 }
 
-// A label that a notification's alerts do not share is not absent from them.
+// Matches only if all matchers' labels are present: a label that the alerts do not share may still
+// occur in some of them.
 static bool shared_labels_match(const struct history_filter *filter, str labels)
 {
     for (size_t i = 0; i < filter->matchers.count; i++) {
@@ -136,7 +137,7 @@ static uint64_t required_signature(const struct history_filter *filter, struct h
     return bits;
 }
 
-// A gap is recorded when it ends, which may be after the range that it reaches into.
+// A gap is stored under its end time, so one that ends after the range may still reach into it.
 static void visit_later_gap(struct history_scan *scan, struct history_db *db)
 {
     sqlite3_stmt *s = history_sql(db,

@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // Merging events into the history, and exporting them to peers.
 //
-// A merge only ever widens a row, so a row that peers pass to each other soon stops changing. It
-// then has the same time on all of them, which lets any peer continue another's cursor.
+// A merge only ever widens a row's time span, so a row that peers pass to each other soon stops
+// changing. It then has the same time on all peers, so any of them can continue a page of results
+// that another has begun.
 #include "alertmanager/history/history_db_internal.h"
 #include "alertmanager/states/alert.h"
 #include "base/text/codec/pb.h"
 
 #define FAILURE_UPDATE_EVERY DUR_SECONDS(10)
 #define CANDIDATES_MAX       64 // earlier rows of a subject that an event is compared with
-#define TRANSACTION_SHARE    64 // of the size limit, so that the write-ahead log stays small
-#define EXPORT_ROWS_MAX      20000
+// A transaction writes at most 1/64 of the size limit, to keep the WAL small.
+#define TRANSACTION_SHARE 64
+#define EXPORT_ROWS_MAX   20000
 
 struct writer {
     struct history_db *db;
     uint64_t source;
-    struct arena mem; // of one event
+    struct arena mem; // cleared for each event
     struct buf details;
 };
 
@@ -66,7 +68,7 @@ static void remove_row(struct writer *w, int64_t seq)
     history_sql_run(w->db, history_sql(w->db, "DELETE FROM events WHERE seq = ?", seq));
 }
 
-// The rows of the event's subject and kind up to a time, newest first.
+// Selects the rows of the event's subject and kind up to a time, newest first.
 static sqlite3_stmt *select_earlier(struct writer *w, const struct history_event *e, time_ns until)
 {
     return history_sql(w->db,
@@ -90,8 +92,8 @@ static bool is_start_unseen(const struct history_event *e)
     return e->time == e->other_time;
 }
 
-// An episode that is still open lasts until now, unless its resolution was missed: the other one
-// began much later, and its sender says so too.
+// An open episode includes every later one, unless its resolution was missed: the later one then
+// began much later, by both its arrival and its startsAt.
 static bool is_same_episode(const struct history_event *a, const struct history_event *b)
 {
     const struct history_event *first = a->time <= b->time ? a : b, *second = first == a ? b : a;
@@ -112,8 +114,8 @@ static bool widens(const struct history_event *e, const struct history_event *kn
     return !is_start_unseen(e) && e->other_time > known->other_time;
 }
 
-// The annotations are those of the episode's start. Two resolutions without a start do not make
-// one.
+// Merges `known` into `e`. The annotations come from the earlier start. If neither has seen the
+// start, the result has not either.
 static void absorb(struct history_event *e, const struct history_event *known)
 {
     bool stays_unseen = is_start_unseen(e) && is_start_unseen(known);
@@ -142,7 +144,8 @@ static void remove_episode(struct writer *w, const struct stored *episode)
     remove_row(w, episode->seq);
 }
 
-// An open episode absorbs only the nearest of the later ones: that one has resolved it.
+// Finds the stored episodes that `e` merges with. An open episode merges only with the nearest
+// later one, which has resolved it.
 static size_t find_same_episodes(struct writer *w, const struct history_event *e,
                                  struct stored ret[CANDIDATES_MAX])
 {
@@ -186,7 +189,7 @@ static void write_episode(struct writer *w, struct history_event *e)
 
 // ---- other events ------------------------------------------------------------------------------
 
-// Every peer and every group finds an alert muted, and again after each reload.
+// The same muting is reported by every peer and every group, and again after each reload.
 static bool is_same_muting(const struct history_event *a, const struct history_event *b)
 {
     const struct history_event *first = a->time <= b->time ? a : b, *second = first == a ? b : a;
@@ -202,11 +205,12 @@ static bool is_duplicate(const struct history_event *e, const struct history_eve
     return e->kind == HISTORY_FAILED ? str_eq(e->id, known->id) : e->time == known->time;
 }
 
-// Merges `known` into its duplicate `e`. False: `e` has nothing new.
+// Merges `known` into its duplicate `e`. Returns false if `e` adds nothing.
 static bool merge_duplicate(struct history_event *e, const struct history_event *known)
 {
     bool is_earlier = e->time < known->time;
-    if (e->kind != HISTORY_FAILED) // only the peer that had the request knows who expired a silence
+    // Only the peer that served the request knows who expired a silence.
+    if (e->kind != HISTORY_FAILED)
         return is_earlier || (e->user.n > 0 && known->user.n == 0);
     bool is_later = e->other_time > add_saturated(known->other_time, FAILURE_UPDATE_EVERY);
     time_ns first = MIN(e->time, known->time);
@@ -238,7 +242,7 @@ static void write_event(struct writer *w, struct history_event *e)
 
 // ---- batches -----------------------------------------------------------------------------------
 
-// A peer must not bring back what was pruned here, or the peers would pass it on for ever.
+// Events that were pruned here are not imported again, or the peers would pass them around forever.
 static bool is_too_old(const struct writer *w, const struct history_event *e)
 {
     return w->source && e->time <= history_db_complete_since(w->db);

@@ -5,7 +5,7 @@
 #include "notify/truncate.h"
 
 #define KIND_FIELD      1
-#define VALUE_BYTES_MIN 64 // a label that cannot keep this much is left out
+#define VALUE_BYTES_MIN 64 // a label whose value has less room than this is left out
 
 static const char *const KIND_NAMES[HISTORY_KIND_END] = {
     [HISTORY_FIRING] = "firing",       [HISTORY_RESOLVED] = "resolved",
@@ -37,7 +37,7 @@ enum field_type { AS_COUNT, AS_HASH, AS_TIME, AS_TEXT, AS_LABELS, AS_BYTES };
 struct field {
     enum field_type type;
     size_t offset;
-    const char *key; // in JSON; NULL: not shown
+    const char *key; // the JSON key; NULL: the field is not shown
 };
 
 #define FIELD(type, member, key)                                                                   \
@@ -45,7 +45,7 @@ struct field {
         (type), offsetof(struct history_event, member), (key)                                      \
     }
 
-// By field number.
+// Indexed by protobuf field number.
 static const struct field FIELDS[] = {
     [2] = FIELD(AS_HASH, subject, NULL),
     [3] = FIELD(AS_TIME, time, "time"),

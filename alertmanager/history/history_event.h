@@ -9,12 +9,12 @@
 
 // Longer parts are cut, so that every event fits into one message to a peer.
 #define HISTORY_EVENT_BYTES_MAX  56000
-#define HISTORY_LABELS_BYTES_MAX 6000 // of one set of labels or annotations
+#define HISTORY_LABELS_BYTES_MAX 6000 // for one set of labels or annotations
 #define HISTORY_TEXT_BYTES_MAX   1024
 #define HISTORY_MEMBERS_MAX      4000
 #define HISTORY_MEMBER_BYTES     9
 
-// The numbers are stored. Up to HISTORY_ACK, the subject is an alert's fingerprint.
+// The numbers are stored. For the kinds up to HISTORY_ACK, the subject is an alert's fingerprint.
 enum history_kind {
     HISTORY_FIRING = 1,
     HISTORY_RESOLVED, // derived from HISTORY_FIRING by each peer, and never sent
@@ -22,7 +22,7 @@ enum history_kind {
     HISTORY_ACK,
     // The subject is the same for all attempts that lead to one destination's next notification.
     HISTORY_DELIVERED,
-    HISTORY_FAILED, // all attempts with one idempotency key
+    HISTORY_FAILED, // one event for all attempts with one idempotency key
     HISTORY_SILENCE,
     HISTORY_GAP, // a peer has lost events
     HISTORY_KIND_END
@@ -46,32 +46,34 @@ struct history_event {
     enum history_kind kind;
     uint64_t subject;
     time_ns time;
-    // FIRING: when it resolved. RESOLVED, MUTED: when the episode began. FAILED: the last attempt.
-    // GAP: its start.
+    // FIRING: when the episode resolved. RESOLVED, MUTED: when the episode began. FAILED: the last
+    // attempt. GAP: its start.
     time_ns other_time;
-    // Of the alert; those that a notification's alerts share; a silence's equality matchers.
+    // The alert's labels, the labels that a notification's alerts share, or a silence's equality
+    // matchers.
     str labels;
     uint64_t signature; // history_signature of a notification's alerts
 
-    str outcome; // what became of an episode, an attempt, a silence or an acknowledgement
-    str cause;   // of a muting or a gap; a notification's reason
-    str id;      // of a silence or an acknowledgement; a notification's idempotency key
+    str outcome; // the result of an episode, attempt, silence or acknowledgement
+    str cause;   // the reason for a muting, a gap or a notification
+    str id;      // a silence's or acknowledgement's ID, or an idempotency key
     str peer;
-    time_ns starts_at, ends_at; // as the sender or the person gave them
+    time_ns starts_at, ends_at; // as the sender or the user gave them
     str annotations, generator_url;
     str receiver, integration, group_labels, error;
-    str members; // a notification's alerts, news first
+    str members; // a notification's alerts, the changed ones first
     uint64_t firing_count, resolved_count, attempts;
-    str inhibited_by; // labels
+    str inhibited_by; // the inhibiting alert's labels
     str intervals, matchers;
     str created_by, user, comment;
     uint64_t lost_count;
 };
 
 void history_event_encode(const struct history_event *e, struct buf *out);
-// Sets the members that the record has, borrowing from it. False: malformed.
+// Sets the members that the record has; texts point into the record. Returns false if it is
+// malformed.
 bool history_event_decode(str record, struct history_event *e);
-// Members of an open object: all but subject, other_time, signature and members.
+// Writes all members but subject, other_time, signature and members into an open JSON object.
 void history_event_put_json(struct json_writer *w, const struct history_event *e);
 
 // ---- label sets: names and values, each with its length in front -------------------------------
@@ -87,7 +89,8 @@ bool history_labels_next(str *labels, struct label *ret);
 str history_labels_value(str labels, str name); // empty: absent
 void history_labels_put_json(struct json_writer *w, str labels);
 
-// Each label stands for four of 64 bits, so a scan skips most events without reading their labels.
+// A signature is a Bloom filter in which each label sets four of 64 bits. It lets a scan skip most
+// events without reading their labels.
 uint64_t history_label_signature(str name, str value);
 uint64_t history_signature(str labels);
 

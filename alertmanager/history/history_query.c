@@ -36,7 +36,7 @@ static bool has_name(const void *item, const void *name)
     return str_eq(((const struct history_name *)item)->name, *(const str *)name);
 }
 
-// `spare` takes the counts of an empty name, and of those beyond the limit.
+// Returns the counts of a name, or `spare` for an empty name and for names beyond the limit.
 static struct history_counts *counts_of(struct history_query *q, struct map *names, str name,
                                         struct history_counts *spare)
 {
@@ -59,7 +59,7 @@ static struct history_counts *bucket_at(struct history_query *q, time_ns time)
     return &q->buckets[sub_saturated(CLAMP(time, f->from, f->to - 1), f->from) / width];
 }
 
-// `resolved` holds the difference to the bucket before, until finish_summary.
+// Until finish_summary, a bucket's `resolved` holds the difference from the previous bucket.
 static void add_episode(struct history_query *q, struct history_counts *name, time_ns began_at,
                         time_ns ended_at)
 {
@@ -101,7 +101,7 @@ static void finish_summary(struct history_query *q)
         q->buckets[i].resolved += q->buckets[i - 1].resolved;
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void run_slice(struct history_task *task, struct history_db *db)
 {

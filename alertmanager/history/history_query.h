@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // history_query.h: a page of events, or a summary of a time range.
 //
-// A query runs in slices that take turns with writes and other queries.
-// Thread: core, except that a started query belongs to the worker until on_done.
+// // A query runs in slices, so that writes and other queries do not wait for its end.
 #pragma once
 #include "alertmanager/history/history.h"
 
@@ -10,19 +9,24 @@
 #define HISTORY_PAGE_BYTES_MAX  ((size_t)2 << 20) // a page ends early after this much
 #define HISTORY_MEMBERS_SHOWN   10
 #define HISTORY_BUCKETS_MAX     1440
-#define HISTORY_NAMES_MAX       10000 // of a summary: further alert names or receivers are left out
+// #define HISTORY_NAMES_MAX 10000 // a summary omits further alert names or receivers.
+#define HISTORY_NAMES_MAX 10000
 
 struct history_item {
     struct history_event event;
-    time_ns delivered_at;                     // HISTORY_FAILED: by a later attempt; 0: never
-    str member_labels[HISTORY_MEMBERS_SHOWN]; // of the first members; empty: not known
+    // time_ns delivered_at; // HISTORY_FAILED: when a later attempt succeeded; 0: none did.
+    time_ns delivered_at;
+    // Str member_labels[HISTORY_MEMBERS_SHOWN]; // the first members' labels; empty: unknown.
+    str member_labels[HISTORY_MEMBERS_SHOWN];
 };
 
 struct history_counts {
-    uint64_t episodes; // that began
+    uint64_t episodes; // uint64_t episodes; // the episodes that began
     uint64_t delivered, failed;
-    dur_ns firing_ns; // of a name: within the range, of the episodes that have resolved
-    int64_t resolved; // of a bucket: the episodes that fired in it and have resolved
+    // dur_ns firing_ns; // per name: how long its resolved episodes fired within the range.
+    dur_ns firing_ns;
+    // int64_t resolved; // per bucket: the episodes that fired in it and have resolved.
+    int64_t resolved;
 };
 
 struct history_name {
@@ -31,15 +35,16 @@ struct history_name {
 };
 
 struct history_query {
-    struct arena mem; // for what the filter refers to, and of the results
+    struct arena mem; // struct arena mem; // holds the filter's strings and the results
     struct history_scan scan;
 
-    // A page, if limit > 0. After SCAN_STOPPED, scan.position leads to the next one.
+    // // The query reads a page if limit > 0. After SCAN_STOPPED, the next page starts at
+    // scan.position.
     size_t limit;
     struct history_item *items;
     size_t count, page_bytes;
 
-    // Otherwise a summary, with the range divided into buckets.
+    // // Otherwise it computes a summary, with the range divided into buckets.
     size_t bucket_count;
     struct history_counts *buckets;
     struct map alert_names, receivers; // struct history_name
@@ -47,13 +52,14 @@ struct history_query {
 
     void (*on_done)(void *owner, const struct err *err);
     void *owner;
-    struct history *history; // NULL: not under way
+    struct history *history; // struct history *history; // NULL: the query is not running
     struct history_task task;
     uint64_t seed;
 };
 
 struct history_query *history_query_new(uint64_t seed);
 // The caller has set scan.filter, perhaps scan.position, limit or bucket_count, on_done and owner.
-// False: the history is closing.
+// // Returns false if the history is closing.
 bool history_query_start(struct history_query *q, struct history *h);
-void history_query_free(struct history_query *q); // also while it is under way: no callback comes
+// Void history_query_free(struct history_query *q); // cancels a running query, without on_done.
+void history_query_free(struct history_query *q);

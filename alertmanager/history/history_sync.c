@@ -10,7 +10,7 @@
 #include "base/text/codec/pb.h"
 
 #define RETRY_DELAY    DUR_SECONDS(5)
-#define RETRIES_MAX    3 // then the peer's next HAVE starts over
+#define RETRIES_MAX    3 // after that, the peer's next HAVE restarts the import
 #define ANNOUNCE_EVERY DUR_MINUTES(1)
 
 enum message_kind { MESSAGE_HAVE = 1, MESSAGE_WANT, MESSAGE_EVENTS };
@@ -18,7 +18,7 @@ enum message_kind { MESSAGE_HAVE = 1, MESSAGE_WANT, MESSAGE_EVENTS };
 struct message {
     enum message_kind kind;
     uint64_t database, seq;
-    uint64_t argument; // WANT: the reader's database. EVENTS: through
+    uint64_t argument; // WANT: the reader's database. EVENTS: the last sequence number covered
     str events;
 };
 
@@ -30,7 +30,7 @@ struct history_sync {
     struct buf have;
 };
 
-struct source { // a peer's database that may have rows that we lack
+struct source { // a peer's database that may have rows that the local one lacks
     struct list node;
     struct history_sync *sync;
     char *peer;
@@ -39,7 +39,7 @@ struct source { // a peer's database that may have rows that we lack
     unsigned retries;
     struct timer timer;
 
-    // The worker's, while importing.
+    // The worker owns these members while importing.
     struct history_task task;
     uint64_t cursor, through;
     struct buf events;
@@ -122,7 +122,7 @@ static void want(struct source *source)
     env_timer_after(source->sync->opt.env, &source->timer, RETRY_DELAY);
 }
 
-// The announcement makes the cluster connect again.
+// The announcement makes the cluster dial the peer again if the link is down.
 static void on_no_response(void *owner)
 {
     struct source *source = owner;
@@ -134,7 +134,8 @@ static void on_no_response(void *owner)
     want(source);
 }
 
-// The stored cursor differs at first, and after our database was replaced.
+// The stored cursor differs from source->cursor before the first import, and after the local
+// database was replaced.
 static void run_import(struct history_task *task, struct history_db *db)
 {
     struct source *source = container_of(task, struct source, task);
@@ -250,15 +251,15 @@ static void on_want(struct history_sync *s, str peer, const struct message *m)
         export_free(x);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
-bool history_sync_hear(struct history_sync *s, str peer, str records, struct err *err)
+bool history_sync_receive(struct history_sync *s, str peer, str records, struct err *err)
 {
     enum pb_record framing;
     for (str record; (framing = pb_take_record(&records, SIZE_MAX, &record, err)) == PB_RECORD;) {
         struct cursor c = cursor_from(record);
         struct message m = {.kind = cursor_u8(&c)};
-        if (m.kind > MESSAGE_EVENTS) // of a later release
+        if (m.kind > MESSAGE_EVENTS) // a message of a later release
             continue;
         m.database = cursor_be(&c, 8);
         m.seq = cursor_be(&c, 8);

@@ -27,8 +27,8 @@ struct history_sync_options {
 struct history_sync *history_sync_new(const struct history_sync_options *opt);
 void history_sync_free(struct history_sync *s); // after the history has closed; NULL is fine
 
-void history_sync_announce(struct history_sync *s); // the database has changed
-str history_sync_have(struct history_sync *s);      // that record, for a new peer; may be empty
+void history_sync_announce(struct history_sync *s); // call when the database has changed
+str history_sync_have(struct history_sync *s);      // the HAVE record, for a new peer; may be empty
 
-// Length-prefixed records of a peer; any bytes may come. Error: ERR_SYNTAX.
-bool history_sync_hear(struct history_sync *s, str peer, str records, struct err *err);
+// Handles a peer's length-prefixed records, which are untrusted. Error: ERR_SYNTAX.
+bool history_sync_receive(struct history_sync *s, str peer, str records, struct err *err);

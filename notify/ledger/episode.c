@@ -66,8 +66,8 @@ static void owe_firing(struct ledger_episode *e, const struct notify_alert *a, t
         e->origin = ORIGIN_RELISTED; // only a peer has seen it resolve
     e->state = EPISODE_OWED;
     e->starts_at = a->starts_at.t;
-    // Only its time identifies such an episode, and a peer may have got the same post a little
-    // earlier.
+    // Only its time identifies an episode with the same startsAt, and a peer may have got the same
+    // post a little earlier.
     dur_ns doubt = e->origin == ORIGIN_SAME_START ? SAME_POST_WITHIN : 0;
     e->at = MIN(MAX(sub_saturated(a->changed_at, doubt), e->at + 1), now);
 }
@@ -196,7 +196,7 @@ enum notify_role episode_role(const struct ledger_episode *e, const struct notif
     return e->state == EPISODE_UNSENT || is_unseen_episode ? ROLE_RESOLVED : ROLE_OMITTED;
 }
 
-// ---- our own requests --------------------------------------------------------------------------
+// ---- this peer's requests -----------------------------------------------------------------------
 
 static void enter(struct ledger_episode *e, enum episode_state state, const struct notify_alert *a,
                   time_ns planned_at)
@@ -225,7 +225,7 @@ static void firing_delivered(struct ledger_episode *e, const struct notify_alert
     case EPISODE_UNSENT:
         enter(e, EPISODE_SUPPRESSED, a, planned_at);
         return;
-    case EPISODE_CLOSED: // by a peer, whose request may have overtaken ours
+    case EPISODE_CLOSED: // a peer has closed it, and its request may have overtaken this one
         enter(e, EPISODE_RESOLVING, a, planned_at);
         return;
     case EPISODE_SENT:
@@ -299,7 +299,7 @@ enum episode_state episode_logged_state(const struct ledger_episode *e)
     return e->state == EPISODE_UNSENT ? EPISODE_NONE : e->state;
 }
 
-// Peers' clocks differ and senders' replicas name different starts, so either sign is enough.
+// Peers' clocks differ, and senders' replicas name different starts, so either time is enough.
 static bool is_same_or_later(const struct ledger_episode *logged, const struct ledger_episode *e)
 {
     return logged->at >= e->at ||

@@ -18,7 +18,7 @@
 //      state        a flush sees the alert                            result
 // E1   owed         silenced, or resolved too long ago or when sent   nothing is owed; next row
 // E2   resolved     firing, by a copy older than the resolution       unchanged
-// E3   SENT         firing anew, after an acknowledged episode        OWED
+// E3   SENT         firing again, after an acknowledged episode       OWED
 // E4   SENT         firing                                            SENT
 // E5   not owed     firing, but muted or unconfirmed                  OPEN if a resolution was due
 // E6   any          firing                                            OWED
@@ -58,16 +58,16 @@ enum episode_state {       // the numbers are stored and gossiped
     EPISODE_UNSENT,        // resolved, and the destination never received it
 };
 
-// How an episode can be told from the one before it. Stored.
+// How an episode differs from the previous one. The numbers are stored.
 enum episode_origin {
     ORIGIN_FIRST,      // the ledger knows no earlier episode
-    ORIGIN_NEW_START,  // by its later startsAt
-    ORIGIN_SAME_START, // only by the time: the sender kept startsAt, as after an expiry
+    ORIGIN_NEW_START,  // it has a later startsAt
+    ORIGIN_SAME_START, // only its time differs: the sender kept startsAt, as after an expiry
     ORIGIN_RELISTED,   // it is the same one: sent, then left out of a notification or closed
 };
 
 struct ledger_episode {
-    uint64_t hash;     // labels_xxh64; first, for sort_by_hash
+    uint64_t hash;     // labels_xxh64; the first member, for sort_by_hash
     time_ns starts_at; // by the sender's clock; TIME_UNSET: from a log entry without episodes
     time_ns at;        // when the alert changed, or a notification last listed it
     uint32_t seen_s;   // Unix time of the last flush or notification that had the alert
@@ -86,13 +86,14 @@ bool episode_is_open(const struct ledger_episode *e); // does the destination st
 // Open or suppressed: the destination may show the alert as firing, now or later.
 bool episode_is_shown(const struct ledger_episode *e);
 
-// A flush or an attempt sees the alert. False: an owed notification was too old and is given up.
+// Updates the episode when a flush or an attempt sees the alert. Returns false if an owed
+// notification was too old and is given up.
 bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
                      const struct episode_policy *policy, time_ns now);
 
-void episode_cancel_firing(struct ledger_episode *e); // of one that episode_owes_firing
+void episode_cancel_firing(struct ledger_episode *e); // requires episode_owes_firing
 
-// How the next notification shows an alert that has just been observed.
+// Returns how the next notification lists an alert that has just been observed.
 enum notify_role episode_role(const struct ledger_episode *e, const struct notify_alert *a,
                               const struct episode_policy *policy);
 
@@ -103,8 +104,9 @@ void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, t
 // A request with the alert in a->role got no response, and may have arrived.
 void episode_unanswered(struct ledger_episode *e, const struct notify_alert *a, time_ns planned_at);
 
-// The state that a log entry gives for the episode; EPISODE_NONE: the entry omits it.
+// Returns the state that a log entry records for the episode, or EPISODE_NONE if it omits the
+// episode.
 enum episode_state episode_logged_state(const struct ledger_episode *e);
 
-// A log entry has `logged` for the alert.
+// Merges the state `logged` from a notification log entry.
 void episode_merge(struct ledger_episode *e, struct ledger_episode logged);
