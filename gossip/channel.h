@@ -116,8 +116,12 @@ bool channel_has_peer(const struct channel *ch, str name);
 size_t channel_peers_ahead(const struct channel *ch); // live capable peers at a lower position
 
 // Sends a short-lived message that is not part of a state to the capable peer of that name, or to
-// all of them if the name is empty. The receiver passes it to ops.merge. It may be lost, late or
-// duplicated, and no peer forwards it. Up to 1100 bytes fit into a packet. If packets to a peer may
-// be failing, the message is also sent over TCP. On a channel whose updates arrive in order it is
-// sent only over TCP, and may have up to CHANNEL_MESSAGE_BYTES_MAX.
+// all of them if the name is empty. The receiver passes it to ops.merge, and does not forward it.
+// The message has up to CHANNEL_MESSAGE_BYTES_MAX, and is lost if the peer's link is down or
+// congested.
+void channel_send_message(struct channel *ch, str peer, str message);
+
+// Like channel_send_message, but in a packet, which holds up to 1100 bytes and may be lost, late or
+// duplicated. If packets to a peer may be failing, the link carries a copy. For CHANNEL_CLAIMS
+// only.
 void channel_send_datagram(struct channel *ch, str peer, str message);

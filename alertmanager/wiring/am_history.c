@@ -41,7 +41,7 @@ static void broadcast(void *owner, str records)
 
 static void send_to(void *owner, str peer, str records)
 {
-    channel_send_datagram(((struct am_history *)owner)->channel, peer, records);
+    channel_send_message(((struct am_history *)owner)->channel, peer, records);
 }
 
 static bool next_record(void *owner, struct map_walk *walk, struct channel_record *ret)
@@ -54,7 +54,7 @@ static bool receive(void *owner, const struct channel_source *from, str records,
                     size_t *ret_changed, struct err *err)
 {
     *ret_changed = 0;
-    return history_sync_hear(((struct am_history *)owner)->sync, from->peer, records, err);
+    return history_sync_receive(((struct am_history *)owner)->sync, from->peer, records, err);
 }
 
 void am_history_join(struct am *am)

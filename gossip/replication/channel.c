@@ -5,9 +5,9 @@
 #include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
 
-// A datagram is dropped if its link has more unsent bytes than this, since it would arrive too
+// A message is dropped if its link has more unsent bytes than this, since it would arrive too
 // late.
-#define DATAGRAM_PENDING_BYTES_MAX ((size_t)1 << 20)
+#define MESSAGE_PENDING_BYTES_MAX ((size_t)1 << 20)
 
 // ---- registering ---------------------------------------------------------------------------
 
@@ -176,29 +176,44 @@ void channel_resync(struct channel *ch)
         peer_cursor_resync(cursor_at(node));
 }
 
-// Datagrams are never resent, so they use the link as soon as packets to the peer are in doubt.
-static bool travels_on_link(const struct channel *ch, const struct peer *p)
+static void send_on_link(const struct channel *ch, const struct peer *p, str message)
 {
-    return (channel_needs_link(ch) || p->member->packet_path != PACKETS_PASS) &&
-           peer_is_linked(p) && link_pending_bytes(p->link) <= DATAGRAM_PENDING_BYTES_MAX;
+    if (peer_is_linked(p) && link_pending_bytes(p->link) <= MESSAGE_PENDING_BYTES_MAX)
+        link_send(p->link,
+                  (struct link_frame){.type = FRAME_DATAGRAM, .key = ch->key, .body = message});
 }
 
+static bool is_addressed(const struct peer *p, str name)
+{
+    return name.n == 0 || str_eq(p->member->name, name);
+}
+
+void channel_send_message(struct channel *ch, str peer, str message)
+{
+    if (!invariant(message.n <= CHANNEL_MESSAGE_BYTES_MAX))
+        return;
+    list_each (node, &ch->cursors) {
+        if (is_addressed(cursor_at(node)->peer, peer))
+            send_on_link(ch, cursor_at(node)->peer, message);
+    }
+}
+
+// Datagrams are never resent, so they also use the link as soon as packets to the peer are in
+// doubt.
 void channel_send_datagram(struct channel *ch, str peer, str message)
 {
     defer(buf_done) struct buf packet = {0};
-    if (!invariant(message.n <= CHANNEL_MESSAGE_BYTES_MAX))
+    if (!invariant(!channel_needs_link(ch) && message.n <= CHANNEL_MESSAGE_BYTES_MAX))
         return;
     buf_put_c(&packet, MSG_USER);
     part_put(&packet, &(struct part){ch->key, message});
     list_each (node, &ch->cursors) {
         struct peer *p = cursor_at(node)->peer;
-        if (peer.n > 0 && !str_eq(p->member->name, peer))
+        if (!is_addressed(p, peer))
             continue;
-        if (!channel_needs_link(ch))
-            swim_send_packet(ch->cluster->swim, &p->member->addr, buf_str(&packet), true);
-        if (travels_on_link(ch, p))
-            link_send(p->link,
-                      (struct link_frame){.type = FRAME_DATAGRAM, .key = ch->key, .body = message});
+        swim_send_packet(ch->cluster->swim, &p->member->addr, buf_str(&packet), true);
+        if (p->member->packet_path != PACKETS_PASS)
+            send_on_link(ch, p, message);
     }
 }
 

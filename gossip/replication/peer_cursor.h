@@ -71,7 +71,7 @@ struct peer_cursor {
     struct map_walk walk; // the position of the full state's transfer
 
     struct waiter merged; // woken when the peer's batch is merged and can be acknowledged
-    struct peer_query query;
+    struct cursor_query query;
 };
 
 // Starts at the end of the log. For a channel that needs a link, an exchange of states is due.

@@ -70,9 +70,9 @@ bool channel_query(struct channel *ch, str records, struct waiter *w)
     ch->stats.queries++;
     list_each (node, &ch->cursors) {
         struct peer_cursor *pc = list_item(node, struct peer_cursor, node);
-        pc->query = (struct peer_query){.state = QUERY_DUE,
-                                        .is_awaited = peer_is_responsive(pc->peer),
-                                        .merged = {.on_done = on_response_merged, .owner = pc}};
+        pc->query = (struct cursor_query){.state = QUERY_DUE,
+                                          .is_awaited = peer_is_responsive(pc->peer),
+                                          .merged = {.on_done = on_response_merged, .owner = pc}};
         if (peer_is_linked(pc->peer))
             query_send(pc);
     }

@@ -15,15 +15,15 @@ struct query {
     struct timer timer;  // ends the query; set while it runs
 };
 
-enum peer_query_state {
+enum cursor_query_state {
     QUERY_NONE,
     QUERY_DUE,  // waits for the link
     QUERY_SENT, // until the response has been merged
 };
 
 // The state of the channel's query for one peer.
-struct peer_query {
-    enum peer_query_state state;
+struct cursor_query {
+    enum cursor_query_state state;
     bool is_awaited;
     struct waiter merged; // woken when the response is merged
 };

@@ -6,7 +6,7 @@
 #define EPISODES_PER_CHECK 128
 
 struct card_episode {
-    uint64_t hash; // as in the notification log
+    uint64_t hash; // the alert's hash in the notification log
     bool is_acknowledged;
 };
 
@@ -116,7 +116,7 @@ int64_t card_rank(const struct card *c)
     return ((int64_t)is_acknowledged << 60) + ((int64_t)c->severity << 56) + c->since / DUR_MS(1);
 }
 
-// A page of rows that has become empty gives way to the last one.
+// If the requested page of rows has become empty, the last page is shown instead.
 void card_finish(struct card *c)
 {
     keep_first_rows(c, c->rows_to);

@@ -5,19 +5,20 @@
 //   card_init ─► card_add… ─► (if it is displayed) card_finish ─► card_check_deliveries… ─►
 //   card_done
 //
-// Thread: core. Memory: CARD_BYTES, and CARD_BYTES_PER_ALERT.
+// Thread: core. Memory: CARD_BYTES, plus CARD_BYTES_PER_ALERT for each alert.
 #pragma once
 #include "alertmanager/alerts/severity.h"
 #include "alertmanager/api/pages/pages.h"
 #include "base/core/heap.h"
 
-#define CARD_BYTES           600 // with its rows and labels
+#define CARD_BYTES           600 // including its rows and labels
 #define CARD_BYTES_PER_ALERT 32
-#define CARD_ROWS            5  // at first sight
-#define CARD_PAGE_ROWS       50 // of a page
+#define CARD_ROWS            5  // rows of a card that is not paged
+#define CARD_PAGE_ROWS       50 // rows in one page of a card
 #define CARD_ROW_FROM_MAX    20000
-#define CARD_SHARED_MAX      64 // labels, and annotations; further ones count as differing
-#define CARD_ACKS_MAX        8  // that are described; all are counted
+// Labels or annotations that are compared; further ones count as not shared.
+#define CARD_SHARED_MAX 64
+#define CARD_ACKS_MAX   8 // acknowledgements that are described; all are counted
 
 struct card_row {
     struct alert *alert; // a reference
@@ -27,17 +28,17 @@ struct card_row {
 };
 
 struct card_ack {
-    uint64_t id;         // a hash of the acknowledgement's
-    struct alert *alert; // a reference to one that it covers
-    size_t count;        // of the card's alerts
+    uint64_t id;         // a hash of the acknowledgement's ID
+    struct alert *alert; // a reference to one alert that it covers
+    size_t count;        // how many of the card's alerts it covers
 };
 
-// Of the alerts that are not suppressed, for one integration.
+// The delivery state of a card's unsuppressed alerts at one integration.
 struct card_delivery {
     time_ns notified_at; // the group's latest notification; 0: none
-    size_t notified;     // it listed them as firing
-    size_t withheld;     // acknowledged, on an escalation route
-    size_t pending;      // the others
+    size_t notified;     // alerts that this notification listed as firing
+    size_t withheld;     // alerts that are acknowledged, on an escalation route
+    size_t pending;      // all other alerts
 };
 
 struct card {
@@ -45,20 +46,21 @@ struct card {
     uint64_t id;
     const struct route *route; // NULL: custom grouping
     struct labels *labels;     // a reference
-    struct alert *first;       // a reference; a bit for each of its pairs that all have:
+    // A reference. The masks have a bit for each of its pairs that all alerts share.
+    struct alert *first;
     uint64_t shared_labels, shared_annotations;
-    enum severity severity; // the worst
-    time_ns since;          // the earliest
+    enum severity severity; // the worst among its alerts
+    time_ns since;          // the earliest startsAt
     size_t count, suppressed, acknowledged;
     size_t unhandled;      // neither suppressed nor acknowledged
-    uint64_t digest;       // of the label sets of all its alerts, in any order
-    struct card_row *rows; // the unhandled, worst and oldest first
+    uint64_t digest;       // a hash of its alerts' label sets, independent of their order
+    struct card_row *rows; // unhandled alerts first, then the worst and oldest
     size_t row_count, row_cap;
-    size_t rows_from, rows_to; // what is asked for
+    size_t rows_from, rows_to; // the requested range of rows
     struct card_ack *acks;
     size_t ack_count;
-    struct buf episodes;              // of the alerts that are not suppressed
-    size_t checked;                   // of `episodes`
+    struct buf episodes; // a struct card_episode for each unsuppressed alert
+    size_t checked;      // how many episodes have been compared with the notification log
     struct card_delivery *deliveries; // one per integration of the receiver; NULL: it has none
 };
 
@@ -67,6 +69,6 @@ void card_init(struct card *c, uint64_t id, const struct route *route,
 void card_add(struct card *c, const struct card_row *row, const struct ack *ack /* or NULL */);
 int64_t card_rank(const struct card *c); // unacknowledged cards first, then the worst and oldest
 void card_finish(struct card *c);
-// Compares some more of its alerts with the notification log. False: there are more.
+// Compares the next few alerts with the notification log. Returns true when all are done.
 bool card_check_deliveries(struct card *c, struct am *am);
 void card_done(struct card *c);

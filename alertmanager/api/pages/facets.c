@@ -26,7 +26,8 @@ static bool has_text(const void *item, const void *key)
     return str_eq(((const struct counted *)item)->text, *(const str *)key);
 }
 
-// Items begin with a struct counted. NULL: there is no room for it.
+// Counts the text in a map whose items begin with a struct counted. Returns the item, or NULL if a
+// limit excludes it.
 static void *count_in(struct facets *f, struct map *m, size_t max, size_t item_bytes, str text)
 {
     if (text.n > FACET_VALUE_BYTES_MAX)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// facets.h: how many alerts have which value of which label: the totals beside the list, and what a
-// half-typed name or value may become.
+// facets.h: how many alerts have each value of each label. The web UI shows these totals beside the
+// list, and completes typed names and values from them.
 //
-// Counts are exact. Names and values beyond the limits are left out, in the order of their coming.
+// Counts are exact. Once a limit is reached, further names or values are left out.
 // Thread: core. Memory: 60 bytes and the text for each value.
 #pragma once
 #include "base/core/arena.h"
@@ -10,11 +10,11 @@
 #include "base/text/json/json_writer.h"
 
 #define FACET_NAMES_MAX        200
-#define FACET_VALUES_MAX       1000 // of one name
+#define FACET_VALUES_MAX       1000 // distinct values of one name
 #define FACET_VALUE_BYTES_MAX  256
 #define FACET_VALUES_SHOWN_MAX 12
 
-struct facets { // zeroed but for the seed
+struct facets { // initialize the seed, and zero the rest
     uint64_t seed;
     struct map names;
     struct arena mem;

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// The pages' state, and the parameters and pieces of answers that their operations share.
+// The state of the web UI's requests, and the parameters and parts of responses that they share.
 #include "alertmanager/api/pages/pages.h"
 
 #include "base/core/alloc.h"
 
 #define SILENCES_SHOWN_MAX 4 // shown for one alert
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
-static bool hear(void *owner, UNUSED const struct channel_source *from, str message,
-                 size_t *ret_changed, struct err *err)
+static bool receive(void *owner, const struct channel_source *from, str message,
+                    size_t *ret_changed, struct err *err)
 {
-    *ret_changed = 0; // nobody passes it on
-    return inquiries_hear(&((struct pages *)owner)->inquiries, message, err);
+    *ret_changed = 0; // no peer forwards the message
+    return peer_queries_receive(&((struct pages *)owner)->queries, from->peer, message, err);
 }
 
-static void tell(void *owner, str member, str message)
+static void send_to_peer(void *owner, str peer, str message)
 {
-    channel_send_datagram(((struct pages *)owner)->channel, member, message);
+    channel_send_message(((struct pages *)owner)->channel, peer, message);
 }
 
 static size_t count_others(void *owner)
@@ -28,42 +28,42 @@ static size_t count_others(void *owner)
 
 struct pages *pages_new(struct am *am)
 {
-    static const struct channel_ops OPS = {.merge = hear};
+    static const struct channel_ops OPS = {.merge = receive};
     struct pages *p = mem_new(struct pages);
     p->am = am;
-    list_init(&p->surveys);
-    census_init(&p->census, am);
+    list_init(&p->views);
+    state_digest_init(&p->digest, am);
     if (am->cluster)
         p->channel = cluster_channel(
             am->cluster,
             &(struct channel_options){
-                .key = S("inq"), .capability = CHANNEL_CLAIMS, .ops = &OPS, .owner = p});
-    inquiries_init(&p->inquiries, am->env,
-                   am->cluster ? cluster_self_name(am->cluster) : am->opt.hostname,
-                   &(struct inquiries_out){p, count_others, tell, pages_on_question});
+                .key = S("qry"), .capability = CHANNEL_CLAIMS, .ops = &OPS, .owner = p});
+    peer_queries_init(
+        &p->queries, am->env, am->cluster ? cluster_self_name(am->cluster) : am->opt.hostname,
+        &(struct peer_queries_ops){p, count_others, send_to_peer, pages_on_peer_request});
     return p;
 }
 
 void pages_free(struct pages *p)
 {
-    inquiries_done(&p->inquiries);
-    census_done(&p->census);
+    peer_queries_done(&p->queries);
+    state_digest_done(&p->digest);
     mem_free(p);
 }
 
-// ---- answers -----------------------------------------------------------------------------------
+// ---- responses ----------------------------------------------------------------------------------
 
-struct json_writer pages_answer_begin(struct web_request *r)
+struct json_writer pages_response_begin(struct web_request *r)
 {
     struct json_writer w = {.out = arena_new(r->x->mem, struct buf), .escape = JSON_ESCAPE_HTML};
-    *w.out = (struct buf){.mem = r->x->mem, .max = PAGES_ANSWER_BYTES_MAX};
+    *w.out = (struct buf){.mem = r->x->mem, .max = PAGES_RESPONSE_BYTES_MAX};
     json_object_begin(&w);
     pages_put_time(&w, "now", env_now(r->am->env));
     json_member_str(&w, "user", web_user(r));
     return w;
 }
 
-void pages_answer_end(struct web_request *r, struct json_writer *w)
+void pages_response_end(struct web_request *r, struct json_writer *w)
 {
     json_object_end(w);
     buf_put_c(w->out, '\n');
@@ -240,9 +240,10 @@ static const struct nflog_entry *find_entry(struct am *am, const struct route *r
 {
     const struct integration *in = route->receiver->integrations[i];
     const struct ledger_record *r = live ? group_record(live, i) : NULL;
-    if (r && r->last.version == 0) // the entry at its position is another destination's
+    if (r && r->last.version == 0) // the entry at this position belongs to another destination
         return NULL;
-    if (r && !str_eq(r->key.group_key, group_notify(live)->group_key)) // from before an edit
+    // The record keeps its key from before an edit.
+    if (r && !str_eq(r->key.group_key, group_notify(live)->group_key))
         return nflog_find(
             am->nflog, r->key.group_key,
             &(struct nflog_receiver){r->key.receiver, r->key.integration, r->key.idx});

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // POST /api/v2/pages/acknowledge: acknowledges a card whose alerts the browser has not all loaded.
 //
-// The parameters repeat the survey that the card came from, with `only`, its `asOf` and the card's
-// `digest`. The survey finds the alerts that fired at that time, and the digest proves that they
-// are the displayed ones; if it differs, nothing is acknowledged. So the server keeps no state
+// The parameters repeat those of the view that the card came from, with `only`, its `asOf` and the
+// card's `digest`. The view finds the alerts that fired at that time, and the digest proves that
+// they are the displayed ones; if it differs, nothing is acknowledged. So the server keeps no state
 // between display and click, and any peer can serve the request.
 //
 // The body is that of POST /api/v2/acknowledgements without `alerts`. Alerts that are acknowledged
 // already are left alone, unless the parameter `replace` is true.
-#include "alertmanager/api/pages/survey.h"
+#include "alertmanager/api/pages/alerts_view.h"
 #include "base/core/alloc.h"
 
 #define BODY_BYTES_MAX ((size_t)32 << 10)
@@ -17,7 +17,7 @@ struct card_call { // in the request's arena
     struct web_request *r;
     struct ack_request request; // its alerts are the batch that is being stored
     struct buf selected;
-    size_t next; // of `selected`
+    size_t next; // the next index into `selected`
     time_ns as_of;
     bool replaces;
     size_t acknowledged_count;
@@ -28,14 +28,14 @@ static void call_done(void *owner)
 {
     struct card_call *c = owner;
     acks_cancel(c->r->am->acks, c);
-    survey_selection_done(&c->selected);
+    alerts_view_selection_done(&c->selected);
 }
 
 // Batches that were stored before an error stay, so the response has their ID for undoing them.
 static void respond(struct card_call *c, const struct err *err)
 {
     struct web_request *r = c->r;
-    survey_selection_done(&c->selected);
+    alerts_view_selection_done(&c->selected);
     if (c->acknowledged_count == 0) {
         bool has_failed = err->code != ERR_NONE;
         api_reply_text(r, has_failed ? 500 : 409,
@@ -43,14 +43,15 @@ static void respond(struct card_call *c, const struct err *err)
                                   : S("these alerts have resolved or are acknowledged"));
         return;
     }
-    struct json_writer w = pages_answer_begin(r);
+    struct json_writer w = pages_response_begin(r);
     json_member_str(&w, "id", c->request.id);
     json_member_u64(&w, "acknowledged", c->acknowledged_count);
     json_member_nonempty(&w, "error", err_str(err));
-    pages_answer_end(r, &w);
+    pages_response_end(r, &w);
 }
 
-// The alert, if it is still the episode that was displayed and is to be acknowledged.
+// Returns the alert if it is still the displayed episode and needs the acknowledgement, or else
+// NULL.
 static const struct alert *find_episode(const struct card_call *c, const struct labels *labels)
 {
     struct am *am = c->r->am;
@@ -87,7 +88,7 @@ static void store_next_batch(void *owner, const struct err *previous)
         respond(c, &err);
 }
 
-static bool is_displayed_card(const struct survey *s)
+static bool is_displayed_card(const struct alerts_view *s)
 {
     defer(buf_done) struct buf digest = {0};
     if (!s->as_of || !s->only || s->from == s->to)
@@ -96,7 +97,7 @@ static bool is_displayed_card(const struct survey *s)
     return str_eq(buf_str(&digest), url_param_first(&s->query.params, S("digest"), NULL));
 }
 
-static void on_surveyed(struct web_request *r, struct survey *s)
+static void on_view_done(struct web_request *r, struct alerts_view *s)
 {
     struct err err = ERR_INIT;
     struct card_call *c = arena_new(r->x->mem, struct card_call);
@@ -125,5 +126,5 @@ void pages_post_acknowledge(struct web_request *r, UNUSED str id)
     if (r->x->body.n > BODY_BYTES_MAX)
         api_reply_text(r, 413, S("the body is larger than 32 KiB"));
     else if (api_require_acks(r))
-        survey_submit(r, on_surveyed);
+        alerts_view_submit(r, on_view_done);
 }

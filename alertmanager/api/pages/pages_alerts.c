@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /api/v2/pages/alerts: a survey as JSON; and the queue of surveys.
-#include "alertmanager/api/pages/survey.h"
+// GET /api/v2/pages/alerts: writes an alerts view as JSON. This file also has the queue of views.
+#include "alertmanager/api/pages/alerts_view.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 
-struct survey_request {
-    struct list node; // in pages->surveys
+struct view_request {
+    struct list node; // in pages->views
     struct pages *pages;
     struct web_request *r;
-    void (*on_done)(struct web_request *, struct survey *);
+    void (*on_done)(struct web_request *, struct alerts_view *);
     struct timer timer;
-    struct survey survey;
+    struct alerts_view view;
 };
 
 // ---- the response ------------------------------------------------------------------------------
 
-// Those pairs of `l` that all alerts of a card share, or the others.
+// Writes the pairs of `l` that all alerts of a card share or, without wants_shared, the other
+// pairs.
 static void put_pairs(struct json_writer *w, const char *key, const struct labels *l,
                       const struct labels *first, uint64_t shared, bool wants_shared)
 {
@@ -144,9 +145,9 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c)
     json_object_end(w);
 }
 
-static void respond(struct web_request *r, struct survey *s)
+static void respond(struct web_request *r, struct alerts_view *s)
 {
-    struct json_writer w = pages_answer_begin(r);
+    struct json_writer w = pages_response_begin(r);
     json_member_u64(&w, "firing", s->firing);
     pages_put_time(&w, "quietSince", s->quiet_since);
     json_member_u64(&w, "shown", s->shown);
@@ -166,69 +167,69 @@ static void respond(struct web_request *r, struct survey *s)
     for (size_t i = s->from; i < s->to && !w.out->is_full; i++)
         put_card(&w, s->am, s->order[i]);
     json_array_end(&w);
-    pages_answer_end(r, &w);
+    pages_response_end(r, &w);
 }
 
 // ---- the queue ---------------------------------------------------------------------------------
 
 static void wake_first(struct pages *p)
 {
-    if (!list_is_empty(&p->surveys))
-        env_timer_after(p->am->env, &list_item(p->surveys.next, struct survey_request, node)->timer,
-                        0);
+    if (!list_is_empty(&p->views))
+        env_timer_after(p->am->env, &list_item(p->views.next, struct view_request, node)->timer, 0);
 }
 
 static void request_free(void *owner)
 {
-    struct survey_request *q = owner;
+    struct view_request *q = owner;
     struct pages *p = q->pages;
-    tally_subtract(p->survey_count, 1);
+    tally_subtract(p->view_count, 1);
     list_remove(&q->node);
     env_timer_cancel(p->am->env, &q->timer);
-    survey_done(&q->survey);
+    alerts_view_done(&q->view);
     mem_free(q);
     wake_first(p);
 }
 
-static void go_on(void *owner)
+static void continue_view(void *owner)
 {
-    struct survey_request *q = owner;
+    struct view_request *q = owner;
     if (am_is_stopping(q->pages->am)) {
         web_abandon(q->r);
-    } else if (survey_go_on(&q->survey)) {
-        if (q->survey.step == SURVEY_HAS_NO_MEMORY)
+    } else if (alerts_view_continue(&q->view)) {
+        if (q->view.step == VIEW_HAS_NO_MEMORY)
             api_reply_no_memory(q->r);
         else
-            q->on_done(q->r, &q->survey);
+            q->on_done(q->r, &q->view);
         request_free(q);
     } else {
         wake_first(q->pages);
     }
 }
 
-void survey_submit(struct web_request *r, void (*on_done)(struct web_request *, struct survey *))
+void alerts_view_submit(struct web_request *r,
+                        void (*on_done)(struct web_request *, struct alerts_view *))
 {
     struct pages *p = r->am->api->pages;
     struct api_query query;
-    if (p->survey_count == PAGES_SURVEYS_MAX) {
+    if (p->view_count == PAGES_VIEWS_MAX) {
         api_reply_text(r, 503, S("too many requests are waiting for alerts; retry later"));
         return;
     }
     if (!api_query_read(r, &query))
         return;
-    struct survey_request *q = mem_new(struct survey_request);
+    struct view_request *q = mem_new(struct view_request);
     q->pages = p;
     q->r = r;
     q->on_done = on_done;
-    survey_init(&q->survey, r->am, &query);
-    timer_init(&q->timer, go_on, q);
-    p->survey_count++;
-    list_append(&p->surveys, &q->node);
+    alerts_view_init(&q->view, r->am, &query);
+    timer_init(&q->timer, continue_view, q);
+    p->view_count++;
+    list_append(&p->views, &q->node);
     web_on_cancel(r, request_free, q);
     wake_first(p);
 }
 
 void pages_get_alerts(struct web_request *r, UNUSED str id)
 {
-    survey_submit(r, respond);
+    alerts_view_submit(r, respond);
 }

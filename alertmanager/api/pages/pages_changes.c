@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /api/v2/pages/changes?since=<revision>: answered as soon as the revision is another one.
+// GET /api/v2/pages/changes?since=<revision>: responds as soon as the revision has changed.
 //
-// A plain request that takes its time, and no stream of events: proxies that collect an answer
-// before they pass it on do no harm, and each round shows whether the login still holds.
+// This is long polling, not an event stream: it works through proxies that buffer responses, and
+// each round shows whether the login is still valid.
 #include "alertmanager/api/pages/pages.h"
 #include "alertmanager/wiring/health.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/text/web/assets.h"
 
-#define WAIT_MAX   DUR_SECONDS(20) // below what proxies usually allow
-#define LOOK_EVERY DUR_MS(500)
+#define WAIT_MAX      DUR_SECONDS(20) // below what proxies usually allow
+#define POLL_INTERVAL DUR_MS(500)
 
 extern const struct asset ALERTMANAGER_UI[];
 
@@ -19,7 +19,7 @@ struct watcher {
     struct pages *pages;
     uint64_t since;
     mono_ns until;
-    struct waiter waiter; // for the census
+    struct waiter waiter; // waits for the state digest
     struct timer timer;
 };
 
@@ -42,13 +42,13 @@ static uint64_t hash_peers(struct am *am)
     return hash;
 }
 
-// Of 52 bits: a number that scripts read without loss.
+// The revision has 52 bits, so JavaScript reads it exactly.
 static uint64_t revision_now(const struct pages *p)
 {
     struct am *am = p->am;
     const struct nflog_stats *log = nflog_stats(am->nflog);
-    uint64_t hash = hash_mix(p->census.figures.details, log->written + log->store.merged);
-    hash = hash_mix(hash, p->census.figures.acks.digest);
+    uint64_t hash = hash_mix(p->digest.figures.details, log->written + log->store.merged);
+    hash = hash_mix(hash, p->digest.figures.acks.digest);
     hash = hash_mix(hash, (uint64_t)am->reload.succeeded_at + (am->reload.state == AM_RELOAD_OK));
     map_each (const struct outage, outage, &am->delivery.outages.items)
         hash = hash_mix(hash, outage->waiting.count);
@@ -86,15 +86,15 @@ static void put_problems(struct json_writer *w, struct am *am, struct arena *mem
     json_object_end(w);
 }
 
-static void answer(struct web_request *r, uint64_t revision)
+static void respond(struct web_request *r, uint64_t revision)
 {
-    struct json_writer w = pages_answer_begin(r);
+    struct json_writer w = pages_response_begin(r);
     json_member_u64(&w, "revision", revision);
     put_problems(&w, r->am, r->x->mem);
     put_peers_without_acks(&w, r->am, r->x->mem);
     pages_put_flag(&w, "hasHistory", r->am->history != NULL);
     pages_put_hash(&w, "edition", xxh64(asset_find(ALERTMANAGER_UI, S("index.html"))->raw));
-    pages_answer_end(r, &w);
+    pages_response_end(r, &w);
 }
 
 static void on_counted(void *owner)
@@ -104,18 +104,18 @@ static void on_counted(void *owner)
     uint64_t revision = revision_now(w->pages);
     if (am_is_stopping(am)) {
         web_abandon(w->r);
-    } else if (revision == w->since && env_mono(am->env) + LOOK_EVERY < w->until) {
-        env_timer_after(am->env, &w->timer, LOOK_EVERY);
+    } else if (revision == w->since && env_mono(am->env) + POLL_INTERVAL < w->until) {
+        env_timer_after(am->env, &w->timer, POLL_INTERVAL);
     } else {
-        answer(w->r, revision);
+        respond(w->r, revision);
         watcher_free(w);
     }
 }
 
-static void look(void *owner)
+static void check_revision(void *owner)
 {
     struct watcher *w = owner;
-    census_wait(&w->pages->census, &w->waiter);
+    state_digest_wait(&w->pages->digest, &w->waiter);
 }
 
 void pages_get_changes(struct web_request *r, UNUSED str id)
@@ -125,12 +125,12 @@ void pages_get_changes(struct web_request *r, UNUSED str id)
     dur_ns timeout = r->am->opt.web_timeout;
     *w = (struct watcher){
         .r = r, .pages = r->am->api->pages, .waiter = {.on_done = on_counted, .owner = w}};
-    r->handler = NULL; // how long it takes says nothing about how fast this server is
+    r->handler = NULL; // long polls would distort the latency metric
     url_params_parse(r->x->query, r->x->mem, &params);
     bool has_room = w->pages->watcher_count++ < PAGES_WATCHERS_MAX;
     if (has_room && str_to_u64(url_param_first(&params, S("since"), NULL), &w->since))
         w->until = r->started_at + (timeout > 0 ? MIN(timeout / 2, WAIT_MAX) : WAIT_MAX);
-    timer_init(&w->timer, look, w);
+    timer_init(&w->timer, check_revision, w);
     web_on_cancel(r, watcher_free, w);
-    look(w);
+    check_revision(w);
 }

@@ -5,7 +5,7 @@
 // A peer lists its failing integrations, and then as many of the groups as fit, the latest first.
 #include "alertmanager/api/pages/pages.h"
 
-#define ITEM_ROOM_BYTES 4096 // for one more item, with each byte of its texts escaped, and the end
+#define ITEM_ROOM_BYTES 4096 // enough for one more fully escaped item, and the response's end
 #define NAME_BYTES_MAX  256
 
 static bool has_room(const struct json_writer *w, size_t bytes_max)
@@ -17,7 +17,7 @@ static void put_integrations(struct json_writer *w, const struct outages *outage
 {
     json_member_array(w, "integrations");
     map_each (const struct outage, outage, &outages->items) {
-        if (outage->waiting.count == 0 || !has_room(w, INQUIRY_ANSWER_BYTES_MAX / 2))
+        if (outage->waiting.count == 0 || !has_room(w, PEER_RESPONSE_BYTES_MAX / 2))
             continue;
         json_object_begin(w);
         json_member_str(w, "receiver", str_slice(str_c(outage->receiver), 0, NAME_BYTES_MAX));
@@ -29,7 +29,8 @@ static void put_integrations(struct json_writer *w, const struct outages *outage
     json_array_end(w);
 }
 
-// NULL unless the latest outcome is a failure. A wait is no outcome.
+// Returns the latest outcome if it is a failure, or else NULL. Waiting does not count as an
+// outcome.
 static const struct decision *current_failure(const struct decided *d)
 {
     uint32_t count = d->count;
@@ -50,14 +51,14 @@ static void put_group(struct json_writer *w, const struct decided *d,
     json_object_end(w);
 }
 
-// False: some did not fit.
+// Returns false if some groups did not fit.
 static bool put_groups(struct json_writer *w, const struct decisions *decisions)
 {
     const struct list *all = &decisions->by_news;
     for (const struct list *node = all->prev; node != all; node = node->prev) {
         const struct decided *d = list_item(node, const struct decided, node);
         const struct decision *failure = current_failure(d);
-        if (failure && !has_room(w, INQUIRY_ANSWER_BYTES_MAX))
+        if (failure && !has_room(w, PEER_RESPONSE_BYTES_MAX))
             return false;
         if (failure)
             put_group(w, d, failure);
@@ -78,6 +79,6 @@ void pages_put_failures(struct json_writer *w, const struct am_delivery *deliver
 
 void pages_get_failures(struct web_request *r, UNUSED str id)
 {
-    struct json_writer w = pages_answer_begin(r);
-    pages_ask_members(r, &w, str_from(&(char){PAGES_QUESTION_FAILURES}, 1));
+    struct json_writer w = pages_response_begin(r);
+    pages_query_peers(r, &w, str_from(&(char){PAGES_QUERY_FAILURES}, 1));
 }

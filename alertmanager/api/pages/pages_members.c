@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /api/v2/pages/members, and what members answer each other: JSON, which is passed on to the
-// page as it came.
+// GET /api/v2/pages/members, and the queries between peers. Their responses are JSON, which is
+// passed to the browser unchanged.
 #include "alertmanager/api/pages/pages.h"
 #include "alertmanager/wiring/health.h"
 #include "base/core/version.h"
 
 #define PROBLEMS_LISTED_MAX 8
-#define NAME_ROOM_BYTES     1024 // for one more name, each byte escaped, and the answer's end
+#define NAME_ROOM_BYTES     1024 // enough for one more fully escaped name, and the response's end
 
-// ---- answering ---------------------------------------------------------------------------------
+// ---- responding ---------------------------------------------------------------------------------
 
 static void put_tally(struct json_writer *w, str key, const struct tally *t)
 {
@@ -19,12 +19,12 @@ static void put_tally(struct json_writer *w, str key, const struct tally *t)
     json_object_end(w);
 }
 
-static void put_names(struct json_writer *w, const struct census_figures *figures)
+static void put_names(struct json_writer *w, const struct state_digest_figures *figures)
 {
     bool lacks_names = figures->lacks_names;
     json_member_object(w, "names");
-    map_each (const struct census_name, n, &figures->names) {
-        if (w->out->n + NAME_ROOM_BYTES <= INQUIRY_ANSWER_BYTES_MAX)
+    map_each (const struct state_digest_name, n, &figures->names) {
+        if (w->out->n + NAME_ROOM_BYTES <= PEER_RESPONSE_BYTES_MAX)
             put_tally(w, n->name, &n->alerts);
         else
             lacks_names = true;
@@ -42,7 +42,7 @@ static struct tally tally_members(struct am *am)
     return t;
 }
 
-static void put_sight(struct json_writer *w, const struct pages *p, struct arena *mem)
+static void put_peer_status(struct json_writer *w, const struct pages *p, struct arena *mem)
 {
     struct am *am = p->am;
     struct tally members = tally_members(am);
@@ -53,61 +53,61 @@ static void put_sight(struct json_writer *w, const struct pages *p, struct arena
     pages_put_time(w, "loadedAt", am->reload.succeeded_at);
     pages_put_hash(w, "configuration", (uint64_t)am->runtime->config->hash);
     put_tally(w, S("members"), &members);
-    put_tally(w, S("alerts"), &p->census.figures.alerts);
-    put_tally(w, S("silences"), &p->census.figures.silences);
-    put_tally(w, S("acknowledgements"), &p->census.figures.acks);
+    put_tally(w, S("alerts"), &p->digest.figures.alerts);
+    put_tally(w, S("silences"), &p->digest.figures.silences);
+    put_tally(w, S("acknowledgements"), &p->digest.figures.acks);
     json_member_array(w, "troubles");
     for (size_t i = 0; i < problems.count && i < PROBLEMS_LISTED_MAX; i++)
         json_put_str(w, problems.items[i].meaning);
     json_array_end(w);
-    put_names(w, &p->census.figures);
+    put_names(w, &p->digest.figures);
     json_object_end(w);
 }
 
-static void answer_question(void *owner)
+static void respond_to_peer(void *owner)
 {
-    struct question *q = owner;
-    struct pages *p = q->all->out.owner;
+    struct peer_request *q = owner;
+    struct pages *p = q->all->ops.owner;
     struct buf text = {.mem = &q->mem};
     struct json_writer w = {.out = &text, .escape = JSON_ESCAPE_HTML};
-    if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUESTION_SIGHT)
-        put_sight(&w, p, &q->mem);
-    if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUESTION_DECISIONS)
+    if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUERY_STATUS)
+        put_peer_status(&w, p, &q->mem);
+    if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUERY_DECISIONS)
         pages_put_decisions(&w, p->am, q->text);
-    if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUESTION_FAILURES)
+    if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUERY_FAILURES)
         pages_put_failures(&w, &p->am->delivery);
-    question_answer(q, buf_str(&text));
+    peer_respond(q, buf_str(&text));
 }
 
-void pages_on_question(void *owner, struct question *q)
+void pages_on_peer_request(void *owner, struct peer_request *q)
 {
     struct pages *p = owner;
-    q->waiter = (struct waiter){.on_done = answer_question, .owner = q};
-    if (q->text.p[0] == PAGES_QUESTION_SIGHT)
-        census_wait(&p->census, &q->waiter);
+    q->waiter = (struct waiter){.on_done = respond_to_peer, .owner = q};
+    if (q->text.p[0] == PAGES_QUERY_STATUS)
+        state_digest_wait(&p->digest, &q->waiter);
     else
-        answer_question(q);
+        respond_to_peer(q);
 }
 
-// ---- asking ------------------------------------------------------------------------------------
+// ---- querying -----------------------------------------------------------------------------------
 
-struct asking { // in the request's arena
+struct pending_query { // in the request's arena
     struct web_request *r;
     struct json_writer w;
-    struct inquiry *inquiry;
+    struct peer_query *query;
 };
 
-static void end_inquiry(void *owner)
+static void end_query(void *owner)
 {
-    inquiry_free(((struct asking *)owner)->inquiry);
+    peer_query_free(((struct pending_query *)owner)->query);
 }
 
-static void put_member(struct asking *a, const struct cluster_member *m)
+static void put_member(struct pending_query *a, const struct cluster_member *m)
 {
     defer(arena_done) struct arena mem = {0};
     struct json_writer *w = &a->w;
     struct buf address = {.mem = &mem};
-    str said = inquiry_answer_of(a->inquiry, m->name);
+    str response = peer_query_response(a->query, m->name);
     if (a->r->am->cluster)
         buf_put_addr(&address, &m->addr);
     json_object_begin(w);
@@ -115,35 +115,35 @@ static void put_member(struct asking *a, const struct cluster_member *m)
     json_member_nonempty(w, "address", buf_str(&address));
     pages_put_flag(w, "isSelf", m->is_self);
     pages_put_flag(w, "isSuspect", m->is_suspect);
-    if (json_parse(said, false, &mem, NULL)) {
-        json_member_raw(w, "says", said);
+    if (json_parse(response, false, &mem, NULL)) {
+        json_member_raw(w, "says", response);
     }
     json_object_end(w);
 }
 
-static void on_answered(void *owner)
+static void on_responses(void *owner)
 {
-    struct asking *a = owner;
+    struct pending_query *a = owner;
     struct cluster *cluster = a->r->am->cluster;
-    const struct cluster_member alone = {.name = a->inquiry->all->name, .is_self = true};
+    const struct cluster_member alone = {.name = a->query->all->name, .is_self = true};
     size_t count = 1;
     const struct cluster_member *members = cluster ? cluster_members(cluster, &count) : &alone;
     json_member_array(&a->w, "members");
     for (size_t i = 0; i < count; i++)
         put_member(a, &members[i]);
     json_array_end(&a->w);
-    end_inquiry(a);
-    pages_answer_end(a->r, &a->w);
+    end_query(a);
+    pages_response_end(a->r, &a->w);
 }
 
-void pages_ask_members(struct web_request *r, const struct json_writer *begun, str question)
+void pages_query_peers(struct web_request *r, const struct json_writer *begun, str request)
 {
-    struct asking *a = arena_new(r->x->mem, struct asking);
+    struct pending_query *a = arena_new(r->x->mem, struct pending_query);
     a->r = r;
     a->w = *begun;
-    a->inquiry = inquiry_new(&r->am->api->pages->inquiries, question, on_answered, a);
-    if (a->inquiry)
-        web_on_cancel(r, end_inquiry, a);
+    a->query = peer_query_new(&r->am->api->pages->queries, request, on_responses, a);
+    if (a->query)
+        web_on_cancel(r, end_query, a);
     else
         api_reply_text(r, 503, S("too many queries to the peers are under way; retry later"));
 }
@@ -176,11 +176,11 @@ void pages_get_members(struct web_request *r, UNUSED str id)
     size_t count = 0;
     const struct cluster_absent *absent =
         r->am->cluster ? cluster_absent_peers(r->am->cluster, r->x->mem, &count) : NULL;
-    struct json_writer w = pages_answer_begin(r);
+    struct json_writer w = pages_response_begin(r);
     json_member_array(&w, "absent");
     for (size_t i = 0; i < count; i++)
         json_put_str(&w, absent[i].peer);
     json_array_end(&w);
     put_lags(&w, r->am->cluster);
-    pages_ask_members(r, &w, str_from(&(char){PAGES_QUESTION_SIGHT}, 1));
+    pages_query_peers(r, &w, str_from(&(char){PAGES_QUERY_STATUS}, 1));
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// POST /api/v2/pages/preview {"template": "…"}: a group's alerts in each templated text of its
-// receiver, or in the given one.
+// POST /api/v2/pages/preview {"template": "…"}: renders each templated field of a group's receiver,
+// or the given template, with the group's alerts.
 //
-// The texts are taken from the receiver as the status page prints it, so secrets are not among
-// them. A given one could call any template of the configuration's files: it needs the flag that
-// allows tests.
+// The fields are taken from the receiver as the status page prints it, so they include no secrets.
+// A given template could call any template of the configuration, so it needs
+// --web.enable-receiver-tests.
 #include "alertmanager/api/pages/pages.h"
 #include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/receivers/kinds.h"
@@ -23,7 +23,7 @@ struct preview {
     struct json_writer w;
     const struct notify_context *context;
     const struct tpldata *data;
-    struct buf field; // path to where we are
+    struct buf field; // the path of the field being visited
     size_t text_count;
 };
 
@@ -52,7 +52,7 @@ static bool says(const struct yaml_node *mapping, str key, str value)
     return node && str_eq(node->text, value);
 }
 
-// A mail's body, and the messages of Telegram and Pushover where another field says so.
+// An email's `html` is HTML, and so is a Telegram or Pushover message if another field says so.
 static bool is_html_field(const struct yaml_node *mapping, str key)
 {
     if (str_eq(key, S("message")))
@@ -87,11 +87,11 @@ static void put_receiver(struct preview *p, const struct config_receiver *receiv
         put_texts(p, node, false);
 }
 
-static void answer(struct web_request *r, const struct pages_group *g, str given)
+static void respond(struct web_request *r, const struct pages_group *g, str given)
 {
     struct arena *mem = r->x->mem;
     struct notify_group *group = (struct notify_group *)group_notify(g->live);
-    struct preview p = {.w = pages_answer_begin(r),
+    struct preview p = {.w = pages_response_begin(r),
                         .context = &r->am->runtime->config->context,
                         .field = {.mem = mem}};
     struct notify_alerts alerts;
@@ -114,7 +114,7 @@ static void answer(struct web_request *r, const struct pages_group *g, str given
         put_receiver(&p, g->route->receiver, mem);
     json_array_end(&p.w);
     group->release(group, &alerts);
-    pages_answer_end(r, &p.w);
+    pages_response_end(r, &p.w);
 }
 
 void pages_post_preview(struct web_request *r, UNUSED str id)
@@ -132,6 +132,6 @@ void pages_post_preview(struct web_request *r, UNUSED str id)
     else if (!g.live)
         api_reply_text(r, 404, S("this group has no alerts now"));
     else
-        answer(r, &g, given);
+        respond(r, &g, given);
     labels_unref(g.labels);
 }

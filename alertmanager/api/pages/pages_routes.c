@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /api/v2/pages/routes: the routing tree, and what each route makes of an alert's labels.
-// Which routes take it is route_match's word, as for a real alert.
+// GET /api/v2/pages/routes: the routing tree, and how each route treats an alert with the given
+// labels. route_match decides, as it does for a real alert.
 #include "alertmanager/api/pages/pages.h"
 
-#define BYSTANDERS_MAX 300 // routes shown beside those on the alert's way
+#define BYSTANDERS_MAX 300 // routes that are shown although the alert does not match them
 
 enum verdict {
     VERDICT_UNREACHED,
-    VERDICT_REFUSES,
-    VERDICT_TOO_LATE, // it would fit, but one before it has taken the alert
-    VERDICT_PASSES,   // on to one below it
+    VERDICT_MISMATCH,
+    VERDICT_TOO_LATE, // it matches, but an earlier sibling has taken the alert
+    VERDICT_PASSES,   // a child route takes the alert
     VERDICT_TAKES,
 };
 
@@ -17,7 +17,7 @@ struct exploration {
     struct json_writer w;
     struct am *am;
     struct labels *labels;
-    enum verdict *verdicts; // by the routes' index
+    enum verdict *verdicts; // by route index
     size_t bystanders;
 };
 
@@ -75,7 +75,8 @@ static void put_route(struct exploration *e, const struct route *route)
         const struct route *child = route->children[i];
         enum verdict *its = &e->verdicts[child->index];
         if (*its == VERDICT_UNREACHED && verdict >= VERDICT_PASSES)
-            *its = matchers_match(&child->matchers, e->labels) ? VERDICT_TOO_LATE : VERDICT_REFUSES;
+            *its =
+                matchers_match(&child->matchers, e->labels) ? VERDICT_TOO_LATE : VERDICT_MISMATCH;
         if (*its >= VERDICT_TOO_LATE || e->bystanders++ < BYSTANDERS_MAX)
             put_route(e, child);
         else
@@ -93,7 +94,7 @@ void pages_get_routes(struct web_request *r, UNUSED str id)
     defer(labels_unref_p) struct labels *labels = pages_labels_read(r);
     if (!labels)
         return;
-    struct exploration e = {.w = pages_answer_begin(r),
+    struct exploration e = {.w = pages_response_begin(r),
                             .am = r->am,
                             .labels = labels,
                             .verdicts = arena_array(r->x->mem, enum verdict, config->route_count)};
@@ -107,5 +108,5 @@ void pages_get_routes(struct web_request *r, UNUSED str id)
     pages_put_flag(&e.w, "mayTest", r->am->opt.web_enable_receiver_tests);
     json_put_key(&e.w, S("root"));
     put_route(&e, config->route);
-    pages_answer_end(r, &e.w);
+    pages_response_end(r, &e.w);
 }

@@ -56,11 +56,11 @@ void pages_get_silences(struct web_request *r, UNUSED str id)
         if (str_eq(silence_state_str(state), wanted))
             all[kept++] = all[i];
     }
-    struct json_writer w = pages_answer_begin(r);
+    struct json_writer w = pages_response_begin(r);
     json_member_u64(&w, "active", by_state[SILENCE_ACTIVE]);
     json_member_u64(&w, "pending", by_state[SILENCE_PENDING]);
     json_member_u64(&w, "expired", by_state[SILENCE_EXPIRED]);
     put_window(&w, pages_window_read(&q.params), all, kept, now);
     api_query_done(&q);
-    pages_answer_end(r, &w);
+    pages_response_end(r, &w);
 }

@@ -4,15 +4,15 @@
 #include "alertmanager/api/pages/pages.h"
 #include "base/text/codec/cursor.h"
 
-#define DECIDED_ROOM_BYTES 16 // for the answer's end
+#define DECIDED_ROOM_BYTES 16 // enough for the response's end
 
-// Keys may be longer than a packet: peers name a group by two hashes, of which the first is
-// cheap.
+// A group key may be long, so the request names the group by two hashes. The first is cheap to
+// compare.
 //
 //   'd'  fingerprint of the group's labels[8]  pages_subject_id[8]
-void pages_put_decisions(struct json_writer *w, struct am *am, str question)
+void pages_put_decisions(struct json_writer *w, struct am *am, str request)
 {
-    struct cursor c = cursor_from(str_skip(question, 1));
+    struct cursor c = cursor_from(str_skip(request, 1));
     uint64_t fingerprint = cursor_be(&c, 8), subject = cursor_be(&c, 8);
     json_array_begin(w);
     map_each (const struct decided, d, &am->delivery.decisions.subjects) {
@@ -22,7 +22,7 @@ void pages_put_decisions(struct json_writer *w, struct am *am, str question)
         struct json_writer before = *w;
         size_t bytes = w->out->n;
         json_put_decided(w, am->cluster, d);
-        if (w->out->n + DECIDED_ROOM_BYTES > INQUIRY_ANSWER_BYTES_MAX) {
+        if (w->out->n + DECIDED_ROOM_BYTES > PEER_RESPONSE_BYTES_MAX) {
             *w = before;
             w->out->n = bytes;
         }
@@ -45,15 +45,14 @@ static void put_integration(struct json_writer *w, struct web_request *r,
     json_object_end(w);
 }
 
-void pages_get_why(struct web_request *r, str id)
+void pages_get_why(struct web_request *r, UNUSED str id)
 {
-    (void)id;
     struct env *env = r->am->env;
     struct pages_group g;
     if (!pages_group_read(r, &g))
         return;
     const struct config_receiver *receiver = g.route->receiver;
-    struct json_writer w = pages_answer_begin(r);
+    struct json_writer w = pages_response_begin(r);
     pages_put_hash(&w, "id", pages_group_id(g.route, g.labels));
     json_member_str(&w, "receiver", receiver->name);
     pages_put_time(&w, "repeatInterval", g.route->repeat_interval);
@@ -68,10 +67,10 @@ void pages_get_why(struct web_request *r, str id)
         put_integration(&w, r, &g, i);
     json_array_end(&w);
 
-    struct buf question = {.mem = r->x->mem};
-    buf_put_c(&question, PAGES_QUESTION_DECISIONS);
-    buf_put_be(&question, g.labels->fingerprint, 8);
-    buf_put_be(&question, pages_subject_id(g.key, receiver->name), 8);
+    struct buf request = {.mem = r->x->mem};
+    buf_put_c(&request, PAGES_QUERY_DECISIONS);
+    buf_put_be(&request, g.labels->fingerprint, 8);
+    buf_put_be(&request, pages_subject_id(g.key, receiver->name), 8);
     labels_unref(g.labels);
-    pages_ask_members(r, &w, buf_str(&question));
+    pages_query_peers(r, &w, buf_str(&request));
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// search.h: plain words, looked for in all texts of a thing, in any case of letters.
+// search.h: a case-insensitive search for words in all texts of an alert or silence.
 //
 //   search_begin(&s); search_read(&s, name); search_read(&s, comment); search_has_all(&s)
 #pragma once
@@ -10,11 +10,11 @@
 struct search {
     str words[SEARCH_WORDS_MAX]; // in lower case
     size_t count;
-    uint32_t found;   // a bit for each
+    uint32_t found;   // a bit for each word
     struct buf lower; // scratch
 };
 
-// The words are the values of the parameters with that name. Everything lives in mem.
+// Takes the words from the URL parameters with that name. Everything is allocated in mem.
 void search_init(struct search *s, const struct url_params *p, str name, struct arena *mem);
 
 static inline void search_begin(struct search *s)
@@ -22,7 +22,7 @@ static inline void search_begin(struct search *s)
     s->found = 0;
 }
 
-static inline bool search_has_all(const struct search *s) // no words: true
+static inline bool search_has_all(const struct search *s) // also true if there are no words
 {
     return s->found == ((uint64_t)1 << s->count) - 1;
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/api/pages/survey.h"
+#include "alertmanager/api/pages/alerts_view.h"
 
 #include "base/core/alloc.h"
 
-#define STEPS_PER_TURN 2048
+#define SLICE_STEPS_MAX 2048
 
-// ---- what is asked -----------------------------------------------------------------------------
+// ---- the request --------------------------------------------------------------------------------
 
 static uint64_t read_id(str digits)
 {
@@ -15,9 +15,9 @@ static uint64_t read_id(str digits)
     return id;
 }
 
-static void read_pages(struct survey *s, const struct url_params *p)
+static void read_pages(struct alerts_view *s, const struct url_params *p)
 {
-    for (size_t i = 0; i < p->count && s->paged_count < SURVEY_PAGED_MAX; i++) {
+    for (size_t i = 0; i < p->count && s->paged_count < VIEW_PAGED_MAX; i++) {
         str id, number;
         uint64_t from;
         str_cut(p->items[i].value, ':', &id, &number);
@@ -28,10 +28,11 @@ static void read_pages(struct survey *s, const struct url_params *p)
     }
 }
 
-void survey_init(struct survey *s, struct am *am, const struct api_query *query)
+void alerts_view_init(struct alerts_view *s, struct am *am, const struct api_query *query)
 {
     uint64_t seed = am->labels.symbols.seed;
-    *s = (struct survey){.am = am, .query = *query, .labels.seed = seed, .receivers.seed = seed};
+    *s = (struct alerts_view){
+        .am = am, .query = *query, .labels.seed = seed, .receivers.seed = seed};
     const struct url_params *p = &s->query.params;
     search_init(&s->words, p, S("word"), &s->query.mem);
     search_init(&s->value, p, S("value"), &s->query.mem);
@@ -39,7 +40,7 @@ void survey_init(struct survey *s, struct am *am, const struct api_query *query)
     while (s->severity < SEVERITIES && !str_eq(severity, severity_str(s->severity)))
         s->severity++;
     str names = url_param_first(p, S("group"), &s->is_custom);
-    while (names.n && s->group_by_count < SURVEY_GROUPED_MAX)
+    while (names.n && s->group_by_count < VIEW_GROUPED_MAX)
         str_cut(names, ',', &s->group_by[s->group_by_count++], &names);
     s->only = read_id(url_param_first(p, S("only"), NULL));
     s->fingerprint = read_id(url_param_first(p, S("fingerprint"), NULL));
@@ -57,14 +58,14 @@ static bool has_id(const void *item, const void *key)
     return ((const struct card *)item)->id == *(const uint64_t *)key;
 }
 
-static struct card *find_card(const struct survey *s, uint64_t id)
+static struct card *find_card(const struct alerts_view *s, uint64_t id)
 {
     return map_find(&s->cards, hash_mix(s->labels.seed, id), has_id, &id);
 }
 
-static struct labels *custom_labels(struct survey *s, const struct labels *labels)
+static struct labels *custom_labels(struct alerts_view *s, const struct labels *labels)
 {
-    struct label pairs[SURVEY_GROUPED_MAX];
+    struct label pairs[VIEW_GROUPED_MAX];
     size_t count = 0;
     for (size_t i = 0; i < s->group_by_count; i++) {
         pairs[count] = (struct label){s->group_by[i], labels_value(labels, s->group_by[i], NULL)};
@@ -73,15 +74,16 @@ static struct labels *custom_labels(struct survey *s, const struct labels *label
     return labels_get(&s->am->labels, pairs, count);
 }
 
-static bool has_room(struct survey *s, size_t count, size_t item_bytes)
+static bool has_room(struct alerts_view *s, size_t count, size_t item_bytes)
 {
     if (!api_list_has_room(s->am, count, item_bytes))
-        s->step = SURVEY_HAS_NO_MEMORY;
-    return s->step != SURVEY_HAS_NO_MEMORY;
+        s->step = VIEW_HAS_NO_MEMORY;
+    return s->step != VIEW_HAS_NO_MEMORY;
 }
 
-// NULL: it is not wanted, or has no room.
-static struct card *card_of(struct survey *s, const struct card_row *row)
+// Returns the card for the row, creating it if necessary, or NULL if it is not requested or memory
+// is short.
+static struct card *card_of(struct alerts_view *s, const struct card_row *row)
 {
     const struct route *route = s->is_custom ? NULL : row->route;
     defer(labels_unref_p) struct labels *labels =
@@ -107,7 +109,7 @@ static struct card *card_of(struct survey *s, const struct card_row *row)
 
 // ---- one alert ---------------------------------------------------------------------------------
 
-static bool has_words(struct survey *s, const struct alert *a)
+static bool has_words(struct alerts_view *s, const struct alert *a)
 {
     struct search *words = &s->words;
     search_begin(words);
@@ -122,7 +124,7 @@ static bool has_words(struct survey *s, const struct alert *a)
     return search_has_all(words);
 }
 
-static void count_facet(struct survey *s, struct facets *f, str name, str value)
+static void count_facet(struct alerts_view *s, struct facets *f, str name, str value)
 {
     search_begin(&s->value);
     search_read(&s->value, value);
@@ -138,7 +140,7 @@ static bool is_first_to_receiver(const struct route_list *routes, size_t at)
     return i == at;
 }
 
-static void add_to_card(struct survey *s, const struct card_row *row)
+static void add_to_card(struct alerts_view *s, const struct card_row *row)
 {
     struct card *c = card_of(s, row);
     if (!c || !has_room(s, c->count, CARD_BYTES_PER_ALERT))
@@ -150,8 +152,9 @@ static void add_to_card(struct survey *s, const struct card_row *row)
     }
 }
 
-// On all of s->routes. With custom grouping it is there once, by a route that notifies if any does.
-static void show(struct survey *s, struct card_row row)
+// Adds the alert for each of s->routes. With custom grouping it is added once, preferably with a
+// route on which it is not suppressed.
+static void show(struct alerts_view *s, struct card_row row)
 {
     const struct labels *labels = row.alert->labels;
     bool is_suppressed = row.is_suppressed, is_notified = false;
@@ -172,9 +175,9 @@ static void show(struct survey *s, struct card_row row)
     s->acknowledged += row.is_acknowledged;
 }
 
-// Leaves those of s->routes on which an alert of that status is asked for. True: one was taken out
-// because the alert is suppressed there.
-static bool narrow_routes(struct survey *s, const struct api_alert_status *status)
+// Removes from s->routes those on which the filter excludes an alert of that status. Returns true
+// if a route was removed because the alert is suppressed there.
+static bool narrow_routes(struct alerts_view *s, const struct api_alert_status *status)
 {
     const struct api_query *q = &s->query;
     bool is_silenced = status->silenced_by.count > 0, is_inhibited = status->inhibited_by != NULL;
@@ -196,13 +199,13 @@ static bool narrow_routes(struct survey *s, const struct api_alert_status *statu
 }
 
 // An alert that has changed since `asOf` was in the other state then.
-static bool counts_as_firing(const struct survey *s, const struct alert *a)
+static bool counts_as_firing(const struct alerts_view *s, const struct alert *a)
 {
     bool has_changed = s->as_of && time_truncate(alert_changed_at(a, s->now), DUR_MS(1)) > s->as_of;
     return alert_is_resolved(a, s->now) == has_changed;
 }
 
-static void read_alert(struct survey *s, struct alert *a)
+static void read_alert(struct alerts_view *s, struct alert *a)
 {
     if (!counts_as_firing(s, a)) {
         s->quiet_since = MAX(s->quiet_since, a->ends_at.t);
@@ -235,18 +238,18 @@ static void read_alert(struct survey *s, struct alert *a)
 
 // ---- steps -------------------------------------------------------------------------------------
 
-static void read_next(struct survey *s)
+static void read_next(struct alerts_view *s)
 {
     struct alert *a = alerts_next(s->am->alerts, &s->cursor);
     s->read_at = s->now;
     if (a)
         read_alert(s, a);
     else
-        s->step = SURVEY_HEAPS;
+        s->step = VIEW_HEAPS;
 }
 
 // Cards of equal rank stay in the order in which their first alerts arrived.
-static void heap_next(struct survey *s)
+static void heap_next(struct alerts_view *s)
 {
     struct card *c = map_next(&s->cards, &s->next);
     if (c) {
@@ -256,10 +259,10 @@ static void heap_next(struct survey *s)
     s->order = mem_array(struct card *, s->cards.count + 1);
     s->around = find_card(s, read_id(s->window.around));
     s->next = 0;
-    s->step = SURVEY_ORDERS;
+    s->step = VIEW_ORDERS;
 }
 
-static void order_next(struct survey *s)
+static void order_next(struct alerts_view *s)
 {
     s->from = pages_window_from(&s->window, s->cards.count);
     s->to = MIN(s->from + s->window.limit, (size_t)s->cards.count);
@@ -267,7 +270,7 @@ static void order_next(struct survey *s)
         for (size_t i = s->from; i < s->to; i++)
             card_finish(s->order[i]);
         s->next = s->from;
-        s->step = SURVEY_CHECKS_DELIVERIES;
+        s->step = VIEW_CHECKS_DELIVERIES;
         return;
     }
     struct card *c = container_of(heap_first(&s->heap), struct card, node);
@@ -279,18 +282,18 @@ static void order_next(struct survey *s)
     s->order[s->next++] = c;
 }
 
-static void check_next(struct survey *s)
+static void check_next(struct alerts_view *s)
 {
     if (s->next == s->to)
-        s->step = SURVEY_IS_DONE;
+        s->step = VIEW_IS_DONE;
     else if (card_check_deliveries(s->order[s->next], s->am))
         s->next++;
 }
 
-bool survey_go_on(struct survey *s)
+bool alerts_view_continue(struct alerts_view *s)
 {
     struct am *am = s->am;
-    struct slice slice = slice_begin(am->env, STEPS_PER_TURN);
+    struct slice slice = slice_begin(am->env, SLICE_STEPS_MAX);
     s->now = env_now(am->env);
     if (!s->config) {
         s->config = config_ref(am->runtime->config);
@@ -298,27 +301,27 @@ bool survey_go_on(struct survey *s)
     }
     while (slice_goes_on(&slice)) {
         switch (s->step) {
-        case SURVEY_READS:
+        case VIEW_READS:
             read_next(s);
             break;
-        case SURVEY_HEAPS:
+        case VIEW_HEAPS:
             heap_next(s);
             break;
-        case SURVEY_ORDERS:
+        case VIEW_ORDERS:
             order_next(s);
             break;
-        case SURVEY_CHECKS_DELIVERIES:
+        case VIEW_CHECKS_DELIVERIES:
             check_next(s);
             break;
-        case SURVEY_IS_DONE:
-        case SURVEY_HAS_NO_MEMORY:
+        case VIEW_IS_DONE:
+        case VIEW_HAS_NO_MEMORY:
             return true;
         }
     }
     return false;
 }
 
-void survey_selection_done(struct buf *selected)
+void alerts_view_selection_done(struct buf *selected)
 {
     struct labels **labels = (struct labels **)selected->p;
     for (size_t i = 0; i < selected->n / sizeof(struct labels *); i++)
@@ -326,12 +329,12 @@ void survey_selection_done(struct buf *selected)
     buf_done(selected);
 }
 
-void survey_done(struct survey *s)
+void alerts_view_done(struct alerts_view *s)
 {
     heap_done(&s->heap);
     map_each (struct card, c, &s->cards)
         card_done(c);
-    survey_selection_done(&s->selected);
+    alerts_view_selection_done(&s->selected);
     map_done(&s->cards);
     mem_free(s->order);
     route_list_done(&s->routes);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/api/pages/census.h"
+#include "alertmanager/api/pages/state_digest.h"
 
-#define STEPS_PER_TURN 4096
+#define SLICE_STEPS_MAX 4096
 
 static void tally_add(struct tally *t, uint64_t hash)
 {
@@ -11,31 +11,31 @@ static void tally_add(struct tally *t, uint64_t hash)
 
 static bool has_name(const void *item, const void *key)
 {
-    return str_eq(((const struct census_name *)item)->name, *(const str *)key);
+    return str_eq(((const struct state_digest_name *)item)->name, *(const str *)key);
 }
 
-static struct census_name *find_or_add(struct census *c, str name)
+static struct state_digest_name *find_or_add(struct state_digest *c, str name)
 {
     struct map *names = &c->figures.names;
     uint64_t hash = hash_seeded(c->am->labels.symbols.seed, name);
-    struct census_name *n = map_find(names, hash, has_name, &name);
-    if (n || names->count == CENSUS_NAMES_MAX)
+    struct state_digest_name *n = map_find(names, hash, has_name, &name);
+    if (n || names->count == STATE_DIGEST_NAMES_MAX)
         return n;
-    n = arena_new(&c->mem, struct census_name);
+    n = arena_new(&c->mem, struct state_digest_name);
     n->name = arena_str(&c->mem, name);
     map_insert(names, hash, n);
     return n;
 }
 
-// False: that was all.
-static bool count_alert(struct census *c, time_ns now)
+// Returns false after the last alert.
+static bool count_alert(struct state_digest *c, time_ns now)
 {
     const struct alert *a = alerts_next(c->am->alerts, &c->cursor);
     if (!a || alert_is_resolved(a, now))
         return a != NULL;
     uint64_t hash = hash_mix(a->labels->fingerprint, 0); // sums of bare FNV hashes collide
     str name = alert_name(a);
-    struct census_name *n = find_or_add(c, str_slice(name, 0, CENSUS_NAME_BYTES_MAX));
+    struct state_digest_name *n = find_or_add(c, str_slice(name, 0, STATE_DIGEST_NAME_BYTES_MAX));
     if (n)
         tally_add(&n->alerts, hash);
     tally_add(&c->figures.alerts, hash);
@@ -47,7 +47,7 @@ static bool count_alert(struct census *c, time_ns now)
     return true;
 }
 
-static bool count_silence(struct census *c, time_ns now)
+static bool count_silence(struct state_digest *c, time_ns now)
 {
     const struct silence *s = silences_walk(c->am->silences, &c->walk, &(str){0});
     if (!s)
@@ -60,11 +60,11 @@ static bool count_silence(struct census *c, time_ns now)
     return true;
 }
 
-// False: there is more.
-static bool count_some(struct census *c)
+// Counts one slice. Returns true when the digest is complete.
+static bool count_some(struct state_digest *c)
 {
     struct env *env = c->am->env;
-    struct slice slice = slice_begin(env, STEPS_PER_TURN);
+    struct slice slice = slice_begin(env, SLICE_STEPS_MAX);
     time_ns now = env_now(env);
     while (slice_goes_on(&slice)) {
         if (c->is_at_silences ? count_silence(c, now) : count_alert(c, now))
@@ -77,38 +77,39 @@ static bool count_some(struct census *c)
     return false;
 }
 
-static void tell(void *owner)
+static void wake_waiters(void *owner)
 {
-    waiters_wake(&((struct census *)owner)->waiters);
+    waiters_wake(&((struct state_digest *)owner)->waiters);
 }
 
 static void count_slice(void *owner)
 {
-    struct census *c = owner;
+    struct state_digest *c = owner;
     struct am *am = c->am;
     if (!count_some(c)) {
         env_timer_after(am->env, &c->timer, 0);
         return;
     }
     size_t items = alerts_stats(am->alerts).count + silences_stats(am->silences)->store.count;
-    c->good_until = env_mono(am->env) + CENSUS_GOOD_FOR + (dur_ns)items * CENSUS_GOOD_PER_ITEM;
-    tell(c);
+    c->good_until =
+        env_mono(am->env) + STATE_DIGEST_GOOD_FOR + (dur_ns)items * STATE_DIGEST_GOOD_PER_ITEM;
+    wake_waiters(c);
 }
 
-static void forget(struct census *c)
+static void forget(struct state_digest *c)
 {
     map_done(&c->figures.names);
     arena_clear(&c->mem);
-    c->figures = (struct census_figures){0};
+    c->figures = (struct state_digest_figures){0};
 }
 
-void census_init(struct census *c, struct am *am)
+void state_digest_init(struct state_digest *c, struct am *am)
 {
-    *c = (struct census){.am = am};
+    *c = (struct state_digest){.am = am};
     list_init(&c->waiters);
 }
 
-void census_done(struct census *c)
+void state_digest_done(struct state_digest *c)
 {
     env_timer_cancel(c->am->env, &c->timer);
     map_walk_end(&c->walk);
@@ -116,7 +117,7 @@ void census_done(struct census *c)
     arena_done(&c->mem);
 }
 
-void census_wait(struct census *c, struct waiter *w)
+void state_digest_wait(struct state_digest *c, struct waiter *w)
 {
     list_append(&c->waiters, &w->node);
     if (timer_is_set(&c->timer))
@@ -124,6 +125,6 @@ void census_wait(struct census *c, struct waiter *w)
     bool is_good = env_mono(c->am->env) < c->good_until;
     if (!is_good)
         forget(c);
-    timer_init(&c->timer, is_good ? tell : count_slice, c);
+    timer_init(&c->timer, is_good ? wake_waiters : count_slice, c);
     env_timer_after(c->am->env, &c->timer, 0);
 }

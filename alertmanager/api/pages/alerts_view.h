@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+// alerts_view.h: one view of the web UI's alerts page, computed in one pass over all alerts.
+//
+//   each alert ─► filter, words ─► its routes ─► totals, facets, its cards ─► order ─► window
+//   ─► deliveries of the window's cards
+//
+// All steps run in slices. Views are computed one after another, so all requests together take as
+// much memory and event loop time as one.
+//
+// Parameters, besides those of api_query_read and pages_window_read:
+//   word         repeatable; must occur in the labels, the annotations or a receiver's name
+//   severity     critical, warning, info or other
+//   group        comma-separated label names that replace the routes' group_by
+//   only         the ID of a single card to return
+//   fingerprint  selects a single alert
+//   asOf         Unix milliseconds: selects the alerts that fired then and are still stored
+//   rows         repeatable, <card's ID>:<n>: a page of that card's alerts, from the nth on
+//   value        the facets count only values that contain this text
+// Thread: core.
+#pragma once
+#include "alertmanager/api/pages/card.h"
+#include "alertmanager/api/pages/facets.h"
+#include "alertmanager/api/pages/pages.h"
+#include "alertmanager/api/pages/search.h"
+
+#define VIEW_PAGED_MAX   32 // cards that show a page of rows
+#define VIEW_GROUPED_MAX 32 // names in `group`
+
+struct alerts_view {
+    struct am *am;
+    struct config *config; // a reference; NULL before the first step
+
+    // The request.
+    struct api_query query;
+    struct search words, value;
+    enum severity severity; // SEVERITIES: any
+    bool is_custom;
+    str group_by[VIEW_GROUPED_MAX];
+    size_t group_by_count;
+    uint64_t only, fingerprint; // 0: all
+    time_ns as_of;              // 0: now
+    struct {
+        uint64_t id;
+        size_t from;
+    } paged[VIEW_PAGED_MAX];
+    size_t paged_count;
+    struct pages_window window;
+
+    // The result.
+    size_t firing;       // all firing alerts, ignoring the filter
+    time_ns quiet_since; // when the last alert resolved, or else when this process started
+    size_t by_severity[SEVERITIES];  // ignoring the severity filter
+    size_t shown, hidden;            // hidden alerts match, but are suppressed
+    size_t suppressed, acknowledged; // among the shown alerts
+    time_ns read_at;                 // when the last alert was read; a later view's `asOf`
+    struct buf selected; // with `asOf` and `only`: a reference to each of the card's label sets
+    struct facets labels, receivers;
+    struct map cards;
+    struct card **order; // the cards in display order, up to the window's end
+    size_t from, to;     // the window, as indexes into `order`
+
+    // The progress.
+    enum {
+        VIEW_READS,
+        VIEW_HEAPS,
+        VIEW_ORDERS,
+        VIEW_CHECKS_DELIVERIES,
+        VIEW_IS_DONE,
+        VIEW_HAS_NO_MEMORY
+    } step;
+    time_ns now;   // the time of the current slice
+    size_t cursor; // the position among the alerts
+    struct route_list routes;
+    struct heap heap;
+    size_t next;
+    const struct card *around; // the card of window.around, until its index is known
+};
+
+void alerts_view_init(struct alerts_view *s, struct am *am,
+                      const struct api_query *query /* takes */);
+void alerts_view_done(struct alerts_view *s);
+void alerts_view_selection_done(struct buf *selected); // frees a `selected` that was taken
+bool alerts_view_continue(struct alerts_view *s);      // runs one slice; returns true when done
+
+// Queues the view that the request's parameters describe (pages_alerts.c). on_done is called unless
+// the request fails or is cancelled, and the view is freed afterwards.
+void alerts_view_submit(struct web_request *r,
+                        void (*on_done)(struct web_request *, struct alerts_view *));
