@@ -55,6 +55,12 @@ static bool init_external_labels(struct vmalert *v, struct err *err)
 
 // ---- start -------------------------------------------------------------------------------------
 
+static void on_detach(void *owner, struct alerting_rule *r)
+{
+    const struct vmalert *v = owner;
+    orphans_take(v->detached, r);
+}
+
 static void init_shared(struct vmalert *v)
 {
     const struct vmalert_options *o = v->opt;
@@ -73,10 +79,11 @@ static void init_shared(struct vmalert *v)
     v->shared.counters = &v->counters;
     v->hooks.owner = v;
     v->hooks.on_iteration = vmalert_metrics_iteration;
-    v->hooks.orphans = orphans_new(&v->shared, &v->hooks);
+    v->hooks.on_detach = on_detach;
+    v->detached = orphans_new(&v->shared, &v->hooks);
     findings_init(&v->findings, &v->shared.templates);
-    list_init(&v->graphs);
-    list_init(&v->live_checks);
+    list_init(&v->web.graphs);
+    list_init(&v->web.live_checks);
     vmalert_metrics_init(v);
     sd_hub_init(&v->discovery, &(struct sd_environment){v->env, o->env_find, o->env_owner},
                 v->metrics);
@@ -84,9 +91,9 @@ static void init_shared(struct vmalert *v)
 
 static bool init_templates(struct vmalert *v, struct err *err)
 {
-    v->templates = load_templates(v->env, v->opt, &v->sums.templates, err);
-    v->shared.templates.base = v->templates;
-    return v->templates || err_wrap(err, "failed to load template");
+    v->config.templates = load_templates(v->env, v->opt, &v->config.sums.templates, err);
+    v->shared.templates.base = v->config.templates;
+    return v->config.templates || err_wrap(err, "failed to load template");
 }
 
 static void put_metrics(void *owner, struct buf *out)
@@ -113,7 +120,7 @@ static bool start(struct vmalert *v, struct err *err)
         !vmalert_cluster_init(v, err) || !init_push(v, err))
         return false;
     vmalert_state_init(v);
-    if (v->unanswered_count == 0)
+    if (v->notifier_discovery.pending_count == 0)
         vmalert_start_groups(v);
     vmalert_check_regularly(v);
     return true;
@@ -126,13 +133,13 @@ static bool start_for_replay(struct vmalert *v, struct err *err)
         return false;
     if (!vmalert_write_init(v, err))
         return false;
-    if (v->target_count == 0)
+    if (v->write.count == 0)
         return err_set(err, ERR_INVALID, "remoteWrite.url can't be empty in replay mode");
     if (!vmalert_datasource_init(v, err))
         return false;
-    v->files =
-        load_rules(v->env, v->opt, v->templates, false, v->opt->rule_urls, &v->sums.rules, err);
-    return v->files || err_wrap(err, "cannot parse configuration file");
+    v->config.first_files = load_rules(v->env, v->opt, v->config.templates, false,
+                                       v->opt->rule_urls, &v->config.sums.rules, err);
+    return v->config.first_files || err_wrap(err, "cannot parse configuration file");
 }
 
 struct vmalert *vmalert_new_for_replay(struct env *env, const struct vmalert_options *opt,
@@ -194,35 +201,52 @@ bool vmalert_check(struct env *env, const struct vmalert_options *opt, struct er
 static void on_drained(void *owner)
 {
     struct vmalert *v = owner;
-    if (--v->drains_open > 0)
+    if (--v->stop.drains_open > 0)
         return;
     if (v->shared.tracer) // last: the others end spans
-        tracer_drain(v->shared.tracer, v->on_stopped, v->stop_owner);
+        tracer_drain(v->shared.tracer, v->stop.on_stopped, v->stop.owner);
     else
-        v->on_stopped(v->stop_owner);
+        v->stop.on_stopped(v->stop.owner);
 }
 
-static void on_servers_stopped(void *owner)
+static void on_server_stopped(void *owner)
 {
     struct vmalert *v = owner;
+    if (--v->stop.servers_open > 0)
+        return;
+    v->stop.phase = STOP_DRAINING;
     vmalert_free_groups(v);
     if (v->notifiers) {
-        v->drains_open++;
+        v->stop.drains_open++;
         notifiers_drain(v->notifiers, on_drained, v);
     }
-    v->drains_open += vmalert_write_drain(v, on_drained, v);
+    v->stop.drains_open += vmalert_write_drain(&v->write, on_drained, v);
     on_drained(v); // the step that vmalert_stop began
+}
+
+static void on_delay_over(void *owner)
+{
+    struct vmalert *v = owner;
+    v->stop.phase = STOP_CLOSING;
+    v->stop.servers_open = v->web.listener_count + 1; // one extra, so that 0 listeners work too
+    vmalert_servers_stop(v, on_server_stopped);
+    on_server_stopped(v);
 }
 
 static void on_pushed_last(void *owner)
 {
     struct vmalert *v = owner;
-    vmalert_servers_stop(v, on_servers_stopped);
+    v->stop.phase = STOP_DELAYING;
+    v->stop.delay_ends_at = add_saturated(env_mono(v->env), v->opt->server.shutdown_delay);
+    vmalert_servers_log_delay(v);
+    timer_init(&v->stop.delay_timer, on_delay_over, v);
+    env_timer_set(v->env, &v->stop.delay_timer, v->stop.delay_ends_at);
 }
 
 static void on_left(void *owner)
 {
     struct vmalert *v = owner;
+    v->stop.phase = STOP_PUSHING;
     if (v->push)
         push_metrics_end(v->push, on_pushed_last);
     else
@@ -231,14 +255,11 @@ static void on_left(void *owner)
 
 void vmalert_stop(struct vmalert *v, void (*on_stopped)(void *owner), void *owner)
 {
-    v->is_stopping = true;
-    reread_cancel(take(&v->reread));
-    rule_urls_free(take(&v->reload_urls));
-    v->on_stopped = on_stopped;
-    v->stop_owner = owner;
-    v->drains_open = 1;
+    v->stop = (struct vmalert_stop){
+        .phase = STOP_LEAVING, .drains_open = 1, .on_stopped = on_stopped, .owner = owner};
+    vmalert_reload_cancel_read(&v->reload);
     if (v->state) { // before a shard member hands its groups over: it will get them back
-        v->drains_open++;
+        v->stop.drains_open++;
         state_file_close(v->state, on_drained, v);
     }
     if (v->shares)
@@ -253,27 +274,23 @@ void vmalert_free(struct vmalert *v)
         return;
     vmalert_replay_free(v);
     vmalert_state_free(v);
-    env_timer_cancel(v->env, &v->check_timer);
-    env_timer_cancel(v->env, &v->folder_timer);
+    env_timer_cancel(v->env, &v->stop.delay_timer);
     vmalert_servers_free(v);
     push_metrics_free(v->push);
-    reread_cancel(v->reread);
-    rule_urls_free(v->reload_urls);
+    vmalert_reload_done(&v->reload, v->env);
     vmalert_free_groups(v);
-    rule_files_unref(v->files);
-    rule_files_unref(v->first_files);
-    vmalert_write_free(v);
+    rule_files_unref(v->config.first_files);
+    vmalert_write_free(&v->write);
     vmalert_notifiers_free(v);
-    http_datasource_free(v->datasource);
-    http_datasource_free(v->remote_read);
-    rule_texts_done(&v->link);
-    findings_retire_templates(&v->findings, v->templates);
+    http_datasource_free(v->datasources.query);
+    http_datasource_free(v->datasources.remote_read);
+    rule_texts_done(&v->config.link);
+    findings_retire_templates(&v->findings, v->config.templates);
     findings_done(&v->findings);
     tracer_free(v->shared.tracer);
     vmalert_metrics_free(v);
     label_store_done(&v->labels);
-    skipped_files_done(&v->skipped_files);
-    mem_free(v->reload_error);
+    skipped_files_done(&v->config.skipped_files);
     arena_done(&v->mem);
     mem_free(v);
 }

@@ -87,7 +87,7 @@ static void on_signal(void *owner, int signum)
         vmalert_reload(p->app, true);
         return;
     }
-    if (p->app->is_stopping)
+    if (p->app->stop.phase != STOP_NONE)
         return;
     log_printf(&p->env->log, LOG_INFO, LOG_WHERE, "service received signal %s",
                signum == SIGINT ? "interrupt" : "terminated");
@@ -189,7 +189,7 @@ static bool lock_storage(struct env *env, const struct vmalert_options *opt, str
 // Freeing would wait for a disk that hangs; that it does has been logged.
 static void free_app(struct program *p)
 {
-    if (vmalert_write_stats(p->app).is_disk_busy || state_file_is_writing(p->app->state))
+    if (vmalert_write_stats(&p->app->write).is_disk_busy || state_file_is_writing(p->app->state))
         _exit(EXIT_PLAIN);
     vmalert_free(p->app);
 }
@@ -270,7 +270,7 @@ static int run(struct program *p, struct vmalert_options *opt)
     env_uv_on_signal(p->env, SIGHUP, on_signal, p);
     env_uv_on_signal(p->env, SIGTERM, on_signal, p);
     env_uv_on_signal(p->env, SIGINT, on_signal, p);
-    p->app->on_reloaded = service_reloaded;
+    p->app->reload.on_done = service_reloaded;
     service_ready(&p->service, p->env);
     env_uv_run(p->env);
     p->turns = NULL;

@@ -7,8 +7,8 @@
 #include "rules/group/group_send.h"
 #include "rules/group/group_state.h"
 #include "rules/group/iteration.h"
-#include "rules/group/orphans.h"
 #include "rules/group/restore.h"
+#include "rules/rule/rule_identity.h"
 
 // ---- time --------------------------------------------------------------------------------------
 
@@ -91,8 +91,8 @@ static void rule_free(struct any_rule *r)
 
 static void orphan_alerts(const struct group *g, struct any_rule *r)
 {
-    if (r->alerting && g->hooks->orphans)
-        orphans_take(g->hooks->orphans, r->alerting);
+    if (r->alerting && g->hooks->on_detach)
+        g->hooks->on_detach(g->hooks->owner, r->alerting);
 }
 
 // Would its alerts have other labels, or go to another tenant?

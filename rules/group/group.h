@@ -9,7 +9,6 @@
 #include "rules/group/evaluation.h"
 
 struct group;
-struct orphans;
 
 #define GROUP_STATE_WAIT_MAX DUR_SECONDS(5) // and half an interval
 
@@ -22,7 +21,8 @@ struct group_hooks {
     // Other vmalerts may have had the group. The first evaluation then waits for remote read, and
     // the first after a pause of the process for their alerts; up to GROUP_STATE_WAIT_MAX.
     bool is_member;
-    struct orphans *orphans; // takes the alerts of rules that a reload changes; NULL: they are lost
+    // Takes the alerts out of a rule that a reload changes or removes. NULL: they are lost.
+    void (*on_detach)(void *owner, struct alerting_rule *r);
     // Series into the remote write queue; NULL: there is none. Errors do not stop anything.
     // pushed_before: series of the same evaluation.
     bool (*push)(void *owner, const struct series *series, size_t count, size_t pushed_before,

@@ -83,7 +83,7 @@ static bool load(struct lint_run *run, const struct rule_urls *urls, struct err 
         *file = (struct file){text->name, shown_name(run, text->name), {.text = text->text}};
         map_insert(&run->files, xxh64(file->name), file);
     }
-    run->rules = rule_reader_parse(&run->reader, run->vmalert->templates, err);
+    run->rules = rule_reader_parse(&run->reader, run->vmalert->config.templates, err);
     return run->rules != NULL;
 }
 

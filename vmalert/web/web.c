@@ -30,7 +30,7 @@ static bool is_old(struct vmalert *v, const struct http_exchange *x)
         limit = add_saturated(limit, DUR_SECONDS((int64_t)(addr_hash(0, &x->peer) % spread_s)));
     if (env_mono(v->env) - x->connected_at < limit)
         return false;
-    v->web.old_connections++;
+    v->web.stats.old_connections++;
     return true;
 }
 
@@ -172,7 +172,7 @@ static void serve_metrics(struct vmalert *v, struct http_exchange *x)
                                         .with_metadata = v->opt->metrics_expose_metadata}};
     struct http_reply reply = {
         .status = 200, .headers = is_open ? &OPENMETRICS_TYPE : TEXT_HEADERS, .header_count = 1};
-    v->web.metrics++;
+    v->web.stats.metrics++;
     if (scrape_put_piece(s, &first)) {
         s->first = arena_str(x->mem, buf_str(&first));
         reply.next = scrape_put_piece;
@@ -204,11 +204,11 @@ static void serve_flags(struct vmalert *v, struct http_exchange *x)
 
 static void serve_health(struct vmalert *v, struct http_exchange *x)
 {
-    if (!v->is_stopping) {
+    if (v->stop.phase == STOP_NONE) {
         web_respond_text(v, x, 200, S("OK"));
         return;
     }
-    dur_ns rest = MAX(v->stop_at - env_mono(v->env), 0);
+    dur_ns rest = MAX(v->stop.delay_ends_at - env_mono(v->env), 0);
     str text =
         arena_printf(x->mem, "The server is in delayed shutdown mode, which will end in %.3fs\n",
                      dur_to_seconds(rest));
@@ -236,7 +236,7 @@ static void serve_ready(struct vmalert *v, struct http_exchange *x)
 {
     if (vmalert_awaits_notifiers(v))
         web_respond_text(v, x, 503, S("Not ready: discovery has not found a notifier yet.\n"));
-    else if (!v->skipped_files.was_ever_empty)
+    else if (!v->config.skipped_files.was_ever_empty)
         web_respond_text(v, x, 503,
                          S("Not ready: a rule file has been invalid since the start.\n"));
     else
@@ -260,7 +260,7 @@ static void serve_ping(struct vmalert *v, struct http_exchange *x)
 
 static void serve_pprof(struct vmalert *v, struct http_exchange *x)
 {
-    v->web.pprof++;
+    v->web.stats.pprof++;
     web_respond_error(v, x, 404, S("there are no profiles"));
 }
 
@@ -360,7 +360,7 @@ void vmalert_serve(void *owner, struct http_exchange *x)
 {
     struct vmalert *v = owner;
     struct buf decoded = {0};
-    v->web.requests++;
+    v->web.stats.requests++;
     str path =
         url_path_unescape(x->path, &decoded) ? arena_str(x->mem, buf_str(&decoded)) : x->path;
     buf_done(&decoded);
@@ -379,7 +379,7 @@ void vmalert_serve(void *owner, struct http_exchange *x)
     }
     if (web_serve_ui(v, x, path))
         return;
-    v->web.unsupported++;
+    v->web.stats.unsupported++;
     struct err err = ERR_INIT;
     err_set(&err, ERR_NOT_FOUND, "unsupported path requested: \"%.*s\"", STR(path));
     web_respond_error(v, x, 400, err_str(&err));

@@ -4,7 +4,8 @@
 #include "vmalert/wiring/vmalert.h"
 
 bool vmalert_servers_start(struct vmalert *v, struct err *err);
-// After -http.shutdownDelay; calls back when the last one is gone.
+void vmalert_servers_log_delay(const struct vmalert *v); // announces -http.shutdownDelay
+// Stops the servers gracefully. Calls on_stopped(v) once for each listener.
 void vmalert_servers_stop(struct vmalert *v, void (*on_stopped)(void *owner));
 void vmalert_servers_free(struct vmalert *v);
 

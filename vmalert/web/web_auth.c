@@ -29,10 +29,10 @@ static bool admit_basic(struct vmalert *v, struct http_exchange *x)
     defer(buf_wipe) struct buf secret = {0};
     if (read_credentials(x, &secret, &name, &password)) {
         bool is_name = secret_matches(wanted, name);
-        bool is_password = password_matches(&v->passwords[WEB_BASIC], password);
+        bool is_password = password_matches(&v->web.passwords[WEB_BASIC], password);
         if (is_name && is_password)
             return true;
-        v->web.wrong_basic_auth++;
+        v->web.stats.wrong_basic_auth++;
     }
     web_respond_unauthorized(v, x);
     return false;
@@ -47,7 +47,7 @@ static bool admit_key(struct vmalert *v, struct http_exchange *x, struct passwor
     str given = url_param_first(&params, S("authKey"), NULL);
     if (given.n && password_matches(key, given))
         return true;
-    v->web.wrong_auth_key++;
+    v->web.stats.wrong_auth_key++;
     struct buf message = {0};
     if (given.n)
         buf_printf(&message, "The provided authKey doesn't match -%s", key->flag);
@@ -71,6 +71,6 @@ bool web_admit(struct vmalert *v, struct http_exchange *x, enum web_access acces
     case WEB_RELOAD:
         break;
     }
-    struct password *key = &v->passwords[access];
+    struct password *key = &v->web.passwords[access];
     return password_is_asked(key) ? admit_key(v, x, key) : admit_basic(v, x);
 }

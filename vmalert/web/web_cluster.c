@@ -89,9 +89,9 @@ static str target_for_members(const struct http_exchange *x)
 static struct gathering *gathering_new(struct vmalert *v, struct http_exchange *x)
 {
     size_t count = 0;
-    list_each (node, &v->gatherings)
+    list_each (node, &v->web.gatherings)
         count++;
-    if (count == WEB_GATHERINGS_MAX || v->server_count == 0) {
+    if (count == WEB_GATHERINGS_MAX || v->stop.phase >= STOP_CLOSING) {
         web_respond_error(v, x, 503,
                           count ? S("too many requests wait for other members")
                                 : S("the server is stopping"));
@@ -101,7 +101,7 @@ static struct gathering *gathering_new(struct vmalert *v, struct http_exchange *
     g->v = v;
     g->x = x;
     g->target = target_for_members(x);
-    list_append(&v->gatherings, &g->link);
+    list_append(&v->web.gatherings, &g->link);
     return g;
 }
 
@@ -134,7 +134,7 @@ static str explain(const struct question *q, const struct err *why)
 
 void web_cluster_stop(struct vmalert *v)
 {
-    list_each_safe (node, &v->gatherings) {
+    list_each_safe (node, &v->web.gatherings) {
         struct gathering *g = list_item(node, struct gathering, link);
         web_respond_error(v, g->x, 503, S("the server is stopping"));
         gathering_free(g);

@@ -232,8 +232,8 @@ static bool start(struct vmalert *v, struct http_exchange *x, const struct subje
                         .queries = queries,
                         .request = range_request(s->group->conf, range, env_now(v->env)),
                         .w = {.out = &g->body}};
-    g->request.requester = &v->graphs;
-    list_append(&v->graphs, &g->link);
+    g->request.requester = &v->web.graphs;
+    list_append(&v->web.graphs, &g->link);
     timer_init(&g->timeout, on_timeout, g);
     env_timer_after(v->env, &g->timeout, WEB_GRAPH_TIMEOUT);
     put_head(g, s);
@@ -262,9 +262,9 @@ void web_graph(struct vmalert *v, struct http_exchange *x)
         s.rule = group_conf_find_rule(s.group->conf, id);
     if (!s.rule)
         web_api_reject(v, x, 404, S("no such rule or alert is known"));
-    else if (v->server_count == 0)
+    else if (v->stop.phase >= STOP_CLOSING)
         web_api_reject(v, x, 503, S(WEB_STOPPING));
-    else if (list_length(&v->graphs) == WEB_GRAPHS_MAX)
+    else if (list_length(&v->web.graphs) == WEB_GRAPHS_MAX)
         web_api_reject(v, x, 429, S("other graphs are being queried; retry in a moment"));
     else if (!start(v, x, &s, &params, &err))
         web_api_refuse(v, x, 400, &err);
@@ -272,6 +272,6 @@ void web_graph(struct vmalert *v, struct http_exchange *x)
 
 void web_graph_stop(struct vmalert *v)
 {
-    list_each_safe (link, &v->graphs)
+    list_each_safe (link, &v->web.graphs)
         fail(list_item(link, struct graph, link), 503, S(WEB_STOPPING));
 }

@@ -71,7 +71,7 @@ void web_lint_offline(struct vmalert *v, struct http_exchange *x)
     *r = (struct offline_request){.request.on_report = on_report, .v = v, .x = x};
     if (!read_wanted(x, &r->wanted))
         web_api_reject(v, x, 400, S("group_id and rule_id must be numbers"));
-    else if (v->server_count == 0)
+    else if (v->stop.phase >= STOP_CLOSING)
         web_api_reject(v, x, 503, S(WEB_STOPPING));
     else if (list_length(&v->findings.requests) == WEB_LINT_WAITING_MAX)
         web_api_reject(v, x, 429, S("too many requests wait for the offline checks"));
@@ -139,7 +139,7 @@ static void start_live(struct vmalert *v, struct http_exchange *x, const struct 
                                                          .on_done = on_live_done,
                                                          .owner = r});
     mem_free(groups);
-    list_append(&v->live_checks, &r->link);
+    list_append(&v->web.live_checks, &r->link);
     timer_init(&r->timeout, on_live_timeout, r);
     env_timer_after(v->env, &r->timeout, WEB_LINT_LIVE_TIMEOUT);
 }
@@ -156,9 +156,9 @@ void web_lint_live(struct vmalert *v, struct http_exchange *x)
         web_api_reject(v, x, 400, S("group_id and rule_id are required, and must be numbers"));
     else if (!rule)
         web_api_reject(v, x, 404, S("no such rule is loaded"));
-    else if (v->server_count == 0)
+    else if (v->stop.phase >= STOP_CLOSING)
         web_api_reject(v, x, 503, S(WEB_STOPPING));
-    else if (list_length(&v->live_checks) == WEB_LINT_LIVE_MAX)
+    else if (list_length(&v->web.live_checks) == WEB_LINT_LIVE_MAX)
         web_api_reject(v, x, 429,
                        S("other live checks are running; retry when they have finished"));
     else
@@ -170,7 +170,7 @@ void web_lint_stop(struct vmalert *v)
     for (struct list *link; (link = list_take_first(&v->findings.requests)) != NULL;)
         web_api_reject(v, list_item(link, struct offline_request, request.link)->x, 503,
                        S(WEB_STOPPING));
-    list_each_safe (link, &v->live_checks) {
+    list_each_safe (link, &v->web.live_checks) {
         struct live_request *r = list_item(link, struct live_request, link);
         web_api_reject(v, r->x, 503, S(WEB_STOPPING));
         live_free(r);

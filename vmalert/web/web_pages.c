@@ -33,14 +33,14 @@ static void serve_shell(struct vmalert *v, struct http_exchange *x, str page, st
                                             S_INIT("text/html; charset=utf-8")};
     bool is_proxied = http_header_find(x->headers, x->header_count, S("X-Forwarded-For")).n > 0;
     struct buf skipped = {.mem = x->mem};
-    buf_put_skipped_files(&skipped, &v->skipped_files);
+    buf_put_skipped_files(&skipped, &v->config.skipped_files);
     const struct invariant *failed = invariants_failed();
     const struct placeholder values[] = {
         {S("BASE"), base},
         {S("PAGE"), page},
         {S("PROGRAM"), str_c(VMALERT_VERSION)},
         {S("PROXIED"), is_proxied ? S("true") : S("false")},
-        {S("RELOAD_ERROR"), str_c(v->reload_error)},
+        {S("RELOAD_ERROR"), str_c(v->reload.error)},
         {S("SKIPPED_FILES"), buf_str(&skipped)},
         {S("SAFE_MODE"), v->opt->safe_mode ? S("true") : S("")},
         {S("INTERNAL_ERROR"), failed ? str_c(failed->where) : S("")},
@@ -124,6 +124,6 @@ void web_serve_favicon(struct vmalert *v, struct http_exchange *x)
                            .headers = HEADERS,
                            .header_count = ARRAY_LEN(HEADERS),
                            .body = asset_find(VMALERT_UI, S("favicon.ico"))->raw};
-    v->web.favicon++;
+    v->web.stats.favicon++;
     web_respond(v, x, &r);
 }

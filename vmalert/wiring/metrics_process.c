@@ -32,21 +32,11 @@ static void put_flags(struct vmalert *v)
     }
 }
 
-static void collect_uptime(void *owner)
-{
-    struct vmalert *v = owner;
-    dur_ns up = env_mono(v->env) - v->started_at;
-    dur_ns up_s = up / DUR_SECONDS(1);
-    metric_get(gauges(v, "vm_app_uptime_seconds", "Whole seconds since the start", ""), NULL)
-        ->value = (double)up_s;
-}
-
 void vmalert_metrics_init_process(struct vmalert *v)
 {
     const struct vmalert_options *o = v->opt;
     str version = str_c(VMALERT_VERSION);
     time_ns now_s = env_now(v->env) / DUR_SECONDS(1);
-    v->started_at = env_mono(v->env);
     metric_get(gauges(v, "vm_app_version", "Version of this program", "version,short_version"),
                (str[]){version, short_version(version)})
         ->value = 1;
@@ -62,5 +52,4 @@ void vmalert_metrics_init_process(struct vmalert *v)
     metrics_gauge(v->metrics, "vm_available_cpu_cores", "CPUs of this machine")->value =
         (double)o->cpus;
     put_flags(v);
-    metrics_on_collect(v->metrics, collect_uptime, v);
 }

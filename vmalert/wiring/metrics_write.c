@@ -1,39 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 // What /metrics says about remote write: upstream's names for all targets together, ours for each.
+#include "vmalert/wiring/figures.h"
 #include "vmalert/wiring/vmalert.h"
 
-struct figure {
-    enum metric_kind kind;
-    const char *name, *help;
-    double value;
-};
-
-static struct vmrange *histogram_of(struct vmalert *v, const char *name, const char *help)
+static struct vmrange *histogram_of(struct metrics *m, const char *name, const char *help)
 {
-    return vmrange_get(metrics_family(v->metrics, METRIC_VMRANGE, name, help, "", NULL, 0), NULL);
+    return vmrange_get(metrics_family(m, METRIC_VMRANGE, name, help, "", NULL, 0), NULL);
 }
 
-void vmalert_metrics_write_histograms(struct vmalert *v, struct remote_write_options *to)
+void vmalert_metrics_write_histograms(struct metrics *m, struct remote_write_options *to)
 {
-    to->sent_rows = histogram_of(v, "vmalert_remotewrite_sent_rows", "Series of a written batch");
+    to->sent_rows = histogram_of(m, "vmalert_remotewrite_sent_rows", "Series of a written batch");
     to->sent_bytes =
-        histogram_of(v, "vmalert_remotewrite_sent_bytes", "Compressed bytes of a written batch");
-    to->flush_duration = histogram_of(v, "vmalert_remotewrite_flush_duration_seconds",
+        histogram_of(m, "vmalert_remotewrite_sent_bytes", "Compressed bytes of a written batch");
+    to->flush_duration = histogram_of(m, "vmalert_remotewrite_flush_duration_seconds",
                                       "Time a batch took, retries included");
-    to->queue_size = histogram_of(v, "vmalert_remotewrite_queue_size", "Series that wait");
+    to->queue_size = histogram_of(m, "vmalert_remotewrite_queue_size", "Series that wait");
 }
 
-static void put_figures(struct vmalert *v, const struct figure *figures, size_t count,
-                        const str *url)
-{
-    for (const struct figure *f = figures; f < figures + count; f++) {
-        struct metric_family *family =
-            metrics_family(v->metrics, f->kind, f->name, f->help, url ? "url" : "", NULL, 0);
-        metric_set(metric_get(family, url), f->value);
-    }
-}
-
-static void put_target(struct vmalert *v, const struct write_target *t)
+static void put_target(struct metrics *m, const struct write_target *t)
 {
     struct remote_write_stats s = remote_write_stats(t->writer);
     const struct figure always[] = {
@@ -61,20 +46,20 @@ static void put_target(struct vmalert *v, const struct write_target *t)
         {METRIC_GAUGE, "tocsin_remotewrite_unsaved_rows",
          "Pending samples that are not on the disk yet", (double)s.at_risk},
     };
-    put_figures(v, always, ARRAY_LEN(always), &t->name);
+    figures_set(m, always, ARRAY_LEN(always), "url", &t->name);
     if (t->opt.folder.n)
-        put_figures(v, with_folder, ARRAY_LEN(with_folder), &t->name);
+        figures_set(m, with_folder, ARRAY_LEN(with_folder), "url", &t->name);
 }
 
 void vmalert_metrics_write(void *owner)
 {
     struct vmalert *v = owner;
-    struct remote_write_stats s = vmalert_write_stats(v);
+    struct remote_write_stats s = vmalert_write_stats(&v->write);
     size_t capacity = SIZE_MAX, concurrency = 0;
-    for (size_t i = 0; i < v->target_count; i++) {
-        put_target(v, &v->targets[i]);
-        capacity = MIN(capacity, v->targets[i].opt.queue_max);
-        concurrency += v->targets[i].opt.concurrency;
+    for (size_t i = 0; i < v->write.count; i++) {
+        put_target(v->metrics, &v->write.items[i]);
+        capacity = MIN(capacity, v->write.items[i].opt.queue_max);
+        concurrency += v->write.items[i].opt.concurrency;
     }
     const struct figure figures[] = {
         {METRIC_COUNTER, "vmalert_remotewrite_total", "Series handed to remote write",
@@ -98,5 +83,5 @@ void vmalert_metrics_write(void *owner)
         {METRIC_GAUGE, "vmalert_remotewrite_concurrency", "Maximum number of concurrent requests",
          (double)concurrency},
     };
-    put_figures(v, figures, ARRAY_LEN(figures), NULL);
+    figures_set(v->metrics, figures, ARRAY_LEN(figures), "", NULL);
 }

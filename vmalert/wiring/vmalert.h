@@ -17,106 +17,163 @@
 #include "vmalert/notifiers/notifier_watch.h"
 #include "vmalert/write/remote_write.h"
 
-// What a page of the web server asks of its reader: nothing; the name and password of -httpAuth.*;
-// the key of a flag, or else these.
+// The credentials that a route requires: none, those of -httpAuth.*, or the key of a -*AuthKey
+// flag. If that flag is not set, -httpAuth.* applies.
 enum web_access { WEB_FREE, WEB_BASIC, WEB_FLAGS, WEB_METRICS, WEB_PPROF, WEB_RELOAD };
 #define WEB_ACCESS_COUNT 6
 
 struct web_stats {
-    uint64_t requests, old_connections; // the second: closed since they were
+    uint64_t requests;
+    uint64_t old_connections; // connections closed because of -http.connTimeout
     uint64_t wrong_basic_auth, wrong_auth_key, unsupported;
-    uint64_t metrics, favicon, pprof; // requests for them
+    uint64_t metrics, favicon, pprof; // requests for these paths
 };
 
-struct vmalert_listener {
-    struct http_server_counts counts;
-    str address; // as the flag has it
+// One -httpListenAddr.
+struct web_listener {
+    struct http_server *server; // NULL once it is being stopped
+    str address;                // as given in the flag
+    struct addr bound;          // zero for a Unix socket
     bool has_tls;
+    struct http_server_counts counts;
+};
+
+struct vmalert_web {
+    struct web_listener *listeners;
+    size_t listener_count;
+    struct password passwords[WEB_ACCESS_COUNT]; // the entry WEB_FREE is unused
+    struct web_stats stats;
+    struct list gatherings;  // requests that wait for other shard members (web/web_cluster.h)
+    struct list graphs;      // requests that wait for the datasource (web/web_graph.h)
+    struct list live_checks; // requests that run the linter's live checks (web/web_lint.h)
 };
 
 // One -remoteWrite.url.
 struct write_target {
-    str name;           // in metrics and logs: "1:secret-url"
-    uint64_t id;        // of the URL without its secrets
-    size_t backlog_max; // series; a replay waits while more are queued
+    str name;           // shown in metrics and logs, such as "1:secret-url"
+    uint64_t id;        // the hash of the URL without its secrets
+    size_t backlog_max; // a replay waits while more series than this are queued
     struct remote_write_options opt;
     struct remote_write *writer;
+};
+
+struct write_targets {
+    struct write_target *items;
+    size_t count;
+};
+
+struct vmalert_datasources {
+    struct http_datasource *query;
+    struct http_datasource *remote_read;     // NULL without -remoteRead.url
+    struct datasource remote_read_interface; // group_hooks.remote_read points here
+};
+
+// Service discovery of the notifiers.
+struct notifier_discovery {
+    struct notifier_watch *watch;      // NULL without -notifier.config
+    struct notifier_search **searches; // one for -notifier.selector or for each srv+ URL
+    size_t search_count;
+    size_t pending_count; // watch and searches that have no result yet; groups start at 0
+    bool has_found_any;   // stays true when the notifiers disappear
+    struct notifier_names names;
+};
+
+// What has been loaded from the rule and template files, apart from the running groups.
+struct vmalert_config {
+    struct tpl_set *templates; // shared.templates.base points here
+    struct rule_texts link;    // the compiled -external.alert.source; empty without that flag
+    struct reread_sums sums;   // checksums of the loaded files
+    struct skipped_files skipped_files;
+    // The rules that were read at the start. NULL once their groups run; a replay keeps them.
+    struct rule_files *first_files;
+};
+
+enum reload_phase {
+    RELOAD_IDLE,
+    RELOAD_FETCHING, // `urls` downloads the URLs among -rule
+    RELOAD_READING,  // `reread` reads and parses the files
+    RELOAD_APPLYING, // the running groups are updated from `files`, a few per loop iteration
+};
+
+struct vmalert_reload {
+    enum reload_phase phase;
+    struct rule_urls *urls; // kept until the reload ends; NULL if -rule has no URL
+    struct reread *reread;
+    struct {
+        struct rule_files *files;
+        size_t next_group;  // an index into files->groups
+        struct map running; // struct group by ID
+        struct timer timer;
+    } apply;
+
+    bool is_queued;    // another reload starts when this one ends
+    bool is_requested; // SIGHUP or /-/reload caused the next read, so it is logged in full
+    struct timer check_timer;
+    struct timer directory_timer;    // reloads again after a directory has lost all its rules
+    mono_ns directory_missing_since; // 0: no directory has lost its rules
+
+    char *error; // heap; NULL: the last reload succeeded
+    time_ns succeeded_at;
+    uint64_t request_count, error_count;
+    // Called when a reload ends and no other is queued. `error` is empty if every file was loaded.
+    void (*on_done)(str error);
+};
+
+// The steps of a shutdown, in order.
+enum stop_phase {
+    STOP_NONE,
+    STOP_LEAVING,  // a shard member hands its groups over
+    STOP_PUSHING,  // the metrics are pushed for the last time
+    STOP_DELAYING, // -http.shutdownDelay runs
+    STOP_CLOSING,  // the HTTP servers finish their requests
+    STOP_DRAINING, // the groups are gone; the queues of notifiers and remote write are emptied
+};
+
+struct vmalert_stop {
+    enum stop_phase phase;
+    struct timer delay_timer;
+    mono_ns delay_ends_at;
+    size_t servers_open; // HTTP servers that have not stopped yet
+    size_t drains_open;  // queues and files that must be written before on_stopped is called
+    void (*on_stopped)(void *owner);
+    void *owner;
 };
 
 struct vmalert {
     struct env *env;
     const struct vmalert_options *opt;
     struct arena mem; // lives as long as the process
+
+    // Rule evaluation.
     struct label_store labels;
     struct rules_counters counters;
     struct rules_shared shared;
     struct group_hooks hooks;
-    struct tpl_set *templates; // shared.templates.base
-    struct reread_sums sums;   // of the texts in force
-    struct rule_texts link;    // -external.alert.source; none: the built-in link
-
-    struct http_datasource *datasource, *remote_read; // the second may be NULL
-    struct datasource remote_read_interface;
-    struct notifiers *notifiers;  // NULL: none configured
-    struct notifier_watch *watch; // of -notifier.config; NULL: not given
-    struct notifier_names notifier_names;
-    struct write_target *targets; // of remote write
-    size_t target_count;
-
-    struct sd_hub discovery;
-    struct notifier_search **searches; // of -notifier.selector, and of URLs with srv+
-    size_t search_count;
-    size_t unanswered_count; // of these and the watch: groups start when it is known whom to tell
-    bool has_discovered_notifier; // ever
-
+    struct vmalert_config config;
     struct group **groups; // sorted by file, then in the order of the file
     size_t group_count;
-    struct skipped_files skipped_files;
+    struct orphans *detached;
     struct findings findings;
-    struct state_file *state;       // NULL: no -storageDataPath
-    struct rule_files *files;       // of a replay; running groups have copies of their own
-    struct rule_files *first_files; // their groups start when notifiers are known; NULL: they have
+    struct state_file *state;  // NULL without -storageDataPath
+    struct replay_job *replay; // NULL except in replay mode
 
-    struct shares *shares;                 // which of the groups are ours; NULL: all
-    struct notifier_probe *notifier_probe; // for the shares; NULL: none
-    struct list gatherings; // requests that wait for other members (web/web_cluster.h)
+    // Clients.
+    struct sd_hub discovery;
+    struct vmalert_datasources datasources;
+    struct write_targets write;
+    struct notifiers *notifiers; // NULL if none is configured
+    struct notifier_discovery notifier_discovery;
 
-    struct list graphs;      // requests that wait for the datasource (web/web_graph.h)
-    struct list live_checks; // requests that run them (web/web_lint.h)
-    struct http_server **servers;
-    struct addr *addrs;                 // bound addresses of the servers
-    struct vmalert_listener *listeners; // beside the servers
-    size_t listener_count;
-    size_t server_count, stop_steps_open;
-    struct password passwords[WEB_ACCESS_COUNT]; // WEB_FREE: none
-    struct web_stats web;
-    mono_ns started_at; // ours, not a request's
+    // Sharding. Without it both are NULL, and this process evaluates all groups.
+    struct shares *shares;
+    struct notifier_probe *notifier_probe; // also NULL without peers or notifiers
 
+    struct vmalert_web web;
     struct metrics *metrics;
     struct vmalert_metrics *families;
-    struct replay_job *replay;     // NULL: not in that mode
-    struct push_metrics *push;     // NULL: nobody wants them pushed
-    struct rule_urls *reload_urls; // being asked for a reload, or read by it; NULL: none are
-    struct reread *reread;         // the reload under way; NULL: none is, or it asks URLs
-    bool reload_is_asked, reload_again;
-    char *reload_error;             // heap; NULL: the last reload was fine
-    void (*on_reloaded)(str error); // when no reload is left to do; empty: all was loaded
-    uint64_t reloads, reload_errors;
-    time_ns reloaded_at;
-    struct timer check_timer;
-    struct rule_files *new_files; // being put in force, a few groups a turn; NULL: none are
-    size_t new_at;                // the next of their groups
-    struct map known;             // groups by ID, meanwhile
-    struct timer new_timer;
-    struct timer folder_timer;    // looks again at a folder that has lost all its rules
-    mono_ns folder_missing_since; // 0: none has
-    bool is_stopping;
-    size_t drains_open; // what must end before on_stopped
-    void (*on_stopped)(void *owner);
-    void *stop_owner;
-    void (*on_servers_stopped)(void *owner);
-    struct timer stop_timer;
-    mono_ns stop_at; // when the delay of the shutdown is over
+    struct push_metrics *push; // NULL without -pushmetrics.url
+    struct vmalert_reload reload;
+    struct vmalert_stop stop;
 };
 
 // ---- vmalert_reload.c: the groups in force -----------------------------------------------------
@@ -133,6 +190,9 @@ struct group *vmalert_find_group(const struct vmalert *v, uint64_t id); // or NU
 // is_asked: SIGHUP or /-/reload, not the periodic check.
 void vmalert_reload(struct vmalert *v, bool is_asked);
 void vmalert_check_regularly(struct vmalert *v); // every -configCheckInterval
+// Cancels a reload that is fetching or reading. One that is being applied continues.
+void vmalert_reload_cancel_read(struct vmalert_reload *r);
+void vmalert_reload_done(struct vmalert_reload *r, struct env *env);
 
 // ---- vmalert_cluster.c -------------------------------------------------------------------------
 
@@ -171,10 +231,11 @@ bool vmalert_tracing_init(struct vmalert *v, struct err *err); // without its fl
 // ---- vmalert_write.c: remote write to all targets ----------------------------------------------
 
 bool vmalert_write_init(struct vmalert *v, struct err *err); // without its flag: nothing
-void vmalert_write_free(struct vmalert *v);
+void vmalert_write_free(struct write_targets *targets);
 // Returns how often on_drained will come.
-size_t vmalert_write_drain(struct vmalert *v, void (*on_drained)(void *owner), void *owner);
-struct remote_write_stats vmalert_write_stats(const struct vmalert *v); // the sums
+size_t vmalert_write_drain(struct write_targets *targets, void (*on_drained)(void *owner),
+                           void *owner);
+struct remote_write_stats vmalert_write_stats(const struct write_targets *targets); // the sums
 
 // ---- vmalert_replay.c --------------------------------------------------------------------------
 
@@ -199,7 +260,7 @@ void vmalert_metrics_group_gone(void *owner, const struct group *g);
 void vmalert_metrics_notifier(struct vmalert *v, struct notifier *n);
 void vmalert_metrics_notifier_gone(struct vmalert *v, struct notifier *n);
 void vmalert_metrics_write(void *owner); // metrics_write.c: collects
-void vmalert_metrics_write_histograms(struct vmalert *v, struct remote_write_options *to);
+void vmalert_metrics_write_histograms(struct metrics *m, struct remote_write_options *to);
 void vmalert_metrics_served(struct vmalert *v, dur_ns duration); // one answer of /metrics
 
 extern const char VMALERT_VERSION[]; // "vmalert-…-v1.150.0-tocsin"

@@ -50,10 +50,10 @@ bool vmalert_datasource_init(struct vmalert *v, struct err *err)
         return err_wrap(err, "failed to init datasource");
     if (o->datasource_disable_keep_alive)
         disable_keep_alive(v, &options);
-    v->datasource = http_datasource_new(v->env, &options, err);
-    if (!v->datasource)
+    v->datasources.query = http_datasource_new(v->env, &options, err);
+    if (!v->datasources.query)
         return err_wrap(err, "failed to init datasource: invalid -datasource.url");
-    v->hooks.datasource = http_datasource_interface(v->datasource);
+    v->hooks.datasource = http_datasource_interface(v->datasources.query);
 
     if (o->remote_read_url.n == 0)
         return true;
@@ -63,11 +63,11 @@ bool vmalert_datasource_init(struct vmalert *v, struct err *err)
     if (!vmalert_read_client(v, o->remote_read_headers, &o->remote_read_auth, "remoteRead",
                              &options.headers, &options.header_count, &options.conf, err))
         return err_wrap(err, "failed to init remoteRead");
-    v->remote_read = http_datasource_new(v->env, &options, err);
-    if (!v->remote_read)
+    v->datasources.remote_read = http_datasource_new(v->env, &options, err);
+    if (!v->datasources.remote_read)
         return err_wrap(err, "failed to init remoteRead: invalid -remoteRead.url");
-    v->remote_read_interface = http_datasource_interface(v->remote_read);
-    v->hooks.remote_read = &v->remote_read_interface;
+    v->datasources.remote_read_interface = http_datasource_interface(v->datasources.remote_read);
+    v->hooks.remote_read = &v->datasources.remote_read_interface;
     v->hooks.remote_read_lookback = o->remote_read_lookback;
     return true;
 }

@@ -2,6 +2,7 @@
 // The flags -cluster.*: this vmalert as one of several that shard the groups (cluster/shares.h).
 #include "vmalert/cluster/shares.h"
 #include "vmalert/notifiers/notifier_probe.h"
+#include "vmalert/wiring/figures.h"
 #include "vmalert/wiring/vmalert.h"
 
 #define PORT_DEFAULT 8880
@@ -9,13 +10,6 @@
 #define TIMEOUT_MAX  DUR_SECONDS(20) // two polls have to fit into SHARES_LEAVE_MAX
 
 // ---- metrics -----------------------------------------------------------------------------------
-
-static void set(struct vmalert *v, enum metric_kind kind, const char *name, const char *help,
-                uint64_t value)
-{
-    struct metric_family *family = metrics_family(v->metrics, kind, name, help, "", NULL, 0);
-    metric_set(metric_get(family, NULL), (double)value);
-}
 
 static void collect(void *owner)
 {
@@ -29,29 +23,32 @@ static void collect(void *owner)
         away += !(present >> i & 1);
     for (size_t i = 0; i < roster->count; i++)
         conflicts += roster->peers[i]->conflict != NULL;
-    set(v, METRIC_GAUGE, "tocsin_shard_members", "Reachable shard members, this one included",
-        (uint64_t)__builtin_popcountll(present));
-    set(v, METRIC_GAUGE, "tocsin_shard_members_away", "Expected shard members that are unreachable",
-        away);
-    set(v, METRIC_GAUGE, "tocsin_shard_members_conflicting",
-        "Members with this one's number, or another count, factor, external labels or rule files",
-        conflicts);
-    set(v, METRIC_GAUGE, "tocsin_shard_groups_owned",
-        "Groups that belong here and are evaluated here", stats.groups.owned);
-    set(v, METRIC_GAUGE, "tocsin_shard_groups_moving",
-        "Groups that wait to be taken over, by this member or from it",
-        stats.groups.offered + stats.groups.awaited);
-    set(v, METRIC_COUNTER, "tocsin_shard_states_fetched_total",
-        "Groups whose alerts were fetched from another member", stats.fetched.states);
-    set(v, METRIC_COUNTER, "tocsin_shard_fetch_errors_total",
-        "Requests for the alerts of groups that failed", stats.fetched.errors);
-    set(v, METRIC_GAUGE, "tocsin_shard_groups_failed_over",
-        "Groups that this member has given up because its datasource or notifiers fail",
-        stats.groups.failed_over);
-    set(v, METRIC_GAUGE, "tocsin_shard_notifiers_unreachable",
-        "1 if no notifier accepts this member's probes", stats.has_lost_notifiers);
-    set(v, METRIC_COUNTER, "tocsin_shard_datasource_probes_total",
-        "Queries that tested whether this member could evaluate a group", stats.probes);
+    const struct figure figures[] = {
+        {METRIC_GAUGE, "tocsin_shard_members", "Reachable shard members, this one included",
+         (double)__builtin_popcountll(present)},
+        {METRIC_GAUGE, "tocsin_shard_members_away", "Expected shard members that are unreachable",
+         (double)away},
+        {METRIC_GAUGE, "tocsin_shard_members_conflicting",
+         "Members with this one's number, or another count, factor, external labels or rule files",
+         (double)conflicts},
+        {METRIC_GAUGE, "tocsin_shard_groups_owned",
+         "Groups that belong here and are evaluated here", (double)stats.groups.owned},
+        {METRIC_GAUGE, "tocsin_shard_groups_moving",
+         "Groups that wait to be taken over, by this member or from it",
+         (double)(stats.groups.offered + stats.groups.awaited)},
+        {METRIC_COUNTER, "tocsin_shard_states_fetched_total",
+         "Groups whose alerts were fetched from another member", (double)stats.fetched.states},
+        {METRIC_COUNTER, "tocsin_shard_fetch_errors_total",
+         "Requests for the alerts of groups that failed", (double)stats.fetched.errors},
+        {METRIC_GAUGE, "tocsin_shard_groups_failed_over",
+         "Groups that this member has given up because its datasource or notifiers fail",
+         (double)stats.groups.failed_over},
+        {METRIC_GAUGE, "tocsin_shard_notifiers_unreachable",
+         "1 if no notifier accepts this member's probes", (double)stats.has_lost_notifiers},
+        {METRIC_COUNTER, "tocsin_shard_datasource_probes_total",
+         "Queries that tested whether this member could evaluate a group", (double)stats.probes},
+    };
+    figures_set(v->metrics, figures, ARRAY_LEN(figures), "", NULL);
 }
 
 // ---- probes of the notifiers -------------------------------------------------------------------
@@ -138,15 +135,15 @@ static uint64_t sum_labels(const struct rule_template_env *t)
 static bool add_selector(struct vmalert *v, struct roster *roster, struct err *err)
 {
     const struct server_flags *server = &v->opt->server;
-    size_t tcp = 0;
-    while (tcp < v->server_count && v->addrs[tcp].ip_bytes == 0)
-        tcp++;
-    bool has_tcp = tcp < v->server_count;
+    const struct web_listener *tcp = NULL;
+    for (size_t i = 0; i < v->web.listener_count && !tcp; i++) {
+        if (v->web.listeners[i].bound.ip_bytes)
+            tcp = &v->web.listeners[i];
+    }
     const struct sd_finder_options finder = {.selector = v->opt->cluster_selector,
                                              .port_name = S("http"),
-                                             .port = has_tcp ? v->addrs[tcp].port : PORT_DEFAULT};
-    struct sd_url url = {.before =
-                             has_tcp && v->listeners[tcp].has_tls ? S("https://") : S("http://"),
+                                             .port = tcp ? tcp->bound.port : PORT_DEFAULT};
+    struct sd_url url = {.before = tcp && tcp->has_tls ? S("https://") : S("http://"),
                          .behind = server->path_prefix};
     if (url.behind.n && !str_starts(url.behind, S("/")))
         url.behind = arena_printf(&v->mem, "/%.*s", STR(url.behind));
@@ -157,7 +154,7 @@ static bool add_peers(struct vmalert *v, struct err *err)
 {
     const struct vmalert_options *o = v->opt;
     struct roster *roster = shares_roster(v->shares);
-    if (v->server_count == 0)
+    if (v->web.listener_count == 0)
         return err_set(err, ERR_INVALID, "members need -httpListenAddr to see each other");
     for (size_t i = 0; i < o->cluster_peer.count; i++) {
         if (!roster_add_url(roster, o->cluster_peer.items[i], err))
@@ -185,7 +182,7 @@ bool vmalert_cluster_init(struct vmalert *v, struct err *err)
         return false;
     v->shares = shares_new(&options);
     v->hooks.is_member = true;
-    list_init(&v->gatherings);
+    list_init(&v->web.gatherings);
     metrics_on_collect(v->metrics, collect, v);
     if (has_peers && v->notifiers)
         probe_notifiers(v);

@@ -8,10 +8,10 @@ bool vmalert_link_init(struct vmalert *v, struct err *err)
     str source = v->opt->external_alert_source;
     if (source.n == 0)
         return true;
-    if (!rule_template_check(v->templates, source, err))
+    if (!rule_template_check(v->config.templates, source, err))
         return err_wrap(err, "failed to init `external.alert.source`");
     struct yaml_str_pair pair = {S("source"), source};
-    v->link = rule_texts_new(&(struct yaml_str_map){&pair, 1});
+    v->config.link = rule_texts_new(&(struct yaml_str_map){&pair, 1});
     return true;
 }
 
@@ -47,8 +47,8 @@ void vmalert_alert_link(void *owner, const struct group *g, const struct alertin
         .mem = &mem, .refusal = "`query` template isn't supported for alert source template"};
     str path;
     struct err err = ERR_INIT;
-    if (rule_text_expand(&v->shared.templates, &v->link.items[0], &data, &queries, &mem, &path,
-                         &err) != RULE_EXPAND_OK)
+    if (rule_text_expand(&v->shared.templates, &v->config.link.items[0], &data, &queries, &mem,
+                         &path, &err) != RULE_EXPAND_OK)
         log_printf(&v->env->log, LOG_ERROR, LOG_WHERE, "cannot template alert source: %.*s",
                    STR(err_str(&err)));
     buf_printf(out, "/%.*s", STR(path));

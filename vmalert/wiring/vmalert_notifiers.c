@@ -25,18 +25,19 @@ static bool read_options(struct vmalert *v, size_t i, struct notifier_options *r
 static void on_answered(void *owner)
 {
     struct vmalert *v = owner;
-    if (--v->unanswered_count == 0)
+    if (--v->notifier_discovery.pending_count == 0)
         vmalert_start_groups(v);
 }
 
 static bool add_search(struct vmalert *v, struct notifier_search_options *options, struct err *err)
 {
+    struct notifier_discovery *d = &v->notifier_discovery;
     options->show_url = v->opt->notifier_show_url;
     options->on_ready = on_answered;
     options->owner = v;
-    v->unanswered_count++;
-    v->searches[v->search_count] = notifier_search_new(&v->discovery, v->notifiers, options, err);
-    return v->searches[v->search_count++];
+    d->pending_count++;
+    d->searches[d->search_count] = notifier_search_new(&v->discovery, v->notifiers, options, err);
+    return d->searches[d->search_count++];
 }
 
 static bool add_url(struct vmalert *v, size_t i, struct err *err)
@@ -63,7 +64,7 @@ static bool add_url(struct vmalert *v, size_t i, struct err *err)
                         STR(buf_str(&shown)));
     }
     vmalert_metrics_notifier(v, notifiers_at(v->notifiers, notifiers_count(v->notifiers) - 1));
-    notifier_names_add(&v->notifier_names, options.url);
+    notifier_names_add(&v->notifier_discovery.names, options.url);
     return true;
 }
 
@@ -99,9 +100,9 @@ static void send_alerts(void *owner, const struct group *g, const struct alertin
 static void on_notifier_come(void *owner, struct notifier *n)
 {
     struct vmalert *v = owner;
-    v->has_discovered_notifier = true;
+    v->notifier_discovery.has_found_any = true;
     vmalert_metrics_notifier(v, n);
-    notifier_names_add(&v->notifier_names, n->url);
+    notifier_names_add(&v->notifier_discovery.names, n->url);
     for (size_t i = 0; i < v->group_count; i++) {
         const struct group *g = v->groups[i];
         for (size_t j = 0; j < g->rule_count; j++) {
@@ -115,7 +116,7 @@ static void on_notifier_gone(void *owner, struct notifier *n)
 {
     struct vmalert *v = owner;
     vmalert_metrics_notifier_gone(v, n);
-    notifier_names_remove(&v->notifier_names, n->url);
+    notifier_names_remove(&v->notifier_discovery.names, n->url);
 }
 
 static bool watch_notifiers(struct vmalert *v, struct err *err)
@@ -132,9 +133,9 @@ static bool watch_notifiers(struct vmalert *v, struct err *err)
         .show_url = o->notifier_show_url,
         .keeps_quiet_of_twins = o->notifier_suppress_duplicate_target_errors,
     };
-    v->unanswered_count++;
-    v->watch = notifier_watch_new(&options, v->notifiers, on_answered, v, err);
-    return v->watch || err_wrap(err, "failed to init notifier");
+    v->notifier_discovery.pending_count++;
+    v->notifier_discovery.watch = notifier_watch_new(&options, v->notifiers, on_answered, v, err);
+    return v->notifier_discovery.watch || err_wrap(err, "failed to init notifier");
 }
 
 static bool check_notifier_flags(const struct vmalert_options *o, struct err *err)
@@ -168,8 +169,9 @@ bool vmalert_notifiers_init(struct vmalert *v, struct err *err)
         o->notifier_selector.n == 0)
         return true;
     v->notifiers = notifiers_new(v->env, vmalert_alert_link, v);
-    v->notifier_names.env = v->env;
-    v->searches = arena_array(&v->mem, struct notifier_search *, o->notifier_url.count + 1);
+    v->notifier_discovery.names.env = v->env;
+    v->notifier_discovery.searches =
+        arena_array(&v->mem, struct notifier_search *, o->notifier_url.count + 1);
     notifiers_on_change(v->notifiers, on_notifier_come, on_notifier_gone, v);
     if (o->notifier_selector.n && !add_selector(v, err))
         return err_wrap(err, "failed to init notifier: -notifier.selector");
@@ -199,16 +201,16 @@ static bool has_alerting_rules(const struct vmalert *v)
 
 bool vmalert_awaits_notifiers(const struct vmalert *v)
 {
-    if (!v->notifiers || v->has_discovered_notifier || notifiers_count(v->notifiers) > 0)
+    if (!v->notifiers || v->notifier_discovery.has_found_any || notifiers_count(v->notifiers) > 0)
         return false;
-    return v->first_files || has_alerting_rules(v);
+    return v->config.first_files || has_alerting_rules(v);
 }
 
 void vmalert_notifiers_free(struct vmalert *v)
 {
-    for (size_t i = 0; i < v->search_count; i++)
-        notifier_search_free(v->searches[i]);
-    notifier_watch_free(v->watch);
+    for (size_t i = 0; i < v->notifier_discovery.search_count; i++)
+        notifier_search_free(v->notifier_discovery.searches[i]);
+    notifier_watch_free(v->notifier_discovery.watch);
     notifiers_free(v->notifiers);
-    notifier_names_done(&v->notifier_names);
+    notifier_names_done(&v->notifier_discovery.names);
 }

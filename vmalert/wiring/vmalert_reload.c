@@ -34,14 +34,14 @@ static bool check_groups(const struct vmalert *v, const struct rule_files *files
 
 bool vmalert_load_groups(struct vmalert *v, struct err *err)
 {
-    v->first_files =
-        load_rules_to_run(v->env, v->opt, v->templates, outputs_of(v), &v->sums.rules, err);
-    if (!v->first_files)
+    v->config.first_files = load_rules_to_run(v->env, v->opt, v->config.templates, outputs_of(v),
+                                              &v->config.sums.rules, err);
+    if (!v->config.first_files)
         return err_wrap(err, "cannot parse configuration file");
-    if (!check_groups(v, v->first_files, err))
+    if (!check_groups(v, v->config.first_files, err))
         return err_wrap(err, "failed to start");
-    skipped_files_set(&v->skipped_files, v->first_files, &v->opt->rule, &v->env->log);
-    v->reloaded_at = env_now(v->env);
+    skipped_files_set(&v->config.skipped_files, v->config.first_files, &v->opt->rule, &v->env->log);
+    v->reload.succeeded_at = env_now(v->env);
     return true;
 }
 
@@ -112,7 +112,7 @@ static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
     v->groups = groups;
     v->group_count = files->group_count;
     findings_set_groups(&v->findings, v->groups, v->group_count);
-    orphans_settle(v->hooks.orphans, v->groups, v->group_count, files);
+    orphans_settle(v->detached, v->groups, v->group_count, files);
     rule_files_unref(files);
     if (v->shares)
         shares_set_groups(v->shares, v->groups, v->group_count);
@@ -121,30 +121,31 @@ static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
 void vmalert_start_groups(void *owner)
 {
     struct vmalert *v = owner;
-    if (v->first_files && !v->is_stopping)
-        apply_files(v, take(&v->first_files), false);
+    if (v->config.first_files && v->stop.phase == STOP_NONE)
+        apply_files(v, take(&v->config.first_files), false);
 }
 
 void vmalert_free_groups(struct vmalert *v)
 {
     vmalert_cluster_free(v);
-    env_timer_cancel(v->env, &v->new_timer);
-    map_done(&v->known);
-    rule_files_unref(take(&v->new_files));
+    env_timer_cancel(v->env, &v->reload.apply.timer);
+    map_done(&v->reload.apply.running);
+    rule_files_unref(take(&v->reload.apply.files));
     for (size_t i = 0; i < v->group_count; i++)
         group_free(v->groups[i]);
     mem_free(v->groups);
     v->groups = NULL;
     v->group_count = 0;
     findings_set_groups(&v->findings, NULL, 0);
-    orphans_free(take(&v->hooks.orphans));
+    orphans_free(take(&v->detached));
 }
 
 // ---- reload ------------------------------------------------------------------------------------
 
 static bool is_unchanged(const struct vmalert *v, const struct rule_files *files)
 {
-    if (files->group_count != v->group_count || files->invalid_count || v->skipped_files.count)
+    if (files->group_count != v->group_count || files->invalid_count ||
+        v->config.skipped_files.count)
         return false;
     for (size_t i = 0; i < files->group_count; i++) {
         const struct group_conf *conf = v->groups[i]->conf;
@@ -192,8 +193,8 @@ static void on_folder_timer(void *owner)
 
 static void forget_folder(struct vmalert *v)
 {
-    v->folder_missing_since = 0;
-    env_timer_cancel(v->env, &v->folder_timer);
+    v->reload.directory_missing_since = 0;
+    env_timer_cancel(v->env, &v->reload.directory_timer);
 }
 
 // Has a folder lost all its rules just now? Then the groups in force stay until a second look.
@@ -201,16 +202,16 @@ static bool waits_for_folder(struct vmalert *v, const struct rule_files *files)
 {
     const struct group_conf *lost = find_lost(v, files);
     mono_ns now = env_mono(v->env);
-    bool is_waiting = v->folder_missing_since > 0;
-    if (!lost || (is_waiting && now - v->folder_missing_since >= FOLDER_GRACE)) {
+    bool is_waiting = v->reload.directory_missing_since > 0;
+    if (!lost || (is_waiting && now - v->reload.directory_missing_since >= FOLDER_GRACE)) {
         forget_folder(v);
         return false;
     }
     if (is_waiting)
         return true;
-    v->folder_missing_since = now;
-    timer_init(&v->folder_timer, on_folder_timer, v);
-    env_timer_after(v->env, &v->folder_timer, FOLDER_GRACE);
+    v->reload.directory_missing_since = now;
+    timer_init(&v->reload.directory_timer, on_folder_timer, v);
+    env_timer_after(v->env, &v->reload.directory_timer, FOLDER_GRACE);
     log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
                "directory \"%.*s\" has no rules any more; its groups stop if that is still so in "
                "%d seconds",
@@ -220,21 +221,22 @@ static bool waits_for_folder(struct vmalert *v, const struct rule_files *files)
 
 static void use_templates(struct vmalert *v, struct tpl_set *templates)
 {
-    v->templates = templates;
+    v->config.templates = templates;
     v->shared.templates.base = templates;
-    rule_texts_done(&v->link); // compiled beside the old set; it compiled before, so it does now
+    rule_texts_done(
+        &v->config.link); // compiled beside the old set; it compiled before, so it does now
     vmalert_link_init(v, NULL);
 }
 
 static void put_in_force(struct vmalert *v, struct rule_files *files, bool templates_changed)
 {
-    skipped_files_set(&v->skipped_files, files, &v->opt->rule, &v->env->log);
+    skipped_files_set(&v->config.skipped_files, files, &v->opt->rule, &v->env->log);
     apply_files(v, files, templates_changed);
-    if (v->skipped_files.count) {
-        v->reload_errors++;
+    if (v->config.skipped_files.count) {
+        v->reload.error_count++;
         return;
     }
-    v->reloaded_at = env_now(v->env);
+    v->reload.succeeded_at = env_now(v->env);
     log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "Rules reloaded successfully");
 }
 
@@ -245,32 +247,33 @@ static void end_reload(struct vmalert *v, const struct err *err);
 static void update_groups(void *owner)
 {
     struct vmalert *v = owner;
-    struct rule_files *files = v->new_files;
+    struct rule_files *files = v->reload.apply.files;
     struct slice slice = slice_begin(v->env, GROUPS_PER_TURN);
-    while (v->new_at < files->group_count && slice_goes_on(&slice)) {
-        const struct group_conf *conf = &files->groups[v->new_at++];
-        struct group *g = map_find(&v->known, conf->id, has_id, &conf->id);
+    while (v->reload.apply.next_group < files->group_count && slice_goes_on(&slice)) {
+        const struct group_conf *conf = &files->groups[v->reload.apply.next_group++];
+        struct group *g = map_find(&v->reload.apply.running, conf->id, has_id, &conf->id);
         if (g && g->conf->checksum != conf->checksum)
             update_group(g, conf);
     }
-    if (v->new_at < files->group_count) {
-        env_timer_after(v->env, &v->new_timer, 0);
+    if (v->reload.apply.next_group < files->group_count) {
+        env_timer_after(v->env, &v->reload.apply.timer, 0);
         return;
     }
     struct err ok = ERR_INIT;
-    map_done(&v->known);
-    put_in_force(v, take(&v->new_files), false);
+    map_done(&v->reload.apply.running);
+    put_in_force(v, take(&v->reload.apply.files), false);
     end_reload(v, &ok);
 }
 
 static void begin_update(struct vmalert *v, struct rule_files *files)
 {
-    v->new_files = files;
-    v->new_at = 0;
+    v->reload.phase = RELOAD_APPLYING;
+    v->reload.apply.files = files;
+    v->reload.apply.next_group = 0;
     for (size_t i = 0; i < v->group_count; i++)
-        map_insert(&v->known, v->groups[i]->conf->id, v->groups[i]);
-    timer_init(&v->new_timer, update_groups, v);
-    env_timer_after(v->env, &v->new_timer, 0);
+        map_insert(&v->reload.apply.running, v->groups[i]->conf->id, v->groups[i]);
+    timer_init(&v->reload.apply.timer, update_groups, v);
+    env_timer_after(v->env, &v->reload.apply.timer, 0);
 }
 
 static bool has_name(const void *conf, const void *name)
@@ -317,7 +320,7 @@ static void keep_last_good(const struct vmalert *v, struct rule_files *files)
 // Compiled texts belong to their templates: when those have changed, all groups change at once.
 static bool use(struct vmalert *v, const struct reread_result *new, struct err *err)
 {
-    bool templates_changed = new->sums.templates != v->sums.templates;
+    bool templates_changed = new->sums.templates != v->config.sums.templates;
     struct tpl_set *unused = new->templates;
     keep_last_good(v, new->files);
     if (!check_groups(v, new->files, err)) {
@@ -330,9 +333,9 @@ static bool use(struct vmalert *v, const struct reread_result *new, struct err *
         tpl_set_free(unused);
         return true;
     }
-    v->sums = new->sums;
+    v->config.sums = new->sums;
     if (templates_changed) {
-        unused = v->templates;
+        unused = v->config.templates;
         use_templates(v, new->templates);
         put_in_force(v, new->files, true);
     } else if (is_unchanged(v, new->files)) {
@@ -351,13 +354,14 @@ static bool use(struct vmalert *v, const struct reread_result *new, struct err *
 static void schedule_check(struct vmalert *v)
 {
     mono_ns now = env_mono(v->env);
-    mono_ns at = timer_is_set(&v->check_timer) ? timer_deadline(&v->check_timer) : MONO_NEVER;
+    mono_ns at =
+        timer_is_set(&v->reload.check_timer) ? timer_deadline(&v->reload.check_timer) : MONO_NEVER;
     if (v->opt->config_check_interval > 0)
         at = MIN(at, add_saturated(now, v->opt->config_check_interval));
-    if (v->skipped_files.has_unreadable)
+    if (v->config.skipped_files.has_unreadable)
         at = MIN(at, now + UNREADABLE_RETRY);
-    if (at != MONO_NEVER && !v->is_stopping)
-        env_timer_set(v->env, &v->check_timer, at);
+    if (at != MONO_NEVER && v->stop.phase == STOP_NONE)
+        env_timer_set(v->env, &v->reload.check_timer, at);
 }
 
 static void start_reload(struct vmalert *v);
@@ -367,25 +371,26 @@ static void report_reload(const struct vmalert *v, const struct err *err)
     defer(buf_done) struct buf error = {0};
     if (err->code != ERR_NONE)
         buf_put(&error, err_str(err));
-    else if (v->skipped_files.count)
-        buf_put_skipped_files(&error, &v->skipped_files);
-    v->on_reloaded(buf_str(&error));
+    else if (v->config.skipped_files.count)
+        buf_put_skipped_files(&error, &v->config.skipped_files);
+    v->reload.on_done(buf_str(&error));
 }
 
 static void end_reload(struct vmalert *v, const struct err *err)
 {
-    rule_urls_free(take(&v->reload_urls));
-    mem_free(v->reload_error);
-    v->reload_error = err->code == ERR_NONE ? NULL : mem_dup(err_str(err));
-    if (v->reload_error) {
-        v->reload_errors++;
+    v->reload.phase = RELOAD_IDLE;
+    rule_urls_free(take(&v->reload.urls));
+    mem_free(v->reload.error);
+    v->reload.error = err->code == ERR_NONE ? NULL : mem_dup(err_str(err));
+    if (v->reload.error) {
+        v->reload.error_count++;
         log_printf(&v->env->log, LOG_ERROR, LOG_WHERE, "%.*s", STR(err_str(err)));
     }
     schedule_check(v);
-    if (v->reload_again) {
-        v->reload_again = false;
+    if (v->reload.is_queued) {
+        v->reload.is_queued = false;
         start_reload(v);
-    } else if (v->on_reloaded) {
+    } else if (v->reload.on_done) {
         report_reload(v, err);
     }
 }
@@ -394,12 +399,12 @@ static void on_reread(void *owner, const struct reread_result *result, const str
 {
     struct vmalert *v = owner;
     struct err err = *why;
-    v->reread = NULL;
+    v->reload.reread = NULL;
     if (result && result->files)
         use(v, result, &err);
     else if (result) // all is as it was
         forget_folder(v);
-    if (!v->new_files)
+    if (v->reload.phase != RELOAD_APPLYING)
         end_reload(v, &err);
 }
 
@@ -407,21 +412,22 @@ static void on_reload_urls(void *owner)
 {
     struct vmalert *v = owner;
     struct err err = ERR_INIT;
-    bool is_asked = v->reload_is_asked;
-    v->reload_is_asked = false;
+    bool is_asked = v->reload.is_requested;
+    v->reload.is_requested = false;
     vmalert_start_groups(v); // if they are still waiting
-    if (v->watch && !notifier_watch_reload(v->watch, &err)) {
+    if (v->notifier_discovery.watch && !notifier_watch_reload(v->notifier_discovery.watch, &err)) {
         err_wrap(&err, "failed to reload notifier config");
         end_reload(v, &err);
         return;
     }
-    v->reread = reread_start(&(struct reread_options){
+    v->reload.phase = RELOAD_READING;
+    v->reload.reread = reread_start(&(struct reread_options){
         .env = v->env,
         .opt = v->opt,
         .is_quiet = !is_asked,
-        .urls = v->reload_urls,
+        .urls = v->reload.urls,
         .outputs = outputs_of(v),
-        .known = v->sums,
+        .known = v->config.sums,
         .on_done = on_reread,
         .owner = v,
     });
@@ -429,23 +435,24 @@ static void on_reload_urls(void *owner)
 
 static void start_reload(struct vmalert *v)
 {
-    v->reload_urls = rule_urls_new(v->env, &v->opt->rule, on_reload_urls, v);
-    if (!v->reload_urls)
+    v->reload.phase = RELOAD_FETCHING;
+    v->reload.urls = rule_urls_new(v->env, &v->opt->rule, on_reload_urls, v);
+    if (!v->reload.urls)
         on_reload_urls(v);
 }
 
 void vmalert_reload(struct vmalert *v, bool is_asked)
 {
-    if (v->is_stopping)
+    if (v->stop.phase != STOP_NONE)
         return;
     if (is_asked) {
-        v->reloads++;
+        v->reload.request_count++;
         v->env->reload_count++;
-        v->reload_is_asked = true;
+        v->reload.is_requested = true;
         log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "SIGHUP received. Going to reload rules ...");
     }
-    if (v->reload_urls || v->reread || v->new_files)
-        v->reload_again = true; // what is being read may be older than what made us ask
+    if (v->reload.phase != RELOAD_IDLE)
+        v->reload.is_queued = true; // what is being read may be older than what made us ask
     else
         start_reload(v);
 }
@@ -459,6 +466,22 @@ static void on_check_timer(void *owner)
 
 void vmalert_check_regularly(struct vmalert *v)
 {
-    timer_init(&v->check_timer, on_check_timer, v);
+    timer_init(&v->reload.check_timer, on_check_timer, v);
     schedule_check(v);
+}
+
+void vmalert_reload_cancel_read(struct vmalert_reload *r)
+{
+    reread_cancel(take(&r->reread));
+    rule_urls_free(take(&r->urls));
+    if (r->phase != RELOAD_APPLYING)
+        r->phase = RELOAD_IDLE;
+}
+
+void vmalert_reload_done(struct vmalert_reload *r, struct env *env)
+{
+    vmalert_reload_cancel_read(r);
+    env_timer_cancel(env, &r->check_timer);
+    env_timer_cancel(env, &r->directory_timer);
+    mem_free(r->error);
 }

@@ -63,8 +63,8 @@ static bool push(void *owner, const struct series *series, size_t count, struct 
 static bool is_busy(void *owner)
 {
     const struct replay_job *job = owner;
-    for (size_t i = 0; i < job->app->target_count; i++) {
-        const struct write_target *t = &job->app->targets[i];
+    for (size_t i = 0; i < job->app->write.count; i++) {
+        const struct write_target *t = &job->app->write.items[i];
         struct remote_write_stats s = remote_write_stats(t->writer);
         if (s.queued > t->backlog_max ||
             (s.pending > 0 && s.disk_bytes > t->opt.disk_bytes_max / 2))
@@ -76,9 +76,9 @@ static bool is_busy(void *owner)
 static bool is_sending(void *owner)
 {
     const struct replay_job *job = owner;
-    for (size_t i = 0; i < job->app->target_count; i++)
-        remote_write_flush(job->app->targets[i].writer);
-    return vmalert_write_stats(job->app).pending > 0;
+    for (size_t i = 0; i < job->app->write.count; i++)
+        remote_write_flush(job->app->write.items[i].writer);
+    return vmalert_write_stats(&job->app->write).pending > 0;
 }
 
 // ---- the note ----------------------------------------------------------------------------------
@@ -90,16 +90,16 @@ static uint64_t task_of(const struct vmalert *v)
     defer(buf_done) struct buf all = {0};
     buf_put_i64(&all, o->replay_max_datapoints);
     buf_put_c(&all, o->disable_alertgroup_label ? '-' : '+');
-    buf_put_hex64(&all, v->sums.templates);
+    buf_put_hex64(&all, v->config.sums.templates);
     for (size_t i = 0; i < ARRAY_LEN(texts); i++)
         buf_put_hex64(&all, xxh64(texts[i]));
     for (size_t i = 0; i < o->external_label.count; i++)
         buf_put_hex64(&all, xxh64(o->external_label.items[i]));
-    for (size_t i = 0; i < v->target_count; i++)
-        buf_put_hex64(&all, v->targets[i].id);
-    for (size_t i = 0; i < v->files->group_count; i++) {
-        buf_put_hex64(&all, v->files->groups[i].id);
-        buf_put_hex64(&all, v->files->groups[i].checksum);
+    for (size_t i = 0; i < v->write.count; i++)
+        buf_put_hex64(&all, v->write.items[i].id);
+    for (size_t i = 0; i < v->config.first_files->group_count; i++) {
+        buf_put_hex64(&all, v->config.first_files->groups[i].id);
+        buf_put_hex64(&all, v->config.first_files->groups[i].checksum);
     }
     return xxh64(buf_str(&all));
 }
@@ -123,7 +123,7 @@ static void read_note(struct replay_job *job)
     log_printf(&env->log, LOG_INFO, LOG_WHERE,
                "replay continues where it was interrupted: %llu of %zu groups and %llu rules of "
                "the next are done",
-               (unsigned long long)old.place.group, job->app->files->group_count,
+               (unsigned long long)old.place.group, job->app->config.first_files->group_count,
                (unsigned long long)old.place.rule);
 }
 
@@ -136,8 +136,8 @@ static void reach(struct replay_job *job)
 // What is at risk is always the newest.
 static bool is_reached_safe(const struct replay_job *job)
 {
-    for (size_t i = 0; i < job->app->target_count; i++) {
-        if (remote_write_stats(job->app->targets[i].writer).at_risk >
+    for (size_t i = 0; i < job->app->write.count; i++) {
+        if (remote_write_stats(job->app->write.items[i].writer).at_risk >
             job->samples - job->reached_samples)
             return false;
     }
@@ -146,7 +146,7 @@ static bool is_reached_safe(const struct replay_job *job)
 
 static void keep_note(struct replay_job *job)
 {
-    if (!job->has_gap && vmalert_write_stats(job->app).dropped_samples > 0) {
+    if (!job->has_gap && vmalert_write_stats(&job->app->write).dropped_samples > 0) {
         job->has_gap = true;
         replay_note_write(job->app->env, job->folder, NULL);
     }
@@ -166,7 +166,7 @@ static void on_drained(void *owner)
     struct replay_job *job = owner;
     if (--job->draining > 0)
         return;
-    uint64_t dropped = vmalert_write_stats(job->app).dropped_samples;
+    uint64_t dropped = vmalert_write_stats(&job->app->write).dropped_samples;
     if (job->err.code != ERR_NONE) {
         keep_note(job);
     } else if (dropped) {
@@ -174,7 +174,7 @@ static void on_drained(void *owner)
                 "failed to push all generated samples to remote write url, dropped %llu samples "
                 "out of %llu",
                 (unsigned long long)dropped,
-                (unsigned long long)job->samples * job->app->target_count);
+                (unsigned long long)job->samples * job->app->write.count);
     } else {
         log_printf(&job->app->env->log, LOG_INFO, LOG_WHERE, "replay succeed!");
     }
@@ -184,7 +184,7 @@ static void on_drained(void *owner)
 static void drain(struct replay_job *job)
 {
     env_timer_cancel(job->app->env, &job->look);
-    job->draining = vmalert_write_drain(job->app, on_drained, job);
+    job->draining = vmalert_write_drain(&job->app->write, on_drained, job);
 }
 
 static void on_look(void *owner)
@@ -252,6 +252,6 @@ bool vmalert_replay(struct vmalert *v, void (*print_text)(void *owner, str text)
         timer_init(&job->look, on_look, job);
         env_timer_after(v->env, &job->look, LOOK_INTERVAL);
     }
-    job->replay = replay_start(&v->shared, v->files, &job->options, on_replayed, job);
+    job->replay = replay_start(&v->shared, v->config.first_files, &job->options, on_replayed, job);
     return true;
 }

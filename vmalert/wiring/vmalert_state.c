@@ -19,7 +19,7 @@ static void add_rules(void *owner, struct state_encoder *e)
                 state_encoder_add(e, g->rules[j].alerting, NULL);
         }
     }
-    orphans_visit(v->hooks.orphans, add_orphan, e);
+    orphans_visit(v->detached, add_orphan, e);
 }
 
 void vmalert_state_init(struct vmalert *v)
@@ -39,7 +39,7 @@ void vmalert_state_init(struct vmalert *v)
         log_printf(&v->env->log, LOG_ERROR, LOG_WHERE,
                    "safe mode, after repeated crashes: the stored alerts are set aside. To leave "
                    "safe mode, restart the process with SIGTERM");
-    v->state = state_file_open(&options, v->hooks.orphans);
+    v->state = state_file_open(&options, v->detached);
     v->shared.on_alerts_changed = state_file_note_change;
     v->shared.alerts_owner = v->state;
 }

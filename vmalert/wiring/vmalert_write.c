@@ -80,7 +80,7 @@ static bool take_folder(struct vmalert *v, struct write_target *t, const struct 
             err, ERR_INVALID,
             "-remoteWrite.maxDiskUsagePerURL must be between 1MiB and 64GiB; got %lld bytes",
             (long long)bytes);
-    for (const struct write_target *other = v->targets; other < t; other++)
+    for (const struct write_target *other = v->write.items; other < t; other++)
         twins += other->id == t->id;
     t->opt.folder = arena_printf(&v->mem, "%.*s/" FOLDER_PREFIX "%016llx-%zu",
                                  STR(str_trim_right(o->remote_write_tmp_data_path, '/')),
@@ -93,7 +93,7 @@ static bool take_folder(struct vmalert *v, struct write_target *t, const struct 
 static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_t number,
                        struct err *err)
 {
-    struct write_target *t = &v->targets[v->target_count];
+    struct write_target *t = &v->write.items[v->write.count];
     t->opt = (struct remote_write_options){
         .queue_max = (size_t)MAX(o->remote_write_max_queue_size, 1),
         .batch_max = (size_t)MAX(o->remote_write_max_batch_size, 1),
@@ -112,7 +112,7 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
         return false;
     t->name = arena_printf(&v->mem, "%zu:%.*s", number,
                            STR(o->remote_write_show_url ? t->opt.url : S("secret-url")));
-    vmalert_metrics_write_histograms(v, &t->opt);
+    vmalert_metrics_write_histograms(v->metrics, &t->opt);
     t->opt.balancer =
         balancer_new(v->env, &(struct balancer_options){&url, t->opt.conf, o->server.enable_tcp6});
     t->writer = remote_write_new(v->env, &t->opt, err);
@@ -120,7 +120,7 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
         balancer_free(t->opt.balancer);
         return err_wrap(err, "cannot use -remoteWrite.tmpDataPath");
     }
-    v->target_count++;
+    v->write.count++;
     if (t->opt.folder.n)
         log_printf(&v->env->log, LOG_INFO, LOG_WHERE,
                    "remote write to %.*s: %llu samples wait in \"%.*s\"", STR(t->name),
@@ -140,8 +140,8 @@ static void warn_of_strays(struct vmalert *v)
     for (size_t i = 0; i < count; i++) {
         str name = str_skip(paths[i], str_find_last(paths[i], '/') + 1);
         bool is_used = false;
-        for (size_t j = 0; j < v->target_count; j++)
-            is_used |= str_ends(v->targets[j].opt.folder, name);
+        for (size_t j = 0; j < v->write.count; j++)
+            is_used |= str_ends(v->write.items[j].opt.folder, name);
         if (!is_used)
             log_printf(
                 &v->env->log, LOG_WARN, LOG_WHERE,
@@ -158,12 +158,12 @@ static bool push_series(void *owner, const struct series *series, size_t count,
 {
     const struct vmalert *v = owner;
     bool ok = true;
-    for (size_t i = 0; i < v->target_count; i++) {
-        if (remote_write_push(v->targets[i].writer, series, count, pushed_before, err))
+    for (size_t i = 0; i < v->write.count; i++) {
+        if (remote_write_push(v->write.items[i].writer, series, count, pushed_before, err))
             continue;
         ok = false;
-        if (v->target_count > 1)
-            err_wrap(err, "%.*s", STR(v->targets[i].name));
+        if (v->write.count > 1)
+            err_wrap(err, "%.*s", STR(v->write.items[i].name));
     }
     return ok;
 }
@@ -174,7 +174,7 @@ bool vmalert_write_init(struct vmalert *v, struct err *err)
     if (count > TARGETS_MAX)
         return err_set(err, ERR_LIMIT, "-remoteWrite.url is given %zu times; at most %d", count,
                        TARGETS_MAX);
-    v->targets = arena_array(&v->mem, struct write_target, count);
+    v->write.items = arena_array(&v->mem, struct write_target, count);
     for (size_t i = 0; i < count; i++) {
         struct vmalert_options own;
         if (!pair_flags(v, i, count, &own, err) ||
@@ -182,33 +182,34 @@ bool vmalert_write_init(struct vmalert *v, struct err *err)
             return err_wrap(err, "failed to init remoteWrite");
     }
     warn_of_strays(v);
-    if (v->target_count > 0) {
+    if (v->write.count > 0) {
         v->hooks.push = push_series;
         metrics_on_collect(v->metrics, vmalert_metrics_write, v);
     }
     return true;
 }
 
-void vmalert_write_free(struct vmalert *v)
+void vmalert_write_free(struct write_targets *targets)
 {
-    for (size_t i = 0; i < v->target_count; i++) {
-        remote_write_free(v->targets[i].writer);
-        balancer_free(v->targets[i].opt.balancer);
+    for (size_t i = 0; i < targets->count; i++) {
+        remote_write_free(targets->items[i].writer);
+        balancer_free(targets->items[i].opt.balancer);
     }
 }
 
-size_t vmalert_write_drain(struct vmalert *v, void (*on_drained)(void *owner), void *owner)
+size_t vmalert_write_drain(struct write_targets *targets, void (*on_drained)(void *owner),
+                           void *owner)
 {
-    for (size_t i = 0; i < v->target_count; i++)
-        remote_write_drain(v->targets[i].writer, on_drained, owner);
-    return v->target_count;
+    for (size_t i = 0; i < targets->count; i++)
+        remote_write_drain(targets->items[i].writer, on_drained, owner);
+    return targets->count;
 }
 
-struct remote_write_stats vmalert_write_stats(const struct vmalert *v)
+struct remote_write_stats vmalert_write_stats(const struct write_targets *targets)
 {
     struct remote_write_stats sum = {0};
-    for (size_t i = 0; i < v->target_count; i++) {
-        struct remote_write_stats s = remote_write_stats(v->targets[i].writer);
+    for (size_t i = 0; i < targets->count; i++) {
+        struct remote_write_stats s = remote_write_stats(targets->items[i].writer);
         sum.pushed += s.pushed;
         sum.errors += s.errors;
         sum.dropped_samples += s.dropped_samples;

@@ -35,7 +35,7 @@ static void change_something(struct scene *s, struct sim_node *node, struct vmal
         return;
     case 1:
         vmalert_reload(app, true);
-        assert_null(app->reload_error);
+        assert_null(app->reload.error);
         return;
     case 2: // the folder is replaced, and read in the moment in which it is empty
         sim_disk_remove(node, "/rules/a.yml");
