@@ -58,7 +58,7 @@ static bool init_external_labels(struct vmalert *v, struct err *err)
 static void on_detach(void *owner, struct alerting_rule *r)
 {
     const struct vmalert *v = owner;
-    orphans_take(v->detached, r);
+    detached_alerts_take(v->detached, r);
 }
 
 static void init_shared(struct vmalert *v)
@@ -72,7 +72,7 @@ static void init_shared(struct vmalert *v)
     v->shared.resend_delay = o->rule_resend_delay;
     v->shared.max_resolve_duration = o->rule_max_resolve_duration;
     v->shared.eval_delay = o->rule_eval_delay;
-    v->shared.partial_answer_hold = o->rule_partial_answer_hold;
+    v->shared.partial_response_hold = o->rule_partial_answer_hold;
     v->shared.failure_hold = o->rule_failure_hold;
     v->shared.update_entries_limit = o->rule_update_entries_limit;
     v->shared.max_start_delay = o->group_max_start_delay;
@@ -80,7 +80,7 @@ static void init_shared(struct vmalert *v)
     v->hooks.owner = v;
     v->hooks.on_iteration = vmalert_metrics_iteration;
     v->hooks.on_detach = on_detach;
-    v->detached = orphans_new(&v->shared, &v->hooks);
+    v->detached = detached_alerts_new(&v->shared, &v->hooks);
     findings_init(&v->findings, &v->shared.templates);
     list_init(&v->web.graphs);
     list_init(&v->web.live_checks);

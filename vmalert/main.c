@@ -42,8 +42,8 @@ struct program {
     struct logging logging;
     struct console console;
     struct timer progress_timer;
-    struct err replay_err;   // of replay mode, when it is over
-    struct histogram *turns; // NULL until there is an app that serves
+    struct err replay_err;        // of replay mode, when it is over
+    struct histogram *iterations; // NULL until there is an app that serves
 };
 
 static const char *find_env(UNUSED void *owner, const char *name)
@@ -105,8 +105,8 @@ static void on_turn(void *owner, dur_ns busy)
 {
     struct program *p = owner;
     invariants_log(&p->env->log);
-    if (p->turns)
-        histogram_observe(p->turns, dur_to_seconds(busy));
+    if (p->iterations)
+        histogram_observe(p->iterations, dur_to_seconds(busy));
 }
 
 static bool set_up_log(struct program *p, const struct vmalert_options *o, struct err *err)
@@ -155,10 +155,10 @@ static struct memory_flags memory_flags_of(const struct vmalert_options *opt)
     return flags;
 }
 
-static bool hold_folder(struct env *env, str folder, struct err *err)
+static bool hold_directory(struct env *env, str directory, struct err *err)
 {
     struct err why = ERR_INIT;
-    if (folder.n == 0 || (env_dir_make(env, folder, &why) && folder_lock(folder, &why)) ||
+    if (directory.n == 0 || (env_dir_make(env, directory, &why) && folder_lock(directory, &why)) ||
         why.code == ERR_UNSUPPORTED)
         return true;
     *err = why;
@@ -202,7 +202,7 @@ static bool start(struct program *p, struct vmalert_options *opt, struct err *er
         env_uv_run(p->env);
     opt->rule_urls = urls;
     bool ok = opt->dry_run && vmalert_check(p->env, opt, err);
-    if (!opt->dry_run && hold_folder(p->env, opt->remote_write_tmp_data_path, err) &&
+    if (!opt->dry_run && hold_directory(p->env, opt->remote_write_tmp_data_path, err) &&
         lock_storage(p->env, opt, err)) {
         if (opt->storage_data_path.n && opt->replay_from.n == 0)
             opt->safe_mode = crash_file_open(opt->storage_data_path);
@@ -263,7 +263,7 @@ static int run(struct program *p, struct vmalert_options *opt)
         return run_replay(p);
     logging_expose(&p->logging, p->app->metrics);
     struct process_metrics *process = process_metrics_new(p->app->metrics, PROCESS_METRICS_VM);
-    p->turns = process_metrics_turns(p->app->metrics);
+    p->iterations = process_metrics_turns(p->app->metrics);
     process_budget_expose(p->budget, p->app->metrics);
     crash_expose(p->app->metrics);
     env_uv_expose_dns(p->env, p->app->metrics);
@@ -273,7 +273,7 @@ static int run(struct program *p, struct vmalert_options *opt)
     p->app->reload.on_done = service_reloaded;
     service_ready(&p->service, p->env);
     env_uv_run(p->env);
-    p->turns = NULL;
+    p->iterations = NULL;
     free_app(p);
     crash_file_close();
     process_metrics_free(process);
@@ -288,12 +288,12 @@ static int read_flags(struct vmalert_options *opt, struct flags *flags, int argc
 {
     struct err err = ERR_INIT;
     for (int i = 1; i < argc; i++) {
-        defer(buf_done) struct buf answer = {0};
+        defer(buf_done) struct buf text = {0};
         str arg = str_c(argv[i]);
         if (str_eq(arg, S("-h")) || str_eq(arg, S("-help")) || str_eq(arg, S("--help")))
-            vmalert_help(flags, console_has_colours(STDOUT_FILENO), &answer);
-        if (answer.n || flags_answer_go(flags, arg, VMALERT_VERSION, &answer)) {
-            fwrite(answer.p, 1, answer.n, stdout);
+            vmalert_help(flags, console_has_colours(STDOUT_FILENO), &text);
+        if (text.n || flags_answer_go(flags, arg, VMALERT_VERSION, &text)) {
+            fwrite(text.p, 1, text.n, stdout);
             return 0;
         }
     }

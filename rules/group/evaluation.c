@@ -6,7 +6,7 @@
 #include "base/text/unicode.h"
 #include "base/trace/span.h"
 
-#define STEPS_PER_TURN   1024 // a step looks at one series or alert
+#define STEPS_PER_SLICE  1024 // a step looks at one series or alert
 #define SERIES_AT_ONCE   16
 #define BYTES_FREED_HERE ((size_t)4 << 20)
 
@@ -60,7 +60,7 @@ static void on_template_query(void *owner, const struct query_outcome *outcome,
 
 // One template_query per rule_query, in the same order. The array moves when more are asked, and
 // the answers it holds with it.
-static void ask_pending(struct evaluation *e)
+static void start_pending(struct evaluation *e)
 {
     struct rule_queries *qs = &e->queries;
     struct template_query *all = arena_array(&e->mem, struct template_query, qs->count);
@@ -103,7 +103,7 @@ static void name_query(struct evaluation *e)
 static void evaluation_end(struct evaluation *e)
 {
     struct rule *r = any_rule_base(&e->rule);
-    if (e->has_no_answer && !e->rule.alerting)
+    if (e->has_no_response && !e->rule.alerting)
         name_query(e);
     cancel_template_queries(e);
     r->is_too_large = e->err.code == ERR_BUDGET;
@@ -123,7 +123,8 @@ static void evaluation_end(struct evaluation *e)
     }
     rule_record_update(r, e->started_at, e->ts, e->duration, e->result.series ? &e->result : NULL,
                        err_str(err));
-    if (e->has_no_answer && e->rule.alerting) // whose own record has the bare error, as upstream's
+    if (e->has_no_response &&
+        e->rule.alerting) // whose own record has the bare error, as upstream's
         name_query(e);
     e->on_done(e->owner, e);
 }
@@ -140,7 +141,7 @@ static void end_or_go_on(struct evaluation *e, bool is_over)
 static void go_on(void *owner)
 {
     struct evaluation *e = owner;
-    struct slice slice = slice_begin(base_rule(e)->shared->env, STEPS_PER_TURN);
+    struct slice slice = slice_begin(base_rule(e)->shared->env, STEPS_PER_SLICE);
     if (e->rule.recording) {
         end_or_go_on(e, recording_apply_slice(e->rule.recording, &e->result, e->ts, &e->quota,
                                               &slice, &e->recording, &e->stale, &e->err));
@@ -158,7 +159,7 @@ static void go_on(void *owner)
         err_clear(&e->template_err);
         if (++e->rounds == RULE_QUERY_ROUNDS_MAX)
             e->queries.refusal = "queries depend on each other too deeply";
-        ask_pending(e);
+        start_pending(e);
     }
 }
 
@@ -176,7 +177,7 @@ static void on_query(void *owner, const struct query_outcome *outcome, const str
     }
     if (!outcome->result) {
         e->err = *err;
-        e->has_no_answer = true;
+        e->has_no_response = true;
         evaluation_end(e);
         return;
     }

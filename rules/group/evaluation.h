@@ -28,7 +28,7 @@ struct evaluation {
 
     // The outcome, for on_done. err.code: what failed; then there are no series.
     struct err err;
-    bool has_no_answer; // of the datasource, which is what failed
+    bool has_no_response; // of the datasource, which is what failed
 
     time_ns started_at;
     dur_ns duration; // of the query

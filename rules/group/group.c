@@ -89,7 +89,7 @@ static void rule_free(struct any_rule *r)
     *r = (struct any_rule){0};
 }
 
-static void orphan_alerts(const struct group *g, struct any_rule *r)
+static void detach_alerts(const struct group *g, struct any_rule *r)
 {
     if (r->alerting && g->hooks->on_detach)
         g->hooks->on_detach(g->hooks->owner, r->alerting);
@@ -111,7 +111,7 @@ static void rule_update(struct any_rule *r, const struct group *g, const struct 
         return;
     }
     if (changes_alerts(&r->alerting->rule, g->conf, conf))
-        orphan_alerts(g, r);
+        detach_alerts(g, r);
     alerting_update(r->alerting, g->files, g->conf, conf);
 }
 
@@ -144,10 +144,10 @@ static str shown_file(const struct group_conf *conf, bool strip_path, struct buf
 {
     defer(buf_done) struct buf shown = {0};
     buf_put_shown_url(&shown, conf->file);
-    str file = buf_str(&shown), folder, base;
+    str file = buf_str(&shown), directory, base;
     if (!strip_path)
         return str_from(mem_dup(file), file.n);
-    if (!str_cut_last(file, '/', &folder, &base))
+    if (!str_cut_last(file, '/', &directory, &base))
         base = file;
     buf_clear(text);
     buf_put_u64(text, conf->id);
@@ -252,7 +252,7 @@ void group_update(struct group *g, struct rule_files *files, const struct group_
             g->rules[i] = rule_new(g, &conf->rules[i]);
     }
     for (size_t i = 0; i < old_count; i++) {
-        orphan_alerts(g, &old[i]);
+        detach_alerts(g, &old[i]);
         rule_free(&old[i]);
     }
     mem_free(old);
@@ -266,7 +266,7 @@ void group_remove(struct group *g)
 {
     cancel_work(g);
     for (size_t i = 0; i < g->rule_count; i++)
-        orphan_alerts(g, &g->rules[i]);
+        detach_alerts(g, &g->rules[i]);
     group_free(g);
 }
 
@@ -350,7 +350,7 @@ dur_ns group_alert_lifetime(const struct group *g)
 
 time_ns group_rule_late_since(const struct group *g, const struct any_rule *rule)
 {
-    const struct rule_update *last = rule_history_at(&any_rule_base(rule)->history, 0);
+    const struct rule_update *last = rule_updates_at(&any_rule_base(rule)->updates, 0);
     time_ns since = last ? last->time : g->stats.last_evaluation;
     dur_ns age = sub_saturated(env_now(g->shared->env), since);
     return g->is_late && age >= mul_saturated(g->conf->interval, 2) ? since : TIME_UNSET;

@@ -37,9 +37,9 @@ struct group_hooks {
 
 struct group_stats {
     uint64_t iterations, resets;
-    uint64_t missed;          // points in time at which the one before was still under way
-    uint64_t partial_answers; // to its rules
-    time_ns last_evaluation;  // wall clock at the start of the last iteration; TIME_UNSET: none
+    uint64_t missed;            // points in time at which the one before was still under way
+    uint64_t partial_responses; // to its rules
+    time_ns last_evaluation;    // wall clock at the start of the last iteration; TIME_UNSET: none
 };
 
 struct group_resend { // group_send.h
@@ -69,10 +69,10 @@ struct group {
     dur_ns start_lag; // how long before its start the first evaluation was due
     bool is_started;  // the start delay is over
     bool has_pending_tick;
-    bool is_tick_put_off;     // after a pause
-    bool is_late;             // no iteration has begun for two intervals
-    bool has_outage;          // rules are not evaluated; the log says so
-    bool has_partial_answers; // the same
+    bool is_tick_put_off;       // after a pause
+    bool is_late;               // no iteration has begun for two intervals
+    bool has_outage;            // rules are not evaluated; the log says so
+    bool has_partial_responses; // the same
 
     struct iteration *iteration; // under way, or NULL
     struct restore *restore;     // the same

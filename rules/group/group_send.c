@@ -3,7 +3,7 @@
 
 // About as fast as a notifier's requests carry them off: its queue then stays small, and in the
 // cache.
-#define SENDS_PER_TURN  3
+#define SENDS_PER_SLICE 3
 #define ALERTS_PER_SEND 64
 
 struct alert_round group_send_begin(const struct group *g, struct alerting_rule *r,
@@ -30,7 +30,7 @@ static void note_postponed(struct alerting_rule *r, struct alert_round *round, s
 
 bool group_send(const struct group *g, struct alerting_rule *r, struct alert_round *round)
 {
-    struct slice slice = slice_begin(g->shared->env, SENDS_PER_TURN);
+    struct slice slice = slice_begin(g->shared->env, SENDS_PER_SLICE);
     struct alert_due due[ALERTS_PER_SEND];
     while (!round->is_over) {
         if (!slice_goes_on(&slice))

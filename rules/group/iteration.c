@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 #include "rules/group/group_send.h"
 
-#define PUSHES_PER_TURN 256 // of a few series each
+#define PUSHES_PER_SLICE 256 // of a few series each
 
 struct slot {
     struct iteration *iteration;
@@ -16,7 +16,7 @@ struct slot {
     struct timer timer; // the next slice
     bool has_series;    // to push
     size_t pushed_count;
-    bool is_push_refused;
+    bool is_push_rejected;
     bool has_alerts; // to send
     struct alert_round alerts;
 };
@@ -32,9 +32,9 @@ struct iteration {
     struct slot *slots; // group->conf->concurrency
     size_t slot_count;
     size_t next_rule, open_count;
-    size_t answered, partial; // rules, and those whose answer was not complete
-    size_t repeated;          // rules that failed, but have firing alerts that were told
-    struct buf errors;        // lines, logged when all rules are done
+    size_t responded, partial; // rules, and those whose answer was not complete
+    size_t repeated;           // rules that failed, but have firing alerts that were told
+    struct buf errors;         // lines, logged when all rules are done
 };
 
 static struct env *iteration_env(const struct iteration *it)
@@ -93,9 +93,9 @@ static void log_partial(struct iteration *it)
     struct group *g = it->group;
     struct log *log = &iteration_env(it)->log;
     bool is_partial = it->partial > 0;
-    if (it->answered == 0 || is_partial == g->has_partial_answers)
+    if (it->responded == 0 || is_partial == g->has_partial_responses)
         return;
-    g->has_partial_answers = is_partial;
+    g->has_partial_responses = is_partial;
     if (!is_partial) {
         log_printf(log, LOG_INFO, LOG_WHERE,
                    "group \"%.*s\" (file=\"%.*s\"): responses are complete again",
@@ -103,11 +103,11 @@ static void log_partial(struct iteration *it)
         return;
     }
     struct buf hold = {0};
-    buf_put_dur_go(&hold, g->shared->partial_answer_hold);
+    buf_put_dur_go(&hold, g->shared->partial_response_hold);
     log_printf(log, LOG_WARN, LOG_WHERE,
                "group \"%.*s\" (file=\"%.*s\"): %zu of %zu rules got a partial response; alerts "
                "missing from such responses resolve after %.*s",
-               STR(g->conf->name), STR(g->file), it->partial, it->answered, STR(buf_str(&hold)));
+               STR(g->conf->name), STR(g->file), it->partial, it->responded, STR(buf_str(&hold)));
     buf_done(&hold);
 }
 
@@ -120,7 +120,7 @@ static void log_outage(const struct iteration *it)
                g->rule_count);
     if (it->repeated > 0)
         group_begin_outage(g, buf_str(&why));
-    else if (it->answered > 0)
+    else if (it->responded > 0)
         group_end_outage(g);
     buf_done(&why);
 }
@@ -143,7 +143,7 @@ static void all_rules_done(struct iteration *it)
 static bool push_series(struct slot *s)
 {
     struct iteration *it = s->iteration;
-    struct slice slice = slice_begin(iteration_env(it), PUSHES_PER_TURN);
+    struct slice slice = slice_begin(iteration_env(it), PUSHES_PER_SLICE);
     const struct group_hooks *hooks = it->group->hooks;
     defer(arena_done) struct arena mem = {0};
     while (s->has_series) {
@@ -154,9 +154,9 @@ static bool push_series(struct slot *s)
         s->has_series = evaluation_series(s->evaluation, &series);
         if (series.count &&
             !hooks->push(hooks->owner, series.items, series.count, s->pushed_count, &err) &&
-            !s->is_push_refused) {
+            !s->is_push_rejected) {
             add_error(it, s->rule, "remote write failure", &err);
-            s->is_push_refused = true;
+            s->is_push_rejected = true;
         }
         s->pushed_count += series.count;
         arena_clear(&mem);
@@ -184,7 +184,7 @@ static enum alert_round_kind round_kind_after(const struct group *g, const struc
 {
     if (e->err.code != ERR_NONE)
         return ALERT_ROUND_REPEAT;
-    bool is_partial = e->result.is_partial && g->shared->partial_answer_hold > 0;
+    bool is_partial = e->result.is_partial && g->shared->partial_response_hold > 0;
     return is_partial ? ALERT_ROUND_PARTIAL : ALERT_ROUND_COMPLETE;
 }
 
@@ -194,17 +194,17 @@ static void on_evaluated(void *owner, struct evaluation *e)
     struct iteration *it = s->iteration;
     struct alerting_rule *r = e->rule.alerting;
     bool is_failed = e->err.code != ERR_NONE;
-    it->answered += e->result.series != NULL;
+    it->responded += e->result.series != NULL;
     it->partial += e->result.is_partial;
-    it->group->stats.partial_answers += e->result.is_partial;
+    it->group->stats.partial_responses += e->result.is_partial;
     s->has_series = it->group->hooks->push != NULL;
     s->pushed_count = 0;
-    s->is_push_refused = false;
-    bool is_told = r && (!is_failed || alerting_may_repeat(r));
-    s->has_alerts = is_told && it->group->hooks->send;
+    s->is_push_rejected = false;
+    bool is_sent = r && (!is_failed || alerting_may_repeat(r));
+    s->has_alerts = is_sent && it->group->hooks->send;
     if (is_failed) {
         add_error(it, s->rule, "failed to execute", &e->err);
-        it->repeated += is_told && alerting_count(r, ALERT_FIRING) > 0;
+        it->repeated += is_sent && alerting_count(r, ALERT_FIRING) > 0;
     }
     if (s->has_alerts)
         s->alerts = group_send_begin(it->group, r, round_kind_after(it->group, e));

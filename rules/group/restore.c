@@ -64,9 +64,9 @@ static void restore_rule(const struct restore *r, const struct query_result *res
                    "alert \"%.*s\": %zu states restored", STR(r->rule->rule.conf->name), restored);
 }
 
-static void ask(struct restore *r);
+static void send_query(struct restore *r);
 
-static void on_answer(void *owner, const struct query_outcome *outcome, const struct err *err)
+static void on_response(void *owner, const struct query_outcome *outcome, const struct err *err)
 {
     struct restore *r = owner;
     struct group *g = r->group;
@@ -76,7 +76,7 @@ static void on_answer(void *owner, const struct query_outcome *outcome, const st
         g->restore_dialect =
             g->restore_dialect == RESTORE_PROMQL ? RESTORE_METRICSQL : RESTORE_PROMQL;
         r->has_changed_dialect = true;
-        ask(r);
+        send_query(r);
         return;
     }
     if (!outcome->result) {
@@ -90,12 +90,12 @@ static void on_answer(void *owner, const struct query_outcome *outcome, const st
     }
     bool is_source_up = outcome->result || err->code == ERR_BUDGET;
     if (is_source_up && find_next(r))
-        ask(r);
+        send_query(r);
     else
         restore_end(r);
 }
 
-static void ask(struct restore *r)
+static void send_query(struct restore *r)
 {
     const struct group *g = r->group;
     const struct datasource *ds = g->hooks->remote_read;
@@ -112,7 +112,7 @@ static void ask(struct restore *r)
         .headers = g->conf->headers,
         .header_count = g->conf->header_count - g->conf->has_source_tenants,
     };
-    r->query = ds->start(ds->owner, &request, on_answer, r);
+    r->query = ds->start(ds->owner, &request, on_response, r);
     buf_done(&expr);
 }
 
@@ -123,6 +123,6 @@ struct restore *restore_start(struct group *g, void (*on_done)(void *owner), voi
         return NULL;
     struct restore *r = mem_new(struct restore);
     *r = first;
-    ask(r);
+    send_query(r);
     return r;
 }

@@ -17,7 +17,7 @@ static const struct step {
     {live_check_range, EACH_SELECTOR, LINT_SHORT_RANGE},
     {live_check_join, EACH_JOIN, LINT_MANY_TO_MANY},
     {live_check_join_error, ONCE, LINT_MANY_TO_MANY},
-    {live_check_history, ONCE, LINT_FIRING_COUNT},
+    {live_check_backtest, ONCE, LINT_FIRING_COUNT},
 };
 
 // ---- findings ----------------------------------------------------------------------------------

@@ -2,13 +2,13 @@
 // lint_live_internal.h: what the files of the live checks share.
 //
 //   lint_live.c          the run: workers take rules, and run each check on each site of a rule
-//   lint_live_ask.c      queries, their cache, and failures of the datasource
+//   lint_live_query.c      queries, their cache, and failures of the datasource
 //   lint_live_sites.c    selectors and joins of an expression, with what surrounds them
 //   lint_live_series.c   no-series;  lint_live_names.c: the nearest name
 //   lint_live_joins.c    many-to-many
 //   lint_live_rates.c    rate-of-gauge, short-range
 //   lint_live_rule.c     rejected queries, slow-rule
-//   lint_live_history.c  firing-count
+//   lint_live_backtest.c  firing-count
 //
 // A check is straight code without callbacks. It asks for a response; if that is not there yet, it
 // returns, and is run again from its start when the response has come. So it reports only after its
@@ -19,7 +19,7 @@
 #include "rules/lint/lint_live.h"
 #include "rules/metricsql/metricsql.h"
 
-#define LIVE_HISTORY DUR_DAYS(7)
+#define LIVE_LOOKBACK DUR_DAYS(7)
 
 // ---- sites -------------------------------------------------------------------------------------
 
@@ -137,20 +137,20 @@ bool live_is_recorded(const struct lint_live *run, struct live_record record);
 
 #define LIVE_PROBE_TIMEOUT DUR_SECONDS(10)
 #define LIVE_QUERY_TIMEOUT DUR_SECONDS(30)
-#define LIVE_SERIES_MAX    500 // in the response to ASK_HISTORY
+#define LIVE_SERIES_MAX    500 // in the response to PURPOSE_BACKTEST
 
 enum live_purpose {
-    ASK_PROBE,   // does the datasource work?
-    ASK_RULE,    // the rule's own query
-    ASK_DETAIL,  // an instant query with at most one series, or a listing
-    ASK_HISTORY, // the rule over a range
+    PURPOSE_PROBE,    // does the datasource work?
+    PURPOSE_RULE,     // the rule's own query
+    PURPOSE_DETAIL,   // an instant query with at most one series, or a listing
+    PURPOSE_BACKTEST, // the rule over a range
 };
 
-struct live_question {
+struct live_request {
     enum live_purpose purpose;
     enum query_kind kind;
     str expr, label;
-    time_ns start, end; // of ASK_HISTORY
+    time_ns start, end; // of PURPOSE_BACKTEST
     dur_ns step;
 };
 
@@ -174,7 +174,7 @@ struct live_response {
     dur_ns duration;
 
     size_t series_count;
-    double value; // of ASK_DETAIL's series
+    double value; // of PURPOSE_DETAIL's series
     str labels;   // the same, as a selector
     const str *names;
     size_t name_count;
@@ -182,7 +182,7 @@ struct live_response {
     size_t stretch_count;
 
     str key;
-    struct live_question question;
+    struct live_request wanted;
     struct lint_live *run;
     struct live_source *source;
     struct query *query;
@@ -192,23 +192,23 @@ struct live_response {
 };
 
 // NULL: the check must return, because the response is still to come or the datasource has failed.
-const struct live_response *live_ask(struct live_worker *w, const struct live_question *question);
+const struct live_response *live_fetch(struct live_worker *w, const struct live_request *wanted);
 // The same, and also NULL for a query that the datasource has rejected, which it reports.
 const struct live_response *live_query(struct live_worker *w, str expr);
 #define LIVE_QUERY(w, ...) live_query((w), arena_printf(&(w)->mem, __VA_ARGS__))
-// Over LIVE_HISTORY. The response may be a rejection: proxies often allow only queries.
+// Over LIVE_LOOKBACK. The response may be a rejection: proxies often allow only queries.
 const struct live_response *live_list(struct live_worker *w, enum query_kind kind, str selector,
                                       str label);
 bool live_has_name(const struct live_response *r, str name);
 
 struct live_source *live_source_of(struct lint_live *run, const struct group_conf *g);
-bool live_source_is_ready(struct live_worker *w); // false: as with live_ask's NULL
+bool live_source_is_ready(struct live_worker *w); // false: as with live_fetch's NULL
 void live_sources_done(struct lint_live *run);
 
 // ---- checks ------------------------------------------------------------------------------------
 
-// The response to the rule's own query, as with live_ask.
-const struct live_response *live_ask_rule(struct live_worker *w);
+// The response to the rule's own query, as with live_fetch.
+const struct live_response *live_fetch_rule(struct live_worker *w);
 bool live_is_join_error(str error);
 
 void live_check_query(struct live_worker *w, const struct site *none);
@@ -217,7 +217,7 @@ void live_check_gauge(struct live_worker *w, const struct site *selector);
 void live_check_range(struct live_worker *w, const struct site *selector);
 void live_check_join(struct live_worker *w, const struct site *join);
 void live_check_join_error(struct live_worker *w, const struct site *none);
-void live_check_history(struct live_worker *w, const struct site *none);
+void live_check_backtest(struct live_worker *w, const struct site *none);
 void live_check_group_time(struct lint_live *run, struct live_rule *rules, size_t count);
 
 // Keeps a range query's result as stretches. False: there are too many.

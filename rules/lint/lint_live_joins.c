@@ -69,7 +69,7 @@ static const struct mql_expr *without_thresholds(const struct mql_expr *e)
 
 // Duplicates that meet nothing now, and will: the threshold hides their match, or the other side
 // has no series yet.
-static const struct live_response *ask_hidden(struct live_worker *w, const struct side *s)
+static const struct live_response *query_hidden(struct live_worker *w, const struct side *s)
 {
     str duplicates = duplicates_text(s, true, &w->mem);
     const struct live_response *any = LIVE_QUERY(w, "topk(1, %.*s)", STR(duplicates));
@@ -106,7 +106,7 @@ static bool check_side(struct live_worker *w, const struct side *s, bool is_fail
 {
     const struct live_response *example =
         is_failing ? LIVE_QUERY(w, "topk(1, %.*s)", STR(duplicates_text(s, false, &w->mem)))
-                   : ask_hidden(w, s);
+                   : query_hidden(w, s);
     if (!example || example->series_count == 0)
         return !live_is_stopped(w);
     report_side(w, s, is_failing, example);
@@ -121,14 +121,14 @@ static bool has_join_error(const struct live_response *own)
 void live_check_join(struct live_worker *w, const struct site *join)
 {
     const struct mql_binary *b = &join->expr->binary;
-    const struct live_response *own = live_ask_rule(w);
+    const struct live_response *own = live_fetch_rule(w);
     if (!own || (own->state != RESPONSE_COMPLETE && !has_join_error(own)))
         return;
     bool is_failing = has_join_error(own);
     if (is_failing && w->joins.count > 1) { // is it this one?
         str count = arena_printf(&w->mem, "count(%.*s)", STR(live_expr_text(join->expr, &w->mem)));
         const struct live_response *part =
-            live_ask(w, &(struct live_question){ASK_DETAIL, .expr = count});
+            live_fetch(w, &(struct live_request){PURPOSE_DETAIL, .expr = count});
         if (!part)
             return;
         is_failing = has_join_error(part);
@@ -147,7 +147,7 @@ void live_check_join_error(struct live_worker *w, UNUSED const struct site *none
         if (n->finding.check == LINT_MANY_TO_MANY && n->finding.severity == LINT_ERROR)
             return;
     }
-    const struct live_response *own = live_ask_rule(w);
+    const struct live_response *own = live_fetch_rule(w);
     if (own && has_join_error(own))
         live_report_at(w, LINT_MANY_TO_MANY, LINT_ERROR, NULL,
                        arena_printf(&w->mem,

@@ -43,7 +43,7 @@ static bool is_declared_only_as(const struct live_response *types, str type)
 }
 
 // A counter drops only when its process restarts, which is far rarer than its increments.
-static const struct live_response *ask_drops(struct live_worker *w, const struct site *s)
+static const struct live_response *query_drops(struct live_worker *w, const struct site *s)
 {
     str selector = live_selector_text(s->expr, &w->mem);
     return LIVE_QUERY(w,
@@ -65,7 +65,7 @@ void live_check_gauge(struct live_worker *w, const struct site *selector)
     if (is_counter_name && !is_declared)
         return;
     if (is_counter_name || !is_declared) {
-        const struct live_response *drops = ask_drops(w, selector);
+        const struct live_response *drops = query_drops(w, selector);
         if (!drops || drops->series_count == 0)
             return;
         evidence =
@@ -94,7 +94,7 @@ static dur_ns round_interval(dur_ns d)
 
 // Of the series that is scraped most often, among those that are older than the measured range.
 // 0: not known.
-static dur_ns ask_scrape_interval(struct live_worker *w, str selector, dur_ns range)
+static dur_ns query_scrape_interval(struct live_worker *w, str selector, dur_ns range)
 {
     dur_ns measured = MAX(10 * range, MEASURED_MIN);
     str text = live_duration_text(measured, &w->mem);
@@ -117,7 +117,7 @@ void live_check_range(struct live_worker *w, const struct site *selector)
         LIVE_QUERY(w, "max(count_over_time(%.*s[%.*s]))", STR(text), STR(range));
     if (!samples || samples->value > 2)
         return;
-    dur_ns interval = ask_scrape_interval(w, text, selector->range);
+    dur_ns interval = query_scrape_interval(w, text, selector->range);
     if (selector->range >= 2 * interval)
         return;
     live_report_at(

@@ -4,9 +4,9 @@
 
 #define SLOW_ADVICE "raise the group's interval, or move the costly part into a recording rule"
 
-const struct live_response *live_ask_rule(struct live_worker *w)
+const struct live_response *live_fetch_rule(struct live_worker *w)
 {
-    return live_ask(w, &(struct live_question){ASK_RULE, .expr = w->rule->conf->expr});
+    return live_fetch(w, &(struct live_request){PURPOSE_RULE, .expr = w->rule->conf->expr});
 }
 
 static void report_error(struct live_worker *w, const char *what, str error)
@@ -17,7 +17,7 @@ static void report_error(struct live_worker *w, const char *what, str error)
 
 void live_check_query(struct live_worker *w, UNUSED const struct site *none)
 {
-    const struct live_response *r = live_ask_rule(w);
+    const struct live_response *r = live_fetch_rule(w);
     if (!r)
         return;
     dur_ns interval = w->rule->group->interval;

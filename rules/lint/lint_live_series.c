@@ -82,7 +82,7 @@ static enum presence presence_of(const struct live_response *r)
     return !r ? PRESENCE_UNKNOWN : r->series_count || r->name_count ? PRESENT : ABSENT;
 }
 
-static enum presence ask_now(struct live_worker *w, str selector, dur_ns lookback)
+static enum presence query_now(struct live_worker *w, str selector, dur_ns lookback)
 {
     enum presence now = presence_of(LIVE_QUERY(w, "count(%.*s)", STR(selector)));
     if (now != ABSENT || lookback <= INSTANT_LOOKBACK)
@@ -92,7 +92,7 @@ static enum presence ask_now(struct live_worker *w, str selector, dur_ns lookbac
                                   STR(live_duration_text(lookback, &w->mem))));
 }
 
-static const struct live_response *ask_week(struct live_worker *w, str selector)
+static const struct live_response *query_week(struct live_worker *w, str selector)
 {
     return live_list(w, QUERY_LABEL_VALUES, selector, METRIC_NAME_LABEL);
 }
@@ -136,7 +136,7 @@ static struct verdict blame_selector(const struct suspect *s, str advice)
 
 static struct verdict blame_metric(const struct suspect *s)
 {
-    const struct live_response *all = ask_week(s->w, S(""));
+    const struct live_response *all = query_week(s->w, S(""));
     if (!all)
         return (struct verdict){0};
     struct nearest nearest = nearest_among(all, s->metric);
@@ -186,7 +186,7 @@ static struct verdict blame_filters(const struct suspect *s)
 {
     for (size_t i = 1; i < MIN(s->filter_count, FILTERS_MAX); i++) {
         const struct mql_filter pair[] = {s->filters[0], s->filters[i]};
-        const struct live_response *week = ask_week(s->w, live_filters_text(pair, 2, s->mem));
+        const struct live_response *week = query_week(s->w, live_filters_text(pair, 2, s->mem));
         if (!week)
             return (struct verdict){0};
         if (week->state != RESPONSE_COMPLETE)
@@ -205,7 +205,7 @@ static struct verdict judge_never(const struct suspect *s)
 {
     if (!s->filters)
         return blame_selector(s, S(""));
-    const struct live_response *metric = ask_week(s->w, s->metric_text);
+    const struct live_response *metric = query_week(s->w, s->metric_text);
     if (!metric)
         return (struct verdict){0};
     return metric->state == RESPONSE_COMPLETE && metric->name_count == 0 ? blame_metric(s)
@@ -221,7 +221,7 @@ static struct verdict judge_not_now(const struct suspect *s)
 {
     if (may_need_outage(s))
         return (struct verdict){0};
-    enum presence metric = s->filters ? ask_now(s->w, s->metric_text, 0) : PRESENT;
+    enum presence metric = s->filters ? query_now(s->w, s->metric_text, 0) : PRESENT;
     if (metric == PRESENCE_UNKNOWN)
         return (struct verdict){0};
     if (metric == PRESENT)
@@ -238,7 +238,7 @@ static struct verdict judge_not_now(const struct suspect *s)
 
 static struct verdict judge(const struct suspect *s)
 {
-    const struct live_response *week = ask_week(s->w, s->text);
+    const struct live_response *week = query_week(s->w, s->text);
     if (!week)
         return (struct verdict){0};
     if (week->state == RESPONSE_COMPLETE)
@@ -253,13 +253,13 @@ static struct verdict judge(const struct suspect *s)
 // ---- the check ---------------------------------------------------------------------------------
 
 // Does the right side of `or` stand in? It does if it has series, or needs none.
-static enum presence ask_fallback(struct live_worker *w, const struct mql_expr *fallback)
+static enum presence query_fallback(struct live_worker *w, const struct mql_expr *fallback)
 {
     struct sites selectors, joins;
     bool needs_series = false;
     live_find_sites(fallback, w->rule->group->interval, &w->mem, &selectors, &joins);
     for (const struct site *s = selectors.items; s < selectors.items + selectors.count; s++) {
-        enum presence now = ask_now(w, live_selector_text(s->expr, &w->mem), s->lookback);
+        enum presence now = query_now(w, live_selector_text(s->expr, &w->mem), s->lookback);
         if (now != ABSENT)
             return now;
         needs_series |= s->role != SITE_OPTIONAL;
@@ -286,7 +286,7 @@ void live_check_series(struct live_worker *w, const struct site *selector)
     struct suspect s = {w, &w->mem, selector, live_selector_text(selector->expr, &w->mem),
                         .metric = live_metric_name(selector->expr)};
     if (selector->role == SITE_OPTIONAL || is_written_by_rules(w, s.metric) ||
-        ask_now(w, s.text, selector->lookback) != ABSENT)
+        query_now(w, s.text, selector->lookback) != ABSENT)
         return;
     if (parsed->count == 1 && s.metric.n) {
         s.filters = parsed->alternatives->items;
@@ -294,7 +294,7 @@ void live_check_series(struct live_worker *w, const struct site *selector)
         s.metric_text = live_filters_text(s.filters, 1, s.mem);
     }
     enum presence fallback =
-        selector->role == SITE_ALTERNATIVE ? ask_fallback(w, selector->fallback) : ABSENT;
+        selector->role == SITE_ALTERNATIVE ? query_fallback(w, selector->fallback) : ABSENT;
     if (fallback == PRESENCE_UNKNOWN)
         return;
     struct verdict v = judge(&s);

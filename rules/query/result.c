@@ -38,7 +38,7 @@ void series_keep_texts(struct series *s, const struct series *neighbour, struct 
 // ---- an answer being read ----------------------------------------------------------------------
 
 // Functions fail for JSON that is not what they want; a text that is no JSON fails the reader.
-struct answer {
+struct response {
     struct json_reader json;
     bool is_range;
     struct arena *mem;
@@ -50,25 +50,25 @@ struct answer {
     struct series previous;
 };
 
-static void answer_done(struct answer *a)
+static void response_done(struct response *a)
 {
     buf_done(&a->labels);
     buf_done(&a->samples);
 }
 
-static struct answer answer_of(str body, struct arena *mem, struct quota *quota,
-                               struct query_result *result)
+static struct response response_of(str body, struct arena *mem, struct quota *quota,
+                                   struct query_result *result)
 {
     *result = (struct query_result){.series = arena_new(mem, struct series)};
-    return (struct answer){.json = json_reader_of(body, mem),
-                           .mem = mem,
-                           .quota = quota,
-                           .result = result,
-                           .series.mem = mem};
+    return (struct response){.json = json_reader_of(body, mem),
+                             .mem = mem,
+                             .quota = quota,
+                             .result = result,
+                             .series.mem = mem};
 }
 
 // Pays for what has been read. A refusal ends the reading.
-static bool charge(struct answer *a)
+static bool charge(struct response *a)
 {
     size_t bytes = a->mem->used_bytes + a->labels.cap + a->samples.cap;
     if (quota_take(a->quota, bytes - a->charged_bytes))
@@ -78,19 +78,19 @@ static bool charge(struct answer *a)
     return !a->quota->is_exceeded;
 }
 
-static void add_item(struct answer *a, struct buf *items, const void *item, size_t bytes)
+static void add_item(struct response *a, struct buf *items, const void *item, size_t bytes)
 {
     buf_put(items, str_from(item, bytes));
     if (items->n % ITEM_BYTES_PER_CHARGE == 0)
         charge(a);
 }
 
-static bool explain_quota(const struct answer *a, struct err *err)
+static bool explain_quota(const struct response *a, struct err *err)
 {
     return quota_explain(a->quota, "the series of the response", err);
 }
 
-static bool answer_end(struct answer *a, str body, struct err *err)
+static bool response_end(struct response *a, str body, struct err *err)
 {
     if (a->quota->is_exceeded)
         return explain_quota(a, err);
@@ -129,7 +129,7 @@ static bool read_number(struct json_reader *r, double *ret)
 
 // ---- series ------------------------------------------------------------------------------------
 
-static bool read_labels(struct answer *a, struct err *err)
+static bool read_labels(struct response *a, struct err *err)
 {
     struct label l;
     buf_clear(&a->labels);
@@ -146,7 +146,7 @@ static bool read_labels(struct answer *a, struct err *err)
     return true;
 }
 
-static bool add_sample(struct answer *a, double value, double seconds, struct err *err)
+static bool add_sample(struct response *a, double value, double seconds, struct err *err)
 {
     if (!(fabs(seconds) < 9e15))
         return err_set(err, ERR_SYNTAX, "timestamp %g is out of range", seconds);
@@ -156,7 +156,7 @@ static bool add_sample(struct answer *a, double value, double seconds, struct er
 }
 
 // Its bytes in the result's memory; the buffer is empty then.
-static void *keep_items(struct answer *a, struct buf *items)
+static void *keep_items(struct response *a, struct buf *items)
 {
     void *kept = arena_alloc_raw(a->mem, items->n);
     if (items->n)
@@ -166,7 +166,7 @@ static void *keep_items(struct answer *a, struct buf *items)
 }
 
 // Of the labels and samples that have been read.
-static bool add_series(struct answer *a, struct err *err)
+static bool add_series(struct response *a, struct err *err)
 {
     if (a->result->count == RESULT_SERIES_MAX)
         return err_set(err, ERR_LIMIT, "at most %d series are read", RESULT_SERIES_MAX);
@@ -195,7 +195,7 @@ static bool has_digit(str s)
 }
 
 // [1704067200.5, "1"]: seconds and a number's text.
-static bool read_sample(struct answer *a, struct err *err)
+static bool read_sample(struct response *a, struct err *err)
 {
     struct json_reader *r = &a->json;
     double seconds = 0, value;
@@ -212,7 +212,7 @@ static bool read_sample(struct answer *a, struct err *err)
 }
 
 // [1704067200.5, {"count": "7", "sum": "1.5", "buckets": […]}]
-static bool read_histogram(struct answer *a, struct err *err)
+static bool read_histogram(struct response *a, struct err *err)
 {
     struct json_reader *r = &a->json;
     double seconds = 0, count = 0;
@@ -231,7 +231,7 @@ static bool read_histogram(struct answer *a, struct err *err)
     return add_sample(a, count, seconds, err);
 }
 
-static bool read_samples(struct answer *a, bool (*read_one)(struct answer *, struct err *),
+static bool read_samples(struct response *a, bool (*read_one)(struct response *, struct err *),
                          struct err *err)
 {
     if (!a->is_range) {
@@ -251,7 +251,7 @@ static int compare_times(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static bool read_series(struct answer *a, struct err *err)
+static bool read_series(struct response *a, struct err *err)
 {
     struct json_reader *r = &a->json;
     bool has_metric = false;
@@ -281,7 +281,7 @@ static bool read_series(struct answer *a, struct err *err)
     return add_series(a, err);
 }
 
-static bool read_result(struct answer *a, str type, struct err *err)
+static bool read_result(struct response *a, str type, struct err *err)
 {
     a->result->count = a->series.n = a->labels.n = a->samples.n = 0;
     if (a->is_range && !str_eq(type, S("matrix")))
@@ -311,7 +311,7 @@ struct envelope {
     str unread_result; // it came before its type, or something is wrong with it; empty: it is read
 };
 
-static void read_data(struct answer *a, struct envelope *e)
+static void read_data(struct response *a, struct envelope *e)
 {
     str key;
     for (bool is_in = enter(&a->json, '{'); is_in && json_read_member(&a->json, &key);) {
@@ -329,7 +329,7 @@ static void read_data(struct answer *a, struct envelope *e)
     }
 }
 
-static void read_stats(struct answer *a, struct envelope *e)
+static void read_stats(struct response *a, struct envelope *e)
 {
     str key;
     for (bool is_in = enter(&a->json, '{'); is_in && json_read_member(&a->json, &key);) {
@@ -342,7 +342,7 @@ static void read_stats(struct answer *a, struct envelope *e)
     }
 }
 
-static void read_notes(struct answer *a, bool are_warnings)
+static void read_notes(struct response *a, bool are_warnings)
 {
     struct query_result *r = a->result;
     str **notes = are_warnings ? &r->warnings : &r->infos;
@@ -358,7 +358,7 @@ static void read_notes(struct answer *a, bool are_warnings)
     }
 }
 
-static void read_envelope(struct answer *a, struct envelope *e)
+static void read_envelope(struct response *a, struct envelope *e)
 {
     struct json_reader *r = &a->json;
     str key;
@@ -388,11 +388,11 @@ static void read_envelope(struct answer *a, struct envelope *e)
 bool result_parse_prometheus(str body, bool is_range, struct arena *mem, struct quota *quota,
                              struct query_result *ret, struct err *err)
 {
-    defer(answer_done) struct answer a = answer_of(body, mem, quota, ret);
+    defer(response_done) struct response a = response_of(body, mem, quota, ret);
     struct envelope e;
     a.is_range = is_range;
     read_envelope(&a, &e);
-    if (!answer_end(&a, body, err))
+    if (!response_end(&a, body, err))
         return false;
     if (str_eq(e.status, S("error")))
         return err_set(err, ERR_INVALID, "response error \"%.*s\": %.*s", STR(e.error_type),
@@ -416,7 +416,7 @@ bool result_parse_prometheus(str body, bool is_range, struct arena *mem, struct 
 // ---- Graphite ----------------------------------------------------------------------------------
 
 // [[value, seconds], …]: the last that has a value.
-static bool read_points(struct answer *a, struct err *err)
+static bool read_points(struct response *a, struct err *err)
 {
     struct json_reader *r = &a->json;
     for (bool is_in = enter(r, '['); is_in && json_read_item(r);) {
@@ -433,7 +433,7 @@ static bool read_points(struct answer *a, struct err *err)
     return true;
 }
 
-static bool read_target(struct answer *a, struct err *err)
+static bool read_target(struct response *a, struct err *err)
 {
     bool ok = true;
     str key;
@@ -452,11 +452,11 @@ static bool read_target(struct answer *a, struct err *err)
 bool result_parse_graphite(str body, struct arena *mem, struct quota *quota,
                            struct query_result *ret, struct err *err)
 {
-    defer(answer_done) struct answer a = answer_of(body, mem, quota, ret);
+    defer(response_done) struct response a = response_of(body, mem, quota, ret);
     bool ok = enter(&a.json, '[') || err_set(err, ERR_SYNTAX, "the response must be an array");
     while (ok && json_read_item(&a.json))
         ok = read_target(&a, err);
     if (!ok && !a.json.has_failed)
         return err_wrap(err, "failed to decode response");
-    return answer_end(&a, body, err);
+    return response_end(&a, body, err);
 }

@@ -117,7 +117,7 @@ size_t alerting_count(const struct alerting_rule *r, enum rule_alert_state state
 
 // ---- states ------------------------------------------------------------------------------------
 
-static bool refuse_twin(const struct alert_input *in, struct err *err)
+static bool reject_twin(const struct alert_input *in, struct err *err)
 {
     defer(buf_done) struct buf text = {.max = ERR_TEXT_BYTES};
     const struct labels *set = in->active ? in->active->labels : NULL;
@@ -134,7 +134,7 @@ static bool note_input(struct map *seen, const struct alert_input *in, struct er
     _Static_assert(offsetof(struct alert_input, id) == offsetof(struct rule_alert, id),
                    "has_id looks at the id of either");
     if (in->active ? in->active->is_seen : map_find(seen, in->id, has_id, &in->id) != NULL)
-        return refuse_twin(in, err);
+        return reject_twin(in, err);
     if (in->active)
         in->active->is_seen = true;
     else
@@ -308,7 +308,7 @@ static bool is_maybe_there(const struct alerting_rule *r, struct rule_alert *a, 
         return false;
     if (a->missing_since == TIME_UNSET)
         a->missing_since = ts;
-    return sub_saturated(ts, a->missing_since) < r->rule.shared->partial_answer_hold;
+    return sub_saturated(ts, a->missing_since) < r->rule.shared->partial_response_hold;
 }
 
 static void end_series(const struct rule_alert *a, enum stale_kind state, struct stale_list *stale)

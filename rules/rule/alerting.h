@@ -9,8 +9,8 @@
 //                                                        │ 15 min after it resolved
 //                                                        └────────► deleted
 //
-// What a partial answer lacks is not absent yet: for shared->partial_answer_hold the alert stays as
-// it is, neither ending nor beginning to fire.
+// What a partial answer lacks is not absent yet: for shared->partial_response_hold the alert stays
+// as it is, neither ending nor beginning to fire.
 //
 // A pending alert from the state file or another member is paused: the evaluation that returns it
 // moves active_at forward by the evaluations that nobody made, so they do not count towards `for`.
@@ -230,7 +230,8 @@ dur_ns alert_resolve_duration(dur_ns interval, dur_ns resend_delay, dur_ns max_d
 // Series of one alert at ts: ALERTS and ALERTS_FOR_STATE.
 void alert_put_series(const struct rule_alert *a, time_ns ts, struct series_list *out);
 
-// ---- adoption (orphans.h) ----------------------------------------------------------------------
+// ---- adoption (detached_alerts.h)
+// ----------------------------------------------------------------------
 
 // Would the rule adopt the alert? Not if a complete evaluation has shown that it does not have it.
 bool alerting_may_adopt(const struct alerting_rule *r, uint64_t alert_id);
@@ -238,7 +239,7 @@ bool alerting_may_adopt(const struct alerting_rule *r, uint64_t alert_id);
 // Moves an alert from its rule to the rules that may produce it now. If there are several, each
 // gets a copy, and only the last one that finds it absent resolves it. A rule that has the alert
 // already takes the greater age.
-void alerting_adopt(struct alerting_rule *const *heirs, size_t count, struct alerting_rule *from,
+void alerting_adopt(struct alerting_rule *const *adopters, size_t count, struct alerting_rule *from,
                     struct rule_alert *a);
 
 // A state that is read has an alert once for each rule that held a copy. Called for one rule after

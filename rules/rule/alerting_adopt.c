@@ -132,13 +132,13 @@ static void put_alert(struct alerting_rule *r, struct rule_alert *a /* takes */)
 }
 
 // The first rule that lacks the alert gets the object itself, which notifiers may refer to.
-void alerting_adopt(struct alerting_rule *const *heirs, size_t count, struct alerting_rule *from,
+void alerting_adopt(struct alerting_rule *const *adopters, size_t count, struct alerting_rule *from,
                     struct rule_alert *a)
 {
     bool is_placed = false, is_active_elsewhere = false;
     assert(count > 0);
     for (size_t i = 0; i < count; i++) {
-        struct alerting_rule *r = heirs[i];
+        struct alerting_rule *r = adopters[i];
         struct rule_alert *own = find_active(r, a->id);
         if (r->rule.good_at == TIME_UNSET)
             r->rule.good_at = from->rule.good_at;

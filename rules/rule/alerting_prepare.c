@@ -3,21 +3,21 @@
 #include "base/text/unicode.h"
 #include "rules/file/err_list.h"
 #include "rules/rule/alerting.h"
-#include "rules/rule/label_list.h"
+#include "rules/rule/sorted_labels.h"
 
 // A label that rule, group or process add: an empty value removes it, a different value of the
 // series survives as exported_<name>.
-static void add_rule_label(struct label_list *processed, struct label_list *origin, str name,
+static void add_rule_label(struct sorted_labels *processed, struct sorted_labels *origin, str name,
                            str value, struct arena *mem)
 {
     if (value.n == 0) {
-        label_list_drop(processed, name);
+        sorted_labels_drop(processed, name);
         return;
     }
-    label_list_put(processed, name, value);
-    const struct label *was = label_list_get(origin, name, value);
+    sorted_labels_put(processed, name, value);
+    const struct label *was = sorted_labels_get(origin, name, value);
     if (!str_eq(was->value, value))
-        label_list_put(processed, arena_printf(mem, "exported_%.*s", STR(name)), was->value);
+        sorted_labels_put(processed, arena_printf(mem, "exported_%.*s", STR(name)), was->value);
 }
 
 static void add_problem(struct err_list *problems, const struct rule_text *text,
@@ -43,7 +43,8 @@ static void end_problems(struct err_list *problems, const char *what, struct err
 
 static bool expand_labels(struct alerting_rule *r, const struct rule_template_data *data,
                           struct rule_queries *queries, struct arena *mem,
-                          struct label_list *processed, struct label_list *origin, struct err *err)
+                          struct sorted_labels *processed, struct sorted_labels *origin,
+                          struct err *err)
 {
     bool is_pending = false;
     struct err_list problems = {0};
@@ -71,8 +72,8 @@ bool alerting_labels(struct alerting_rule *r, const struct series *s, struct rul
 {
     // Each added label can bring an exported_ one with it; alertname and alertgroup come on top.
     size_t cap = s->label_count + 2 * r->labels.count + 4;
-    struct label_list origin = {.items = arena_alloc_raw(mem, cap * sizeof(struct label))};
-    struct label_list processed = {.items = arena_alloc_raw(mem, cap * sizeof(struct label))};
+    struct sorted_labels origin = {.items = arena_alloc_raw(mem, cap * sizeof(struct label))};
+    struct sorted_labels processed = {.items = arena_alloc_raw(mem, cap * sizeof(struct label))};
     for (size_t i = 0; i < s->label_count; i++) {
         origin.items[origin.count++] = s->labels[i];
         if (!str_eq(s->labels[i].name, S("__name__")))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // ALERTS and ALERTS_FOR_STATE.
 #include "rules/rule/alerting_internal.h"
-#include "rules/rule/label_list.h"
+#include "rules/rule/sorted_labels.h"
 
 static int64_t series_ts_ms(time_ns ts)
 {
@@ -15,12 +15,12 @@ void alert_put_sample(const struct labels *labels, const char *name, const char 
                       double value, time_ns ts, struct series_list *out)
 {
     size_t cap = labels->count + 2;
-    struct label_list l = {.items = arena_alloc_raw(out->mem, cap * sizeof(struct label))};
+    struct sorted_labels l = {.items = arena_alloc_raw(out->mem, cap * sizeof(struct label))};
     for (size_t i = 0; i < labels->count; i++)
         l.items[l.count++] = (struct label){labels_name_at(labels, i), labels_value_at(labels, i)};
-    label_list_put(&l, S("__name__"), str_c(name));
+    sorted_labels_put(&l, S("__name__"), str_c(name));
     if (state)
-        label_list_put(&l, S("alertstate"), str_c(state));
+        sorted_labels_put(&l, S("alertstate"), str_c(state));
     series_list_add(out, l.items, l.count, value, series_ts_ms(ts));
 }
 

@@ -171,12 +171,13 @@ static bool is_worth_taking(const struct alerting_rule *r, const struct rule_ale
 static void take_unseen(struct alerting_rule *r, const struct alerting_rule *other, dur_ns lead)
 {
     map_each (struct rule_alert, a, &other->alerts) {
-        struct rule_alert *ours = alerting_find(r, a->id);
-        bool is_seen = ours && (ours->state != ALERT_INACTIVE || ours->resolved_at >= a->active_at);
+        struct rule_alert *local = alerting_find(r, a->id);
+        bool is_seen =
+            local && (local->state != ALERT_INACTIVE || local->resolved_at >= a->active_at);
         if (is_seen || !is_worth_taking(r, a, lead))
             continue;
-        if (ours)
-            alerting_delete(r, ours);
+        if (local)
+            alerting_delete(r, local);
         if (lead > 0 && r->rule.conf->keep_firing_for_ns > 0 && a->keep_firing_since == TIME_UNSET)
             a->keep_firing_since = other->rule.good_at;
         map_insert(&r->alerts, a->id, rule_alert_ref(a));
@@ -185,18 +186,18 @@ static void take_unseen(struct alerting_rule *r, const struct alerting_rule *oth
 
 static void take_ages(struct alerting_rule *r, const struct map *alerts, bool are_recent)
 {
-    map_each (const struct rule_alert, theirs, alerts) {
-        struct rule_alert *ours = alerting_find(r, theirs->id);
-        if (!ours || ours->state == ALERT_INACTIVE || theirs->state == ALERT_INACTIVE ||
-            !(are_recent || has_unknown_start(r, ours)))
+    map_each (const struct rule_alert, remote, alerts) {
+        struct rule_alert *local = alerting_find(r, remote->id);
+        if (!local || local->state == ALERT_INACTIVE || remote->state == ALERT_INACTIVE ||
+            !(are_recent || has_unknown_start(r, local)))
             continue;
         time_ns active_at =
-            alert_resumed_active_at(theirs, r->rule.good_at, r->rule.group->interval);
-        ours->active_at = MIN(ours->active_at, active_at);
-        if (theirs->state == ALERT_FIRING &&
-            (ours->state == ALERT_PENDING || theirs->start < ours->start)) {
-            ours->state = ALERT_FIRING;
-            ours->start = theirs->start;
+            alert_resumed_active_at(remote, r->rule.good_at, r->rule.group->interval);
+        local->active_at = MIN(local->active_at, active_at);
+        if (remote->state == ALERT_FIRING &&
+            (local->state == ALERT_PENDING || remote->start < local->start)) {
+            local->state = ALERT_FIRING;
+            local->start = remote->start;
         }
     }
 }

@@ -83,7 +83,7 @@ static size_t record_labels(const struct recording_rule *r, const struct series 
     return count;
 }
 
-static void refuse_twin(const struct series *s, const struct labels *l, struct err *err)
+static void reject_twin(const struct series *s, const struct labels *l, struct err *err)
 {
     defer(buf_done) struct buf metric = {.max = ERR_TEXT_BYTES}, key = {.max = ERR_TEXT_BYTES};
     for (size_t i = 0; i < s->label_count; i++) {
@@ -122,7 +122,7 @@ static bool collect_set(struct recording_rule *r, const struct series *s, struct
     size_t count = record_labels(r, s, mem, &labels);
     struct labels *l = labels_get(r->rule.shared->labels, labels, count);
     if (map_find(sets, labels_hash(l), NULL, l)) {
-        refuse_twin(s, l, err);
+        reject_twin(s, l, err);
         labels_unref(l);
         return false;
     }
@@ -136,7 +136,7 @@ static bool collect_set(struct recording_rule *r, const struct series *s, struct
 static bool is_in_doubt(const struct rule *r, const struct query_result *result, time_ns ts)
 {
     time_ns since = r->partial_since == TIME_UNSET ? ts : r->partial_since;
-    return result->is_partial && sub_saturated(ts, since) < r->shared->partial_answer_hold;
+    return result->is_partial && sub_saturated(ts, since) < r->shared->partial_response_hold;
 }
 
 // A set of the evaluation before.

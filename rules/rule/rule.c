@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 #include "rules/syntax/logsql.h"
 
-#define HISTORY_ENTRIES_MAX 100000
+#define UPDATE_ENTRIES_MAX 100000
 
 void series_list_add(struct series_list *l, struct label *labels, size_t label_count, double value,
                      int64_t ts_ms)
@@ -41,9 +41,9 @@ void series_list_keep_texts(struct series_list *l, size_t first)
 
 // ---- history -----------------------------------------------------------------------------------
 
-void rule_history_init(struct rule_history *h, size_t cap)
+void rule_updates_init(struct rule_updates *h, size_t cap)
 {
-    *h = (struct rule_history){.cap = CLAMP(cap, 1, HISTORY_ENTRIES_MAX)};
+    *h = (struct rule_updates){.cap = CLAMP(cap, 1, UPDATE_ENTRIES_MAX)};
 }
 
 static void update_clear(struct rule_update *u)
@@ -52,15 +52,15 @@ static void update_clear(struct rule_update *u)
     *u = (struct rule_update){0};
 }
 
-void rule_history_done(struct rule_history *h)
+void rule_updates_done(struct rule_updates *h)
 {
     for (size_t i = 0; i < h->count; i++)
         update_clear(&h->ring[i]);
     mem_free(h->ring);
-    *h = (struct rule_history){.cap = h->cap};
+    *h = (struct rule_updates){.cap = h->cap};
 }
 
-void rule_history_add(struct rule_history *h, const struct rule_update *u)
+void rule_updates_add(struct rule_updates *h, const struct rule_update *u)
 {
     if (!h->ring) {
         h->ring = mem_array(struct rule_update, h->cap);
@@ -74,7 +74,7 @@ void rule_history_add(struct rule_history *h, const struct rule_update *u)
         h->count++;
 }
 
-const struct rule_update *rule_history_at(const struct rule_history *h, size_t i)
+const struct rule_update *rule_updates_at(const struct rule_updates *h, size_t i)
 {
     return i < h->count ? &h->ring[(h->newest + h->cap - i) % h->cap] : NULL;
 }
@@ -125,7 +125,7 @@ static void set_conf(struct rule *r, struct rule_files *files, const struct grou
     r->group = group;
     r->conf = conf;
     merge_labels(r);
-    rule_history_init(&r->history, (size_t)MAX(entries, 1));
+    rule_updates_init(&r->updates, (size_t)MAX(entries, 1));
     r->last_error = (str){0};
     r->is_too_large = false;
 }
@@ -145,7 +145,7 @@ void rule_init(struct rule *r, const struct rules_shared *shared, struct rule_fi
 void rule_done(struct rule *r)
 {
     mem_free(r->notes);
-    rule_history_done(&r->history);
+    rule_updates_done(&r->updates);
     mem_free(r->labels.items);
     rule_files_unref(r->files);
 }
@@ -154,7 +154,7 @@ void rule_update_conf(struct rule *r, struct rule_files *files, const struct gro
                       const struct rule_conf *conf)
 {
     struct rule_files *old = r->files;
-    rule_history_done(&r->history);
+    rule_updates_done(&r->updates);
     set_conf(r, files, group, conf);
     rule_files_unref(old);
 }
@@ -232,11 +232,11 @@ void rule_record_update(struct rule *r, time_ns time, time_ns at, dur_ns duratio
         .at = at,
         .duration = duration,
         .error = error.n ? mem_dup(error) : NULL,
-        .has_answer = result != NULL,
+        .has_response = result != NULL,
         .samples = result ? (int32_t)MIN(result->count + result->skipped_count, INT32_MAX) : 0,
         .series_fetched = result && result->has_series_fetched ? result->series_fetched : -1,
     };
-    rule_history_add(&r->history, &u);
+    rule_updates_add(&r->updates, &u);
     if (result)
         take_notes(r, result);
     r->last_samples = u.samples;

@@ -33,20 +33,20 @@ struct rule_update {
     dur_ns duration; // of the query
     char *error;     // heap; NULL: none
     int32_t samples;
-    bool has_answer;
+    bool has_response;
     int64_t series_fetched; // -1: not reported
 };
 
-struct rule_history {
+struct rule_updates {
     struct rule_update *ring; // cap entries
     size_t cap, count, newest;
 };
 
-void rule_history_init(struct rule_history *h, size_t cap);
-void rule_history_done(struct rule_history *h);
-void rule_history_add(struct rule_history *h, const struct rule_update *u); // takes the error
+void rule_updates_init(struct rule_updates *h, size_t cap);
+void rule_updates_done(struct rule_updates *h);
+void rule_updates_add(struct rule_updates *h, const struct rule_update *u); // takes the error
 // i = 0: the newest. NULL: no such entry.
-const struct rule_update *rule_history_at(const struct rule_history *h, size_t i);
+const struct rule_update *rule_updates_at(const struct rule_updates *h, size_t i);
 
 // ---- the rule ----------------------------------------------------------------------------------
 
@@ -59,7 +59,7 @@ struct rules_shared {
     bool no_alertgroup_label;
     dur_ns resend_delay, max_resolve_duration, eval_delay;
     // How long what a partial answer lacks counts as still there; 0: it ends at once.
-    dur_ns partial_answer_hold;
+    dur_ns partial_response_hold;
     // How long notifiers are told of a rule's alerts as they were while it cannot be evaluated.
     dur_ns failure_hold;
     int64_t update_entries_limit;
@@ -94,7 +94,7 @@ struct rule {
     const struct rule_conf *conf;
     const struct group_conf *group;
     struct yaml_str_map labels; // external < group < rule; the texts are borrowed
-    struct rule_history history;
+    struct rule_updates updates;
     struct span_place trace; // of its newest evaluation
     uint64_t errors;         // evaluations that failed, template errors included
     time_ns good_at; // wall clock at the start of the last one that did not fail, or TIME_UNSET

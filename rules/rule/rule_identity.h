@@ -2,8 +2,8 @@
 // rule_identity.h: what an alerting rule is recognised by after a reload or a restart.
 //
 // The ID that the API shows changes with the expression, so alerts cannot be tied to it. Each part
-// is a hash, and orphans.h compares ever fewer of them. They are stored (docs/wire/state.md): their
-// definitions must not change.
+// is a hash, and detached_alerts.h compares ever fewer of them. They are stored
+// (docs/wire/state.md): their definitions must not change.
 #pragma once
 #include "rules/rule/rule.h"
 

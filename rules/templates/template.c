@@ -72,7 +72,7 @@ static bool note_query(struct rule_queries *qs, str expr, struct err *err)
     return err_set(err, ERR_CANCELED, "the query has no result yet");
 }
 
-static bool answer_query(void *owner, str expr, struct arena *mem,
+static bool lookup_query(void *owner, str expr, struct arena *mem,
                          const struct rule_tpl_metric **ret, size_t *ret_count, struct err *err)
 {
     struct rule_queries *qs = owner;
@@ -149,7 +149,7 @@ static bool execute(const struct rule_template_env *te, const struct tpl_set *co
         .clock = te->env,
         .external_url = te->external_url_full,
         .path_prefix = te->external_path,
-        .query = answer_query,
+        .query = lookup_query,
         .owner = queries,
     };
     struct rule_tpl_data values = tpl_data(te, data);

@@ -5,8 +5,8 @@
 #include "tests/support/fake_env.h"
 #include "vmalert/state/state_codec.h"
 
-static void add_orphan(void *encoder, const struct alerting_rule *r,
-                       const struct rule_identity *identity)
+static void add_detached(void *encoder, const struct alerting_rule *r,
+                         const struct rule_identity *identity)
 {
     state_encoder_add(encoder, r, identity);
 }
@@ -35,17 +35,17 @@ static size_t restore(str file, bool is_ours, struct buf *again)
                                     .rule_count = ARRAY_LEN(rules)};
     struct rule_files files = {.refs = 1};
     struct group *g = group_new_resting(&shared, &hooks, &files, &conf, false);
-    struct orphans *orphans = orphans_new(&shared, &hooks);
+    struct detached_alerts *detached = detached_alerts_new(&shared, &hooks);
     struct state_report report;
     struct state_encoder encoder;
 
     struct file_reader reader = file_reader_of(file);
-    state_decode(&reader, &shared, INT64_MAX, orphans, &report);
+    state_decode(&reader, &shared, INT64_MAX, detached, &report);
     assert(!is_ours || report.damage.code == ERR_NONE);
-    size_t count = orphans_count(orphans);
+    size_t count = detached_alerts_count(detached);
     state_encoder_init(&encoder, fake.now);
-    orphans_visit(orphans, add_orphan, &encoder);
-    orphans_settle(orphans, &g, 1, &files);
+    detached_alerts_visit(detached, add_detached, &encoder);
+    detached_alerts_settle(detached, &g, 1, &files);
     for (bool is_complete = false; !is_complete; buf_clear(&encoder.piece)) {
         is_complete = state_encoder_run(&encoder, NULL) == STATE_COMPLETE;
         buf_put(again, buf_str(&encoder.piece));
@@ -54,7 +54,7 @@ static size_t restore(str file, bool is_ours, struct buf *again)
         fake_env_step(&fake);
 
     state_encoder_done(&encoder);
-    orphans_free(orphans);
+    detached_alerts_free(detached);
     group_free(g);
     label_store_done(&labels);
     fake_env_done(&fake);

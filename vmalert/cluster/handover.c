@@ -13,7 +13,7 @@ struct fetch {
     struct handover *handover;
     const struct peer *peer; // until it is sent
     struct {
-        uint64_t theirs, ours;
+        uint64_t remote, local;
     } keys[HANDOVER_GROUPS_MAX];
     size_t count;
     struct http_call *call;
@@ -47,15 +47,15 @@ const struct handover_stats *handover_stats(const struct handover *h)
     return &h->stats;
 }
 
-void handover_want(struct handover *h, const struct peer *from, uint64_t their_key, uint64_t key)
+void handover_want(struct handover *h, const struct peer *from, uint64_t remote_key, uint64_t key)
 {
     struct fetch *f = &h->fetches[from->report.number];
     if (f->call || env_mono(h->opt.env) < f->not_before || f->count == HANDOVER_GROUPS_MAX ||
         (f->peer && f->peer != from))
         return;
     f->peer = from;
-    f->keys[f->count].theirs = their_key;
-    f->keys[f->count++].ours = key;
+    f->keys[f->count].remote = remote_key;
+    f->keys[f->count++].local = key;
 }
 
 static unsigned number_of(const struct fetch *f)
@@ -71,10 +71,10 @@ static bool read_states(const struct fetch *f, str body, struct err *err)
     for (size_t i = 0; cursor_left(&c); i++) {
         uint64_t key = cursor_u64le(&c);
         str state = cursor_bytes(&c, cursor_uvarint(&c));
-        while (i < f->count && f->keys[i].theirs != key)
+        while (i < f->count && f->keys[i].remote != key)
             i++;
         if (c.failed || i == f->count ||
-            !h->opt.on_state(h->opt.owner, number_of(f), f->keys[i].ours, state))
+            !h->opt.on_state(h->opt.owner, number_of(f), f->keys[i].local, state))
             return err_set(err, ERR_SYNTAX, "its response is malformed");
         h->stats.states++;
     }
@@ -113,7 +113,7 @@ static void fetch_send(struct fetch *f)
     size_t bytes_max = wanted_bytes_max(f->handover->opt.env->budget);
     buf_printf(&url, HANDOVER_PATH "?max_bytes=%zu", bytes_max);
     for (size_t i = 0; i < f->count; i++)
-        buf_put_u64le(&body, f->keys[i].theirs);
+        buf_put_u64le(&body, f->keys[i].remote);
     const struct http_request request = {
         .method = S("POST"),
         .url = buf_str(&url),

@@ -32,7 +32,7 @@ const struct handover_stats *handover_stats(const struct handover *h);
 
 // Adds a group to the next request to that member, if there is room. handover_send must follow in
 // the same event loop iteration.
-void handover_want(struct handover *h, const struct peer *from, uint64_t their_key, uint64_t key);
+void handover_want(struct handover *h, const struct peer *from, uint64_t remote_key, uint64_t key);
 void handover_send(struct handover *h);
 
 // The response to another member's request. find: the group with that key, or NULL.

@@ -6,10 +6,10 @@
 // Of the rule's last query, if it ended at `since` or later.
 static enum source_state last_result(const struct rule *r, time_ns since)
 {
-    const struct rule_update *last = rule_history_at(&r->history, 0);
+    const struct rule_update *last = rule_updates_at(&r->updates, 0);
     if (!last || add_saturated(last->time, last->duration) < since)
         return SOURCE_UNTESTED;
-    if (!last->has_answer)
+    if (!last->has_response)
         return SOURCE_FAILING;
     return r->partial_since == TIME_UNSET ? SOURCE_COMPLETE : SOURCE_PARTIAL;
 }

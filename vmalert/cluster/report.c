@@ -64,7 +64,7 @@ static struct report_group group_in_format_1(const char *bytes)
     struct wire_group wire;
     memcpy(&wire, bytes, GROUP_BYTES[REPORT_FORMAT_1]);
     bool is_evaluated = wire.flags & REPORT_EVALUATED;
-    bool is_failing = is_evaluated && !(wire.flags & REPORT_ANSWERED);
+    bool is_failing = is_evaluated && !(wire.flags & REPORT_RESPONDED);
     return (struct report_group){.key = wire.key,
                                  .flags = wire.flags | (is_evaluated ? REPORT_TESTED : 0),
                                  .health = is_failing ? HEALTH_NO_DATASOURCE : HEALTH_GOOD,
@@ -118,19 +118,19 @@ static void index_names(struct report *r)
     qsort(r->names, count, sizeof(*r->names), compare_names);
 }
 
-struct report_group report_find_rekeyed(const struct report *r, const struct report_group *ours,
+struct report_group report_find_rekeyed(const struct report *r, const struct report_group *local,
                                         bool has_namesake)
 {
-    const struct report_name wanted = {.name = ours->name};
+    const struct report_name wanted = {.name = local->name};
     size_t count = group_count(r), matches = 0;
     const struct report_name *n =
         r->names ? bsearch(&wanted, r->names, count, sizeof(wanted), compare_names) : NULL;
     struct report_group g = {0};
-    while (n && n > r->names && n[-1].name == ours->name)
+    while (n && n > r->names && n[-1].name == local->name)
         n--;
-    for (; n && n < r->names + count && n->name == ours->name; n++, matches++) {
+    for (; n && n < r->names + count && n->name == local->name; n++, matches++) {
         g = group_at(r, n->index);
-        if (g.file == ours->file)
+        if (g.file == local->file)
             return g;
     }
     return matches == 1 && !has_namesake ? g : (struct report_group){0};

@@ -15,13 +15,13 @@ enum report_format {
 };
 
 enum report_flag {
-    REPORT_KNOWN = 1,     // its files have the group
-    REPORT_HELD = 2,      // and it evaluates it, from the next interval on at the latest
-    REPORT_OFFERED = 4,   // but it belongs to others
-    REPORT_EVALUATED = 8, // once at least
-    REPORT_ANSWERED = 16, // and the datasource responds
-    REPORT_TAKEN = 32,    // somebody offers it, and it has the alerts of all who do
-    REPORT_TESTED = 64,   // its health is known, not presumed
+    REPORT_KNOWN = 1,      // its files have the group
+    REPORT_HELD = 2,       // and it evaluates it, from the next interval on at the latest
+    REPORT_OFFERED = 4,    // but it belongs to others
+    REPORT_EVALUATED = 8,  // once at least
+    REPORT_RESPONDED = 16, // and the datasource responds
+    REPORT_TAKEN = 32,     // somebody offers it, and it has the alerts of all who do
+    REPORT_TESTED = 64,    // its health is known, not presumed
 };
 
 struct report_group {
@@ -68,7 +68,7 @@ struct report_group report_find_group(const struct report *r, uint64_t key, size
 
 // The same group under another key: the members differ in its shard_key, or in whether it has a
 // namesake. It is the one with that name in the same file, or the only one on both sides.
-struct report_group report_find_rekeyed(const struct report *r, const struct report_group *ours,
+struct report_group report_find_rekeyed(const struct report *r, const struct report_group *local,
                                         bool has_namesake);
 
 // The groups are left out for a caller that has those of `known_sum` already.

@@ -13,7 +13,7 @@ struct review {
     enum notifier_state notifiers;
     size_t moves;    // wanted; the first MOVES_MAX are made
     size_t untaken;  // offered groups whose alerts a member that stays still lacks
-    size_t orphaned; // offered groups that no such member has in its files
+    size_t unplaced; // offered groups that no such member has in its files
 };
 
 // ---- what the others report about a group ------------------------------------------------------
@@ -121,7 +121,7 @@ static void assess(struct share *share, const struct review *r)
     share->own.health = health_of(source, notifiers, !g->is_resting);
     share->own.flags = REPORT_KNOWN | (g->is_resting ? 0 : REPORT_HELD) |
                        (is_evaluated ? REPORT_EVALUATED : 0) |
-                       (is_evaluated && source > SOURCE_FAILING ? REPORT_ANSWERED : 0) |
+                       (is_evaluated && source > SOURCE_FAILING ? REPORT_RESPONDED : 0) |
                        (is_tested ? REPORT_TESTED : 0);
 }
 
@@ -180,8 +180,8 @@ static void review_probe(struct shares *s, struct share *share, const struct vie
 
 // ---- one group ---------------------------------------------------------------------------------
 
-static void review_ours(struct shares *s, struct share *share, const struct view *v,
-                        struct review *r)
+static void review_own(struct shares *s, struct share *share, const struct view *v,
+                       struct review *r)
 {
     struct group *g = share->group;
     const struct holder *from = g->is_resting ? &v->best : &v->unmerged;
@@ -212,7 +212,7 @@ static void review_held_for_others(struct shares *s, struct share *share, const 
     }
     // Without owners, this member is leaving as the last one with its version of the group.
     r->untaken += owners ? (owners & ~v->taken) != 0 : v->staying && !(v->staying & v->taken);
-    r->orphaned += !v->staying;
+    r->unplaced += !v->staying;
     s->groups.offered++;
     share->own.flags |= REPORT_OFFERED;
 }
@@ -226,7 +226,7 @@ static void review_share(struct shares *s, struct share *share, struct review *r
     uint64_t owners = owners_with(s, share, &v, r, &share->own);
     bool is_owner = owners & r->self;
     if (is_owner)
-        review_ours(s, share, &v, r);
+        review_own(s, share, &v, r);
     else if (!share->group->is_resting)
         review_held_for_others(s, share, &v, owners, r);
     review_probe(s, share, &v, r, is_owner);
@@ -277,7 +277,7 @@ static void log_failover(const struct shares *s, size_t before, enum notifier_st
 static bool may_leave(const struct shares *s, const struct review *r)
 {
     const struct roster *roster = &s->roster;
-    if (r->orphaned && (!roster_is_current(roster) || roster_has_unknown_caller(roster)))
+    if (r->unplaced && (!roster_is_current(roster) || roster_has_unknown_caller(roster)))
         return false;
     return r->untaken == 0 && (s->groups.offered == 0 || roster_are_present_current(roster));
 }

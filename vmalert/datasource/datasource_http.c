@@ -219,7 +219,7 @@ static void on_read(void *job)
     query_end(q, NULL, &q->problem);
 }
 
-static void take_answer(struct query *q)
+static void take_response(struct query *q)
 {
     if (q->body.text.n < WORKER_BODY_BYTES) {
         read_body(q);
@@ -249,7 +249,7 @@ static void on_response(void *owner, const struct http_response *response, const
         return;
     }
     if (response && response->status == 200) {
-        take_answer(q);
+        take_response(q);
         return;
     }
     if (!response && !q->is_second_try && http_was_cut_off(why)) {
@@ -306,7 +306,7 @@ static void query_send(struct query *q)
 }
 
 // A query that cannot even be asked fails in the next turn, as every failure does.
-static void on_refusal(void *owner)
+static void on_rejection(void *owner)
 {
     struct query *q = owner;
     query_end(q, NULL, &q->problem);
@@ -337,7 +337,7 @@ static struct query *query_start(void *owner, const struct query_request *reques
         .started = env_mono(d->env),
     };
     q->deadline = add_saturated(q->started, query_timeout(d, request));
-    timer_init(&q->timer, on_refusal, q);
+    timer_init(&q->timer, on_rejection, q);
     q->has_tenant = d->target.opt.has_tenants;
     if (datasource_request_check(&d->target, request, &q->problem) &&
         (!q->has_tenant || tenant_parse(request->tenant, &q->tenant, &q->problem))) {

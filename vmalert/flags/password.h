@@ -29,7 +29,7 @@ struct password {
 void password_init(struct password *p, struct env *env, const char *flag, str source);
 void password_done(struct password *p); // all zeros is fine
 
-static inline bool password_is_asked(const struct password *p)
+static inline bool password_is_required(const struct password *p)
 {
     return p->source.n > 0;
 }

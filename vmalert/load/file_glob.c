@@ -191,16 +191,16 @@ static bool find_files(struct search *q, str pattern, struct err *err)
             paths_add(&q->found, paths[i]);
         return true;
     }
-    str folders = str_slice(pattern, 0, stars), rest = str_skip(pattern, stars + 3);
+    str directories = str_slice(pattern, 0, stars), rest = str_skip(pattern, stars + 3);
     while (str_eq(rest, S("**")) || str_starts(rest, S("**/")))
         rest = str_skip(rest, 3); // once is enough
-    folders = folders.n > 1 ? str_trim_right(folders, '/') : folders;
+    directories = directories.n > 1 ? str_trim_right(directories, '/') : directories;
     for (size_t depth = 0;; depth++) {
-        str one = join(q->mem, folders, rest);
+        str one = join(q->mem, directories, rest);
         if (one.n && !find_files(q, one, err))
             return false;
-        folders = join(q->mem, folders, S("*"));
-        if (!look_up(q, folders, &paths, &count, err))
+        directories = join(q->mem, directories, S("*"));
+        if (!look_up(q, directories, &paths, &count, err))
             return false;
         if (count == 0)
             return true;

@@ -318,8 +318,8 @@ struct rule_files *load_rules_to_run(struct env *env, const struct vmalert_optio
 
 static str base_name(str path)
 {
-    str folder, base;
-    return str_cut_last(path, '/', &folder, &base) ? base : path;
+    str directory, base;
+    return str_cut_last(path, '/', &directory, &base) ? base : path;
 }
 
 static bool parse_template_file(struct env *env, str path, struct tpl_set *set, struct xxh64 *sum,

@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/env/work.h"
 
-#define FILES_PER_TURN 256
+#define FILES_PER_SLICE 256
 
 struct reread {
     struct reread_options opt;
@@ -76,7 +76,7 @@ static bool is_known(const struct reread *r)
 static void read_slice(void *owner)
 {
     struct reread *r = owner;
-    struct slice slice = slice_begin(r->opt.env, FILES_PER_TURN);
+    struct slice slice = slice_begin(r->opt.env, FILES_PER_SLICE);
     if (!rule_reader_read(&r->reader, &slice, &r->err)) {
         err_wrap(&r->err, "cannot parse configuration file");
         reread_end(r);

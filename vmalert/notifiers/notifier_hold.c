@@ -2,14 +2,14 @@
 #include "vmalert/notifiers/notifier_hold.h"
 
 #include "base/core/alloc.h"
-#include "vmalert/notifiers/destination.h"
 #include "vmalert/notifiers/notifier_listing.h"
+#include "vmalert/notifiers/notifier_tenant.h"
 
-#define DECISIONS_PER_TURN 1024
+#define DECISIONS_PER_SLICE 1024
 
 // What the successful reads have shown of an alert.
 enum held_state {
-    HELD_OURS,      // nothing, or that no other sender refreshes it
+    HELD_OWN,       // nothing, or that no other sender refreshes it
     HELD_REFRESHED, // by another sender
     HELD_RESOLVED,  // the episode is not active
 };
@@ -30,7 +30,7 @@ enum read_result {
 
 // A cycle: read, decide on each held alert, wait for the gap. It ends when nothing is held.
 struct notifier_hold {
-    struct destination *destination;
+    struct notifier_tenant *tenant;
     struct notifier *notifier; // its queue's
     struct env *env;
     struct map held; // by the alert's labels
@@ -53,12 +53,12 @@ static dur_ns lifetime_of(const struct notices *notices)
     return MAX(notices->lifetime, HOLD_LIFETIME_MIN);
 }
 
-static struct notifier_hold *hold_new(struct destination *d, const struct notices *notices)
+static struct notifier_hold *hold_new(struct notifier_tenant *tenant, const struct notices *notices)
 {
     struct notifier_hold *h = mem_new(struct notifier_hold);
-    h->destination = d;
-    h->notifier = d->queue->notifier;
-    h->env = d->queue->all->env;
+    h->tenant = tenant;
+    h->notifier = tenant->queue->notifier;
+    h->env = tenant->queue->all->env;
     h->lifetime = lifetime_of(notices);
     h->listing.seed = env_random(h->env);
     h->listing.quota.budget = h->env->budget;
@@ -78,7 +78,7 @@ void notifier_hold_free(struct notifier_hold *h)
 {
     if (!h)
         return;
-    h->destination->hold = NULL;
+    h->tenant->hold = NULL;
     env_timer_cancel(h->env, &h->timer);
     env_http_cancel(h->env, h->call);
     map_walk_end(&h->deciding);
@@ -107,17 +107,17 @@ static struct held *find_held(const struct notifier_hold *h, const struct notice
     return map_find(&h->held, labels_hash(labels), has_labels, labels);
 }
 
-bool notifier_hold_put(struct destination *d, struct notice *notice, bool has_memory)
+bool notifier_hold_put(struct notifier_tenant *tenant, struct notice *notice, bool has_memory)
 {
-    if (!d->hold)
-        d->hold = hold_new(d, notice->all);
-    struct notifier_hold *h = d->hold;
+    if (!tenant->hold)
+        tenant->hold = hold_new(tenant, notice->all);
+    struct notifier_hold *h = tenant->hold;
     const struct rule_alert *a = notice->alert;
     struct listed_alert posted; // with the labels that relabeling has left
     if (!listed_alert_parse(notice->json, h->listing.seed, &posted))
         return true; // it has left none
     struct held *held = find_held(h, notice);
-    if (!held && (!has_memory || h->held.count >= d->queue->all->waiting_max))
+    if (!held && (!has_memory || h->held.count >= tenant->queue->all->waiting_max))
         return false;
     notices_ref(notice->all);
     if (held) {
@@ -158,7 +158,7 @@ static void learn_from_listing(struct held *held, const struct listed_alert *lis
     if (!listed || listed->start > held->observed_until)
         held->state = HELD_RESOLVED;
     else
-        held->state = listed->end >= held->own_end_bound ? HELD_REFRESHED : HELD_OURS;
+        held->state = listed->end >= held->own_end_bound ? HELD_REFRESHED : HELD_OWN;
 }
 
 static bool may_extend(const struct held *held, const struct listed_alert *listed, time_ns now)
@@ -170,7 +170,7 @@ static bool may_extend(const struct held *held, const struct listed_alert *liste
 static bool may_extend_unread(const struct notifier_hold *h, const struct held *held, time_ns now)
 {
     bool is_delivered = held->notice->end < held->own_end_bound;
-    return held->state == HELD_OURS && !is_delivered &&
+    return held->state == HELD_OWN && !is_delivered &&
            (h->result == READ_REJECTED || now < held->own_end_bound);
 }
 
@@ -186,18 +186,18 @@ static void decide_firing(struct notifier_hold *h, struct held *held,
     bool is_due =
         h->result == READ_LISTED ? may_extend(held, listed, now) : may_extend_unread(h, held, now);
     if (is_due || notice_is_owed(held->notice, h->notifier)) {
-        held->state = HELD_OURS;
-        destination_put(h->destination, held->notice, true);
+        held->state = HELD_OWN;
+        notifier_tenant_put(h->tenant, held->notice, true);
     }
 }
 
 // If the request fails, the resolution comes back with the next evaluation.
 static void decide_resolved(struct notifier_hold *h, struct held *held)
 {
-    if (held->state != HELD_OURS)
+    if (held->state != HELD_OWN)
         notice_settle(held->notice, h->notifier);
     if (notice_is_owed(held->notice, h->notifier))
-        destination_put(h->destination, held->notice, true);
+        notifier_tenant_put(h->tenant, held->notice, true);
     held_free(h, held);
 }
 
@@ -217,7 +217,7 @@ static void decide(struct notifier_hold *h, struct held *held, time_ns now)
 static void decide_slice(void *owner)
 {
     struct notifier_hold *h = owner;
-    struct slice slice = slice_begin(h->env, DECISIONS_PER_TURN);
+    struct slice slice = slice_begin(h->env, DECISIONS_PER_SLICE);
     time_ns now = env_now(h->env);
     bool is_over = false;
     while (!is_over && slice_goes_on(&slice)) {
@@ -226,7 +226,7 @@ static void decide_slice(void *owner)
         if (held)
             decide(h, held, now);
     }
-    notifier_queue_send(h->destination);
+    notifier_queue_send(h->tenant);
     if (is_over)
         listing_done(&h->listing);
     timer_init(&h->timer, is_over ? start_read : decide_slice, h);
@@ -262,7 +262,7 @@ static void note_read_error(const struct notifier_hold *h, const struct err *err
 {
     struct notifier *n = h->notifier;
     mono_ns now = env_mono(h->env);
-    if (n->stats.read_errors++ > 0 && now - n->read_error_logged_at < DESTINATION_LOG_INTERVAL)
+    if (n->stats.read_errors++ > 0 && now - n->read_error_logged_at < TENANT_LOG_INTERVAL)
         return;
     n->read_error_logged_at = now;
     log_printf(&h->env->log, LOG_WARN, LOG_WHERE,
@@ -300,8 +300,8 @@ static void start_read(void *owner)
         return;
     }
     size_t count;
-    struct http_header *headers = destination_headers(
-        h->destination, (struct http_header){S("Accept"), S("application/json")}, &count);
+    struct http_header *headers = notifier_tenant_headers(
+        h->tenant, (struct http_header){S("Accept"), S("application/json")}, &count);
     dur_ns timeout = HOLD_READ_TIMEOUT(h->lifetime);
     const struct http_request request = {
         .method = S("GET"),

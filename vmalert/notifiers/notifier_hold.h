@@ -20,9 +20,9 @@
 // earlier read has shown to be resolved or refreshed by another sender. Unless the notifier
 // rejects reads altogether, a firing copy is also held once the last delivered one has expired.
 //
-// Each destination (destination.h) has its own hold, and only while something is held. Reads have
-// connections of their own. An alert leaves the hold when it is observed again, or when its copy
-// expires.
+// Each destination (notifier_tenant.h) has its own hold, and only while something is held. Reads
+// have connections of their own. An alert leaves the hold when it is observed again, or when its
+// copy expires.
 #pragma once
 #include "base/core/time.h"
 
@@ -34,13 +34,13 @@
 // A shorter one counts as this: the bound on the frequency of reads.
 #define HOLD_LIFETIME_MIN DUR_SECONDS(1)
 
-struct destination;
+struct notifier_tenant;
 struct notice;
 struct notifier_hold;
 
 // Holds a remembered notice in d->hold, in the place of an older one. False: there is none, and
 // the hold is full or has no memory.
-bool notifier_hold_put(struct destination *d, struct notice *notice, bool has_memory);
+bool notifier_hold_put(struct notifier_tenant *tenant, struct notice *notice, bool has_memory);
 // A newer notice of the alert goes to the notifier directly.
 void notifier_hold_remove(struct notifier_hold *h, const struct notice *newer);
 void notifier_hold_on_delivered(struct notifier_hold *h, const struct notice *notice);

@@ -12,7 +12,7 @@ void listing_done(struct listing *l)
     *l = (struct listing){.seed = l->seed, .quota.budget = l->quota.budget};
 }
 
-static bool refuse(struct err *err)
+static bool reject(struct err *err)
 {
     return err_set(err, ERR_SYNTAX, "the response is not a list of alerts");
 }
@@ -21,7 +21,7 @@ static bool add_alert(struct listing *l, struct err *err)
 {
     struct listed_alert parsed;
     if (!listed_alert_parse(buf_str(&l->text), l->seed, &parsed))
-        return refuse(err);
+        return reject(err);
     buf_clear(&l->text);
     if (listing_find(l, parsed.key))
         return true;
@@ -81,7 +81,7 @@ static bool parse_outside_alert(struct listing *l, str *piece, struct err *err)
     else if (is_in_array && c == ']')
         l->state = LISTING_COMPLETE;
     else if (!(is_in_array && c == ',') && c != ' ' && c != '\t' && c != '\r' && c != '\n')
-        return refuse(err);
+        return reject(err);
     return true;
 }
 

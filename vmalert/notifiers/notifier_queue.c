@@ -11,23 +11,23 @@ static void on_request_done(struct notifier_request *r);
 
 // ---- life --------------------------------------------------------------------------------------
 
-static void free_destination(struct notifier_queue *q, struct destination *d)
+static void free_tenant(struct notifier_queue *q, struct notifier_tenant *tenant)
 {
-    map_remove_item(&q->destinations, d->hash, d);
-    destination_free(d);
+    map_remove_item(&q->tenants, tenant->hash, tenant);
+    notifier_tenant_free(tenant);
 }
 
 static void on_sweep(void *owner)
 {
     struct notifier_queue *q = owner;
-    map_each (struct destination, d, &q->destinations) {
-        if (!d->was_used && !d->hold && destination_is_idle(d))
-            free_destination(q, d);
+    map_each (struct notifier_tenant, tenant, &q->tenants) {
+        if (!tenant->was_used && !tenant->hold && notifier_tenant_is_idle(tenant))
+            free_tenant(q, tenant);
         else
-            d->was_used = false;
+            tenant->was_used = false;
     }
-    if (q->destinations.count)
-        env_timer_after(q->all->env, &q->sweep, DESTINATION_IDLE_TIME);
+    if (q->tenants.count)
+        env_timer_after(q->all->env, &q->sweep, TENANT_IDLE_TIME);
 }
 
 struct notifier_queue *notifier_queue_new(struct notifier_queues *all, struct notifier *n)
@@ -43,28 +43,28 @@ struct notifier_queue *notifier_queue_new(struct notifier_queues *all, struct no
 
 static void free_holds(struct notifier_queue *q)
 {
-    map_each (struct destination, d, &q->destinations)
-        notifier_hold_free(d->hold);
+    map_each (struct notifier_tenant, tenant, &q->tenants)
+        notifier_hold_free(tenant->hold);
 }
 
 static void free_if_finished(struct notifier_queue *q)
 {
     if (!q->is_closed || q->request_count > 0)
         return;
-    map_each (struct destination, d, &q->destinations)
-        free_destination(q, d);
-    map_done(&q->destinations);
+    map_each (struct notifier_tenant, tenant, &q->tenants)
+        free_tenant(q, tenant);
+    map_done(&q->tenants);
     notifier_unref(q->notifier);
     mem_free(q);
 }
 
-static void drop_unsent(struct destination *d)
+static void drop_unsent(struct notifier_tenant *tenant)
 {
-    for (struct list *link; (link = list_take_first(&d->parts)) != NULL;)
+    for (struct list *link; (link = list_take_first(&tenant->parts)) != NULL;)
         notifier_request_free(list_item(link, struct notifier_request, link));
-    destination_drop_waiting(d);
-    list_remove(&d->ready_link);
-    env_timer_cancel(d->queue->all->env, &d->gap);
+    notifier_tenant_drop_waiting(tenant);
+    list_remove(&tenant->ready_link);
+    env_timer_cancel(tenant->queue->all->env, &tenant->gap);
 }
 
 void notifier_queue_close(struct notifier_queue *q)
@@ -74,8 +74,8 @@ void notifier_queue_close(struct notifier_queue *q)
     q->is_closed = true;
     env_timer_cancel(q->all->env, &q->sweep);
     free_holds(q);
-    map_each (struct destination, d, &q->destinations)
-        drop_unsent(d);
+    map_each (struct notifier_tenant, tenant, &q->tenants)
+        drop_unsent(tenant);
     free_if_finished(q);
 }
 
@@ -89,56 +89,56 @@ void notifier_queue_set_notifier(struct notifier_queue *q, struct notifier *n)
 
 // ---- alerts ------------------------------------------------------------------------------------
 
-static struct destination *destination_for(struct notifier_queue *q, const struct group_conf *group)
+static struct notifier_tenant *tenant_for(struct notifier_queue *q, const struct group_conf *group)
 {
-    struct destination *d = destination_find(&q->destinations, group);
-    if (!d) {
-        d = destination_new(q, group);
-        timer_init(&d->gap, on_gap_over, d);
-        map_insert(&q->destinations, d->hash, d);
+    struct notifier_tenant *tenant = notifier_tenant_find(&q->tenants, group);
+    if (!tenant) {
+        tenant = notifier_tenant_new(q, group);
+        timer_init(&tenant->gap, on_gap_over, tenant);
+        map_insert(&q->tenants, tenant->hash, tenant);
     }
     if (!timer_is_set(&q->sweep))
-        env_timer_after(q->all->env, &q->sweep, DESTINATION_IDLE_TIME);
-    d->was_used = true;
-    return d;
+        env_timer_after(q->all->env, &q->sweep, TENANT_IDLE_TIME);
+    tenant->was_used = true;
+    return tenant;
 }
 
-static void put_notice(struct destination *d, struct notice *notice, bool has_memory)
+static void put_notice(struct notifier_tenant *tenant, struct notice *notice, bool has_memory)
 {
     bool is_direct =
-        !notice->is_remembered || (d->accepts_remembered && !notice->alert->withdrawn_below);
-    if (!is_direct && (notice->is_firing || notice_is_owed(notice, d->queue->notifier))) {
-        if (!notifier_hold_put(d, notice, has_memory))
-            destination_postpone(d, notice);
+        !notice->is_remembered || (tenant->accepts_remembered && !notice->alert->withdrawn_below);
+    if (!is_direct && (notice->is_firing || notice_is_owed(notice, tenant->queue->notifier))) {
+        if (!notifier_hold_put(tenant, notice, has_memory))
+            notifier_tenant_postpone(tenant, notice);
         return;
     }
-    if (d->hold)
-        notifier_hold_remove(d->hold, notice);
+    if (tenant->hold)
+        notifier_hold_remove(tenant->hold, notice);
     if (is_direct)
-        destination_put(d, notice, has_memory);
+        notifier_tenant_put(tenant, notice, has_memory);
 }
 
 void notifier_queue_put(struct notifier_queue *q, struct notices *notices)
 {
-    struct destination *d = destination_for(q, notices->group);
-    size_t queued_count = send_order_count(&d->order, notices->rule_key);
+    struct notifier_tenant *tenant = tenant_for(q, notices->group);
+    size_t queued_count = send_order_count(&tenant->order, notices->rule_key);
     if (notices->lifetime) // some are remembered
-        queued_count += MIN(notifier_hold_count(d->hold), notices->rule_alert_count);
-    bool has_memory = destination_has_memory(d, notices, queued_count);
+        queued_count += MIN(notifier_hold_count(tenant->hold), notices->rule_alert_count);
+    bool has_memory = notifier_tenant_has_memory(tenant, notices, queued_count);
     for (size_t i = 0; i < notices->count; i++) {
         if (notices->items[i].to & q->notifier->bit)
-            put_notice(d, &notices->items[i], has_memory);
+            put_notice(tenant, &notices->items[i], has_memory);
     }
-    notifier_queue_send(d);
+    notifier_queue_send(tenant);
 }
 
 struct notifier_queue_stats notifier_queue_stats(const struct notifier_queue *q)
 {
     struct notifier_queue_stats stats = {.is_idle = true};
-    map_each (struct destination, d, &q->destinations) {
-        stats.waiting += destination_waiting_count(d);
-        stats.held += notifier_hold_count(d->hold);
-        stats.is_idle &= destination_is_idle(d);
+    map_each (struct notifier_tenant, tenant, &q->tenants) {
+        stats.waiting += notifier_tenant_waiting_count(tenant);
+        stats.held += notifier_hold_count(tenant->hold);
+        stats.is_idle &= notifier_tenant_is_idle(tenant);
     }
     return stats;
 }
@@ -146,36 +146,36 @@ struct notifier_queue_stats notifier_queue_stats(const struct notifier_queue *q)
 // ---- scheduling --------------------------------------------------------------------------------
 
 // When the destination's own limits allow its next request. MONO_NEVER: not before one has ended.
-static mono_ns due_at(const struct destination *d)
+static mono_ns due_at(const struct notifier_tenant *tenant)
 {
-    if (!list_is_empty(&d->parts))
-        return d->request_count < DESTINATION_PARTS_MAX ? 0 : MONO_NEVER;
-    if (d->waiting.count == 0 || d->request_count >= DESTINATION_REQUESTS_MAX)
+    if (!list_is_empty(&tenant->parts))
+        return tenant->request_count < TENANT_PARTS_MAX ? 0 : MONO_NEVER;
+    if (tenant->waiting.count == 0 || tenant->request_count >= TENANT_REQUESTS_MAX)
         return MONO_NEVER;
-    bool is_busy = d->request_count > 0;
-    if (d->waiting.count >= (is_busy ? NOTIFIER_PLENTY_BUSY : NOTIFIER_PLENTY) ||
-        d->queue->all->on_drained)
+    bool is_busy = tenant->request_count > 0;
+    if (tenant->waiting.count >= (is_busy ? NOTIFIER_PLENTY_BUSY : NOTIFIER_PLENTY) ||
+        tenant->queue->all->on_drained)
         return 0;
-    return d->emptied_at + (is_busy ? NOTIFIER_REQUEST_GAP_BUSY : NOTIFIER_REQUEST_GAP);
+    return tenant->emptied_at + (is_busy ? NOTIFIER_REQUEST_GAP_BUSY : NOTIFIER_REQUEST_GAP);
 }
 
-static void schedule(struct destination *d)
+static void schedule(struct notifier_tenant *tenant)
 {
-    struct notifier_queue *q = d->queue;
-    mono_ns at = due_at(d);
-    enum queue_priority priority = d->request_count == 0 && d->health != DESTINATION_FAILING
+    struct notifier_queue *q = tenant->queue;
+    mono_ns at = due_at(tenant);
+    enum queue_priority priority = tenant->request_count == 0 && tenant->health != TENANT_FAILING
                                        ? PRIORITY_RESERVED
                                        : PRIORITY_SHARED;
     bool is_ready = at <= env_mono(q->all->env);
-    if (!is_ready || priority != d->priority)
-        list_remove(&d->ready_link);
-    d->priority = priority;
-    if (is_ready && !list_is_linked(&d->ready_link))
-        list_append(&q->ready[priority], &d->ready_link);
+    if (!is_ready || priority != tenant->priority)
+        list_remove(&tenant->ready_link);
+    tenant->priority = priority;
+    if (is_ready && !list_is_linked(&tenant->ready_link))
+        list_append(&q->ready[priority], &tenant->ready_link);
     if (is_ready || at == MONO_NEVER)
-        env_timer_cancel(q->all->env, &d->gap);
+        env_timer_cancel(q->all->env, &tenant->gap);
     else
-        env_timer_set(q->all->env, &d->gap, at);
+        env_timer_set(q->all->env, &tenant->gap, at);
 }
 
 static bool has_shared_requests(const struct notifier_queue *q)
@@ -183,37 +183,37 @@ static bool has_shared_requests(const struct notifier_queue *q)
     return q->request_count < NOTIFIER_REQUESTS_MAX / 2;
 }
 
-static struct destination *take_ready(struct notifier_queue *q)
+static struct notifier_tenant *take_ready(struct notifier_queue *q)
 {
     struct list *link = NULL;
     if (q->request_count < NOTIFIER_REQUESTS_MAX)
         link = list_take_first(&q->ready[PRIORITY_RESERVED]);
     if (!link && has_shared_requests(q))
         link = list_take_first(&q->ready[PRIORITY_SHARED]);
-    return link ? list_item(link, struct destination, ready_link) : NULL;
+    return link ? list_item(link, struct notifier_tenant, ready_link) : NULL;
 }
 
-static void start_request(struct destination *d)
+static void start_request(struct notifier_tenant *tenant)
 {
-    struct notifier_queue *q = d->queue;
-    struct list *part = list_take_first(&d->parts);
-    d->request_count++;
+    struct notifier_queue *q = tenant->queue;
+    struct list *part = list_take_first(&tenant->parts);
+    tenant->request_count++;
     q->request_count++;
     // A request can belong to one trace only, but alerts do not wait for the sake of tracing.
-    bool may_start_more = d->request_count < DESTINATION_REQUESTS_MAX && has_shared_requests(q);
+    bool may_start_more = tenant->request_count < TENANT_REQUESTS_MAX && has_shared_requests(q);
     struct notifier_request *r = part ? list_item(part, struct notifier_request, link)
-                                      : notifier_request_new(d, may_start_more);
-    if (!part && d->waiting.count == 0)
-        d->emptied_at = env_mono(q->all->env);
+                                      : notifier_request_new(tenant, may_start_more);
+    if (!part && tenant->waiting.count == 0)
+        tenant->emptied_at = env_mono(q->all->env);
     list_append(&q->all->requests, &r->link);
     notifier_request_start(r, on_request_done);
 }
 
-void notifier_queue_send(struct destination *d)
+void notifier_queue_send(struct notifier_tenant *tenant)
 {
-    struct notifier_queue *q = d->queue;
-    schedule(d);
-    for (struct destination *next; (next = take_ready(q)) != NULL;) {
+    struct notifier_queue *q = tenant->queue;
+    schedule(tenant);
+    for (struct notifier_tenant *next; (next = take_ready(q)) != NULL;) {
         start_request(next);
         schedule(next);
     }
@@ -226,22 +226,22 @@ static void on_gap_over(void *owner)
 
 static void end_request(struct notifier_request *r)
 {
-    tally_subtract(r->destination->request_count, 1);
-    tally_subtract(r->destination->queue->request_count, 1);
+    tally_subtract(r->tenant->request_count, 1);
+    tally_subtract(r->tenant->queue->request_count, 1);
     list_remove(&r->link);
     notifier_request_free(r);
 }
 
 static void on_request_done(struct notifier_request *r)
 {
-    struct destination *d = r->destination;
-    struct notifier_queue *q = d->queue;
+    struct notifier_tenant *tenant = r->tenant;
+    struct notifier_queue *q = tenant->queue;
     struct notifier_queues *all = q->all;
     end_request(r);
     if (q->is_closed)
         free_if_finished(q);
     else
-        notifier_queue_send(d);
+        notifier_queue_send(tenant);
     if (all->on_drained && list_is_empty(&all->requests))
         all->on_drained(all->owner);
 }
@@ -252,16 +252,16 @@ void notifier_queue_drain(struct notifier_queue *q)
 {
     invariant(q->all->on_drained != NULL);
     free_holds(q);
-    map_each (struct destination, d, &q->destinations)
-        notifier_queue_send(d);
+    map_each (struct notifier_tenant, tenant, &q->tenants)
+        notifier_queue_send(tenant);
 }
 
 void notifier_queues_cancel(struct notifier_queues *all)
 {
     list_each_safe (link, &all->requests) {
         struct notifier_request *r = list_item(link, struct notifier_request, link);
-        struct notifier_queue *q = r->destination->queue;
-        drop_unsent(r->destination);
+        struct notifier_queue *q = r->tenant->queue;
+        drop_unsent(r->tenant);
         end_request(r);
         free_if_finished(q);
     }

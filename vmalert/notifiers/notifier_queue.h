@@ -5,8 +5,9 @@
 //                                        │ no room                    │ failed
 //   next evaluation ◄─ alert.missed_by ◄─┴────────────────────────────┘
 //
-// The queue has a destination (destination.h) for each set of `notifier_headers`. Failed requests
-// are not retried: an alert that is still worth sending comes back with its next evaluation.
+// The queue has a destination (notifier_tenant.h) for each set of `notifier_headers`. Failed
+// requests are not retried: an alert that is still worth sending comes back with its next
+// evaluation.
 //
 // A remembered alert (rules/rule/alerting.h) has the member "remembered":true. It is queued if the
 // destination's last successful response had the header "Tocsin-Accepts: remembered", and goes
@@ -26,9 +27,9 @@
 #define NOTIFIER_WAITING_MAX ((uint32_t)1000000)
 
 // Requests in flight.
-#define NOTIFIER_REQUESTS_MAX    512
-#define DESTINATION_REQUESTS_MAX 8
-#define DESTINATION_PARTS_MAX    64 // with the parts of rejected ones
+#define NOTIFIER_REQUESTS_MAX 512
+#define TENANT_REQUESTS_MAX   8
+#define TENANT_PARTS_MAX      64 // with the parts of rejected ones
 
 // Alerts wait this long after the last request has started, unless there are plenty: both sides pay
 // more for a request than for ten alerts, and a group's rules are evaluated in a row.
@@ -39,9 +40,9 @@
 #define NOTIFIER_PLENTY_BUSY      1024
 
 // An unused destination is freed after one to two of these.
-#define DESTINATION_IDLE_TIME DUR_HOURS(1)
+#define TENANT_IDLE_TIME DUR_HOURS(1)
 
-struct destination;
+struct notifier_tenant;
 struct notices;
 struct notifier;
 
@@ -59,7 +60,7 @@ enum queue_priority { PRIORITY_RESERVED, PRIORITY_SHARED, PRIORITY_COUNT };
 struct notifier_queue {
     struct notifier_queues *all;
     struct notifier *notifier;         // one reference
-    struct map destinations;           // by their headers
+    struct map tenants;                // by their headers
     struct list ready[PRIORITY_COUNT]; // destinations that may start a request
     uint32_t request_count;            // in flight
     struct timer sweep;                // of unused destinations
@@ -75,7 +76,7 @@ void notifier_queue_set_notifier(struct notifier_queue *q, struct notifier *n);
 // Queues the notices that are for this notifier.
 void notifier_queue_put(struct notifier_queue *q, struct notices *notices);
 // Starts the requests that are due, after alerts were put into the destination.
-void notifier_queue_send(struct destination *d);
+void notifier_queue_send(struct notifier_tenant *tenant);
 // Drops held alerts and sends the others. all->on_drained must be set.
 void notifier_queue_drain(struct notifier_queue *q);
 

@@ -19,12 +19,13 @@ static void on_response(void *owner, const struct http_response *response, const
 
 // ---- life --------------------------------------------------------------------------------------
 
-static struct notifier_request *request_of(struct destination *d, struct request_batch *batch,
-                                           struct notice **notices, size_t count)
+static struct notifier_request *request_of(struct notifier_tenant *tenant,
+                                           struct request_batch *batch, struct notice **notices,
+                                           size_t count)
 {
     struct notifier_request *r = mem_new(struct notifier_request);
     *r = (struct notifier_request){
-        .destination = d, .batch = batch, .notices = notices, .count = count};
+        .tenant = tenant, .batch = batch, .notices = notices, .count = count};
     batch->refs++;
     return r;
 }
@@ -34,16 +35,16 @@ static size_t body_bytes(const struct notice *notice)
     return notice->json.n + 1 + (notice->is_remembered ? REMEMBERED_TAIL.n : 0);
 }
 
-struct notifier_request *notifier_request_new(struct destination *d, bool is_of_one_trace)
+struct notifier_request *notifier_request_new(struct notifier_tenant *tenant, bool is_of_one_trace)
 {
     struct request_batch *batch = mem_new(struct request_batch);
     struct notice *notice;
     size_t count = 0, cap = 0, bytes = 2;
-    size_t bytes_max = env_mono(d->queue->all->env) < d->small_bodies_until
+    size_t bytes_max = env_mono(tenant->queue->all->env) < tenant->small_bodies_until
                            ? NOTIFIER_SMALL_BODY_BYTES_MAX
                            : NOTIFIER_BODY_BYTES_MAX;
-    send_order_begin_request(&d->order);
-    while ((notice = destination_first(d)) != NULL) {
+    send_order_begin_request(&tenant->order);
+    while ((notice = notifier_tenant_first(tenant)) != NULL) {
         bytes += body_bytes(notice);
         if (count &&
             (bytes > bytes_max ||
@@ -54,20 +55,20 @@ struct notifier_request *notifier_request_new(struct destination *d, bool is_of_
             batch->notices = mem_resize(batch->notices, cap, sizeof(struct notice *));
         }
         batch->notices[count++] = notice;
-        destination_take_first(d, notice);
+        notifier_tenant_take_first(tenant, notice);
     }
     assert(count > 0);
     batch->splits_left = NOTIFIER_SPLITS_MAX;
-    d->queue->notifier->stats.sent += count;
-    return request_of(d, batch, batch->notices, count);
+    tenant->queue->notifier->stats.sent += count;
+    return request_of(tenant, batch, batch->notices, count);
 }
 
 void notifier_request_free(struct notifier_request *r)
 {
-    env_http_cancel(r->destination->queue->all->env, r->call);
+    env_http_cancel(r->tenant->queue->all->env, r->call);
     span_end(r->span);
     for (size_t i = 0; i < r->count; i++)
-        destination_release(r->destination, r->notices[i]);
+        notifier_tenant_release(r->tenant, r->notices[i]);
     if (--r->batch->refs == 0) {
         mem_free(r->batch->notices);
         mem_free(r->batch);
@@ -100,13 +101,13 @@ static void put_body(struct buf *b, const struct notifier_request *r)
 
 void notifier_request_start(struct notifier_request *r, void (*on_done)(struct notifier_request *))
 {
-    const struct destination *d = r->destination;
-    struct env *env = d->queue->all->env;
+    const struct notifier_tenant *tenant = r->tenant;
+    struct env *env = tenant->queue->all->env;
     defer(buf_done) struct buf body = {0};
     size_t count;
-    struct http_header *headers = destination_headers(
-        d, (struct http_header){S("Content-Type"), S("application/json")}, &count);
-    r->notifier = notifier_ref(d->queue->notifier);
+    struct http_header *headers = notifier_tenant_headers(
+        tenant, (struct http_header){S("Content-Type"), S("application/json")}, &count);
+    r->notifier = notifier_ref(tenant->queue->notifier);
     r->on_done = on_done;
     r->span = span_http_begin(r->notices[0]->all->trace, S("POST"), headers, &count);
     put_body(&body, r);
@@ -118,9 +119,9 @@ void notifier_request_start(struct notifier_request *r, void (*on_done)(struct n
         .body = buf_str(&body),
         .timeout = r->notifier->opt.timeout,
         .conf = r->notifier->opt.conf,
-        .requester = d,
+        .requester = tenant,
         .is_body_optional = true,
-        .new_connection = d->health == DESTINATION_FAILING,
+        .new_connection = tenant->health == TENANT_FAILING,
     };
     r->started = env_mono(env);
     r->call = env_http(env, &request, on_response, r);
@@ -154,12 +155,13 @@ static size_t split_point(struct notifier_request *r, int status)
 
 static bool split(struct notifier_request *r, int status)
 {
-    struct destination *d = r->destination;
-    size_t at = d->queue->is_closed ? 0 : split_point(r, status);
+    struct notifier_tenant *tenant = r->tenant;
+    size_t at = tenant->queue->is_closed ? 0 : split_point(r, status);
     if (at == 0)
         return false;
-    list_append(&d->parts, &request_of(d, r->batch, r->notices, at)->link);
-    list_append(&d->parts, &request_of(d, r->batch, r->notices + at, r->count - at)->link);
+    list_append(&tenant->parts, &request_of(tenant, r->batch, r->notices, at)->link);
+    list_append(&tenant->parts,
+                &request_of(tenant, r->batch, r->notices + at, r->count - at)->link);
     r->count = 0;
     return true;
 }
@@ -176,13 +178,13 @@ static size_t small_part_count(const struct notifier_request *r, size_t from)
 
 static bool split_into_small(struct notifier_request *r)
 {
-    struct destination *d = r->destination;
-    if (d->queue->is_closed || small_part_count(r, 0) == r->count)
+    struct notifier_tenant *tenant = r->tenant;
+    if (tenant->queue->is_closed || small_part_count(r, 0) == r->count)
         return false;
-    d->small_bodies_until = env_mono(d->queue->all->env) + NOTIFIER_SMALL_BODIES_TIME;
+    tenant->small_bodies_until = env_mono(tenant->queue->all->env) + NOTIFIER_SMALL_BODIES_TIME;
     for (size_t at = 0, count; at < r->count; at += count) {
         count = small_part_count(r, at);
-        list_append(&d->parts, &request_of(d, r->batch, r->notices + at, count)->link);
+        list_append(&tenant->parts, &request_of(tenant, r->batch, r->notices + at, count)->link);
     }
     r->count = 0;
     return true;
@@ -209,20 +211,20 @@ static bool accepts_remembered(const struct http_response *response)
 // Only a success says what the destination accepts: an error may come from a proxy.
 static void on_accepted(struct notifier_request *r, const struct http_response *response)
 {
-    struct destination *d = r->destination;
-    bool did_accept = d->accepts_remembered;
-    d->accepts_remembered = accepts_remembered(response);
-    if (did_accept && !d->accepts_remembered)
-        destination_drop_remembered(d);
-    time_ns now = env_now(d->queue->all->env);
+    struct notifier_tenant *tenant = r->tenant;
+    bool did_accept = tenant->accepts_remembered;
+    tenant->accepts_remembered = accepts_remembered(response);
+    if (did_accept && !tenant->accepts_remembered)
+        notifier_tenant_drop_remembered(tenant);
+    time_ns now = env_now(tenant->queue->all->env);
     for (size_t i = 0; i < r->count; i++) {
         const struct notice *notice = r->notices[i];
         if (!notice->is_firing || notice->end > now) // an expired copy starts nothing
-            notice_settle(notice, d->queue->notifier);
-        if (d->hold)
-            notifier_hold_on_delivered(d->hold, notice);
+            notice_settle(notice, tenant->queue->notifier);
+        if (tenant->hold)
+            notifier_hold_on_delivered(tenant->hold, notice);
     }
-    destination_note_success(d, r->notices[0]->all->group);
+    notifier_tenant_note_success(tenant, r->notices[0]->all->group);
 }
 
 // The body is a JSON string.
@@ -237,30 +239,31 @@ static void on_shed(struct notifier_request *r, const struct http_response *resp
                     uint64_t rejected_count)
 {
     defer(arena_done) struct arena mem = {0};
-    struct destination *d = r->destination;
+    struct notifier_tenant *tenant = r->tenant;
     const struct group_conf *group = r->notices[0]->all->group;
-    d->accepts_remembered |= accepts_remembered(response);
+    tenant->accepts_remembered |= accepts_remembered(response);
     for (size_t i = 0; i < r->count; i++) {
         struct notice *notice = r->notices[i];
         if (notice->is_firing)
-            destination_note_missed(d, notice);
+            notifier_tenant_note_missed(tenant, notice);
         else
-            notice_settle(notice, d->queue->notifier);
-        if (d->hold)
-            notifier_hold_on_delivered(d->hold, notice);
+            notice_settle(notice, tenant->queue->notifier);
+        if (tenant->hold)
+            notifier_hold_on_delivered(tenant->hold, notice);
     }
-    destination_note_success(d, group);
-    destination_note_shedding(d, group, MIN(rejected_count, r->count), cause_of(response, &mem));
+    notifier_tenant_note_success(tenant, group);
+    notifier_tenant_note_shedding(tenant, group, MIN(rejected_count, r->count),
+                                  cause_of(response, &mem));
 }
 
-static void on_failed(struct notifier_request *r, enum destination_health health,
+static void on_failed(struct notifier_request *r, enum notifier_tenant_health health,
                       const struct err *err)
 {
-    struct destination *d = r->destination;
-    d->queue->notifier->stats.errors += r->count;
-    destination_note_failure(d, r->notices[0]->all->group, health, err);
+    struct notifier_tenant *tenant = r->tenant;
+    tenant->queue->notifier->stats.errors += r->count;
+    notifier_tenant_note_failure(tenant, r->notices[0]->all->group, health, err);
     for (size_t i = 0; i < r->count; i++)
-        destination_note_missed(d, r->notices[i]);
+        notifier_tenant_note_missed(tenant, r->notices[i]);
 }
 
 static void on_status(struct notifier_request *r, const struct http_response *response)
@@ -278,14 +281,14 @@ static void on_status(struct notifier_request *r, const struct http_response *re
     } else if (!(is_rejection && split(r, status)) && !(wants_small && split_into_small(r))) {
         err_set(&err, ERR_INVALID, "invalid SC %d from \"%.*s\"; response body: %.*s", status,
                 STR(r->notifier->shown), STR(response->body));
-        on_failed(r, is_rejection ? DESTINATION_REJECTING : DESTINATION_FAILING, &err);
+        on_failed(r, is_rejection ? TENANT_REJECTING : TENANT_FAILING, &err);
     }
 }
 
 static void on_response(void *owner, const struct http_response *response, const struct err *why)
 {
     struct notifier_request *r = owner;
-    const struct notifier_queue *q = r->destination->queue;
+    const struct notifier_queue *q = r->tenant->queue;
     r->call = NULL;
     span_http_end(take(&r->span), response, why);
     if (q->notifier->stats.duration)
@@ -296,7 +299,7 @@ static void on_response(void *owner, const struct http_response *response, const
     } else {
         struct err err = *why;
         err_wrap(&err, "Post \"%.*s\"", STR(r->notifier->shown));
-        on_failed(r, DESTINATION_FAILING, &err);
+        on_failed(r, TENANT_FAILING, &err);
     }
     r->on_done(r);
 }

@@ -12,7 +12,7 @@
 //   503, Retry-After                 To a large body. The request is split into small ones, and
 //                                    later requests are small for NOTIFIER_SMALL_BODIES_TIME.
 #pragma once
-#include "vmalert/notifiers/destination.h"
+#include "vmalert/notifiers/notifier_tenant.h"
 
 // Of a request with more than one alert: what proxies let pass.
 #define NOTIFIER_BODY_BYTES_MAX ((size_t)256 << 10)
@@ -24,7 +24,7 @@
 
 struct notifier_request {
     struct list link; // in destination->parts, then in the list of those in flight
-    struct destination *destination;
+    struct notifier_tenant *tenant;
     struct request_batch *batch; // one reference
     struct notice **notices;     // in the batch; in flight at the destination
     size_t count;
@@ -38,7 +38,7 @@ struct notifier_request {
 };
 
 // Takes as many as fit of the waiting alerts, of which there is one at least.
-struct notifier_request *notifier_request_new(struct destination *d, bool is_of_one_trace);
+struct notifier_request *notifier_request_new(struct notifier_tenant *tenant, bool is_of_one_trace);
 // When on_done is called, the outcome has been noted, or the parts are in destination->parts.
 void notifier_request_start(struct notifier_request *r, void (*on_done)(struct notifier_request *));
 // Cancels it, and releases its alerts.

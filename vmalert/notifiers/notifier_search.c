@@ -52,23 +52,23 @@ static void on_found(void *owner, const str *addresses, size_t count)
                    "more than %zu notifiers: the others are left out", count);
     }
     struct notifier **all = mem_array(struct notifier *, count + notifiers_count(s->set));
-    size_t ours = 0;
+    size_t own_count = 0;
     for (size_t i = 0; i < count; i++) {
-        all[ours] = notifier_at(s, addresses[i]);
-        ours += all[ours] != NULL;
+        all[own_count] = notifier_at(s, addresses[i]);
+        own_count += all[own_count] != NULL;
     }
-    size_t total = ours;
+    size_t total = own_count;
     for (size_t i = 0; i < notifiers_count(s->set); i++) {
         struct notifier *n = notifiers_at(s->set, i);
         if (find(s, n->url) != n)
             all[total++] = n;
     }
     notifiers_replace(s->set, all, total);
-    for (size_t i = 0; i < ours; i++)
+    for (size_t i = 0; i < own_count; i++)
         notifier_unref(all[i]);
     mem_free(s->items);
     s->items = all;
-    s->count = ours;
+    s->count = own_count;
     if (s->opt.on_ready)
         take (&s->opt.on_ready)(s->opt.owner);
 }

@@ -282,16 +282,16 @@ static void on_round(void *owner)
 static void start_discovery(struct generation *g)
 {
     struct notifier_watch *w = g->watch;
-    bool is_asking = false;
+    bool is_discovering = false;
     for (int kind = 0; kind < SD_KIND_COUNT; kind++) {
         const struct sd_options options = {.interval = w->opt.intervals[kind],
                                            .wait = w->opt.consul_wait};
         g->sd[kind] = sd_start((enum sd_kind_id)kind, w->opt.hub, &g->config->sd[kind], &options,
                                on_round, g);
         g->yields[kind] = arena_array(&g->config->mem, struct sd_yield, g->config->sd[kind].count);
-        is_asking |= g->sd[kind] != NULL;
+        is_discovering |= g->sd[kind] != NULL;
     }
-    env_timer_after(w->env, &g->timer, is_asking ? NOTIFIER_WATCH_WAIT : 0);
+    env_timer_after(w->env, &g->timer, is_discovering ? NOTIFIER_WATCH_WAIT : 0);
 }
 
 // Replaces the one that is waiting, if there is one.

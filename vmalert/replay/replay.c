@@ -184,7 +184,7 @@ static void fail(struct rule_run *run, struct err *err)
 // ---- pieces ------------------------------------------------------------------------------------
 
 static void start_pieces(struct rule_run *run);
-static void ask(struct piece *p);
+static void send_query(struct piece *p);
 
 static void piece_done(struct piece *p)
 {
@@ -197,7 +197,7 @@ static void piece_done(struct piece *p)
 
 static void on_retry(void *owner)
 {
-    ask(owner);
+    send_query(owner);
 }
 
 static void query_failed(struct piece *p, const struct err *why)
@@ -237,7 +237,7 @@ static bool apply(struct piece *p, const struct query_result *result, struct are
                            err);
 }
 
-static void on_answer(void *owner, const struct query_outcome *outcome, const struct err *err)
+static void on_response(void *owner, const struct query_outcome *outcome, const struct err *err)
 {
     struct piece *p = owner;
     struct replay *r = p->run->replay;
@@ -262,7 +262,7 @@ static void on_answer(void *owner, const struct query_outcome *outcome, const st
     piece_done(p);
 }
 
-static void ask(struct piece *p)
+static void send_query(struct piece *p)
 {
     struct replay *r = p->run->replay;
     const struct group_conf *g = group_of(r);
@@ -277,7 +277,7 @@ static void ask(struct piece *p)
     request.end = p->end;
     request.step = g->interval;
     p->attempt++;
-    p->query = r->opt->datasource.start(r->opt->datasource.owner, &request, on_answer, p);
+    p->query = r->opt->datasource.start(r->opt->datasource.owner, &request, on_response, p);
 }
 
 static void start_piece(struct rule_run *run, struct piece *p)
@@ -288,7 +288,7 @@ static void start_piece(struct rule_run *run, struct piece *p)
     timer_init(&p->retry, on_retry, p);
     run->next = p->end;
     run->open++;
-    ask(p);
+    send_query(p);
 }
 
 // True: the next step comes later, when the results have arrived and the pause is over.

@@ -21,11 +21,11 @@ static bool on_record(void *owner, str record, struct err *err)
     return (!c.failed && note->place.done >= 0) || err_set(err, ERR_SYNTAX, "no note of a replay");
 }
 
-bool replay_note_read(struct env *env, str folder, struct replay_note *ret)
+bool replay_note_read(struct env *env, str directory, struct replay_note *ret)
 {
     defer(buf_done) struct buf path = {0}, file = {0};
     struct frames_scan scan;
-    buf_printf(&path, "%.*s/" NAME, STR(folder));
+    buf_printf(&path, "%.*s/" NAME, STR(directory));
     env_file_tidy(env, buf_str(&path));
     if (!env_file_read_bytes(env, buf_str(&path), FILE_BYTES_MAX, &file, NULL))
         return false;
@@ -41,10 +41,10 @@ static void on_written(void *owner, const struct err *err)
                    STR(err_str(err)));
 }
 
-void replay_note_write(struct env *env, str folder, const struct replay_note *note)
+void replay_note_write(struct env *env, str directory, const struct replay_note *note)
 {
     defer(buf_done) struct buf path = {0}, file = {0}, record = {0};
-    buf_printf(&path, "%.*s/" NAME, STR(folder));
+    buf_printf(&path, "%.*s/" NAME, STR(directory));
     if (note) {
         buf_put_u64le(&record, note->task);
         buf_put_u64le(&record, (uint64_t)note->to);

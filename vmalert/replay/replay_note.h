@@ -10,6 +10,6 @@ struct replay_note {
 };
 
 // False: there is none that can be used; beginning anew costs only time.
-bool replay_note_read(struct env *env, str folder, struct replay_note *ret);
+bool replay_note_read(struct env *env, str directory, struct replay_note *ret);
 // NULL: there is nothing to go on with. A failure is logged.
-void replay_note_write(struct env *env, str folder, const struct replay_note *note);
+void replay_note_write(struct env *env, str directory, const struct replay_note *note);

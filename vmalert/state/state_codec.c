@@ -135,7 +135,7 @@ enum state_progress state_encoder_run(struct state_encoder *e, struct slice *sli
 struct decoder {
     const struct rules_shared *shared;
     dur_ns lookback;
-    struct orphans *orphans;
+    struct detached_alerts *detached;
     struct state_report *report;
     struct rule_identity rule; // of the last record; the records of a rule follow each other
     struct quota quota;        // of that rule
@@ -215,12 +215,12 @@ static bool decode_record(void *owner, str record, struct err *err)
     mark_restored(r, head.written_at);
     d->report->is_too_large |= d->quota.is_exceeded;
     d->report->restored += r->alerts.count;
-    orphans_add_stored(d->orphans, r, &head.identity);
+    detached_alerts_add_stored(d->detached, r, &head.identity);
     return true;
 }
 
 void state_decode(struct file_reader *file, const struct rules_shared *shared, dur_ns lookback,
-                  struct orphans *into, struct state_report *ret)
+                  struct detached_alerts *into, struct state_report *ret)
 {
     struct decoder d = {shared, lookback, into, ret,
                         .quota = {.budget = shared->env->budget, .is_loading = true}};

@@ -3,7 +3,7 @@
 // docs/wire/state.md.
 #pragma once
 #include "base/service/disk/file_reader.h"
-#include "rules/group/orphans.h"
+#include "rules/group/detached_alerts.h"
 
 #define STATE_FILE_BYTES_MAX ((size_t)256 << 20)
 #define STATE_PIECE_BYTES    ((size_t)256 << 10) // of the file, that are in memory together
@@ -47,4 +47,4 @@ struct state_report {
 
 // Adds the alerts of every intact record to the orphans, as far as each rule's quota allows.
 void state_decode(struct file_reader *file, const struct rules_shared *shared, dur_ns lookback,
-                  struct orphans *into, struct state_report *ret);
+                  struct detached_alerts *into, struct state_report *ret);

@@ -4,9 +4,9 @@
 #include "base/core/alloc.h"
 #include "base/env/files.h"
 
-#define ALERTS_PER_TURN 1024
-#define CHANGE_DELAY    DUR_MS(50) // one evaluation changes many alerts
-#define WRITE_SLOW      DUR_SECONDS(30)
+#define ALERTS_PER_SLICE 1024
+#define CHANGE_DELAY     DUR_MS(50) // one evaluation changes many alerts
+#define WRITE_SLOW       DUR_SECONDS(30)
 
 enum writer_state { WRITER_IDLE, WRITER_ENCODING, WRITER_WRITING };
 
@@ -57,7 +57,7 @@ static bool is_missing(const struct state_file *f, str path)
     return !env_file_read_at(f->env, path, 0, 1, &first, &err) && err.code == ERR_NOT_FOUND;
 }
 
-static void load(struct state_file *f, struct orphans *into)
+static void load(struct state_file *f, struct detached_alerts *into)
 {
     const struct log *log = &f->env->log;
     struct state_report report;
@@ -209,7 +209,7 @@ static void write_piece(struct state_file *f, bool is_last)
 
 static void encode_slice(struct state_file *f)
 {
-    struct slice slice = slice_begin(f->env, ALERTS_PER_TURN);
+    struct slice slice = slice_begin(f->env, ALERTS_PER_SLICE);
     switch (state_encoder_run(&f->encoder, &slice)) {
     case STATE_SLICE_OVER:
         encode_soon(f);
@@ -268,7 +268,8 @@ static void init_metrics(struct state_file *f, struct metrics *m)
     metrics_on_collect(m, collect, f);
 }
 
-struct state_file *state_file_open(const struct state_file_options *opt, struct orphans *into)
+struct state_file *state_file_open(const struct state_file_options *opt,
+                                   struct detached_alerts *into)
 {
     struct state_file *f = mem_new(struct state_file);
     f->env = opt->shared->env;

@@ -37,7 +37,8 @@ struct state_file_options {
 
 // Reads the file, at once: for a start. Its alerts become orphans. If they do not all fit into
 // the memory budget, those of the largest rules are left out and the file is renamed.
-struct state_file *state_file_open(const struct state_file_options *opt, struct orphans *into);
+struct state_file *state_file_open(const struct state_file_options *opt,
+                                   struct detached_alerts *into);
 
 void state_file_note_change(void *state_file); // rules_shared.on_alerts_changed
 

@@ -144,7 +144,7 @@ static str skip_property(str written)
 }
 
 // What follows the colon, if `rest` is the end of a key.
-static str behind_colon(str rest)
+static str after_colon(str rest)
 {
     while (rest.n && is_syntax(rest.p[0]))
         rest = str_skip(rest, 1);
@@ -170,7 +170,7 @@ static bool find_text(str lines, str key, str value, struct lint_span span, str 
             line_begin--;
         bool is_comment = line_begin > 0 && lines.p[line_begin - 1] == '#';
         at += key.n;
-        str written = starts_word && !is_comment ? behind_colon(str_skip(lines, at)) : S("");
+        str written = starts_word && !is_comment ? after_colon(str_skip(lines, at)) : S("");
         for (; written.n; written = skip_property(written)) {
             if (align(written, trimmed, begin, end, ret))
                 return true;

@@ -186,7 +186,7 @@ static void cancel(struct query *q)
     query_free(q);
 }
 
-static void answer(const struct memory_source *s, struct query *q)
+static void respond(const struct memory_source *s, struct query *q)
 {
     struct arena mem = {0};
     struct query_result result = {0};
@@ -204,13 +204,13 @@ static void answer(const struct memory_source *s, struct query *q)
     arena_done(&mem);
 }
 
-void memory_source_answer(struct memory_source *s)
+void memory_source_respond(struct memory_source *s)
 {
     do {
         while (!list_is_empty(&s->waiting)) {
             struct query *q = container_of(s->waiting.next, struct query, node);
             list_remove(&q->node);
-            answer(s, q);
+            respond(s, q);
         }
     } while (timer_queue_run(&s->timers, s->now) > 0);
 }

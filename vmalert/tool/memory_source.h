@@ -2,7 +2,7 @@
 // memory_source.h: a datasource that answers from a memstore, and the world around it whose clock
 // stands where the test has put it.
 //
-// Queries are kept until memory_source_answer, so that no callback comes inside of start().
+// Queries are kept until memory_source_respond, so that no callback comes inside of start().
 #pragma once
 #include "base/core/list.h"
 #include "rules/metricsql/eval/eval.h"
@@ -25,7 +25,7 @@ void memory_source_init(struct memory_source *s, struct env *real, struct memsto
 void memory_source_done(struct memory_source *s); // all queries must have ended
 
 // Answers until nothing waits; the callbacks may ask more.
-void memory_source_answer(struct memory_source *s);
+void memory_source_respond(struct memory_source *s);
 
 // An instant query. The result is in mem. Errors: as the real datasource's:
 // "unexpected response code 422 for http://…".

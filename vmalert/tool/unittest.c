@@ -78,10 +78,10 @@ static bool verify_test(const struct unittest_options *opt, enum unittest_dialec
 
 // ---- one file ----------------------------------------------------------------------------------
 
-static str folder_of(str path)
+static str directory_of(str path)
 {
-    str folder, base;
-    return str_cut_last(path, '/', &folder, &base) ? folder : S(".");
+    str directory, base;
+    return str_cut_last(path, '/', &directory, &base) ? directory : S(".");
 }
 
 static struct flag_strs rule_sources(const struct unittest_file *f, str file, struct arena *mem)
@@ -91,7 +91,7 @@ static struct flag_strs rule_sources(const struct unittest_file *f, str file, st
         str path = f->rule_files.items[i];
         bool is_relative = path.n && path.p[0] != '/' && !str_starts(path, S("http"));
         ret.items[i] =
-            is_relative ? arena_printf(mem, "%.*s/%.*s", STR(folder_of(file)), STR(path)) : path;
+            is_relative ? arena_printf(mem, "%.*s/%.*s", STR(directory_of(file)), STR(path)) : path;
     }
     return ret;
 }

@@ -185,9 +185,9 @@ static bool run_rules(struct test_run *t, const struct group_run *g, time_ns ts,
         pass.evaluations[i] = evaluation_start(g->rules[i], &t->source.datasource, ts,
                                                g->conf->limit, on_evaluated, &pass);
         if (i % g->conf->concurrency == g->conf->concurrency - 1)
-            memory_source_answer(&t->source);
+            memory_source_respond(&t->source);
     }
-    memory_source_answer(&t->source);
+    memory_source_respond(&t->source);
     assert(pass.done == g->rule_count);
     for (size_t i = 0; i < g->rule_count; i++) {
         ok = ok && finish_rule(t, pass.evaluations[i], err);

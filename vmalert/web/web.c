@@ -97,7 +97,7 @@ static void put_uri(struct buf *b, const struct http_exchange *x)
     }
 }
 
-static void note_refusal(struct vmalert *v, const struct http_exchange *x, str text)
+static void note_rejection(struct vmalert *v, const struct http_exchange *x, str text)
 {
     defer(buf_done) struct buf peer = {0}, from = {0}, quoted = {0};
     defer(buf_done) struct buf uri = {.max = WEB_LOGGED_URI_BYTES_MAX};
@@ -122,7 +122,7 @@ void web_respond_error(struct vmalert *v, struct http_exchange *x, int status, s
         .header_count = ARRAY_LEN(TEXT_HEADERS),
         .body = arena_printf(x->mem, "%.*s\n", STR(text)),
     };
-    note_refusal(v, x, text);
+    note_rejection(v, x, text);
     web_respond(v, x, &r);
 }
 

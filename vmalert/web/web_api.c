@@ -26,7 +26,8 @@ static void api_end(struct api *a)
     api_free(a);
 }
 
-void web_api_refuse(struct vmalert *v, struct http_exchange *x, int status, const struct err *err)
+void web_api_reject_err(struct vmalert *v, struct http_exchange *x, int status,
+                        const struct err *err)
 {
     struct buf body = {0};
     buf_put(&body, S("{\"error\":"));
@@ -40,12 +41,12 @@ void web_api_reject(struct vmalert *v, struct http_exchange *x, int status, str 
 {
     struct err err = ERR_INIT;
     err_set(&err, ERR_INVALID, "%.*s", STR(why));
-    web_api_refuse(v, x, status, &err);
+    web_api_reject_err(v, x, status, &err);
 }
 
-static void api_refuse(struct api *a, int status, const struct err *err)
+static void api_reject(struct api *a, int status, const struct err *err)
 {
-    web_api_refuse(a->v, a->x, status, err);
+    web_api_reject_err(a->v, a->x, status, err);
     api_free(a);
 }
 
@@ -140,7 +141,7 @@ void web_api_rules(struct vmalert *v, struct http_exchange *x)
     struct err err = ERR_INIT;
     api_begin(&a, v, x);
     if (!web_filter_read(&a.filter, &a.params, x->mem, &err)) {
-        api_refuse(&a, 400, &err);
+        api_reject(&a, 400, &err);
         return;
     }
     const struct web_filter *f = &a.filter;
@@ -167,7 +168,7 @@ void web_api_rules(struct vmalert *v, struct http_exchange *x)
     if (web_cluster_wants_all(v, &a.params))
         own.limit = own.page = 0;
     if (!web_listing_begin(&own, &a.w, &err)) {
-        api_refuse(&a, 400, &err);
+        api_reject(&a, 400, &err);
         return;
     }
     for (size_t i = own.from; i < own.to; i++)
@@ -217,7 +218,7 @@ void web_api_alerts(struct vmalert *v, struct http_exchange *x)
     struct err err = ERR_INIT;
     api_begin(&a, v, x);
     if (!web_filter_read_common(&a.filter, &a.params, x->mem, &err)) {
-        api_refuse(&a, 400, &err);
+        api_reject(&a, 400, &err);
         return;
     }
     size_t count = list_alerts(&a, NULL);
@@ -231,7 +232,7 @@ void web_api_alerts(struct vmalert *v, struct http_exchange *x)
         api_put_alert(&a, alerts[i].group, alerts[i].rule, alerts[i].alert);
         if (!quota_take(&quota, a.body.n - quota.bytes)) {
             quota_explain(&quota, "the list of alerts", &err);
-            api_refuse(&a, 503, &err);
+            api_reject(&a, 503, &err);
             return;
         }
     }
@@ -249,7 +250,7 @@ static bool read_id(struct api *a, const char *name, uint64_t *ret)
     err_set(&err, ERR_SYNTAX,
             "failed to read \"%s\" param: strconv.ParseUint: parsing \"%.*s\": invalid syntax",
             name, STR(text));
-    api_refuse(a, 400, &err);
+    api_reject(a, 400, &err);
     return false;
 }
 
@@ -263,7 +264,7 @@ static struct group *read_group(struct api *a)
     struct err err = ERR_INIT;
     if (!g) {
         err_set(&err, ERR_NOT_FOUND, "can't find group with id %llu", (unsigned long long)id);
-        api_refuse(a, 404, &err);
+        api_reject(a, 404, &err);
     } else if (!g->is_resting) {
         return g;
     } else if (web_cluster_pass_on(a->v, a->x, g)) {
@@ -272,17 +273,17 @@ static struct group *read_group(struct api *a)
         err_set(&err, ERR_NOT_FOUND,
                 "group \"%.*s\" belongs to another member, which is not in reach",
                 STR(g->conf->name));
-        api_refuse(a, 503, &err);
+        api_reject(a, 503, &err);
     }
     return NULL;
 }
 
-static void refuse_unknown(struct api *a, const char *what, uint64_t id, const struct group *g)
+static void reject_unknown(struct api *a, const char *what, uint64_t id, const struct group *g)
 {
     struct err err = ERR_INIT;
     err_set(&err, ERR_NOT_FOUND, "can't find %s with id %llu in group \"%.*s\"", what,
             (unsigned long long)id, STR(g->conf->name));
-    api_refuse(a, 404, &err);
+    api_reject(a, 404, &err);
 }
 
 void web_api_group(struct vmalert *v, struct http_exchange *x)
@@ -311,7 +312,7 @@ void web_api_rule(struct vmalert *v, struct http_exchange *x)
         api_end(&a);
         return;
     }
-    refuse_unknown(&a, "rule", id, g);
+    reject_unknown(&a, "rule", id, g);
 }
 
 void web_api_alert(struct vmalert *v, struct http_exchange *x)
@@ -331,7 +332,7 @@ void web_api_alert(struct vmalert *v, struct http_exchange *x)
         api_end(&a);
         return;
     }
-    refuse_unknown(&a, "alert", id, g);
+    reject_unknown(&a, "alert", id, g);
 }
 
 // ---- notifiers ---------------------------------------------------------------------------------

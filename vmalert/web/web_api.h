@@ -14,7 +14,8 @@ void web_respond_unauthorized(struct vmalert *v, struct http_exchange *x); // wa
 // Parameters come from the query and from a form in the body; the form's are the first.
 void web_read_params(const struct http_exchange *x, struct url_params *ret); // in x->mem
 
-void web_api_refuse(struct vmalert *v, struct http_exchange *x, int status, const struct err *err);
+void web_api_reject_err(struct vmalert *v, struct http_exchange *x, int status,
+                        const struct err *err);
 void web_api_reject(struct vmalert *v, struct http_exchange *x, int status, str why); // the same
 #define WEB_STOPPING "the server is stopping"
 

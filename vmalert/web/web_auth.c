@@ -72,5 +72,5 @@ bool web_admit(struct vmalert *v, struct http_exchange *x, enum web_access acces
         break;
     }
     struct password *key = &v->web.passwords[access];
-    return password_is_asked(key) ? admit_key(v, x, key) : admit_basic(v, x);
+    return password_is_required(key) ? admit_key(v, x, key) : admit_basic(v, x);
 }

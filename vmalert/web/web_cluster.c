@@ -49,7 +49,7 @@ void web_cluster_states(struct vmalert *v, struct http_exchange *x)
 
 // ---- a request that waits for others -----------------------------------------------------------
 
-struct question {
+struct peer_request {
     struct gathering *gathering;
     struct http_call *call;
     str member; // for people
@@ -60,7 +60,7 @@ struct gathering {
     struct vmalert *v;
     struct http_exchange *x;
     str target; // that the others are asked for
-    struct question questions[ROSTER_PEERS_MAX];
+    struct peer_request requests[ROSTER_PEERS_MAX];
     size_t count, open_count;
     struct web_merge merge;
     size_t limit, page;
@@ -108,25 +108,25 @@ static struct gathering *gathering_new(struct vmalert *v, struct http_exchange *
 static void gathering_free(struct gathering *g)
 {
     for (size_t i = 0; i < g->count; i++)
-        env_http_cancel(g->v->env, g->questions[i].call);
+        env_http_cancel(g->v->env, g->requests[i].call);
     list_remove(&g->link);
     web_merge_done(&g->merge);
     mem_free(g);
 }
 
-static void ask(struct gathering *g, const struct peer *p, http_done_fn *on_done)
+static void send_request(struct gathering *g, const struct peer *p, http_done_fn *on_done)
 {
     const struct http_request request = {.url = g->target,
                                          .timeout = WEB_GATHERING_TIMEOUT,
                                          .response_bytes_max = WEB_GATHERED_BYTES_MAX};
-    struct question *q = &g->questions[g->count++];
+    struct peer_request *q = &g->requests[g->count++];
     q->gathering = g;
     q->member = arena_printf(g->x->mem, "member %u at %.*s", p->report.number, STR(p->shown));
     q->call = roster_request(p, request, on_done, q);
     g->open_count++;
 }
 
-static str explain(const struct question *q, const struct err *why)
+static str explain(const struct peer_request *q, const struct err *why)
 {
     return arena_printf(q->gathering->x->mem, "%.*s has not responded: %.*s", STR(q->member),
                         STR(err_str(why)));
@@ -149,7 +149,7 @@ bool web_cluster_wants_all(const struct vmalert *v, const struct url_params *par
     return v->shares && (str_eq(value, S("1")) || str_eq(value, S("true")));
 }
 
-static void answer_if_complete(struct gathering *g)
+static void respond_if_complete(struct gathering *g)
 {
     defer(buf_done) struct buf out = {0};
     struct err err = ERR_INIT;
@@ -158,20 +158,20 @@ static void answer_if_complete(struct gathering *g)
     if (web_merge_put(&g->merge, g->limit, g->page, &out, &err))
         web_respond_json(g->v, g->x, buf_str(&out));
     else
-        web_api_refuse(g->v, g->x, 400, &err);
+        web_api_reject_err(g->v, g->x, 400, &err);
     gathering_free(g);
 }
 
 static void on_list(void *owner, const struct http_response *response, const struct err *why)
 {
-    struct question *q = owner;
+    struct peer_request *q = owner;
     struct gathering *g = q->gathering;
     struct err err = *why;
     q->call = NULL;
     tally_subtract(g->open_count, 1);
     if (!roster_check_response(response, &err) || !web_merge_add(&g->merge, response->body, &err))
         web_merge_warn(&g->merge, explain(q, &err));
-    answer_if_complete(g);
+    respond_if_complete(g);
 }
 
 void web_cluster_gather(struct vmalert *v, struct http_exchange *x,
@@ -192,16 +192,16 @@ void web_cluster_gather(struct vmalert *v, struct http_exchange *x,
     }
     for (size_t i = 0; i < roster->count; i++) {
         if (roster->peers[i]->state == PEER_PRESENT)
-            ask(g, roster->peers[i], on_list);
+            send_request(g, roster->peers[i], on_list);
     }
-    answer_if_complete(g);
+    respond_if_complete(g);
 }
 
 // ---- single objects ----------------------------------------------------------------------------
 
 static void on_object(void *owner, const struct http_response *response, const struct err *why)
 {
-    struct question *q = owner;
+    struct peer_request *q = owner;
     struct gathering *g = q->gathering;
     q->call = NULL;
     if (!response)
@@ -222,6 +222,6 @@ bool web_cluster_pass_on(struct vmalert *v, struct http_exchange *x, const struc
         return false;
     struct gathering *gathering = gathering_new(v, x);
     if (gathering)
-        ask(gathering, holder, on_object);
+        send_request(gathering, holder, on_object);
     return true;
 }

@@ -44,7 +44,7 @@ static bool read_positive(const struct web_filter *f, const char *name, int64_t 
                    name, STR(text));
 }
 
-static bool refuse(const char *name, str value, struct err *err)
+static bool reject(const char *name, str value, struct err *err)
 {
     return err_set(err, ERR_INVALID, "invalid parameter \"%s\": not supported value \"%.*s\"", name,
                    STR(value));
@@ -112,7 +112,7 @@ bool web_filter_read_common(struct web_filter *f, const struct url_params *param
     *f = (struct web_filter){.params = params};
     str source = first_of(f, "datasource_type");
     if (source.n && !rule_type_parse(source, &type))
-        return refuse("datasource_type", source, err);
+        return reject("datasource_type", source, err);
     return read_matches(f, mem, err);
 }
 
@@ -123,7 +123,7 @@ bool web_filter_read(struct web_filter *f, const struct url_params *params, stru
         return false;
     f->type = first_of(f, "type");
     if (f->type.n && !str_eq(f->type, S("alert")) && !str_eq(f->type, S("record")))
-        return refuse("type", f->type, err);
+        return reject("type", f->type, err);
     if (!read_states(f, err))
         return false;
     f->search = first_of(f, "search");

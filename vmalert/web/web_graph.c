@@ -174,7 +174,7 @@ static void on_timeout(void *owner)
 
 static void on_result(void *owner, const struct query_outcome *outcome, const struct err *err);
 
-static void ask(struct graph *g, str expr)
+static void send_query(struct graph *g, str expr)
 {
     const struct datasource *source = &g->v->hooks.datasource;
     g->request.expr = expr;
@@ -192,7 +192,7 @@ static void on_result(void *owner, const struct query_outcome *outcome, const st
     if (str_eq(g->request.expr, g->queries.values))
         put_result(&g->w, "values", outcome->result);
     if (!str_eq(g->request.expr, g->queries.condition)) {
-        ask(g, g->queries.condition);
+        send_query(g, g->queries.condition);
         return;
     }
     put_result(&g->w, "condition", outcome->result);
@@ -237,7 +237,7 @@ static bool start(struct vmalert *v, struct http_exchange *x, const struct subje
     timer_init(&g->timeout, on_timeout, g);
     env_timer_after(v->env, &g->timeout, WEB_GRAPH_TIMEOUT);
     put_head(g, s);
-    ask(g, queries.values);
+    send_query(g, queries.values);
     return true;
 }
 
@@ -267,7 +267,7 @@ void web_graph(struct vmalert *v, struct http_exchange *x)
     else if (list_length(&v->web.graphs) == WEB_GRAPHS_MAX)
         web_api_reject(v, x, 429, S("other graphs are being queried; retry in a moment"));
     else if (!start(v, x, &s, &params, &err))
-        web_api_refuse(v, x, 400, &err);
+        web_api_reject_err(v, x, 400, &err);
 }
 
 void web_graph_stop(struct vmalert *v)

@@ -138,18 +138,18 @@ static void put_curl(struct api *a, const struct datasource *from, const struct 
 {
     defer(buf_done) struct buf line = {0};
     struct query_request request = rule_request(r, r->conf->expr, u->at);
-    if (u->has_answer && from->put_curl)
+    if (u->has_response && from->put_curl)
         from->put_curl(from->owner, &request, &line);
     json_member_str(&a->w, "curl", buf_str(&line));
 }
 
 static void put_updates(struct api *a, const struct group *g, const struct rule *r)
 {
-    const struct rule_update *u = rule_history_at(&r->history, 0);
+    const struct rule_update *u = rule_updates_at(&r->updates, 0);
     if (!u)
         return;
     json_member_array(&a->w, "updates");
-    for (size_t i = 0; (u = rule_history_at(&r->history, i)) != NULL; i++) {
+    for (size_t i = 0; (u = rule_updates_at(&r->updates, i)) != NULL; i++) {
         json_object_begin(&a->w);
         put_time(a, "time", u->time);
         put_time(a, "at", u->at);
@@ -178,10 +178,10 @@ static void put_local_time(struct buf *b, const struct api *a, time_ns t)
 
 // What the last evaluation ended with, or that there has been none for too long; and what that
 // means for firing alerts.
-static str rule_trouble(struct api *a, const struct group *g, const struct any_rule *any)
+static str rule_problem(struct api *a, const struct group *g, const struct any_rule *any)
 {
     const struct rule *r = any_rule_base(any);
-    const struct rule_update *last = rule_history_at(&r->history, 0);
+    const struct rule_update *last = rule_updates_at(&r->updates, 0);
     time_ns late_since = group_rule_late_since(g, any);
     bool is_old = late_since != TIME_UNSET || (last && last->time != r->good_at);
     struct buf text = {0};
@@ -218,8 +218,8 @@ void api_put_rule(struct api *a, const struct group *g, const struct any_rule *a
 {
     struct json_writer *w = &a->w;
     const struct rule *r = any_rule_base(any);
-    const struct rule_update *last = rule_history_at(&r->history, 0);
-    str trouble = rule_trouble(a, g, any);
+    const struct rule_update *last = rule_updates_at(&r->updates, 0);
+    str problem = rule_problem(a, g, any);
     json_object_begin(w);
     json_member_str(w, "state", state);
     json_member_str(w, "name", r->conf->name);
@@ -229,12 +229,12 @@ void api_put_rule(struct api *a, const struct group *g, const struct any_rule *a
     put_map(w, "labels", &r->labels);
     if (any->alerting)
         put_map(w, "annotations", &r->conf->annotations);
-    json_member_str(w, "lastError", trouble);
+    json_member_str(w, "lastError", problem);
     put_seconds(w, "evaluationTime", last ? last->duration : 0);
     put_time(a, "lastEvaluation", last ? last->time : TIME_UNSET);
     if (any->alerting && with_alerts)
         put_alerts_of(a, g, any->alerting);
-    json_member_str(w, "health", trouble.n ? S("err") : S("ok"));
+    json_member_str(w, "health", problem.n ? S("err") : S("ok"));
     json_member_str(w, "type", any->alerting ? S("alerting") : S("recording"));
     json_member_str(w, "datasourceType", rule_type_str(g->conf->type));
     json_member_i64(w, "lastSamples", r->last_samples);
@@ -252,7 +252,7 @@ void api_put_rule(struct api *a, const struct group *g, const struct any_rule *a
     json_member_str(w, "group_name", g->conf->name);
     json_member_str(w, "file", g->file);
     json_member_bool(w, "debug", any->alerting && r->conf->debug);
-    json_member_i64(w, "max_updates_entries", (int64_t)r->history.cap);
+    json_member_i64(w, "max_updates_entries", (int64_t)r->updates.cap);
     if (with_updates)
         put_updates(a, g, r);
     json_object_end(w);

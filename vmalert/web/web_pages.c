@@ -102,8 +102,8 @@ bool web_serve_ui(struct vmalert *v, struct http_exchange *x, str path)
     for (size_t i = 0; i < ARRAY_LEN(PAGES); i++) {
         if (!str_eq(path, str_c(PAGES[i].path)))
             continue;
-        bool is_refused = strcmp(PAGES[i].page, "welcome") == 0 && !str_eq(x->method, S("GET"));
-        if (is_refused)
+        bool is_rejected = strcmp(PAGES[i].page, "welcome") == 0 && !str_eq(x->method, S("GET"));
+        if (is_rejected)
             web_respond_error(
                 v, x, 400,
                 arena_printf(x->mem, "path \"%.*s\" supports only GET method", STR(x->path)));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What vmalert counts, under upstream's names (spec: vmalert HTTP §10).
 #include "base/core/alloc.h"
-#include "rules/group/orphans.h"
+#include "rules/group/detached_alerts.h"
 #include "vmalert/wiring/figures.h"
 #include "vmalert/wiring/vmalert.h"
 
@@ -213,7 +213,7 @@ static void collect(void *owner)
          (double)v->counters.alerts_fired},
         {METRIC_GAUGE, "tocsin_alerts_orphaned",
          "Pending and firing alerts that match no loaded rule",
-         v->detached ? (double)orphans_count(v->detached) : 0},
+         v->detached ? (double)detached_alerts_count(v->detached) : 0},
         {METRIC_GAUGE, "vmalert_config_last_reload_successful",
          "Whether the last reload was successful",
          !v->reload.error && v->config.skipped_files.count == 0},

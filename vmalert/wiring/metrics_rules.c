@@ -71,7 +71,7 @@ static double group_value(const struct group *g, enum group_figure figure)
     case LIMIT:
         return (double)g->conf->limit;
     case PARTIAL:
-        return (double)g->stats.partial_answers;
+        return (double)g->stats.partial_responses;
     }
     return 0;
 }

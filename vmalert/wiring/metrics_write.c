@@ -31,7 +31,7 @@ static void put_target(struct metrics *m, const struct write_target *t)
         {METRIC_GAUGE, "tocsin_remotewrite_failing",
          "Whether the last request to the target failed", s.is_failing},
     };
-    const struct figure with_folder[] = {
+    const struct figure with_directory[] = {
         {METRIC_GAUGE, "tocsin_remotewrite_disk_bytes", "Size of the target's queue",
          (double)s.disk_bytes},
         {METRIC_GAUGE, "tocsin_remotewrite_disk_limit_bytes",
@@ -47,8 +47,8 @@ static void put_target(struct metrics *m, const struct write_target *t)
          "Pending samples that are not on the disk yet", (double)s.at_risk},
     };
     figures_set(m, always, ARRAY_LEN(always), "url", &t->name);
-    if (t->opt.folder.n)
-        figures_set(m, with_folder, ARRAY_LEN(with_folder), "url", &t->name);
+    if (t->opt.directory.n)
+        figures_set(m, with_directory, ARRAY_LEN(with_directory), "url", &t->name);
 }
 
 void vmalert_metrics_write(void *owner)

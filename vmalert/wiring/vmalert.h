@@ -152,7 +152,7 @@ struct vmalert {
     struct vmalert_config config;
     struct group **groups; // sorted by file, then in the order of the file
     size_t group_count;
-    struct orphans *detached;
+    struct detached_alerts *detached;
     struct findings findings;
     struct state_file *state;  // NULL without -storageDataPath
     struct replay_job *replay; // NULL except in replay mode
@@ -187,8 +187,8 @@ struct group *vmalert_find_group(const struct vmalert *v, uint64_t id); // or NU
 
 // Rereads rules and templates, at once or when the URLs among -rule have answered. Errors are
 // logged, counted and shown; the old rules stay then.
-// is_asked: SIGHUP or /-/reload, not the periodic check.
-void vmalert_reload(struct vmalert *v, bool is_asked);
+// is_requested: SIGHUP or /-/reload, not the periodic check.
+void vmalert_reload(struct vmalert *v, bool is_requested);
 void vmalert_check_regularly(struct vmalert *v); // every -configCheckInterval
 // Cancels a reload that is fetching or reading. One that is being applied continues.
 void vmalert_reload_cancel_read(struct vmalert_reload *r);

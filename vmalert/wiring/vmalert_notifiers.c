@@ -22,7 +22,7 @@ static bool read_options(struct vmalert *v, size_t i, struct notifier_options *r
            err_wrap(err, "failed to create notifier from flag values");
 }
 
-static void on_answered(void *owner)
+static void on_discovery_ready(void *owner)
 {
     struct vmalert *v = owner;
     if (--v->notifier_discovery.pending_count == 0)
@@ -33,7 +33,7 @@ static bool add_search(struct vmalert *v, struct notifier_search_options *option
 {
     struct notifier_discovery *d = &v->notifier_discovery;
     options->show_url = v->opt->notifier_show_url;
-    options->on_ready = on_answered;
+    options->on_ready = on_discovery_ready;
     options->owner = v;
     d->pending_count++;
     d->searches[d->search_count] = notifier_search_new(&v->discovery, v->notifiers, options, err);
@@ -134,7 +134,8 @@ static bool watch_notifiers(struct vmalert *v, struct err *err)
         .keeps_quiet_of_twins = o->notifier_suppress_duplicate_target_errors,
     };
     v->notifier_discovery.pending_count++;
-    v->notifier_discovery.watch = notifier_watch_new(&options, v->notifiers, on_answered, v, err);
+    v->notifier_discovery.watch =
+        notifier_watch_new(&options, v->notifiers, on_discovery_ready, v, err);
     return v->notifier_discovery.watch || err_wrap(err, "failed to init notifier");
 }
 

@@ -3,17 +3,17 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/map.h"
-#include "rules/group/orphans.h"
+#include "rules/group/detached_alerts.h"
 #include "vmalert/cluster/shares.h"
 #include "vmalert/load/rule_urls.h"
 #include "vmalert/wiring/vmalert.h"
 
 // A folder whose rules are all gone may be one that is being replaced: it gets that long.
-#define FOLDER_GRACE DUR_SECONDS(5)
+#define DIRECTORY_GRACE DUR_SECONDS(5)
 
 #define UNREADABLE_RETRY DUR_SECONDS(5) // of a file that -rule.skipInvalidFiles has skipped
 
-#define GROUPS_PER_TURN 256
+#define GROUPS_PER_SLICE 256
 
 // ---- groups ------------------------------------------------------------------------------------
 
@@ -112,7 +112,7 @@ static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
     v->groups = groups;
     v->group_count = files->group_count;
     findings_set_groups(&v->findings, v->groups, v->group_count);
-    orphans_settle(v->detached, v->groups, v->group_count, files);
+    detached_alerts_settle(v->detached, v->groups, v->group_count, files);
     rule_files_unref(files);
     if (v->shares)
         shares_set_groups(v->shares, v->groups, v->group_count);
@@ -137,7 +137,7 @@ void vmalert_free_groups(struct vmalert *v)
     v->groups = NULL;
     v->group_count = 0;
     findings_set_groups(&v->findings, NULL, 0);
-    orphans_free(take(&v->detached));
+    detached_alerts_free(take(&v->detached));
 }
 
 // ---- reload ------------------------------------------------------------------------------------
@@ -156,20 +156,20 @@ static bool is_unchanged(const struct vmalert *v, const struct rule_files *files
     return true;
 }
 
-static str folder_of(const struct group_conf *g)
+static str directory_of(const struct group_conf *g)
 {
-    str folder, base;
-    return str_cut_last(g->file, '/', &folder, &base) ? folder : (str){0};
+    str directory, base;
+    return str_cut_last(g->file, '/', &directory, &base) ? directory : (str){0};
 }
 
 // Is any group of that one's folder left, or another of its name? The search begins at *at, where
 // the one before ended: both lists are in the order of their files.
 static bool is_left(const struct group_conf *old, const struct rule_files *files, size_t *at)
 {
-    str folder = folder_of(old);
+    str directory = directory_of(old);
     for (size_t i = 0; i < files->group_count; i++, ++*at) {
         const struct group_conf *g = &files->groups[*at % files->group_count];
-        if (str_eq(folder_of(g), folder) || str_eq(g->name, old->name))
+        if (str_eq(directory_of(g), directory) || str_eq(g->name, old->name))
             return true;
     }
     return false;
@@ -186,36 +186,36 @@ static const struct group_conf *find_lost(const struct vmalert *v, const struct 
     return NULL;
 }
 
-static void on_folder_timer(void *owner)
+static void on_directory_timer(void *owner)
 {
     vmalert_reload(owner, false);
 }
 
-static void forget_folder(struct vmalert *v)
+static void forget_directory(struct vmalert *v)
 {
     v->reload.directory_missing_since = 0;
     env_timer_cancel(v->env, &v->reload.directory_timer);
 }
 
 // Has a folder lost all its rules just now? Then the groups in force stay until a second look.
-static bool waits_for_folder(struct vmalert *v, const struct rule_files *files)
+static bool waits_for_directory(struct vmalert *v, const struct rule_files *files)
 {
     const struct group_conf *lost = find_lost(v, files);
     mono_ns now = env_mono(v->env);
     bool is_waiting = v->reload.directory_missing_since > 0;
-    if (!lost || (is_waiting && now - v->reload.directory_missing_since >= FOLDER_GRACE)) {
-        forget_folder(v);
+    if (!lost || (is_waiting && now - v->reload.directory_missing_since >= DIRECTORY_GRACE)) {
+        forget_directory(v);
         return false;
     }
     if (is_waiting)
         return true;
     v->reload.directory_missing_since = now;
-    timer_init(&v->reload.directory_timer, on_folder_timer, v);
-    env_timer_after(v->env, &v->reload.directory_timer, FOLDER_GRACE);
+    timer_init(&v->reload.directory_timer, on_directory_timer, v);
+    env_timer_after(v->env, &v->reload.directory_timer, DIRECTORY_GRACE);
     log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
                "directory \"%.*s\" has no rules any more; its groups stop if that is still so in "
                "%d seconds",
-               STR(folder_of(lost)), (int)(FOLDER_GRACE / DUR_SECONDS(1)));
+               STR(directory_of(lost)), (int)(DIRECTORY_GRACE / DUR_SECONDS(1)));
     return true;
 }
 
@@ -228,7 +228,7 @@ static void use_templates(struct vmalert *v, struct tpl_set *templates)
     vmalert_link_init(v, NULL);
 }
 
-static void put_in_force(struct vmalert *v, struct rule_files *files, bool templates_changed)
+static void activate_files(struct vmalert *v, struct rule_files *files, bool templates_changed)
 {
     skipped_files_set(&v->config.skipped_files, files, &v->opt->rule, &v->env->log);
     apply_files(v, files, templates_changed);
@@ -248,7 +248,7 @@ static void update_groups(void *owner)
 {
     struct vmalert *v = owner;
     struct rule_files *files = v->reload.apply.files;
-    struct slice slice = slice_begin(v->env, GROUPS_PER_TURN);
+    struct slice slice = slice_begin(v->env, GROUPS_PER_SLICE);
     while (v->reload.apply.next_group < files->group_count && slice_goes_on(&slice)) {
         const struct group_conf *conf = &files->groups[v->reload.apply.next_group++];
         struct group *g = map_find(&v->reload.apply.running, conf->id, has_id, &conf->id);
@@ -261,7 +261,7 @@ static void update_groups(void *owner)
     }
     struct err ok = ERR_INIT;
     map_done(&v->reload.apply.running);
-    put_in_force(v, take(&v->reload.apply.files), false);
+    activate_files(v, take(&v->reload.apply.files), false);
     end_reload(v, &ok);
 }
 
@@ -328,7 +328,7 @@ static bool use(struct vmalert *v, const struct reread_result *new, struct err *
         tpl_set_free(unused);
         return err_wrap(err, "error while reloading rules");
     }
-    if (waits_for_folder(v, new->files)) {
+    if (waits_for_directory(v, new->files)) {
         rule_files_unref(new->files);
         tpl_set_free(unused);
         return true;
@@ -337,7 +337,7 @@ static bool use(struct vmalert *v, const struct reread_result *new, struct err *
     if (templates_changed) {
         unused = v->config.templates;
         use_templates(v, new->templates);
-        put_in_force(v, new->files, true);
+        activate_files(v, new->files, true);
     } else if (is_unchanged(v, new->files)) {
         for (size_t i = 0; i < v->group_count; i++)
             rule_files_update_layout(v->groups[i]->files, &new->files->groups[i]);
@@ -403,7 +403,7 @@ static void on_reread(void *owner, const struct reread_result *result, const str
     if (result && result->files)
         use(v, result, &err);
     else if (result) // all is as it was
-        forget_folder(v);
+        forget_directory(v);
     if (v->reload.phase != RELOAD_APPLYING)
         end_reload(v, &err);
 }
@@ -412,7 +412,7 @@ static void on_reload_urls(void *owner)
 {
     struct vmalert *v = owner;
     struct err err = ERR_INIT;
-    bool is_asked = v->reload.is_requested;
+    bool is_requested = v->reload.is_requested;
     v->reload.is_requested = false;
     vmalert_start_groups(v); // if they are still waiting
     if (v->notifier_discovery.watch && !notifier_watch_reload(v->notifier_discovery.watch, &err)) {
@@ -424,7 +424,7 @@ static void on_reload_urls(void *owner)
     v->reload.reread = reread_start(&(struct reread_options){
         .env = v->env,
         .opt = v->opt,
-        .is_quiet = !is_asked,
+        .is_quiet = !is_requested,
         .urls = v->reload.urls,
         .outputs = outputs_of(v),
         .known = v->config.sums,
@@ -441,11 +441,11 @@ static void start_reload(struct vmalert *v)
         on_reload_urls(v);
 }
 
-void vmalert_reload(struct vmalert *v, bool is_asked)
+void vmalert_reload(struct vmalert *v, bool is_requested)
 {
     if (v->stop.phase != STOP_NONE)
         return;
-    if (is_asked) {
+    if (is_requested) {
         v->reload.request_count++;
         v->env->reload_count++;
         v->reload.is_requested = true;

@@ -18,7 +18,7 @@ struct replay_job {
     struct err err;   // why, if it is not complete
     size_t draining;  // targets
 
-    str folder; // empty: none, and nothing of this paragraph is used
+    str directory; // empty: none, and nothing of this paragraph is used
     struct timer look;
     struct replay_note note;
     struct replay_place reached; // to be noted when so many samples are safe:
@@ -109,7 +109,7 @@ static void read_note(struct replay_job *job)
     struct env *env = job->app->env;
     struct replay_note old;
     job->note = (struct replay_note){.task = task_of(job->app), .to = job->options.to.t};
-    if (!replay_note_read(env, job->folder, &old))
+    if (!replay_note_read(env, job->directory, &old))
         return;
     if (old.task != job->note.task) {
         log_printf(&env->log, LOG_WARN, LOG_WHERE,
@@ -148,13 +148,13 @@ static void keep_note(struct replay_job *job)
 {
     if (!job->has_gap && vmalert_write_stats(&job->app->write).dropped_samples > 0) {
         job->has_gap = true;
-        replay_note_write(job->app->env, job->folder, NULL);
+        replay_note_write(job->app->env, job->directory, NULL);
     }
     if (job->has_gap || !is_reached_safe(job))
         return;
     if (memcmp(&job->reached, &job->note.place, sizeof(job->reached)) != 0) {
         job->note.place = job->reached;
-        replay_note_write(job->app->env, job->folder, &job->note);
+        replay_note_write(job->app->env, job->directory, &job->note);
     }
     reach(job);
 }
@@ -191,7 +191,7 @@ static void on_look(void *owner)
 {
     struct replay_job *job = owner;
     if (job->is_over && !is_sending(job)) {
-        replay_note_write(job->app->env, job->folder, NULL);
+        replay_note_write(job->app->env, job->directory, NULL);
         drain(job);
         return;
     }
@@ -208,13 +208,13 @@ static void on_replayed(void *owner, uint64_t samples, const struct err *err)
         log_printf(&job->app->env->log, LOG_INFO, LOG_WHERE,
                    "replay evaluation finished, generated %llu samples",
                    (unsigned long long)samples);
-        if (job->folder.n == 0)
+        if (job->directory.n == 0)
             drain(job);
         return;
     }
     job->err = *err;
     err_wrap(&job->err, "replay failed");
-    if (job->folder.n)
+    if (job->directory.n)
         drain(job);
     else
         job->on_done(job->owner, &job->err);
@@ -245,8 +245,8 @@ bool vmalert_replay(struct vmalert *v, void (*print_text)(void *owner, str text)
     };
     if (!replay_read_range(&job->options, o->replay_from, o->replay_to, env_now(v->env), err))
         return err_wrap(err, "replay failed");
-    job->folder = o->remote_write_tmp_data_path;
-    if (job->folder.n) {
+    job->directory = o->remote_write_tmp_data_path;
+    if (job->directory.n) {
         job->options.is_sending = is_sending;
         read_note(job);
         timer_init(&job->look, on_look, job);

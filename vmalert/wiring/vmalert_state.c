@@ -3,8 +3,8 @@
 #include "vmalert/state/state_file.h"
 #include "vmalert/wiring/vmalert.h"
 
-static void add_orphan(void *encoder, const struct alerting_rule *r,
-                       const struct rule_identity *identity)
+static void add_detached(void *encoder, const struct alerting_rule *r,
+                         const struct rule_identity *identity)
 {
     state_encoder_add(encoder, r, identity);
 }
@@ -19,7 +19,7 @@ static void add_rules(void *owner, struct state_encoder *e)
                 state_encoder_add(e, g->rules[j].alerting, NULL);
         }
     }
-    orphans_visit(v->detached, add_orphan, e);
+    detached_alerts_visit(v->detached, add_detached, e);
 }
 
 void vmalert_state_init(struct vmalert *v)

@@ -8,8 +8,8 @@
 
 #define TARGETS_MAX 64
 // Series in memory in front of a folder. They wait for nothing but their compression.
-#define KEPT_QUEUE_MIN 2000000
-#define FOLDER_PREFIX  "queue-"
+#define KEPT_QUEUE_MIN   2000000
+#define DIRECTORY_PREFIX "queue-"
 
 // ---- flags -------------------------------------------------------------------------------------
 
@@ -68,8 +68,8 @@ static bool take_url(struct write_target *t, const struct vmalert_options *o, st
 }
 
 // A queue stays with its URL when the order of the flags changes, or a password.
-static bool take_folder(struct vmalert *v, struct write_target *t, const struct vmalert_options *o,
-                        struct err *err)
+static bool take_directory(struct vmalert *v, struct write_target *t,
+                           const struct vmalert_options *o, struct err *err)
 {
     int64_t bytes = o->remote_write_max_disk_usage;
     size_t twins = 0; // that differ in a tenant's header, say
@@ -82,9 +82,9 @@ static bool take_folder(struct vmalert *v, struct write_target *t, const struct 
             (long long)bytes);
     for (const struct write_target *other = v->write.items; other < t; other++)
         twins += other->id == t->id;
-    t->opt.folder = arena_printf(&v->mem, "%.*s/" FOLDER_PREFIX "%016llx-%zu",
-                                 STR(str_trim_right(o->remote_write_tmp_data_path, '/')),
-                                 (unsigned long long)t->id, twins + 1);
+    t->opt.directory = arena_printf(&v->mem, "%.*s/" DIRECTORY_PREFIX "%016llx-%zu",
+                                    STR(str_trim_right(o->remote_write_tmp_data_path, '/')),
+                                    (unsigned long long)t->id, twins + 1);
     t->opt.disk_bytes_max = bytes ? (uint64_t)bytes : SPOOL_BYTES_MAX;
     t->opt.queue_max = MAX(t->opt.queue_max, KEPT_QUEUE_MIN);
     return true;
@@ -106,7 +106,7 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
     };
     struct url url;
     t->backlog_max = t->opt.queue_max / 2;
-    if (!take_url(t, o, &v->mem, &url, err) || !take_folder(v, t, o, err) ||
+    if (!take_url(t, o, &v->mem, &url, err) || !take_directory(v, t, o, err) ||
         !vmalert_read_client(v, o->remote_write_headers, &o->remote_write_auth, "remoteWrite",
                              &t->opt.headers, &t->opt.header_count, &t->opt.conf, err))
         return false;
@@ -121,10 +121,11 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
         return err_wrap(err, "cannot use -remoteWrite.tmpDataPath");
     }
     v->write.count++;
-    if (t->opt.folder.n)
+    if (t->opt.directory.n)
         log_printf(&v->env->log, LOG_INFO, LOG_WHERE,
                    "remote write to %.*s: %llu samples wait in \"%.*s\"", STR(t->name),
-                   (unsigned long long)remote_write_stats(t->writer).pending, STR(t->opt.folder));
+                   (unsigned long long)remote_write_stats(t->writer).pending,
+                   STR(t->opt.directory));
     return true;
 }
 
@@ -132,16 +133,16 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
 static void warn_of_strays(struct vmalert *v)
 {
     defer(arena_done) struct arena mem = {0};
-    str folder = str_trim_right(v->opt->remote_write_tmp_data_path, '/'), *paths;
+    str directory = str_trim_right(v->opt->remote_write_tmp_data_path, '/'), *paths;
     size_t count;
-    if (folder.n == 0 || !env_glob(v->env, spool_pattern(folder, FOLDER_PREFIX "*", &mem), &mem,
-                                   &paths, &count, NULL))
+    if (directory.n == 0 || !env_glob(v->env, spool_pattern(directory, DIRECTORY_PREFIX "*", &mem),
+                                      &mem, &paths, &count, NULL))
         return;
     for (size_t i = 0; i < count; i++) {
         str name = str_skip(paths[i], str_find_last(paths[i], '/') + 1);
         bool is_used = false;
         for (size_t j = 0; j < v->write.count; j++)
-            is_used |= str_ends(v->write.items[j].opt.folder, name);
+            is_used |= str_ends(v->write.items[j].opt.directory, name);
         if (!is_used)
             log_printf(
                 &v->env->log, LOG_WARN, LOG_WHERE,

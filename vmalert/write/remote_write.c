@@ -56,7 +56,7 @@ static bool has_memory(const struct remote_write *w, size_t count, size_t pushed
     return quota_take(quota, count * each);
 }
 
-static bool refuse_full(struct remote_write *w, size_t count, const struct quota *quota,
+static bool reject_full(struct remote_write *w, size_t count, const struct quota *quota,
                         struct err *err)
 {
     w->stats.dropped_samples += count;
@@ -88,7 +88,7 @@ bool remote_write_push(struct remote_write *w, const struct series *series, size
         w->queued++;
     }
     remote_write_go_on(w);
-    return i == count || refuse_full(w, count - i, &quota, err);
+    return i == count || reject_full(w, count - i, &quota, err);
 }
 
 // ---- by way of the disk ------------------------------------------------------------------------
@@ -245,9 +245,9 @@ struct remote_write *remote_write_new(struct env *env, const struct remote_write
                                       struct err *err)
 {
     struct remote_write *w = mem_new(struct remote_write);
-    if (opt->folder.n) {
+    if (opt->directory.n) {
         w->spool = spool_open(
-            env, &(struct spool_options){opt->folder, opt->disk_bytes_max, on_change, w}, err);
+            env, &(struct spool_options){opt->directory, opt->disk_bytes_max, on_change, w}, err);
         if (!w->spool) {
             mem_free(w);
             return NULL;
@@ -327,7 +327,7 @@ static void give_up_in_time(struct remote_write *w, dur_ns waited)
     else if (s.pending > 0)
         log_printf(&w->env->log, LOG_INFO, LOG_WHERE,
                    "%llu samples wait in \"%.*s\" for the next start",
-                   (unsigned long long)s.pending, STR(w->opt.folder));
+                   (unsigned long long)s.pending, STR(w->opt.directory));
     give_up(w);
 }
 

@@ -43,7 +43,7 @@ struct remote_write_options {
     size_t header_count;
     const struct httpconf *conf;
     struct balancer *balancer; // borrowed; NULL: the URL names one host
-    str folder;                // empty: none
+    str directory;             // empty: none
     uint64_t disk_bytes_max;   // spool_options.bytes_max
     // What is observed, or NULL: of an accepted batch series, compressed bytes and seconds with
     // retries; series in memory at each flush.

@@ -213,9 +213,9 @@ static void the_spelling_of_headers_makes_no_other_destination(void **state)
     s->tenants[0] = (struct group_conf){.notifier_headers = other, .notifier_header_count = 3};
     evaluate_all(s, 1);
     assert_int_equal(missing_after(s, DUR_SECONDS(1)), 0);
-    assert_int_equal(q->destinations.count, 1);
-    sim_run(s->world, 2 * DESTINATION_IDLE_TIME);
-    assert_int_equal(q->destinations.count, 0);
+    assert_int_equal(q->tenants.count, 1);
+    sim_run(s->world, 2 * TENANT_IDLE_TIME);
+    assert_int_equal(q->tenants.count, 0);
     scene_free(s);
 }
 
@@ -273,7 +273,7 @@ static void a_rejection_costs_only_invalid_alerts_and_slows_nothing_later(void *
     s->requests = 0;
     evaluate_all(s, 10);
     assert_int_equal(missing_after(s, DUR_MS(500)), 0);
-    assert_in_range(s->requests, 1, DESTINATION_REQUESTS_MAX + 1);
+    assert_in_range(s->requests, 1, TENANT_REQUESTS_MAX + 1);
     scene_free(s);
 }
 
@@ -366,9 +366,9 @@ static void shedding_is_no_failure(void **state)
     s->alerts[0].state->state = ALERT_INACTIVE;
     evaluate_all(s, 10);
     sim_run(s->world, DUR_SECONDS(1));
-    const struct destination *d = destination_find(&n->queue->destinations, s->tenants);
+    const struct notifier_tenant *d = notifier_tenant_find(&n->queue->tenants, s->tenants);
     assert_int_equal(s->requests, 1);
-    assert_int_equal(d->health, DESTINATION_HEALTHY);
+    assert_int_equal(d->health, TENANT_HEALTHY);
     assert_null(n->last_error);
     assert_int_equal(n->stats.errors, 0);
     assert_int_equal(n->stats.rejected, 3);
@@ -379,7 +379,7 @@ static void shedding_is_no_failure(void **state)
     s->header = (struct http_header){0};
     evaluate_all(s, 10);
     sim_run(s->world, DUR_SECONDS(1));
-    assert_int_equal(d->health, DESTINATION_FAILING);
+    assert_int_equal(d->health, TENANT_FAILING);
     assert_int_equal(n->stats.errors, 10);
     scene_free(s);
 }

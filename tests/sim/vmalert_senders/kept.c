@@ -84,7 +84,7 @@ static bool try_start(struct scene *s, struct err *err)
         .send_timeout = DUR_SECONDS(30),
         .retry_min_interval = DUR_SECONDS(1),
         .retry_max_time = DUR_SECONDS(30),
-        .folder = S(FOLDER),
+        .directory = S(FOLDER),
         .disk_bytes_max = s->disk_bytes_max,
     };
     sim_node_restart(s->node);

@@ -104,7 +104,7 @@ static void start(struct scene *s)
         .send_timeout = DUR_SECONDS(30),
         .retry_min_interval = DUR_SECONDS(1),
         .retry_max_time = DUR_SECONDS(30),
-        .folder = s->queue == ON_DISK ? S("/queue") : S(""),
+        .directory = s->queue == ON_DISK ? S("/queue") : S(""),
         .disk_bytes_max = 16 << 20,
     };
     s->writer = remote_write_new(sim_node_env(s->node), &options, NULL);

@@ -24,7 +24,7 @@ static void rig_init(struct rig *r, dur_ns hold)
     label_store_init(&r->labels, 1);
     r->shared = (struct rules_shared){.env = &r->fake.env,
                                       .labels = &r->labels,
-                                      .partial_answer_hold = hold,
+                                      .partial_response_hold = hold,
                                       .counters = &r->counters};
     r->rule = recording_new(&r->shared, &r->files, &r->group, &r->conf);
 }

@@ -11,7 +11,7 @@ static void plain_texts_are_the_password(void **state)
     struct password p;
     fake_env_init(&f);
     password_init(&p, &f.env, "httpAuth.password", S("secret"));
-    assert_true(password_is_asked(&p));
+    assert_true(password_is_required(&p));
     assert_true(password_matches(&p, S("secret")));
     assert_false(password_matches(&p, S("secre")));
     assert_false(password_matches(&p, S("secret ")));
@@ -19,7 +19,7 @@ static void plain_texts_are_the_password(void **state)
     assert_false(password_matches(&p, S("")));
     password_done(&p);
     password_init(&p, &f.env, "httpAuth.password", S(""));
-    assert_false(password_is_asked(&p));
+    assert_false(password_is_required(&p));
     assert_true(password_matches(&p, S(""))); // a user without one
     password_done(&p);
     fake_env_done(&f);
@@ -53,7 +53,7 @@ static void nobody_knows_what_was_never_read(void **state)
     struct password p;
     fake_env_init(&f);
     password_init(&p, &f.env, "reloadAuthKey", S("file://./absent"));
-    assert_true(password_is_asked(&p));
+    assert_true(password_is_required(&p));
     assert_false(password_matches(&p, S("")));
     assert_false(password_matches(&p, S("file://./absent")));
     fake_file_set(&f, "./absent", S("here"));

@@ -4,7 +4,7 @@
 #include "tests/support/check.h"
 #include "vmalert/cluster/report.h"
 
-#define WORKING (REPORT_KNOWN | REPORT_HELD | REPORT_EVALUATED | REPORT_ANSWERED)
+#define WORKING (REPORT_KNOWN | REPORT_HELD | REPORT_EVALUATED | REPORT_RESPONDED)
 
 static const struct report_group GROUPS[] = {
     {.key = 1, .flags = WORKING | REPORT_TESTED, HEALTH_PARTIAL, .file = 7, .name = 30, 11, 4},

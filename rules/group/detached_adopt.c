@@ -3,11 +3,11 @@
 // without it, and are closest to its former rule.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "rules/group/detached_internal.h"
 #include "rules/group/group_send.h"
-#include "rules/group/orphans_internal.h"
-#include "rules/rule/label_list.h"
+#include "rules/rule/sorted_labels.h"
 
-#define HEIRS_MAX      8   // rules that get a copy of one alert
+#define ADOPTERS_MAX   8   // rules that get a copy of one alert
 #define CANDIDATES_MAX 256 // rules that are tried for one alert at one level
 
 enum {
@@ -52,8 +52,8 @@ struct adoption {
     struct map stored; // firing alerts of the state file, by ID and tenant
 };
 
-struct heirs {
-    const struct candidate *items[HEIRS_MAX];
+struct adopters {
+    const struct candidate *items[ADOPTERS_MAX];
     size_t count;
 };
 
@@ -94,7 +94,7 @@ static void index_group(struct adoption *d, size_t level, struct group *g)
 
 // A level is indexed when it is first needed: a restart needs only the first.
 static const struct candidate *first_candidate(struct adoption *d, size_t level,
-                                               const struct orphan *p)
+                                               const struct detached_rule *p)
 {
     for (size_t i = d->is_indexed[level] ? 0 : d->group_count; i-- > 0;)
         index_group(d, level, d->groups[i]);
@@ -110,32 +110,32 @@ static bool may_adopt(const struct candidate *c, const struct rule_alert *a)
     return is_open && rule_identity_fits(g->shared, g->conf, &g->conf->rules[c->rule], a->labels);
 }
 
-static void add_heir(struct heirs *heirs, const struct candidate *c)
+static void add_adopter(struct adopters *adopters, const struct candidate *c)
 {
-    for (size_t i = 0; i < heirs->count; i++) {
-        if (heirs->items[i]->group == c->group && heirs->items[i]->rule == c->rule)
+    for (size_t i = 0; i < adopters->count; i++) {
+        if (adopters->items[i]->group == c->group && adopters->items[i]->rule == c->rule)
             return;
     }
-    if (heirs->count < HEIRS_MAX)
-        heirs->items[heirs->count++] = c;
+    if (adopters->count < ADOPTERS_MAX)
+        adopters->items[adopters->count++] = c;
 }
 
-static struct heirs find_heirs(struct adoption *d, const struct orphan *p,
-                               const struct rule_alert *a)
+static struct adopters find_adopters(struct adoption *d, const struct detached_rule *p,
+                                     const struct rule_alert *a)
 {
-    struct heirs heirs = {0};
+    struct adopters adopters = {0};
     for (size_t level = 0; level < OTHER_GROUP; level++) {
-        if (heirs.count > 0 && !LEVELS[level].joins_previous)
+        if (adopters.count > 0 && !LEVELS[level].joins_previous)
             break;
         if (p->is_file_invalid && !(LEVELS[level].equal & ID))
             break; // its rule may still be there
         const struct candidate *c = first_candidate(d, level, p);
         for (int tried = 0; c && tried < CANDIDATES_MAX; c = c->next, tried++) {
             if (may_adopt(c, a))
-                add_heir(&heirs, c);
+                add_adopter(&adopters, c);
         }
     }
-    return heirs;
+    return adopters;
 }
 
 // ---- moving alerts -----------------------------------------------------------------------------
@@ -148,30 +148,31 @@ static bool may_expire_first(const struct group *g, const struct rule_alert *a)
     return a->state == ALERT_FIRING && a->end < evaluated_by;
 }
 
-static void hand_over(const struct heirs *heirs, struct alerting_rule *from, struct rule_alert *a)
+static void hand_over(const struct adopters *adopters, struct alerting_rule *from,
+                      struct rule_alert *a)
 {
-    struct alerting_rule *rules[HEIRS_MAX];
-    for (size_t i = 0; i < heirs->count; i++) {
-        struct group *g = heirs->items[i]->group;
+    struct alerting_rule *rules[ADOPTERS_MAX];
+    for (size_t i = 0; i < adopters->count; i++) {
+        struct group *g = adopters->items[i]->group;
         group_wake(g);
-        rules[i] = g->rules[heirs->items[i]->rule].alerting;
+        rules[i] = g->rules[adopters->items[i]->rule].alerting;
         if (may_expire_first(g, a)) {
             a->last_sent = TIME_UNSET; // whatever -rule.resendDelay says
             group_resend(g);
         }
     }
-    alerting_adopt(rules, heirs->count, from, a);
+    alerting_adopt(rules, adopters->count, from, a);
 }
 
 // A pending alert of the same age, as that group would label it.
 static struct rule_alert *add_relabeled(struct alerting_rule *into, const struct rule_alert *a,
                                         const struct group *g)
 {
-    struct label_list labels = {.items = mem_array(struct label, a->labels->count + 1)};
+    struct sorted_labels labels = {.items = mem_array(struct label, a->labels->count + 1)};
     for (size_t i = 0; i < a->labels->count; i++)
         labels.items[labels.count++] =
             (struct label){labels_name_at(a->labels, i), labels_value_at(a->labels, i)};
-    label_list_put(&labels, S("alertgroup"), g->conf->name);
+    sorted_labels_put(&labels, S("alertgroup"), g->conf->name);
     struct rule_alert *relabeled = alerting_add(into, labels.items, labels.count);
     mem_free(labels.items);
     relabeled->state = ALERT_PENDING;
@@ -190,15 +191,15 @@ static bool is_unevaluated(const struct candidate *c, const struct rule_alert *a
 
 // In another group the label alertgroup makes it another alert, which need not wait for `for`
 // again. The old one stays an orphan.
-static void pass_age_on(struct adoption *d, struct orphan *p, const struct rule_alert *a)
+static void pass_age_on(struct adoption *d, struct detached_rule *p, const struct rule_alert *a)
 {
     struct alerting_rule carrier = {.rule.shared = d->shared,
                                     .rule.good_at = p->rule->rule.good_at};
     const struct candidate *c = first_candidate(d, OTHER_GROUP, p);
-    for (int tried = 0; c && tried < HEIRS_MAX; c = c->next, tried++) {
+    for (int tried = 0; c && tried < ADOPTERS_MAX; c = c->next, tried++) {
         struct rule_alert *relabeled = add_relabeled(&carrier, a, c->group);
         if (is_unevaluated(c, relabeled) && may_adopt(c, relabeled)) {
-            hand_over(&(struct heirs){{c}, 1}, &carrier, relabeled);
+            hand_over(&(struct adopters){{c}, 1}, &carrier, relabeled);
             p->overlap = MAX(p->overlap, c->group->conf->interval);
         } else {
             map_clear(&carrier.alerts);
@@ -208,7 +209,7 @@ static void pass_age_on(struct adoption *d, struct orphan *p, const struct rule_
     map_done(&carrier.alerts);
 }
 
-static void pass_ages_on(struct adoption *d, struct orphan *p)
+static void pass_ages_on(struct adoption *d, struct detached_rule *p)
 {
     map_each (struct rule_alert, a, &p->rule->alerts) {
         if (a->state != ALERT_INACTIVE && !d->shared->no_alertgroup_label)
@@ -216,42 +217,44 @@ static void pass_ages_on(struct adoption *d, struct orphan *p)
     }
 }
 
-static void adopt(struct adoption *d, struct orphan *p)
+static void adopt(struct adoption *d, struct detached_rule *p)
 {
     map_each (struct rule_alert, a, &p->rule->alerts) {
-        struct heirs heirs = find_heirs(d, p, a);
+        struct adopters adopters = find_adopters(d, p, a);
         // The wrong heir would resend a resolution while the right one fires again.
-        if (heirs.count == 0 || (heirs.count > 1 && a->state == ALERT_INACTIVE))
+        if (adopters.count == 0 || (adopters.count > 1 && a->state == ALERT_INACTIVE))
             continue;
-        if (rule_identity_tenant(heirs.items[0]->group->conf) != p->identity.parts[IDENTITY_TENANT])
+        if (rule_identity_tenant(adopters.items[0]->group->conf) !=
+            p->identity.parts[IDENTITY_TENANT])
             a->owed_to = a->missed_by = ALERT_TO_ALL; // whatever -rule.resendDelay says
-        hand_over(&heirs, p->rule, a);
+        hand_over(&adopters, p->rule, a);
     }
 }
 
-static void link_stored_copies(struct adoption *d, struct orphan *p)
+static void link_stored_copies(struct adoption *d, struct detached_rule *p)
 {
-    if (p->is_stored && p->state == ORPHAN_NEW)
+    if (p->is_stored && p->state == DETACHED_NEW)
         alerting_link_copies(p->rule, p->identity.parts[IDENTITY_TENANT], &d->stored);
 }
 
-static void each_orphan(struct orphans *o, struct adoption *d,
-                        void (*step)(struct adoption *, struct orphan *))
+static void each_detached(struct detached_alerts *o, struct adoption *d,
+                          void (*step)(struct adoption *, struct detached_rule *))
 {
     list_each (node, &o->list) {
-        struct orphan *p = list_item(node, struct orphan, link);
-        if (p->state != ORPHAN_WITHDRAWN)
+        struct detached_rule *p = list_item(node, struct detached_rule, link);
+        if (p->state != DETACHED_WITHDRAWN)
             step(d, p);
     }
 }
 
-void orphans_adopt(struct orphans *o, struct group *const *groups, size_t group_count)
+void detached_alerts_adopt(struct detached_alerts *o, struct group *const *groups,
+                           size_t group_count)
 {
     struct adoption d = {.shared = o->shared, .groups = groups, .group_count = group_count};
-    each_orphan(o, &d, link_stored_copies);
+    each_detached(o, &d, link_stored_copies);
     map_done(&d.stored);
-    each_orphan(o, &d, adopt);
-    each_orphan(o, &d, pass_ages_on);
+    each_detached(o, &d, adopt);
+    each_detached(o, &d, pass_ages_on);
     for (size_t i = 0; i < ARRAY_LEN(d.levels); i++)
         map_done(&d.levels[i]);
     arena_done(&d.mem);

@@ -17,7 +17,7 @@
 #define TOO_SLOW  S("the query is too slow")
 #define TOO_LARGE S("the query returns too many series")
 
-struct history {
+struct backtest {
     struct buf stretches; // struct live_stretch
     dur_ns step, covered;
     str limit; // why it is less than a week, or empty
@@ -42,7 +42,7 @@ static uint64_t alert_hash(uint64_t hash, const struct series *s)
 bool live_keep_stretches(struct live_response *r, const struct query_result *result)
 {
     defer(buf_done) struct buf all = {.max = STRETCHES_MAX * sizeof(struct live_stretch)};
-    int64_t step_ms = r->question.step / DUR_MS(1);
+    int64_t step_ms = r->wanted.step / DUR_MS(1);
     for (const struct series *s = result->series; s < result->series + result->count; s++) {
         struct live_stretch open = {alert_hash(r->run->seed, s), .first_ms = s->samples->ts_ms};
         for (size_t i = 0; i < s->sample_count; i++) {
@@ -63,16 +63,16 @@ bool live_keep_stretches(struct live_response *r, const struct query_result *res
 }
 
 // False: the check must return.
-static bool collect(struct live_worker *w, struct history *h)
+static bool collect(struct live_worker *w, struct backtest *h)
 {
     time_ns end = w->run->now / h->step * h->step; // VictoriaMetrics would align it
-    int64_t left = MAX(LIVE_HISTORY / h->step, 1), points = MIN(FIRST_POINTS, left);
+    int64_t left = MAX(LIVE_LOOKBACK / h->step, 1), points = MIN(FIRST_POINTS, left);
     dur_ns cost = 0;
     while (left > 0) {
-        struct live_question piece = {ASK_HISTORY, .expr = w->rule->conf->expr,
-                                      .start = end - (points - 1) * h->step, .end = end,
-                                      .step = h->step};
-        const struct live_response *r = live_ask(w, &piece);
+        struct live_request piece = {PURPOSE_BACKTEST, .expr = w->rule->conf->expr,
+                                     .start = end - (points - 1) * h->step, .end = end,
+                                     .step = h->step};
+        const struct live_response *r = live_fetch(w, &piece);
         if (!r)
             return false;
         if (r->state != RESPONSE_COMPLETE) {
@@ -118,7 +118,7 @@ static bool continues(const struct live_stretch *alert, const struct live_stretc
     return alert->series == next->series && between(alert->last_ms, next->first_ms) <= gap_max;
 }
 
-static struct tally count_alerts(const struct history *h, const struct rule_conf *rule)
+static struct tally count_alerts(const struct backtest *h, const struct rule_conf *rule)
 {
     struct live_stretch *all = (struct live_stretch *)(void *)h->stretches.p;
     size_t count = h->stretches.n / sizeof(*all);
@@ -129,7 +129,7 @@ static struct tally count_alerts(const struct history *h, const struct rule_conf
         struct live_stretch alert = all[i++];
         for (; i < count && continues(&alert, &all[i], rule, h->step); i++)
             alert.last_ms = MAX(alert.last_ms, all[i].last_ms);
-        dur_ns active = CLAMP(between(alert.first_ms, alert.last_ms), 0, LIVE_HISTORY);
+        dur_ns active = CLAMP(between(alert.first_ms, alert.last_ms), 0, LIVE_LOOKBACK);
         if (active >= rule->for_ns) {
             t.fired++;
             t.firing_max = MAX(t.firing_max, active - rule->for_ns + h->step);
@@ -148,7 +148,7 @@ static str times(size_t count, struct arena *mem)
     return count == 1 ? S("once") : arena_printf(mem, "%zu times", count);
 }
 
-static str describe(const struct history *h, const struct rule_conf *rule, struct arena *mem)
+static str describe(const struct backtest *h, const struct rule_conf *rule, struct arena *mem)
 {
     struct tally t = count_alerts(h, rule);
     str period = h->limit.n ? live_duration_text(h->covered, mem) : S("week");
@@ -166,16 +166,16 @@ static str describe(const struct history *h, const struct rule_conf *rule, struc
                         STR(live_duration_text(rule->for_ns, mem)));
 }
 
-void live_check_history(struct live_worker *w, UNUSED const struct site *none)
+void live_check_backtest(struct live_worker *w, UNUSED const struct site *none)
 {
     const struct live_rule *rule = w->rule;
     if (rule->conf->is_recording || rule->group->type != RULE_PROMETHEUS)
         return;
-    const struct live_response *own = live_ask_rule(w);
+    const struct live_response *own = live_fetch_rule(w);
     if (!own || own->state != RESPONSE_COMPLETE)
         return;
-    dur_ns step = CLAMP(rule->group->interval, STEP_MIN, LIVE_HISTORY);
-    struct history h = {.stretches.mem = &w->mem, .step = step - step % DUR_SECONDS(1)};
+    dur_ns step = CLAMP(rule->group->interval, STEP_MIN, LIVE_LOOKBACK);
+    struct backtest h = {.stretches.mem = &w->mem, .step = step - step % DUR_SECONDS(1)};
     if (own->duration > INSTANT_COST_MAX)
         h.limit = TOO_SLOW;
     else if (own->series_count > LIVE_SERIES_MAX)

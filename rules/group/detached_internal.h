@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// orphans_internal.h: what the files of orphans.h share.
+// detached_internal.h: what the files of detached_alerts.h share.
 #pragma once
 #include "base/core/list.h"
-#include "rules/group/orphans.h"
+#include "rules/group/detached_alerts.h"
 
-enum orphan_state { ORPHAN_NEW, ORPHAN_HELD, ORPHAN_EXPIRING, ORPHAN_WITHDRAWN };
+enum detached_state { DETACHED_NEW, DETACHED_HELD, DETACHED_EXPIRING, DETACHED_WITHDRAWN };
 
 // The alerts of one former rule.
-struct orphan {
+struct detached_rule {
     struct list link;
-    struct orphans *all;
-    enum orphan_state state;
+    struct detached_alerts *all;
+    enum detached_state state;
     struct alerting_rule *rule;
     struct rule_identity identity;
     bool is_stored;       // from the state file
@@ -25,11 +25,12 @@ struct orphan {
     struct alert_round round;
 };
 
-struct orphans {
+struct detached_alerts {
     const struct rules_shared *shared;
     const struct group_hooks *hooks;
     struct list list;
 };
 
 // Moves alerts to the rules that could produce them.
-void orphans_adopt(struct orphans *o, struct group *const *groups, size_t group_count);
+void detached_alerts_adopt(struct detached_alerts *o, struct group *const *groups,
+                           size_t group_count);

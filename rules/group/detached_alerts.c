@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/alloc.h"
+#include "rules/group/detached_internal.h"
 #include "rules/group/group_send.h"
-#include "rules/group/orphans_internal.h"
 
 #define RETRY_INTERVAL_MAX DUR_SECONDS(10) // for what a notifier has missed
 #define WITHDRAWN_RETRIES  DUR_MINUTES(1)
@@ -9,86 +9,89 @@
 
 static void on_timer(void *owner);
 
-static struct env *orphan_env(const struct orphan *p)
+static struct env *detached_rule_env(const struct detached_rule *p)
 {
     return p->all->shared->env;
 }
 
 // ---- life --------------------------------------------------------------------------------------
 
-struct orphans *orphans_new(const struct rules_shared *shared, const struct group_hooks *hooks)
+struct detached_alerts *detached_alerts_new(const struct rules_shared *shared,
+                                            const struct group_hooks *hooks)
 {
-    struct orphans *o = mem_new(struct orphans);
+    struct detached_alerts *o = mem_new(struct detached_alerts);
     o->shared = shared;
     o->hooks = hooks;
     list_init(&o->list);
     return o;
 }
 
-static struct orphan *orphan_new(struct orphans *o, struct alerting_rule *r,
-                                 const struct rule_identity *identity)
+static struct detached_rule *detached_rule_new(struct detached_alerts *o, struct alerting_rule *r,
+                                               const struct rule_identity *identity)
 {
-    struct orphan *p = mem_new(struct orphan);
-    *p = (struct orphan){.all = o, .rule = r, .identity = *identity, .promised_until = TIME_UNSET};
+    struct detached_rule *p = mem_new(struct detached_rule);
+    *p = (struct detached_rule){
+        .all = o, .rule = r, .identity = *identity, .promised_until = TIME_UNSET};
     timer_init(&p->timer, on_timer, p);
     list_append(&o->list, &p->link);
     return p;
 }
 
-static void orphan_free(struct orphan *p)
+static void detached_rule_free(struct detached_rule *p)
 {
-    env_timer_cancel(orphan_env(p), &p->timer);
+    env_timer_cancel(detached_rule_env(p), &p->timer);
     list_remove(&p->link);
     group_free(p->group);
     alerting_free(p->rule);
     mem_free(p);
 }
 
-void orphans_free(struct orphans *o)
+void detached_alerts_free(struct detached_alerts *o)
 {
     if (!o)
         return;
     list_each_safe (node, &o->list)
-        orphan_free(list_item(node, struct orphan, link));
+        detached_rule_free(list_item(node, struct detached_rule, link));
     mem_free(o);
 }
 
-void orphans_take(struct orphans *o, struct alerting_rule *r)
+void detached_alerts_take(struct detached_alerts *o, struct alerting_rule *r)
 {
     const struct rule *old = &r->rule;
     r->complete_at = TIME_UNSET; // what it will produce is not known
     if (r->alerts.count == 0)
         return;
     struct rule_identity identity = rule_identity_of(old->group, old->conf);
-    struct orphan *p =
-        orphan_new(o, alerting_new(o->shared, old->files, old->group, old->conf), &identity);
+    struct detached_rule *p =
+        detached_rule_new(o, alerting_new(o->shared, old->files, old->group, old->conf), &identity);
     p->group = group_new_resting(o->shared, o->hooks, old->files, old->group, false);
     p->rule->rule.good_at = old->good_at;
     p->rule->alerts = r->alerts;
     r->alerts = (struct map){0};
 }
 
-void orphans_add_stored(struct orphans *o, struct alerting_rule *r,
-                        const struct rule_identity *identity)
+void detached_alerts_add_stored(struct detached_alerts *o, struct alerting_rule *r,
+                                const struct rule_identity *identity)
 {
-    orphan_new(o, r, identity)->is_stored = true;
+    detached_rule_new(o, r, identity)->is_stored = true;
 }
 
 // ---- sending -----------------------------------------------------------------------------------
 
-static void begin_round(struct orphan *p, dur_ns resend_delay)
+static void begin_round(struct detached_rule *p, dur_ns resend_delay)
 {
-    struct env *env = orphan_env(p);
+    struct env *env = detached_rule_env(p);
     p->round = group_send_begin(p->group, p->rule, ALERT_ROUND_REPEAT);
     p->round.resend_delay = resend_delay;
-    if (p->state == ORPHAN_EXPIRING)
+    if (p->state == DETACHED_EXPIRING)
         p->round.resolve_duration = p->state_ends_at - env_mono(env);
-    p->round.is_over = p->state != ORPHAN_WITHDRAWN && !alerting_may_repeat(p->rule);
+    p->round.is_over = p->state != DETACHED_WITHDRAWN && !alerting_may_repeat(p->rule);
 }
 
-static void enter(struct orphan *p, enum orphan_state state, dur_ns duration, dur_ns resend_delay)
+static void enter(struct detached_rule *p, enum detached_state state, dur_ns duration,
+                  dur_ns resend_delay)
 {
-    struct env *env = orphan_env(p);
+    struct env *env = detached_rule_env(p);
     p->state = state;
     p->state_ends_at = add_saturated(env_mono(env), duration);
     p->round.is_over = true;
@@ -97,30 +100,30 @@ static void enter(struct orphan *p, enum orphan_state state, dur_ns duration, du
     env_timer_after(env, &p->timer, 0);
 }
 
-static void log_orphan(const struct orphan *p, const char *what)
+static void log_detached(const struct detached_rule *p, const char *what)
 {
     const struct rule *r = &p->rule->rule;
     size_t firing = alerting_count(p->rule, ALERT_FIRING);
     if (firing)
-        log_printf(&orphan_env(p)->log, LOG_INFO, LOG_WHERE,
+        log_printf(&detached_rule_env(p)->log, LOG_INFO, LOG_WHERE,
                    "group \"%.*s\": rule \"%.*s\": %zu firing alerts %s", STR(r->group->name),
                    STR(r->conf->name), firing, what);
 }
 
-static void hold(struct orphan *p)
+static void hold(struct detached_rule *p)
 {
     const struct rules_shared *shared = p->all->shared;
     dur_ns blind_for = sub_saturated(env_now(shared->env), p->rule->rule.good_at);
-    log_orphan(p, p->group
-                      ? "are kept while an invalid file may have their rule"
-                      : "cannot be resent: their file is invalid, and has their notifier_headers");
-    enter(p, ORPHAN_HELD, MAX(sub_saturated(shared->failure_hold, blind_for), ORPHAN_GRACE), 0);
+    log_detached(
+        p, p->group ? "are kept while an invalid file may have their rule"
+                    : "cannot be resent: their file is invalid, and has their notifier_headers");
+    enter(p, DETACHED_HELD, MAX(sub_saturated(shared->failure_hold, blind_for), DETACHED_GRACE), 0);
 }
 
-static void expire(struct orphan *p)
+static void expire(struct detached_rule *p)
 {
-    time_ns now = env_now(orphan_env(p)), first_end = TIME_MAX;
-    dur_ns grace = add_saturated(ORPHAN_GRACE, p->overlap);
+    time_ns now = env_now(detached_rule_env(p)), first_end = TIME_MAX;
+    dur_ns grace = add_saturated(DETACHED_GRACE, p->overlap);
     if (p->is_stored && p->group) // an earlier process has sent them
         p->promised_until = add_saturated(now, group_alert_lifetime(p->group));
     map_each (const struct rule_alert, a, &p->rule->alerts) {
@@ -129,13 +132,13 @@ static void expire(struct orphan *p)
         first_end = MIN(first_end, a->end);
         p->promised_until = MAX(p->promised_until, a->end);
     }
-    log_orphan(p, "match no loaded rule and will resolve, unless another vmalert sends them");
-    enter(p, ORPHAN_EXPIRING, grace, first_end < add_saturated(now, grace) ? 0 : ONLY_IF_MISSED);
+    log_detached(p, "match no loaded rule and will resolve, unless another vmalert sends them");
+    enter(p, DETACHED_EXPIRING, grace, first_end < add_saturated(now, grace) ? 0 : ONLY_IF_MISSED);
 }
 
-static void withdraw(struct orphan *p)
+static void withdraw(struct detached_rule *p)
 {
-    time_ns now = env_now(orphan_env(p));
+    time_ns now = env_now(detached_rule_env(p));
     map_each (struct rule_alert, a, &p->rule->alerts) {
         if (a->state == ALERT_FIRING) {
             a->resolved_at = now;
@@ -145,33 +148,33 @@ static void withdraw(struct orphan *p)
         a->state = ALERT_INACTIVE;
     }
     rules_note_alerts_changed(p->all->shared);
-    enter(p, ORPHAN_WITHDRAWN, WITHDRAWN_RETRIES, ONLY_IF_MISSED);
+    enter(p, DETACHED_WITHDRAWN, WITHDRAWN_RETRIES, ONLY_IF_MISSED);
 }
 
-static void end_state(struct orphan *p)
+static void end_state(struct detached_rule *p)
 {
     switch (p->state) {
-    case ORPHAN_HELD:
+    case DETACHED_HELD:
         expire(p);
         return;
-    case ORPHAN_EXPIRING:
-        if (p->group && p->promised_until > env_now(orphan_env(p)))
+    case DETACHED_EXPIRING:
+        if (p->group && p->promised_until > env_now(detached_rule_env(p)))
             withdraw(p);
         else
-            orphan_free(p);
+            detached_rule_free(p);
         return;
-    case ORPHAN_NEW:
-    case ORPHAN_WITHDRAWN:
-        orphan_free(p);
+    case DETACHED_NEW:
+    case DETACHED_WITHDRAWN:
+        detached_rule_free(p);
         return;
     }
 }
 
 static void on_timer(void *owner)
 {
-    struct orphan *p = owner;
-    struct env *env = orphan_env(p);
-    bool is_held = p->state == ORPHAN_HELD;
+    struct detached_rule *p = owner;
+    struct env *env = detached_rule_env(p);
+    bool is_held = p->state == DETACHED_HELD;
     if (env_mono(env) >= p->state_ends_at) {
         end_state(p);
         return;
@@ -188,10 +191,10 @@ static void on_timer(void *owner)
 // ---- after a reload ----------------------------------------------------------------------------
 
 // Headers are not stored. A loaded group may have the same ones.
-static void find_tenant(struct orphan *p, struct map *tenants, struct group *const *groups,
+static void find_tenant(struct detached_rule *p, struct map *tenants, struct group *const *groups,
                         size_t group_count)
 {
-    const struct orphans *o = p->all;
+    const struct detached_alerts *o = p->all;
     struct group_conf conf = *p->rule->rule.group;
     uint64_t tenant = p->identity.parts[IDENTITY_TENANT];
     if (tenant && tenants->count == 0) {
@@ -212,49 +215,49 @@ static void find_tenant(struct orphan *p, struct map *tenants, struct group *con
     p->group = group_new_resting(o->shared, o->hooks, own, own->groups, false);
 }
 
-static void settle(struct orphan *p)
+static void settle(struct detached_rule *p)
 {
     switch (p->state) {
-    case ORPHAN_NEW:
+    case DETACHED_NEW:
         if (p->may_be_skipped)
             hold(p);
         else
             expire(p);
         return;
-    case ORPHAN_HELD:
+    case DETACHED_HELD:
         if (!p->may_be_skipped)
             expire(p);
         return;
-    case ORPHAN_EXPIRING:
-    case ORPHAN_WITHDRAWN:
+    case DETACHED_EXPIRING:
+    case DETACHED_WITHDRAWN:
         return;
     }
 }
 
-static void mark_invalid_files(struct orphans *o, const struct rule_files *files)
+static void mark_invalid_files(struct detached_alerts *o, const struct rule_files *files)
 {
     defer(map_done) struct map invalid = {0};
     for (size_t i = 0; i < files->invalid_count; i++)
         map_insert(&invalid, rule_identity_file(files->invalid[i].name), &files->invalid[i]);
     list_each (node, &o->list) {
-        struct orphan *p = list_item(node, struct orphan, link);
+        struct detached_rule *p = list_item(node, struct detached_rule, link);
         p->is_file_invalid = map_find(&invalid, p->identity.parts[IDENTITY_FILE], map_eq_any, NULL);
         p->may_be_skipped =
             p->is_file_invalid || rule_files_invalid_may_have(files, p->rule->rule.conf);
     }
 }
 
-void orphans_settle(struct orphans *o, struct group *const *groups, size_t group_count,
-                    const struct rule_files *files)
+void detached_alerts_settle(struct detached_alerts *o, struct group *const *groups,
+                            size_t group_count, const struct rule_files *files)
 {
     defer(map_done) struct map tenants = {0};
     mark_invalid_files(o, files);
-    orphans_adopt(o, groups, group_count);
+    detached_alerts_adopt(o, groups, group_count);
     list_each_safe (node, &o->list) {
-        struct orphan *p = list_item(node, struct orphan, link);
+        struct detached_rule *p = list_item(node, struct detached_rule, link);
         alerting_drop_copies(p->rule);
         if (p->rule->alerts.count == 0) {
-            orphan_free(p);
+            detached_rule_free(p);
             continue;
         }
         if (!p->group && o->hooks->send)
@@ -265,19 +268,20 @@ void orphans_settle(struct orphans *o, struct group *const *groups, size_t group
 
 // ---- questions ---------------------------------------------------------------------------------
 
-void orphans_visit(const struct orphans *o, orphans_visit_fn *visit, void *owner)
+void detached_alerts_visit(const struct detached_alerts *o, detached_alerts_visit_fn *visit,
+                           void *owner)
 {
     list_each (node, &o->list) {
-        const struct orphan *p = list_item(node, struct orphan, link);
+        const struct detached_rule *p = list_item(node, struct detached_rule, link);
         visit(owner, p->rule, &p->identity);
     }
 }
 
-size_t orphans_count(const struct orphans *o)
+size_t detached_alerts_count(const struct detached_alerts *o)
 {
     size_t count = 0;
     list_each (node, &o->list) {
-        const struct alerting_rule *r = list_item(node, struct orphan, link)->rule;
+        const struct alerting_rule *r = list_item(node, struct detached_rule, link)->rule;
         count += r->alerts.count - alerting_count(r, ALERT_INACTIVE);
     }
     return count;

@@ -39,7 +39,7 @@ bool live_source_is_ready(struct live_worker *w)
     struct live_rule *rule = w->rule;
     rule->failure = w->run->outage ? w->run->outage : rule->source->failure;
     if (!rule->failure && rule->source->state == SOURCE_UNTESTED)
-        live_ask(w, &(struct live_question){ASK_PROBE, .expr = PROBE_QUERY});
+        live_fetch(w, &(struct live_request){PURPOSE_PROBE, .expr = PROBE_QUERY});
     return !live_is_stopped(w);
 }
 
@@ -75,7 +75,7 @@ static struct live_failure *failure_of(struct live_response *r, int status, enum
 static void note_failure(struct live_response *r, int status, enum err_code code)
 {
     struct live_source *source = r->source;
-    bool is_probe = r->question.purpose == ASK_PROBE;
+    bool is_probe = r->wanted.purpose == PURPOSE_PROBE;
     r->failure = failure_of(r, status, code);
     if (!is_probe && source->failures_in_a_row < FAILURES_MAX)
         return;
@@ -88,15 +88,15 @@ static void note_failure(struct live_response *r, int status, enum err_code code
 // Does the response leave the rule unchecked? Otherwise a check deals with it.
 static bool is_failure(const struct live_response *r)
 {
-    switch (r->question.purpose) {
-    case ASK_PROBE:
+    switch (r->wanted.purpose) {
+    case PURPOSE_PROBE:
         return r->state != RESPONSE_COMPLETE;
-    case ASK_RULE: // one timeout is a slow rule
+    case PURPOSE_RULE: // one timeout is a slow rule
         return r->state == RESPONSE_FAILED ||
                (r->state == RESPONSE_TIMED_OUT && r->source->failures_in_a_row >= FAILURES_MAX);
-    case ASK_DETAIL:
+    case PURPOSE_DETAIL:
         return r->state == RESPONSE_FAILED || r->state == RESPONSE_TIMED_OUT;
-    case ASK_HISTORY:
+    case PURPOSE_BACKTEST:
         return false;
     }
     return true;
@@ -105,7 +105,7 @@ static bool is_failure(const struct live_response *r)
 static enum live_state state_of_error(const struct live_response *r, int status,
                                       const struct err *err)
 {
-    bool is_listing = r->question.kind != QUERY_EXPR;
+    bool is_listing = r->wanted.kind != QUERY_EXPR;
     if (err->code == ERR_TIMEOUT)
         return RESPONSE_TIMED_OUT;
     if (err->code == ERR_BUDGET || err->code == ERR_LIMIT)
@@ -145,7 +145,7 @@ static void settle(struct live_response *r, enum live_state state, int status, e
     env_timer_cancel(env, &r->timeout);
     r->query = NULL;
     r->state = state;
-    if (r->question.purpose != ASK_HISTORY) // servers limit ranges in many ways
+    if (r->wanted.purpose != PURPOSE_BACKTEST) // servers limit ranges in many ways
         r->source->failures_in_a_row += state == RESPONSE_FAILED || state == RESPONSE_TIMED_OUT;
     if (is_failure(r)) {
         note_failure(r, status, code);
@@ -190,13 +190,13 @@ static enum live_state keep(struct live_response *r, const struct query_outcome 
         return RESPONSE_FAILED;
     }
     r->series_count = result->count + result->skipped_count;
-    if (r->question.purpose == ASK_HISTORY) {
+    if (r->wanted.purpose == PURPOSE_BACKTEST) {
         bool fits = r->series_count <= LIVE_SERIES_MAX && live_keep_stretches(r, result);
         return fits ? RESPONSE_COMPLETE : RESPONSE_TOO_LARGE;
     }
-    if (r->question.kind != QUERY_EXPR)
+    if (r->wanted.kind != QUERY_EXPR)
         keep_names(r, &outcome->listing);
-    else if (r->question.purpose == ASK_DETAIL && result->count)
+    else if (r->wanted.purpose == PURPOSE_DETAIL && result->count)
         keep_series(r, result->series);
     return RESPONSE_COMPLETE;
 }
@@ -226,23 +226,23 @@ static void on_timeout(void *owner)
 
 // ---- questions ---------------------------------------------------------------------------------
 
-static dur_ns timeout_of(const struct live_question *q, const struct group_conf *g)
+static dur_ns timeout_of(const struct live_request *q, const struct group_conf *g)
 {
-    if (q->purpose == ASK_RULE)
+    if (q->purpose == PURPOSE_RULE)
         return CLAMP(g->interval, LIVE_QUERY_TIMEOUT, RULE_TIMEOUT_MAX);
-    return q->purpose == ASK_PROBE ? LIVE_PROBE_TIMEOUT : LIVE_QUERY_TIMEOUT;
+    return q->purpose == PURPOSE_PROBE ? LIVE_PROBE_TIMEOUT : LIVE_QUERY_TIMEOUT;
 }
 
-static void send_question(struct live_response *r, const struct group_conf *g)
+static void send_request(struct live_response *r, const struct group_conf *g)
 {
     struct lint_live *run = r->run;
-    const struct live_question *q = &r->question;
+    const struct live_request *q = &r->wanted;
     struct query_request request = rule_group_request(g, q->expr, run->now);
     request.requester = run;
     request.kind = q->kind;
     request.label = q->label;
-    request.is_range = q->purpose == ASK_HISTORY;
-    request.start = request.is_range ? q->start : run->now - LIVE_HISTORY;
+    request.is_range = q->purpose == PURPOSE_BACKTEST;
+    request.start = request.is_range ? q->start : run->now - LIVE_LOOKBACK;
     request.end = request.is_range ? q->end : run->now;
     request.step = q->step;
     if (q->kind == QUERY_EXPR)
@@ -258,7 +258,7 @@ static bool has_key(const void *response, const void *key)
     return str_eq(((const struct live_response *)response)->key, *(const str *)key);
 }
 
-static struct live_response *response_to(struct live_worker *w, const struct live_question *q)
+static struct live_response *response_to(struct live_worker *w, const struct live_request *q)
 {
     struct lint_live *run = w->run;
     struct map *responses = &w->rule->source->responses;
@@ -271,18 +271,18 @@ static struct live_response *response_to(struct live_worker *w, const struct liv
         return r;
     r = arena_new(&run->mem, struct live_response);
     *r = (struct live_response){
-        .key = arena_str(&run->mem, key), .question = *q, .run = run, .source = w->rule->source};
+        .key = arena_str(&run->mem, key), .wanted = *q, .run = run, .source = w->rule->source};
     list_init(&r->waiters);
     map_insert(responses, hash, r);
-    send_question(r, w->rule->group);
-    r->question.expr = r->question.label = (str){0}; // they were the worker's
+    send_request(r, w->rule->group);
+    r->wanted.expr = r->wanted.label = (str){0}; // they were the worker's
     return r;
 }
 
-const struct live_response *live_ask(struct live_worker *w, const struct live_question *question)
+const struct live_response *live_fetch(struct live_worker *w, const struct live_request *wanted)
 {
     assert(!live_is_stopped(w));
-    struct live_response *r = response_to(w, question);
+    struct live_response *r = response_to(w, wanted);
     if (r->state == RESPONSE_PENDING) {
         w->awaited = r;
         list_append(&r->waiters, &w->link);
@@ -294,7 +294,8 @@ const struct live_response *live_ask(struct live_worker *w, const struct live_qu
 
 const struct live_response *live_query(struct live_worker *w, str expr)
 {
-    const struct live_response *r = live_ask(w, &(struct live_question){ASK_DETAIL, .expr = expr});
+    const struct live_response *r =
+        live_fetch(w, &(struct live_request){PURPOSE_DETAIL, .expr = expr});
     if (!r || r->state == RESPONSE_COMPLETE)
         return r;
     if (!w->rule->has_skipped_check)
@@ -309,7 +310,8 @@ const struct live_response *live_query(struct live_worker *w, str expr)
 const struct live_response *live_list(struct live_worker *w, enum query_kind kind, str selector,
                                       str label)
 {
-    return live_ask(w, &(struct live_question){ASK_DETAIL, kind, .expr = selector, .label = label});
+    return live_fetch(
+        w, &(struct live_request){PURPOSE_DETAIL, kind, .expr = selector, .label = label});
 }
 
 bool live_has_name(const struct live_response *r, str name)
