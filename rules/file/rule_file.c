@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/vec.h"
 #include "base/text/web/shown_url.h"
 #include "rules/file/err_list.h"
 #include "rules/file/rule_file_raw.h"
@@ -105,13 +106,9 @@ static void reserve_groups(struct reader *r, size_t count)
 {
     struct rule_files *out = r->out;
     size_t wanted = out->group_count + count;
-    if (wanted <= r->group_cap)
-        return;
-    r->group_cap = MAX(wanted, 2 * r->group_cap);
-    struct group_conf *groups = arena_array(&out->mem, struct group_conf, r->group_cap);
-    if (out->group_count)
-        memcpy(groups, out->groups, out->group_count * sizeof(*groups));
-    out->groups = groups;
+    if (wanted > r->group_cap)
+        out->groups = vec_grow(&out->mem, out->groups, out->group_count, &r->group_cap, wanted,
+                               sizeof(*out->groups));
 }
 
 // known: the groups of the file so far. Errors: the group cannot be made at all.

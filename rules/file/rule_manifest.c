@@ -3,6 +3,7 @@
 
 #include "base/core/hash.h"
 #include "base/core/map.h"
+#include "base/core/vec.h"
 
 struct finder {
     struct arena *mem;
@@ -134,15 +135,7 @@ static bool is_rule_kind(str kind)
 
 static bool add_document(struct finder *f, struct rule_document doc)
 {
-    struct rule_documents *found = f->found;
-    if (found->count == found->cap) {
-        found->cap = MAX(2 * found->cap, 4);
-        struct rule_document *grown = arena_array(f->mem, struct rule_document, found->cap);
-        if (found->count)
-            memcpy(grown, found->items, found->count * sizeof(*grown));
-        found->items = grown;
-    }
-    found->items[found->count++] = doc;
+    vec_push_in(f->found, f->mem, doc);
     mark_read(f, doc.node);
     return true;
 }

@@ -2,6 +2,7 @@
 // Findings: their names, their list and their JSON.
 #include "rules/lint/lint.h"
 
+#include "base/core/vec.h"
 #include "base/text/json/json_writer.h"
 
 static const char *const CHECK_NAMES[LINT_CHECK_COUNT] = {
@@ -65,15 +66,8 @@ void lint_findings_add(struct lint_findings *list, const struct lint_finding *fi
 {
     if (!lint_findings_wants(list, finding->rule, finding->check))
         return;
-    if (list->count == list->cap) {
-        list->cap = MAX(2 * list->cap, (size_t)8);
-        struct lint_finding *items = arena_array(&list->mem, struct lint_finding, list->cap);
-        if (list->count)
-            memcpy(items, list->items, list->count * sizeof(*items));
-        list->items = items;
-    }
-    struct lint_finding *copy = &list->items[list->count++];
-    *copy = *finding;
+    vec_push_in(list, &list->mem, *finding);
+    struct lint_finding *copy = &list->items[list->count - 1];
     copy->span.key = arena_str(&list->mem, finding->span.key);
     copy->message = arena_str(&list->mem, finding->message);
     copy->advice = arena_str(&list->mem, finding->advice);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/metricsql/node.h"
 
+#include "base/core/vec.h"
 #include "base/text/unicode.h"
 #include "rules/metricsql/metricsql.h"
 
@@ -97,25 +98,17 @@ bool mql_node_measure(struct mql_expr *e, struct err *err)
 
 void *mql_grow(struct arena *mem, void *items, size_t count, size_t *cap, size_t item_bytes)
 {
-    if (count < *cap)
-        return items;
-    *cap = MAX(*cap * 2, 4);
-    void *grown = arena_array_bytes(mem, *cap, item_bytes);
-    if (count)
-        memcpy(grown, items, count * item_bytes);
-    return grown;
+    return count < *cap ? items : vec_grow(mem, items, count, cap, count + 1, item_bytes);
 }
 
 void mql_list_add(struct mql_list *l, struct arena *mem, struct mql_expr *e)
 {
-    l->items = mql_grow(mem, l->items, l->count, &l->cap, sizeof(struct mql_expr *));
-    l->items[l->count++] = e;
+    vec_push_in(l, mem, e);
 }
 
 void mql_names_add(struct mql_names *l, struct arena *mem, str name)
 {
-    l->items = mql_grow(mem, l->items, l->count, &l->cap, sizeof(*l->items));
-    l->items[l->count++] = name;
+    vec_push_in(l, mem, name);
 }
 
 bool mql_names_has(const str *names, size_t count, str name)
@@ -131,8 +124,7 @@ bool mql_names_has(const str *names, size_t count, str name)
 
 void mql_filter_add(struct mql_filter_list *l, struct arena *mem, struct mql_filter f)
 {
-    l->items = mql_grow(mem, l->items, l->count, &l->cap, sizeof(*l->items));
-    l->items[l->count++] = f;
+    vec_push_in(l, mem, f);
 }
 
 bool mql_filter_eq(const struct mql_filter *a, const struct mql_filter *b)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tokens to trees: selectors and strings. spec: vmalert MetricsQL §6.
+#include "base/core/vec.h"
 #include "rules/metricsql/ident.h"
 #include "rules/metricsql/parser.h"
 
@@ -92,7 +93,7 @@ struct filter_list {
 
 static struct mql_source_filter *filter_add(struct filter_list *l, struct arena *mem)
 {
-    l->items = mql_grow(mem, l->items, l->count, &l->cap, sizeof(*l->items));
+    vec_reserve_in(l, mem, l->count + 1);
     return &l->items[l->count++];
 }
 

@@ -2,6 +2,7 @@
 #include "rules/templates/template.h"
 
 #include "base/core/alloc.h"
+#include "base/core/vec.h"
 #include "rules/templates/tplfuncs.h"
 
 struct tpl_set *rule_template_set_new(void)
@@ -60,14 +61,7 @@ static bool note_query(struct rule_queries *qs, str expr, struct err *err)
     if (qs->count == RULE_QUERIES_MAX)
         return err_set(err, ERR_LIMIT, "more than %d different queries in one evaluation",
                        RULE_QUERIES_MAX);
-    if (qs->count == qs->cap) {
-        qs->cap = qs->cap ? qs->cap * 2 : 4;
-        struct rule_query *grown = arena_array(qs->mem, struct rule_query, qs->cap);
-        if (qs->count)
-            memcpy(grown, qs->items, qs->count * sizeof(*grown));
-        qs->items = grown;
-    }
-    qs->items[qs->count++] = (struct rule_query){.expr = arena_str(qs->mem, expr)};
+    vec_push_in(qs, qs->mem, (struct rule_query){.expr = arena_str(qs->mem, expr)});
     qs->pending_count++;
     return err_set(err, ERR_CANCELED, "the query has no result yet");
 }

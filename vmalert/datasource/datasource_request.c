@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/datasource/datasource_request.h"
 
+#include "base/core/vec.h"
 #include "base/service/client_auth.h"
 #include "rules/file/tenant.h"
 
@@ -31,14 +32,7 @@ struct param_list {
 
 static void params_add(struct param_list *l, str name, str value)
 {
-    if (l->count == l->cap) {
-        l->cap = l->cap ? l->cap * 2 : 8;
-        struct url_param *grown = arena_array(l->mem, struct url_param, l->cap);
-        if (l->count)
-            memcpy(grown, l->items, l->count * sizeof(*grown));
-        l->items = grown;
-    }
-    l->items[l->count++] = (struct url_param){name, value};
+    vec_push_in(l, l->mem, (struct url_param){name, value});
 }
 
 static void params_drop(struct param_list *l, str name)

@@ -2,6 +2,7 @@
 #include "vmalert/load/file_glob.h"
 
 #include "base/core/alloc.h"
+#include "base/core/vec.h"
 #include "base/env/files.h"
 
 struct paths {
@@ -15,15 +16,6 @@ struct search {
     struct paths patterns, found;
     size_t lookups;
 };
-
-static void paths_add(struct paths *p, str path)
-{
-    if (p->count == p->cap) {
-        p->cap = MAX(16, p->cap * 2);
-        p->items = mem_resize(p->items, p->cap, sizeof(str));
-    }
-    p->items[p->count++] = path;
-}
 
 // ---- the grammar -------------------------------------------------------------------------------
 
@@ -95,7 +87,7 @@ static bool expand_braces(struct search *q, str s, struct err *err)
         if (q->patterns.count == FILE_GLOB_PATTERNS_MAX)
             return err_set(err, ERR_LIMIT, "more than %d alternatives in a pattern",
                            FILE_GLOB_PATTERNS_MAX);
-        paths_add(&q->patterns, s);
+        vec_push(&q->patterns, s);
         return true;
     }
     size_t close = open;
@@ -142,7 +134,7 @@ static str clean(struct arena *mem, str path)
         if (goes_up && names.count && !str_eq(names.items[names.count - 1], S("..")))
             names.count--;
         else if (!goes_up || !is_absolute)
-            paths_add(&names, name);
+            vec_push(&names, name);
     }
     for (size_t i = 0; i < names.count; i++)
         buf_printf(&out, "%s%.*s", i || is_absolute ? "/" : "", STR(names.items[i]));
@@ -188,7 +180,7 @@ static bool find_files(struct search *q, str pattern, struct err *err)
         if (!look_up(q, pattern, &paths, &count, err))
             return false;
         for (size_t i = 0; i < count; i++)
-            paths_add(&q->found, paths[i]);
+            vec_push(&q->found, paths[i]);
         return true;
     }
     str directories = str_slice(pattern, 0, stars), rest = str_skip(pattern, stars + 3);

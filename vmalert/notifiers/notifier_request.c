@@ -2,6 +2,7 @@
 #include "vmalert/notifiers/notifier_request.h"
 
 #include "base/core/alloc.h"
+#include "base/core/vec.h"
 #include "base/text/json/json_reader.h"
 #include "vmalert/notifiers/notifier_hold.h"
 
@@ -39,28 +40,26 @@ struct notifier_request *notifier_request_new(struct notifier_tenant *tenant, bo
 {
     struct request_batch *batch = mem_new(struct request_batch);
     struct notice *notice;
-    size_t count = 0, cap = 0, bytes = 2;
+    VEC(struct notice *) notices = {0};
+    size_t bytes = 2;
     size_t bytes_max = env_mono(tenant->queue->all->env) < tenant->small_bodies_until
                            ? NOTIFIER_SMALL_BODY_BYTES_MAX
                            : NOTIFIER_BODY_BYTES_MAX;
     send_order_begin_request(&tenant->order);
     while ((notice = notifier_tenant_first(tenant)) != NULL) {
         bytes += body_bytes(notice);
-        if (count &&
+        if (notices.count &&
             (bytes > bytes_max ||
-             (is_of_one_trace && notice->all->trace.id != batch->notices[0]->all->trace.id)))
+             (is_of_one_trace && notice->all->trace.id != notices.items[0]->all->trace.id)))
             break;
-        if (count == cap) {
-            cap = MAX(2 * cap, 16);
-            batch->notices = mem_resize(batch->notices, cap, sizeof(struct notice *));
-        }
-        batch->notices[count++] = notice;
+        vec_push(&notices, notice);
         notifier_tenant_take_first(tenant, notice);
     }
-    assert(count > 0);
+    assert(notices.count > 0);
+    batch->notices = notices.items;
     batch->splits_left = NOTIFIER_SPLITS_MAX;
-    tenant->queue->notifier->stats.sent += count;
-    return request_of(tenant, batch, batch->notices, count);
+    tenant->queue->notifier->stats.sent += notices.count;
+    return request_of(tenant, batch, notices.items, notices.count);
 }
 
 void notifier_request_free(struct notifier_request *r)

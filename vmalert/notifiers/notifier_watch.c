@@ -2,6 +2,7 @@
 #include "vmalert/notifiers/notifier_watch.h"
 
 #include "base/core/alloc.h"
+#include "base/core/vec.h"
 #include "base/text/web/shown_url.h"
 #include "vmalert/notifiers/notifier.h"
 
@@ -39,15 +40,6 @@ struct builder {
     bool is_inherited; // the present target
     bool is_full;      // and that has been said
 };
-
-static void add_item(struct builder *b, struct notifier *takes)
-{
-    if (b->count == b->cap) {
-        b->cap = b->cap ? 2 * b->cap : 16;
-        b->items = mem_resize(b->items, b->cap, sizeof(*b->items));
-    }
-    b->items[b->count++] = takes;
-}
 
 static struct notifier *find_item(struct notifier *const *items, size_t count, enum sd_kind_id kind,
                                   str url)
@@ -110,7 +102,7 @@ static bool add_target(struct builder *b, str address, const struct label_list *
     struct notifier *known = is_static ? NULL : find_item(g->items, g->count, b->kind, target.url);
     if (known) {
         notifier_set_labels(known, target.labels.items, target.labels.count);
-        add_item(b, notifier_ref(known));
+        vec_push(b, notifier_ref(known));
         return true;
     }
     const struct notifier_options options = {
@@ -127,7 +119,7 @@ static bool add_target(struct builder *b, str address, const struct label_list *
     };
     struct notifier *fresh = notifier_new(&options, g->watch->opt.show_url, err);
     if (fresh)
-        add_item(b, fresh);
+        vec_push(b, fresh);
     return fresh;
 }
 
@@ -200,7 +192,7 @@ static void keep_static(struct builder *b)
         if (b->g->items[i]->opt.kind != SD_STATIC)
             continue;
         b->g->items[i]->refs++;
-        add_item(b, b->g->items[i]);
+        vec_push(b, b->g->items[i]);
     }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/tool/input_series.h"
 
+#include "base/core/vec.h"
 #include "base/text/go/gofmt.h"
 #include "base/text/regex/regex.h"
 #include "rules/metricsql/metricsql.h"
@@ -49,14 +50,7 @@ static bool add(struct parser *p, double value, bool is_omitted)
     struct input_values *v = p->out;
     if (v->count == INPUT_VALUES_MAX)
         return err_set(p->err, ERR_LIMIT, "more than %d values", INPUT_VALUES_MAX);
-    if (v->count == v->cap) {
-        v->cap = MAX(v->cap * 2, 16);
-        struct input_value *grown = arena_array(p->mem, struct input_value, v->cap);
-        if (v->count)
-            memcpy(grown, v->items, v->count * sizeof(*grown));
-        v->items = grown;
-    }
-    v->items[v->count++] = (struct input_value){value, is_omitted};
+    vec_push_in(v, p->mem, (struct input_value){value, is_omitted});
     return true;
 }
 

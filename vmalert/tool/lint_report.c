@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/controls.h"
 #include "base/core/utf8.h"
+#include "base/core/vec.h"
 #include "base/text/json/json_writer.h"
 #include "base/text/terminal.h"
 
@@ -17,22 +18,18 @@ static enum lint_severity severity_of(const struct lint_entry *e)
 
 void lint_report_add(struct lint_report *r, struct lint_entry entry)
 {
-    if (r->count == r->cap) {
-        r->cap = MAX(2 * r->cap, (size_t)16);
-        r->entries = mem_resize(r->entries, r->cap, sizeof(*r->entries));
-    }
     if (entry.finding) {
         entry.check = lint_check_name(entry.finding->check);
         entry.message = entry.finding->message;
     }
     entry.number = r->count;
-    r->entries[r->count++] = entry;
+    vec_push(r, entry);
     r->by_severity[severity_of(&entry)]++;
 }
 
 void lint_report_done(struct lint_report *r)
 {
-    mem_free(r->entries);
+    mem_free(r->items);
     *r = (struct lint_report){0};
 }
 
@@ -51,7 +48,7 @@ static int compare_entries(const void *x, const void *y)
 static void sort_entries(struct lint_report *r)
 {
     if (r->count)
-        qsort(r->entries, r->count, sizeof(*r->entries), compare_entries);
+        qsort(r->items, r->count, sizeof(*r->items), compare_entries);
 }
 
 // ---- text --------------------------------------------------------------------------------------
@@ -166,7 +163,7 @@ void lint_report_put_text(struct lint_report *r, bool has_colours, struct buf *o
     struct printer p = {out, has_colours};
     sort_entries(r);
     for (size_t i = 0; i < r->count; i++)
-        put_entry(&p, &r->entries[i]);
+        put_entry(&p, &r->items[i]);
     size_t from = out->n;
     buf_put(out, S("Checked "));
     put_count(out, r->rule_count, "rule");
@@ -218,7 +215,7 @@ void lint_report_put_json(struct lint_report *r, struct buf *out)
     json_member_u64(&w, "warnings", r->by_severity[LINT_WARNING]);
     json_member_array(&w, "findings");
     for (size_t i = 0; i < r->count; i++)
-        put_entry_json(&w, &r->entries[i]);
+        put_entry_json(&w, &r->items[i]);
     json_array_end(&w);
     json_object_end(&w);
     buf_put_without_controls(out, buf_str(&json), CONTROLS_ONE_LINE);

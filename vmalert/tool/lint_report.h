@@ -15,7 +15,7 @@ struct lint_entry {
 };
 
 struct lint_report { // zero-initialised: empty
-    struct lint_entry *entries;
+    struct lint_entry *items;
     size_t count, cap;
     size_t by_severity[LINT_ERROR + 1];
     size_t file_count, rule_count; // that were checked

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/tool/unittest.h"
 
+#include "base/core/vec.h"
 #include "base/env/files.h"
 #include "rules/templates/template.h"
 #include "vmalert/load/file_glob.h"
@@ -193,14 +194,7 @@ static bool add_text(struct texts *t, str name, str text, struct err *err)
                            "duplicate found for file name \"%.*s\": file names must be unique",
                            STR(name));
     }
-    if (t->count == t->cap) {
-        t->cap = MAX(t->cap * 2, 8);
-        struct label *grown = arena_array(t->mem, struct label, t->cap);
-        if (t->count)
-            memcpy(grown, t->items, t->count * sizeof(*grown));
-        t->items = grown;
-    }
-    t->items[t->count++] = (struct label){name, arena_str(t->mem, text)};
+    vec_push_in(t, t->mem, (struct label){name, arena_str(t->mem, text)});
     return true;
 }
 

@@ -3,6 +3,7 @@
 // §6.
 #include <math.h>
 
+#include "base/core/vec.h"
 #include "base/text/go/gofmt.h"
 #include "base/text/unicode.h"
 #include "rules/metricsql/metricsql.h"
@@ -25,16 +26,8 @@ struct labelled_list {
 
 static struct labelled *add(struct labelled_list *l, struct arena *mem)
 {
-    if (l->count == l->cap) {
-        l->cap = MAX(l->cap * 2, 8);
-        struct labelled *grown = arena_array(mem, struct labelled, l->cap);
-        if (l->count)
-            memcpy(grown, l->items, l->count * sizeof(*grown));
-        l->items = grown;
-    }
-    struct labelled *item = &l->items[l->count++];
-    *item = (struct labelled){.labels = {.mem = mem}, .annotations = {.mem = mem}};
-    return item;
+    vec_push_in(l, mem, (struct labelled){.labels = {.mem = mem}, .annotations = {.mem = mem}});
+    return &l->items[l->count - 1];
 }
 
 static int cmp_labels(const struct label_list *a, const struct label_list *b)

@@ -2,6 +2,7 @@
 #include "vmalert/web/web_merge.h"
 
 #include "base/core/alloc.h"
+#include "base/core/vec.h"
 #include "base/text/json/json_reader.h"
 #include "vmalert/web/web_listing.h"
 
@@ -56,11 +57,7 @@ static void read_item(struct web_merge *m, struct json_reader *r)
         }
     }
     item.text.n = (size_t)(r->p - item.text.p);
-    if (m->count == m->cap) {
-        m->cap = 2 * m->cap + 64;
-        m->items = mem_resize(m->items, m->cap, sizeof(item));
-    }
-    m->items[m->count++] = item;
+    vec_push(m, item);
 }
 
 // Into an object, up to the value of that member.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/metricsql/eval/histogram.h"
 
+#include "base/core/vec.h"
+
 #include <math.h>
 
 // ---- vmrange to le -----------------------------------------------------------------------------
@@ -19,9 +21,8 @@ struct ranges {
 
 static void ranges_add(struct eval *q, struct ranges *r, struct vmrange x)
 {
-    r->items = mql_grow(q->mem, r->items, r->count, &r->cap, sizeof(x));
     x.place = r->count;
-    r->items[r->count++] = x;
+    vec_push_in(r, q->mem, x);
 }
 
 static bool parse_range(str text, struct vmrange *ret)
@@ -147,9 +148,7 @@ static struct ranges *list_of(struct eval *q, struct mql_groups *groups, struct 
     // The group's series holds nothing but its number: as many empty slots.
     struct mql_group *g = mql_groups_get(groups, key);
     if (g->series.count == 0) {
-        lists->items =
-            mql_grow(q->mem, lists->items, lists->count, &lists->cap, sizeof(*lists->items));
-        lists->items[lists->count++] = (struct ranges){0};
+        vec_push_in(lists, q->mem, (struct ranges){0});
         g->series.count = lists->count;
     }
     return &lists->items[g->series.count - 1];
@@ -197,8 +196,7 @@ static struct histogram *histogram_of(struct eval *q, struct mql_groups *groups,
 {
     struct mql_group *g = mql_groups_get(groups, key);
     if (g->series.count == 0) { // the number of its histogram, see list_of
-        list->items = mql_grow(q->mem, list->items, list->count, &list->cap, sizeof(*list->items));
-        list->items[list->count++] = (struct histogram){0};
+        vec_push_in(list, q->mem, (struct histogram){0});
         g->series.count = list->count;
     }
     return &list->items[g->series.count - 1];
@@ -230,8 +228,7 @@ bool histogram_group(struct eval *q, const struct mql_vec *buckets, bool takes_o
             mql_series_remove(s, S("le"));
         }
         struct histogram *h = histogram_of(q, &groups, &list, key_without_le(q, s));
-        h->items = mql_grow(q->mem, h->items, h->count, &h->cap, sizeof(b));
-        h->items[h->count++] = b;
+        vec_push_in(h, q->mem, b);
     }
     for (size_t i = 0; i < list.count; i++)
         qsort(list.items[i].items, list.items[i].count, sizeof(struct bucket), cmp_le);

@@ -6,6 +6,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/map.h"
+#include "base/core/vec.h"
 #include "base/model/vm_regex.h"
 #include "rules/metricsql/eval/stored_value.h"
 #include "rules/metricsql/node.h"
@@ -276,18 +277,17 @@ bool memstore_select(const struct memstore *m, const struct mql_selector *select
     defer(conditions_done) struct conditions c = {0};
     if (!conditions_init(&c, selector, mem, err))
         return false;
-    struct memstore_series *found = NULL;
-    size_t count = 0, cap = 0;
+    VEC(struct memstore_series) found = {0};
     map_each (struct stored, s, &m->series) {
         size_t from = first_at_or_after(s, min_ms);
         size_t to = max_ms < INT64_MAX ? first_at_or_after(s, max_ms + 1) : s->count;
         if (from >= to || !matches(&c, s))
             continue;
-        found = mql_grow(mem, found, count, &cap, sizeof(*found));
-        found[count++] = (struct memstore_series){s->labels, s->label_count, s->values + from,
-                                                  s->timestamps + from, to - from};
+        vec_push_in(&found, mem,
+                    (struct memstore_series){s->labels, s->label_count, s->values + from,
+                                             s->timestamps + from, to - from});
     }
-    *ret = found;
-    *ret_count = count;
+    *ret = found.items;
+    *ret_count = found.count;
     return true;
 }

@@ -4,14 +4,14 @@
 #include <math.h>
 
 #include "base/core/hash.h"
+#include "base/core/vec.h"
 #include "base/text/unicode.h"
 #include "rules/metricsql/eval/storage_order.h"
 #include "rules/metricsql/node.h"
 
 void mql_vec_add(struct mql_vec *v, struct arena *mem, struct mql_series *s)
 {
-    v->items = mql_grow(mem, v->items, v->count, &v->cap, sizeof(*v->items));
-    v->items[v->count++] = s;
+    vec_push_in(v, mem, s);
 }
 
 void mql_vec_add_all(struct mql_vec *v, struct arena *mem, const struct mql_vec *other)
