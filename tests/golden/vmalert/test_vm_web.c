@@ -63,11 +63,11 @@ static void world_init(struct world *w, str setup)
     w->v.opt = &w->opt;
     w->v.groups = w->groups;
     label_store_init(&w->v.labels, 1);
-    w->v.templates = rule_template_set_new();
+    w->v.config.templates = rule_template_set_new();
     w->v.shared = (struct rules_shared){
         .env = &w->fake.env,
         .labels = &w->v.labels,
-        .templates = {.base = w->v.templates, .env = &w->fake.env},
+        .templates = {.base = w->v.config.templates, .env = &w->fake.env},
         .update_entries_limit = 1,
         .counters = &w->v.counters,
     };
@@ -83,7 +83,7 @@ static void world_done(struct world *w)
 {
     for (size_t i = 0; i < w->v.group_count; i++)
         group_free(w->groups[i]);
-    tpl_set_free(w->v.templates);
+    tpl_set_free(w->v.config.templates);
     label_store_done(&w->v.labels);
     fake_env_done(&w->fake);
     arena_done(&w->mem);
