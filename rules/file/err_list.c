@@ -3,7 +3,7 @@
 
 #include "base/text/unicode.h"
 
-#define LINES_BYTES_MAX (ERR_TEXT_BYTES - 300) // callers put their context in front
+#define LINES_BYTES_MAX (ERR_TEXT_BYTES - 300) // leaves room for the callers' prefixes
 
 void err_list_add(struct err_list *l, str problem)
 {

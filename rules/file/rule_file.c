@@ -10,7 +10,7 @@
 
 struct reader {
     struct rule_files *out;
-    struct arena tree; // of the file being read; what lasts is copied out of it
+    struct arena tree; // the YAML tree of the current file; results are copied out of it
     const struct rule_file_options *opt;
     struct err_list problems;
     size_t group_cap;
@@ -29,8 +29,8 @@ static bool has_name(const void *source, const void *other)
                   ((const struct group_source *)other)->raw->name);
 }
 
-// Only groups that share their name keep their scope. For the others, renaming the manifest
-// changes nothing.
+// Only groups that share a name keep their scope. The ID of any other group then survives a
+// renaming of its manifest.
 static void drop_needless_scopes(struct group_sources *sources, struct arena *mem)
 {
     defer(map_done) struct map first_by_name = {0};
@@ -101,7 +101,7 @@ static bool is_duplicate(struct map *groups, struct group_conf *g)
     return false;
 }
 
-// Room for so many more; what is there may move.
+// Makes room for `count` more groups. Existing groups may move.
 static void reserve_groups(struct reader *r, size_t count)
 {
     struct rule_files *out = r->out;
@@ -111,7 +111,8 @@ static void reserve_groups(struct reader *r, size_t count)
                                sizeof(*out->groups));
 }
 
-// known: the groups of the file so far. Errors: the group cannot be made at all.
+// `known` holds the file's earlier groups. Fails only if the group cannot be built at all;
+// validation problems go to r->problems.
 static bool add_group(struct reader *r, const struct group_source *source, str shown_file,
                       struct map *known, struct err *err)
 {
@@ -155,7 +156,7 @@ static void read_file(struct reader *r, const struct rule_file_text *file)
 
 // ---- all files ---------------------------------------------------------------------------------
 
-// Takes back what the file has added, if it had a problem.
+// If the file had a problem, removes its groups again and lists it as invalid.
 static void skip_if_invalid(struct reader *r, const struct rule_file_text *file,
                             size_t group_count_before)
 {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The keys of rule files.
+// The YAML keys of rule files, and how they are bound to the structs of rule_file_raw.h.
 #include "rules/file/rule_file_raw.h"
 
-// A duration of a rule file: seconds without a unit, or VictoriaMetrics' grammar.
+// Binds a duration in VictoriaMetrics' syntax. A number without a unit means seconds.
 static bool bind_duration(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     str text;
@@ -31,7 +31,7 @@ static bool bind_params(struct yaml_binder *b, const struct yaml_node *node, voi
         return true;
     if (node->kind != YAML_MAPPING)
         return yaml_problem_type(b, node, "url.Values");
-    size_t count = params->count; // of an earlier key `params`
+    size_t count = params->count; // nonzero if the key `params` is repeated
     yaml_each (i, node)
         count += node->members[i].value->count;
     struct url_param *items = arena_array(b->mem, struct url_param, count + 1);
@@ -52,7 +52,7 @@ static bool bind_params(struct yaml_binder *b, const struct yaml_node *node, voi
     return true;
 }
 
-// `to` begins with a pointer to its node.
+// Stores the YAML node in the struct `to`, whose first member must be a node pointer.
 static bool keep_node(UNUSED struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     *(const struct yaml_node **)to = node;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What makes a group or rule invalid. The texts are upstream's, behind the line that they are
-// about.
+// Validation of groups and rules. The error texts are upstream's, prefixed with the line number.
 #include "base/text/unicode.h"
 #include "rules/file/err_list.h"
 #include "rules/file/rule_file_raw.h"
@@ -29,7 +28,8 @@ static bool check_templates(const struct rule_file_options *opt, const struct ya
     return err_list_end(&problems, ERR_SYNTAX, err);
 }
 
-// *line is that of the rule, and may become a more exact one. So in the following functions.
+// In this and the following functions, *line starts as the rule's line and is set to a more exact
+// one if a check fails.
 static bool check_rule_keys(const struct rule_raw *raw, uint32_t *line, struct err *err)
 {
     if ((raw->record.n == 0) == (raw->alert.n == 0))
@@ -60,7 +60,7 @@ static bool check_texts(const struct rule_file_options *opt, const struct rule_r
 static bool check_rule(const struct rule_file_options *opt, enum rule_type type,
                        const struct rule_raw *raw, uint32_t *line, struct err *err)
 {
-    str name = raw->alert.n ? raw->alert : raw->record; // it may have both, which is rejected here
+    str name = raw->alert.n ? raw->alert : raw->record; // a rule with both is rejected below
     if (!check_rule_keys(raw, line, err))
         return err_wrap(err, "invalid rule \"%.*s\"", STR(name));
     if (opt->check_expr && !opt->check_expr(opt->owner, type, raw->expr, err)) {
@@ -122,7 +122,7 @@ static bool check_offset(const struct group_raw *raw, struct err *err)
            err_set(err, ERR_INVALID, "eval_offset cannot be used with eval_delay");
 }
 
-// The key whose value is wrong, or NULL.
+// Returns the first key with an invalid value and sets *err, or returns NULL.
 static const char *find_wrong_key(const struct group_raw *raw, struct err *err)
 {
     if (raw->name.n == 0) {

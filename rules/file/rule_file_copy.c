@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Loaded groups in memory: copies, and the life of a rule_files.
+// Copying of loaded groups, and reference counting of rule_files.
 #include "base/core/alloc.h"
 #include "rules/file/rule_file.h"
 
@@ -97,7 +97,7 @@ void rule_files_update_layout(struct rule_files *f, const struct group_conf *g)
 {
     assert(f->group_count == 1);
     if (f->groups->rule_count != g->rule_count)
-        return; // equal checksums by chance
+        return; // a checksum collision
     struct rule_conf *rules = (struct rule_conf *)f->groups->rules;
     f->groups->lines = g->lines;
     for (size_t i = 0; i < g->rule_count; i++) {

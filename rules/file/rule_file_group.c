@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// From a group as it is written to a group_conf. The keys of other rulers become vmalert's own
-// settings here, so nothing else knows them.
+// Converts a group_raw into a group_conf. The keys of Prometheus, Thanos and Mimir are translated
+// into vmalert's settings here, so no other code needs to know them.
 #include "base/text/web/shown_url.h"
 #include "rules/file/rule_file_raw.h"
 
@@ -40,7 +40,7 @@ static bool make_type(struct maker *m)
     return fail_at(m, "type");
 }
 
-// Leaves room for one more.
+// Parses "Name: value" items. The array has a spare slot for the header of source_tenants.
 static bool make_headers(struct maker *m, const char *key, const struct str_list *list,
                          struct http_header **ret, size_t *ret_count)
 {
@@ -106,7 +106,7 @@ static bool make_alignment(struct maker *m)
     return true;
 }
 
-// Each datasource ignores the parameter of the other.
+// Adds the query parameters of both Thanos and VictoriaMetrics. Each ignores the other's.
 static bool make_partial_response(struct maker *m)
 {
     static const char KEY[] = "partial_response_strategy";

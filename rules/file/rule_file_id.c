@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What rules and groups are recognised by.
+// The IDs of rules and groups, and the checksum of a group.
 #include "base/core/hash.h"
 #include "base/text/unicode.h"
 #include "rules/file/rule_file_raw.h"
@@ -52,7 +52,7 @@ void buf_put_rule(struct buf *b, const struct rule_conf *r)
                    STR(r->labels.items[i].value));
 }
 
-// Anything that changes what a group does changes this; names and texts are length-prefixed.
+// Hashes a string with its length in front, so that adjacent strings cannot run together.
 static void sum_str(struct xxh64 *x, str s)
 {
     uint64_t n = s.n;
@@ -89,7 +89,8 @@ static uint64_t group_checksum(const struct group_conf *g)
     xxh64_init(&x);
     sum_str(&x, g->name);
     sum_str(&x, g->shard_key);
-    // These count only when set, so that members of an older release get the same sums.
+    // These fields are hashed only when set, so that shard members of an older release compute the
+    // same checksums.
     if (g->tenant.n)
         sum_str(&x, g->tenant);
     if (g->scope.n)

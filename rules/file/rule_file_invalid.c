@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is known about the files that were skipped: their names, and the words in them.
+// Records the names of skipped files and the words that occur in them.
 #include "base/core/hash.h"
 #include "rules/file/rule_file.h"
 
@@ -21,7 +21,7 @@ static bool is_word_byte(char c)
            (unsigned char)c >= 0x80;
 }
 
-// False: there is no further word.
+// Consumes the next word of *text and hashes it. Returns false if there is none.
 static bool take_word(str *text, uint64_t *ret_hash)
 {
     size_t begin = 0;

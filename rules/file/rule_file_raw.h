@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// rule_file_raw.h: groups as they are written, and the steps that make a group_conf of one; private
-// to rule_file*.c.
+// rule_file_raw.h: groups exactly as the YAML has them, and the steps that convert one into a
+// group_conf. Private to rule_file*.c.
 #pragma once
 #include "rules/file/rule_manifest.h"
 
 struct unknown_keys {
-    str text;      // "a, b"
-    uint32_t line; // of the first
+    str text;      // the keys, such as "a, b"
+    uint32_t line; // the line of the first key
 };
 
 struct raw_duration {
@@ -15,19 +15,19 @@ struct raw_duration {
 };
 
 struct rule_raw {
-    const struct yaml_node *node; // first member; NULL: an empty item
+    const struct yaml_node *node; // must be the first member; NULL for an empty list item
     str record, alert, expr;
     struct yaml_str_map labels, annotations;
     dur_ns for_ns, keep_firing_for_ns;
     bool debug, has_debug;
     int64_t update_entries_limit;
     bool has_update_entries_limit;
-    uint64_t id; // upstream's own dumps have it; it says nothing
+    uint64_t id; // accepted because upstream's dumps contain it, and ignored
     struct unknown_keys unknown;
 };
 
 struct group_raw {
-    const struct yaml_node *node; // first member; NULL: an empty item
+    const struct yaml_node *node; // must be the first member; NULL for an empty list item
     str name, type, shard_key, tenant;
     dur_ns interval;
     struct raw_duration eval_offset, eval_delay;
@@ -38,7 +38,7 @@ struct group_raw {
     struct str_list headers, notifier_headers;
     bool debug;
     struct yaml_list rules;
-    str file, checksum; // of dumps, as a rule's ID
+    str file, checksum; // accepted because upstream's dumps contain them, and ignored
 
     // Keys of Prometheus, Thanos and Mimir.
     struct raw_duration query_offset, evaluation_delay;
@@ -50,35 +50,36 @@ struct group_raw {
 };
 
 struct doc_raw {
-    str namespace; // Mimir's
+    str namespace; // a key of Mimir's rule files
     struct yaml_list groups;
     struct unknown_keys unknown;
 };
 
-// A group in its place.
+// A raw group together with its document and file.
 struct group_source {
     const struct group_raw *raw;
     const struct rule_document *doc;
     str file;
-    str scope; // for group_conf
+    str scope; // becomes group_conf.scope
 };
 
-// Errors of all three begin with "line N: ", or are the YAML binder's.
+// The errors of the next three functions begin with "line N: ", or come from the YAML binder.
 
-// rule_file_bind.c
+// Binds the keys of one document (rule_file_bind.c).
 bool doc_raw_bind(const struct rule_document *doc, struct arena *mem, struct doc_raw *ret,
                   struct err *err);
-// rule_file_group.c: applies defaults and translates keys. Borrows from the source; lives in mem.
+// Applies defaults and translates keys (rule_file_group.c). The result is allocated in `mem` and
+// borrows from `source`.
 bool group_conf_make(const struct group_source *source, const struct rule_file_options *opt,
                      struct arena *mem, struct group_conf *ret, struct err *err);
-// rule_file_check.c
+// Validates a group and its rules (rule_file_check.c).
 bool group_conf_check(const struct group_conf *g, const struct group_source *source,
                       const struct rule_file_options *opt, struct err *err);
 
-// rule_file_id.c: sets id and checksum.
+// Sets g->id and g->checksum (rule_file_id.c).
 void group_conf_identify(struct group_conf *g);
 
-// The line of a key, or else of the group. 0 is never returned.
+// Returns the line of `key`, or the group's line if `key` is NULL or absent. Never returns 0.
 uint32_t group_source_line(const struct group_source *source, const char *key);
 
 extern const struct yaml_struct RULE_DOC_YAML; // a document's keys

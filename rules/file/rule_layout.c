@@ -5,7 +5,7 @@
 
 enum line_kind {
     LINE_BLANK,
-    LINE_COMMENT, // and nothing else
+    LINE_COMMENT, // a line that has only a comment
     LINE_DASH,    // the "-" of an item that begins on a later line
     LINE_CONTENT,
 };
@@ -45,7 +45,7 @@ static str take_word(str *text)
     return word;
 }
 
-// comment: what follows the "#". A second "#" begins a remark.
+// Parses "lint VERB names". `comment` is the text after the "#"; a second "#" begins a remark.
 static bool parse_directive(str comment, str verb, str *ret_names)
 {
     str remark;
@@ -97,7 +97,7 @@ static void put_expr_names(struct buf *list, str expr)
 struct scanner {
     struct rule_layout *layout;
     str rest;
-    uint32_t line, column; // of rest, as the YAML parser counts them
+    uint32_t line, column; // the position of `rest`, as the YAML parser counts it
     struct buf directives, file_disabled;
 };
 
@@ -151,7 +151,7 @@ static void scan_gap(struct scanner *s, uint32_t line, uint32_t column)
     }
 }
 
-// The node of an alias lies behind the scanner, which therefore stays where it is.
+// An alias refers to a node that the scanner has already passed, so it does not move the scanner.
 static void scan_node(struct scanner *s, const struct yaml_node *node)
 {
     switch (node->kind) {

@@ -9,22 +9,22 @@ struct finder {
     struct arena *mem;
     struct rule_documents *found;
     size_t nesting;
-    struct map read; // the nodes that are documents, or whose text was searched for some
-    size_t value_count, value_bytes; // of ConfigMaps; aliases can repeat them
+    struct map read; // nodes that are rule documents, or that have been searched for them
+    size_t value_count, value_bytes; // totals of ConfigMap values, which aliases can repeat
     struct err *err;
 };
 
 struct parsed_text {
     struct yaml_node **docs;
     size_t count;
-    str text; // that the lines and columns refer to
+    str text; // the text that the nodes' lines and columns refer to
 };
 
 static bool find_in_manifest(struct finder *f, struct rule_document at, str kind);
 
 // ---- texts -------------------------------------------------------------------------------------
 
-// The code unit of "\uXXXX" at the beginning of s, or 0.
+// Returns the code unit of a "\uXXXX" at the start of s, or 0.
 static uint32_t json_escape_at(str s)
 {
     uint32_t unit = 0;
@@ -98,8 +98,8 @@ static void mark_read(struct finder *f, const struct yaml_node *node)
         map_insert(&f->read, key, (void *)node);
 }
 
-// Whatever is skipped must hold no rule: a misspelled key or kind, a missing "---" or a wrong
-// indentation would lose it silently.
+// Fails if a skipped node contains a rule. Otherwise a misspelled key or kind, a missing "---" or a
+// wrong indentation would lose the rule silently.
 static bool check_nothing_skipped(struct finder *f, const struct yaml_node *node)
 {
     if (map_find(&f->read, hash_mix((uintptr_t)node, 0), map_eq_any, NULL))
@@ -140,7 +140,7 @@ static bool add_document(struct finder *f, struct rule_document doc)
     return true;
 }
 
-// item_kind: of items that do not say theirs, as in the lists of the API server.
+// `item_kind` applies to items that have no `kind`, as in lists from the Kubernetes API server.
 static bool find_in_items(struct finder *f, struct rule_document at, str item_kind)
 {
     const struct yaml_node *items = at.node;
@@ -174,7 +174,7 @@ static bool find_in_document(struct finder *f, struct rule_document at)
 
 // ---- ConfigMaps --------------------------------------------------------------------------------
 
-// Grafana's alerting files have `groups` as well, beside an `apiVersion`.
+// Grafana's alerting files also have `groups`. They are recognized by their `apiVersion`.
 static bool holds_rules(const struct yaml_node *doc)
 {
     return is_manifest(doc) || (yaml_get(doc, S("groups")) && !yaml_get(doc, S("apiVersion")));

@@ -47,7 +47,7 @@ bool tenant_check_path(str path, str prefix, struct err *err)
                    STR(prefix), STR(name));
 }
 
-// Another value would send the results to another tenant.
+// Rejects a tenant label with a different value, which would send the results to another tenant.
 static bool check_label(const struct yaml_str_map *labels, str name, str value, struct err *err)
 {
     for (size_t i = 0; i < labels->count; i++) {
