@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which loaded rules adopt an orphan: those that could produce its labels, have not been evaluated
-// without it, and are closest to its former rule.
+// Moves detached alerts to loaded rules. A rule adopts an alert if it could produce the alert's
+// labels, has not yet been evaluated without the alert, and is most similar to the former rule.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "rules/group/detached_internal.h"
@@ -19,27 +19,28 @@ enum {
     TENANT = 1 << IDENTITY_TENANT,
 };
 
-// The first level that has an heir decides, together with those that join it.
+// Degrees of similarity, best first. The search ends at the first level that has an adopter, but
+// includes the levels directly after it that have joins_previous.
 static const struct level {
-    unsigned equal; // parts of the identity
+    unsigned equal; // the parts of the rule identity that must be equal
     bool joins_previous;
 } LEVELS[] = {
     {ID | LABELS | GROUP | TENANT | PATH, false},   // unchanged
     {ID | LABELS | GROUP | TENANT, false},          // moved to another file
     {NAME | LABELS | GROUP | TENANT | PATH, false}, // edited, split or merged
-    {NAME | LABELS | GROUP | TENANT, true},         // and moved
-    {NAME | GROUP | TENANT, true},                  // with its labels written in another way
-    {NAME | GROUP | PATH, false},                   // with other headers: a rotated token
+    {NAME | LABELS | GROUP | TENANT, true},         // edited and moved to another file
+    {NAME | GROUP | TENANT, true},                  // edited, with its labels written differently
+    {NAME | GROUP | PATH, false},                   // given other headers, such as a rotated token
     {ID | LABELS | TENANT, false},                  // moved to another group
 };
 #define OTHER_GROUP (ARRAY_LEN(LEVELS) - 1)
 
 // A loaded alerting rule.
 struct candidate {
-    uint64_t key; // at one level
+    uint64_t key; // hash of the identity parts that the level compares
     struct group *group;
     size_t rule;
-    struct candidate *next; // with the same key, in the order of the files
+    struct candidate *next; // the next candidate with the same key, in file order
 };
 
 struct adoption {
@@ -64,7 +65,7 @@ static uint64_t key_at(const struct adoption *d, size_t level, const struct rule
     unsigned equal = LEVELS[level].equal;
     uint64_t key = level;
     if (d->shared->no_alertgroup_label && !(equal & PATH))
-        equal &= ~(unsigned)GROUP; // it does not show in the alert
+        equal &= ~(unsigned)GROUP; // the alert's labels do not include the group
     for (int part = 0; part < IDENTITY_PARTS; part++)
         key = equal >> part & 1 ? hash_mix(key, identity->parts[part]) : key;
     return key;
@@ -128,7 +129,7 @@ static struct adopters find_adopters(struct adoption *d, const struct detached_r
         if (adopters.count > 0 && !LEVELS[level].joins_previous)
             break;
         if (p->is_file_invalid && !(LEVELS[level].equal & ID))
-            break; // its rule may still be there
+            break; // the original rule may still be in the invalid file
         const struct candidate *c = first_candidate(d, level, p);
         for (int tried = 0; c && tried < CANDIDATES_MAX; c = c->next, tried++) {
             if (may_adopt(c, a))
@@ -140,7 +141,8 @@ static struct adopters find_adopters(struct adoption *d, const struct detached_r
 
 // ---- moving alerts -----------------------------------------------------------------------------
 
-// The group's first evaluation may be an interval away, and take another one.
+// Returns whether the alert could expire before the group has evaluated it. The first evaluation
+// may be an interval away, and may take another interval.
 static bool may_expire_first(const struct group *g, const struct rule_alert *a)
 {
     time_ns evaluated_by =
@@ -157,14 +159,14 @@ static void hand_over(const struct adopters *adopters, struct alerting_rule *fro
         group_wake(g);
         rules[i] = g->rules[adopters->items[i]->rule].alerting;
         if (may_expire_first(g, a)) {
-            a->last_sent = TIME_UNSET; // whatever -rule.resendDelay says
+            a->last_sent = TIME_UNSET; // forces a resend despite -rule.resendDelay
             group_resend(g);
         }
     }
     alerting_adopt(rules, adopters->count, from, a);
 }
 
-// A pending alert of the same age, as that group would label it.
+// Adds a pending copy of `a` with the same age, labeled as group `g` would label it.
 static struct rule_alert *add_relabeled(struct alerting_rule *into, const struct rule_alert *a,
                                         const struct group *g)
 {
@@ -182,15 +184,17 @@ static struct rule_alert *add_relabeled(struct alerting_rule *into, const struct
     return relabeled;
 }
 
-// A rule that is already running has the same text by chance, perhaps with other `params`.
+// Only a new rule can be the moved one. A rule that is already running has the same text by chance,
+// perhaps with different `params`.
 static bool is_unevaluated(const struct candidate *c, const struct rule_alert *a)
 {
     const struct alerting_rule *r = c->group->is_resting ? NULL : c->group->rules[c->rule].alerting;
     return !r || (r->complete_at == TIME_UNSET && !alerting_find(r, a->id));
 }
 
-// In another group the label alertgroup makes it another alert, which need not wait for `for`
-// again. The old one stays an orphan.
+// When a rule moves to another group, its alerts get a different alertgroup label and so are new
+// alerts. They inherit the age, so that they do not wait for `for` again. The old alert stays
+// detached.
 static void pass_age_on(struct adoption *d, struct detached_rule *p, const struct rule_alert *a)
 {
     struct alerting_rule carrier = {.rule.shared = d->shared,
@@ -221,12 +225,13 @@ static void adopt(struct adoption *d, struct detached_rule *p)
 {
     map_each (struct rule_alert, a, &p->rule->alerts) {
         struct adopters adopters = find_adopters(d, p, a);
-        // The wrong heir would resend a resolution while the right one fires again.
+        // A resolved alert is not given to several rules: the wrong one would resend the resolution
+        // while the right one fires again.
         if (adopters.count == 0 || (adopters.count > 1 && a->state == ALERT_INACTIVE))
             continue;
         if (rule_identity_tenant(adopters.items[0]->group->conf) !=
             p->identity.parts[IDENTITY_TENANT])
-            a->owed_to = a->missed_by = ALERT_TO_ALL; // whatever -rule.resendDelay says
+            a->owed_to = a->missed_by = ALERT_TO_ALL; // forces a send to the new tenant
         hand_over(&adopters, p->rule, a);
     }
 }

@@ -3,9 +3,9 @@
 #include "rules/group/detached_internal.h"
 #include "rules/group/group_send.h"
 
-#define RETRY_INTERVAL_MAX DUR_SECONDS(10) // for what a notifier has missed
+#define RETRY_INTERVAL_MAX DUR_SECONDS(10) // between retries of alerts that a notifier missed
 #define WITHDRAWN_RETRIES  DUR_MINUTES(1)
-#define ONLY_IF_MISSED     INT64_MAX // as a resend delay
+#define ONLY_IF_MISSED     INT64_MAX // a resend delay that never passes
 
 static void on_timer(void *owner);
 
@@ -124,7 +124,7 @@ static void expire(struct detached_rule *p)
 {
     time_ns now = env_now(detached_rule_env(p)), first_end = TIME_MAX;
     dur_ns grace = add_saturated(DETACHED_GRACE, p->overlap);
-    if (p->is_stored && p->group) // an earlier process has sent them
+    if (p->is_stored && p->group) // the previous process sent them with an unknown endsAt
         p->promised_until = add_saturated(now, group_alert_lifetime(p->group));
     map_each (const struct rule_alert, a, &p->rule->alerts) {
         if (a->state != ALERT_FIRING)
@@ -142,7 +142,8 @@ static void withdraw(struct detached_rule *p)
     map_each (struct rule_alert, a, &p->rule->alerts) {
         if (a->state == ALERT_FIRING) {
             a->resolved_at = now;
-            a->withdrawn_below = add_saturated(p->promised_until, DUR_MS(1)); // listings round
+            // Listings round endsAt.
+            a->withdrawn_below = add_saturated(p->promised_until, DUR_MS(1));
             a->owed_to = a->missed_by = ALERT_TO_ALL;
         }
         a->state = ALERT_INACTIVE;
@@ -190,7 +191,8 @@ static void on_timer(void *owner)
 
 // ---- after a reload ----------------------------------------------------------------------------
 
-// Headers are not stored. A loaded group may have the same ones.
+// Finds the notifier_headers of alerts from the state file. The file has only their hash, but a
+// loaded group may have the same headers.
 static void find_tenant(struct detached_rule *p, struct map *tenants, struct group *const *groups,
                         size_t group_count)
 {
@@ -266,7 +268,7 @@ void detached_alerts_settle(struct detached_alerts *o, struct group *const *grou
     }
 }
 
-// ---- questions ---------------------------------------------------------------------------------
+// ---- inspection ---------------------------------------------------------------------------------
 
 void detached_alerts_visit(const struct detached_alerts *o, detached_alerts_visit_fn *visit,
                            void *owner)

@@ -13,14 +13,14 @@ struct detached_rule {
     enum detached_state state;
     struct alerting_rule *rule;
     struct rule_identity identity;
-    bool is_stored;       // from the state file
-    bool is_file_invalid; // as of the last reload
-    bool may_be_skipped;  // that, or its rule may have moved into an invalid file
-    dur_ns overlap;       // added to the grace, for a copy under another alertgroup to fire first
-    struct group *group;  // resting, only to send in its name; NULL: the tenant is not known
+    bool is_stored;       // the alerts come from the state file
+    bool is_file_invalid; // the rule's file was invalid at the last reload
+    bool may_be_skipped;  // the rule may be in an invalid file, its own or another
+    dur_ns overlap;       // extra grace, so that a copy in another group can fire first
+    struct group *group;  // a resting group used only for sending; NULL if the tenant is unknown
 
     struct timer timer;
-    mono_ns state_ends_at;  // of EXPIRING and WITHDRAWN
+    mono_ns state_ends_at;  // when HELD, EXPIRING or WITHDRAWN ends
     time_ns promised_until; // the latest endsAt that was sent before EXPIRING
     struct alert_round round;
 };

@@ -12,9 +12,9 @@
 
 struct template_query {
     struct evaluation *evaluation;
-    size_t at; // in queries.items
+    size_t at; // an index into queries.items
     struct query *query;
-    struct arena mem; // the answer
+    struct arena mem; // holds the result
     struct query_result result;
 };
 
@@ -45,7 +45,8 @@ static void on_template_query(void *owner, const struct query_outcome *outcome,
     } else {
         q->error = arena_str(&e->mem, err_str(err));
     }
-    // Rendering the error instead would change labels, and so resolve the rule's alerts.
+    // A lack of memory fails the evaluation. Rendering the error into the template would change
+    // labels, and so resolve the rule's alerts.
     if (!outcome->result && err->code == ERR_BUDGET) {
         e->err = *err;
         err_wrap(&e->err, "query \"%.*s\" of a template", STR(q->expr));
@@ -58,8 +59,8 @@ static void on_template_query(void *owner, const struct query_outcome *outcome,
     }
 }
 
-// One template_query per rule_query, in the same order. The array moves when more are asked, and
-// the answers it holds with it.
+// Starts the template queries that have not run yet. e->open has one entry per rule_query, in the
+// same order. It is reallocated here, so the pointers to earlier results are updated.
 static void start_pending(struct evaluation *e)
 {
     struct rule_queries *qs = &e->queries;
@@ -123,8 +124,7 @@ static void evaluation_end(struct evaluation *e)
     }
     rule_record_update(r, e->started_at, e->ts, e->duration, e->result.series ? &e->result : NULL,
                        err_str(err));
-    if (e->has_no_response &&
-        e->rule.alerting) // whose own record has the bare error, as upstream's
+    if (e->has_no_response && e->rule.alerting) // as upstream, record the error without the query
         name_query(e);
     e->on_done(e->owner, e);
 }
@@ -137,7 +137,7 @@ static void end_or_go_on(struct evaluation *e, bool is_over)
         env_timer_after(base_rule(e)->shared->env, &e->timer, 0);
 }
 
-// Slice by slice: prepares what the query has returned, then moves the alerts.
+// Runs one time slice: first expands the templates for the query's result, then updates the alerts.
 static void go_on(void *owner)
 {
     struct evaluation *e = owner;
@@ -262,7 +262,7 @@ static void on_freed(void *mem)
     mem_free(mem);
 }
 
-// Giving back 100 MB takes the kernel a while.
+// Frees a large arena on a worker thread, because the kernel needs a while to unmap 100 MB.
 static void free_memory(struct env *env, struct arena *mem)
 {
     if (mem->used_bytes < BYTES_FREED_HERE) {

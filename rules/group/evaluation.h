@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// evaluation.h: one evaluation of one rule: ask the datasource, ask what its templates ask, move
-// the rule's state, give its series.
+// evaluation.h: one evaluation of one rule. It runs the rule's query and the queries of its
+// templates, updates the rule's state, and produces the series to write.
 #pragma once
 #include "rules/rule/alerting.h"
 #include "rules/rule/recording.h"
@@ -26,36 +26,38 @@ struct evaluation {
     evaluation_done_fn *on_done;
     void *owner;
 
-    // The outcome, for on_done. err.code: what failed; then there are no series.
+    // The outcome, which on_done reads. If err is set, the evaluation failed and produces no
+    // series.
     struct err err;
-    bool has_no_response; // of the datasource, which is what failed
+    bool has_no_response; // the failure is that the datasource gave no result
 
     time_ns started_at;
-    dur_ns duration; // of the query
+    dur_ns duration; // how long the query took
     struct query *query;
     struct span *span, *query_span;
-    struct arena mem;   // the result's, then all that is made of it
-    struct quota quota; // for that, and for the results of templates' queries
+    struct arena mem;   // holds the query result and all that is derived from it
+    struct quota quota; // accounts for `mem` and for the results of template queries
     struct query_result result;
-    struct alert_inputs inputs; // of an alerting rule
-    struct alert_moves moves;   // the same
+    struct alert_inputs inputs; // alerting rules only
+    struct alert_moves moves;   // alerting rules only
     struct recording_moves recording;
     struct stale_list stale;
-    size_t next_series; // for evaluation_series
+    size_t next_series; // the cursor of evaluation_series
     struct err template_err;
-    struct timer timer; // the next slice of all that
+    struct timer timer; // schedules the next time slice
     struct rule_queries queries;
-    struct template_query *open; // queries of templates under way
-    size_t open_slots;           // entries of `open`
-    size_t open_count;           // of them still unanswered
+    struct template_query *open; // one entry for each started template query
+    size_t open_slots;           // the length of `open`
+    size_t open_count;           // entries of `open` that still wait for a response
     uint32_t rounds;
 };
 
 // Never calls back before it returns. The rule and the datasource must outlive the evaluation.
 struct evaluation *evaluation_start(struct any_rule rule, const struct datasource *ds, time_ns ts,
                                     int64_t limit, evaluation_done_fn *on_done, void *owner);
-// After on_done: adds the next few of the series to be written, which are made only now. They
-// borrow from the rule and the evaluation. False: these were the last.
+// Call after on_done. Adds the next few series to write to `out`; they borrow from the rule and the
+// evaluation. Returns false if these were the last.
 bool evaluation_series(struct evaluation *e, struct series_list *out);
-// Ends it (cancels what is under way, no callback) and frees it. on_done's receiver calls it too.
+// Cancels any running queries without a callback, and frees the evaluation. The caller must also
+// call this after on_done.
 void evaluation_free(struct evaluation *e); // NULL is fine

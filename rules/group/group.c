@@ -95,7 +95,7 @@ static void detach_alerts(const struct group *g, struct any_rule *r)
         g->hooks->on_detach(g->hooks->owner, r->alerting);
 }
 
-// Would its alerts have other labels, or go to another tenant?
+// Returns whether the new configuration gives the rule's alerts other labels or another tenant.
 static bool changes_alerts(const struct rule *r, const struct group_conf *group,
                            const struct rule_conf *conf)
 {
@@ -115,7 +115,7 @@ static void rule_update(struct any_rule *r, const struct group *g, const struct 
     alerting_update(r->alerting, g->files, g->conf, conf);
 }
 
-// Rules that have not been evaluated yet ask remote read for the time before eval_ts.
+// Makes the rules that have not been evaluated yet restore their state as of just before eval_ts.
 static void restore_rules_before(struct group *g, time_ns eval_ts)
 {
     time_ns ts = group_query_ts(g->conf, g->shared->eval_delay, eval_ts);
@@ -125,7 +125,7 @@ static void restore_rules_before(struct group *g, time_ns eval_ts)
     }
 }
 
-// The rule with that ID among those not taken yet; it is taken out.
+// Moves the rule with this ID from `rules` to *ret. Returns false if there is none.
 static bool take_rule(struct any_rule *rules, size_t count, uint64_t id, struct any_rule *ret)
 {
     for (size_t i = 0; i < count; i++) {
@@ -138,7 +138,7 @@ static bool take_rule(struct any_rule *rules, size_t count, uint64_t id, struct 
     return false;
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static str shown_file(const struct group_conf *conf, bool strip_path, struct buf *text)
 {
@@ -194,7 +194,7 @@ void group_wake(struct group *g)
         g->rules[i] = rule_new(g, &g->conf->rules[i]);
 }
 
-// Whatever refers to rules ends, silently.
+// Cancels all work that refers to the group's rules, without callbacks.
 static void cancel_work(struct group *g)
 {
     iteration_cancel(take(&g->iteration));
@@ -362,7 +362,7 @@ static void group_iterate(struct group *g)
     case GROUP_TICK_ON_TIME:
         break;
     case GROUP_TICK_MISSED:
-        g->stats.missed += !g->is_late; // else on_tick has counted
+        g->stats.missed += !g->is_late; // for a late group, on_tick has counted it
         break;
     case GROUP_TICK_RESET:
         g->stats.resets++;
@@ -406,7 +406,7 @@ static void on_tick(void *owner)
 static void start_ticking(void *owner)
 {
     struct group *g = owner;
-    restore_cancel(take(&g->restore)); // what it has not got to is asked afterwards
+    restore_cancel(take(&g->restore)); // the remaining rules are restored after the iteration
     env_timer_cancel(g->shared->env, &g->tick);
     timer_init(&g->tick, on_tick, g);
     env_timer_set(g->shared->env, &g->tick, g->next_tick);
@@ -435,7 +435,7 @@ static void on_start(void *owner)
     env_timer_after(g->shared->env, &g->tick, state_wait(g));
 }
 
-// delay: below 0 for an evaluation that is overdue.
+// A negative `delay` means that the first evaluation is overdue.
 static void start_after(struct group *g, time_ns now, dur_ns delay)
 {
     g->eval_ts = add_saturated(now, delay);

@@ -1,51 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
-// group.h: a group of rules: when it is evaluated, in which order, what becomes of the results.
+// group.h: a rule group: its schedule, the order of its evaluations, and where the results go.
 //
-// A group has a fixed phase of wall time that depends on its ID only, so that groups spread over
-// the interval and keep their place over restarts. Evaluation times keep that phase even if ticks
-// drift; points missed in a long pause are skipped, never caught up.
+// A group's phase within its interval depends only on its ID, so groups are spread over the
+// interval and keep their timing across restarts. Evaluation times keep that phase even if ticks
+// drift. Evaluations that were missed in a long pause are skipped, never caught up.
 // upstream: app/vmalert/rule/group.go.
 #pragma once
 #include "rules/group/evaluation.h"
 
 struct group;
 
-#define GROUP_STATE_WAIT_MAX DUR_SECONDS(5) // and half an interval
+#define GROUP_STATE_WAIT_MAX DUR_SECONDS(5) // the wait is also limited to half an interval
 
-// What the program around the groups does for them. Borrowed.
+// The services that the program provides to its groups. Groups borrow this struct.
 struct group_hooks {
     void *owner;
     struct datasource datasource;
-    const struct datasource *remote_read; // for restoring state; NULL: no
+    const struct datasource *remote_read; // for restoring alert state; NULL: none
     dur_ns remote_read_lookback;
-    // Other vmalerts may have had the group. The first evaluation then waits for remote read, and
-    // the first after a pause of the process for their alerts; up to GROUP_STATE_WAIT_MAX.
+    // This process is a shard member, so another vmalert may have run the group. The first
+    // evaluation then waits for remote read, and the first after a pause of the process waits for
+    // the peers' alerts. Both waits last at most GROUP_STATE_WAIT_MAX.
     bool is_member;
     // Takes the alerts out of a rule that a reload changes or removes. NULL: they are lost.
     void (*on_detach)(void *owner, struct alerting_rule *r);
-    // Series into the remote write queue; NULL: there is none. Errors do not stop anything.
-    // pushed_before: series of the same evaluation.
+    // Queues series for remote write; NULL without remote write. An error is only logged.
+    // `pushed_before` counts the series that the same evaluation has already pushed.
     bool (*push)(void *owner, const struct series *series, size_t count, size_t pushed_before,
                  struct err *err);
-    // Hands alerts over to the notifiers; NULL: there are none. No evaluation waits for a notifier:
-    // whoever does not get an alert is noted in alert.missed_by, for the rule's next evaluation.
+    // Hands alerts to the notifiers; NULL if there are none. Evaluation never waits for a notifier.
+    // One that misses an alert is noted in alert.missed_by, and the rule's next evaluation retries.
     void (*send)(void *owner, const struct group *g, const struct alerting_rule *rule,
                  const struct alert_due *due, size_t count);
-    // A summary of durations per group is the program's: called after each iteration.
+    // Called after each iteration, so that the program can record its duration.
     void (*on_iteration)(void *owner, const struct group *g, dur_ns duration);
 };
 
 struct group_stats {
     uint64_t iterations, resets;
-    uint64_t missed;            // points in time at which the one before was still under way
-    uint64_t partial_responses; // to its rules
+    uint64_t missed;            // evaluations skipped because the previous one was still running
+    uint64_t partial_responses; // partial responses to the queries of the group's rules
     time_ns last_evaluation;    // wall clock at the start of the last iteration; TIME_UNSET: none
 };
 
-struct group_resend { // group_send.h
+struct group_resend { // the progress of group_resend (group_send.h)
     struct timer timer;
     size_t next_rule;
-    struct alerting_rule *rule; // under way, or NULL
+    struct alerting_rule *rule; // the rule being resent, or NULL
     struct alert_round round;
 };
 
@@ -58,75 +59,79 @@ struct group {
     struct any_rule *rules; // in the order of the file
     size_t rule_count;
     struct group_stats stats;
-    bool is_resting;           // another vmalert evaluates it: here it has no rules and no schedule
-    struct buf waiting_states; // for the end of the iteration (group_state.h)
+    // Another shard member evaluates the group; here it has no rules and no schedule.
+    bool is_resting;
+    struct buf waiting_states; // received states to merge after the iteration (group_state.h)
 
     // Schedule.
-    uint64_t phase; // within the interval, of 2^64; its ID, unless it is set before the start
+    uint64_t phase; // position in the interval, as a fraction of 2^64; the group ID by default
     struct timer tick;
     mono_ns next_tick;
     time_ns eval_ts;
-    dur_ns start_lag; // how long before its start the first evaluation was due
+    dur_ns start_lag; // how overdue the first evaluation was at the start
     bool is_started;  // the start delay is over
     bool has_pending_tick;
-    bool is_tick_put_off;       // after a pause
+    bool is_tick_put_off;       // the tick waits for peers' alerts after a pause of the process
     bool is_late;               // no iteration has begun for two intervals
-    bool has_outage;            // rules are not evaluated; the log says so
-    bool has_partial_responses; // the same
+    bool has_outage;            // the log has reported that rules cannot be evaluated
+    bool has_partial_responses; // the log has reported partial responses
 
-    struct iteration *iteration; // under way, or NULL
-    struct restore *restore;     // the same
-    size_t next_restore;         // the rule it has got to
+    struct iteration *iteration; // the running iteration, or NULL
+    struct restore *restore;     // the running restore pass, or NULL
+    size_t next_restore;         // the index of the rule that restore looked at last
     enum restore_dialect restore_dialect;
     struct group_resend resend;
 };
 
-void group_free(struct group *g); // ends what is under way, silently
+void group_free(struct group *g); // cancels running work and sends nothing
 
 struct group *group_new_resting(const struct rules_shared *shared, const struct group_hooks *hooks,
                                 struct rule_files *files, const struct group_conf *conf,
                                 bool strip_path);
-// For a g->file that another file would share. Before the group is woken.
+// Appends to g->file, to distinguish it from another file that is shown the same way. Call before
+// group_wake.
 void group_add_file_suffix(struct group *g, str suffix);
 void group_wake(struct group *g); // creates the rules of a resting group
-void group_rest(struct group *g); // forgets its alerts, silently
+void group_rest(struct group *g); // frees the rules and their alerts; sends nothing
 
-// Arms the first evaluation. Pending alerts that it finds get their age from remote read.
+// Schedules the first evaluation. The pending alerts that it finds get their age from remote read.
 void group_start(struct group *g);
-// The same in the phase of another vmalert, whose next evaluation is then; if that is past, at
-// once.
+// Like group_start, but continues the schedule of another vmalert whose next evaluation is at
+// eval_ts. If that time has passed, the group evaluates at once.
 void group_resume(struct group *g, time_ns eval_ts);
 
-// Takes a changed group of the same ID in place, between evaluations: an evaluation under way is
-// cancelled. Rules with the same ID, labels and notifier_headers keep their alerts; those of the
-// others become orphans.
+// Replaces the configuration with a changed one of the same group ID, and cancels a running
+// evaluation. Rules with the same ID, labels and notifier_headers keep their alerts. The alerts of
+// other rules go to hooks.on_detach.
 void group_update(struct group *g, struct rule_files *files, const struct group_conf *conf);
 
-// Frees a group that a reload has removed; its alerts become orphans.
+// Frees a group that a reload has removed. Its alerts go to hooks.on_detach.
 void group_remove(struct group *g);
 
-// From sending a firing alert of the group to its endsAt.
+// Returns the time from sending a firing alert of this group until its endsAt.
 dur_ns group_alert_lifetime(const struct group *g);
 
-// When the rule was last evaluated, if that is two intervals ago because its group still waits for
-// answers. TIME_UNSET: it is not late.
+// Returns when the rule was last evaluated, if that is at least two intervals ago because its group
+// still waits for responses. Otherwise returns TIME_UNSET.
 time_ns group_rule_late_since(const struct group *g, const struct any_rule *rule);
 
-// Rules are not evaluated, and why; some are again. Logs the first of a row of either.
+// These log that the group's rules cannot be evaluated, and that they can again. Repeated calls log
+// nothing.
 void group_begin_outage(struct group *g, str why);
 void group_end_outage(struct group *g);
 
 // ---- time, as pure functions -------------------------------------------------------------------
 
-// How long after `now` the first evaluation is (§1.1 of the spec). offset: NULL for none.
+// Returns the delay from `now` to the first evaluation. `offset` is the eval_offset, or NULL.
 dur_ns group_start_delay(uint64_t id, dur_ns interval, const dur_ns *offset, dur_ns max_start_delay,
                          time_ns now);
-// The query's timestamp for an evaluation at eval_ts.
+// Returns the timestamp to query for an evaluation at eval_ts.
 time_ns group_query_ts(const struct group_conf *conf, dur_ns default_delay, time_ns eval_ts);
 
 enum group_tick { GROUP_TICK_ON_TIME, GROUP_TICK_MISSED, GROUP_TICK_RESET };
-// The next evaluation time after a tick at `now`.
+// Advances *eval_ts for a tick at `now`, and returns whether evaluations were missed or the clock
+// went back.
 enum group_tick group_next_eval(time_ns now, dur_ns interval, time_ns *eval_ts);
 
-// group "G" (file="F"; interval=1m0s; eval_offset=<nil>; concurrency=1)
+// Writes: group "G" (file="F"; interval=1m0s; eval_offset=<nil>; concurrency=1)
 void buf_put_group(struct buf *b, const struct group *g);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/group/group_send.h"
 
-// About as fast as a notifier's requests carry them off: its queue then stays small, and in the
-// cache.
+// Alerts are queued about as fast as a notifier's requests send them, so its queue stays small and
+// in the CPU cache.
 #define SENDS_PER_SLICE 3
 #define ALERTS_PER_SEND 64
 
@@ -16,8 +16,8 @@ struct alert_round group_send_begin(const struct group *g, struct alerting_rule 
     return round;
 }
 
-// If a queue has no room for all alerts of a rule, the next round begins where it was full.
-// Otherwise the same alerts would always be left out, and expire.
+// If a queue has no room for all alerts of a rule, the next round starts with the first batch that
+// did not fit. Otherwise the same alerts would always be left out, and would expire.
 static void note_postponed(struct alerting_rule *r, struct alert_round *round, size_t place,
                            const struct alert_due *due, size_t count)
 {

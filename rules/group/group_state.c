@@ -12,7 +12,7 @@ void group_state_put_length(struct buf *out, size_t start)
     buf_insert(out, start, buf_str(&length));
 }
 
-// An evaluation that is under way is the other's first one: its state may lack it.
+// If an iteration is running, the receiver repeats it, because the state may lack its results.
 void group_state_put(const struct group *g, size_t bytes_max, struct buf *out)
 {
     bool is_done = g->stats.iterations > 0 && !g->iteration;
@@ -28,7 +28,7 @@ void group_state_put(const struct group *g, size_t bytes_max, struct buf *out)
     }
 }
 
-// The search begins at *at, where the last one ended: both sides have the order of the file.
+// The search starts at *at, where the previous one ended, because both sides use file order.
 static struct alerting_rule *find_rule(const struct group *g, uint64_t id, size_t *at)
 {
     for (size_t i = 0; i < g->rule_count; i++) {
@@ -47,8 +47,8 @@ static bool has_state_of(str rules, uint64_t id)
     return cursor_left(&c) > 0;
 }
 
-// While an edit is rolled out, members know one rule by two IDs. Edited rules keep their order, so
-// the search begins at *at here too.
+// While an edit is rolled out, shard members know one rule by two IDs. Edited rules keep their
+// order, so this search also starts at *at.
 static struct alerting_rule *find_edited_rule(const struct group *g, str rules, str state,
                                               size_t *at)
 {

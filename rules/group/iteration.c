@@ -4,20 +4,20 @@
 #include "base/core/alloc.h"
 #include "rules/group/group_send.h"
 
-#define PUSHES_PER_SLICE 256 // of a few series each
+#define PUSHES_PER_SLICE 256 // each push has a few series
 
 struct slot {
     struct iteration *iteration;
     bool is_busy;
-    struct evaluation *evaluation; // NULL: its series are pushed
+    struct evaluation *evaluation; // NULL once its series have been pushed
     size_t rule;
 
-    // After the evaluation.
-    struct timer timer; // the next slice
-    bool has_series;    // to push
+    // The output that remains after the evaluation.
+    struct timer timer; // schedules the next time slice
+    bool has_series;    // series remain to be pushed
     size_t pushed_count;
     bool is_push_rejected;
-    bool has_alerts; // to send
+    bool has_alerts; // alerts are to be sent
     struct alert_round alerts;
 };
 
@@ -28,13 +28,13 @@ struct iteration {
     void (*on_done)(void *owner);
     void *owner;
 
-    struct timer timer; // the first step, and the end of an empty group
-    struct slot *slots; // group->conf->concurrency
+    struct timer timer; // starts the iteration from the event loop
+    struct slot *slots; // one for each concurrent evaluation
     size_t slot_count;
     size_t next_rule, open_count;
-    size_t responded, partial; // rules, and those whose answer was not complete
-    size_t repeated;           // rules that failed, but have firing alerts that were told
-    struct buf errors;         // lines, logged when all rules are done
+    size_t responded, partial; // rules that got a response, and those that got a partial one
+    size_t repeated;           // rules that failed and whose firing alerts were resent
+    struct buf errors;         // one line per error, logged when all rules are done
 };
 
 static struct env *iteration_env(const struct iteration *it)
@@ -87,7 +87,7 @@ static void add_error(struct iteration *it, size_t rule, const char *what, const
     buf_put(&it->errors, err_str(&whole));
 }
 
-// One line when a datasource begins to give partial answers, and one when it is over.
+// Logs one line when the datasource starts to return partial responses, and one when it stops.
 static void log_partial(struct iteration *it)
 {
     struct group *g = it->group;
@@ -111,7 +111,7 @@ static void log_partial(struct iteration *it)
     buf_done(&hold);
 }
 
-// The same for alerts that are told as they were.
+// Logs one line when failing rules start to resend their alerts, and one when they recover.
 static void log_outage(const struct iteration *it)
 {
     struct group *g = it->group;
@@ -170,7 +170,7 @@ static void hand_over(void *owner)
     struct iteration *it = s->iteration;
     struct alerting_rule *r = it->group->rules[s->rule].alerting;
     if (push_series(s))
-        evaluation_free(take(&s->evaluation)); // before the alerts need as much memory again
+        evaluation_free(take(&s->evaluation)); // free first: sending needs as much memory again
     if (s->evaluation || (s->has_alerts && !group_send(it->group, r, &s->alerts))) {
         env_timer_after(iteration_env(it), &s->timer, 0);
         return;

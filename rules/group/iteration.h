@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// iteration.h: one pass over the rules of a group: up to `concurrency` evaluations at a time,
-// started in order; series to remote write, alerts to the notifiers.
+// iteration.h: one pass over the rules of a group. Rules start in order, up to `concurrency` at a
+// time. Their series go to remote write, and their alerts to the notifiers.
 #pragma once
 #include "rules/group/group.h"
 

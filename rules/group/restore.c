@@ -6,8 +6,8 @@
 
 struct restore {
     struct group *group;
-    struct alerting_rule *rule; // asked about now
-    size_t left;                // rules to look at
+    struct alerting_rule *rule; // the rule being queried
+    size_t left;                // rules that this pass has yet to look at
     struct query *query;
     bool has_changed_dialect;
     void (*on_done)(void *owner);
@@ -41,7 +41,7 @@ static bool waits(const struct group *g, struct alerting_rule *r)
     return is_ahead(g) ? r->rule.good_at == TIME_UNSET : alerting_wants_restore(r);
 }
 
-// The next rule that waits, in a circle that goes on where the last pass ended.
+// Advances to the next rule that needs its state, in round-robin order across passes.
 static bool find_next(struct restore *r)
 {
     struct group *g = r->group;
