@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The walk, and the labels of selectors.
+// Walks the expression tree, and derives the labels of selectors.
 #include "rules/lint/flow.h"
 
 #include "rules/metricsql/funcs.h"
@@ -50,7 +50,8 @@ static void apply_filter(struct flow *f, const struct mql_expr *e, const struct 
     shape_put(s, f->mem, fact);
 }
 
-// A filter on a label that the recording rules do not write shows that the author knows more.
+// A filter on a label that the recording rules do not write suggests that the metric has another
+// source.
 static bool filters_other_labels(const struct shape *recorded, const struct mql_filters *filters)
 {
     for (size_t i = 0; i < filters->count; i++) {
@@ -113,7 +114,7 @@ struct shapes flow_expr(struct flow *f, const struct mql_expr *e)
         return flow_binary(f, e);
     case MQL_PARENS:
     case MQL_WITH:
-        break; // mql_parse leaves none
+        break; // mql_parse has removed these nodes
     }
     return shapes_of(f->mem, SHAPE_UNKNOWN);
 }

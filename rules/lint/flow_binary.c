@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The labels of binary operations, and whether their sides can match.
+// Derives the labels of binary operations, and decides whether their sides can match.
 #include "rules/lint/flow.h"
 #include "rules/metricsql/node.h"
 #include "rules/metricsql/words.h"
@@ -16,12 +16,12 @@ static enum match match_one_way(const struct label_fact *a, const struct label_f
     return is_missed ? MATCH_UNLIKELY : MATCH_POSSIBLE;
 }
 
-// One shape of each side.
+// One shape from each side of an operator.
 struct pair {
     const struct mql_expr *operation;
     const struct shape *left, *right;
     enum match match;
-    struct label_fact left_fact, right_fact; // of the label that decided `match`
+    struct label_fact left_fact, right_fact; // the label that decided `match`
 };
 
 static void compare_label(struct pair *p, str name)
@@ -42,7 +42,8 @@ static void compare_label(struct pair *p, str name)
     }
 }
 
-// Scraped series have labels, even if the expression names none of them.
+// Scraped series have labels even if the expression names none, so they are unlikely to match a
+// side without labels.
 static void compare_with_no_labels(struct pair *p)
 {
     bool left_has_none = shape_presence_max(p->left) == LABEL_ABSENT;
@@ -74,8 +75,8 @@ static void compare_labels(struct pair *p)
         compare_with_no_labels(p);
 }
 
-// Can the side be a scalar, which matches every series? To VictoriaMetrics, any single series
-// without labels is one.
+// Returns whether the side can act as a scalar, which matches every series. VictoriaMetrics treats
+// any single series without labels as a scalar.
 static enum match match_as_scalar(const struct mql_binary *b, const struct shape *side,
                                   bool is_right)
 {
@@ -103,7 +104,8 @@ static void match_pair(struct pair *p)
 
 // ---- results -----------------------------------------------------------------------------------
 
-// group_left(…) prefix "…": with a prefix, a label that the other side lacks is still removed.
+// Copies one label for group_left(…) or group_right(…). With a `prefix`, the unprefixed label is
+// still removed if the other side lacks it.
 static void join_label(struct flow *f, const struct mql_binary *b, struct label_fact fact,
                        bool is_named, struct shape *to)
 {
@@ -173,14 +175,15 @@ static void add_mismatch(struct flow *f, const struct pair *p)
     for (size_t i = 0; i < f->mismatch_count; i++) {
         const struct mql_expr *known = f->mismatches[i].operation;
         if (known->begin == p->operation->begin && known->end == p->operation->end)
-            return; // a WITH template, used again
+            return; // the same WITH template, expanded again
     }
     if (f->mismatch_count < FLOW_MISMATCHES_MAX)
         f->mismatches[f->mismatch_count++] = (struct mismatch){
             p->operation, p->left_fact, p->right_fact, p->match == MATCH_IMPOSSIBLE};
 }
 
-// The results of the pairs that can match.
+// Returns the result shapes of all pairs that can match, and records a mismatch if none is likely
+// to.
 static struct shapes match_sides(struct flow *f, const struct mql_expr *e, struct shapes left,
                                  struct shapes right)
 {
@@ -222,7 +225,7 @@ struct shapes flow_binary(struct flow *f, const struct mql_expr *e)
     struct shapes left = flow_expr(f, b->left), right = flow_expr(f, b->right);
     if (b->fill_left || b->fill_right || swaps_sides(b) || flow_is_full(f))
         return shapes_of(f->mem, SHAPE_UNKNOWN);
-    bool is_membership = // q == (1, 2)
+    bool is_membership = // as in q == (1, 2)
         (b->op == MQL_OP_EQ || b->op == MQL_OP_NE) && (is_list(b->left) || is_list(b->right));
     if (is_membership && !is_list(b->left))
         return left;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The labels of functions and aggregates.
+// Derives the labels of function calls and aggregates.
 #include "base/text/regex/regex.h"
 #include "rules/lint/flow.h"
 #include "rules/metricsql/funcs.h"
@@ -8,7 +8,7 @@
 struct call {
     struct arena *mem;
     const struct mql_expr *e;
-    const str *texts; // the arguments that are strings, in their order
+    const str *texts; // the string literals among the arguments, in order
     size_t text_count;
 };
 
@@ -74,7 +74,8 @@ static void merge_buckets(const struct call *c, struct shape *s)
     forget_named(c, s);
 }
 
-// Prometheus takes the series first, and MetricsQL takes them last.
+// Prometheus takes the series as the first argument, and MetricsQL as the last. Only the second
+// form is followed.
 static void histogram_quantiles(const struct call *c, struct shape *s)
 {
     if (c->e->call.args[0]->kind == MQL_STRING)
@@ -106,7 +107,7 @@ static void label_keep(const struct call *c, struct shape *s)
     shape_keep_only(s, c->mem, c->texts, c->text_count, c->e);
 }
 
-// Where the source is missing, the target stays as it is.
+// Handles label_copy and label_move. If the source label is absent, the target is unchanged.
 static void label_copy(const struct call *c, struct shape *s)
 {
     bool moves = flow_is_call_of(c->e, S("label_move"));
@@ -134,7 +135,8 @@ static void label_change_case(const struct call *c, struct shape *s)
     }
 }
 
-// With a known source the result is computed: label_replace(q, "a", "b", "", "") sets a label.
+// If the source value is known, the result is computed. For example, label_replace(q, "a", "b", "",
+// "") sets a label.
 static void label_replace(const struct call *c, struct shape *s)
 {
     str target = c->texts[0], replacement = c->texts[1];
@@ -170,8 +172,8 @@ static size_t count_filters_on(const struct mql_filters *filters, str label)
     return count;
 }
 
-// The equality filters of a selector become labels. The datasources differ where a label has
-// several filters, and where absent() gets an offset.
+// The equality filters of the selector become labels. Prometheus and VictoriaMetrics differ if a
+// label has several filters or absent() gets an offset, so the label is unknown then.
 static void absent(const struct call *c, struct shape *s)
 {
     if (c->e->call.count != 1)
@@ -210,14 +212,14 @@ enum input {
 };
 
 struct effect {
-    const char *names; // each between spaces
+    const char *names; // function names, each with a space on both sides
     edit_fn *edit;
     enum input input;
     size_t texts_min;
 };
 
-// A function that is not listed keeps the labels if filters can be pushed through it (funcs.h).
-// Of any other function, and of an aggregate that is not listed, nothing is known.
+// An unlisted function keeps its labels if filters can be pushed through it (funcs.h). The labels
+// of other unlisted functions and aggregates are unknown.
 static const struct effect EFFECTS[] = {
     {" sum avg count min max group quantile stddev stdvar distinct geomean mad median mode sum2 ",
      .edit = group},

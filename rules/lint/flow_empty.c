@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether a query can be empty.
+// Decides whether a query can have an empty result.
 #include "rules/lint/flow.h"
 #include "rules/metricsql/funcs.h"
 #include "rules/metricsql/node.h"
 #include "rules/metricsql/words.h"
 
-#define STEPS_MAX 10000 // of comparing selectors; beyond, the query counts as having a result
+#define STEPS_MAX 10000 // after this many steps, the query is assumed to have a result
 
 struct search {
     const struct mql_expr *given;
     size_t steps;
 };
 
-// The expression whose series a rollup or a function passes on, or NULL.
+// Returns the expression whose series a rollup or function passes through, or NULL.
 static const struct mql_expr *input_of(const struct mql_expr *e)
 {
     if (e->kind == MQL_ROLLUP)
@@ -36,7 +36,7 @@ static bool implies(struct search *s, const struct mql_filters *given,
     return true;
 }
 
-// Can `e` have a result only if some series passes the filters?
+// Returns whether `e` can have a result only if some series passes the filters `wanted`.
 static bool needs(struct search *s, const struct mql_expr *e, const struct mql_filters *wanted)
 {
     if (++s->steps >= STEPS_MAX)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Findings: their names, their list and their JSON.
+// The names of checks, the list of findings, and its JSON form.
 #include "rules/lint/lint.h"
 
 #include "base/core/vec.h"
@@ -40,7 +40,7 @@ bool lint_check_find(str name, enum lint_check *ret)
     return false;
 }
 
-// A datasource that fails must never look like a clean result.
+// LINT_DATASOURCE cannot be disabled: a failing datasource must never look like a clean result.
 bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check)
 {
     for (str name, rest = rule->lint_disabled; rest.n && check != LINT_DATASOURCE;) {

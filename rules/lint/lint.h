@@ -5,7 +5,7 @@
 // checks (lint_live.h) query one. Both add to a list of findings, which vmalert-tool prints and
 // vmalert's web UI shows.
 //
-// Thread: any; the rules must not change meanwhile.
+// Thread: any. The rules must not change while the checks run.
 #pragma once
 #include "base/core/arena.h"
 #include "rules/file/rule_file.h"
@@ -23,7 +23,7 @@ enum lint_check {
     LINT_RECORD_ORDER, // a rule reads a series that a later rule records
     LINT_COMMENT,      // a comment disables a check that does not exist
 
-    LINT_DATASOURCE, // a live check could not query
+    LINT_DATASOURCE, // a query of a live check failed
     LINT_NO_SERIES,
     LINT_MANY_TO_MANY,
     LINT_RATE_OF_GAUGE,
@@ -33,25 +33,26 @@ enum lint_check {
     LINT_CHECK_COUNT
 };
 
-str lint_check_name(enum lint_check check); // "template-label", …, as comments name them
+// The name in "# lint disable" comments, such as "template-label".
+str lint_check_name(enum lint_check check);
 bool lint_check_find(str name, enum lint_check *ret);
 bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check);
 
 enum lint_severity {
     LINT_INFO,
     LINT_WARNING, // probably a mistake
-    LINT_ERROR,   // certainly one
+    LINT_ERROR,   // certainly a mistake
 };
 
 str lint_severity_name(enum lint_severity severity); // "info", "warning", "error"
 
 enum lint_field { LINT_IN_EXPR, LINT_IN_NAME, LINT_IN_LABEL, LINT_IN_ANNOTATION };
 
-// A part of one of a rule's texts.
+// The part of a rule's expression, name, label or annotation that a finding refers to.
 struct lint_span {
     enum lint_field field;
-    str key;           // of the label or annotation
-    size_t begin, end; // bytes; equal: the whole text
+    str key;           // the name of the label or annotation
+    size_t begin, end; // byte offsets; equal offsets mean the whole text
 };
 
 struct lint_finding {
@@ -64,21 +65,21 @@ struct lint_finding {
     str advice;  // what to do; may be empty
 };
 
-struct lint_findings { // zero-initialised: empty
-    struct arena mem;  // of the list and its texts
+struct lint_findings { // a zeroed list is empty
+    struct arena mem;  // holds the items and their texts
     struct lint_finding *items;
     size_t count, cap;
-    bool is_disabled[LINT_CHECK_COUNT]; // for all rules
+    bool is_disabled[LINT_CHECK_COUNT]; // checks that are disabled for all rules
 };
 
-// Is the check enabled, both in this list and for this rule?
+// Returns whether the check is enabled both in this list and for this rule.
 bool lint_findings_wants(const struct lint_findings *list, const struct rule_conf *rule,
                          enum lint_check check);
-// Copies the texts. Drops a finding that the list does not want.
+// Adds a copy of the finding and its texts, unless its check is disabled.
 void lint_findings_add(struct lint_findings *list, const struct lint_finding *finding);
 void lint_findings_done(struct lint_findings *list);
 
-// The members that describe a finding, into an object that the caller has opened.
+// Writes the finding as members of a JSON object that the caller has opened.
 void lint_finding_put_json(struct json_writer *w, const struct lint_finding *finding);
 
 // Runs every offline check on these groups, which are compared with each other. Findings are added

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The run: each worker takes the next rule, and goes through the steps for it.
+// Runs the live checks. Each worker takes the next rule and runs all steps on it.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "rules/lint/lint_live_internal.h"
@@ -9,7 +9,7 @@ enum step_scope { ONCE, EACH_SELECTOR, EACH_JOIN };
 static const struct step {
     void (*run)(struct live_worker *w, const struct site *site);
     enum step_scope scope;
-    enum lint_check check; // that a comment disables it by; LINT_CHECK_COUNT: none does
+    enum lint_check check; // disabling this check skips the step; LINT_CHECK_COUNT: never skipped
 } STEPS[] = {
     {live_check_query, ONCE, LINT_CHECK_COUNT},
     {live_check_series, EACH_SELECTOR, LINT_NO_SERIES},
@@ -22,7 +22,8 @@ static const struct step {
 
 // ---- findings ----------------------------------------------------------------------------------
 
-// A selector that a rule repeats is reported where it stands first.
+// Drops a finding with a repeated message, so a repeated selector is reported only where it first
+// occurs.
 void live_report(struct lint_live *run, struct live_rule *rule, struct lint_finding finding)
 {
     for (const struct live_note *n = rule->notes; n; n = n->next) {
@@ -137,7 +138,7 @@ static void run_steps(struct live_worker *w)
     }
 }
 
-// At most one rule in an iteration of the event loop.
+// Handles at most one rule per event loop iteration.
 static void work(void *owner)
 {
     struct live_worker *w = owner;
@@ -156,7 +157,7 @@ static void work(void *owner)
     env_timer_after(run->opt.env, &w->timer, 0);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static bool is_same_record(const void *a, const void *b)
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // lint_live.h: the checks of rules that query a datasource. Manual: docs/lint.md.
 //
-// A run has at most `concurrency` queries under way, and sends no query twice. It uses the
-// parameters, headers and tenant of each group. A datasource that fails gives one LINT_DATASOURCE
-// error for each cause, and is not asked again for every rule.
+// A run has at most `concurrency` queries in flight, and sends no query twice. It uses the
+// parameters, headers and tenant of each group. A failing datasource yields one LINT_DATASOURCE
+// error per cause, and is not queried again for every rule.
 //
 // Thread: core.
 #pragma once
@@ -16,18 +16,20 @@ struct lint_live;
 struct lint_live_options {
     struct env *env;
     struct datasource datasource;
-    // All loaded groups: a series that one of their rules records may not exist yet.
+    // All loaded groups. They are needed even with only_rule, because a series that one of their
+    // rules records may not exist yet.
     const struct group_conf *const *groups;
     size_t group_count;
     const struct rule_conf *only_rule; // NULL: every rule of the groups
-    uint32_t concurrency;              // queries at once
+    uint32_t concurrency;              // the maximum number of queries in flight
     struct lint_findings *findings;    // filled at the end, in the order of groups and rules
     void (*on_progress)(void *owner, double share); // may be NULL
     void (*on_done)(void *owner);                   // may free the run
     void *owner;
 };
 
-// Borrows what the options point to until the run is freed, except the array `groups` and, with
-// only_rule, the groups of other rules. Never calls back before it returns.
+// Borrows what the options point to until the run is freed. The exceptions are the array `groups`
+// itself and, with only_rule, the groups that do not contain that rule. Never calls back before it
+// returns.
 struct lint_live *lint_live_start(const struct lint_live_options *opt);
 void lint_live_free(struct lint_live *run); // cancels its queries; NULL is fine

@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// firing-count: how often an alerting rule would have fired in the last week.
+// The check firing-count: how often an alerting rule would have fired in the last week.
 //
-// The week is queried in pieces that grow, the newest first. When the next piece would cost too
-// much, the count covers only the time before it, and says so.
+// The week is queried in ranges of growing length, newest first. If the next range would take too
+// long, the count covers only the ranges so far, and the finding says so.
 #include "base/core/hash.h"
 #include "rules/lint/lint_live_internal.h"
 
 #define STEP_MIN         DUR_MINUTES(1)
 #define FIRST_POINTS     60
-#define POINTS_MAX       2880 // of a piece
+#define POINTS_MAX       2880 // in one range query
 #define POINTS_GROWTH    6
-#define STRETCHES_MAX    5000            // of a piece
+#define STRETCHES_MAX    5000            // in the result of one range query
 #define INSTANT_COST_MAX DUR_SECONDS(5)  // a slower rule is not queried over a range
-#define COST_MAX         DUR_SECONDS(20) // of all pieces of a rule
+#define COST_MAX         DUR_SECONDS(20) // total query time for one rule
 
 #define TOO_SLOW  S("the query is too slow")
 #define TOO_LARGE S("the query returns too many series")
 
 struct backtest {
-    struct buf stretches; // struct live_stretch
+    struct buf stretches; // an array of struct live_stretch
     dur_ns step, covered;
-    str limit; // why it is less than a week, or empty
+    str limit; // why less than a week is covered; empty if all of it is
 };
 
 struct tally {
@@ -62,10 +62,11 @@ bool live_keep_stretches(struct live_response *r, const struct query_result *res
     return true;
 }
 
-// False: the check must return.
+// Returns false if the check must return, as when live_fetch returns NULL.
 static bool collect(struct live_worker *w, struct backtest *h)
 {
-    time_ns end = w->run->now / h->step * h->step; // VictoriaMetrics would align it
+    // Aligned to the step, as VictoriaMetrics would do.
+    time_ns end = w->run->now / h->step * h->step;
     int64_t left = MAX(LIVE_LOOKBACK / h->step, 1), points = MIN(FIRST_POINTS, left);
     dur_ns cost = 0;
     while (left > 0) {
@@ -109,7 +110,8 @@ static dur_ns between(int64_t from_ms, int64_t to_ms)
     return mul_saturated(sub_saturated(to_ms, from_ms), DUR_MS(1));
 }
 
-// Pieces cut stretches, and keep_firing_for bridges the gaps of an alert that is firing.
+// Returns whether `next` belongs to the same alert. A stretch may be split between two range
+// queries, and keep_firing_for bridges the gaps of a firing alert.
 static bool continues(const struct live_stretch *alert, const struct live_stretch *next,
                       const struct rule_conf *rule, dur_ns step)
 {

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // lint_live_internal.h: what the files of the live checks share.
 //
-//   lint_live.c          the run: workers take rules, and run each check on each site of a rule
-//   lint_live_query.c      queries, their cache, and failures of the datasource
-//   lint_live_sites.c    selectors and joins of an expression, with what surrounds them
-//   lint_live_series.c   no-series;  lint_live_names.c: the nearest name
-//   lint_live_joins.c    many-to-many
-//   lint_live_rates.c    rate-of-gauge, short-range
-//   lint_live_rule.c     rejected queries, slow-rule
+//   lint_live.c           the run: workers take rules, and run each check on each site of a rule
+//   lint_live_query.c     queries, their cache, and failures of the datasource
+//   lint_live_sites.c     the sites of an expression: its selectors and joins, with their context
+//   lint_live_series.c    no-series
+//   lint_live_names.c     the nearest existing name, for "did you mean"
+//   lint_live_joins.c     many-to-many
+//   lint_live_rates.c     rate-of-gauge, short-range
+//   lint_live_rule.c      rejected queries, slow-rule
 //   lint_live_backtest.c  firing-count
 //
-// A check is straight code without callbacks. It asks for a response; if that is not there yet, it
-// returns, and is run again from its start when the response has come. So it reports only after its
-// last question.
+// A check is straight-line code without callbacks. If a response that it needs has not arrived, it
+// returns, and is run again from the start once the response is cached. It must therefore report
+// only after its last query.
 #pragma once
 #include "base/core/list.h"
 #include "base/core/map.h"
@@ -23,21 +24,21 @@
 
 // ---- sites -------------------------------------------------------------------------------------
 
-#define LIVE_SITES_MAX 100 // of each kind in one rule; later ones are not checked
+#define LIVE_SITES_MAX 100 // selectors, and joins, per rule; further ones are not checked
 
 enum site_role {
     SITE_REQUIRED,    // the rule needs its series
-    SITE_ALTERNATIVE, // it is left of `or` or `default`
-    SITE_OPTIONAL,    // it is expected to be empty at times: in absent(), right of `unless`, …
+    SITE_ALTERNATIVE, // on the left of `or` or `default`
+    SITE_OPTIONAL,    // may well be empty: inside absent(), right of `unless`, …
 };
 
 struct site {
     const struct mql_expr *expr; // a selector, or an operation that joins two vectors
     enum site_role role;
-    const struct mql_expr *fallback; // of SITE_ALTERNATIVE: the right side
-    dur_ns lookback;                 // the sum of the ranges and offsets around it
-    const struct mql_expr *call;     // of a selector in f(selector[range]); otherwise NULL
-    dur_ns range;                    // the same
+    const struct mql_expr *fallback; // for SITE_ALTERNATIVE: the right side
+    dur_ns lookback;                 // the sum of the enclosing ranges and offsets
+    const struct mql_expr *call;     // the call f in f(selector[range]); otherwise NULL
+    dur_ns range;                    // the range in f(selector[range])
 };
 
 struct sites {
@@ -47,10 +48,10 @@ struct sites {
 
 void live_find_sites(const struct mql_expr *root, dur_ns interval, struct arena *mem,
                      struct sites *ret_selectors, struct sites *ret_joins);
-str live_metric_name(const struct mql_expr *selector); // empty: it names no single metric
+str live_metric_name(const struct mql_expr *selector); // empty unless it names exactly one metric
 bool live_is_absent_call(const struct mql_expr *e);
 
-// Texts that Prometheus and VictoriaMetrics both read.
+// These format query text that both Prometheus and VictoriaMetrics accept.
 str live_filter_text(const struct mql_filter *filter, struct arena *mem);
 str live_filters_text(const struct mql_filter *filters, size_t count, struct arena *mem);
 str live_selector_text(const struct mql_expr *selector, struct arena *mem);
@@ -59,10 +60,10 @@ str live_duration_text(dur_ns d, struct arena *mem);
 
 // ---- the run -----------------------------------------------------------------------------------
 
-// What a group's queries reach: its type, tenant, parameters and headers.
+// The datasource as seen with one combination of type, tenant, parameters and headers.
 struct live_source {
     enum { SOURCE_UNTESTED, SOURCE_WORKING, SOURCE_FAILED } state;
-    struct live_failure *failure; // of SOURCE_FAILED
+    struct live_failure *failure; // set in SOURCE_FAILED
     uint32_t failures_in_a_row;
     struct map responses;
 };
@@ -71,7 +72,7 @@ struct live_failure {
     int status; // 0: there was no HTTP error status
     enum err_code code;
     str text;
-    size_t rule_count; // that it has left unchecked
+    size_t rule_count; // rules that were left unchecked because of it
     bool is_reported;
 };
 
@@ -88,32 +89,32 @@ struct live_rule {
     const struct group_conf *group;
     const struct rule_conf *conf;
     struct live_source *source;
-    dur_ns duration;        // of its query; 0: not known
-    bool has_skipped_check; // a finding says so, or that the rule's own query is rejected
+    dur_ns duration;        // how long the rule's query took; 0: unknown
+    bool has_skipped_check; // a skipped check or a rejected query has been reported
     struct live_note *notes, **notes_end;
-    struct live_failure *failure; // that ended its checks
+    struct live_failure *failure; // what ended the rule's checks, or NULL
 };
 
 struct live_worker {
     struct lint_live *run;
-    struct live_rule *rule; // NULL: it has none
-    struct arena mem;       // until the rule is done
+    struct live_rule *rule; // NULL between rules
+    struct arena mem;       // cleared after each rule
     struct sites selectors, joins;
     size_t step, site;
 
     struct live_response *awaited;
-    struct list link; // among its waiters
+    struct list link; // in awaited->waiters
     struct timer timer;
 };
 
 struct lint_live {
     struct lint_live_options opt;
     struct arena mem;
-    time_ns now; // of all queries
+    time_ns now; // the evaluation time of all queries
     uint64_t seed;
     struct map recorded; // struct live_record
     struct map sources, failures;
-    struct live_failure *outage; // the server cannot be reached; or NULL
+    struct live_failure *outage; // set if the server is unreachable
 
     struct live_rule *rules;
     size_t rule_count, next_rule, done_count;
@@ -121,14 +122,15 @@ struct lint_live {
     size_t worker_count, idle_count;
 };
 
-// Does it wait for a response, or has the datasource failed?
+// Returns whether the worker waits for a response, or its rule's datasource has failed.
 static inline bool live_is_stopped(const struct live_worker *w)
 {
     return w->awaited || w->rule->failure;
 }
 
 void live_report(struct lint_live *run, struct live_rule *rule, struct lint_finding finding);
-// About a part of the worker's rule; NULL: the whole expression.
+// Reports a finding about `part` of the worker's rule, or about the whole expression if `part` is
+// NULL.
 void live_report_at(struct live_worker *w, enum lint_check check, enum lint_severity severity,
                     const struct mql_expr *part, str message, str advice);
 bool live_is_recorded(const struct lint_live *run, struct live_record record);
@@ -140,21 +142,21 @@ bool live_is_recorded(const struct lint_live *run, struct live_record record);
 #define LIVE_SERIES_MAX    500 // in the response to PURPOSE_BACKTEST
 
 enum live_purpose {
-    PURPOSE_PROBE,    // does the datasource work?
+    PURPOSE_PROBE,    // tests whether the datasource works
     PURPOSE_RULE,     // the rule's own query
     PURPOSE_DETAIL,   // an instant query with at most one series, or a listing
-    PURPOSE_BACKTEST, // the rule over a range
+    PURPOSE_BACKTEST, // the rule's query over a time range
 };
 
 struct live_request {
     enum live_purpose purpose;
     enum query_kind kind;
     str expr, label;
-    time_ns start, end; // of PURPOSE_BACKTEST
+    time_ns start, end; // for PURPOSE_BACKTEST
     dur_ns step;
 };
 
-// From when to when a series was in a result without a gap.
+// A period in which a series was in a result without a gap.
 struct live_stretch {
     uint64_t series; // a hash of its labels
     int64_t first_ms, last_ms;
@@ -164,18 +166,18 @@ struct live_response {
     enum live_state {
         RESPONSE_PENDING,
         RESPONSE_COMPLETE,
-        RESPONSE_REJECTED, // this query, while others may work
+        RESPONSE_REJECTED, // this query was rejected; others may work
         RESPONSE_TOO_LARGE,
         RESPONSE_TIMED_OUT,
         RESPONSE_FAILED,
     } state;
     str error;
-    struct live_failure *failure; // what the rule is not checked for, or NULL
+    struct live_failure *failure; // set if this response ends the rule's checks
     dur_ns duration;
 
     size_t series_count;
-    double value; // of PURPOSE_DETAIL's series
-    str labels;   // the same, as a selector
+    double value; // for PURPOSE_DETAIL: the value of the series
+    str labels;   // for PURPOSE_DETAIL: the labels of the series, as a selector
     const str *names;
     size_t name_count;
     const struct live_stretch *stretches;
@@ -191,23 +193,26 @@ struct live_response {
     struct list waiters;
 };
 
-// NULL: the check must return, because the response is still to come or the datasource has failed.
+// Returns the cached response, or sends the request. Returns NULL if the response has not arrived
+// or the datasource has failed; the check must then return.
 const struct live_response *live_fetch(struct live_worker *w, const struct live_request *wanted);
-// The same, and also NULL for a query that the datasource has rejected, which it reports.
+// Like live_fetch for an instant query. If the datasource rejects it, this reports that and returns
+// NULL.
 const struct live_response *live_query(struct live_worker *w, str expr);
 #define LIVE_QUERY(w, ...) live_query((w), arena_printf(&(w)->mem, __VA_ARGS__))
-// Over LIVE_LOOKBACK. The response may be a rejection: proxies often allow only queries.
+// Fetches a listing over LIVE_LOOKBACK. It may be rejected, because proxies often allow only
+// queries.
 const struct live_response *live_list(struct live_worker *w, enum query_kind kind, str selector,
                                       str label);
 bool live_has_name(const struct live_response *r, str name);
 
 struct live_source *live_source_of(struct lint_live *run, const struct group_conf *g);
-bool live_source_is_ready(struct live_worker *w); // false: as with live_fetch's NULL
+bool live_source_is_ready(struct live_worker *w); // if false, the caller must return
 void live_sources_done(struct lint_live *run);
 
 // ---- checks ------------------------------------------------------------------------------------
 
-// The response to the rule's own query, as with live_fetch.
+// Fetches the response to the rule's own query, like live_fetch.
 const struct live_response *live_fetch_rule(struct live_worker *w);
 bool live_is_join_error(str error);
 
@@ -220,13 +225,13 @@ void live_check_join_error(struct live_worker *w, const struct site *none);
 void live_check_backtest(struct live_worker *w, const struct site *none);
 void live_check_group_time(struct lint_live *run, struct live_rule *rules, size_t count);
 
-// Keeps a range query's result as stretches. False: there are too many.
+// Stores the result of a range query as stretches. Returns false if there are too many.
 bool live_keep_stretches(struct live_response *r, const struct query_result *result);
 
-// The best match so far for a name that does not exist. Starts as {.wanted = name}.
+// The best match so far for a name that does not exist. Initialize it as {.wanted = name}.
 struct nearest {
     str wanted;
-    str name; // empty: none is near
+    str name; // empty if no candidate is close enough
     size_t distance;
 };
 

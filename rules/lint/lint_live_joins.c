@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// many-to-many: a side of an operator has several series where it must have one.
+// The check many-to-many: a side of an operator has several series where it must have one.
 //
 // The datasource rejects such a query only while the other side has series to match. Where that
 // side is filtered, as in (x > 5) * on (a) group_left y, the rule fails exactly when it should
@@ -67,8 +67,8 @@ static const struct mql_expr *without_thresholds(const struct mql_expr *e)
     return e;
 }
 
-// Duplicates that meet nothing now, and will: the threshold hides their match, or the other side
-// has no series yet.
+// Looks for duplicates that match nothing now but will later, because a threshold hides their match
+// or the other side has no series yet.
 static const struct live_response *query_hidden(struct live_worker *w, const struct side *s)
 {
     str duplicates = duplicates_text(s, true, &w->mem);
@@ -101,7 +101,7 @@ static void report_side(struct live_worker *w, const struct side *s, bool is_fai
                    advice);
 }
 
-// False: the check must return.
+// Returns false if the check must return: it has reported a finding, or the worker is stopped.
 static bool check_side(struct live_worker *w, const struct side *s, bool is_failing)
 {
     const struct live_response *example =
@@ -125,7 +125,7 @@ void live_check_join(struct live_worker *w, const struct site *join)
     if (!own || (own->state != RESPONSE_COMPLETE && !has_join_error(own)))
         return;
     bool is_failing = has_join_error(own);
-    if (is_failing && w->joins.count > 1) { // is it this one?
+    if (is_failing && w->joins.count > 1) { // find out whether this join is the failing one
         str count = arena_printf(&w->mem, "count(%.*s)", STR(live_expr_text(join->expr, &w->mem)));
         const struct live_response *part =
             live_fetch(w, &(struct live_request){PURPOSE_DETAIL, .expr = count});
@@ -140,7 +140,7 @@ void live_check_join(struct live_worker *w, const struct site *join)
         check_side(w, &(struct side){b, "left", b->left, b->right}, is_failing);
 }
 
-// For an error that no join with on(…) or ignoring(…) has explained.
+// Reports a join error of the rule's query that live_check_join has not attributed to an operator.
 void live_check_join_error(struct live_worker *w, UNUSED const struct site *none)
 {
     for (const struct live_note *n = w->rule->notes; n; n = n->next) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The existing name that an author most likely meant.
+// Finds the existing name that the author of a rule most likely meant.
 #include "rules/lint/lint_live_internal.h"
 
-#define DIFFERING_BYTES_MAX 64 // between the common start and the common end of two names
+#define DIFFERING_BYTES_MAX 64 // of two names, without their common prefix and suffix
 #define TOO_FAR             ((size_t)1000)
 
-// What metrics gain or lose when they are renamed, and what authors forget.
+// Suffixes that metrics gain or lose when they are renamed, and that authors forget.
 static const char *const SUFFIXES[] = {
     "_total", "_count", "_sum",   "_bucket",        "_seconds",
     "_bytes", "_info",  "_ratio", "_seconds_total", "_bytes_total",
@@ -17,8 +17,8 @@ static int fold(char c)
     return byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte;
 }
 
-// Insertions, deletions, replacements and swaps of neighbours (optimal string alignment), ignoring
-// case. TOO_FAR as soon as there are more than `max`.
+// Returns the case-insensitive edit distance with swaps of neighbors (optimal string alignment), or
+// TOO_FAR if it exceeds `max`.
 static size_t align(str a, str b, size_t max)
 {
     size_t rows[3][DIFFERING_BYTES_MAX + 1] = {{0}};
@@ -60,7 +60,7 @@ static size_t edit_distance(str a, str b, size_t max)
     }
     for (; a.n && b.n && fold(a.p[a.n - 1]) == fold(b.p[b.n - 1]); b.n--)
         a.n--;
-    // 500 is no misspelling of 200, nor node-2 of node-1.
+    // Names that differ only in a number are not typos: 500 and 200, or node-2 and node-1.
     if (MAX(a.n, b.n) > DIFFERING_BYTES_MAX || (is_number(a) && is_number(b)))
         return TOO_FAR;
     return align(a, b, max);

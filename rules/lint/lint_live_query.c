@@ -6,7 +6,7 @@
 #include "rules/rule/rule.h"
 
 #define PROBE_QUERY      S("count(tocsin_lint_probe)") // unlike a constant, it reaches the storage
-#define FAILURES_MAX     3                             // in a row; then a source is given up
+#define FAILURES_MAX     3 // consecutive failures before a source is given up
 #define RULE_TIMEOUT_MAX DUR_MINUTES(2)
 #define ERROR_BYTES_MAX  400
 
@@ -85,13 +85,13 @@ static void note_failure(struct live_response *r, int status, enum err_code code
         r->run->outage = r->failure;
 }
 
-// Does the response leave the rule unchecked? Otherwise a check deals with it.
+// Returns whether the response ends the rule's checks. Otherwise the check handles it.
 static bool is_failure(const struct live_response *r)
 {
     switch (r->wanted.purpose) {
     case PURPOSE_PROBE:
         return r->state != RESPONSE_COMPLETE;
-    case PURPOSE_RULE: // one timeout is a slow rule
+    case PURPOSE_RULE: // a single timeout only means a slow rule
         return r->state == RESPONSE_FAILED ||
                (r->state == RESPONSE_TIMED_OUT && r->source->failures_in_a_row >= FAILURES_MAX);
     case PURPOSE_DETAIL:
@@ -113,11 +113,12 @@ static enum live_state state_of_error(const struct live_response *r, int status,
     if (status == 400 || status == 422 || err->code == ERR_UNSUPPORTED)
         return RESPONSE_REJECTED;
     if (is_listing && err->code != ERR_NETWORK && status != 429 && status < 502)
-        return RESPONSE_REJECTED; // the route is forbidden, missing or something else
+        return RESPONSE_REJECTED; // the listing endpoint is forbidden or missing
     return RESPONSE_FAILED;
 }
 
-// Servers repeat the query before the cause, so the end of a long text is kept.
+// Extracts the cause from a server's error. Servers repeat the query before the cause, so a long
+// text is cut at the front.
 static str server_error(int status, str text, struct arena *mem)
 {
     static const str BODY = {". Response body ", sizeof(". Response body ") - 1};
@@ -145,7 +146,7 @@ static void settle(struct live_response *r, enum live_state state, int status, e
     env_timer_cancel(env, &r->timeout);
     r->query = NULL;
     r->state = state;
-    if (r->wanted.purpose != PURPOSE_BACKTEST) // servers limit ranges in many ways
+    if (r->wanted.purpose != PURPOSE_BACKTEST) // range queries often hit server limits
         r->source->failures_in_a_row += state == RESPONSE_FAILED || state == RESPONSE_TIMED_OUT;
     if (is_failure(r)) {
         note_failure(r, status, code);
@@ -224,7 +225,7 @@ static void on_timeout(void *owner)
     settle(r, RESPONSE_TIMED_OUT, 0, ERR_TIMEOUT);
 }
 
-// ---- questions ---------------------------------------------------------------------------------
+// ---- requests -----------------------------------------------------------------------------------
 
 static dur_ns timeout_of(const struct live_request *q, const struct group_conf *g)
 {
@@ -275,7 +276,7 @@ static struct live_response *response_to(struct live_worker *w, const struct liv
     list_init(&r->waiters);
     map_insert(responses, hash, r);
     send_request(r, w->rule->group);
-    r->wanted.expr = r->wanted.label = (str){0}; // they were the worker's
+    r->wanted.expr = r->wanted.label = (str){0}; // these pointed into the worker's arena
     return r;
 }
 

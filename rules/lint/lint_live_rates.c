@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// rate-of-gauge and short-range: functions that are given the wrong samples, or too few.
+// The checks rate-of-gauge and short-range: functions that get the wrong kind of samples, or too
+// few.
 #include "rules/lint/lint_live_internal.h"
 
-#define GAUGE_DROPS_MIN 5               // in an hour, of one series
-#define RANGE_MAX       DUR_HOURS(1)    // a longer one is taken to hold two samples
-#define MEASURED_MIN    DUR_MINUTES(30) // over which the scrape interval is measured
+#define GAUGE_DROPS_MIN 5               // decreases of one series in an hour
+#define RANGE_MAX       DUR_HOURS(1)    // a longer range is assumed to hold two samples
+#define MEASURED_MIN    DUR_MINUTES(30) // shortest time over which the scrape interval is measured
 
 static const char *const COUNTER_FUNCTIONS[] = {"rate", "irate", "increase", NULL};
 static const char *const TWO_SAMPLE_FUNCTIONS[] = {"rate",   "irate", "increase",       "delta",
@@ -32,7 +33,7 @@ static bool is_named_like_counter(str metric)
     return false;
 }
 
-// Targets may disagree, and many declare no type.
+// Targets may declare different types for one metric, and many declare none.
 static bool is_declared_only_as(const struct live_response *types, str type)
 {
     for (size_t i = 0; i < types->name_count; i++) {
@@ -42,7 +43,8 @@ static bool is_declared_only_as(const struct live_response *types, str type)
     return types->name_count > 0;
 }
 
-// A counter drops only when its process restarts, which is far rarer than its increments.
+// Queries how often the series decreases. A counter does so only when its process restarts, which
+// is far rarer than its increments.
 static const struct live_response *query_drops(struct live_worker *w, const struct site *s)
 {
     str selector = live_selector_text(s->expr, &w->mem);
@@ -59,7 +61,8 @@ void live_check_gauge(struct live_worker *w, const struct site *selector)
     const struct live_response *types = live_list(w, QUERY_METRIC_TYPES, metric, S(""));
     if (!types || live_has_name(types, S("counter")) || live_has_name(types, S("histogram")))
         return;
-    // Name, metadata and samples can each mislead: exporters declare counters as gauges.
+    // Name, metadata and samples can each mislead; for example, exporters declare counters as
+    // gauges.
     bool is_declared = is_declared_only_as(types, S("gauge"));
     bool is_counter_name = is_named_like_counter(metric);
     if (is_counter_name && !is_declared)
@@ -82,7 +85,7 @@ void live_check_gauge(struct live_worker *w, const struct site *selector)
 
 // ---- short-range -------------------------------------------------------------------------------
 
-// A count of samples may be off by one.
+// Rounds a measured interval, because the count of samples may be off by one.
 static dur_ns round_interval(dur_ns d)
 {
     dur_ns unit = d >= DUR_SECONDS(100)  ? DUR_SECONDS(30)
@@ -92,8 +95,8 @@ static dur_ns round_interval(dur_ns d)
     return (d + unit / 2) / unit * unit;
 }
 
-// Of the series that is scraped most often, among those that are older than the measured range.
-// 0: not known.
+// Returns the shortest scrape interval among the series that are older than the measured range, or
+// 0 if it is unknown.
 static dur_ns query_scrape_interval(struct live_worker *w, str selector, dur_ns range)
 {
     dur_ns measured = MAX(10 * range, MEASURED_MIN);

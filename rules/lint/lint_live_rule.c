@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The rule's own query: does the datasource accept it, and respond within the group's interval?
+// Checks that the datasource accepts the rule's own query, and responds within the group's
+// interval.
 #include "rules/lint/lint_live_internal.h"
 
 #define SLOW_ADVICE "raise the group's interval, or move the costly part into a recording rule"
@@ -37,7 +38,7 @@ void live_check_query(struct live_worker *w, UNUSED const struct site *none)
     }
 }
 
-// Rules that are each fast enough may be too slow together. The slowest is blamed.
+// Rules that are each fast enough may be too slow together. The finding goes to the slowest rule.
 void live_check_group_time(struct lint_live *run, struct live_rule *rules, size_t count)
 {
     const struct group_conf *g = rules->group;

@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-// no-series: a selector that matches nothing, and which part of it is at fault.
+// The check no-series: finds selectors that match nothing, and which part of them is wrong.
 //
-// The present is queried. The last week is looked up in the index, which reads no samples.
+// Current series are found with a query. The last week is looked up in the index, which reads no
+// samples.
 #include "base/text/unicode.h"
 #include "rules/lint/lint_live_internal.h"
 #include "rules/metricsql/node.h"
 
 #define INSTANT_LOOKBACK DUR_MINUTES(5)
 #define VALUES_SHOWN_MAX 5
-#define FILTERS_MAX      16 // of one selector, that are tried one by one
+#define FILTERS_MAX      16 // filters of one selector that are tested individually
 
 // Series with these words in the metric's name, or in a filter, often exist only during an outage.
 static const char *const OUTAGE_WORDS[] = {"err",       "fail",    "timeout", "panic",  "crash",
                                            "exception", "fatal",   "reject",  "denied", "drop",
                                            "discard",   "corrupt", "oom",     "evict",  "throttl"};
-// The values of these labels come into being when they first happen.
+// A value of one of these labels appears only when that outcome first occurs.
 static const char *const OUTCOME_LABELS[] = {"code",     "status",    "state",   "phase",
                                              "reason",   "result",    "outcome", "level",
                                              "severity", "condition", "success", "health"};
@@ -22,7 +23,7 @@ static const char *const OUTCOME_LABELS[] = {"code",     "status",    "state",  
 // What is wrong with a selector.
 struct verdict {
     enum lint_severity severity;
-    str message, advice; // no message: nothing
+    str message, advice; // an empty message means no finding
     str nearest;         // the name that the advice proposes, or empty
 };
 
@@ -31,14 +32,15 @@ struct suspect {
     struct arena *mem;
     const struct site *site;
     str text, metric;
-    const struct mql_filter *filters; // the metric's first; NULL: the selector has another form
+    // The name filter comes first; NULL if the selector has another form.
+    const struct mql_filter *filters;
     size_t filter_count;
-    str metric_text; // as a selector
+    str metric_text; // a selector with only the metric name
 };
 
 // ---- outages -----------------------------------------------------------------------------------
 
-// Only at the start of a word: "interrupts" has no "err".
+// Matches only at the start of a word, so "interrupts" does not count as "err".
 static bool has_outage_word(str text)
 {
     for (size_t at = 0; at < text.n; at++) {
@@ -73,9 +75,10 @@ static bool has_outage_filter(const struct suspect *s)
     return false;
 }
 
-// ---- questions ---------------------------------------------------------------------------------
+// ---- queries ------------------------------------------------------------------------------------
 
-enum presence { PRESENCE_UNKNOWN, ABSENT, PRESENT }; // unknown: the check must return
+// After PRESENCE_UNKNOWN, the check must return.
+enum presence { PRESENCE_UNKNOWN, ABSENT, PRESENT };
 
 static enum presence presence_of(const struct live_response *r)
 {
@@ -107,7 +110,8 @@ static struct nearest nearest_among(const struct live_response *r, str wanted)
 
 // ---- verdicts ----------------------------------------------------------------------------------
 
-// Proposes the nearest name, or else lists some. what: "its labels".
+// Proposes the nearest name in `r`, or else lists some of its names. `what` introduces the list, as
+// in "its labels".
 static struct verdict propose(const struct suspect *s, str message, const struct live_response *r,
                               str wanted, const char *what)
 {
@@ -181,7 +185,8 @@ static struct verdict blame_filter(const struct suspect *s, const struct mql_fil
     return v.nearest.n || !is_outage_filter(f) ? v : (struct verdict){0};
 }
 
-// An outage filter that matches nothing is no fault, and must not hide a later one.
+// Tests each filter on its own. An outage filter that matches nothing is normal, and must not hide
+// a later filter that is wrong.
 static struct verdict blame_filters(const struct suspect *s)
 {
     for (size_t i = 1; i < MIN(s->filter_count, FILTERS_MAX); i++) {
@@ -252,7 +257,7 @@ static struct verdict judge(const struct suspect *s)
 
 // ---- the check ---------------------------------------------------------------------------------
 
-// Does the right side of `or` stand in? It does if it has series, or needs none.
+// Returns PRESENT if the right side of `or` can replace the left: it has series, or needs none.
 static enum presence query_fallback(struct live_worker *w, const struct mql_expr *fallback)
 {
     struct sites selectors, joins;
@@ -267,7 +272,8 @@ static enum presence query_fallback(struct live_worker *w, const struct mql_expr
     return needs_series ? ABSENT : PRESENT;
 }
 
-// `old or new` is how rules survive a renaming, so a near name that the fallback has is no typo.
+// Rules use `old or new` to survive the renaming of a metric, so a similar name that the fallback
+// contains is not a typo.
 static bool is_typo(const struct suspect *s, const struct verdict *v)
 {
     return v->nearest.n &&

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The parts of an expression that the live checks look at, and their texts for queries.
+// Finds the parts of an expression that the live checks look at, and formats them for queries.
 #include "base/text/unicode.h"
 #include "rules/lint/lint_live_internal.h"
 #include "rules/metricsql/node.h"

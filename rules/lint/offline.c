@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The offline checks, in passes: the first two learn what the recording rules write, the last
-// checks each rule. Only one rule's expression is in memory at a time.
+// Runs the offline checks in three passes. The first two learn what the recording rules write, and
+// the last checks each rule. Only one rule's expression is in memory at a time.
 #include "rules/lint/records.h"
 #include "rules/metricsql/words.h"
 
 // ---- sides that cannot match -------------------------------------------------------------------
 
-// The operator with its modifiers; the whole operation where a WITH template hides it.
+// Returns the span of the operator and its modifiers, or of the whole operation if a WITH template
+// hides the operator.
 static struct lint_span operator_span(str text, const struct mql_expr *e)
 {
     size_t begin = e->binary.left->end, end = e->binary.right->begin;
@@ -59,7 +60,7 @@ static void explain_mismatch(const struct subject *s, const struct mismatch *m, 
 
 static void report_mismatch(const struct subject *s, const struct mismatch *m)
 {
-    // An error only if no data can make the rule give a result.
+    // The finding is an error only if the rule has no result whatever the data.
     bool is_error = m->is_certain && s->result.count == 0;
     const char *effect = !is_error               ? ""
                          : s->rule->is_recording ? ", so the rule records nothing"

@@ -7,15 +7,15 @@
 #include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/node.h"
 
-#define LATER_RULES_MAX 64 // of one name and group, that a selector is compared with
+#define LATER_RULES_MAX 64 // rules of one name and group that a selector is compared with
 
 struct recorder {
     const struct group_conf *group;
     const struct rule_conf *rule;
     size_t index; // subject.index
     struct shape shape;
-    bool reads_itself;                   // then the metric usually has another source, too
-    const struct recorder *duplicate_of; // an earlier one, or NULL
+    bool reads_itself;                   // if so, the metric usually has another source too
+    const struct recorder *duplicate_of; // an earlier rule with the same series, or NULL
 };
 
 struct metric_key {
@@ -24,12 +24,12 @@ struct metric_key {
 
 struct recorded_metric {
     struct metric_key key;
-    struct recorder *recorders; // by index
+    struct recorder *recorders; // sorted by index
     size_t count, expected_count;
-    struct shape shape; // of all of them
+    struct shape shape; // merged from all recorders
 };
 
-// The cause in stored shapes. A selector that reads the metric takes its place.
+// A placeholder for the `cause` in stored shapes. A selector that reads the metric replaces it.
 static const struct mql_expr STORED = {.kind = MQL_SELECTOR};
 
 void records_done(struct records *r)
@@ -67,7 +67,7 @@ void records_expect(struct records *r, const struct group_conf *group, const str
     metric->expected_count++;
 }
 
-// As recording.c does it: a label of the series that is overwritten stays as exported_<name>.
+// Adds the rule's labels as recording.c does: an overwritten label is kept as exported_<name>.
 static struct shape written_shape(const struct subject *s)
 {
     struct shape shape = shapes_merge(s->result, s->mem);
@@ -105,7 +105,7 @@ static void add_writer(struct records *r, uint64_t hash, struct recorder *record
         map_insert(&r->writers, hash, recorder);
 }
 
-// A rule is listed under its series, and under its series and subset together.
+// Each rule is indexed twice: by its series, and by its series and subset together.
 static void find_duplicate(struct records *r, struct recorder *recorder, struct record_identity id)
 {
     uint64_t of_subset = hash_mix(id.series, id.subset), of_all = hash_mix(id.series, 0);
@@ -147,7 +147,7 @@ const struct shape *records_find_shape(const struct records *r, str tenant, str 
     return found ? &found->shape : NULL;
 }
 
-// The position of the first recorder at or after the rule with that index.
+// Returns the position of the first recorder whose index is at least `index`.
 static size_t first_from(const struct recorded_metric *metric, size_t index)
 {
     size_t low = 0, high = metric->count;
@@ -231,7 +231,8 @@ static bool check_selector(const struct records *r, const struct subject *s,
     return later != NULL;
 }
 
-// True after the first finding. A range or an offset asks for past values, so order is no mistake.
+// Returns true at the first finding. Rollups are skipped: a range or offset reads past values, so
+// the order of rules does not matter there.
 static bool check_order(const struct records *r, const struct subject *s, const struct mql_expr *e)
 {
     if (e->kind == MQL_SELECTOR)

@@ -2,15 +2,15 @@
 // records.h: the series that recording rules write, and the checks that compare rules by them.
 // Private to rules/lint.
 //
-// Use: records_expect for every recording rule, then records_add for each in the same order, then
-// the checks. Cost: constant for each rule and selector, also if thousands of rules share a name.
+// Call records_expect for every recording rule, then records_add for each in the same order, then
+// the checks. The cost per rule and selector is constant, even if thousands of rules share a name.
 #pragma once
 #include "rules/lint/subject.h"
 
-struct records { // zero-initialised: empty
+struct records { // a zeroed struct is empty
     struct arena mem;
     struct map metrics; // struct recorded_metric, by tenant and name
-    struct map writers; // struct recorder: the first rule that writes some series, by their hash
+    struct map writers; // struct recorder by record_identity hash; the first rule with each hash
 };
 
 void records_done(struct records *r);
@@ -19,18 +19,19 @@ void records_expect(struct records *r, const struct group_conf *group,
                     const struct rule_conf *rule);
 void records_add(struct records *r, const struct subject *s);
 
-// NULL: no rule of that tenant records it. The shape is unknown until all of them have been added.
+// Returns NULL if no rule of the tenant records the metric. The shape is unknown until all rules
+// that record it have been added.
 const struct shape *records_find_shape(const struct records *r, str tenant, str metric);
 
 void records_check_duplicate(const struct records *r, const struct subject *s);
 void records_check_order(const struct records *r, const struct subject *s);
 
-// records_identity.c: two rules write the same series if their `series` are equal, unless both have
-// a `subset` and these differ.
+// Two rules write the same series if their `series` are equal, unless both have a `subset` and the
+// subsets differ. Computed in records_identity.c.
 struct record_identity {
     uint64_t series;
-    uint64_t subset; // what selects some of the possible series; 0: nothing does
+    uint64_t subset; // hash of the filters that narrow the series; 0: none
 };
 
-// written: the shape of the rule's result, with the labels that vmalert adds.
+// `written` is the shape of the rule's result, including the labels that vmalert adds.
 struct record_identity record_identity_of(const struct subject *s, const struct shape *written);

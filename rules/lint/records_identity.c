@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which series a recording rule writes, as hashes: rules are compared by a look-up, not in pairs.
+// Hashes the set of series that a recording rule writes, so that duplicates are found by lookup
+// instead of by comparing all pairs.
 #include "base/core/hash.h"
 #include "rules/lint/records.h"
 #include "rules/metricsql/metricsql.h"
@@ -9,10 +10,10 @@
 struct reading {
     const struct shape *written;
     bool has_own_labels;           // the series differ in labels that come from the data
-    str first_metric, last_metric; // of those that are read, in the order of their names
-    uint64_t metrics;              // sum of the hashes of their names
-    uint64_t filters;              // sum of the hashes of those that can keep series apart
-    bool is_selective; // more than its filters decides which series the expression gives
+    str first_metric, last_metric; // the alphabetically first and last metric that is read
+    uint64_t metrics;              // sum of the hashes of the metric names
+    uint64_t filters;              // sum of the hashes of the filters that can keep series apart
+    bool is_selective; // something besides the filters decides which series the result has
 };
 
 static uint64_t hash_pair(uint64_t hash, str name, str value)
@@ -20,7 +21,8 @@ static uint64_t hash_pair(uint64_t hash, str name, str value)
     return hash_seeded(hash_seeded(hash, name), value);
 }
 
-// Different targets have different pods, devices and so on, even where the label is not kept.
+// A filter on one of these labels separates series even if the label is dropped, because different
+// targets have different pods, devices and so on.
 static bool names_target(str label)
 {
     const str names[] = {S("job"), S("instance"), S("namespace"), S("cluster")};
@@ -77,7 +79,8 @@ static uint64_t hash_source(const struct group_conf *g)
     return hash;
 }
 
-// The labels that the series can have or, if these are not known, those that they cannot have.
+// Hashes the labels that the series can have or, if these are unknown, the labels that they cannot
+// have.
 static uint64_t hash_label_names(const struct shape *shape)
 {
     uint64_t sum = shape->closed_by != NULL;
@@ -88,9 +91,9 @@ static uint64_t hash_label_names(const struct shape *shape)
     return sum;
 }
 
-// One name for the metrics of several exporters is usual, and their targets differ. The first word
-// of a metric names its exporter. In an operation, and among recorded metrics, any metric may
-// stand for a subset of the targets.
+// Rules often record the metrics of several exporters under one name, and those series differ. The
+// first word of a metric names its exporter, so only that word is hashed. With several metrics, or
+// a recorded one, the full names are hashed, since any of them may cover only some targets.
 static uint64_t hash_metrics(const struct reading *r)
 {
     str name = r->first_metric;

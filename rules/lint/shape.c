@@ -38,7 +38,8 @@ static bool passes(const struct mql_filter *f, str value)
 {
     if (!f->is_regexp)
         return str_eq(f->value, value) != f->is_negative;
-    // The datasources differ in whether "." matches a line end, and on !~ for a missing label.
+    // Prometheus and VictoriaMetrics differ on whether "." matches a newline, and on !~ for a
+    // missing label.
     if (str_find(value, '\n') != STR_NONE || (f->is_negative && value.n == 0))
         return true;
     struct regex *r = regex_new(f->value, REGEX_WHOLE, NULL);

@@ -13,57 +13,58 @@
 #include "rules/metricsql/ast.h"
 
 #define SHAPE_FACTS_MAX 48 // further labels are unknown
-#define SHAPES_MAX      8  // of one result; further ones are merged
+#define SHAPES_MAX      8  // shapes per result; further ones are merged
 
 enum presence {
     LABEL_ABSENT,
     LABEL_POSSIBLE,
-    LABEL_EXPECTED, // possible, and the author counts on it: by(…) names it
+    LABEL_EXPECTED, // possible, and the author relies on it, as in by(…)
     LABEL_PRESENT,
 };
 
 struct label_fact {
     str name;
     enum presence presence;
-    str value;                       // of a present label; empty: unknown
-    const struct mql_filter *filter; // the value passes it; may be NULL
-    const struct mql_expr *cause;    // why an absent label is absent
+    str value;                       // the value of a present label; empty: unknown
+    const struct mql_filter *filter; // a filter that the value passes, or NULL
+    const struct mql_expr *cause;    // the node that makes the label absent
 };
 
 struct shape {
     const struct label_fact *facts;
     size_t count;
-    // The node whose result has no labels besides those in `facts`. NULL: any other is possible.
+    // The node whose result has no labels besides those in `facts`. If NULL, any other label is
+    // possible.
     const struct mql_expr *closed_by;
     bool is_scraped; // read from a metric that looks as if an exporter wrote it
-    // Taken from a recording rule. That holds unless something else writes the metric, too, or
-    // adds labels on the way to the storage.
+    // The shape comes from a recording rule. It is wrong if something else also writes the metric,
+    // or adds labels on the way to the storage.
     bool is_assumed;
 };
 
 #define SHAPE_UNKNOWN ((struct shape){0})
 
 struct label_fact shape_get(const struct shape *s, str name);
-// The highest presence of any label.
+// Returns the highest presence of any label.
 enum presence shape_presence_max(const struct shape *s);
-// Can the label have this value? The empty one stands for no label.
+// Returns whether the label can have this value. An empty value stands for an absent label.
 bool label_fact_admits(const struct label_fact *fact, str value);
 
 void shape_put(struct shape *s, struct arena *mem, struct label_fact fact);
-// The label has this value from now on. An empty one removes it.
+// Gives the label a known value. An empty value removes the label.
 void shape_set(struct shape *s, struct arena *mem, str name, str value,
                const struct mql_expr *cause);
-void shape_forget(struct shape *s, struct arena *mem, str name); // it may be anything
+void shape_forget(struct shape *s, struct arena *mem, str name); // makes the label unknown
 void shape_remove(struct shape *s, struct arena *mem, const str *names, size_t count,
                   const struct mql_expr *cause);
 void shape_keep_only(struct shape *s, struct arena *mem, const str *names, size_t count,
                      const struct mql_expr *cause);
-// What holds for the series of both.
+// Returns a shape that fits the series of both `a` and `b`.
 struct shape shape_merge(const struct shape *a, const struct shape *b, struct arena *mem);
-// A copy in mem that does not point into the expression: `cause` replaces every node.
+// Returns a copy in `mem` that does not point into the expression: `cause` replaces every node.
 struct shape shape_detach(const struct shape *s, struct arena *mem, const struct mql_expr *cause);
 
-struct shapes { // none: the result is always empty
+struct shapes { // an empty list means that the result is always empty
     struct shape *items;
     size_t count;
 };
@@ -71,4 +72,4 @@ struct shapes { // none: the result is always empty
 void shapes_add(struct shapes *list, struct arena *mem, struct shape s);
 void shapes_add_all(struct shapes *list, struct arena *mem, struct shapes more);
 struct shapes shapes_of(struct arena *mem, struct shape s);
-struct shape shapes_merge(struct shapes list, struct arena *mem); // of none: unknown
+struct shape shapes_merge(struct shapes list, struct arena *mem); // unknown for an empty list

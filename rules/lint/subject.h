@@ -14,10 +14,10 @@ struct subject {
 
     const struct group_conf *group;
     const struct rule_conf *rule;
-    size_t index;                // among the rules of all groups
+    size_t index;                // the rule's position among the rules of all groups
     const struct mql_expr *expr; // NULL: not MetricsQL
-    struct flow flow;            // with the mismatches of the expression
-    struct shapes result;        // of the expression
+    struct flow flow;            // holds the mismatches of the expression
+    struct shapes result;        // the shapes of the expression's result
     struct yaml_str_map labels;  // what vmalert adds: external labels, the group's, the rule's
 };
 
@@ -27,10 +27,10 @@ void subject_analyse(struct subject *s);
 void subject_warn(const struct subject *s, enum lint_check check, struct lint_span span,
                   str message, str advice);
 
-// What a label is missing from, for a message: "the result of sum by(job)".
+// Describes the node that removes a label, for a message: "the result of sum by(job)".
 str subject_describe(const struct subject *s, const struct mql_expr *cause);
-// User's text in quotes, cut if it is long.
+// Quotes text from the rule for a message, and shortens it if it is long.
 str subject_quote(const struct subject *s, str text);
 
-// templates.c: the checks of an alerting rule's labels and annotations.
+// Checks the labels and annotations of an alerting rule (templates.c).
 void lint_templates(const struct subject *s);

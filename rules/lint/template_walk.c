@@ -3,17 +3,17 @@
 
 #include "base/text/gotpl/gotpl_tree.h"
 
-#define VARIABLES_MAX 64 // in scope; with more, the walk ends
+#define VARIABLES_MAX 64 // variables in scope; the walk ends if there are more
 #define DEPTH_MAX     64 // of nested nodes and calls
 
 enum value_kind {
     VALUE_UNKNOWN,
     VALUE_ALERT,         // the template's data
-    VALUE_LABELS,        // of the alert, or of a sample of `query`
-    VALUE_MISSING_LABEL, // text: its name
-    VALUE_STRING,        // text: the literal, or the format that it was printed with
-    VALUE_RESULT,        // of `query`, which may be empty
-    VALUE_TESTED_RESULT, // one that is not empty
+    VALUE_LABELS,        // the labels of the alert, or of a sample of `query`
+    VALUE_MISSING_LABEL, // `text` is the label's name
+    VALUE_STRING,        // `text` is the literal, or the printf format
+    VALUE_RESULT,        // a result of `query`, which may be empty
+    VALUE_TESTED_RESULT, // a result that is known not to be empty
     VALUE_SAMPLE,        // an element of a result
 };
 
@@ -22,11 +22,11 @@ enum tests { TESTS_MISSING_LABEL = 1, TESTS_RESULT = 2 };
 struct value {
     enum value_kind kind;
     str text;
-    str query;                       // that a result, sample or label comes from
+    str query;                       // the query that a result, sample or label comes from
     const struct node *node;         // where a missing label was read
-    const struct node *changing;     // where it got something that changes; NULL: nowhere
-    enum template_event_kind change; // what that is
-    unsigned tests;                  // what it says something about, as a condition
+    const struct node *changing;     // the node that brought in a changing value, or NULL
+    enum template_event_kind change; // the kind of that changing value
+    unsigned tests; // what the value tests when it is used as a condition (enum tests)
 };
 
 struct variable {
@@ -41,7 +41,7 @@ struct walk {
     struct value dot;
     struct variable variables[VARIABLES_MAX];
     size_t variable_count;
-    unsigned guards; // the tests of the conditions around the node
+    unsigned guards; // what the enclosing conditions test (enum tests)
     size_t steps, depth;
 };
 
@@ -148,8 +148,8 @@ static void bind(struct walk *w, const struct node *pipe, struct value v)
 struct call {
     const struct node *command;
     str name;
-    struct value first, last; // arguments
-    struct value all;         // what any of them changes with, and tests
+    struct value first, last; // the first and last argument
+    struct value all;         // `changing` and `tests`, combined from all arguments
     size_t count;
 };
 
@@ -174,12 +174,13 @@ static void add_arg(struct walk *w, struct call *c, struct value v)
         c->all.change = v.change;
     }
     if (is_one_of(c->name, "and or"))
-        w->guards |= v.tests; // for the arguments after it
+        w->guards |= v.tests; // guards the following arguments
     else if (!is_one_of(c->name, "not len eq ne match"))
         use(w, &v);
 }
 
-// A comparison with "" tests for the label. One with any other text counts on it.
+// A comparison with "" tests whether the label exists. A comparison with other text relies on the
+// label.
 static void compare(struct walk *w, const struct call *c)
 {
     if (c->first.kind == VALUE_STRING && c->first.text.n)
@@ -209,7 +210,7 @@ static struct value result_of(struct walk *w, const struct call *c)
     if (is_one_of(c->name, "eq ne"))
         compare(w, c);
     if (is_one_of(c->name, "eq ne lt le gt ge not match"))
-        return (struct value){.tests = result.tests}; // true or false
+        return (struct value){.tests = result.tests}; // the result is a boolean
     if (str_eq(c->name, S("index")) && c->first.kind == VALUE_LABELS)
         return label_of(w, c, c->first, &c->last);
     if (str_eq(c->name, S("label")) && c->last.kind == VALUE_SAMPLE)
@@ -233,7 +234,7 @@ static struct value result_of(struct walk *w, const struct call *c)
     return result;
 }
 
-// piped: the result of the command before it, or NULL.
+// `piped` is the result of the previous command in the pipeline, or NULL.
 static struct value eval_command(struct walk *w, const struct node *n, const struct value *piped)
 {
     const struct node *head = n->command.args[0];
@@ -305,13 +306,13 @@ static void walk_branch(struct walk *w, const struct node *n)
     bind(w, n->branch.pipe, inner);
     if (n->kind != NODE_IF)
         w->dot = inner;
-    // `with query …` tests its own result, which it names by the dot, and no other query.
+    // `with query …` tests only its own result, which becomes the dot. It guards no other query.
     bool is_direct = n->kind != NODE_IF && is_result &&
                      n->branch.pipe->pipe.commands[0]->command.args[0]->kind != NODE_VARIABLE;
     w->guards |= is_direct ? 0 : condition.tests;
     walk_list(w, n->branch.list);
     w->dot = dot;
-    if (condition.kind == VALUE_MISSING_LABEL) // then the other branch is what runs
+    if (condition.kind == VALUE_MISSING_LABEL) // the else branch always runs, unguarded
         w->guards = guards;
     walk_list(w, n->branch.otherwise);
     w->guards = guards;

@@ -9,22 +9,23 @@
 #define TEMPLATE_WALK_STEPS_MAX 20000
 
 enum template_event_kind {
-    TEMPLATE_USES_MISSING_LABEL, // without testing first whether it is there
-    TEMPLATE_PRINTS_VALUE,       // of the alert, or something computed from it
-    TEMPLATE_PRINTS_TIME,        // `now`
-    TEMPLATE_PRINTS_SAMPLE,      // the value or time of a result of `query`
+    TEMPLATE_USES_MISSING_LABEL, // uses a missing label without testing for it first
+    TEMPLATE_PRINTS_VALUE,       // prints the alert's value, or something computed from it
+    TEMPLATE_PRINTS_TIME,        // prints `now`
+    TEMPLATE_PRINTS_SAMPLE,      // prints the value or time of a result of `query`
     TEMPLATE_NEEDS_RESULT,       // takes an element of a query's result without testing for one
 };
 
 struct template_event {
     enum template_event_kind kind;
-    str label;         // the missing one
-    str query;         // its text, or the format that it is printed with; empty: none, or not known
-    size_t begin, end; // bytes of the text; for an event in a called template, of the call
+    str label;         // for TEMPLATE_USES_MISSING_LABEL
+    str query;         // the query involved, or its printf format; empty: none or unknown
+    size_t begin, end; // byte offsets in the text; in a called template, those of the call
 };
 
 struct template_visitor {
-    // Do all series of that query lack the label? Without a query: does the alert?
+    // Returns whether all series of `query` lack the label. An empty `query` means the alert's own
+    // series.
     bool (*is_missing)(void *owner, str query, str label);
     void (*on_event)(void *owner, const struct template_event *event);
     void *owner;

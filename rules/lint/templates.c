@@ -6,7 +6,7 @@
 #include "rules/metricsql/metricsql.h"
 
 #define TEXT_FINDINGS_MAX 16
-#define TEXT_QUERIES_MAX  8 // whose labels are followed
+#define TEXT_QUERIES_MAX  8 // queries per text whose labels are followed
 
 struct query_labels {
     str query;
@@ -42,7 +42,8 @@ static bool is_added_by_vmalert(const struct subject *s, str label)
            str_eq(label, S("alertgroup"));
 }
 
-// In a format string, a verb such as %s could stand for a label's name or decide its value.
+// Returns NULL if the query cannot be analyzed. In a printf format with a label function, a verb
+// such as %s could be a label's name or value.
 static const struct mql_expr *parse_query(const struct subject *s, str query)
 {
     bool is_unclear =
@@ -50,7 +51,8 @@ static const struct mql_expr *parse_query(const struct subject *s, str query)
     return is_unclear || s->group->type != RULE_PROMETHEUS ? NULL : mql_parse(query, s->mem, NULL);
 }
 
-// The shapes of a template's query, or without one of the rule's expression. None: not known.
+// Returns the shapes of a template's query, or of the rule's expression if `query` is empty. An
+// empty list means unknown.
 static struct shapes result_of(struct text *t, str query)
 {
     if (query.n == 0)
@@ -124,7 +126,7 @@ static void report_missing(struct text *t, struct lint_span span,
                  advice);
 }
 
-// Such as `up == 0`.
+// Returns whether every result has the same value, as with `up == 0`.
 static bool has_constant_value(const struct mql_expr *e)
 {
     if (e->kind != MQL_BINARY)
@@ -154,11 +156,11 @@ static bool may_be_empty(const struct subject *s, str query)
     buf_put(&text, query);
     query = buf_str(&text);
     const struct mql_expr *e = mql_parse(query, s->mem, NULL);
-    // A format string need not be an expression.
+    // A printf format may not parse as an expression.
     return e ? !flow_has_result(e, s->expr) : str_find_str(query, S("vector(")) == STR_NONE;
 }
 
-// Each label is reported once in a text, and so is each query and each kind of changing value.
+// Each label, query and kind of changing value is reported only once per text.
 static bool is_new(struct text *t, const struct template_event *event)
 {
     for (size_t i = 0; i < t->reported_count; i++) {
@@ -207,8 +209,8 @@ static void on_event(void *owner, const struct template_event *event)
     }
 }
 
-// A function may reject the sample data where it would accept real data. Any other failure comes
-// from the template itself.
+// Runs the template on sample data. Errors of functions are ignored, because a function may reject
+// the sample data and accept real data.
 static void check_execution(const struct subject *s, enum lint_field field,
                             const struct yaml_str_pair *text)
 {
