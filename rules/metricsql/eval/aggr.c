@@ -15,14 +15,14 @@ static bool read_number(struct aggr *a)
     return arg_int(a->q, &a->args[0], 0, &a->number);
 }
 
-static bool read_scalar_and_label(struct aggr *a) // the label is the third one
+static bool read_scalar_and_label(struct aggr *a) // the label is the optional third argument
 {
     if (!read_scalar(a))
         return false;
     return a->call->count < 3 || arg_string(a->q, a->range, &a->args[2], 2, &a->label);
 }
 
-// The label that count_values makes cannot tell groups apart.
+// Reads the label that count_values creates, and excludes it from the grouping.
 static bool read_label(struct aggr *a)
 {
     if (!arg_string(a->q, a->range, &a->args[0], 0, &a->label))
@@ -198,7 +198,7 @@ const double *aggr_column(struct aggr *a, const struct mql_vec *group, size_t po
     return values;
 }
 
-// Into the first series of the group.
+// Writes the result into the first series of the group.
 static void run_columns(struct aggr *a, const struct mql_vec *group)
 {
     double *to = group->items[0]->values;
@@ -222,7 +222,7 @@ static bool run_group(struct aggr *a, struct mql_vec *group, struct mql_vec *ret
 
 // ---- the node ----------------------------------------------------------------------------------
 
-static bool is_plain_selector(const struct mql_expr *e) // maybe with a window
+static bool is_plain_selector(const struct mql_expr *e) // a window is allowed, a subquery is not
 {
     if (e->kind == MQL_ROLLUP) {
         if (e->rollup.step || e->rollup.inherits_step)
@@ -232,8 +232,8 @@ static bool is_plain_selector(const struct mql_expr *e) // maybe with a window
     return e->kind == MQL_SELECTOR && e->selector.count > 0;
 }
 
-// Upstream sums up rollups of stored series one by one, without looking whether they have any
-// value: groups of series without values are not dropped then, and `default` finds them.
+// Returns whether series without values are kept. Upstream aggregates rollups of stored series
+// incrementally, without checking for values, so such groups survive and `default` can match them.
 static bool takes_empty(const struct aggr *a)
 {
     if (!a->func->is_incremental || a->call->count != 1)

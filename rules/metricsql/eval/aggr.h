@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// aggr.h: aggregates: series in groups, and what is made of each group. spec: vmalert engine §8.
+// aggr.h: aggregate functions, which group series and compute a result for each group.
 #pragma once
 #include "rules/metricsql/eval/eval_internal.h"
 
@@ -9,8 +9,8 @@ struct aggr {
     const struct mql_call *call;
     const struct mql_vec *args;
     const struct aggr_func *func;
-    struct mql_modifier modifier; // of the call, or changed by the function
-    // Whatever the function takes besides its series.
+    struct mql_modifier modifier; // the call's modifier; count_values changes it
+    // The function's arguments other than its series.
     const double *scalar; // one value per point
     int64_t number;
     str label;
@@ -18,27 +18,27 @@ struct aggr {
     size_t phi_count;
 };
 
-// Of the values of one point, NaN left out.
+// Reduces the values that a group has at one point. NaNs are already removed.
 typedef double aggr_column_fn(struct aggr *a, size_t point, const double *values, size_t count);
-// A group becomes series in ret. The group is never empty.
+// Adds the result series of one group to `ret`. The group is never empty.
 typedef bool aggr_group_fn(struct aggr *a, struct mql_vec *group, struct mql_vec *ret);
 
 struct aggr_func {
     const char *name;
-    aggr_column_fn *column; // makes one series of a group; NULL: `group` does it
+    aggr_column_fn *column; // if NULL, `group` is used instead
     aggr_group_fn *group;
-    bool (*read)(struct aggr *a); // the arguments; NULL: all of them are series
+    bool (*read)(struct aggr *a); // reads the other arguments; NULL if all are series
     size_t args_min, args_max;
-    bool keeps_labels;   // of the series; else they have those of the group
+    bool keeps_labels;   // results keep their own labels, instead of the group's
     bool is_incremental; // see takes_empty in aggr.c
-    double (*statistic)(struct aggr *a, const double *values); // of topk_… and the like
+    double (*statistic)(struct aggr *a, const double *values); // what topk_avg and the like rank by
     bool is_bottom;
 };
 
-// The values of a point in the columns' buffer, NaN left out; valid until the next call.
+// Returns the group's values at one point, without NaNs. Valid until the next call.
 const double *aggr_column(struct aggr *a, const struct mql_vec *group, size_t point,
                           size_t *ret_count);
-// Takes the labels off that the group does not have.
+// Removes the labels that are not part of the grouping.
 void aggr_group_labels(const struct aggr *a, struct mql_series *s);
 
 aggr_column_fn aggr_sum, aggr_sum2, aggr_min, aggr_max, aggr_avg, aggr_count, aggr_group;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Aggregates that choose among the series of a group and leave them their labels.
+// Aggregates that select series from a group and keep their labels.
 #include <math.h>
 
 #include "base/core/hash.h"
@@ -32,7 +32,7 @@ static size_t places(double k, size_t count)
     return (uint64_t)n < count ? (size_t)n : count;
 }
 
-// Only the last k of them keep their value.
+// Sets the point to NaN in all series but the last k. The group is sorted worst first.
 static void cut_worst(const struct mql_vec *group, size_t point, double k)
 {
     size_t losers = group->count - places(k, group->count);
@@ -101,7 +101,7 @@ double aggr_stat_last(struct aggr *a, const double *values)
 struct ranked {
     double value;
     struct mql_series *series;
-    size_t place; // ties stay in order
+    size_t place; // the original position, which breaks ties
 };
 
 static int cmp_ranked(const struct ranked *x, const struct ranked *y, bool is_bottom)
@@ -130,7 +130,8 @@ static void rank(struct aggr *a, struct mql_vec *group, struct ranked *list)
         group->items[i] = list[i].series;
 }
 
-// The sum of what is cut off, as one more series: "label" or "label=value". NULL: out of bounds.
+// Returns a series with the sum of the dropped values, marked with a->label ("label" or
+// "label=value"). Returns NULL if a limit is exceeded.
 static struct mql_series *remaining_sum(struct aggr *a, const struct mql_vec *group)
 {
     struct mql_series *sum = eval_like(a->q, group->items[0], a->range->points, NAN);
@@ -191,7 +192,7 @@ static double *medians_of(struct aggr *a, const struct mql_vec *group)
     return medians;
 }
 
-// Those farthest from the median; a gap makes a series worse than all others.
+// Selects the series farthest from the median. A series with a gap ranks last.
 bool aggr_outliersk(struct aggr *a, struct mql_vec *group, struct mql_vec *ret)
 {
     if (!eval_has_room(a->q, a->range->points * sizeof(double)))
@@ -214,7 +215,7 @@ struct fence {
     double lower, upper;
 };
 
-// Adds the series that leave the fence at any point.
+// Adds the series that are outside the fences at any point.
 static bool add_outside(struct aggr *a, const struct mql_vec *group, const struct fence *fences,
                         struct mql_vec *ret)
 {
@@ -293,7 +294,7 @@ static bool has_less_hash(UNUSED const void *ctx, const struct mql_series *x,
     return hash_of(x) < hash_of(y);
 }
 
-// By hash: the same choice each time, and no favourites among names.
+// Selects by hash, so the choice is stable and does not favor any names.
 bool aggr_limitk(struct aggr *a, struct mql_vec *group, struct mql_vec *ret)
 {
     mql_vec_sort_by(group, a->q->mem, has_less_hash, NULL);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Aggregates that make several series of a group, or relate each series to its group.
+// Aggregates that turn a group into several series, or relate each series to its group.
 #include <math.h>
 
 #include "base/text/go/gofmt.h"
@@ -27,7 +27,7 @@ bool aggr_share(struct aggr *a, struct mql_vec *group, struct mql_vec *ret)
 bool aggr_zscore(struct aggr *a, struct mql_vec *group, struct mql_vec *ret)
 {
     for (size_t i = 0; i < a->range->points; i++) {
-        double mean = 0, count = 0, squares = 0; // Welford, as upstream's last digits
+        double mean = 0, count = 0, squares = 0; // Welford's method, to match upstream's rounding
         for (size_t j = 0; j < group->count; j++) {
             double v = group->items[j]->values[i];
             if (isnan(v))
@@ -73,13 +73,13 @@ struct made {
     struct aggr *a;
     const struct mql_series *like;
     str label;
-    double start; // what a new series has at every point
+    double start; // the initial value of a new series at every point
     size_t point;
     struct mql_groups *groups;
     bool failed;
 };
 
-static struct mql_series *made_at(struct made *m, str value) // NULL: out of bounds
+static struct mql_series *made_at(struct made *m, str value) // NULL if a limit is exceeded
 {
     struct mql_group *g = mql_groups_find(m->groups, value);
     if (g)

@@ -6,7 +6,7 @@
 
 // ---- labels ------------------------------------------------------------------------------------
 
-// Leaves what the two sides are compared by.
+// Keeps only the labels that the two sides are matched by.
 static void reduce(const struct mql_modifier *group, struct mql_series *s)
 {
     if (group->kind == MQL_MODIFIER_ON)
@@ -44,7 +44,7 @@ static void drop_name(const struct operation *o, struct mql_series *s)
     s->name = S("");
 }
 
-// What is left of the labels where one series meets one.
+// Reduces the labels of the result of a one-to-one match.
 static void reduce_result(const struct operation *o, struct mql_series *s)
 {
     const struct mql_binary *b = operation_of(o);
@@ -54,7 +54,8 @@ static void reduce_result(const struct operation *o, struct mql_series *s)
         s->name = name;
 }
 
-// group_left(names) prefix: copies labels of the one side to a series of the many side.
+// For group_left(names) or group_right(names): copies labels from the "one" side to a series of the
+// "many" side.
 static void join_labels(const struct operation *o, struct mql_series *to,
                         const struct mql_series *from)
 {
@@ -78,9 +79,10 @@ static void join_labels(const struct operation *o, struct mql_series *to,
 
 // ---- duplicates --------------------------------------------------------------------------------
 
-#define OVERLAP_MAX 2 // points that staleness may have made both series have
+#define OVERLAP_MAX 2 // points that two series may share because of staleness
 
-// Fills the gaps of one series from another that is there when it is not. False: they are not such.
+// Fills the gaps of `to` from `from`, if the two series hardly overlap in time. Otherwise returns
+// false.
 static bool merge_complementary(const struct operation *o, struct mql_series *to,
                                 const struct mql_series *from)
 {
@@ -135,7 +137,8 @@ static void add_pair(const struct operation *o, struct mql_vec *many, struct mql
     mql_vec_add(one, o->q->mem, y);
 }
 
-// A series meets several: fine where the labels it gets from them tell the results apart.
+// Handles a series that matches several others. That is allowed if the joined labels make the
+// results distinct.
 static bool join_several(const struct operation *o, const char *one_side,
                          const struct mql_series *series, const struct mql_vec *others,
                          struct mql_vec *many, struct mql_vec *one)
@@ -206,7 +209,7 @@ static bool pair_groups(const struct operation *o, struct mql_vec *left, struct 
 
 // ---- groups ------------------------------------------------------------------------------------
 
-// A series without values for the side that has none.
+// Adds an all-NaN series for the side that has no match.
 static bool add_filler(const struct operation *o, const struct mql_series *like,
                        struct mql_vec *ret)
 {
@@ -283,7 +286,7 @@ bool binary_match(struct operation *o, struct matches *ret)
 
 // ---- common filters ----------------------------------------------------------------------------
 
-#define FILTER_VALUES_MAX 100 // of a label; a longer alternation costs more than it saves
+#define FILTER_VALUES_MAX 100 // values of one label; a longer regexp costs more than it saves
 
 static void put_quoted_meta(struct buf *b, str s)
 {
@@ -294,7 +297,8 @@ static void put_quoted_meta(struct buf *b, str s)
     }
 }
 
-// The values of a label, each once; false: a series lacks it, or there are too many.
+// Collects the distinct values of a label, sorted. Returns false if a series lacks the label, or
+// there are too many.
 static bool values_of(const struct mql_vec *v, str label, str *values, size_t *ret_count)
 {
     size_t count = 0;

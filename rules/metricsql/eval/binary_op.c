@@ -29,7 +29,7 @@ static double divide(double a, double b)
 
 static double power(double a, double b)
 {
-    return isnan(a) ? NAN : pow(a, b); // C's NaN^0 is 1
+    return isnan(a) ? NAN : pow(a, b); // in C, pow(NaN, 0) is 1
 }
 
 static const struct {
@@ -81,10 +81,10 @@ static const struct {
 };
 
 struct computing {
-    double (*arithmetic)(double, double); // or
+    double (*arithmetic)(double, double); // exactly one of the two functions is set
     bool (*comparison)(double, double);
     bool is_bool;
-    bool drops_nan; // on the right side
+    bool drops_nan; // a NaN on the right side gives NaN
 };
 
 static struct computing computing_of(const struct mql_binary *b)
@@ -113,7 +113,7 @@ static double compute(const struct computing *c, double a, double b)
     return c->comparison(a, b) ? 1 : 0;
 }
 
-// ---- a comparison whose right side is one itself -----------------------------------------------
+// ---- a comparison whose right side is a comparison too ------------------------------------------
 
 static bool is_call_of(const struct mql_expr *e, const char *const *names, size_t count)
 {
@@ -128,7 +128,7 @@ static bool is_always_scalar(const struct mql_expr *e)
 {
     static const char *const NAMES[] = {"now", "pi",   "scalar", "start",
                                         "end", "step", "time",   "timezone_offset"};
-    while (e->kind == MQL_BINARY) { // both sides must be
+    while (e->kind == MQL_BINARY) { // an operation is scalar if both sides are
         if (!is_always_scalar(e->binary.right))
             return false;
         e = e->binary.left;
@@ -137,7 +137,7 @@ static bool is_always_scalar(const struct mql_expr *e)
            is_call_of(e, NAMES, ARRAY_LEN(NAMES));
 }
 
-// There a NaN is a value that was filtered out, not one that is NaN.
+// Returns whether e compares vectors. In its result, NaN means that a value was filtered out.
 static bool is_comparison_of_vectors(const struct mql_expr *e)
 {
     if (e->kind == MQL_ROLLUP && !e->rollup.window)
@@ -174,7 +174,7 @@ static bool eval_computed(struct operation *o, struct mql_vec *ret)
     const struct mql_binary *b = operation_of(o);
     struct computing c = computing_of(b);
     c.drops_nan = c.comparison && !b->fill_right && is_comparison_of_vectors(b->right);
-    if (c.arithmetic) { // comparisons: NaN may be a value
+    if (c.arithmetic) { // in comparisons, NaN may be a real value
         mql_vec_remove_empty(&o->left, o->range->points);
         mql_vec_remove_empty(&o->right, o->range->points);
     }
@@ -205,7 +205,8 @@ static bool has_value_at(const struct mql_vec *v, size_t point, double x)
     return false;
 }
 
-// q == (1, 2, 3): is the value one of the set? q != (1, 2, 3): none of them?
+// Evaluates q == (1, 2, 3), which keeps the values in the set, and q != (1, 2, 3), which keeps the
+// others.
 static bool eval_membership(struct operation *o, struct mql_vec *ret)
 {
     const struct mql_binary *b = operation_of(o);
@@ -238,7 +239,8 @@ static bool eval_operation(struct operation *o, struct mql_vec *ret)
 
 // ---- operands ----------------------------------------------------------------------------------
 
-// The side to evaluate first: the one that tells more about which series of the other matter.
+// Returns whether the right side is evaluated first, because its result narrows the series of the
+// left.
 static bool begins_right(const struct mql_binary *b)
 {
     return b->op == MQL_OP_AND || b->op == MQL_OP_IF || (b->fill_left && !b->fill_right);
@@ -268,14 +270,15 @@ static bool eval_operands(struct operation *o)
     if (!eval_expr(o->q, o->range, swaps ? b->right : b->left, first))
         return false;
     if (first->count == 0)
-        return true; // no operator gives anything then
+        return true; // the result is empty for all these operators
     struct mql_filters f = mql_series_common_filters(first, o->q->mem);
     f = mql_trim_filters(f, o->expr, o->q->mem);
     other = mql_push_filters(other, f, o->q->mem);
     return eval_has_room(o->q, 0) && eval_expr(o->q, o->range, other, second);
 }
 
-// 0.5 < foo as foo > 0.5: the value that is kept is the series'.
+// Returns whether 0.5 < foo must be evaluated as foo > 0.5, so that the series' value is the one
+// kept.
 static bool is_mirrored(const struct mql_binary *b)
 {
     static const char *const TIME[] = {"time"};

@@ -16,7 +16,7 @@ static bool any_value_at(const struct mql_vec *v, size_t point)
     return false;
 }
 
-// Leaves the values where the right side has one (wants), or where it has none.
+// Keeps the left values at points where the right side has a value (if `wants`), or has none.
 static bool keep_where(struct operation *o, struct mql_vec *left, const struct mql_vec *right,
                        bool wants)
 {
@@ -32,7 +32,7 @@ static bool keep_where(struct operation *o, struct mql_vec *left, const struct m
     return true;
 }
 
-// if, ifnot, default: a lone scalar on the right stands for every key.
+// Returns the right series with this key. For if, ifnot and default, a scalar matches every key.
 static const struct mql_vec *right_of(const struct operation *o, const struct sides *s, str key)
 {
     struct mql_group *g = mql_groups_find(&s->right, key);
@@ -43,7 +43,7 @@ static const struct mql_vec *right_of(const struct operation *o, const struct si
     return takes_scalar && mql_vec_is_scalar(&o->right) ? &o->right : NULL;
 }
 
-// and, if
+// Evaluates `and` and `if`.
 static bool eval_and(struct operation *o, struct sides *s, struct mql_vec *ret)
 {
     map_each (struct mql_group, l, &s->left.map) {
@@ -57,7 +57,7 @@ static bool eval_and(struct operation *o, struct sides *s, struct mql_vec *ret)
     return true;
 }
 
-// unless, ifnot
+// Evaluates `unless` and `ifnot`.
 static bool eval_unless(struct operation *o, struct sides *s, struct mql_vec *ret)
 {
     map_each (struct mql_group, l, &s->left.map) {
@@ -95,8 +95,8 @@ static bool eval_default(struct operation *o, struct sides *s, struct mql_vec *r
     return true;
 }
 
-// A series of the right side gives way where one of the left has a value; where both are the same
-// series, they become one.
+// Clears the right series wherever the left has a value. If both have the same labels, they are
+// merged into the left.
 static void give_way(struct mql_series *left, struct mql_series *right, size_t points)
 {
     bool is_same = mql_series_cmp(left, right) == 0;

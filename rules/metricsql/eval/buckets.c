@@ -5,7 +5,8 @@
 
 #include "base/text/go/gofmt.h"
 
-// Go's math.Log10, digit by digit: which bucket a power of ten falls into hangs on its last bit.
+// Computes exactly what Go's math.Log10 does, because the last bit decides the bucket of a power of
+// ten.
 static double log10_like_go(double v)
 {
     int exponent;
@@ -18,7 +19,7 @@ void buckets_add(struct buckets *b, double v)
 {
     if (isnan(v) || v < 0)
         return;
-    double at = -1; // of 0: below all buckets
+    double at = -1; // 0 is below all buckets
     if (v > 0)
         at = isinf(v) ? INFINITY : (log10_like_go(v) - BUCKETS_EXP_MIN) * BUCKETS_PER_DECADE;
     if (at < 0) {
@@ -28,7 +29,7 @@ void buckets_add(struct buckets *b, double v)
     } else {
         size_t i = (size_t)at;
         if (at == (double)i && i > 0)
-            i--; // an upper end belongs to the bucket below it
+            i--; // an upper bound belongs to the bucket below it
         b->counts[i]++;
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// buckets.h: VictoriaMetrics' histograms: 18 buckets per power of ten from 1e-9 to 1e18, named by
-// the label vmrange="1.000e+00...1.136e+00". The lower end does not belong to a bucket, the upper
-// one does.
+// buckets.h: VictoriaMetrics' histograms, with 18 buckets per power of ten from 1e-9 to 1e18. A
+// bucket is named by a label such as vmrange="1.000e+00...1.136e+00". It includes its upper bound,
+// but not its lower one.
 #pragma once
 #include "base/core/arena.h"
 
@@ -15,7 +15,7 @@ struct buckets {
     uint64_t counts[BUCKETS_COUNT];
 };
 
-void buckets_add(struct buckets *b, double v); // NaN and negative numbers are left out
-// Calls fn for every bucket that is not empty, smallest first. The text is in mem.
+void buckets_add(struct buckets *b, double v); // ignores NaN and negative numbers
+// Calls fn for every non-empty bucket, smallest first. `vmrange` is allocated in `mem`.
 void buckets_visit(const struct buckets *b, struct arena *mem,
                    void (*fn)(void *owner, str vmrange, uint64_t count), void *owner);

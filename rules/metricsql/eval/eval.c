@@ -145,7 +145,7 @@ bool arg_int(struct eval *q, const struct mql_vec *arg, size_t index, int64_t *r
     return ok;
 }
 
-// Strings are series without any value that have the text as their name.
+// A string is represented as a series without values whose name is the text.
 bool arg_string(struct eval *q, const struct range *r, const struct mql_vec *arg, size_t index,
                 str *ret)
 {
@@ -170,7 +170,7 @@ struct mql_vec *eval_args(struct eval *q, const struct range *r, const struct mq
 bool eval_fail(struct eval *q, const struct mql_expr *e)
 {
     if (q->err && q->err->n >= ERR_TEXT_BYTES - sizeof("..."))
-        return false; // nothing would be seen of it
+        return false; // the error text is already full
     struct buf text = {.max = ERR_TEXT_BYTES};
     buf_put_mql(&text, e);
     err_wrap(q->err, "cannot evaluate %.*s", STR(mql_quote(q->mem, buf_str(&text))));
@@ -230,14 +230,14 @@ bool eval_expr(struct eval *q, const struct range *r, const struct mql_expr *e, 
         return eval_binary(q, r, e, ret);
     case MQL_PARENS:
     case MQL_WITH:
-        break; // of trees as they were written: mql_parse leaves none
+        break; // mql_parse has removed these nodes
     }
     return err_set(q->err, ERR_INVALID, "unexpected expression");
 }
 
 // ---- the result --------------------------------------------------------------------------------
 
-// Does the outermost function or operator order its series itself?
+// Returns whether the outermost function or operator determines the order of the series.
 static bool is_ordered(const struct mql_expr *e)
 {
     static const char *const NAMES[] = {

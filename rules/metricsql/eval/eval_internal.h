@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// eval_internal.h: one evaluation under way; private to the files that evaluate.
+// eval_internal.h: the state of one evaluation, private to rules/metricsql/eval.
 #pragma once
 #include "rules/metricsql/eval/eval.h"
 #include "rules/metricsql/eval/stats.h"
@@ -7,18 +7,18 @@
 
 struct eval {
     const struct mql_query *query;
-    struct mql_limits limits; // defaults filled in
+    struct mql_limits limits; // with the defaults applied
     struct arena *mem;
     size_t bytes_at_start;
-    uint64_t samples;           // looked at so far
+    uint64_t samples;           // samples read so far
     struct mql_scratch scratch; // for statistics
     struct mql_scratch values;  // samples of the series being rolled up, or one point of a group
-    int64_t *timestamps;        // the same; heap
+    int64_t *timestamps;        // the timestamps of `values`; heap
     size_t timestamp_cap;
     struct err *err;
 };
 
-// Where it is evaluated. Instants stay within ±MQL_TIME_MS_MAX.
+// The points at which a node is evaluated. Timestamps stay within ±MQL_TIME_MS_MAX.
 struct range {
     int64_t start, end, step; // ms
     size_t points;            // at least 1
@@ -30,7 +30,7 @@ static inline int64_t range_at(const struct range *r, size_t point)
     return r->start + (int64_t)point * r->step;
 }
 
-// Errors: ERR_LIMIT "too many points for the given start=…", ERR_INVALID (too far away).
+// Errors: ERR_LIMIT for too many points, ERR_INVALID for an invalid start, end or step.
 bool range_init(struct range *r, int64_t start, int64_t end, int64_t step, size_t points_max,
                 struct err *err);
 
@@ -43,26 +43,26 @@ bool eval_aggregate(struct eval *q, const struct range *r, const struct mql_expr
 bool eval_transform(struct eval *q, const struct range *r, const struct mql_expr *e,
                     struct mql_vec *ret);
 
-// All arguments; an array of call.count.
+// Evaluates all arguments. Returns an array of c->count results, or NULL on failure.
 struct mql_vec *eval_args(struct eval *q, const struct range *r, const struct mql_call *c);
 
 // ---- making series -----------------------------------------------------------------------------
 
-// Values uninitialised. NULL: out of bounds (ERR_LIMIT is set).
+// Returns a series with uninitialized values, or NULL with ERR_LIMIT if memory is exhausted.
 struct mql_series *eval_series(struct eval *q, size_t points);
 struct mql_series *eval_copy(struct eval *q, const struct mql_series *s, size_t points);
-// The same name and labels, every value v.
+// Returns a series with the name and labels of s, and v at every point.
 struct mql_series *eval_like(struct eval *q, const struct mql_series *s, size_t points, double v);
-// One series without labels.
+// Adds a series without labels that has v at every point.
 bool eval_constant(struct eval *q, const struct range *r, double v, struct mql_vec *ret);
-// Would more memory still be within the limit? Errors: ERR_LIMIT.
+// Checks that `bytes` more stay within the memory limit. Errors: ERR_LIMIT.
 bool eval_has_room(struct eval *q, size_t bytes);
-// Counts samples. Errors: ERR_LIMIT.
+// Counts samples against the limit. Errors: ERR_LIMIT.
 bool eval_spend(struct eval *q, uint64_t samples);
 
 // ---- arguments ---------------------------------------------------------------------------------
 
-// index: from 0, for the error text "arg #1 must be a scalar".
+// `index` counts from 0. It is only used for errors such as "arg #1 must be a scalar".
 bool arg_scalar(struct eval *q, const struct range *r, const struct mql_vec *arg, size_t index,
                 const double **ret);
 bool arg_int(struct eval *q, const struct mql_vec *arg, size_t index, int64_t *ret);
@@ -73,9 +73,9 @@ bool arg_string(struct eval *q, const struct range *r, const struct mql_vec *arg
 // Errors: "unexpected number of args; got 1; want 2".
 bool args_check(struct eval *q, size_t count, size_t min, size_t max);
 
-// "cannot evaluate "rate(x)": …". Always false.
+// Prefixes the error with `cannot evaluate "rate(x)"`. Always returns false.
 bool eval_fail(struct eval *q, const struct mql_expr *e);
-// For what only Prometheus can evaluate. Always false.
+// Sets the error for a feature that only Prometheus can evaluate. Always returns false.
 bool eval_unsupported(struct eval *q, str name);
-// "0.5" as Go's %g writes it.
+// Formats v as Go's %g does.
 str eval_number_text(struct eval *q, double v);

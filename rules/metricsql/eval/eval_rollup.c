@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where the samples of a rollup function come from: the store, or an expression that is evaluated
-// at steps of its own (subquery); moved by offset and @.
+// Collects the samples for a rollup function, from the store or from a subquery, and applies offset
+// and @.
 #include <math.h>
 
 #include "base/core/alloc.h"
 #include "rules/metricsql/eval/rollup.h"
 #include "rules/metricsql/words.h"
 
-#define SILENCE_MS 300000 // how far in front of the window a previous sample is looked for
+#define SILENCE_MS 300000 // how far before the window a previous sample is searched
 
 struct source {
     const struct mql_expr *series;
-    const struct mql_expr *window, *step, *offset, *at; // or NULL
+    const struct mql_expr *window, *step, *offset, *at; // each may be NULL
     bool is_subquery;
     enum mql_edges edges;
 };
 
-// in_function: a window with a step makes a subquery even of a selector.
+// Inside a rollup function (in_function), a window with a step turns even a selector into a
+// subquery.
 static struct source source_of(const struct mql_expr *e, bool in_function)
 {
     if (e->kind != MQL_ROLLUP)
@@ -93,7 +94,7 @@ static bool from_store(struct eval *q, const struct range *r, struct rollup_plan
 {
     if (src->series->selector.count == 0 ||
         (src->series->selector.count == 1 && src->series->selector.alternatives[0].count == 0))
-        return eval_constant(q, r, NAN, ret); // {} is no series
+        return eval_constant(q, r, NAN, ret); // {} selects nothing
     if (!positive_duration_of(q, src->window, r->step, "lookbehind window", &p->window))
         return false;
     int64_t from = r->start - MAX(p->window, r->step);
@@ -195,7 +196,7 @@ bool eval_absent(struct eval *q, const struct range *r, const struct mql_expr *e
     return true;
 }
 
-// Of all series together: a point counts as absent only where each of them says so.
+// Combines the per-series results: a point is absent only if it is absent in every series.
 static bool absent_of_all(struct eval *q, const struct range *r, const struct mql_expr *e,
                           const struct mql_vec *all, struct mql_vec *ret)
 {
@@ -220,7 +221,7 @@ static bool eval_moved(struct eval *q, const struct range *r, struct rollup_plan
     if (!duration_of(q, src->offset, r->step, &offset))
         return false;
     if (p->func->flags & ROLLUP_CANDLESTICK)
-        offset -= r->step; // a candle is shown at its beginning
+        offset -= r->step; // a candle is shown at its start
     struct range moved;
     if (!range_init(&moved, r->start - offset, r->end - offset, r->step, r->points_max, q->err))
         return false;
@@ -255,7 +256,7 @@ static bool instant_of(struct eval *q, const struct range *r, const struct mql_e
     return err_set(q->err, ERR_INVALID, "`@` modifier must return a non-NaN value");
 }
 
-// One instant's values, shown at every point.
+// Evaluates at the instant of `@`, and repeats the values at every point.
 static bool eval_at(struct eval *q, const struct range *r, struct rollup_plan *p,
                     const struct source *src, struct mql_vec *ret)
 {

@@ -6,14 +6,13 @@
 #define TAP       273
 #define MIX       (GORAND_LENGTH - TAP) // x^607 = x^334 + 1
 #define LCG_M     INT32_MAX
-#define LCG_A     48271 // of the generator that fills the state (Park, Miller)
+#define LCG_A     48271 // the multiplier of the seeding generator (Park, Miller)
 #define LCG_SKIP  20
 #define ZERO_SEED 89482311
 
-// How often Go's authors ran the generator, seeded with 1, for the numbers that every seed is mixed
-// with. Running it so often is out of the question, but the recurrence is linear: the state after n
-// steps is a combination of the first one, and its factors are those of x^n modulo x^607 - x^334
-// - 1.
+// Go mixes every seed with a fixed table: the generator's state after this many steps from seed 1.
+// That is too many to run, but the recurrence is linear. The state after n steps is a combination
+// of the first state, with the coefficients of x^n modulo x^607 - x^334 - 1.
 #define WARM_UP_STEPS UINT64_C(7800000000000)
 
 static int32_t lcg(int32_t x)
@@ -21,7 +20,7 @@ static int32_t lcg(int32_t x)
     return (int32_t)((int64_t)x * LCG_A % LCG_M);
 }
 
-// Three numbers of the simple generator for each of the state's. shift: how far they are apart.
+// Fills each word of the state from three outputs of the seeding generator, `shift` bits apart.
 static void fill(uint64_t *vec, int64_t seed, int shift)
 {
     seed %= LCG_M;
@@ -40,7 +39,7 @@ static void fill(uint64_t *vec, int64_t seed, int shift)
     }
 }
 
-// ---- the far end of the warm-up ----------------------------------------------------------------
+// ---- the state after the warm-up ----------------------------------------------------------------
 
 struct poly { // coefficients modulo 2^64
     uint64_t c[GORAND_LENGTH];
@@ -82,7 +81,7 @@ static void poly_power_of_x(struct poly *p, uint64_t n)
     }
 }
 
-// Where the value of step n stands in the state: it is filled downwards.
+// Returns the index in the state of the value from step n. The state is filled downwards.
 static size_t place_of(uint64_t n)
 {
     return (size_t)((MIX + GORAND_LENGTH - n % GORAND_LENGTH) % GORAND_LENGTH);
@@ -142,15 +141,15 @@ double gorand_unit(struct gorand *r)
 
 // ---- ziggurats ---------------------------------------------------------------------------------
 
-// Layers of equal area under a falling curve: mostly one comparison decides.
+// Layers of equal area under a falling curve. For most samples, one comparison decides.
 struct ziggurat {
-    uint32_t inside[256]; // below this the number lies under the curve for sure
+    uint32_t inside[256]; // a number below this is certainly under the curve
     float width[256], height[256];
 };
 
 struct curve {
     size_t layers;
-    double tail, area, scale; // where the tail begins; of a layer; of the integers compared
+    double tail, area, scale; // start of the tail; area of a layer; range of the random integers
     double (*height)(double x);
     double (*inverse)(double y);
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// gorand.h: the numbers of Go's math/rand for a given seed, which rand(seed) and its relatives
-// show: an additive lagged Fibonacci generator (x[n] = x[n-607] + x[n-273]), and the ziggurat
-// method of Marsaglia and Tsang for normal and exponential numbers.
+// gorand.h: reproduces the numbers of Go's math/rand for a given seed, as rand(seed) and its
+// variants require. It is an additive lagged Fibonacci generator (x[n] = x[n-607] + x[n-273]), with
+// the ziggurat method of Marsaglia and Tsang for normal and exponential numbers.
 #pragma once
 #include "base/core/defs.h"
 
@@ -12,8 +12,8 @@ struct gorand {
     size_t tap, feed;
 };
 
-// Takes some milliseconds: the generator's start is worked out anew, in about as many steps as
-// GORAND_SEED_COST samples take to be looked at.
+// Seeding takes a few milliseconds, because the initial state is computed each time. That costs
+// about as much as reading this many samples.
 #define GORAND_SEED_COST 1000000
 void gorand_seed(struct gorand *r, int64_t seed);
 double gorand_unit(struct gorand *r);        // [0, 1)

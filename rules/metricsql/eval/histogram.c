@@ -11,7 +11,7 @@ struct vmrange {
     str start_text, end_text;
     double start, end;
     struct mql_series *series;
-    size_t place; // buckets with the same end stay in order
+    size_t place; // the original position, which breaks ties
 };
 
 struct ranges {
@@ -52,7 +52,8 @@ static bool has_hits(const struct mql_series *s, size_t points)
     return false;
 }
 
-// Upstream's rule for buckets with the same end: one fills the gaps of the other.
+// Merges buckets with the same end as upstream does: one fills the gaps of the other, unless they
+// overlap.
 static void merge_into(struct mql_series *to, const struct mql_series *from, size_t points)
 {
     size_t overlaps = 0;
@@ -75,7 +76,7 @@ static struct vmrange *find_end(const struct ranges *r, str text)
     return NULL;
 }
 
-// An empty bucket that ends there.
+// Adds an empty bucket with the upper bound `end`.
 static bool add_edge(struct eval *q, size_t points, const struct mql_series *like, str end_text,
                      double end, struct ranges *to)
 {
@@ -87,8 +88,7 @@ static bool add_edge(struct eval *q, size_t points, const struct mql_series *lik
     return true;
 }
 
-// Buckets of one histogram without holes: what lies between them, and up to +Inf, becomes a bucket
-// of its own. Empty ones are left out.
+// Drops empty buckets, and adds one for each gap between the others and for the range up to +Inf.
 static bool close_gaps(struct eval *q, size_t points, const struct ranges *from, struct ranges *to)
 {
     struct vmrange previous = {0};
@@ -137,7 +137,7 @@ static bool convert(struct eval *q, size_t points, struct ranges *r, struct mql_
     return true;
 }
 
-struct range_lists { // ranges of each group, beside mql_groups
+struct range_lists { // one list for each group in an mql_groups
     struct ranges *items;
     size_t count, cap;
 };
@@ -145,7 +145,7 @@ struct range_lists { // ranges of each group, beside mql_groups
 static struct ranges *list_of(struct eval *q, struct mql_groups *groups, struct range_lists *lists,
                               str key)
 {
-    // The group's series holds nothing but its number: as many empty slots.
+    // The group holds no series. Its series.count is used as the 1-based index of its list.
     struct mql_group *g = mql_groups_get(groups, key);
     if (g->series.count == 0) {
         vec_push_in(lists, q->mem, (struct ranges){0});
@@ -195,7 +195,7 @@ static struct histogram *histogram_of(struct eval *q, struct mql_groups *groups,
                                       struct histograms *list, str key)
 {
     struct mql_group *g = mql_groups_get(groups, key);
-    if (g->series.count == 0) { // the number of its histogram, see list_of
+    if (g->series.count == 0) { // a 1-based index, as in list_of
         vec_push_in(list, q->mem, (struct histogram){0});
         g->series.count = list->count;
     }
@@ -339,7 +339,7 @@ struct moments {
     double weight, sum, squares;
 };
 
-// The middle of each bucket stands for what is in it.
+// Treats all observations in a bucket as lying at its midpoint.
 static struct moments moments_of(const struct histogram *h, size_t point)
 {
     struct moments m = {0};

@@ -1,32 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-// histogram.h: series that are the buckets of histograms: with le, as Prometheus has them, or with
-// vmrange, as VictoriaMetrics does.
+// histogram.h: series that are histogram buckets, labeled with le (Prometheus) or vmrange
+// (VictoriaMetrics).
 #pragma once
 #include "rules/metricsql/eval/eval_internal.h"
 
-// Turns buckets with vmrange into cumulative ones with le; those with le stay, others are dropped.
+// Converts vmrange buckets into cumulative le buckets. Series that have le are kept, and all others
+// are dropped.
 bool histogram_to_le(struct eval *q, size_t points, const struct mql_vec *buckets,
                      struct mql_vec *ret);
 
 struct bucket {
     double le;
     struct mql_series *series;
-    double hits; // while buckets are being joined
+    double hits; // the non-cumulative count; only buckets_limit uses it
 };
 
 // The buckets of one histogram.
 struct histogram {
-    struct bucket *items; // by le
+    struct bucket *items; // sorted by le
     size_t count, cap;
 };
 
-// Groups buckets that agree in all but le, in the order in
-// which they come; each group's are sorted. takes_off: le and the name are removed from them.
+// Groups buckets whose labels differ only in le, in order of first appearance, and sorts each
+// group. If takes_off, le and the metric name are removed from the series.
 bool histogram_group(struct eval *q, const struct mql_vec *buckets, bool takes_off,
                      struct histogram **ret, size_t *ret_count);
 // Adds up buckets with the same le.
 void histogram_merge_same(struct histogram *h, size_t points);
-// Makes values at that point rise with le; gaps take the value below.
+// Makes the values at `point` non-decreasing in le. A gap takes the value of the bucket below.
 void histogram_repair(const struct histogram *h, size_t point);
 
 struct estimate {

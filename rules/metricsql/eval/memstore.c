@@ -11,10 +11,10 @@
 #include "rules/metricsql/eval/stored_value.h"
 #include "rules/metricsql/node.h"
 
-#define HASH_SEED 0x6d656d73746f7265 // an attacker's labels never come here
+#define HASH_SEED 0x6d656d73746f7265 // can be fixed: the labels are trusted
 
 struct stored {
-    struct label *labels; // one heap block with its texts
+    struct label *labels; // one heap block that also holds the strings
     size_t label_count;
     uint64_t hash;
     double *values;
@@ -117,7 +117,8 @@ static struct stored *stored_new(const struct label *labels, size_t count, uint6
     return s;
 }
 
-// The labels that have a value, sorted. False: too many, or one twice.
+// Copies the labels with non-empty values to `to`, sorted. Fails if there are too many, or a name
+// repeats.
 static bool normalize(const struct label *labels, size_t count, struct label *to, size_t *ret_count,
                       struct err *err)
 {
@@ -185,13 +186,13 @@ bool memstore_add(struct memstore *m, const struct label *labels, size_t label_c
 
 struct condition {
     const struct mql_filter *filter;
-    struct vm_regex regex; // of those that are one
+    struct vm_regex regex; // set for regexp filters
 };
 
 struct conditions {
     struct condition *items;
-    size_t *ends; // of each alternative, in items
-    size_t count; // of alternatives
+    size_t *ends; // the index in `items` at which each alternative ends
+    size_t count; // the number of alternatives
 };
 
 static void conditions_done(struct conditions *c)
@@ -237,7 +238,7 @@ static bool holds(const struct condition *c, const struct stored *s)
 {
     str value = value_of(s, c->filter->label);
     if (c->filter->is_regexp && c->filter->is_negative && str_eq(c->filter->value, S(".*")))
-        return value.n == 0; // as in VictoriaMetrics: not anything, so nothing
+        return value.n == 0; // as in VictoriaMetrics, a missing label matches
     bool is_equal =
         c->filter->is_regexp ? vm_regex_matches(&c->regex, value) : str_eq(value, c->filter->value);
     return is_equal != c->filter->is_negative;

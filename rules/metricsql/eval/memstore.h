@@ -1,32 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-// memstore.h: series with their samples, in memory: what MetricsQL is evaluated over by
-// vmalert-tool and in tests.
+// memstore.h: an in-memory store of series. vmalert-tool and the tests evaluate MetricsQL over it.
 //
-// Samples of a series are kept in the order of time; those of the same instant in the order in
-// which they came, all of them. Labels without value do not exist. Of NaN only the stale marker is
-// kept. Numbers are rounded as VictoriaMetrics does it (stored_value.h), and `!~".*"` takes series
-// that do not have the label. Memory: 16 bytes per sample, and the labels.
+// Samples are sorted by time; all samples with equal timestamps are kept, in order of arrival.
+// Labels with empty values are dropped, and so is any NaN but the stale marker. As in
+// VictoriaMetrics, numbers are rounded (stored_value.h), and `!~".*"` selects series that lack the
+// label. Memory: 16 bytes per sample, plus the labels.
 #pragma once
 #include "rules/metricsql/ast.h"
 #include "rules/query/result.h"
 
 struct memstore;
 
-struct memstore_limits { // 0: the default
+struct memstore_limits { // a member that is 0 takes the default
     size_t series_max;
-    size_t samples_max; // of all series
+    size_t samples_max; // total over all series
 };
 
 #define MEMSTORE_SERIES_MAX  1000000
 #define MEMSTORE_SAMPLES_MAX 100000000
-#define MEMSTORE_LABELS_MAX  1000 // of one series
+#define MEMSTORE_LABELS_MAX  1000 // per series
 
 struct memstore *memstore_new(const struct memstore_limits *limits); // NULL: defaults
-void memstore_keep_exact_values(struct memstore *m); // from now on, as Prometheus does
-void memstore_free(struct memstore *m);              // NULL is fine
+// Stops rounding later samples, like Prometheus.
+void memstore_keep_exact_values(struct memstore *m);
+void memstore_free(struct memstore *m); // NULL is fine
 DEFER_PTR(struct memstore, memstore_free)
 
-// Labels in any order; __name__ is one of them. Errors: ERR_LIMIT, ERR_INVALID (a name twice).
+// The labels include __name__, and may be in any order. Errors: ERR_LIMIT; ERR_INVALID for a
+// repeated label name.
 bool memstore_add(struct memstore *m, const struct label *labels, size_t label_count,
                   const struct sample *samples, size_t sample_count, struct err *err);
 
@@ -38,9 +39,9 @@ struct memstore_series {
     size_t count;
 };
 
-// The series that match and have samples at min_ms ≤ t ≤ max_ms, cut to these; in the order in
-// which they were first added. Borrowed until the next memstore_add; the array is in mem. Errors:
-// ERR_SYNTAX (a regular expression).
+// Returns the matching series that have samples in min_ms ≤ t ≤ max_ms, cut to that range, in the
+// order in which they were first added. The array is in `mem`; its contents are borrowed until the
+// next memstore_add. Errors: ERR_SYNTAX for an invalid regular expression.
 bool memstore_select(const struct memstore *m, const struct mql_selector *s, int64_t min_ms,
                      int64_t max_ms, struct arena *mem, struct memstore_series **ret,
                      size_t *ret_count, struct err *err);

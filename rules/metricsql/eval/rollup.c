@@ -5,7 +5,7 @@
 
 // ---- samples before windows --------------------------------------------------------------------
 
-#define PARTIAL_RESET_RATIO 8 // a fall by less than 1/8 of the value: only that much is lost
+#define PARTIAL_RESET_RATIO 8 // a drop of less than 1/8 is a partial reset, not one to 0
 
 void rollup_remove_resets(double *values, size_t count)
 {
@@ -42,7 +42,7 @@ void rollup_deriv_values(double *values, const int64_t *timestamps, size_t count
     for (size_t i = 0; i + 1 < count; i++) {
         double v = values[i + 1];
         int64_t ts = timestamps[i + 1];
-        if (ts != previous_ts) { // else the same as before
+        if (ts != previous_ts) { // equal timestamps repeat the last derivative
             deriv = (v - previous) / ((double)(ts - previous_ts) / 1e3);
             previous = v;
             previous_ts = ts;
@@ -85,7 +85,7 @@ static void prepare(const struct rollup_plan *p, double *values, const int64_t *
 #define SCRAPE_DISTANCES 20
 #define SCRAPE_QUANTILE  0.6
 
-// How far apart samples usually are, by the last of them.
+// Estimates the scrape interval from the last samples.
 static int64_t scrape_interval(const int64_t *timestamps, size_t count, int64_t otherwise)
 {
     if (count < 2)
@@ -99,7 +99,7 @@ static int64_t scrape_interval(const int64_t *timestamps, size_t count, int64_t 
     return interval > 0 ? interval : otherwise;
 }
 
-// Short intervals are widened more: jitter is larger in comparison.
+// Adds a margin for jitter, which is relatively larger for short intervals.
 static int64_t widened(int64_t interval)
 {
     static const struct {
@@ -115,7 +115,7 @@ static int64_t widened(int64_t interval)
 
 struct widths {
     int64_t window; // ms
-    int64_t before; // how far in front of the window the previous sample may be
+    int64_t before; // how far before the window the previous sample may be
 };
 
 static struct widths widths_of(const struct range *r, const struct rollup_plan *p,
@@ -215,7 +215,7 @@ static bool run_map(struct eval *q, const struct range *r, const struct rollup_p
     struct rollup_map map = {.q = q, .origin = named, .points = r->points, .series = groups};
     double *unused = named->values;
     bool ok = rollup_windows(q, r, p, p->steps[0].fn, samples, 0, &map, unused);
-    groups = map.series; // what defer frees
+    groups = map.series; // so that defer frees the grown map
     if (!ok)
         return false;
     map_each (struct mql_group, g, &groups.map)

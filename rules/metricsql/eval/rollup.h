@@ -1,41 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
-// rollup.h: from the samples of a series to one value per point: windows, what stands before and
-// behind them, and the functions over them. spec: vmalert engine §4, §5.
+// rollup.h: rollup functions, which turn the samples of a series into one value per point by
+// looking at a window before that point.
 //
-//   eval_rollup.c    what samples there are: selectors, subqueries, offset, @
-//   rollup.c         windows over the samples of one series
-//   rollup_table.c   the functions by name, their arguments
+//   eval_rollup.c    collects the samples: selectors, subqueries, offset, @
+//   rollup.c         forms the windows over the samples of one series
+//   rollup_table.c   the functions by name, and their arguments
 //   rollup_*.c       the functions
 #pragma once
 #include "rules/metricsql/eval/eval_internal.h"
 
-// A function that makes several series of one: one for each value of a label.
+// The output of a function that turns one series into several, one for each value of a label.
 struct rollup_map {
     struct eval *q;
-    const struct mql_series *origin; // name and labels
+    const struct mql_series *origin; // supplies the name and labels
     size_t points;
-    struct mql_groups series; // by the value of the label
-    bool failed;              // out of bounds: q->err says so
+    struct mql_groups series; // keyed by the label's value
+    bool failed;              // a limit was exceeded, and q->err is set
 };
 
 // What a function sees at one point.
 struct rollup_window {
-    double prev; // the sample in front of the window, unless it is too far away: NaN
+    double prev; // the sample before the window; NaN if there is none or it is too old
     int64_t prev_ts;
-    const double *values; // start < t ≤ at
+    const double *values; // the samples with at - width < t ≤ at
     const int64_t *timestamps;
     size_t count;
-    double real_prev, real_next; // the samples around the window, however far away; NaN: none
+    double real_prev, real_next; // the samples before and after the window at any distance, or NaN
     int64_t at, width;           // ms
     size_t point;
     const struct rollup_args *args;
     struct mql_scratch *scratch;
-    struct rollup_map *map; // of functions with ROLLUP_MAP
+    struct rollup_map *map; // set for functions with ROLLUP_MAP
 };
 
 typedef double rollup_fn(const struct rollup_window *w);
 
-struct rollup_args {     // whatever the function takes besides its series
+struct rollup_args {     // the function's arguments other than its series
     const double *a, *b; // scalars: one value per point
     str label;
     const double *phis;
@@ -44,21 +44,21 @@ struct rollup_args {     // whatever the function takes besides its series
 };
 
 enum rollup_flag {
-    ROLLUP_BEFORE = 1 << 0,      // needs the sample in front of the window
-    ROLLUP_WIDENS = 1 << 1,      // the window may be widened where none is given
-    ROLLUP_KEEPS_NAME = 1 << 2,  // of the metric
-    ROLLUP_COUNTER = 1 << 3,     // falls of the value are resets, taken out first
+    ROLLUP_BEFORE = 1 << 0,      // needs the sample before the window
+    ROLLUP_WIDENS = 1 << 1,      // an implicit window grows with the scrape interval
+    ROLLUP_KEEPS_NAME = 1 << 2,  // keeps the metric name
+    ROLLUP_COUNTER = 1 << 3,     // counter resets are removed first
     ROLLUP_STALE = 1 << 4,       // sees stale markers
-    ROLLUP_MAP = 1 << 5,         // makes several series
-    ROLLUP_IN_AGGR = 1 << 6,     // may stand in aggr_over_time
-    ROLLUP_CANDLESTICK = 1 << 7, // has an offset of one step of its own
-    ROLLUP_ABSENT = 1 << 8,      // one series, whatever there is
+    ROLLUP_MAP = 1 << 5,         // turns one series into several
+    ROLLUP_IN_AGGR = 1 << 6,     // allowed in aggr_over_time
+    ROLLUP_CANDLESTICK = 1 << 7, // is shifted by one step
+    ROLLUP_ABSENT = 1 << 8,      // yields one series for any input
 };
 
 enum rollup_shape {
-    ROLLUP_PLAIN,   // fn
-    ROLLUP_MIN_MAX, // min, max, avg of the samples, or one of them
-    ROLLUP_OHLC,    // open, close, low, high, or one of them
+    ROLLUP_PLAIN,   // computed by `fn`
+    ROLLUP_MIN_MAX, // min, max and avg, or the one that an argument names
+    ROLLUP_OHLC,    // open, close, low and high, or the one that an argument names
     ROLLUP_LIST,    // the functions named by the first argument
 };
 
@@ -69,7 +69,8 @@ struct rollup_func {
     const char *name;
     rollup_fn *fn;
     unsigned flags;
-    // Reads the arguments; NULL: there is only the series. args[i] of the series is empty.
+    // Reads the evaluated arguments, in which the series argument is empty. NULL if there are no
+    // others.
     bool (*read)(struct eval *q, const struct range *r, const struct mql_call *c,
                  const struct mql_vec *args, struct rollup_args *ret);
     size_t args_min, args_max;
@@ -77,13 +78,13 @@ struct rollup_func {
     enum rollup_prepare prepare;
 };
 
-const struct rollup_func *rollup_func_find(str name); // in any case; NULL: none
-// One that aggr_over_time may name.
+const struct rollup_func *rollup_func_find(str name); // case-insensitive; NULL if unknown
+// Finds a function that aggr_over_time accepts, or returns NULL.
 const struct rollup_func *rollup_func_find_in_aggr(str name);
 
-struct rollup_step { // one output series per input series
+struct rollup_step { // each step yields one output series per input series
     rollup_fn *fn;
-    str tag; // of the label "rollup"; empty: none
+    str tag; // the value of the label "rollup"; empty: no such label
 };
 
 struct rollup_plan {
@@ -93,25 +94,26 @@ struct rollup_plan {
     bool is_counter;
     bool keeps_name;
     struct rollup_args args;
-    int64_t window; // ms; 0: none is given
+    int64_t window; // ms; 0 if the query gives no window
 };
 
-// The steps of a call; e: the call, or what is taken for default_rollup(e).
+// Plans the steps of a call. `e` is the call, or the expression that stands for default_rollup(e).
 bool rollup_plan_init(struct rollup_plan *p, struct eval *q, const struct rollup_func *f,
                       const struct mql_expr *e);
 
-// Rolls up one series: its samples (which are changed) give series in ret.
+// Rolls up one series and adds the results to `ret`. Modifies `values`.
 bool rollup_series(struct eval *q, const struct range *r, const struct rollup_plan *p,
                    const struct mql_series *origin, double *values, int64_t *timestamps,
                    size_t count, struct mql_vec *ret);
 
-// Windows at the points of r. samples: those of r.start - … to r.end.
+// The samples of one series, from before the first window to the last point.
 struct rollup_samples {
     const double *values;
     const int64_t *timestamps;
     size_t count;
 };
-// lookback: what is farther away than this is no previous sample; 0: by the samples' distances.
+// Calls fn for the window at each point of r. A sample older than `lookback` is not a previous
+// sample; with 0, the limit is derived from the scrape interval.
 bool rollup_windows(struct eval *q, const struct range *r, const struct rollup_plan *p,
                     rollup_fn *fn, struct rollup_samples s, int64_t lookback,
                     struct rollup_map *map, double *ret);
@@ -120,17 +122,18 @@ void rollup_remove_resets(double *values, size_t count);
 void rollup_deriv_values(double *values, const int64_t *timestamps, size_t count);
 void rollup_delta_values(double *values, size_t count);
 
-// The series of that value of the map's label; NULL: out of bounds.
+// Returns the output series for this label value, creating it if needed. Returns NULL if a limit is
+// exceeded.
 struct mql_series *rollup_map_at(struct rollup_map *m, str label, str value);
 
 // ---- evaluation: eval_rollup.c -----------------------------------------------------------------
 
 bool eval_rollup_call(struct eval *q, const struct range *r, const struct mql_expr *e,
                       struct mql_vec *ret);
-// A selector, or a window behind something, outside of a rollup function.
+// Evaluates a selector, or an expression with a window, offset or @, outside a rollup function.
 bool eval_rollup_bare(struct eval *q, const struct range *r, const struct mql_expr *e,
                       struct mql_vec *ret);
-// One series of 1 with the labels that the selector e asks for.
+// Adds a series of ones, labeled with the equality filters of the selector e.
 bool eval_absent(struct eval *q, const struct range *r, const struct mql_expr *e,
                  struct mql_vec *ret);
 

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rollup functions about how values change: they look at the sample in front of the window too.
+// Rollup functions about how values change. They also use the sample before the window.
 #include <math.h>
 
 #include "rules/metricsql/eval/rollup.h"
 
-// The values to go through, behind the one they are compared with.
+// A sequence of values, and the value that precedes it.
 struct run {
     double previous;
     const double *values;
     size_t count;
 };
 
-// Begins with the sample in front or, without one, with the first value.
+// `previous` is the sample before the window or, without one, the window's first value.
 static struct run run_of(const struct rollup_window *w)
 {
     if (!isnan(w->prev) || !w->count)
@@ -24,9 +24,10 @@ static double last_of(const struct rollup_window *w)
     return w->values[w->count - 1];
 }
 
-#define SAME_COUNTER_RATIO 10 // a first value this much larger than its next step began earlier
+#define SAME_COUNTER_RATIO 10 // a first value this many times its next step is an old counter
 
-// How much a counter grew that is first seen in this window: from 0, unless it seems to be old.
+// Returns the increase of a counter that first appears in this window. It is assumed to start at 0,
+// unless its first value suggests that it is older.
 static double first_increase(const struct rollup_window *w)
 {
     double step = 0;
@@ -46,7 +47,7 @@ double rollup_delta(const struct rollup_window *w)
     if (!isnan(w->prev))
         return last_of(w) - w->prev;
     if (!isnan(w->real_prev))
-        return last_of(w) - w->real_prev; // it did not change in the gap
+        return last_of(w) - w->real_prev; // assume no change during the gap
     return first_increase(w);
 }
 
@@ -86,7 +87,7 @@ double rollup_deriv_fast(const struct rollup_window *w)
     if (!isnan(w->prev))
         return slope(w->prev, w->prev_ts, last_of(w), last_ts);
     if (w->count == 1)
-        return NAN; // since when is not known
+        return NAN; // one sample gives no time span
     return slope(w->values[0], w->timestamps[0], last_of(w), last_ts);
 }
 
@@ -102,7 +103,7 @@ double rollup_ideriv(const struct rollup_window *w)
     int64_t last_ts = w->timestamps[w->count - 1];
     size_t i = w->count - 1;
     while (i > 0 && w->timestamps[i - 1] >= last_ts)
-        i--; // the same instant gives no slope
+        i--; // samples with equal timestamps give no slope
     if (i > 0)
         return slope(w->values[i - 1], w->timestamps[i - 1], last_of(w), last_ts);
     if (isnan(w->prev))
@@ -122,7 +123,7 @@ double rollup_rate_over_sum(const struct rollup_window *w)
 
 // ---- counting changes --------------------------------------------------------------------------
 
-#define CHANGE_MIN 1e-12 // of the value; less is an error of rounding
+#define CHANGE_MIN 1e-12 // relative to the value; less is a rounding error
 
 static bool is_rounding(double a, double b)
 {
@@ -148,7 +149,7 @@ double rollup_changes(const struct rollup_window *w)
         return (double)count_changes(run_of(w));
     if (!w->count)
         return NAN;
-    if (!isnan(w->real_prev)) // it did not change in the gap
+    if (!isnan(w->real_prev)) // assume no change during the gap
         return (double)count_changes((struct run){w->real_prev, w->values, w->count});
     return (double)count_changes(run_of(w)) + 1; // the very first value is a change
 }
@@ -187,7 +188,7 @@ double rollup_resets(const struct rollup_window *w)
     return count_steps(w, false);
 }
 
-// Rises (sign 1) or falls (sign -1).
+// Sums the rises (sign 1) or the falls (sign -1).
 static double sum_steps(const struct rollup_window *w, double sign)
 {
     if (isnan(w->prev) && !w->count)
@@ -213,7 +214,8 @@ double rollup_descent(const struct rollup_window *w)
     return sum_steps(w, -1);
 }
 
-// The area under the steps. Behind the last sample it goes on only where the series does.
+// Returns the area under the step function. The last value extends to the window's end only if a
+// later sample exists.
 double rollup_integrate(const struct rollup_window *w)
 {
     if (isnan(w->prev) && !w->count)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rollup functions that take more than their series, and those that make several series of one.
+// Rollup functions with extra arguments, and those that turn one series into several.
 #include <math.h>
 
 #include "base/core/f64.h"
@@ -74,7 +74,7 @@ double rollup_predict_linear(const struct rollup_window *w)
     return isnan(line.value) ? NAN : line.value + line.slope * w->args->a[w->point];
 }
 
-// Double exponential smoothing; a: of the level, b: of the trend.
+// Double exponential smoothing. The argument a is the smoothing factor, and b the trend factor.
 double rollup_holt_winters(const struct rollup_window *w)
 {
     double sf = w->args->a[w->point], tf = w->args->b[w->point];

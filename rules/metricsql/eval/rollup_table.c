@@ -175,7 +175,7 @@ const struct rollup_func *rollup_func_find(str name)
 
 const struct rollup_func *rollup_func_find_in_aggr(str name)
 {
-    // Upstream's list calls it so, unlike the function itself.
+    // Upstream's list for aggr_over_time has this name for outlier_iqr_over_time.
     static const struct rollup_func IQR = F("iqr_over_time", rollup_outlier_iqr, IN_AGGR);
     if (str_eq(name, str_c(IQR.name)))
         return &IQR;
@@ -200,7 +200,7 @@ static void add_step(struct rollup_plan *p, rollup_fn *fn, str tag)
     p->steps[p->step_count++] = (struct rollup_step){fn, tag};
 }
 
-// All of the table, or the one that the call's second argument names.
+// Adds all steps of `table`, or only the one that the call's second argument names.
 static bool add_steps(struct rollup_plan *p, struct eval *q, const struct mql_call *c,
                       const struct rollup_step *table, size_t count)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rollup functions about when samples were taken. Results in seconds.
+// Rollup functions about the timestamps of samples. Results are in seconds.
 #include <math.h>
 
 #include "rules/metricsql/eval/rollup.h"
@@ -19,7 +19,7 @@ double rollup_tlast(const struct rollup_window *w)
     return w->count ? seconds(w->timestamps[w->count - 1]) : NAN;
 }
 
-// The last of the smallest (sign 1) or largest (sign -1) values.
+// Returns the time of the last minimum (sign 1) or maximum (sign -1).
 static double extreme(const struct rollup_window *w, double sign)
 {
     if (!w->count)

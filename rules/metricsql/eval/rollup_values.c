@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rollup functions that look at the values in the window alone.
+// Rollup functions that use only the values inside the window.
 #include <math.h>
 
 #include "rules/metricsql/eval/rollup.h"
@@ -138,7 +138,7 @@ double rollup_range(const struct rollup_window *w)
     return rollup_max(w) - rollup_min(w);
 }
 
-#define IQR_FENCE 1.5 // quartile distances beyond which a value is an outlier (Tukey)
+#define IQR_FENCE 1.5 // an outlier is this many interquartile ranges out (Tukey)
 
 double rollup_outlier_iqr(const struct rollup_window *w)
 {
@@ -163,7 +163,7 @@ double rollup_zscore(const struct rollup_window *w)
 
 // ---- candlesticks ------------------------------------------------------------------------------
 
-// Without the sample at the very point, which belongs to the next candle.
+// Counts the samples without those exactly at the point, which belong to the next candle.
 static size_t candle_count(const struct rollup_window *w)
 {
     size_t count = w->count;
@@ -172,7 +172,7 @@ static size_t candle_count(const struct rollup_window *w)
     return count;
 }
 
-// The sample in front, where it is as near as the window is wide.
+// Returns the sample before the window if it is at most one window width before the point, or NaN.
 static double candle_before(const struct rollup_window *w)
 {
     return w->prev_ts + w->width >= w->at ? w->prev : NAN;

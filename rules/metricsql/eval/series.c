@@ -60,7 +60,8 @@ static bool is_name(str label)
     return str_eq(label, METRIC_NAME_LABEL);
 }
 
-static size_t find(const struct mql_series *s, str label) // or where it would stand
+// The label's index, or its insertion point.
+static size_t find(const struct mql_series *s, str label)
 {
     size_t low = 0, high = s->label_count;
     while (low < high) {
@@ -126,7 +127,7 @@ void mql_series_put(struct mql_series *s, struct arena *mem, str label, str valu
     s->labels[at] = (struct label){label, value};
 }
 
-// Keeps the labels that are named, or those that are not.
+// Keeps the named labels if `keeps`, and otherwise the other labels.
 static void filter(struct mql_series *s, const str *names, size_t count, bool keeps)
 {
     if (mql_names_has(names, count, METRIC_NAME_LABEL) != keeps)
@@ -187,7 +188,7 @@ void mql_vec_sort(struct mql_vec *v, struct arena *mem)
         label_sort(v->items[i]->labels, v->items[i]->label_count);
 }
 
-// Merges the neighbours [low, middle) and [middle, high) of `from` into `to`.
+// Merges the adjacent runs [low, middle) and [middle, high) of `from` into `to`.
 static void merge(struct mql_series **from, struct mql_series **to, size_t low, size_t middle,
                   size_t high, mql_less_fn *less, const void *ctx)
 {
@@ -233,7 +234,7 @@ void buf_put_mql_series(struct buf *b, const struct mql_series *s, bool with_nam
     buf_put_c(b, '}');
 }
 
-static void put_part(struct buf *b, str s) // its length keeps parts apart
+static void put_part(struct buf *b, str s) // the length prefix keeps parts apart
 {
     uint64_t n = s.n;
     buf_put(b, str_from(&n, sizeof(n)));

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// series.h: series in the making: what the nodes of an expression hand one another.
+// series.h: the intermediate series that the nodes of an expression pass to each other.
 //
-// A series has one value per point of the range it is evaluated over; NaN: no value there. Whoever
-// receives a series owns it and may change it: names, labels and values belong to it alone. Texts
-// are borrowed from the store, the query or the evaluation's arena. Nothing is freed one by one.
+// A series has one value per point of the evaluated range; NaN is a gap. A function that receives a
+// series owns its name, label array and values, and may change them. Strings are borrowed from the
+// store, the query or the evaluation's arena. Nothing is freed individually.
 #pragma once
 #include "base/core/map.h"
 #include "base/model/labels.h"
 
 struct mql_series {
-    str name;             // of the metric; empty: none
-    struct label *labels; // sorted by name, without __name__; values are empty only by _put
+    str name;             // the metric name; empty: none
+    struct label *labels; // sorted by name, without __name__; only mql_series_put adds empty values
     size_t label_count, label_cap;
     double *values;
 };
@@ -27,35 +27,37 @@ void mql_vec_reverse(struct mql_vec *v);
 void mql_vec_remove_empty(struct mql_vec *v, size_t points);
 bool mql_series_is_empty(const struct mql_series *s, size_t points);
 
-// One series without name and labels.
+// Returns whether v is a single series without a name or labels.
 bool mql_vec_is_scalar(const struct mql_vec *v);
 
-// ---- names and labels; "__name__" is the name -----------------------------------------------
+// ---- labels; "__name__" stands for the metric name ----------------------------------------------
 
-str mql_series_get(const struct mql_series *s, str label); // empty: there is no such label
+str mql_series_get(const struct mql_series *s, str label); // empty if the label is absent
 void mql_series_set(struct mql_series *s, struct arena *mem, str label,
-                    str value); // empty: removes
-void mql_series_put(struct mql_series *s, struct arena *mem, str label, str value); // empty: stays
+                    str value); // an empty value removes the label
+// Keeps an empty value.
+void mql_series_put(struct mql_series *s, struct arena *mem, str label, str value);
 void mql_series_remove(struct mql_series *s, str label);
 void mql_series_keep_only(struct mql_series *s, const str *names, size_t count);
 void mql_series_drop(struct mql_series *s, const str *names, size_t count);
 void mql_series_set_labels(struct mql_series *s, struct arena *mem, const struct label *labels,
                            size_t count); // copies the array
 
-// By name, then label by label.
+// Compares by name, then label by label.
 int mql_series_cmp(const struct mql_series *a, const struct mql_series *b);
-// The same with the labels in the order of the storage (storage_order.h), as answers come.
+// Sorts as VictoriaMetrics sorts responses: like mql_series_cmp, with the labels in storage order
+// (storage_order.h).
 void mql_vec_sort(struct mql_vec *v, struct arena *mem);
-// Stable. less(ctx, a, b): does a belong before b?
+// A stable sort. less(ctx, a, b) returns whether a belongs before b.
 typedef bool mql_less_fn(const void *ctx, const struct mql_series *a, const struct mql_series *b);
 void mql_vec_sort_by(struct mql_vec *v, struct arena *mem, mql_less_fn *less, const void *ctx);
 
-// name{a="b", c="d"}, for error texts.
+// Writes name{a="b", c="d"}, for error texts.
 void buf_put_mql_series(struct buf *b, const struct mql_series *s, bool with_name);
-// Bytes that are equal for equal names and labels.
+// Returns a byte string that identifies the name and labels.
 str mql_series_key(const struct mql_series *s, struct arena *mem);
 
-// ---- groups of series with the same key, in the order in which they were met ------------------
+// ---- groups of series with the same key, in order of insertion ----------------------------------
 
 struct mql_group {
     str key;
@@ -68,5 +70,5 @@ struct mql_groups {
 };
 
 void mql_groups_done(struct mql_groups *g);
-struct mql_group *mql_groups_find(const struct mql_groups *g, str key); // or NULL
-struct mql_group *mql_groups_get(struct mql_groups *g, str key);        // made if it is new
+struct mql_group *mql_groups_find(const struct mql_groups *g, str key); // NULL if there is none
+struct mql_group *mql_groups_get(struct mql_groups *g, str key); // creates the group if needed

@@ -80,7 +80,7 @@ double mql_mad(struct mql_scratch *s, const double *values, size_t count)
     return mql_quantile_sorted(0.5, distances, kept);
 }
 
-// Welford's method, in the order of the values: the last digits depend on it.
+// Uses Welford's method in the order of the values, to match upstream's rounding.
 double mql_stdvar(const double *values, size_t count)
 {
     if (count == 1)
@@ -116,7 +116,7 @@ double mql_mode(double previous, double *values, size_t count)
         return previous;
     mql_sort_numbers(values, count);
     double mode = previous, current = previous;
-    ptrdiff_t longest = 0, start = -1; // the previous value stands in front of the others
+    ptrdiff_t longest = 0, start = -1; // `previous` acts as the value at index -1
     for (size_t i = 0; i <= count; i++) {
         if (i < count && values[i] == current)
             continue;
@@ -140,7 +140,7 @@ static bool are_equal(const double *values, size_t count)
     return true;
 }
 
-#define REGRESSION_SPREAD_MIN 1e-6 // s²; closer instants give no slope
+#define REGRESSION_SPREAD_MIN 1e-6 // in s²; timestamps closer than this give no slope
 
 struct mql_line mql_regression(const double *values, const int64_t *timestamps, size_t count,
                                int64_t at)

@@ -5,39 +5,41 @@
 #pragma once
 #include "base/core/defs.h"
 
-// Room for a copy of the numbers that must be sorted. Zero-initialised it is ready.
+// A reusable buffer for sorting copies of numbers. A zeroed one is ready for use.
 struct mql_scratch {
     double *p; // heap
     size_t cap;
 };
 
-double *mql_scratch_get(struct mql_scratch *s, size_t count); // valid until the next get
+double *mql_scratch_get(struct mql_scratch *s, size_t count); // valid until the next call
 void mql_scratch_done(struct mql_scratch *s);
 
-void mql_sort_numbers(double *values, size_t count); // ascending; no NaN among them
-// The values that are not NaN, ascending, in the scratch.
+void mql_sort_numbers(double *values, size_t count); // ascending; the values must not be NaN
+// Returns a sorted copy without NaNs, in the scratch buffer, and updates *count.
 double *mql_sorted(struct mql_scratch *s, const double *values, size_t *count);
 
-// phi < 0: -Inf, phi > 1: +Inf; linear between neighbours. No values or phi NaN: NaN.
+// Interpolates linearly between neighbors. Returns -Inf for phi < 0, +Inf for phi > 1, and NaN if
+// phi is NaN or there are no values.
 double mql_quantile_sorted(double phi, const double *sorted, size_t count);
 double mql_quantile(struct mql_scratch *s, double phi, const double *values, size_t count);
-// Median of the distances from the median.
+// Returns the median absolute deviation.
 double mql_mad(struct mql_scratch *s, const double *values, size_t count);
 
-// The population's variance. One value: 0, even where it is NaN.
+// Returns the population variance. A single value gives 0, even if it is NaN.
 double mql_stdvar(const double *values, size_t count);
 double mql_mean(const double *values, size_t count);
-// The most frequent of the numbers (none is NaN; they are sorted in place). Ties: the smallest, or
-// `previous` where it takes part (spec: vmalert engine, mode_over_time). None: previous.
+// Returns the most frequent value, and sorts `values`, which must not contain NaN. Unless it is
+// NaN, `previous` counts as one more value and wins ties; other ties go to the smallest value.
+// Returns `previous` if there are no values.
 double mql_mode(double previous, double *values, size_t count);
 
 struct mql_line {
-    double value; // at the time asked for
+    double value; // the value at the time `at`
     double slope; // per second
 };
-// Least squares through (timestamps[i] ms, values[i]).
+// Fits a least-squares line. Timestamps are in ms.
 struct mql_line mql_regression(const double *values, const int64_t *timestamps, size_t count,
                                int64_t at);
 
-// A number as an integer, cut to the ends of its range; NaN: 0.
+// Converts to an integer, saturating at the limits. NaN gives 0.
 int64_t mql_to_int(double x);

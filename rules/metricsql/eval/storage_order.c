@@ -3,7 +3,7 @@
 
 #include "base/core/alloc.h"
 
-// Also with a capital in front ("Job").
+// These also match with a capital first letter, as in "Job".
 static const char *const FIRST[] = {
     "namespace", "ns",       "datacenter", "dc",     "environment", "env",
     "cluster",   "service",  "job",        "model",  "type",        "sensor_type",

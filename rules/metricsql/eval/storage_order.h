@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// storage_order.h: the order in which VictoriaMetrics keeps the labels of a series, by which it
-// also sorts the answers to queries: those that say what is watched, then those that say where,
-// then the others by name.
+// storage_order.h: the order in which VictoriaMetrics stores the labels of a series, and by which
+// it sorts query results. Well-known labels (namespace, job, instance, …) come first, then the
+// others by name.
 #pragma once
 #include "base/model/labels.h"
 

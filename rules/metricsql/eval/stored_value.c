@@ -7,7 +7,7 @@
 
 #define MANTISSA_LIMIT  ((uint64_t)1 << 55)
 #define PRECISION       1e12
-#define PRECISION_LARGE 1e15 // above LARGE
+#define PRECISION_LARGE 1e15 // for values above LARGE
 #define LARGE           1e6
 #define SMALL           1e-6
 #define LOG10_OF_2      (M_LN2 / M_LN10)
@@ -19,7 +19,7 @@ struct decimal {
     int exponent;
 };
 
-// The nearest double, which pow() does not always give.
+// Returns the double nearest to the power of ten, which pow() does not always do.
 static double power_of_10(int exponent)
 {
     static const double POWERS[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
@@ -32,7 +32,7 @@ static double power_of_10(int exponent)
     return exponent < 0 ? 1 / POWERS[size] : POWERS[size];
 }
 
-// Digits beyond the limit are noise of the conversion.
+// Drops the digits beyond MANTISSA_LIMIT, which are noise from the conversion, and trailing zeros.
 static struct decimal from_integer(uint64_t x)
 {
     struct decimal d = {x, 0};
@@ -43,7 +43,7 @@ static struct decimal from_integer(uint64_t x)
     return d;
 }
 
-// Two more digits at a time, until what is behind the point is lost among those in front of it.
+// Shifts by two digits at a time, until the fraction is negligible compared with the integer part.
 static struct decimal from_fraction(double x)
 {
     struct decimal d = {0};
@@ -80,7 +80,7 @@ double stored_value(double x)
     bool is_integer = size < 0x1p64 && (double)(uint64_t)size == size;
     struct decimal d = is_integer ? from_integer((uint64_t)size) : from_fraction(size);
     double back = (double)d.mantissa;
-    // Powers with a negative exponent are no doubles: dividing is more exact.
+    // Negative powers of ten are not exact in a double, so dividing is more accurate.
     back = d.exponent < 0 ? back / power_of_10(-d.exponent) : back * power_of_10(d.exponent);
     return x < 0 ? -back : back;
 }

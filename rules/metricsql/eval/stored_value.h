@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// stored_value.h: what VictoriaMetrics gives back of a number that was written to it.
+// stored_value.h: the rounding that VictoriaMetrics applies to a stored value.
 //
-// It keeps a decimal mantissa of 64 bits and an exponent: integers up to 2^55 stay as they are, of
-// fractions 12 significant digits (15 above a million). Tests of rules are written against such
+// VictoriaMetrics stores a 64-bit decimal mantissa and an exponent. Integers up to 2^55 are exact,
+// and fractions keep 12 significant digits (15 above a million). Rule tests expect these rounded
 // numbers.
 #pragma once
 

@@ -17,7 +17,7 @@ static double to_radians(double v)
     return v * M_PI / 180;
 }
 
-static double sign(double v) // of NaN: 0
+static double sign(double v) // 0 for NaN
 {
     return (v > 0) - (v < 0);
 }
@@ -278,7 +278,7 @@ bool transform_extreme(struct transform *t, struct mql_vec *ret)
 
 #define ROUND_DIGITS_MAX 18
 
-// 10 to the number of decimal places of x, as VictoriaMetrics' decimals have them.
+// Returns 10 to the power of the number of decimal places of x, as VictoriaMetrics counts them.
 static double power_of_places(double x)
 {
     double power = 1;
@@ -313,7 +313,7 @@ bool transform_round(struct transform *t, struct mql_vec *ret)
     return transform_add_arg(t, 0, ret);
 }
 
-static uint64_t to_bits(double v) // negative numbers: two's complement
+static uint64_t to_bits(double v) // negative numbers become two's complement
 {
     if (v >= 0x1p63)
         return v >= 0x1p64 ? UINT64_MAX : (uint64_t)v;
@@ -389,7 +389,7 @@ static bool are_scalars(const struct transform *t)
     return true;
 }
 
-// Of series with the same name and labels the first one stays; numbers stay all.
+// Keeps the first of several series with the same name and labels. A list of scalars is kept whole.
 bool transform_union(struct transform *t, struct mql_vec *ret)
 {
     if (t->count == 0)

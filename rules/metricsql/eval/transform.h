@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// transform.h: functions that take series and give series, at the points they have. spec: vmalert
-// engine §9.
+// transform.h: transform functions, which map series to series over the same points.
 //
 //   transform.c         the functions by name; element by element
 //   transform_label.c   labels
@@ -17,7 +16,7 @@ struct transform {
     const struct mql_expr *expr; // MQL_CALL
     const struct transform_func *func;
     struct mql_vec *args;
-    size_t count; // of args
+    size_t count; // the number of args
 };
 
 typedef bool transform_fn(struct transform *t, struct mql_vec *ret);
@@ -26,17 +25,16 @@ struct transform_func {
     const char *name;
     size_t args_min, args_max;
     transform_fn *fn;
-    double (*number)(double);                           // transform_numbers
-    int64_t (*civil)(const struct civil *);             // transform_date
-    double (*pair)(double, double, size_t);             // transform_running, _extreme
-    uint64_t (*bits)(uint64_t, uint64_t);               // transform_bitmap
-    void (*series)(struct transform *, double *values); // transform_series
-    size_t series_arg;                                  // of transform_series
-    bool keeps_name;                                    // of the metric
-    bool flag;                                          // the other one of two
+    double (*number)(double);               // used by transform_numbers
+    int64_t (*civil)(const struct civil *); // used by transform_date
+    double (*pair)(double, double, size_t); // used by transform_running and transform_extreme
+    uint64_t (*bits)(uint64_t, uint64_t);   // used by transform_bitmap
+    void (*series)(struct transform *, double *values); // used by transform_series
+    bool keeps_name;                                    // the result keeps the metric name
+    bool flag; // selects a variant of `fn`, such as sort_desc or label_move
 };
 
-const struct transform_func *transform_find(str name); // in any case
+const struct transform_func *transform_find(str name); // case-insensitive; NULL if unknown
 
 // Shorthands for arguments.
 bool transform_scalar(struct transform *t, size_t index, const double **ret);
@@ -81,8 +79,8 @@ void series_remove_resets(struct transform *t, double *values);
 
 transform_fn transform_sort, transform_sort_by_label, transform_sort_by_label_numeric;
 transform_fn transform_limit_offset;
-bool mql_numeric_less(str a, str b); // numbers within texts compare as numbers
-str mql_number_prefix(str s);        // the number a text begins with, or empty
+bool mql_numeric_less(str a, str b); // compares embedded numbers by value
+str mql_number_prefix(str s);        // the number at the start of s, or empty
 
 transform_fn transform_histogram_quantile, transform_histogram_quantiles;
 transform_fn transform_histogram_share, transform_histogram_fraction, transform_histogram_avg;

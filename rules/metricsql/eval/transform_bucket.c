@@ -10,7 +10,7 @@ struct histograms {
     size_t count;
 };
 
-// The histograms of an argument; merges: buckets with the same le become one.
+// Groups an argument's series into histograms. If `merges`, buckets with the same le are added up.
 static bool read_histograms(struct transform *t, const struct mql_vec *arg, bool merges,
                             struct histograms *ret)
 {
@@ -36,7 +36,8 @@ static struct mql_series *bound_series(struct transform *t, const struct mql_ser
     return copy;
 }
 
-// The first bucket's series becomes the result. label: of the series of bounds; empty: none wanted.
+// Stores the estimate in the first bucket's series. If `label` is not empty, also adds series for
+// the lower and upper bound, marked with that label.
 static bool estimate_one(struct transform *t, const struct histogram *h, estimate_fn *fn,
                          const double *x, str label, struct mql_vec *ret)
 {
@@ -203,7 +204,7 @@ static void count_hits(struct histogram *h, size_t points)
     }
 }
 
-#define HITS_MIN 1e-9 // less is an error of rounding
+#define HITS_MIN 1e-9 // less is a rounding error
 
 static bool is_unused(const struct bucket *b)
 {
@@ -216,7 +217,8 @@ static void remove_bucket(struct histogram *h, size_t at)
     h->count--;
 }
 
-// The two neighbours with the fewest hits become one; the ends stay: they tell minimum and maximum.
+// Joins the two adjacent buckets with the fewest hits. The first and last bucket stay, because they
+// show the minimum and maximum.
 static void join_neighbours(struct histogram *h)
 {
     size_t best = 1;
@@ -241,7 +243,7 @@ static void limit_buckets(struct histogram *h, size_t limit, size_t points)
         join_neighbours(h);
 }
 
-#define BUCKETS_MIN 3 // both ends and something between them
+#define BUCKETS_MIN 3 // the first, the last, and one between them
 
 bool transform_buckets_limit(struct transform *t, struct mql_vec *ret)
 {

@@ -5,9 +5,9 @@
 #include "base/text/regex/regex.h"
 #include "rules/metricsql/eval/transform.h"
 
-// ---- texts among the arguments -----------------------------------------------------------------
+// ---- string arguments ---------------------------------------------------------------------------
 
-// Arguments from `from` on, all of them strings.
+// Reads the arguments from index `from` on, which must all be strings.
 static bool read_strings(struct transform *t, size_t from, str **ret, size_t *ret_count)
 {
     *ret = arena_array(t->q->mem, str, t->count + 1);
@@ -19,7 +19,7 @@ static bool read_strings(struct transform *t, size_t from, str **ret, size_t *re
     return true;
 }
 
-// name, value, name, value …
+// Reads string arguments that come in pairs.
 static bool read_pairs(struct transform *t, size_t from, str **ret, size_t *ret_count)
 {
     if ((t->count - from) % 2 != 0)
@@ -66,7 +66,8 @@ bool transform_label_keep(struct transform *t, struct mql_vec *ret)
     return edit_each(t, mql_series_keep_only, ret);
 }
 
-// label_move (flag) removes the source; a missing source leaves the target alone.
+// Implements label_copy, and label_move (flag), which also removes the source. A missing source
+// leaves the target unchanged.
 bool transform_label_copy(struct transform *t, struct mql_vec *ret)
 {
     str *pairs = NULL;
@@ -145,7 +146,7 @@ bool transform_label_case(struct transform *t, struct mql_vec *ret)
     return transform_add_arg(t, 0, ret);
 }
 
-// Parts of a Graphite name, by their numbers: a.b.c with 2, 0 becomes c.a.
+// Selects parts of a Graphite name by index: a.b.c with 2, 0 becomes c.a.
 bool transform_label_graphite_group(struct transform *t, struct mql_vec *ret)
 {
     int64_t *numbers = arena_array(t->q->mem, int64_t, t->count);
@@ -293,7 +294,7 @@ bool transform_labels_equal(struct transform *t, struct mql_vec *ret)
     return true;
 }
 
-// The label's number, where the series has a value.
+// Replaces each value of a series with the number in its label. Gaps stay gaps.
 bool transform_label_value(struct transform *t, struct mql_vec *ret)
 {
     str label;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Functions that order series, or choose by their order.
+// Functions that sort series, or select them by position.
 #include <math.h>
 
 #include "rules/metricsql/eval/transform.h"
@@ -9,7 +9,7 @@ struct by_value {
     bool is_desc;
 };
 
-// By the last value; where that is the same, by the one before it. No value comes first.
+// Compares by the last value, with ties broken by earlier values. A gap sorts first.
 static bool is_before(const void *ctx, const struct mql_series *a, const struct mql_series *b)
 {
     const struct by_value *by = ctx;
@@ -105,7 +105,7 @@ static str text_prefix(str s)
 static double to_number(str s)
 {
     double x = 0;
-    str_to_f64(s, &x); // always one; out of range: ±Inf
+    str_to_f64(s, &x); // s is always a number; overflow gives ±Inf
     return x;
 }
 
@@ -116,7 +116,7 @@ bool mql_numeric_less(str a, str b)
         a = str_skip(a, x.n);
         b = str_skip(b, y.n);
         if (!x.n != !y.n)
-            return x.n; // numbers before texts
+            return x.n; // numbers sort before text
         if (x.n && to_number(x) != to_number(y))
             return to_number(x) < to_number(y);
         x = text_prefix(a);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Functions along the time axis. For an instant most of them change nothing.
+// Functions that work along the time axis. Most have no effect in an instant query.
 #include <math.h>
 
 #include "rules/metricsql/eval/rollup.h"
@@ -55,13 +55,13 @@ void series_last(struct transform *t, double *values)
         fill(values, t->range->points, values[end - 1]);
 }
 
-// flag: the last one at every point (range_…).
+// Implements running_…, and range_… (flag), which repeats the final value at every point.
 bool transform_running(struct transform *t, struct mql_vec *ret)
 {
     for (size_t i = 0; i < t->args[0].count; i++) {
         double *values = t->args[0].items[i]->values;
         size_t first = leading_gap(values, t->range->points);
-        t->args[0].items[i]->name = S(""); // even where names are to be kept
+        t->args[0].items[i]->name = S(""); // even with keep_metric_names
         for (size_t j = first + 1; j < t->range->points; j++) {
             double before = values[j - 1];
             values[j] = isnan(values[j]) ? before : t->func->pair(before, values[j], j - first);
@@ -123,7 +123,7 @@ void series_remove_resets(struct transform *t, double *values)
             continue;
         double d = v - previous;
         if (d < 0)
-            correction += -d * 8 < previous ? previous - v : previous; // as in rollup.c
+            correction += -d * 8 < previous ? previous - v : previous; // see rollup_remove_resets
         previous = v;
         values[i] = v + correction;
     }
@@ -176,7 +176,7 @@ bool transform_range_normalize(struct transform *t, struct mql_vec *ret)
                 max = values[k] > max ? values[k] : max;
             }
             if (isinf(max - min))
-                continue; // no value, or infinite ones
+                continue; // the series is empty or has infinite values
             for (size_t k = 0; k < t->range->points; k++)
                 values[k] = (values[k] - min) / (max - min);
             mql_vec_add(ret, t->q->mem, t->args[i].items[j]);
@@ -201,7 +201,7 @@ bool transform_range_quantile(struct transform *t, struct mql_vec *ret)
 
 // ---- trimming and smoothing --------------------------------------------------------------------
 
-// Drops the values that lie farther than `distance` from the middle.
+// Drops the values that are farther than `distance` from `middle`.
 static void trim_around(struct transform *t, double *values, double middle, double distance)
 {
     for (size_t i = 0; i < t->range->points; i++) {
@@ -241,7 +241,7 @@ bool transform_trim_zscore(struct transform *t, struct mql_vec *ret)
     return transform_add_arg(t, 1, ret);
 }
 
-// Half of the share phi at either end.
+// Drops the fraction phi / 2 of the values at each extreme.
 bool transform_trim_spikes(struct transform *t, struct mql_vec *ret)
 {
     const double *phi;
@@ -267,7 +267,7 @@ static void smooth(double *values, const double *factors, size_t points)
     while (i < points && isinf(values[i]))
         i++;
     if (i == points)
-        i = first; // nothing but infinite values
+        i = first; // all values are infinite
     if (i == points)
         return;
     double avg = values[i];
