@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // ast.h: MetricsQL expressions as trees.
 //
-// A tree lives in one arena and never changes once a parser has handed it out; parts of it may be
-// shared. Kinds below MQL_PARENS are what an evaluator meets. MQL_PARENS and MQL_WITH, and the
-// members called source_…, stand only in trees as they were written, before WITH templates are
-// expanded.
+// A tree lives in one arena and is immutable once the parser returns it. Subtrees may be shared. An
+// evaluator sees only the kinds before MQL_PARENS. MQL_PARENS, MQL_WITH and the source_… members
+// occur only before WITH templates are expanded.
 #pragma once
 #include "base/core/str.h"
 
@@ -19,7 +18,7 @@ enum mql_kind {
     MQL_CALL,      // rate(…); the empty name is union
     MQL_AGGREGATE, // sum(…) by (…) limit 3
     MQL_BINARY,    // a + on(x) b
-    MQL_PARENS,    // (a, b); in call.args
+    MQL_PARENS,    // (a, b); the items are in call.args
     MQL_WITH,      // WITH (…) x
 };
 
@@ -44,15 +43,15 @@ enum mql_op {
     MQL_OP_MOD,
     MQL_OP_ATAN2,
     MQL_OP_POW,
-    MQL_OP_TRIM_UPPER, // PromQL only, of native histograms: </
+    MQL_OP_TRIM_UPPER, // </ for native histograms, in PromQL only
     MQL_OP_TRIM_LOWER, // >/
 };
 
 enum mql_modifier_kind {
     MQL_MODIFIER_NONE,
-    MQL_MODIFIER_BY, // of aggregates
+    MQL_MODIFIER_BY, // by and without belong to aggregates
     MQL_MODIFIER_WITHOUT,
-    MQL_MODIFIER_ON, // of binary operations
+    MQL_MODIFIER_ON, // the rest belong to binary operations
     MQL_MODIFIER_IGNORING,
     MQL_MODIFIER_GROUP_LEFT,
     MQL_MODIFIER_GROUP_RIGHT,
@@ -66,10 +65,11 @@ struct mql_modifier {
 
 struct mql_number {
     double value;
-    str text; // as written; empty: computed from constants
+    str text; // as written; empty if computed from constants
 };
 
-// The text of a literal before templates are expanded: quoted literals and names of templates.
+// The parts of a string expression before templates are expanded: quoted literals and template
+// names.
 struct mql_tokens {
     str *items;
     size_t count;
@@ -77,12 +77,13 @@ struct mql_tokens {
 
 struct mql_string {
     str value;
-    struct mql_tokens source_tokens; // none: value holds; one: it does in __name__="value"
+    // `value` is valid if empty, or for the one token of __name__="value".
+    struct mql_tokens source_tokens;
 };
 
 struct mql_duration {
-    str text;              // 5m, -1h30m, 300 (seconds); time.h: dur_ms_parse_metricsql
-    bool source_is_a_name; // of a template
+    str text;              // 5m, -1h30m or 300 (seconds); see dur_ms_parse_metricsql
+    bool source_is_a_name; // `text` names a WITH template
 };
 
 struct mql_filter {
@@ -90,7 +91,7 @@ struct mql_filter {
     bool is_negative, is_regexp;
 };
 
-// Conditions that must all hold. One for the metric's name (label __name__, =) comes first.
+// Filters that must all match. A filter __name__="…", if any, comes first.
 struct mql_filters {
     struct mql_filter *items;
     size_t count;
@@ -98,7 +99,7 @@ struct mql_filters {
 
 struct mql_source_filter {
     str label;
-    const struct mql_string *value; // NULL: label names a template, or is_quoted, a metric
+    const struct mql_string *value; // NULL: `label` names a template or, if is_quoted, a metric
     bool is_negative, is_regexp, is_quoted;
 };
 
@@ -108,10 +109,10 @@ struct mql_source_filters {
 };
 
 struct mql_selector {
-    struct mql_filters *alternatives; // one of them must match; none: everything does
+    struct mql_filters *alternatives; // one must match; without any, every series matches
     size_t count;
     struct mql_source_filters *source;
-    size_t source_count; // not 0: alternatives are still unknown
+    size_t source_count; // while this is not 0, `alternatives` is not filled in
 };
 
 // PromQL only: what a selector does at the edges of its window.
@@ -126,13 +127,13 @@ struct mql_rollup {
 };
 
 struct mql_call {
-    str name;                    // as written; of aggregates in lower case
-    const struct mql_func *func; // what the name means (funcs.h)
+    str name;                    // as written; lower case for aggregates
+    const struct mql_func *func; // the function's definition (funcs.h)
     struct mql_expr **args;
     size_t count;
-    bool keep_metric_names;       // MQL_CALL
-    struct mql_modifier modifier; // MQL_AGGREGATE
-    int64_t limit;                // MQL_AGGREGATE; 0: none
+    bool keep_metric_names;       // MQL_CALL only
+    struct mql_modifier modifier; // MQL_AGGREGATE only
+    int64_t limit;                // MQL_AGGREGATE only; 0: no limit
 };
 
 struct mql_binary {
@@ -141,7 +142,7 @@ struct mql_binary {
     bool keep_metric_names;
     struct mql_expr *left, *right;
     struct mql_modifier group, join;
-    struct mql_expr *prefix;                 // MQL_STRING in front of joined labels, or NULL
+    struct mql_expr *prefix;                 // an MQL_STRING to prefix joined labels with, or NULL
     struct mql_expr *fill_left, *fill_right; // MQL_NUMBER or NULL
 };
 
@@ -160,10 +161,10 @@ struct mql_with {
 
 struct mql_expr {
     enum mql_kind kind;
-    // Bytes of the text, without parentheses around the node. A part of a WITH template is where
-    // it was written; a part of a built-in template is where that was called.
+    // The node's byte range in the text, excluding enclosing parentheses. A node from a WITH
+    // template has the range of its definition; one from a built-in template has that of the call.
     uint32_t begin, end;
-    uint32_t height; // levels of nodes down to the lowest leaf; a leaf has 1
+    uint32_t height; // the height of the subtree; a leaf has 1
     union {
         struct mql_number number;
         struct mql_string string;

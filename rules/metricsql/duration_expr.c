@@ -7,7 +7,7 @@
 #include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/number.h"
 
-// After a failure the values mean nothing, and no sign is found any more.
+// After a failure, accept() matches nothing and the returned values are meaningless.
 struct scanner {
     str rest;
     uint32_t nesting;
@@ -38,7 +38,7 @@ static void expect(struct scanner *s, str word)
     s->has_failed = !accept(s, word);
 }
 
-// 1h30m, 90, 1e3. A minus ends a duration.
+// Scans a literal such as 1h30m, 90 or 1e3. Unlike in MetricsQL, a minus ends a duration.
 static double scan_literal(struct scanner *s)
 {
     str rest = after_blanks(s->rest);
@@ -95,7 +95,7 @@ static double scan_power(struct scanner *s)
     return accept(s, S("^")) ? pow(base, scan_signed(s, scan_power)) : base;
 }
 
-// All recursion passes through here.
+// All recursion passes through here, so this is where nesting is limited.
 static double scan_signed(struct scanner *s, double (*scan)(struct scanner *))
 {
     double sign = 1;

@@ -2,8 +2,8 @@
 // duration_expr.h: PromQL's arithmetic on durations, which MetricsQL does not have:
 // x[5m * 2], x[max_of(step(), 1m):30s], x offset (1h / 2).
 //
-// It is read from the text, because MetricsQL's tokens do not fit: "2h-5m" and ":step" are one
-// each. step() and range() are 0, as in an instant query.
+// It is scanned from the text, because MetricsQL's lexer reads "2h-5m" and ":step" as single
+// tokens. step() and range() are 0, as in an instant query.
 #pragma once
 #include "base/core/str.h"
 
@@ -18,6 +18,6 @@ struct mql_duration_expr {
     bool depends_on_query; // has step() or range()
 };
 
-// The expression that s begins with. False: there is none, or MetricsQL reads the same bytes as
-// one literal.
+// Scans the duration expression at the start of s. Returns false if there is none, or if MetricsQL
+// reads the same bytes as one literal.
 bool mql_duration_expr_scan(str s, enum mql_duration_place place, struct mql_duration_expr *ret);

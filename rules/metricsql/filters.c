@@ -62,7 +62,7 @@ static bool stands_after(const struct mql_filter *a, const struct mql_filter *b)
     return order > 0 || (order == 0 && str_cmp(a->value, b->value) > 0);
 }
 
-// Insertion keeps the order of equal ones; the lists are as short as what people write.
+// Insertion sort is stable, and fast enough for hand-written lists.
 void mql_filters_sort(struct mql_filters f)
 {
     size_t from = f.count > 0 && mql_filter_is_name(&f.items[0]);

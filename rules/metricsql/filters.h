@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// filters.h: sets of label filters, for optimize.c. Results are in mem or one of the arguments.
+// filters.h: set operations on label filters, for optimize.c. Results are allocated in `mem`.
 #pragma once
 #include "rules/metricsql/node.h"
 
 struct mql_filters mql_filters_union(struct arena *mem, struct mql_filters a, struct mql_filters b);
-// Those of b that are in a too.
+// Returns the filters of b that are also in a.
 struct mql_filters mql_filters_intersect(struct arena *mem, struct mql_filters a,
                                          struct mql_filters b);
-// Only those, or all but those, whose label is named.
+// These keep, or drop, the filters whose label is among `names`.
 struct mql_filters mql_filters_only(struct arena *mem, struct mql_filters f, const str *names,
                                     size_t count);
 struct mql_filters mql_filters_without(struct arena *mem, struct mql_filters f, const str *names,
                                        size_t count);
-// By label, then by value, in place; a metric's name in front stays there.
+// Sorts in place by label, then by value. A leading filter for the metric name stays first.
 void mql_filters_sort(struct mql_filters f);

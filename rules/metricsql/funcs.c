@@ -9,8 +9,8 @@
 #define TRANSFORM(text, push, arg) FUNC(text, MQL_FUNC_TRANSFORM, MQL_PUSH_##push, arg)
 #define AGGREGATE(text, push, arg) FUNC(text, MQL_FUNC_AGGREGATE, MQL_PUSH_##push, arg)
 
-// Sorted by name. The empty name is how (a, b) calls union. "PromQL": VictoriaMetrics does not have
-// it.
+// Sorted by name. The empty name is union, written as (a, b). Functions marked "PromQL" exist in
+// Prometheus but not in VictoriaMetrics.
 static const struct mql_func FUNCS[] = {
     TRANSFORM("", ALL, 0),
     TRANSFORM("abs", SERIES, 0),

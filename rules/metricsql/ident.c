@@ -13,8 +13,8 @@ static bool is_inner(uint32_t rune)
     return is_first(rune) || (rune >= '0' && rune <= '9') || rune == '.';
 }
 
-// The rune after a backslash. Returns the bytes of s it takes, 0: no valid escape. U+FFFD itself
-// can be written as an escape: as upstream it stands for what is not UTF-8.
+// Decodes the escape that follows a backslash. Returns its length in s, or 0 if it is invalid. As
+// upstream, a literal U+FFFD counts as invalid UTF-8, but \ufffd is accepted.
 static size_t decode_escape(str s, uint32_t *ret)
 {
     size_t digits = 0;
@@ -102,7 +102,7 @@ str mql_ident_unescape(struct arena *mem, str s)
 static void put_escape(struct buf *b, uint32_t rune)
 {
     if (rune > 0xffff && !rune_is_print(rune))
-        rune = RUNE_ERROR; // there is no escape for it
+        rune = RUNE_ERROR; // \u has only four digits
     buf_put_c(b, '\\');
     if (rune != RUNE_ERROR && rune_is_print(rune))
         buf_put_rune(b, rune);

@@ -17,8 +17,8 @@ void mql_lexer_init(struct mql_lexer *l, str input)
     err_clear(&l->error);
 }
 
-// Skips white space and comments. A comment that the text ends in is not skipped: error texts show
-// it as unread. False: only such a comment is left.
+// Skips white space and comments. Returns false if only a comment without a newline is left. That
+// comment is not consumed, because error texts show it as unparsed.
 static bool skip_blank(struct mql_lexer *l)
 {
     str s = l->input;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// lexer.h: the tokens of a MetricsQL expression. spec: vmalert MetricsQL §2.
+// lexer.h: splits a MetricsQL expression into tokens.
 //
-// Tokens are slices of the text, except for $__rate_interval, which is given as $__interval.
-// Keywords are plain names here: only their place makes them keywords.
+// Tokens are slices of the text, except that $__rate_interval is returned as $__interval. Keywords
+// are returned as plain names; the parser recognizes them by their position.
 #pragma once
 #include "base/core/err.h"
 #include "rules/metricsql/ast.h"
@@ -18,24 +18,24 @@ enum mql_token_kind {
 
 struct mql_token {
     enum mql_token_kind kind;
-    enum mql_op op; // of signs and names that are binary operators
+    enum mql_op op; // set if the sign or name is a binary operator
     str text;
-    uint32_t begin, previous_end; // bytes of the input: of this token, and of the one before it
+    uint32_t begin, previous_end; // byte offsets: where this token begins and the previous one ends
 };
 
 struct mql_lexer {
     str input;
-    size_t at;       // bytes consumed; after a failure: where it is
+    size_t at;       // bytes consumed; after a failure, the position of the error
     bool has_failed; // every later call fails again in the same way
     struct err error;
 };
 
 void mql_lexer_init(struct mql_lexer *l, str input);
-// The next token; at the end MQL_TOKEN_END again and again. Errors: `cannot recognize "| b"`,
-// `cannot find closing quote " for the string "…"`, those of mql_number_scan.
+// Reads the next token. At the end of the input, every call returns MQL_TOKEN_END. Errors: `cannot
+// recognize "| b"`, `cannot find closing quote " for the string "…"`, and those of mql_number_scan.
 bool mql_lexer_next(struct mql_lexer *l, struct mql_token *ret, struct err *err);
-// Bytes of the quoted literal that s begins with: up to the next same quote behind an even number
-// of backslashes. Errors (0): as above.
+// Returns the length of the quoted literal at the start of s, which ends at the next matching quote
+// that is not escaped. Returns 0 with an error if there is none.
 size_t mql_string_scan(str s, struct err *err);
-// What `text` would be as one whole token.
+// Classifies `text` as if it were one whole token.
 struct mql_token mql_token_of(str text);

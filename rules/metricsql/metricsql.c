@@ -3,7 +3,7 @@
 
 #include "rules/metricsql/parser.h"
 
-// PromQL has the buckets of histogram_quantiles() first, MetricsQL last.
+// PromQL passes the buckets of histogram_quantiles() first. This moves them last, as in MetricsQL.
 static void reorder_quantile_args(struct mql_call *c, struct arena *mem)
 {
     if (!str_eq_nocase(c->name, S("histogram_quantiles")) || c->count < 3 ||
@@ -15,7 +15,7 @@ static void reorder_quantile_args(struct mql_call *c, struct arena *mem)
     c->args = args;
 }
 
-// Finds what every call calls, in the order of mql_visit.
+// Looks up the function of every call, in the order of mql_visit.
 static bool resolve(struct mql_expr *e, struct arena *mem, struct err *err)
 {
     switch (e->kind) {

@@ -88,7 +88,7 @@ static uint32_t height_of_children(const struct mql_expr *e)
 
 bool mql_node_measure(struct mql_expr *e, struct err *err)
 {
-    bool is_transparent = e->kind == MQL_PARENS && e->call.count == 1; // it is dropped later
+    bool is_transparent = e->kind == MQL_PARENS && e->call.count == 1; // mql_simplify drops it
     e->height = height_of_children(e) + !is_transparent;
     return e->height <= MQL_HEIGHT_MAX ||
            err_set(err, ERR_LIMIT, "the expression nests more than %d levels deep", MQL_HEIGHT_MAX);
@@ -185,7 +185,7 @@ bool mql_selector_is_only_name(const struct mql_selector *s)
 
 // ---- strings -----------------------------------------------------------------------------------
 
-// '…' as a literal in double quotes.
+// Converts a single-quoted literal into a double-quoted one.
 static str requote(struct arena *mem, str literal)
 {
     struct buf out = {.mem = mem};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// node.h: making nodes; private to rules/metricsql.
+// node.h: constructors and helpers for tree nodes. Private to rules/metricsql.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/buf.h"
@@ -14,23 +14,21 @@ struct mql_expr *mql_node_number(struct arena *mem, double value);
 struct mql_expr *mql_node_string(struct arena *mem, str value);
 struct mql_expr *mql_node_metric(struct arena *mem, str name); // {__name__="name"}
 
-// Gives e, which may be NULL, the place of `source` in the text, unless it has one. Returns e.
+// Copies the text range of `source` to e, unless e is NULL or has a range already. Returns e.
 struct mql_expr *mql_node_place(struct mql_expr *e, const struct mql_expr *source);
 
-// Sets e->height from the children. False: the tree is too high (ERR_LIMIT).
+// Sets e->height from the children. Errors: ERR_LIMIT if the tree is too high.
 bool mql_node_measure(struct mql_expr *e, struct err *err);
 
-// Room for one more item behind `count` items of which `*cap` fit: items, or a larger copy.
+// Makes room for one more item in an array that is not a VEC. Returns `items` or a larger copy.
 void *mql_grow(struct arena *mem, void *items, size_t count, size_t *cap, size_t item_bytes);
 
-// A growing list of expressions.
 struct mql_list {
     struct mql_expr **items;
     size_t count, cap;
 };
 void mql_list_add(struct mql_list *l, struct arena *mem, struct mql_expr *e);
 
-// A growing list of names.
 struct mql_names {
     str *items;
     size_t count, cap;
@@ -38,7 +36,6 @@ struct mql_names {
 void mql_names_add(struct mql_names *l, struct arena *mem, str name);
 bool mql_names_has(const str *names, size_t count, str name);
 
-// A growing list of filters.
 struct mql_filter_list {
     struct mql_filter *items;
     size_t count, cap;
@@ -47,9 +44,9 @@ void mql_filter_add(struct mql_filter_list *l, struct arena *mem, struct mql_fil
 bool mql_filter_eq(const struct mql_filter *a, const struct mql_filter *b);
 bool mql_filter_is_name(const struct mql_filter *f); // __name__="…"
 
-// The name that all alternatives ask for, or empty.
+// Returns the metric name that all alternatives select, or an empty string.
 str mql_selector_name(const struct mql_selector *s);
-// The same of a selector as it was written.
+// Like mql_selector_name, for a selector whose templates are not expanded yet.
 str mql_selector_source_name(const struct mql_selector *s);
 bool mql_selector_is_only_name(const struct mql_selector *s);
 
@@ -57,11 +54,12 @@ static inline bool mql_is_quoted(str token)
 {
     return token.n && (token.p[0] == '"' || token.p[0] == '\'' || token.p[0] == '`');
 }
-// A quoted literal without its quotes; '…' may hold ". Errors: ERR_SYNTAX.
+// Decodes a quoted literal. A single-quoted one may contain unescaped double quotes. Errors:
+// ERR_SYNTAX.
 bool mql_unquote(struct arena *mem, str literal, str *ret, struct err *err);
 // Errors: ERR_LIMIT (MQL_STRING_BYTES_MAX).
 bool mql_join_strings(struct arena *mem, str a, str b, str *ret, struct err *err);
 
-// In Go's quotes, for error texts: cut where those end anyway.
+// Quotes s as Go does, for error texts. Only the first ERR_TEXT_BYTES of s are used.
 str mql_quote(struct arena *mem, str s);
-str mql_quote_expr(struct arena *mem, const struct mql_expr *e); // its canonical text
+str mql_quote_expr(struct arena *mem, const struct mql_expr *e); // quotes the canonical text of e

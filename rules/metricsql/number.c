@@ -12,7 +12,7 @@ static bool is_hex_digit(char c)
     return char_is_digit(c) || ((c | 0x20) >= 'a' && (c | 0x20) <= 'f');
 }
 
-static char at(str s, size_t i) // NUL behind the end
+static char at(str s, size_t i) // NUL past the end
 {
     if (i < s.n)
         return s.p[i];
@@ -38,7 +38,7 @@ static bool fail_quoted(struct err *err, const char *before, str s, const char *
 
 // ---- numbers -----------------------------------------------------------------------------------
 
-// Bytes of the prefix of a special integer, or 0.
+// Returns the length of the base prefix of an integer (0x, 0o, 0b or 0), or 0.
 static size_t special_prefix(str s)
 {
     if (at(s, 0) != '0')
@@ -69,14 +69,14 @@ size_t mql_number_scan_suffix(str s)
     return next == 'b' ? 2 : 1;
 }
 
-static size_t skip_digits(str s, size_t i) // and underscores
+static size_t skip_digits(str s, size_t i) // also skips underscores
 {
     while (char_is_digit(at(s, i)) || at(s, i) == '_')
         i++;
     return i;
 }
 
-static size_t scan_exponent(str s, size_t i, struct err *err) // behind the e
+static size_t scan_exponent(str s, size_t i, struct err *err) // i is just after the "e"
 {
     if (at(s, i) == '-' || at(s, i) == '+')
         i++;
@@ -114,7 +114,7 @@ size_t mql_number_scan(str s, struct err *err)
     return i;
 }
 
-static double suffix_value(str suffix) // 1 for none
+static double suffix_value(str suffix) // 1 for an empty suffix
 {
     if (suffix.n == 0)
         return 1;
@@ -131,7 +131,7 @@ static double suffix_value(str suffix) // 1 for none
     }
 }
 
-// The suffix at the end of a literal.
+// Returns the suffix at the end of a literal, or an empty string.
 static str literal_suffix(str s)
 {
     size_t from = s.n - (s.n > 0 && lower_at(s, s.n - 1) == 'b');
@@ -141,7 +141,8 @@ static str literal_suffix(str s)
     return mql_number_scan_suffix(suffix) == suffix.n ? suffix : (str){0};
 }
 
-// Is every byte of s behind the prefix a digit of that base? Then only its size can be wrong.
+// Returns whether all bytes after the prefix are digits of that base, so that a parse error can
+// only mean overflow.
 static bool has_only_digits(str s)
 {
     char kind = lower_at(s, 1);
@@ -188,8 +189,8 @@ bool mql_number_parse(str s, double *ret, struct err *err)
 
 // ---- durations ---------------------------------------------------------------------------------
 
-// Bytes of one part: [-]digits[.digits]unit. The unit alone is a part when a minus is in front of
-// it, as upstream scans "5m-m": such a literal is refused later.
+// Returns the length of one part of a duration: [-]digits[.digits]unit. As upstream, a minus and a
+// unit without digits also form a part ("5m-m"); such a literal is rejected later.
 static size_t scan_part(str s, bool may_be_negative)
 {
     size_t i = may_be_negative && at(s, 0) == '-';
@@ -229,7 +230,7 @@ size_t mql_duration_scan(str s)
     return n;
 }
 
-// A part that is scanned but has no digits: "-m".
+// Replaces the error with upstream's if a part has no digits, as in "-m".
 static bool check_parts(str s, struct err *err)
 {
     for (size_t n = 0; s.n; s = str_skip(s, n)) {

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// number.h: how MetricsQL writes numbers and durations. spec: vmalert MetricsQL §2, §3.
+// number.h: the syntax of numbers and durations in MetricsQL.
 #pragma once
 #include "base/core/err.h"
 
-// Bytes of the number that s begins with: no sign; a suffix such as Ki, MB or T belongs to it.
-// Errors (0): "missing exponent part in "1e"", "number cannot be empty".
+// Returns the length of the unsigned number at the start of s, including a suffix such as Ki, MB or
+// T. Returns 0 with an error such as "missing exponent part in "1e"" or "number cannot be empty".
 size_t mql_number_scan(str s, struct err *err);
-// The suffix that s begins with, or 0.
+// Returns the length of the number suffix at the start of s, or 0.
 size_t mql_number_scan_suffix(str s);
-bool mql_number_starts(str s); // a digit, or a point and a digit
-// 0x, 0o, 0b, or 0 and a digit: read as an integer of that base.
+bool mql_number_starts(str s); // s starts with a digit, or a point and a digit
+// Returns whether s is an integer in another base: it starts with 0x, 0o, 0b, or 0 and a digit.
 bool mql_number_is_special(str s);
-// A whole literal without its sign; also inf and nan.
-// Errors: those of Go's strconv.
+// Parses a whole unsigned literal, or inf or nan. The error texts are those of Go's strconv.
 bool mql_number_parse(str s, double *ret, struct err *err);
 
-// Bytes of the duration that s begins with: 5m, 1h30m, 2h-5m (one literal). 0: none.
+// Returns the length of the duration at the start of s, or 0. 5m, 1h30m and 2h-5m are each one
+// literal.
 size_t mql_duration_scan(str s);
-// Value in ms; step_ms is what the unit i stands for. dur_ms_parse_metricsql reads what this
-// accepts. Errors: `cannot parse duration "5M": …`.
+// Checks that dur_ms_parse_metricsql accepts s. Errors have upstream's text: `cannot parse duration
+// "5M": …`.
 bool mql_duration_check(str s, struct err *err);

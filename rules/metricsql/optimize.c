@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Label filters that both sides of a binary operation must satisfy are added to the selectors of
-// either side: series that could find no partner are not even read.
+// Pushes the label filters that both sides of a binary operation must satisfy into the selectors of
+// each side, so that series without a possible match are never read.
 #include "rules/metricsql/filters.h"
 #include "rules/metricsql/metricsql.h"
 
@@ -13,13 +13,13 @@ static enum mql_push push_of(const struct mql_call *c)
     return c->func ? c->func->push : MQL_PUSH_NONE;
 }
 
-static struct mql_expr *series_arg(const struct mql_call *c) // or NULL
+static struct mql_expr *series_arg(const struct mql_call *c) // NULL if the call lacks it
 {
     size_t at = mql_func_series_arg(c->func, c->count);
     return at < c->count ? c->args[at] : NULL;
 }
 
-// The strings among the arguments from, from + step, …; false: one of them is no string.
+// Collects the arguments at from, from + step, … Returns false if one is not a string.
 static bool names_in_args(struct arena *mem, const struct mql_call *c, size_t from, size_t step,
                           struct mql_names *ret)
 {
@@ -31,8 +31,8 @@ static bool names_in_args(struct arena *mem, const struct mql_call *c, size_t fr
     return true;
 }
 
-// What the call leaves of the filters on its way from the argument to the result or back: filters
-// for labels the call may change are dropped.
+// Returns the filters that hold both before and after the call. Filters on labels that the call may
+// change are dropped.
 static struct mql_filters through_call(struct arena *mem, const struct mql_call *c,
                                        struct mql_filters f)
 {
@@ -113,7 +113,7 @@ static struct mql_filters of_all_args(struct arena *mem, const struct mql_call *
     return common;
 }
 
-// label_set(q, "a", "x", …): every series has a="x" then.
+// After label_set(q, "a", "x", …), every series has a="x".
 static struct mql_filters of_label_set(struct arena *mem, const struct mql_call *c)
 {
     if (c->count == 0)
@@ -151,7 +151,7 @@ static struct mql_filters of_binary(struct arena *mem, const struct mql_expr *e)
     const struct mql_binary *b = &e->binary;
     struct mql_filters left = mql_common_filters(b->left, mem);
     if (b->op == MQL_OP_UNLESS || b->op == MQL_OP_IFNOT)
-        return mql_trim_filters(left, e, mem); // the right side only takes away
+        return mql_trim_filters(left, e, mem); // the right side only removes series
     struct mql_filters right = mql_common_filters(b->right, mem);
     if (b->op == MQL_OP_OR)
         return mql_trim_filters(mql_filters_intersect(mem, left, right), e, mem);
@@ -245,7 +245,7 @@ static void push(struct arena *mem, struct mql_expr *e, struct mql_filters f)
 
 // ---- whole trees -------------------------------------------------------------------------------
 
-// A copy of all that pushing changes.
+// Copies the parts of the tree that push() modifies.
 static struct mql_expr *copy_tree(struct arena *mem, const struct mql_expr *e)
 {
     struct mql_expr *copy = mql_node_copy(mem, e);
@@ -288,8 +288,8 @@ const struct mql_expr *mql_push_filters(const struct mql_expr *e, struct mql_fil
     return copy;
 }
 
-// Where fill() stands in for a missing partner, series without one count: filters may go from the
-// side whose series are all in the result to the other one only.
+// With fill(), series without a match stay in the result. Filters may then only go from a side
+// whose series all stay to the other side.
 static void optimize_operands(struct arena *mem, struct mql_expr *e)
 {
     struct mql_binary *b = &e->binary;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tokens to trees: operators and operands. spec: vmalert MetricsQL §4, §5.
+// The parser for operators and operands.
 #include "rules/metricsql/parser.h"
 
 #include "rules/metricsql/ident.h"
@@ -7,7 +7,7 @@
 #include "rules/metricsql/number.h"
 #include "rules/metricsql/words.h"
 
-// The current token and what was not read yet, for error texts.
+// Returns the current token and the unread text, quoted for an error text.
 static str context(const struct mql_parser *p)
 {
     struct buf rest = {.mem = p->mem, .max = (size_t)2 * ERR_TEXT_BYTES};
@@ -69,7 +69,7 @@ bool mql_peek_is(struct mql_parser *p, char sign)
     else if (!mql_lexer_next(&p->lexer, &t, NULL))
         return false;
     else
-        p->lexer.at = at; // error texts show it as unread
+        p->lexer.at = at; // rewind, since error texts show the token as unparsed
     return t.kind == MQL_TOKEN_SIGN && t.text.n == 1 && t.text.p[0] == sign;
 }
 
@@ -113,7 +113,8 @@ struct mql_expr *mql_read_from(const struct mql_parser *p, uint32_t begin, struc
 
 static struct mql_expr *parse_single(struct mql_parser *p);
 
-static struct mql_expr *parse_fill_value(struct mql_parser *p) // at the name; a bracket follows
+// The token is the name, and "(" follows.
+static struct mql_expr *parse_fill_value(struct mql_parser *p)
 {
     if (!mql_next(p))
         return NULL;
@@ -124,7 +125,7 @@ static struct mql_expr *parse_fill_value(struct mql_parser *p) // at the name; a
     return value && is_negative ? mql_node_number(p->mem, -value->number.value) : value;
 }
 
-// fill(0), fill_left(-1): the value. A later one overrides an earlier one.
+// Parses fill(0), fill_left(-1) or fill_right(…). A later modifier overrides an earlier one.
 static bool parse_fill(struct mql_parser *p, struct mql_binary *b)
 {
     enum mql_fill fill = mql_fill_find(p->token.text);
@@ -160,7 +161,7 @@ static bool parse_join(struct mql_parser *p, struct mql_binary *b)
     return err_wrap(p->err, "cannot parse prefix for %.*s", STR(buf_str(&join)));
 }
 
-// What may stand between an operator and its right operand.
+// Parses the modifiers between an operator and its right operand.
 static bool parse_modifiers(struct mql_parser *p, struct mql_binary *b)
 {
     if (mql_is_word(p, S("bool"))) {
@@ -189,7 +190,8 @@ static struct mql_expr *finish_operation(struct mql_parser *p, struct mql_expr *
     return mql_finish(p, mql_read_from(p, e->binary.left->begin, e));
 }
 
-// Hangs an operation below its left operand, if that is an operation that binds less tightly.
+// Applies operator precedence: if the left operand is an operation that binds less tightly, rotates
+// e below it.
 static struct mql_expr *balance(struct mql_parser *p, struct mql_expr *e)
 {
     struct mql_expr *left = e->binary.left;
@@ -223,13 +225,13 @@ struct mql_expr *mql_parse_expr(struct mql_parser *p)
 
 // ---- operands ----------------------------------------------------------------------------------
 
-static bool is_with(struct mql_parser *p) // "WITH (", not a metric of that name
+static bool is_with(struct mql_parser *p) // as opposed to a metric named "with"
 {
     if (!mql_is_word(p, S("with")))
         return false;
     struct mql_token with = p->token;
     if (!mql_next(p))
-        return false; // fails again with the next token
+        return false; // the next mql_next repeats the error
     bool is_open = mql_is_sign(p, '(');
     mql_unread(p, with);
     return is_open;
@@ -280,7 +282,7 @@ struct mql_expr *mql_parse_number(struct mql_parser *p)
     return mql_next(p) ? e : NULL;
 }
 
-// The token behind a name decides what the name is.
+// The token after a name decides whether the name is an aggregate, a function or a metric.
 static struct mql_expr *parse_ident(struct mql_parser *p)
 {
     struct mql_token name = p->token;
@@ -300,7 +302,7 @@ static struct mql_expr *parse_ident(struct mql_parser *p)
     return is_open ? mql_parse_call(p) : mql_parse_selector(p);
 }
 
-static struct mql_expr *parse_minus(struct mql_parser *p) // 0 - x
+static struct mql_expr *parse_minus(struct mql_parser *p) // -x becomes 0 - x
 {
     uint32_t begin = p->token.begin;
     if (!mql_next(p))

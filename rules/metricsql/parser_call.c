@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tokens to trees: calls, aggregates, lists and WITH.
+// The parser for calls, aggregates, lists and WITH.
 #include "rules/metricsql/ident.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/parser.h"
 #include "rules/metricsql/words.h"
 
-// Behind the opening bracket up to the closing one: expressions and commas, also at the end.
+// Parses comma-separated expressions in parentheses. A trailing comma is allowed.
 static bool parse_list(struct mql_parser *p, const char *where, const char *want,
                        struct mql_call *ret)
 {
@@ -64,7 +64,7 @@ struct mql_expr *mql_parse_call(struct mql_parser *p)
 
 // ---- aggregates --------------------------------------------------------------------------------
 
-// Go's Atoi of a token, which has no sign.
+// Parses an unsigned integer, with the error texts of Go's Atoi.
 static bool parse_limit(struct mql_parser *p, int64_t *ret)
 {
     str text = p->token.text;
@@ -121,7 +121,7 @@ static str without_quotes(str literal)
     return str_slice(literal, 1, literal.n - 1);
 }
 
-// What is compared with one another may not be too many.
+// Lists are limited because their names are compared in pairs.
 static bool check_length(struct mql_parser *p, size_t count)
 {
     return count <= MQL_LIST_MAX ||
@@ -242,7 +242,7 @@ struct mql_expr *mql_parse_with(struct mql_parser *p)
     struct mql_expr *e = mql_node(p->mem, MQL_WITH);
     struct mql_with *w = &e->with;
     size_t cap = 0;
-    if (!mql_next(p)) // the opening bracket, as the caller has seen
+    if (!mql_next(p)) // moves to the "(" that the caller has seen
         return NULL;
     for (;;) {
         if (!mql_next(p))

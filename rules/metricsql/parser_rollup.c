@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tokens to trees: durations, windows, offset and @. spec: vmalert MetricsQL §7.
+// The parser for durations, windows, offset and @.
 #include <math.h>
 
 #include "rules/metricsql/duration_expr.h"
@@ -18,7 +18,7 @@ struct mql_expr *mql_duration_node(struct arena *mem, str text, struct err *err)
     return e;
 }
 
-// The name of a template. In "w:1m", which is one token, it ends at the colon.
+// Parses a template name used as a duration. "w:1m" is one token, so the name ends at the colon.
 static struct mql_expr *parse_duration_name(struct mql_parser *p)
 {
     str text = p->token.text;
@@ -72,8 +72,8 @@ static struct mql_expr *parse_signed_duration(struct mql_parser *p)
     return mql_read_from(p, begin, e);
 }
 
-// Reads PromQL's arithmetic on durations, if that begins at this byte of the text. Otherwise *ret
-// and the token stay as they are.
+// Parses PromQL's duration arithmetic if it starts at byte `begin` of the text. Otherwise leaves
+// *ret and the token unchanged.
 static bool parse_computed(struct mql_parser *p, uint32_t begin, enum mql_duration_place place,
                            struct mql_expr **ret)
 {
@@ -105,7 +105,7 @@ static bool starts_step(const struct mql_parser *p)
     return p->token.text.n > 0 && p->token.text.p[0] == ':';
 }
 
-// ":" and perhaps a duration. As a name may begin with a colon and hold digits, ":1m" is one token.
+// Parses ":" and an optional step. ":1m" is one token, because a name may begin with a colon.
 static bool parse_step(struct mql_parser *p, struct mql_rollup *r)
 {
     uint32_t begin = p->token.begin + 1;
@@ -131,7 +131,7 @@ static bool parse_window(struct mql_parser *p, struct mql_rollup *r)
     if (!mql_next(p))
         return false;
     if (str_eq(p->token.text, S("$__interval"))) {
-        if (!mql_next(p)) // the same as no window: the engine chooses one
+        if (!mql_next(p)) // same as no window: the engine chooses one
             return false;
     } else if (!starts_step(p)) {
         uint32_t begin = p->token.begin;
@@ -168,7 +168,7 @@ static bool parse_offset(struct mql_parser *p, struct mql_rollup *r)
     return r->offset != NULL;
 }
 
-// "anchored" or "smoothed", if the token is one and the selector has none yet.
+// Parses an optional "anchored" or "smoothed", if the operand is a selector that has none yet.
 static bool parse_edges(struct mql_parser *p, struct mql_rollup *r)
 {
     if (r->edges != MQL_EDGES_PLAIN || r->expr->kind != MQL_SELECTOR)

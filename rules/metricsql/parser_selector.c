@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tokens to trees: selectors and strings. spec: vmalert MetricsQL §6.
+// The parser for selectors and strings.
 #include "base/core/vec.h"
 #include "rules/metricsql/ident.h"
 #include "rules/metricsql/parser.h"
 
 // ---- strings -----------------------------------------------------------------------------------
 
-// The token behind "+": does the string go on with it? A name does so unless it is called or has
-// filters. Otherwise "+" is the current token again: an operator.
+// Decides whether the token after "+" continues the string. A string literal does, and so does a
+// name that is not followed by "(" or "{". Otherwise "+" is an operator, and becomes the current
+// token again.
 static bool continues(struct mql_parser *p, struct mql_token plus, bool *ret)
 {
     *ret = p->token.kind == MQL_TOKEN_STRING;
@@ -61,7 +62,8 @@ static bool parse_filter_op(struct mql_parser *p, struct mql_source_filter *f, b
                           "\"=\", \"!=\", \"=~\", \"!~\", \",\", \"or\", \"}\"");
 }
 
-// label="value"; a label alone stands for a template, a quoted one perhaps for the metric's name.
+// Parses label="value". A label without a value names a template or, if quoted, possibly the
+// metric.
 static bool parse_filter(struct mql_parser *p, struct mql_source_filter *f)
 {
     f->is_quoted = p->token.kind == MQL_TOKEN_STRING;
@@ -81,7 +83,7 @@ static bool parse_filter(struct mql_parser *p, struct mql_source_filter *f)
     f->value = &value->string;
     const struct mql_tokens *tokens = &value->string.source_tokens;
     if (tokens->count == 1 && mql_is_quoted(tokens->items[0]) &&
-        str_eq(f->label, METRIC_NAME_LABEL)) // shown in front of the braces; errors come later
+        str_eq(f->label, METRIC_NAME_LABEL)) // for printing; errors are reported later
         mql_unquote(p->mem, tokens->items[0], &value->string.value, NULL);
     return true;
 }
@@ -97,7 +99,7 @@ static struct mql_source_filter *filter_add(struct filter_list *l, struct arena 
     return &l->items[l->count++];
 }
 
-// One alternative: up to "or" or the closing brace.
+// Parses one alternative, up to "or" or the closing brace.
 static bool parse_filters(struct mql_parser *p, const struct mql_source_filter *metric,
                           struct mql_source_filters *ret)
 {
@@ -124,7 +126,7 @@ static bool parse_braces(struct mql_parser *p, const struct mql_source_filter *m
                          struct mql_selector *s)
 {
     size_t cap = 0;
-    do { // behind the opening brace or an "or"
+    do { // the token is "{" or "or"
         if (!mql_next(p))
             return false;
         if (s->source_count == 0 && !metric && mql_is_sign(p, '}'))

@@ -11,7 +11,7 @@
 
 // ---- parentheses -------------------------------------------------------------------------------
 
-// x[$__interval] has no window that could be shown: it prints as x.
+// Skips rollups that print as nothing: x[$__interval] has no window, so it prints as x.
 static const struct mql_expr *shown(const struct mql_expr *e)
 {
     while (e->kind == MQL_ROLLUP && !e->rollup.window && !e->rollup.step && !e->rollup.offset &&
@@ -20,7 +20,7 @@ static const struct mql_expr *shown(const struct mql_expr *e)
     return e;
 }
 
-static bool is_signed(const struct mql_expr *e) // prints with a minus: an operation when read again
+static bool is_signed(const struct mql_expr *e) // a minus would be read back as an operation
 {
     return e->kind == MQL_NUMBER && e->number.text.n == 0 && signbit(e->number.value) &&
            !isnan(e->number.value);
@@ -37,7 +37,7 @@ static bool operand_needs_parens(const struct mql_expr *e)
     return e->kind == MQL_BINARY;
 }
 
-// Would the name be taken for the next part of a string in front of it ("a" + name)?
+// Returns whether e, after a string and "+", would be read back as part of that string.
 static bool continues_string(const struct mql_expr *e)
 {
     e = shown(e);
@@ -130,7 +130,7 @@ static void put_filters(struct buf *b, const struct mql_filter *filters, size_t 
         if (f->label.n)
             buf_put_mql_ident(b, f->label);
         else
-            buf_put(b, S("\"\"")); // only in quotes it can be empty
+            buf_put(b, S("\"\"")); // an empty name needs quotes
         put_filter_op(b, f->is_negative, f->is_regexp);
         buf_put_quoted(b, f->value);
     }
@@ -139,7 +139,7 @@ static void put_filters(struct buf *b, const struct mql_filter *filters, size_t 
 static void put_metric(struct buf *b, str name)
 {
     if (str_eq_nocase(name, S("inf")) || str_eq_nocase(name, S("nan")))
-        buf_put_c(b, '\\'); // without an escape it is a number
+        buf_put_c(b, '\\'); // unescaped, it would be a number
     buf_put_mql_ident(b, name);
 }
 

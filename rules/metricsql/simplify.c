@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Behind the expansion of templates: parentheses are dropped, operations on constants computed.
-// spec: vmalert MetricsQL §9.
+// The stage after template expansion: drops parentheses and computes operations on constants.
 #include <math.h>
 
 #include "rules/metricsql/metricsql.h"
@@ -111,7 +110,7 @@ struct mql_expr *mql_simplify(struct arena *mem, struct mql_expr *e)
     case MQL_STRING:
     case MQL_DURATION:
     case MQL_SELECTOR:
-    case MQL_WITH: // mql_expand leaves none
+    case MQL_WITH: // mql_expand has removed these nodes
         return e;
     case MQL_ROLLUP:
         e->rollup.expr = mql_simplify(mem, e->rollup.expr);
@@ -126,7 +125,7 @@ struct mql_expr *mql_simplify(struct arena *mem, struct mql_expr *e)
         if (e->kind == MQL_PARENS && e->call.count == 1)
             return e->call.args[0];
         if (e->kind == MQL_PARENS)
-            e->kind = MQL_CALL; // of union, which has no name
+            e->kind = MQL_CALL; // a call with an empty name is union
         break;
     case MQL_BINARY:
         e->binary.left = mql_simplify(mem, e->binary.left);
@@ -134,6 +133,6 @@ struct mql_expr *mql_simplify(struct arena *mem, struct mql_expr *e)
         e = mql_node_place(fold(mem, e), e);
         break;
     }
-    mql_node_measure(e, NULL); // lower than before
+    mql_node_measure(e, NULL); // cannot fail: the height only shrinks
     return e;
 }

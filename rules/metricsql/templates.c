@@ -4,7 +4,7 @@
 #include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/parser.h"
 
-#define EXPANSION_DEPTH_MAX (3 * MQL_HEIGHT_MAX) // each level may stand in parentheses of its own
+#define EXPANSION_DEPTH_MAX (3 * MQL_HEIGHT_MAX) // each level may add its own parentheses
 
 struct mql_expr *const MQL_NO_ARGS[1] = {NULL};
 
@@ -50,7 +50,7 @@ static bool find_builtin(struct mql_expander *x, struct mql_scope scope, str nam
             struct mql_expr *e = mql_parse_text(BUILTINS[i].text, x->mem, x->err);
             if (!e)
                 return false;
-            mql_visit(e, forget_place, NULL); // not a part of the user's text
+            mql_visit(e, forget_place, NULL); // its ranges are not in the user's text
             x->builtins[i] = &e->with.templates[0];
         }
         *ret = (struct mql_found){x->builtins[i], {NULL, i}};
@@ -175,8 +175,9 @@ static struct mql_expr *expand_duration(struct mql_expander *x, struct mql_scope
     struct mql_expr *e = mql_apply(x, &f, MQL_NO_ARGS, 0);
     if (!e || e->kind == MQL_DURATION)
         return e;
+    // A number means seconds.
     if (e->kind == MQL_NUMBER)
-        return mql_node_place(mql_duration_node(x->mem, e->number.text, x->err), e); // seconds
+        return mql_node_place(mql_duration_node(x->mem, e->number.text, x->err), e);
     struct buf text = {.mem = x->mem, .max = ERR_TEXT_BYTES};
     buf_put_mql(&text, e);
     err_set(x->err, ERR_INVALID, "unexpected value for WITH template %.*s; got %.*s; want duration",
@@ -271,7 +272,7 @@ static struct mql_expr *expand_parens(struct mql_expander *x, struct mql_scope s
                                       const struct mql_expr *e)
 {
     if (e->call.count == 1 && e->call.args[0]->kind == MQL_PARENS)
-        return mql_expand_in(x, scope, e->call.args[0]); // arguments come by again and again
+        return mql_expand_in(x, scope, e->call.args[0]); // re-expanded arguments add layers
     struct mql_expr *copy = mql_node_copy(x->mem, e);
     return expand_args(x, scope, &copy->call) ? finish(x, copy) : NULL;
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Expanding selectors: templates in braces and in place of the metric's name. spec: vmalert
-// MetricsQL §6, §8.
+// Expands templates in selectors, both inside the braces and in place of the metric name.
 #include "base/core/hash.h"
 #include "base/core/map.h"
 #include "base/text/regex/regex.h"
@@ -20,7 +19,7 @@ static bool filter_has_key(const void *item, const void *key)
     return mql_filter_eq(item, key);
 }
 
-#define FEW_FILTERS 16 // no table is needed to compare these
+#define FEW_FILTERS 16 // shorter lists are searched without a hash table
 
 static bool has_filter(const struct mql_filters *l, const struct mql_filter *f, struct map *seen)
 {
@@ -38,7 +37,7 @@ static bool has_filter(const struct mql_filters *l, const struct mql_filter *f, 
     return map_find(seen, filter_hash(f), filter_has_key, f) != NULL;
 }
 
-// The list without what comes again, in the same order.
+// Removes repeated filters in place, keeping the order.
 static struct mql_filters without_duplicates(const struct mql_filter_list *l)
 {
     struct mql_filters out = {l->items, 0};
@@ -71,10 +70,10 @@ static void put_in_front(struct mql_expander *x, struct mql_filter_list *l, str 
 
 // ---- filters as written ------------------------------------------------------------------------
 
-// One alternative on its way from the written to the expanded form.
+// One alternative of a selector while it is being expanded.
 struct alternative {
     struct mql_filter_list filters;
-    str name; // of the metric; empty: none yet
+    str name; // the metric name; empty: none yet
 };
 
 static bool set_name(struct mql_expander *x, struct alternative *a, str name)
@@ -88,7 +87,8 @@ static bool set_name(struct mql_expander *x, struct alternative *a, str name)
     return true;
 }
 
-// A label without a value: a template that is {…}, or the metric's name in quotes.
+// Adds a filter without a value. It is either a template whose body is {…}, or a quoted metric
+// name.
 static bool add_template(struct mql_expander *x, struct mql_scope scope, const struct mql_expr *e,
                          const struct mql_source_filter *s, struct alternative *a)
 {
@@ -153,7 +153,7 @@ static bool expand_alternative(struct mql_expander *x, struct mql_scope scope,
     return true;
 }
 
-// The name that all alternatives with a name agree on, or empty.
+// Returns the metric name if all alternatives that have one agree on it, or an empty string.
 static str common_name(const struct alternative *list, size_t count)
 {
     str name = {0};
@@ -175,7 +175,7 @@ static bool has_name_filter(const struct mql_filters *filters)
     return false;
 }
 
-// What stands in the braces, templates replaced; the name in front is looked at later.
+// Expands the templates inside the braces. replace_name handles the metric name afterwards.
 static struct mql_expr *expand_source(struct mql_expander *x, struct mql_scope scope,
                                       const struct mql_expr *e)
 {
@@ -203,14 +203,16 @@ static struct mql_expr *expand_source(struct mql_expander *x, struct mql_scope s
 
 // ---- the metric's name -------------------------------------------------------------------------
 
-static struct mql_selector *selector_of(struct mql_expr *e) // perhaps in a rollup; or NULL
+// Looks through a rollup; NULL if e is no selector.
+static struct mql_selector *selector_of(struct mql_expr *e)
 {
     if (e->kind == MQL_ROLLUP)
         e = e->rollup.expr;
     return e->kind == MQL_SELECTOR ? &e->selector : NULL;
 }
 
-// The filters of `body` and, but for the name, those of `s`: one of them has alternatives at most.
+// Combines the filters of `body` with those of `s`, except the name in `s`. At most one of the two
+// has several alternatives.
 static struct mql_expr *merge(struct mql_expander *x, const struct mql_selector *body,
                               const struct mql_selector *s)
 {
@@ -265,7 +267,7 @@ struct mql_expr *mql_expand_selector(struct mql_expander *x, struct mql_scope sc
                                      const struct mql_expr *e)
 {
     if (e->selector.source_count == 0)
-        return (struct mql_expr *)e; // expanded before, or {}
+        return (struct mql_expr *)e; // already expanded, or {}
     struct mql_expr *out = expand_source(x, scope, e);
     str name = out ? mql_selector_name(&out->selector) : (str){0};
     if (name.n == 0)

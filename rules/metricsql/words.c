@@ -97,29 +97,24 @@ bool mql_op_is_trim(enum mql_op op)
 
 // ---- modifiers ---------------------------------------------------------------------------------
 
-#define WORD(text)                                                                                 \
-    {                                                                                              \
-        "" text, sizeof(text) - 1                                                                  \
-    }
-
 static const str MODIFIERS[] = {
-    [MQL_MODIFIER_NONE] = WORD(""),
-    [MQL_MODIFIER_BY] = WORD("by"),
-    [MQL_MODIFIER_WITHOUT] = WORD("without"),
-    [MQL_MODIFIER_ON] = WORD("on"),
-    [MQL_MODIFIER_IGNORING] = WORD("ignoring"),
-    [MQL_MODIFIER_GROUP_LEFT] = WORD("group_left"),
-    [MQL_MODIFIER_GROUP_RIGHT] = WORD("group_right"),
+    [MQL_MODIFIER_NONE] = S_INIT(""),
+    [MQL_MODIFIER_BY] = S_INIT("by"),
+    [MQL_MODIFIER_WITHOUT] = S_INIT("without"),
+    [MQL_MODIFIER_ON] = S_INIT("on"),
+    [MQL_MODIFIER_IGNORING] = S_INIT("ignoring"),
+    [MQL_MODIFIER_GROUP_LEFT] = S_INIT("group_left"),
+    [MQL_MODIFIER_GROUP_RIGHT] = S_INIT("group_right"),
 };
 
 static const str FILLS[] = {
-    [MQL_FILL_NONE] = WORD(""),
-    [MQL_FILL_BOTH] = WORD("fill"),
-    [MQL_FILL_LEFT] = WORD("fill_left"),
-    [MQL_FILL_RIGHT] = WORD("fill_right"),
+    [MQL_FILL_NONE] = S_INIT(""),
+    [MQL_FILL_BOTH] = S_INIT("fill"),
+    [MQL_FILL_LEFT] = S_INIT("fill_left"),
+    [MQL_FILL_RIGHT] = S_INIT("fill_right"),
 };
 
-static size_t find_word(const str *words, size_t count, str word) // 0: not there
+static size_t find_word(const str *words, size_t count, str word) // 0 if not found
 {
     for (size_t i = count - 1; i > 0; i--) {
         if (words[i].n == word.n && str_eq_nocase(words[i], word))
@@ -166,9 +161,9 @@ bool mql_word_is_reserved(str name)
            str_eq_nocase(name, S("prefix"));
 }
 
-static const str EDGES[] = {[MQL_EDGES_PLAIN] = WORD(""),
-                            [MQL_EDGES_ANCHORED] = WORD("anchored"),
-                            [MQL_EDGES_SMOOTHED] = WORD("smoothed")};
+static const str EDGES[] = {[MQL_EDGES_PLAIN] = S_INIT(""),
+                            [MQL_EDGES_ANCHORED] = S_INIT("anchored"),
+                            [MQL_EDGES_SMOOTHED] = S_INIT("smoothed")};
 
 enum mql_edges mql_edges_find(str text)
 {

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// words.h: operators and modifiers of MetricsQL: their spelling, rank and kind. Words are found in
-// any case and printed in lower case.
+// words.h: the spelling, precedence and kind of MetricsQL's operators and modifiers. Words are
+// matched case-insensitively and printed in lower case.
 #pragma once
 #include "rules/metricsql/ast.h"
 
-enum mql_op mql_op_find(str text); // MQL_OP_NONE: it is none
-// The operator made of signs that s begins with, the longest one; its bytes, or 0.
+enum mql_op mql_op_find(str text); // MQL_OP_NONE if text is no operator
+// Scans the longest symbolic operator at the start of s. Returns its length, or 0.
 size_t mql_op_scan_sign(str s, enum mql_op *ret);
 str mql_op_text(enum mql_op op);
-// A higher rank binds more tightly. spec: vmalert MetricsQL §5.
+// Returns the precedence. A higher rank binds more tightly.
 int mql_op_rank(enum mql_op op);
 bool mql_op_is_right_associative(enum mql_op op);
 bool mql_op_is_word(enum mql_op op);       // and or unless if ifnot default atan2
-bool mql_op_is_comparison(enum mql_op op); // takes bool
-bool mql_op_is_set(enum mql_op op);        // and or unless: no group_left and group_right
+bool mql_op_is_comparison(enum mql_op op); // these accept the modifier bool
+bool mql_op_is_set(enum mql_op op); // and, or, unless; these reject group_left and group_right
 bool mql_op_is_trim(enum mql_op op);
 bool mql_op_takes_fill(enum mql_op op);
 
@@ -27,8 +27,8 @@ bool mql_modifier_is_join(enum mql_modifier_kind kind);      // group_left, grou
 enum mql_fill { MQL_FILL_NONE, MQL_FILL_BOTH, MQL_FILL_LEFT, MQL_FILL_RIGHT };
 enum mql_fill mql_fill_find(str word); // fill, fill_left, fill_right
 
-// May not stand behind an operator as a name: it would be read as a modifier.
+// Returns whether the name would be read as a modifier when it follows an operator.
 bool mql_word_is_reserved(str name);
 
-enum mql_edges mql_edges_find(str text); // MQL_EDGES_PLAIN: no such word
+enum mql_edges mql_edges_find(str text); // MQL_EDGES_PLAIN if text is no such word
 str mql_edges_text(enum mql_edges edges);
