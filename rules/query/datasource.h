@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// datasource.h: what a rule asks and what it is answered. Implemented by vmalert/datasource_*.
+// datasource.h: the interface through which rules query a datasource. It is implemented in
+// vmalert/datasource.
 #pragma once
 #include "base/env/env.h"
 #include "base/env/http_header.h"
@@ -11,36 +12,37 @@ enum rule_type { RULE_PROMETHEUS, RULE_GRAPHITE, RULE_VLOGS };
 str rule_type_str(enum rule_type type); // "prometheus", "graphite", "vlogs"
 bool rule_type_parse(str name, enum rule_type *ret);
 
-// All but the first are listings, of the Prometheus API only. They read the index, not samples.
+// All kinds but QUERY_EXPR are listings, which only the Prometheus API has. They read the index,
+// not samples.
 enum query_kind {
     QUERY_EXPR,
-    QUERY_LABEL_NAMES,  // of the series that the selector `expr` matches from start to end
-    QUERY_LABEL_VALUES, // the same for the values of `label`; an empty selector matches all
-    QUERY_METRIC_TYPES, // that targets declare for the metric `expr`: "counter", "gauge", …
+    QUERY_LABEL_NAMES,  // label names of the series that the selector `expr` matches
+    QUERY_LABEL_VALUES, // values of `label` in those series; an empty `expr` matches all
+    QUERY_METRIC_TYPES, // the types that targets declare for the metric `expr`, such as "gauge"
 };
 
 #define LISTING_NAMES_MAX 100000
-#define LISTING_BYTES_MAX ((size_t)16 << 20) // of the response
+#define LISTING_BYTES_MAX ((size_t)16 << 20) // the size limit of a listing's response
 
 struct query_request {
     enum rule_type type;
     enum query_kind kind;
     str expr;
     str label;
-    str tenant;      // of the group
-    time_ns ts;      // instant queries
-    dur_ns interval; // of the group: the step where no other is configured; 0: no step at all
-    // VictoriaLogs: the expression limits no time by itself, so it is asked for the interval up to
-    // ts. Ranges can only be asked of such expressions.
+    str tenant;      // the group's tenant
+    time_ns ts;      // the time of an instant query
+    dur_ns interval; // the group's interval, used as the default step; 0: send no step
+    // For VictoriaLogs: the expression has no time filter of its own, so the request limits it to
+    // the interval that ends at ts. Only such expressions allow range queries.
     bool interval_is_filter;
-    bool is_range; // replay: start, end, step instead of ts
+    bool is_range; // use start, end and step instead of ts
     time_ns start, end;
     dur_ns step;
     // A datasource may skip the series of a result that has more than this. 0: unlimited.
     uint64_t series_max;
-    uint64_t held_bytes;             // by the same evaluation; they count in the response's quota
-    const struct url_params *params; // of the group; NULL: none
-    const void *requester;           // the group: http_request.requester
+    uint64_t held_bytes; // memory that the evaluation already holds; counts in the response's quota
+    const struct url_params *params; // the group's parameters, or NULL
+    const void *requester;           // identifies the group; see http_request.requester
     const struct http_header *headers;
     size_t header_count;
 };
@@ -52,20 +54,20 @@ struct query_listing {
 };
 
 struct query_outcome {
-    const struct query_result *result; // NULL: err says why. Of a listing: empty
+    const struct query_result *result; // NULL on error; empty for a listing
     struct query_listing listing;
-    int status;        // of an HTTP response that is an error; otherwise 0
-    struct arena *mem; // holds the result; may be moved out to keep it: mine = *mem; *mem = {0}
+    int status;        // the HTTP status of an error response; otherwise 0
+    struct arena *mem; // holds the result; to keep it, copy *mem and then zero it
     dur_ns duration;
 };
 
 struct query;
-// The outcome is borrowed until the callback returns. err is complete except for the expression
-// ("unexpected response code 422 for …"). ERR_BUDGET: the datasource has responded, and there is no
-// memory for the result.
+// The outcome is borrowed until the callback returns. The text of `err` does not include the
+// expression. ERR_BUDGET means that the datasource responded, but there is no memory for the
+// result.
 typedef void query_done_fn(void *owner, const struct query_outcome *outcome, const struct err *err);
 
-// Did the server reject the expression, so that a retry would change nothing?
+// Returns whether the server rejected the expression, so that a retry would be useless.
 static inline bool query_was_rejected(const struct err *err)
 {
     return str_starts(err_str(err), S("unexpected response code 422 ")) ||
@@ -76,7 +78,7 @@ struct datasource {
     void *owner;
     struct query *(*start)(void *owner, const struct query_request *, query_done_fn *,
                            void *done_owner);
-    void (*cancel)(struct query *); // no callback comes any more
-    // The request as a command line, for people. NULL: there is none.
+    void (*cancel)(struct query *); // the callback is not called afterwards
+    // Writes the request as a curl command, for the web UI. May be NULL.
     void (*put_curl)(void *owner, const struct query_request *, struct buf *out);
 };

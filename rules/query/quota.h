@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// quota.h: how rules share the memory budget, so that the large ones fail and the small ones do
-// not.
+// quota.h: shares the memory budget among rules, so that large rules fail before small ones do.
 //
-// Whatever grows with a rule (its response, its alerts, its part of a queue) may grow only while it
-// leaves as much memory free as it uses. One rule thus gets half of the free memory, n rules that
-// grow together get 1/(n+1) each, and what is left is enough for every rule of less than half their
-// size. This is the dynamic threshold of shared packet buffers (Choudhury and Hahne, 1998).
+// Anything that grows with a rule (its response, its alerts, its part of a queue) may grow only
+// while it leaves as much memory free as it uses. A single rule thus gets half of the free memory,
+// and n rules that grow together get 1/(n+1) each. The rest is enough for any rule of less than
+// half their size. This is the dynamic threshold of shared packet buffers (Choudhury and Hahne,
+// 1998).
 //
-// Thread: any, one at a time.
+// Thread: any, but only one at a time for each quota.
 #pragma once
 #include "base/core/budget.h"
 #include "base/core/err.h"
 #include "base/model/labels.h"
 
-// Granted even when the budget is full. It is about what the configuration of a rule costs.
+// This much is granted even when the budget is full. It is about the size of a rule's
+// configuration.
 #define QUOTA_GRANTED_BYTES ((uint64_t)4 << 10)
 // Up to this size BUDGET_WORK applies, and beyond it BUDGET_STATE.
 #define QUOTA_SMALL_BYTES ((uint64_t)64 << 10)
@@ -22,20 +23,22 @@
 
 struct quota {
     struct budget *budget; // NULL: unlimited
-    uint64_t bytes;        // in use; after a refusal: what was wanted
-    bool is_loading;       // stored state: BUDGET_LOAD in the place of BUDGET_STATE
-    bool is_exceeded;      // everything is refused from then on
+    uint64_t bytes;        // bytes in use; after a rejection, including the rejected bytes
+    bool is_loading;       // for stored state: use BUDGET_LOAD instead of BUDGET_STATE
+    bool is_exceeded;      // once set, every further request is rejected
 };
 
-// Is there room for `bytes` more? If so, the caller allocates them now, or has just done so.
+// Returns whether there is room for `bytes` more. If so, the caller must allocate them now, or have
+// just done so.
 bool quota_take(struct quota *q, uint64_t bytes);
 
-// The same for a queue of what is on its way out. It needs to leave only a quarter of its size, so
-// a rule that fits into memory can also be sent.
+// Like quota_take, for an outgoing queue that holds queued_bytes. A queue must leave only a quarter
+// of its size free, so that a rule that fits into memory can also be sent.
 bool quota_take_queued(struct budget *b, uint64_t queued_bytes, uint64_t bytes);
 
-// Sets the error of an exceeded quota, ERR_BUDGET. what: "the response". Returns false.
+// Sets ERR_BUDGET for an exceeded quota, and returns false. `what` names the data, as in "the
+// response".
 bool quota_explain(const struct quota *q, const char *what, struct err *err);
 
-// What a label set that is new to its store costs at most.
+// Returns an upper bound for the memory that a new label set takes in its store.
 uint64_t quota_label_bytes(const struct label *labels, size_t count);

@@ -7,7 +7,7 @@
 #include "base/text/json/json_reader.h"
 #include "rules/query/warning.h"
 
-#define ITEM_BYTES_PER_CHARGE (16 << 10) // of the labels or samples of one series
+#define ITEM_BYTES_PER_CHARGE (16 << 10) // a series is charged each time it grows by this much
 
 double stale_nan(void)
 {
@@ -35,18 +35,19 @@ void series_keep_texts(struct series *s, const struct series *neighbour, struct 
     }
 }
 
-// ---- an answer being read ----------------------------------------------------------------------
+// ---- a response being parsed --------------------------------------------------------------------
 
-// Functions fail for JSON that is not what they want; a text that is no JSON fails the reader.
+// Parse functions return false for JSON of the wrong structure. Invalid JSON marks the reader as
+// failed instead.
 struct response {
     struct json_reader json;
     bool is_range;
     struct arena *mem;
     struct quota *quota;
-    size_t charged_bytes; // to the quota
+    size_t charged_bytes; // bytes charged to the quota so far
     struct query_result *result;
-    struct buf series;          // struct series, so far
-    struct buf labels, samples; // of the one being read
+    struct buf series;          // an array of struct series
+    struct buf labels, samples; // arrays for the current series
     struct series previous;
 };
 
@@ -67,7 +68,7 @@ static struct response response_of(str body, struct arena *mem, struct quota *qu
                              .series.mem = mem};
 }
 
-// Pays for what has been read. A refusal ends the reading.
+// Charges the memory used since the last call to the quota. If that is exceeded, parsing stops.
 static bool charge(struct response *a)
 {
     size_t bytes = a->mem->used_bytes + a->labels.cap + a->samples.cap;
@@ -96,12 +97,12 @@ static bool response_end(struct response *a, str body, struct err *err)
         return explain_quota(a, err);
     if (json_read_end(&a->json))
         return true;
-    if (json_parse(body, false, a->mem, err)) // which has the words
+    if (json_parse(body, false, a->mem, err)) // parse again, for a precise error text
         err_set(err, ERR_SYNTAX, "unexpected JSON value");
     return err_wrap(err, "failed to decode response");
 }
 
-// These three skip a value of another type.
+// The next three functions skip a value of an unexpected type.
 static bool enter(struct json_reader *r, char bracket)
 {
     bool is_there = json_peek(r) == bracket;
@@ -155,7 +156,7 @@ static bool add_sample(struct response *a, double value, double seconds, struct 
     return true;
 }
 
-// Its bytes in the result's memory; the buffer is empty then.
+// Copies the buffer's contents to the result's arena, and empties the buffer.
 static void *keep_items(struct response *a, struct buf *items)
 {
     void *kept = arena_alloc_raw(a->mem, items->n);
@@ -165,7 +166,7 @@ static void *keep_items(struct response *a, struct buf *items)
     return kept;
 }
 
-// Of the labels and samples that have been read.
+// Adds a series from the labels and samples that have been read.
 static bool add_series(struct response *a, struct err *err)
 {
     if (a->result->count == RESULT_SERIES_MAX)
@@ -185,7 +186,7 @@ static bool add_series(struct response *a, struct err *err)
 
 // ---- Prometheus: the result --------------------------------------------------------------------
 
-// An infinity that was written in digits is a number too large, not one that the datasource meant.
+// Used to distinguish an overflowing number such as 1e999 from a literal "Inf".
 static bool has_digit(str s)
 {
     size_t i = 0;
@@ -194,7 +195,7 @@ static bool has_digit(str s)
     return i < s.n;
 }
 
-// [1704067200.5, "1"]: seconds and a number's text.
+// Reads a sample such as [1704067200.5, "1"].
 static bool read_sample(struct response *a, struct err *err)
 {
     struct json_reader *r = &a->json;
@@ -211,7 +212,7 @@ static bool read_sample(struct response *a, struct err *err)
     return add_sample(a, value, seconds, err);
 }
 
-// [1704067200.5, {"count": "7", "sum": "1.5", "buckets": […]}]
+// Reads a native histogram such as [1704067200.5, {"count": "7", "sum": "1.5", "buckets": […]}].
 static bool read_histogram(struct response *a, struct err *err)
 {
     struct json_reader *r = &a->json;
@@ -275,7 +276,7 @@ static bool read_series(struct response *a, struct err *err)
         return err_set(err, ERR_SYNTAX, "no `metric` object");
     if (a->samples.n == 0)
         return err_set(err, ERR_SYNTAX, "metric contains no values");
-    if (a->result->has_histograms) // a range lists them apart from the floats of the series
+    if (a->result->has_histograms) // a range lists histograms and floats separately
         qsort(a->samples.p, a->samples.n / sizeof(struct sample), sizeof(struct sample),
               compare_times);
     return add_series(a, err);
@@ -304,11 +305,11 @@ static bool read_result(struct response *a, str type, struct err *err)
     return true;
 }
 
-// ---- Prometheus: what stands around it ---------------------------------------------------------
+// ---- Prometheus: the envelope -------------------------------------------------------------------
 
 struct envelope {
     str status, error_type, error, result_type, series_fetched;
-    str unread_result; // it came before its type, or something is wrong with it; empty: it is read
+    str unread_result; // a result to parse again, because it failed or preceded its type
 };
 
 static void read_data(struct response *a, struct envelope *e)
@@ -415,7 +416,7 @@ bool result_parse_prometheus(str body, bool is_range, struct arena *mem, struct 
 
 // ---- Graphite ----------------------------------------------------------------------------------
 
-// [[value, seconds], …]: the last that has a value.
+// Reads [[value, seconds], …], and keeps the last point that has a value.
 static bool read_points(struct response *a, struct err *err)
 {
     struct json_reader *r = &a->json;

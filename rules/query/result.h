@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// result.h: the answer to a query: series with labels and samples, in an arena.
+// result.h: the result of a query: series with labels and samples, allocated in an arena.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/err.h"
@@ -7,7 +7,7 @@
 #include "rules/query/quota.h"
 
 #define RESULT_SERIES_MAX     10000000
-#define RESULT_NOTES_MAX      20 // warnings, and as many infos; of more the first ones are read
+#define RESULT_NOTES_MAX      20 // warnings kept, and separately infos; the rest are dropped
 #define RESULT_NOTE_BYTES_MAX 1024
 
 struct sample {
@@ -18,35 +18,37 @@ struct sample {
 struct series {
     struct label *labels; // sorted by name, `__name__` among them
     size_t label_count;
-    const struct sample *samples; // one for instant queries; never none
+    const struct sample *samples; // never empty; an instant query has one
     size_t sample_count;
 };
 
-// Makes the texts of its labels live in mem. Most are those of a neighbour, which do so already.
+// Copies the label strings of s into `mem`. Strings that equal those of `neighbour`, which are in
+// `mem` already, are shared.
 void series_keep_texts(struct series *s, const struct series *neighbour, struct arena *mem);
 
 struct query_result {
-    struct series *series; // in the order of the answer
+    struct series *series; // in the order of the response
     size_t count;
-    // Of a response with more series than query_request.series_max: their number. `count` is 0.
+    // The number of series, if the response has more than query_request.series_max. `count` is then
+    // 0.
     size_t skipped_count;
-    bool has_uncounted;  // the rest of that response was not read
-    bool is_partial;     // by "isPartial", or by a warning (warning.h)
-    bool has_histograms; // native ones; the value of such a sample is its count of observations
+    bool has_uncounted;  // the response has even more series than skipped_count
+    bool is_partial;     // the response says so with "isPartial" or a warning (warning.h)
+    bool has_histograms; // has native histograms; their value is the count of observations
     bool has_series_fetched;
     int64_t series_fetched;
-    // What the datasource says about a query that it has answered all the same.
+    // Remarks of the datasource about a successful query.
     str *warnings, *infos;
     size_t warning_count, info_count;
 };
 
-// The Prometheus HTTP API's answer (/api/v1/query, /api/v1/query_range) and VictoriaLogs' stats.
-// It is read in one pass, and the result keeps nothing of the body. Fractional timestamps are cut
-// to whole seconds. Errors: "failed to decode response: …", "response error "TYPE": MSG", "unknown
-// response status …", "unknown result type …", and that of the quota, which pays for `mem`.
+// Parses a response of the Prometheus API (/api/v1/query, /api/v1/query_range) or of VictoriaLogs'
+// stats. The result does not point into `body`, and `mem` is charged to the quota. Timestamps are
+// truncated to whole seconds. Errors: "failed to decode response: …", "response error "TYPE": MSG",
+// "unknown response status …", "unknown result type …", and ERR_BUDGET.
 bool result_parse_prometheus(str body, bool is_range, struct arena *mem, struct quota *quota,
                              struct query_result *ret, struct err *err);
-// Graphite's /render: the last point of each target that is there, which it says with a value.
+// Parses a response of Graphite's /render. Each target yields its last point that has a value.
 bool result_parse_graphite(str body, struct arena *mem, struct quota *quota,
                            struct query_result *ret, struct err *err);
 

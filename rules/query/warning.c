@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/query/warning.h"
 
-// A querier that forwards one puts its own prefix in front.
+// These may occur anywhere in the text, because a querier that forwards a warning adds a prefix.
 static const str ANNOTATION_MARKS[] = {S("PromQL info"), S("PromQL warning")};
 
 static const str FAILURE_WORDS[] = {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// warning.h: which warnings of a datasource mean that its response is partial.
+// warning.h: decides whether a warning of a datasource means that its response is partial.
 //
-// Thanos, and Prometheus with remote read, respond without a store that fails, and pass on its
-// error as a warning. The API has no field that tells these from remarks about the query, so the
-// text decides: annotations of the PromQL engine are harmless, and of the rest those count that
-// name a failure outside of quotes.
+// When a store fails, Thanos and Prometheus with remote read respond without it and report its
+// error as a warning. The API has no field that distinguishes this from a remark about the query,
+// so the text decides. Annotations of the PromQL engine are harmless. Any other warning counts if
+// it names a failure outside of quotes.
 #pragma once
 #include "base/core/str.h"
 
