@@ -37,7 +37,7 @@ uint64_t alert_id(const struct label *sorted, size_t count)
     return h;
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void take_texts(struct alerting_rule *r)
 {
@@ -163,7 +163,7 @@ bool alerting_check_limit(struct alerting_rule *r, const struct query_result *re
 }
 
 struct forgotten_ids {
-    uint64_t count; // ever
+    uint64_t count; // total ever added; `ids` is a ring
     uint64_t ids[ALERTING_FORGOTTEN_MAX];
 };
 
@@ -227,7 +227,7 @@ struct rule_alert *alerting_add(struct alerting_rule *r, struct label *labels, s
     return alerting_find(r, in.id) ? NULL : alert_new(r, &in);
 }
 
-// One block: the array, then the texts it points at.
+// Returns the size of the block for an alert's annotations: the array, followed by its strings.
 static size_t annotation_bytes(const struct rule_texts *texts, const str *values)
 {
     size_t bytes = texts->count * sizeof(struct label);
@@ -263,7 +263,8 @@ void alerting_pause_pending(struct alerting_rule *r)
     }
 }
 
-// The pause is rounded to whole intervals, and its first one ends with a regular evaluation.
+// The pause is rounded to whole intervals. Its first interval does not count as missed, because a
+// regular evaluation ends it.
 time_ns alert_resumed_active_at(const struct rule_alert *a, time_ns now, dur_ns interval)
 {
     if (a->state != ALERT_PENDING || a->paused_at == TIME_UNSET)
@@ -278,7 +279,7 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
     struct rule_alert *a = in->active ? in->active : alerting_find(r, in->id);
     if (!a)
         a = alert_new(r, in);
-    // A pending alert changes with every evaluation: it has been observed for longer.
+    // A pending alert changes with every evaluation, because its observed duration grows.
     if (a->state != ALERT_FIRING || a->keep_firing_since != TIME_UNSET)
         rules_note_alerts_changed(r->rule.shared);
     if (a->copies)
@@ -301,7 +302,8 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
         set_annotations(a, &r->annotations, in->annotations);
 }
 
-// May the alert be in the part that a partial answer lacks? Not if it was known to be gone before.
+// Returns whether the alert may be in the missing part of a partial response. It is not if an
+// earlier evaluation found it absent.
 static bool is_maybe_there(const struct alerting_rule *r, struct rule_alert *a, time_ns ts)
 {
     if (a->keep_firing_since != TIME_UNSET)
@@ -327,7 +329,7 @@ static void resolve(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
     rules_note_alerts_changed(r->rule.shared);
 }
 
-// The evaluation did not return the alert.
+// Updates an alert that the evaluation did not return.
 static void move_absent(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
                         struct stale_list *stale)
 {
@@ -428,8 +430,8 @@ static void note_growth(const struct alerting_rule *r, const struct alert_input 
         in->active ? annotations - MIN(annotations, held_annotation_bytes(in->active)) : bytes;
 }
 
-// The rule's size is estimated from the alerts that change. Those that this evaluation resolves do
-// not count, so a rule that shrinks always has room to.
+// Estimates the rule's size from the alerts that change. Alerts that this evaluation resolves do
+// not count, so a rule can always shrink.
 static bool take_growth(const struct alerting_rule *r, size_t series_count, struct alert_moves *m)
 {
     uint64_t bytes = m->changed_bytes / m->changed_count * (series_count + m->lingering_count);
@@ -438,7 +440,8 @@ static bool take_growth(const struct alerting_rule *r, size_t series_count, stru
     return quota_take(&m->quota, m->growth_bytes);
 }
 
-// The alerts are made in slices, between which other rules ask the budget.
+// The growth is reserved in advance, because other rules use the budget between the slices that
+// create the alerts.
 static bool reserve_growth(struct alerting_rule *r, size_t series_count, struct alert_moves *m,
                            struct err *err)
 {
@@ -454,7 +457,7 @@ static bool reserve_growth(struct alerting_rule *r, size_t series_count, struct 
     return true;
 }
 
-// An equal part for each of the inputs that were left.
+// Releases the share of the reservation that belongs to one of the remaining inputs.
 static void release_growth(struct alert_moves *m, size_t inputs_left)
 {
     if (m->reserved_bytes == 0)

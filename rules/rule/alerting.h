@@ -9,23 +9,25 @@
 //                                                        │ 15 min after it resolved
 //                                                        └────────► deleted
 //
-// What a partial answer lacks is not absent yet: for shared->partial_response_hold the alert stays
-// as it is, neither ending nor beginning to fire.
+// An alert that is missing from a partial response is not absent yet. For
+// shared->partial_response_hold it keeps its state, and neither resolves nor starts to fire.
 //
-// A pending alert from the state file or another member is paused: the evaluation that returns it
-// moves active_at forward by the evaluations that nobody made, so they do not count towards `for`.
+// A pending alert from the state file or from another shard member is paused. The next evaluation
+// that returns it moves active_at forward by the missed evaluations, so they do not count towards
+// `for`.
 //
-// An alert is sent as observed if an evaluation has just produced its state, and as remembered if
-// the rule's query fails or hangs, or if the alert is only missing from a partial answer.
+// An alert is sent as "observed" if an evaluation has just produced its state. It is sent as
+// "remembered" if the rule's query fails or hangs, or if it is only missing from a partial
+// response.
 //
-// An evaluation has two halves: alerting_prepare works out labels and annotations of what the query
-// returned (templates; may have to wait for their queries), alerting_apply_slice moves the states.
+// An evaluation has two halves. alerting_prepare expands the labels and annotations of the returned
+// series, and may have to wait for template queries. alerting_apply_slice then updates the states.
 // upstream: app/vmalert/rule/alerting.go.
 #pragma once
 #include "base/env/slice.h"
 #include "rules/rule/stale.h"
 
-#define ALERT_RETENTION DUR_MINUTES(15) // resolved alerts are kept and sent that long
+#define ALERT_RETENTION DUR_MINUTES(15) // how long resolved alerts are kept and resent
 
 enum rule_alert_state { ALERT_INACTIVE, ALERT_PENDING, ALERT_FIRING };
 
@@ -33,26 +35,27 @@ str rule_alert_state_str(enum rule_alert_state s);
 
 struct rule_alert {
     uint64_t id;
-    uint32_t refs; // the rule's, and one for each message about it that is on its way
+    uint32_t refs; // one for the rule, and one for each queued notice
     enum rule_alert_state state;
     bool is_restored;
-    bool is_unconfirmed; // it is from the state file, and no evaluation has returned it since
-    bool is_seen;        // in the evaluation under way
-    bool is_remembered;  // as it was last sent
-    uint32_t episode;    // how often it has begun to fire
+    bool is_unconfirmed; // read from the state file, and not yet returned by an evaluation
+    bool is_seen;        // returned by the current evaluation
+    bool is_remembered;  // last sent as remembered, not as observed
+    uint32_t episode;    // how many times it has started to fire
     struct labels *labels;
-    struct label *annotations; // one heap block with its texts, sorted by name
+    struct label *annotations; // sorted by name; one heap block that also holds the strings
     size_t annotation_count;
     double value;
-    // All TIME_UNSET until they have happened.
+    // Each of these times is TIME_UNSET until its event has happened.
     time_ns active_at, start, end, resolved_at, last_sent, keep_firing_since;
-    time_ns missing_since; // from answers that were all partial
-    // When another process last observed it as pending; TIME_UNSET: this one has since.
+    time_ns missing_since; // since when it has been missing from partial responses
+    // When another process last saw it pending. TIME_UNSET once this process has evaluated it.
     time_ns paused_at;
-    // Its rule is gone, and it is resolved without an evaluation: only where a notifier lists it
-    // with an endsAt before this time, which no other sender has then refreshed. 0: not withdrawn.
+    // Nonzero if the alert was resolved because its rule is gone. The resolution is sent only to
+    // notifiers that list the alert with an endsAt before this time, which shows that no other
+    // sender has refreshed it.
     time_ns withdrawn_below;
-    struct alert_copies *copies; // several rules have adopted it, and this one has not seen it yet
+    struct alert_copies *copies; // set while several adopting rules hold unconfirmed copies
     uint64_t missed_by;          // the notifiers that did not get what was last sent
     uint64_t owed_to; // the notifiers to which its start or resolution has not been delivered
 };
@@ -60,15 +63,15 @@ struct rule_alert {
 struct alerting_rule {
     struct rule rule;
     struct rule_texts labels, annotations;
-    bool reads_series;   // false: a heartbeat such as vector(1), which is never remembered
+    bool reads_series;   // false for a heartbeat like vector(1), which is never remembered
     struct map alerts;   // by id, in order of creation
-    uint64_t unknown_to; // notifiers that have come since alerts were last collected
-    size_t send_from;    // the place in `alerts` at which a round begins
-    // The time before what this life wrote itself, as of which remote read is asked about pending
-    // alerts. TIME_UNSET: it is not asked, or has answered.
+    uint64_t unknown_to; // notifiers that were added since the last round
+    size_t send_from;    // the position in `alerts` at which the next round starts
+    // The time as of which remote read is queried for pending alerts. It precedes everything that
+    // this process has written. TIME_UNSET if no restore is needed any more.
     time_ns restore_at;
-    struct forgotten_ids *forgotten; // NULL: it has dropped no alert that fired
-    time_ns complete_at; // the first evaluation with a complete answer; alerts since then are new
+    struct forgotten_ids *forgotten; // NULL until a fired alert has been deleted
+    time_ns complete_at; // the first evaluation with a complete response; later alerts are new
 };
 
 struct alerting_rule *alerting_new(const struct rules_shared *shared, struct rule_files *files,
@@ -77,106 +80,111 @@ void alerting_free(struct alerting_rule *r); // NULL is fine
 void alerting_update(struct alerting_rule *r, struct rule_files *files,
                      const struct group_conf *group, const struct rule_conf *conf);
 
-struct rule_alert *alerting_find(const struct alerting_rule *r, uint64_t id); // or NULL
-// Is it one of the last ALERTING_FORGOTTEN_MAX alerts that fired and were dropped? Links in
-// notifications outlive their alerts.
+// NULL if there is none.
+struct rule_alert *alerting_find(const struct alerting_rule *r, uint64_t id);
+// Returns whether the ID belongs to one of the last ALERTING_FORGOTTEN_MAX deleted alerts that had
+// fired. Links in notifications outlive their alerts.
 #define ALERTING_FORGOTTEN_MAX 63
 bool alerting_has_had(const struct alerting_rule *r, uint64_t id);
-// An inactive alert with these labels, which it sorts. NULL: there is one already.
+// Sorts `labels` and adds an inactive alert with them. Returns NULL if the alert exists already.
 struct rule_alert *alerting_add(struct alerting_rule *r, struct label *labels, size_t count);
 size_t alerting_count(const struct alerting_rule *r, enum rule_alert_state state);
 
-// For alerts that another process has evaluated until the rule's good_at.
+// Pauses the pending alerts as of the rule's good_at, for a state that another process has
+// evaluated.
 void alerting_pause_pending(struct alerting_rule *r);
 
-// What an alert costs, about.
+// Estimates the memory that an alert takes.
 uint64_t alert_bytes(const struct label *labels, size_t label_count, uint64_t annotation_bytes);
 
-// FNV-1a 64 over name, value, 0xff for sorted labels without __name__.
+// Returns the FNV-1a 64 hash of name, value and 0xff for each label except __name__.
 uint64_t alert_id(const struct label *sorted, size_t count);
 
 // ---- evaluation --------------------------------------------------------------------------------
 
-// What the labels of a returned series become.
+// The labels that are derived from one returned series.
 struct alert_labels {
     uint64_t id;
-    struct label *labels; // of the alert, sorted
+    struct label *labels; // the alert's labels, sorted
     size_t label_count;
-    struct label *origin; // the series' labels plus what rules add, sorted: what templates see
+    struct label *origin; // the series' labels plus the added ones, sorted; annotations see these
     size_t origin_count;
 };
 
-// Labels of an alert for one series (§6 of the spec). Template errors become the label's value and
-// are added to *err (err->code is then set); processing goes on. False: pending queries.
+// Computes the alert labels for one series. A template error becomes the label's value and is also
+// stored in *err, but is not a failure. Returns false only if template queries are pending.
 bool alerting_labels(struct alerting_rule *r, const struct series *s, struct rule_queries *queries,
                      struct arena *mem, struct alert_labels *ret, struct err *err);
 
-// rule_check_limit, before any annotation is rendered. Upstream reports duplicate label sets first,
-// and so does this for a result of up to LIMIT_CHECKED_SERIES_MAX series.
+// Applies rule_check_limit before any annotation is rendered. Like upstream, it reports duplicate
+// label sets instead if there are any, but only for results of up to LIMIT_CHECKED_SERIES_MAX
+// series.
 #define LIMIT_CHECKED_SERIES_MAX 64
 bool alerting_check_limit(struct alerting_rule *r, const struct query_result *result, int64_t limit,
                           struct err *err);
 
-// One returned series, ready to be an alert. In the evaluation's arena.
+// One returned series, prepared to become an alert. Allocated in the evaluation's arena.
 struct alert_input {
     uint64_t id;
-    struct rule_alert *active; // which it is already; NULL: none, and then it has
-    struct label *labels;      // these, sorted
+    struct rule_alert *active; // the existing pending or firing alert, or NULL
+    struct label *labels;      // sorted; set only if `active` is NULL
     size_t label_count;
-    str *annotations; // the values of the rule's; NULL: those that the active alert has
+    str *annotations; // values in the rule's order; NULL: same as those of `active`
 };
 
-// Of a result, one after another.
+// The inputs of one result, and the progress of preparing them.
 struct alert_inputs {
-    struct alert_input *items; // NULL: not begun
-    size_t count;              // so far
-    size_t expected;           // place of the alert that the next series will probably be
-    bool is_pending;           // queries of templates are: ask them and begin anew
+    struct alert_input *items; // NULL before the first slice
+    size_t count;              // inputs prepared so far
+    size_t expected;           // the position of the alert that the next series probably matches
+    bool is_pending;           // templates need queries: run them, then start over
 };
 
-// Prepares the series of a result until the slice is over (NULL: all of them). False: not all are
-// there, queries are pending, or the quota, which pays for what is put into mem, is exceeded.
+// Prepares the series of a result until the slice ends; with a NULL slice, all of them. `mem` is
+// charged to the quota. Returns false if series remain, template queries are pending, or the quota
+// is exceeded.
 bool alerting_prepare(struct alerting_rule *r, const struct query_result *result, time_ns ts,
                       struct rule_queries *queries, struct arena *mem, struct quota *quota,
                       struct slice *slice, struct alert_inputs *inputs, struct err *err);
 
-// Moves the states and adds the series that end to `stale` (may be NULL). All or nothing: on an
-// error (duplicate label sets, no memory for the new alerts) no alert has changed. inputs: of all
-// series of the result. Whoever looks between two slices finds some alerts as they were before.
+// alerting_apply_slice updates the alerts from the inputs of all series, and adds the series that
+// end to `stale`, which may be NULL. After an error (duplicate label sets, or no memory for new
+// alerts), no alert has changed. Between two slices, some alerts still have their old state.
 enum alert_step { ALERT_STEP_FORGET, ALERT_STEP_CHECK, ALERT_STEP_TAKE, ALERT_STEP_MOVE };
 
 struct alert_moves {
     enum alert_step step;
-    size_t next;     // input or place in the rule's alerts
+    size_t next;     // the index of the next input, or the position in the rule's alerts
     struct map seen; // inputs without an active alert, by ID
 
     size_t lingering_count;  // alerts that stay without a series
-    size_t changed_count;    // inputs with a new alert or new annotations
-    uint64_t changed_bytes;  // of their alerts, afterwards
-    uint64_t growth_bytes;   // what that is more than before
-    struct quota quota;      // of the rule's alerts
-    uint64_t reserved_bytes; // in its budget: the growth that is still to come
+    size_t changed_count;    // inputs that create an alert or change its annotations
+    uint64_t changed_bytes;  // the size of those alerts after the change
+    uint64_t growth_bytes;   // how much of that size is new
+    struct quota quota;      // accounts for the rule's alerts
+    uint64_t reserved_bytes; // growth that is reserved in the budget but not yet allocated
 };
 
-void alert_moves_done(struct alert_moves *m); // also in the middle
+void alert_moves_done(struct alert_moves *m); // may be called between slices
 
-// False: the slice is over, to be called again. err->code says whether it went well.
+// Returns false if the slice ends first; call it again then. After true, err->code is the outcome.
 bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *result,
                           const struct alert_input *inputs, time_ns ts, struct slice *slice,
                           struct alert_moves *moves, struct stale_list *stale, struct err *err);
 
-// For a rule that is short of memory: deletes the resolved alerts that every notifier has got,
-// before ALERT_RETENTION is over. Returns how many.
+// Frees memory by deleting, before ALERT_RETENTION is over, the resolved alerts that every notifier
+// has received. Returns their number.
 size_t alerting_forget_resolved(struct alerting_rule *r);
 
-// Afterwards: the series of the alert at *place in the rule's, which moves on. False: none is left.
+// After an evaluation, adds the series of the alert at *place and advances *place. Returns false if
+// no alert is left.
 bool alerting_put_series(const struct alerting_rule *r, size_t *place, time_ns ts,
                          struct series_list *out);
 
 // ---- sending -----------------------------------------------------------------------------------
 
-// Sets of notifiers are 64 bits, one for each notifier. Of more than 64 some share a bit: they are
-// now and then sent what they have, which does no harm.
+// A set of notifiers is a 64-bit mask. With more than 64 notifiers, some share a bit and
+// occasionally get an alert twice, which is harmless.
 #define ALERT_TO_ALL UINT64_MAX
 
 struct alert_due {
@@ -185,19 +193,19 @@ struct alert_due {
 };
 
 enum alert_round_kind {
-    ALERT_ROUND_COMPLETE, // after an evaluation
-    ALERT_ROUND_PARTIAL,  // after one with a partial answer
-    ALERT_ROUND_REPEAT,   // without an evaluation: deletes what that would have
+    ALERT_ROUND_COMPLETE, // after an evaluation with a complete response
+    ALERT_ROUND_PARTIAL,  // after an evaluation with a partial response
+    ALERT_ROUND_REPEAT,   // without an evaluation; also deletes old resolved alerts
 };
 
-// A walk over a rule's alerts, in a circle, to send what is due.
+// One pass over a rule's alerts to send those that are due. It may start in the middle and wrap.
 struct alert_round {
     time_ns now;
     dur_ns resolve_duration, resend_delay;
-    size_t first, next;  // places in the rule's alerts
-    bool has_wrapped;    // from the last place to place 0
+    size_t first, next;  // positions in the rule's alerts
+    bool has_wrapped;    // the pass has continued from position 0
     bool has_postponed;  // a notifier's queue had no room for an alert
-    uint64_t unknown_to; // the rule's, when it began
+    uint64_t unknown_to; // the rule's unknown_to at the start of the round
     enum alert_round_kind kind;
     bool is_over;
 };
@@ -205,45 +213,46 @@ struct alert_round {
 struct alert_round alerting_round(struct alerting_rule *r, time_ns now, dur_ns resolve_duration,
                                   dur_ns resend_delay);
 
-// Looks at the next `count` alerts for those to send now, in their present state; marks them as
-// sent. An alert is due for all as upstream has it (a new state, or resend_delay has passed), and
-// when it is observed after it was sent as remembered; before that for those who missed it.
-// ret[count]. Returns how many.
+// Examines the next `count` alerts, stores those that must be sent in ret[count], marks them as
+// sent, and returns their number. An alert is due for all notifiers if its state is new, if
+// resend_delay has passed, or if it is observed after being sent as remembered. Otherwise it is due
+// only for the notifiers that missed it.
 size_t alerting_collect(struct alerting_rule *r, struct alert_round *round, size_t count,
                         struct alert_due *ret);
 
 // Notifiers resolve an alert when its endsAt passes. While a rule that reads series cannot be
-// evaluated, its alerts are therefore resent unchanged, for shared->failure_hold. May they be now?
+// evaluated, its alerts are therefore resent unchanged, for up to shared->failure_hold. Returns
+// whether that applies now.
 bool alerting_may_repeat(const struct alerting_rule *r);
 
-// Until when the episode of a remembered alert is known to have lasted. evaluated_at: the good_at
-// of its rule.
+// Returns the time until which the episode of a remembered alert is known to have lasted.
+// `evaluated_at` is the good_at of its rule.
 time_ns alert_observed_until(const struct rule_alert *a, time_ns evaluated_at);
 
-// Whoever carries alerts beyond the call that brought them holds a reference.
+// Code that keeps an alert beyond the call that passed it must hold a reference.
 struct rule_alert *rule_alert_ref(struct rule_alert *a);
 void rule_alert_unref(struct rule_alert *a);
 
-// 4 × max(interval, resend_delay), at most max_duration if that is above 0.
+// Returns 4 × max(interval, resend_delay), limited to max_duration if that is positive.
 dur_ns alert_resolve_duration(dur_ns interval, dur_ns resend_delay, dur_ns max_duration);
 
-// Series of one alert at ts: ALERTS and ALERTS_FOR_STATE.
+// Adds the series ALERTS and ALERTS_FOR_STATE for one alert at ts.
 void alert_put_series(const struct rule_alert *a, time_ns ts, struct series_list *out);
 
-// ---- adoption (detached_alerts.h)
-// ----------------------------------------------------------------------
+// ---- adoption (detached_alerts.h) ---------------------------------------------------------------
 
-// Would the rule adopt the alert? Not if a complete evaluation has shown that it does not have it.
+// Returns false if a complete evaluation has shown that the rule does not produce the alert.
 bool alerting_may_adopt(const struct alerting_rule *r, uint64_t alert_id);
 
-// Moves an alert from its rule to the rules that may produce it now. If there are several, each
-// gets a copy, and only the last one that finds it absent resolves it. A rule that has the alert
-// already takes the greater age.
+// Moves an alert from its rule to the rules that may produce it. If there are several, each gets a
+// copy, and only the last rule to find it absent resolves it. A rule that already has the alert
+// keeps the earlier active_at.
 void alerting_adopt(struct alerting_rule *const *adopters, size_t count, struct alerting_rule *from,
                     struct rule_alert *a);
 
-// A state that is read has an alert once for each rule that held a copy. Called for one rule after
-// another, this makes them copies again. seen: empty at first. tenant: any number for each.
+// A stored or received state has an alert once for each rule that held a copy. Calling this for
+// each rule links them as copies again. `seen` starts empty; `tenant` is any number that identifies
+// the rule's tenant.
 void alerting_link_copies(struct alerting_rule *r, uint64_t tenant, struct map *seen);
 
 // Deletes the alerts of which other rules have a copy.
@@ -253,21 +262,23 @@ void alerting_drop_copies(struct alerting_rule *r);
 
 enum restore_dialect { RESTORE_METRICSQL, RESTORE_PROMQL };
 
-// The last ALERTS_FOR_STATE of each alert within `lookback`, unless a stale marker follows it. In
-// MetricsQL: default_rollup(ALERTS_FOR_STATE{…}[3600s])
+// Writes the query for the last ALERTS_FOR_STATE sample of each alert within `lookback`, unless a
+// stale marker follows it. In MetricsQL: default_rollup(ALERTS_FOR_STATE{…}[3600s])
 void alerting_restore_query(const struct alerting_rule *r, enum restore_dialect dialect,
                             dur_ns lookback, struct buf *out);
-// For a rule that was never evaluated: what was pending at that time is to be restored.
+// Requests that the alerts that were pending at `at` be restored. Does nothing after a complete
+// evaluation.
 void alerting_restore_from(struct alerting_rule *r, time_ns at);
-// Takes active_at of pending alerts from the answer. Returns how many were restored.
+// Sets active_at of pending alerts from the result of the restore query. Returns how many were
+// restored.
 size_t alerting_restore(struct alerting_rule *r, const struct query_result *result);
-bool alerting_wants_restore(struct alerting_rule *r); // some may have been there before
+bool alerting_wants_restore(struct alerting_rule *r); // a pending alert may predate this process
 
-// Replay: the rule over [start, end]; each sample of each series is one evaluation. Alerts still
-// active at `end` are held for the next chunk. ret_alerts (may be NULL): state per sample.
+// alerting_replay runs the rule over [start, end], treating each sample of each series as one
+// evaluation. Alerts that are still active at `end` are kept for the next range. If ret_points is
+// not NULL, it receives one replay_point per sample.
 struct replay_point {
-    struct labels
-        *labels; // borrowed from the rule's held alerts or the store; unref'd by the caller
+    struct labels *labels; // one reference, which the caller releases
     enum rule_alert_state state;
     time_ns active_at;
 };

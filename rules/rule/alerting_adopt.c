@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Alerts that go from one rule to others.
+// Moves alerts from one rule to others.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "rules/rule/alerting_internal.h"
@@ -29,7 +29,7 @@ static void add_holder(struct rule_alert *a)
     a->copies->holders++;
 }
 
-// One block: the array, then the texts it points at.
+// Returns one heap block: the array, followed by its strings.
 static struct label *copy_annotations(const struct rule_alert *a)
 {
     size_t bytes = a->annotation_count * sizeof(struct label);
@@ -131,7 +131,8 @@ static void put_alert(struct alerting_rule *r, struct rule_alert *a /* takes */)
     map_insert(&r->alerts, a->id, a);
 }
 
-// The first rule that lacks the alert gets the object itself, which notifiers may refer to.
+// The first rule that lacks the alert gets the original object, because notifier queues may refer
+// to it.
 void alerting_adopt(struct alerting_rule *const *adopters, size_t count, struct alerting_rule *from,
                     struct rule_alert *a)
 {

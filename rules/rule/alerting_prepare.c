@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The first half of an evaluation: labels and annotations of each series.
+// The first half of an evaluation: expands the labels and annotations of each series.
 #include "base/text/unicode.h"
 #include "rules/file/err_list.h"
 #include "rules/rule/alerting.h"
 #include "rules/rule/sorted_labels.h"
 
-// A label that rule, group or process add: an empty value removes it, a different value of the
-// series survives as exported_<name>.
+// Adds a label of the rule, the group or -external.label. An empty value removes the label. A
+// different value in the series is kept as exported_<name>.
 static void add_rule_label(struct sorted_labels *processed, struct sorted_labels *origin, str name,
                            str value, struct arena *mem)
 {
@@ -32,7 +32,7 @@ static void add_problem(struct err_list *problems, const struct rule_text *text,
     err_list_add(problems, buf_str(&line));
 }
 
-// Of several series with problems the last one's are told, as upstream does.
+// If several series have problems, the last one's are reported, as upstream does.
 static void end_problems(struct err_list *problems, const char *what, struct err *err)
 {
     if (problems->count == 0)
@@ -70,7 +70,7 @@ static bool expand_labels(struct alerting_rule *r, const struct rule_template_da
 bool alerting_labels(struct alerting_rule *r, const struct series *s, struct rule_queries *queries,
                      struct arena *mem, struct alert_labels *ret, struct err *err)
 {
-    // Each added label can bring an exported_ one with it; alertname and alertgroup come on top.
+    // Each added label can bring an exported_ label with it, and so can alertname and alertgroup.
     size_t cap = s->label_count + 2 * r->labels.count + 4;
     struct sorted_labels origin = {.items = arena_alloc_raw(mem, cap * sizeof(struct label))};
     struct sorted_labels processed = {.items = arena_alloc_raw(mem, cap * sizeof(struct label))};
@@ -102,20 +102,20 @@ bool alerting_labels(struct alerting_rule *r, const struct series *s, struct rul
     return true;
 }
 
-// What the series of a result are prepared with.
+// The context for preparing the series of one result.
 struct preparation {
     struct alerting_rule *rule;
     time_ns ts;
     struct rule_queries *queries;
-    struct rule_template_data data; // of annotations
-    struct arena scratch;           // for one series
-    struct arena *mem;              // for what is kept of it
+    struct rule_template_data data; // the data for annotation templates
+    struct arena scratch;           // cleared after each series
+    struct arena *mem;              // holds what is kept
     size_t *expected;               // alert_inputs.expected
-    struct series kept;             // the labels kept last
+    struct series kept;             // the last kept labels, whose strings the next series shares
 };
 
-// Datasources keep the order of their series, and that is the order of the alerts. A look at the
-// next one saves two misses of the cache in a large table.
+// Datasources return series in a stable order, which is also the order of the alerts. Trying the
+// next alert first saves two cache misses in a large table.
 static struct rule_alert *find_active(struct preparation *p, uint64_t id)
 {
     size_t place = *p->expected;
@@ -167,7 +167,7 @@ static bool has_annotations(const struct rule_alert *a, const struct rule_texts 
     return is_same;
 }
 
-// Only what is new is kept: most series are alerts already, and say what they said before.
+// Keeps only what is new. Most series are alerts already, with unchanged annotations.
 static bool prepare_series(struct preparation *p, const struct series *s, struct alert_input *in,
                            struct err *err)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// State from a datasource instead of memory: restoring pending alerts after a restart, and
-// replaying a rule over a range of time.
+// Alert state that comes from a datasource: restoring pending alerts after a restart, and replaying
+// a rule over a time range.
 #include "base/core/alloc.h"
 #include "base/text/unicode.h"
 #include "rules/file/tenant.h"
@@ -25,7 +25,8 @@ bool alerting_awaits_restore(const struct alerting_rule *r, const struct rule_al
     return r->restore_at != TIME_UNSET && is_restorable(r, a);
 }
 
-// Until the datasource has answered in full, more alerts from before may turn up.
+// Restoring goes on until an evaluation has had a complete response, because more old alerts may
+// appear until then.
 static void end_restore(struct alerting_rule *r)
 {
     if (r->complete_at != TIME_UNSET)
@@ -51,7 +52,7 @@ static void put_matcher(struct buf *out, bool *is_first, str name, str value)
     *is_first = false;
 }
 
-// It only narrows the result, so a name that PromQL cannot spell is left out.
+// The selector only narrows the result, so labels whose names are invalid in PromQL can be omitted.
 static void put_selector(const struct alerting_rule *r, struct buf *out)
 {
     bool is_first = true;
@@ -62,17 +63,17 @@ static void put_selector(const struct alerting_rule *r, struct buf *out)
     for (size_t i = 0; i < r->rule.labels.count; i++) {
         const struct yaml_str_pair *p = &r->rule.labels.items[i];
         if (r->rule.group->tenant.n && tenant_is_label(p->key))
-            continue; // it is not stored
+            continue; // the storage strips tenant labels
         if (!rule_text_is_template(p->value) && label_name_is_valid(NAME_CLASSIC, p->key))
             put_matcher(out, &is_first, p->key, p->value);
     }
     buf_put_c(out, '}');
 }
 
-// last_over_time does not see stale markers, and would give a resolved alert's age to the next one.
-// An instant selector does: it returns a series until its marker, which follows the last sample
-// within an interval, and a series without one for Prometheus's lookback delta of 5 minutes. The
-// subquery finds how old the last sample was when the series disappeared.
+// last_over_time ignores stale markers, and would give a resolved alert's age to its successor. An
+// instant selector honors them: a series ends at its marker, which follows the last sample within
+// an interval, or otherwise after Prometheus's lookback delta of 5 minutes. The subquery
+// distinguishes the two cases by the age of the last sample when the series disappeared.
 static void put_promql(const struct alerting_rule *r, str selector, long long lookback_s,
                        struct buf *out)
 {
@@ -126,7 +127,7 @@ struct replay {
     struct alerting_rule *rule;
     time_ns start, end;
     struct series_list *out;
-    struct replay_point *points; // next one to fill, or NULL
+    struct replay_point *points; // the next point to fill, or NULL
     struct map held;             // alerts still active at `end`
 };
 
@@ -151,7 +152,7 @@ static void hold(struct replay *p, const struct rule_alert *a)
     map_insert(&p->held, copy->id, copy);
 }
 
-// The texts of a label set go with it; what is written outlives the set.
+// Copies the label strings, because the series outlive the alert's label set.
 static void put_series(const struct rule_alert *a, time_ns at, struct series_list *out)
 {
     size_t first = out->count;
@@ -159,7 +160,7 @@ static void put_series(const struct rule_alert *a, time_ns at, struct series_lis
     series_list_keep_texts(out, first);
 }
 
-// One sample of one series is one evaluation: a gap longer than the interval starts afresh.
+// Each sample is one evaluation. After a gap longer than the interval, the alert starts over.
 static void replay_series(struct replay *p, const struct series *s, const struct alert_labels *in)
 {
     const struct rule *rule = &p->rule->rule;
@@ -212,7 +213,7 @@ bool alerting_replay(struct alerting_rule *r, const struct query_result *result,
                      time_ns end, int64_t limit, struct rule_queries *queries, struct arena *mem,
                      struct series_list *out, struct replay_point *ret_points, struct err *err)
 {
-    (void)limit; // upstream ignores it in replay and says so at start
+    (void)limit; // upstream also ignores it in a replay
     struct replay p = {.rule = r, .start = start, .end = end, .out = out, .points = ret_points};
     bool ok = true;
     for (size_t i = 0; i < result->count && ok; i++) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which alerts are due at the notifiers.
+// Decides which alerts are due to be sent to the notifiers.
 #include "rules/rule/alerting_internal.h"
 
 dur_ns alert_resolve_duration(dur_ns interval, dur_ns resend_delay, dur_ns max_duration)
@@ -24,7 +24,7 @@ time_ns alert_observed_until(const struct rule_alert *a, time_ns evaluated_at)
 
 static bool is_remembered_in(const struct alert_round *round, const struct rule_alert *a)
 {
-    if (a->is_unconfirmed && a->state == ALERT_FIRING) // only keep_firing_for keeps it
+    if (a->is_unconfirmed && a->state == ALERT_FIRING) // firing only because of keep_firing_for
         return true;
     switch (round->kind) {
     case ALERT_ROUND_COMPLETE:
@@ -91,7 +91,7 @@ size_t alerting_collect(struct alerting_rule *r, struct alert_round *round, size
         bool is_due =
             needs_sending(a, now, round->resend_delay) || (a->is_remembered && !is_remembered);
         a->missed_by |= round->unknown_to;
-        if (is_remembered) // a notifier that came after the last observation has missed no change
+        if (is_remembered) // a notifier added since the last observation missed no change
             a->owed_to &= ~round->unknown_to;
         if (a->state == ALERT_PENDING || (!is_due && !a->missed_by))
             continue;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// ALERTS and ALERTS_FOR_STATE.
+// The series ALERTS and ALERTS_FOR_STATE.
 #include "rules/rule/alerting_internal.h"
 #include "rules/rule/sorted_labels.h"
 
@@ -43,7 +43,8 @@ bool alerting_put_series(const struct alerting_rule *r, size_t *place, time_ns t
     const struct rule_alert *a = map_next(&r->alerts, place);
     if (!a)
         return false;
-    // Remote read is about to give its real age, which a second restart must still find there.
+    // Omit ALERTS_FOR_STATE while remote read has yet to supply the real age. Otherwise a second
+    // restart would restore the wrong one.
     if (a->active_at == ts && alerting_awaits_restore(r, a))
         put_alerts_series(a, ts, out);
     else if (a->state != ALERT_INACTIVE)

@@ -53,7 +53,7 @@ void alerting_state_put(const struct alerting_rule *r, size_t bytes_max, struct 
     map_each (const struct rule_alert, a, &r->alerts) {
         size_t before = out->n;
         alert_state_put(a, out);
-        // The margin is for the copy that the HTTP server makes.
+        // The quota's margin covers the copy that the HTTP server makes.
         if (out->n - start > MAX(bytes_max, QUOTA_GRANTED_BYTES) ||
             !quota_take(&(struct quota){.budget = budget, .bytes = before - start},
                         out->n - before)) {
@@ -78,7 +78,7 @@ static struct label read_pair(struct cursor *c)
     return (struct label){name, cursor_bytes(c, cursor_uvarint(c))};
 }
 
-// One heap block: the array, then the bytes that it points into.
+// Returns one heap block: the array, followed by the bytes that it points into.
 static struct label *read_pairs(struct cursor *c, size_t *ret_count)
 {
     uint64_t count = cursor_uvarint(c);
@@ -94,7 +94,7 @@ static struct label *read_pairs(struct cursor *c, size_t *ret_count)
     return pairs;
 }
 
-// Returns what it costs.
+// Returns the memory that the alert takes.
 static uint64_t read_alert(struct cursor *c, struct alerting_rule *into)
 {
     uint8_t state = cursor_u8(c), is_restored = cursor_u8(c);
@@ -146,14 +146,15 @@ bool alerting_state_fits(const struct alerting_rule *r, str state)
     return fits;
 }
 
-// Was the alert already there when the rule was first evaluated? It may then be older than it
-// seems.
+// Returns whether the alert was already active at the rule's first evaluation, so that it may be
+// older than it seems.
 static bool has_unknown_start(const struct alerting_rule *r, const struct rule_alert *a)
 {
     return r->complete_at == TIME_UNSET || a->active_at <= r->complete_at;
 }
 
-// Is there a use in an alert that only `other` has? One that fires must at least be resolved.
+// Returns whether an alert that only the other state has is worth keeping. A firing one must at
+// least be resolved. `lead` is how much newer the state of `r` is.
 static bool is_worth_taking(const struct alerting_rule *r, const struct rule_alert *a, dur_ns lead)
 {
     switch (a->state) {
@@ -167,7 +168,7 @@ static bool is_worth_taking(const struct alerting_rule *r, const struct rule_ale
     return false;
 }
 
-// Episodes that `r` has not seen. Its next evaluation continues or resolves them.
+// Takes over the episodes that `r` has not seen. Its next evaluation continues or resolves them.
 static void take_unseen(struct alerting_rule *r, const struct alerting_rule *other, dur_ns lead)
 {
     map_each (struct rule_alert, a, &other->alerts) {
@@ -202,7 +203,7 @@ static void take_ages(struct alerting_rule *r, const struct map *alerts, bool ar
     }
 }
 
-// Leaves what `r` had in `other`.
+// Swaps the states, so that `other` has the old alerts of `r`.
 static void replace(struct alerting_rule *r, struct alerting_rule *other)
 {
     alerting_pause_pending(r);
@@ -244,7 +245,7 @@ bool alerting_state_take(struct alerting_rule *r, str state)
     return !c.failed;
 }
 
-// ---- from the storage --------------------------------------------------------------------------
+// ---- from remote read ---------------------------------------------------------------------------
 
 size_t alerting_state_presume(struct alerting_rule *r, const struct query_result *result)
 {

@@ -1,27 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-// alerting_state.h: the alerts of a rule, on their way from one vmalert to another.
-// Wire: docs/wire/members.md.
+// alerting_state.h: encodes and merges the alerts of a rule, for their handover from one vmalert to
+// another. Wire format: docs/wire/members.md.
 #pragma once
 #include "rules/rule/alerting.h"
 
-// Leaves out the alerts beyond bytes_max, or beyond the rule's quota, and logs that.
+// Appends the rule's state. Alerts beyond bytes_max or the rule's quota are omitted, and that is
+// logged.
 void alerting_state_put(const struct alerting_rule *r, size_t bytes_max, struct buf *out);
-// Could the rule have produced the first alert of that state?
+// Returns whether the rule could have produced the first alert in `state`.
 bool alerting_state_fits(const struct alerting_rule *r, str state);
 
-// Single alerts. The state file holds them too (docs/wire/state.md): their encoding must not
+// Encodes one alert. The state file uses this too (docs/wire/state.md), so the encoding must not
 // change.
 void alert_state_put(const struct rule_alert *a, struct buf *out);
-// Adds alerts until the quota is exceeded. False: malformed; some are added.
+// Decodes and adds alerts until the quota is exceeded. Returns false if the data is malformed; some
+// alerts may have been added.
 bool alerting_state_add(struct alerting_rule *r, str alerts, struct quota *quota);
 
-// Between evaluations. A state that is two evaluations or more ahead of ours replaces ours; so does
-// any newer one before our first complete evaluation. From one of about the same time, the alerts
-// that both have take the greater age. From an older one, only those do whose start the newer has
-// not seen. Firing alerts that only one side has are kept. False: it is malformed, and nothing
-// has changed. Alerts beyond the rule's quota are left out, and that is logged.
+// Merges a received state. Must be called between evaluations.
+// - A state that is at least two evaluations newer replaces the local one. Before the first
+//   complete local evaluation, any newer state does.
+// - If the states are about equally old, alerts that both have get the earlier active_at.
+// - An older state supplies active_at only for alerts whose start the newer one did not see.
+// - Firing alerts that only one side has are kept.
+//
+// Alerts beyond the rule's quota are omitted, and that is logged. Returns false, and changes
+// nothing, if the state is malformed.
 bool alerting_state_take(struct alerting_rule *r, str state);
 
-// For a rule that was never evaluated: what alerting_restore_query has brought is pending, as old
-// as it says. The first evaluation fires or deletes it. Returns how many there are.
+// For a rule that was never evaluated: creates a pending alert for each series in the result of
+// alerting_restore_query, with the age that it reports. The first evaluation fires or deletes them.
+// Returns their number.
 size_t alerting_state_presume(struct alerting_rule *r, const struct query_result *result);

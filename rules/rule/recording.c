@@ -53,8 +53,9 @@ static void put_label(struct label *labels, size_t *count, str name, str value)
         ++*count;
 }
 
-// The series' labels under the record's name, with the rule's labels on top: an empty one deletes,
-// a differing one of the series survives as exported_<name> (replacing one of that name).
+// Returns the series' labels with the record's name and the rule's labels applied. An empty rule
+// label deletes the label. An overwritten value is kept as exported_<name>, replacing any label of
+// that name.
 static size_t record_labels(const struct recording_rule *r, const struct series *s,
                             struct arena *mem, struct label **ret)
 {
@@ -104,7 +105,8 @@ static void reject_twin(const struct series *s, const struct labels *l, struct e
 
 // ---- evaluation --------------------------------------------------------------------------------
 
-// Only a histogram's count has been read, which must not be written under the histogram's name.
+// Only the count of a native histogram is parsed, and it must not be recorded as if it were the
+// histogram.
 static bool check_is_recordable(const struct query_result *result, struct err *err)
 {
     return !result->has_histograms ||
@@ -113,7 +115,7 @@ static bool check_is_recordable(const struct query_result *result, struct err *e
                    "histogram_quantile(), histogram_count() or histogram_sum() of them instead");
 }
 
-// The label set of a series, by its hash and with one reference. False: another has the same,
+// Adds the output label set of a series to `sets`, with one reference. Fails if it is a duplicate,
 // or the quota is exceeded.
 static bool collect_set(struct recording_rule *r, const struct series *s, struct arena *mem,
                         struct map *sets, struct quota *quota, struct err *err)
@@ -132,14 +134,14 @@ static bool collect_set(struct recording_rule *r, const struct series *s, struct
            quota_explain(quota, "the recorded series", err);
 }
 
-// What a partial answer lacks may be there all the same: no marker ends it for now.
+// A series that is missing from a partial response may still exist, so it gets no stale marker yet.
 static bool is_in_doubt(const struct rule *r, const struct query_result *result, time_ns ts)
 {
     time_ns since = r->partial_since == TIME_UNSET ? ts : r->partial_since;
     return result->is_partial && sub_saturated(ts, since) < r->shared->partial_response_hold;
 }
 
-// A set of the evaluation before.
+// Marks a label set of the previous evaluation as stale if the current one lacks it.
 static void compare_old(const struct recording_rule *r, struct labels *l,
                         const struct query_result *result, time_ns ts, struct map *sets,
                         struct stale_list *stale)
@@ -206,7 +208,7 @@ bool recording_apply_slice(struct recording_rule *r, const struct query_result *
     return false;
 }
 
-// The first of the rule's sets are those of the result, in its order.
+// r->previous begins with the label sets of the result, in the result's order.
 bool recording_put_series(const struct recording_rule *r, const struct query_result *result,
                           size_t *place, struct series_list *out)
 {

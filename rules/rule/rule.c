@@ -39,7 +39,7 @@ void series_list_keep_texts(struct series_list *l, size_t first)
     }
 }
 
-// ---- history -----------------------------------------------------------------------------------
+// ---- updates ------------------------------------------------------------------------------------
 
 void rule_updates_init(struct rule_updates *h, size_t cap)
 {
@@ -114,7 +114,7 @@ static void merge_labels(struct rule *r)
     yaml_str_map_sort(&r->labels);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void set_conf(struct rule *r, struct rule_files *files, const struct group_conf *group,
                      const struct rule_conf *conf)

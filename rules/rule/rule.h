@@ -13,24 +13,25 @@ struct series_list {
     struct arena *mem;
     struct series *items;
     size_t count, cap;
-    struct series kept; // the last whose texts are in mem
+    struct series kept; // the last series whose strings were copied to `mem`
 };
 
 // Adds a series of one sample. Borrows the labels, which are sorted by name.
 void series_list_add(struct series_list *l, struct label *labels, size_t label_count, double value,
                      int64_t ts_ms);
-// The same with the labels of a set, whose texts it borrows.
+// Like series_list_add, with the labels of a set. Borrows the set's strings.
 void series_list_add_set(struct series_list *l, const struct labels *set, double value,
                          int64_t ts_ms);
-// For series that outlive their label sets: copies the texts of those from `first` on.
+// Copies the label strings of the series from index `first` on, so that they can outlive their
+// label sets.
 void series_list_keep_texts(struct series_list *l, size_t first);
 
-// ---- history of evaluations --------------------------------------------------------------------
+// ---- updates: a record of each recent evaluation ------------------------------------------------
 
 struct rule_update {
     time_ns time;    // wall clock at the start
-    time_ns at;      // evaluation time
-    dur_ns duration; // of the query
+    time_ns at;      // the timestamp that was queried
+    dur_ns duration; // how long the query took
     char *error;     // heap; NULL: none
     int32_t samples;
     bool has_response;
@@ -44,13 +45,14 @@ struct rule_updates {
 
 void rule_updates_init(struct rule_updates *h, size_t cap);
 void rule_updates_done(struct rule_updates *h);
-void rule_updates_add(struct rule_updates *h, const struct rule_update *u); // takes the error
-// i = 0: the newest. NULL: no such entry.
+// Takes ownership of u->error.
+void rule_updates_add(struct rule_updates *h, const struct rule_update *u);
+// Returns the i-th newest entry, counting from 0, or NULL.
 const struct rule_update *rule_updates_at(const struct rule_updates *h, size_t i);
 
 // ---- the rule ----------------------------------------------------------------------------------
 
-// Of a process: what every group and rule is created with. Borrowed.
+// The settings and services that all groups and rules of a process share. They borrow this struct.
 struct rules_shared {
     struct env *env;
     struct tracer *tracer; // base/trace/tracer.h; NULL: none
@@ -58,15 +60,16 @@ struct rules_shared {
     struct rule_template_env templates;
     bool no_alertgroup_label;
     dur_ns resend_delay, max_resolve_duration, eval_delay;
-    // How long what a partial answer lacks counts as still there; 0: it ends at once.
+    // How long a series that is missing from partial responses counts as present; 0: not at all.
     dur_ns partial_response_hold;
-    // How long notifiers are told of a rule's alerts as they were while it cannot be evaluated.
+    // How long a rule's alerts are resent unchanged while it cannot be evaluated.
     dur_ns failure_hold;
     int64_t update_entries_limit;
     dur_ns max_start_delay;
-    // Counters of the process; may not be NULL.
+    // The counters of the process. Never NULL.
     struct rules_counters *counters;
-    // An alert has become active or inactive, or its times or its rule have changed. May be NULL.
+    // Called when an alert becomes active or inactive, or its times or its rule change. May be
+    // NULL.
     void (*on_alerts_changed)(void *owner);
     void *alerts_owner;
 };
@@ -79,10 +82,10 @@ static inline void rules_note_alerts_changed(const struct rules_shared *shared)
 
 struct rules_counters {
     uint64_t executions, execution_errors, alerts_fired;
-    uint64_t memory_errors; // among execution_errors
+    uint64_t memory_errors; // a subset of execution_errors
 };
 
-// What the datasource said beside its last answer: warnings, then infos. One heap block.
+// The warnings, followed by the infos, of the rule's last response. One heap block.
 struct rule_notes {
     size_t count, warning_count;
     str items[];
@@ -90,37 +93,39 @@ struct rule_notes {
 
 struct rule {
     const struct rules_shared *shared;
-    struct rule_files *files; // one reference: conf lives in it
+    struct rule_files *files; // a reference that keeps `conf` and `group` alive
     const struct rule_conf *conf;
     const struct group_conf *group;
-    struct yaml_str_map labels; // external < group < rule; the texts are borrowed
+    struct yaml_str_map labels; // rule labels override group labels, which override external ones
     struct rule_updates updates;
-    struct span_place trace; // of its newest evaluation
+    struct span_place trace; // the span of the latest evaluation
     uint64_t errors;         // evaluations that failed, template errors included
-    time_ns good_at; // wall clock at the start of the last one that did not fail, or TIME_UNSET
-    // Of the last evaluation.
+    time_ns good_at;         // when the last successful evaluation started, or TIME_UNSET
+    // The outcome of the last evaluation.
     int64_t last_samples, last_series_fetched; // -1: not reported
-    time_ns partial_since;    // the first of a row of partial answers; TIME_UNSET: it was complete
-    str last_error;           // of the newest history entry, or empty
-    bool is_too_large;        // it failed for lack of memory
+    time_ns partial_since;    // start of the current run of partial responses, or TIME_UNSET
+    str last_error;           // points into the newest update; empty: none
+    bool is_too_large;        // the evaluation failed for lack of memory
     struct rule_notes *notes; // NULL: none
 };
 
 void rule_init(struct rule *r, const struct rules_shared *shared, struct rule_files *files,
                const struct group_conf *group, const struct rule_conf *conf);
 void rule_done(struct rule *r);
-// A reloaded file: same rule ID, maybe other labels, annotations, times. Starts an empty history.
+// Applies a reloaded configuration with the same rule ID. Labels, annotations and durations may
+// differ. Clears the updates.
 void rule_update_conf(struct rule *r, struct rule_files *files, const struct group_conf *group,
                       const struct rule_conf *conf);
-// An instant query with the group's type, tenant, parameters and headers.
+// Builds an instant query with the group's type, tenant, parameters and headers.
 struct query_request rule_group_request(const struct group_conf *g, str expr, time_ns ts);
-// What the datasource is asked for an expression of the rule: its own, or a template's.
+// Builds the request for the rule's own expression, or for a query of one of its templates.
 struct query_request rule_request(const struct rule *r, str expr, time_ns ts);
-// Is the result within the group's limit (0: none)? Only the result counts. Alerts that are
-// resolved or kept firing cannot change while the rule fails, so counting them, as upstream does
-// before it drops them all, would keep it failing.
+// Checks the result against the group's limit (0: none). Unlike upstream, this does not count
+// alerts that are resolved or kept firing. They cannot change while the rule fails, so counting
+// them would keep it failing.
 bool rule_check_limit(const struct rule *r, const struct query_result *result, int64_t limit,
                       struct err *err);
-// Ends an evaluation: history, errors, last_*. error may be empty.
+// Records a finished evaluation in `updates`, `errors` and the last_… members. `error` may be
+// empty.
 void rule_record_update(struct rule *r, time_ns time, time_ns at, dur_ns duration,
                         const struct query_result *result, str error);

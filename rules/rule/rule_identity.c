@@ -32,7 +32,7 @@ uint64_t rule_identity_file(str name)
     return hash_text(FNV1A64_INIT, name);
 }
 
-// Headers may hold a token, so only half of the hash is kept.
+// Headers may hold a token, so the hash is cut to 32 bits before it is stored.
 uint64_t rule_identity_tenant(const struct group_conf *group)
 {
     const struct http_header *headers = group->notifier_headers;
@@ -51,7 +51,7 @@ struct fit {
     const struct labels *alert;
 };
 
-// In the order of precedence of alerting_labels. `value` is the lowest one's.
+// Applies the same precedence as alerting_labels. `value` is used if nothing overrides it.
 static bool label_fits(const struct fit *f, str name, str value)
 {
     const str *written = yaml_str_map_find(&f->conf->labels, name);

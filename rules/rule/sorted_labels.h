@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// sorted_labels.h: a few labels that stay sorted while they are changed.
+// sorted_labels.h: a small array of labels that stays sorted while it is edited.
 #pragma once
 #include "base/model/labels.h"
 
 struct sorted_labels {
-    struct label *items; // sorted, with room for all that may come
+    struct label *items; // the caller allocates room for all labels that will be added
     size_t count;
 };
 
-// Is the name there? *ret: where it is, or belongs.
+// Returns whether the name is present. Sets *ret to its position, or to where it would be inserted.
 static inline bool sorted_labels_seek(const struct sorted_labels *l, str name, struct label **ret)
 {
     size_t i = 0;
@@ -19,7 +19,7 @@ static inline bool sorted_labels_seek(const struct sorted_labels *l, str name, s
     return order == 0;
 }
 
-// The label of that name; one that is new has this value.
+// Returns the label with this name. If there is none, inserts it with `value`.
 static inline struct label *sorted_labels_get(struct sorted_labels *l, str name, str value)
 {
     struct label *at;
