@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// expr_check.h: is the expression of a rule valid in the language of its group?
+// expr_check.h: checks that a rule's expression is valid in the query language of its group.
 #pragma once
 #include "base/core/err.h"
 #include "rules/query/datasource.h"
@@ -7,5 +7,6 @@
 // Errors: `bad MetricsQL expr: "E", err: …`, `bad GraphiteQL expr: …`, `bad LogsQL expr: …`.
 bool rule_expr_check(enum rule_type type, str expr, struct err *err);
 
-// False for valid MetricsQL without a series selector, such as vector(1) or hour() < 25.
+// Returns false only for valid MetricsQL without a series selector, such as vector(1) or hour() <
+// 25.
 bool rule_expr_reads_series(enum rule_type type, str expr);

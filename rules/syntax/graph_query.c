@@ -12,7 +12,8 @@ static enum mql_op mirrored(enum mql_op op)
     return MIRRORS[op];
 }
 
-// The operand whose series and values a filter passes on; NULL: `e` is no filter.
+// If e filters series, returns the operand that it passes through and records any threshold.
+// Otherwise returns NULL.
 static const struct mql_expr *filtered_operand(const struct mql_expr *e, struct graph_query *q)
 {
     const struct mql_binary *b = &e->binary;
@@ -41,7 +42,8 @@ static str canonical(const struct mql_expr *e, struct arena *mem)
     return buf_str(&text);
 }
 
-// As it was written, which Prometheus reads too; a part of a WITH expression does not stand alone.
+// Returns the text of `part` as written, which Prometheus can read too. If that depends on a WITH
+// template, returns the expanded text instead.
 static str text_of(str expr, const struct mql_expr *part, struct arena *mem)
 {
     str written = str_slice(expr, part->begin, part->end), expanded = canonical(part, mem);
@@ -49,7 +51,7 @@ static str text_of(str expr, const struct mql_expr *part, struct arena *mem)
     return alone && str_eq(canonical(alone, mem), expanded) ? written : expanded;
 }
 
-// A series with just these labels.
+// Writes an expression for one series with exactly these labels.
 static void put_series(struct buf *out, const struct label *labels, size_t count)
 {
     for (size_t i = 0; i < count; i++)
@@ -65,7 +67,7 @@ static void put_series(struct buf *out, const struct label *labels, size_t count
     }
 }
 
-// The line break ends a comment.
+// The newline after `expr` ends a trailing comment in it.
 static str limited(const char *limit, str expr, const struct label *only, size_t only_count,
                    struct arena *mem)
 {

@@ -8,13 +8,12 @@
 #include "rules/metricsql/node.h"
 #include "rules/metricsql/number.h"
 
-// The canonical text comes out from left to right as parsing goes on; error texts quote parts of
-// it.
+// The parser prints the canonical text to `out` as it goes, because error texts quote parts of it.
 struct graphite_parser {
     struct arena mem;
     struct buf out;
     str rest;
-    str token; // empty: the end
+    str token; // empty at the end of the input
     bool has_failed;
     uint32_t nesting;
     struct err *err; // never NULL
@@ -49,7 +48,7 @@ static str quote(struct graphite_parser *p, str s)
     return mql_quote(&p->mem, s);
 }
 
-// What was written since `from`, in quotes.
+// Returns the output from offset `from` on, quoted.
 static str quote_out(struct graphite_parser *p, size_t from)
 {
     return quote(p, str_skip(buf_str(&p->out), from));
@@ -83,7 +82,7 @@ static size_t scan_special(struct graphite_parser *p, str s) // 0x…, 0o…, 0b
     return i;
 }
 
-// Bytes of the number that s begins with; 0: it is none, p->err says why.
+// Returns the length of the number at the start of s, or 0 with p->err set.
 static size_t scan_number(struct graphite_parser *p, str s)
 {
     if (mql_number_is_special(s) && !char_is_digit(s.p[1]))
@@ -103,7 +102,7 @@ static size_t scan_number(struct graphite_parser *p, str s)
     return digits ? i + digits : fail_scan(p, "missing exponent part", s);
 }
 
-// Bytes of the path or name that s begins with. What stands in [] and {} is taken whole.
+// Returns the length of the path or name at the start of s. Any text in [] or {} belongs to it.
 static size_t scan_ident(struct graphite_parser *p, str s)
 {
     size_t i = 0, close;
@@ -183,7 +182,7 @@ static void put_string(struct graphite_parser *p, str s)
     buf_put_c(&p->out, '\'');
 }
 
-// Without escapes: \xHH is a byte, \ in front of any other byte is dropped.
+// Decodes escapes: \xHH is a byte, and a backslash before any other byte is dropped.
 static str unescape(struct graphite_parser *p, str token)
 {
     struct buf out = {.mem = &p->mem};
@@ -240,7 +239,7 @@ static bool parse_string(struct graphite_parser *p)
     return next(p) || err_wrap(p->err, "cannot find next token after %.*s", STR(token));
 }
 
-// [name=]value. The name has been printed as an expression of its own.
+// Parses [name=]value. The name is first parsed and printed as an expression.
 static bool parse_arg(struct graphite_parser *p, size_t index)
 {
     size_t from = p->out.n;
@@ -260,7 +259,7 @@ static bool parse_arg(struct graphite_parser *p, size_t index)
            err_wrap(p->err, "cannot parse named value for %.*s", STR(quote(p, name)));
 }
 
-static bool parse_args(struct graphite_parser *p, size_t *ret_count) // at the opening bracket
+static bool parse_args(struct graphite_parser *p, size_t *ret_count) // the token is the opening "("
 {
     for (size_t count = 0;; count++) {
         *ret_count = count;
@@ -280,7 +279,8 @@ static bool parse_args(struct graphite_parser *p, size_t *ret_count) // at the o
     }
 }
 
-// name or name(args), printed. The name is only given back where it is a path, not a constant.
+// Parses and prints name or name(args). Sets *ret_name only for a path, not for a call or a
+// constant.
 static bool parse_name(struct graphite_parser *p, str *ret_name)
 {
     str token = p->token, name = unescape(p, token);
@@ -305,7 +305,7 @@ static bool parse_name(struct graphite_parser *p, str *ret_name)
     return true;
 }
 
-// |name or |name(args) behind what was printed since `from`.
+// Parses |name or |name(args), which applies to the output from offset `from` on.
 static bool parse_chained(struct graphite_parser *p, size_t from)
 {
     size_t until = p->out.n, count = 0;
@@ -344,7 +344,7 @@ static bool parse_operand(struct graphite_parser *p, str *ret_name)
                    STR(quote(p, p->token)));
 }
 
-// ret_name: set where the expression is nothing but a path.
+// Sets *ret_name only if the expression is just a path.
 static bool parse_expr(struct graphite_parser *p, str *ret_name)
 {
     size_t from = p->out.n;

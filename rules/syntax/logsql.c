@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/syntax/logsql.h"
 
-// Walks the words of the filter's top level: what stands in parentheses or quotes is one word.
+// Iterates over the top-level words of a filter. Text in brackets or quotes counts as one word.
 struct words {
     str rest;
-    bool is_pipe; // the filter has ended
+    bool is_pipe; // a "|" follows the last word, so the filter has ended
 };
 
 static size_t quoted_end(str s, size_t i)
@@ -15,7 +15,7 @@ static size_t quoted_end(str s, size_t i)
     return MIN(i + 1, s.n);
 }
 
-// The next word, or an empty one at the end.
+// Returns the next word, or an empty string at the end.
 static str next_word(struct words *w)
 {
     while (w->rest.n && char_is_space(w->rest.p[0]))
@@ -40,7 +40,8 @@ static str next_word(struct words *w)
     return word;
 }
 
-// `_time:5m`, `_time:[a, b)`, `_time: 5m`; a comparison limits one side only.
+// Accepts `_time:5m`, `_time:[a, b)` and `_time: 5m`, but not a comparison, which limits only one
+// side.
 static bool is_time_filter(str word, struct words *w)
 {
     if (!str_starts(word, S("_time:")))

@@ -3,6 +3,6 @@
 #pragma once
 #include "base/core/str.h"
 
-// Does the filter in front of the first pipe limit the time on both sides by itself, in every way
-// it can match? Then vmalert adds no start and end of its own.
+// Returns whether the filter before the first pipe always limits the time on both sides. If so,
+// vmalert adds no start and end of its own.
 bool logsql_has_time_filter(str expr);

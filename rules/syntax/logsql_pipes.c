@@ -9,7 +9,7 @@ static bool is_word_char(char c)
            (c >= '0' && c <= '9') || c == '_' || c == '.' || c == '-' || c == '/' || c == '@';
 }
 
-static size_t quoted_bytes(str s) // 0: the closing quote is missing
+static size_t quoted_bytes(str s) // 0 if the closing quote is missing
 {
     for (size_t i = 1; i < s.n; i++) {
         if (s.p[i] == s.p[0])
@@ -19,7 +19,7 @@ static size_t quoted_bytes(str s) // 0: the closing quote is missing
     return 0;
 }
 
-static str skip_blank(str s) // and comments
+static str skip_blank(str s) // also skips comments
 {
     while (s.n && (char_is_space(s.p[0]) || s.p[0] == '#')) {
         size_t n = s.p[0] == '#' ? str_find(s, '\n') : 1;
@@ -43,8 +43,6 @@ static bool closes(const struct logsql_token *t)
     return logsql_is(t, ")") || logsql_is(t, "]") || logsql_is(t, "}");
 }
 
-// The token behind the bracket that matches the one at t. Ranges are written [a, b) too, so that
-// any closing bracket will do; they are balanced in the whole text.
 const struct logsql_token *logsql_skip(const struct logsql_token *t)
 {
     size_t depth = 0;
@@ -193,10 +191,9 @@ static enum logsql_pipe_kind pipe_kind(const struct logsql_token *t)
         return LOGSQL_PIPE_OTHER;
     if (is_one_of(t, STATS_FUNCS, ARRAY_LEN(STATS_FUNCS)) && logsql_is(t + 1, "("))
         return LOGSQL_PIPE_STATS; // | count() is short for | stats count()
-    return LOGSQL_PIPE_NEUTRAL;   // and a filter stands for itself
+    return LOGSQL_PIPE_NEUTRAL;   // anything else is a filter
 }
 
-// The end of what begins at t: the next | or ; outside of brackets.
 const struct logsql_token *logsql_part_end(const struct logsql_token *t)
 {
     while (t->text.n && !logsql_is(t, "|") && !logsql_is(t, ";"))

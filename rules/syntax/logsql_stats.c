@@ -40,7 +40,7 @@ static str without_quotes(str s)
     return s.n > 1 && strchr("\"'`", s.p[0]) ? str_slice(s, 1, s.n - 1) : s;
 }
 
-// ---- what a query results in -------------------------------------------------------------------
+// ---- the labels and metrics of the result -------------------------------------------------------
 
 struct results {
     str query;
@@ -54,7 +54,7 @@ static bool is_row_func(const struct logsql_token *t)
     return logsql_is(t, "row_any") || logsql_is(t, "row_min") || logsql_is(t, "row_max");
 }
 
-// [by] (field, field:step, …): the names of the fields.
+// Reads [by] (field, field:step, …) and collects the field names.
 static const struct logsql_token *read_fields(const struct logsql_token *t,
                                               const struct logsql_token *to, struct names *ret)
 {
@@ -63,7 +63,7 @@ static const struct logsql_token *read_fields(const struct logsql_token *t,
     if (t >= to || !logsql_is(t, "("))
         return t;
     const struct logsql_token *end = MIN(logsql_skip(t), to);
-    bool starts = true; // of a field; what follows its name is its step and so on
+    bool starts = true; // t starts a field; the tokens after a name are its options
     for (t++; t < end; t++) {
         if (starts && t->is_word)
             names_add(ret, without_quotes(t->text));
@@ -72,7 +72,7 @@ static const struct logsql_token *read_fields(const struct logsql_token *t,
     return end;
 }
 
-// One result: func(args) [if (…)] [limit N] [[as] name].
+// Reads one result: func(args) [if (…)] [limit N] [[as] name].
 static const struct logsql_token *read_result(struct results *r, const struct logsql_token *t,
                                               const struct logsql_token *to, bool may_be_label)
 {
@@ -85,7 +85,7 @@ static const struct logsql_token *read_result(struct results *r, const struct lo
         last = t;
         t = logsql_opens(t) ? logsql_skip(t) : t + 1;
     }
-    if (name.n == 0) { // it is called as it is written
+    if (name.n == 0) { // an unnamed result is named by its text
         const struct logsql_token *end =
             func + 1 < to && logsql_is(func + 1, "(") ? logsql_skip(func + 1) - 1 : func;
         name = str_from(func->text.p, (size_t)(end->text.p + end->text.n - func->text.p));
@@ -127,7 +127,7 @@ static bool apply_more_stats(struct results *r, const struct logsql_pipe *p, str
     return true;
 }
 
-// expr as name, …: the last word of each part is the name.
+// Reads "expr as name, …". The last word of each part is its name.
 static void apply_math(struct results *r, const struct logsql_pipe *p)
 {
     str name = {0};
@@ -184,7 +184,7 @@ static void copy_name(struct names *from, struct names *other, str source, str t
     names_remove(other, target);
 }
 
-// source [as] target, …
+// Reads "source [as] target, …".
 static void apply_copy(struct results *r, const struct logsql_pipe *p)
 {
     str source = {0};
@@ -244,7 +244,7 @@ static bool apply_pipe(struct results *r, const struct logsql_pipe *p, struct ar
 {
     switch (p->kind) {
     case LOGSQL_PIPE_NEUTRAL:
-    case LOGSQL_PIPE_STATS: // the last one has been seen
+    case LOGSQL_PIPE_STATS: // cannot occur after the last stats pipe
         return true;
     case LOGSQL_PIPE_MORE_STATS:
         return apply_more_stats(r, p, mem);
@@ -278,7 +278,7 @@ static bool apply_pipe(struct results *r, const struct logsql_pipe *p, struct ar
 
 // ---- the query ---------------------------------------------------------------------------------
 
-// The last stats pipe among those that begin behind `t`, a "|"; NULL in ret->from: none.
+// Stores the last stats pipe from the "|" at t on. Leaves *ret unchanged if there is none.
 static bool find_stats(const struct results *r, const struct logsql_token *t,
                        struct logsql_pipe *ret)
 {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// logsql_stats.h: can a LogsQL query be the expression of a rule?
+// logsql_stats.h: checks whether a LogsQL query can be the expression of a rule.
 //
-// Such a query ends in numbers: it has a pipe `stats`, and behind the last one only pipes whose
-// effect on labels and metrics is known. spec: vmalert MetricsQL §14.2. The text is read as filters
-// and pipes, down to names and brackets, not as the full grammar of VictoriaLogs: what is doubtful
-// passes here and is refused there.
+// Such a query must yield numbers: it has a `stats` pipe, and the last one is followed only by
+// pipes whose effect on labels and metrics is known. The check looks at pipes, names and brackets,
+// not at the full grammar. A doubtful query passes here, and VictoriaLogs rejects it.
 #pragma once
 #include "base/core/err.h"
 
