@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// template.h: annotations and labels of rules as templates: compiled when they are first needed
-// (most rules find nothing most of the time), once for all rules with that text, and expanded per
-// series.
+// template.h: the labels and annotations of rules as templates. Each is compiled on first use,
+// since most rules rarely have results. Rules with the same text share the compiled form.
 //
-// The template function `query` needs an answer from the datasource, but templates run to their end
-// at once. So an expansion that meets an unanswered query notes it and fails as "pending"; the
-// caller fetches the answers into the same rule_queries and expands again.
+// The template function `query` needs a response from the datasource, but a template cannot be
+// suspended. An expansion that meets a query without a result therefore records it and fails as
+// "pending". The caller fetches the results into the same rule_queries, and expands again.
 #pragma once
 #include "base/core/arena.h"
 #include "base/text/gotpl/gotpl.h"
@@ -13,32 +12,32 @@
 #include "rules/query/datasource.h"
 
 #define RULE_QUERIES_MAX      1000 // different `query` texts in one evaluation of one rule
-#define RULE_QUERY_ROUNDS_MAX 16   // queries whose text depends on other queries' answers
+#define RULE_QUERY_ROUNDS_MAX 16   // depth of queries whose text depends on other queries
 
-// ---- queries asked by templates ----------------------------------------------------------------
+// ---- queries of templates -----------------------------------------------------------------------
 
 struct rule_query {
     str expr;
     bool is_done;
-    const struct query_result *result; // NULL: error
+    const struct query_result *result; // NULL if the query failed
     str error;
 };
 
 struct rule_queries {
-    struct rule_query *items; // in mem
+    struct rule_query *items; // allocated in `mem`
     size_t count, cap, pending_count;
     struct arena *mem;   // lives as long as the evaluation
-    const char *refusal; // instead of asking: the text of an error; NULL: ask
+    const char *refusal; // if set, a new query fails with this error text
 };
 
 // ---- texts -------------------------------------------------------------------------------------
 
 struct rule_text {
-    str name; // of the label or annotation
-    str text; // used as it is when there is no template in it
+    str name; // the name of the label or annotation
+    str text; // used verbatim unless is_template
     bool is_template;
-    struct tpl_shared *compiled; // NULL: not compiled yet, or not to be
-    str compile_error;           // its result then
+    struct tpl_shared *compiled; // NULL before the first use, or if compiling failed
+    str compile_error;           // set if compiling failed; becomes the expanded text
 };
 
 struct rule_texts {
@@ -46,26 +45,27 @@ struct rule_texts {
     size_t count;
 };
 
-// What is the same for all rules of a process. Borrowed by everything that holds it.
+// The template settings that all rules of a process share. Users borrow this struct.
 struct rule_template_env {
     struct tpl_set *base; // -rule.templates and the functions
     struct env *env;
     const struct label *external_labels; // sorted
     size_t external_label_count;
-    str external_url;      // raw value of the flag, for $externalURL
-    str external_url_full; // with the host name where the flag is not set, for externalURL
-    str external_path;     // its path, for pathPrefix
+    str external_url;      // the raw value of -external.url, for $externalURL
+    str external_url_full; // with the host name as a default, for the function externalURL
+    str external_path;     // the path of that URL, for the function pathPrefix
 };
 
-bool rule_text_is_template(str text); // has {{ and }}
+bool rule_text_is_template(str text); // contains both {{ and }}
 
-// An empty set with vmalert's functions, to parse -rule.templates into.
+// Returns an empty set with vmalert's functions, into which -rule.templates is parsed.
 struct tpl_set *rule_template_set_new(void);
 
-// Parse only. Errors: "template: :1: function "x" not defined".
+// Only parses the text. Errors: "template: :1: function "x" not defined".
 bool rule_template_check(const struct tpl_set *base, str text, struct err *err);
 
-// Executes the text for an alert without labels; `query` fails. Any thread, as it caches nothing.
+// Executes the text for an alert without labels; `query` always fails. Caches nothing, so any
+// thread may call it.
 bool rule_template_try(const struct rule_template_env *te, str text, struct arena *mem,
                        struct err *err);
 
@@ -84,19 +84,19 @@ struct rule_template_data {
     dur_ns interval;
     uint64_t alert_id, group_id;
     time_ns active_at;    // TIME_UNSET: the zero time
-    int32_t utc_offset_s; // of active_at's text
+    int32_t utc_offset_s; // the offset with which active_at is printed
     dur_ns for_ns;
     bool is_partial;
 };
 
 enum rule_expand {
     RULE_EXPAND_OK,
-    RULE_EXPAND_FAILED,  // *ret is the error's text: "error parsing template: template: :1: …" or
-                         // "error evaluating template: …", as upstream has it
-    RULE_EXPAND_PENDING, // queries has what to ask
+    RULE_EXPAND_FAILED,  // *ret is the error's text, worded as upstream
+    RULE_EXPAND_PENDING, // the caller must run the new queries in `queries`
 };
 
-// *ret lives in mem, or as long as the text. te->base must be the same each time.
+// *ret is allocated in `mem`, or borrowed from `text`. te->base must be the same in every call for
+// one text.
 enum rule_expand rule_text_expand(const struct rule_template_env *te, struct rule_text *text,
                                   const struct rule_template_data *data,
                                   struct rule_queries *queries, struct arena *mem, str *ret,

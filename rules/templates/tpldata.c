@@ -19,7 +19,7 @@ static bool labels_find_value(const struct tpl_value *v, str name, struct tpl_va
     return l != NULL;
 }
 
-// Structurally map[string]string; its values compare as that type everywhere a template can see.
+// An array of labels that templates see as a Go map[string]string.
 static const struct tpl_type LABELS = {
     NAME("map[string]string"), .kind = TPL_KIND_MAP,      .key = &TPL_STRING,
     .elem = &TPL_STRING,       .pair_at = labels_pair_at, .find = labels_find_value,
@@ -30,7 +30,7 @@ static struct tpl_value labels_value_of(const struct label *items, size_t count)
     return tpl_map(&LABELS, items, count);
 }
 
-// ---- query answers ----------------------------------------------------------------------------
+// ---- query results ------------------------------------------------------------------------------
 
 static void metric_labels(const void *obj, struct tpl_value *ret)
 {

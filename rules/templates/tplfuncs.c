@@ -15,7 +15,7 @@
 
 // ---- numbers ----------------------------------------------------------------------------------
 
-// Any plain number, or a text that is one.
+// Converts a number, or a string that contains one.
 static bool to_f64(const struct tpl_value *v, double *ret, struct err *err)
 {
     if (v->type == &TPL_F64)
@@ -67,7 +67,7 @@ static bool fn_humanize_percentage(TPL_ARGS)
 
 // ---- times ------------------------------------------------------------------------------------
 
-// Unix seconds to an instant, cut to milliseconds.
+// Converts Unix seconds to a time, truncated to milliseconds.
 static struct gotime time_from_seconds(double seconds)
 {
     double ms = CLAMP(seconds * 1000, -0x1p62, 0x1p62);
@@ -147,7 +147,7 @@ static bool fn_parse_duration(TPL_ARGS)
     if (!dur_parse_vm(args[0].s, &d, err))
         return false;
     int64_t whole = d / DUR_SECONDS(1), rest = d % DUR_SECONDS(1);
-    *ret = tpl_f64((double)whole + (double)rest / 1e9); // Go's Duration.Seconds
+    *ret = tpl_f64((double)whole + (double)rest / 1e9); // as Go's Duration.Seconds rounds
     return true;
 }
 
@@ -173,7 +173,7 @@ static bool fn_to_duration(TPL_ARGS)
 
 // ---- host names -------------------------------------------------------------------------------
 
-// Go's net.SplitHostPort: "host:port" or "[v6]:port"; anything else is false.
+// Splits "host:port" or "[v6]:port" like Go's net.SplitHostPort. Returns false for anything else.
 static bool split_host_port(str s, str *ret_host, str *ret_port)
 {
     size_t colon = str_find_last(s, ':');
@@ -305,7 +305,7 @@ static bool fn_json_escape(TPL_ARGS)
     return tpl_return_mapped(call, put_json_escaped, args[0].s, ret, err);
 }
 
-static bool fn_quotes_escape(TPL_ARGS) // the same without the quotes
+static bool fn_quotes_escape(TPL_ARGS) // jsonEscape without the surrounding quotes
 {
     if (!fn_json_escape(call, args, count, ret, err))
         return false;
@@ -313,7 +313,7 @@ static bool fn_quotes_escape(TPL_ARGS) // the same without the quotes
     return true;
 }
 
-static void put_html_escaped(struct buf *b, str s) // the html function with &quot; for "
+static void put_html_escaped(struct buf *b, str s) // like `html`, but " becomes &quot;
 {
     for (size_t i = 0; i < s.n; i++) {
         switch (s.p[i]) {
@@ -359,7 +359,7 @@ static bool fn_query_escape(TPL_ARGS)
     return tpl_return_mapped(call, buf_put_query_escaped, args[0].s, ret, err);
 }
 
-// A path in Prometheus' web UI.
+// Returns a path in Prometheus's web UI.
 static bool link_expr(struct tpl_call *call, str expr, int tab, struct tpl_value *ret,
                       struct err *err)
 {
@@ -455,7 +455,7 @@ static bool fn_strvalue(TPL_ARGS)
     return true;
 }
 
-// Merge sort of pointers by a label: stable and without recursion on the input's order.
+// A stable merge sort of pointers by the value of one label. `space` has room for `count` pointers.
 static void sort_by_label(const struct rule_tpl_metric **items, size_t count, str name,
                           const struct rule_tpl_metric **space)
 {
