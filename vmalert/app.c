@@ -203,7 +203,7 @@ static void on_drained(void *owner)
     struct vmalert *v = owner;
     if (--v->stop.drains_open > 0)
         return;
-    if (v->shared.tracer) // last: the others end spans
+    if (v->shared.tracer) // the tracer goes last, because draining the others ends spans
         tracer_drain(v->shared.tracer, v->stop.on_stopped, v->stop.owner);
     else
         v->stop.on_stopped(v->stop.owner);
@@ -221,7 +221,7 @@ static void on_server_stopped(void *owner)
         notifiers_drain(v->notifiers, on_drained, v);
     }
     v->stop.drains_open += vmalert_write_drain(&v->write, on_drained, v);
-    on_drained(v); // the step that vmalert_stop began
+    on_drained(v); // balances the initial count of vmalert_stop
 }
 
 static void on_delay_over(void *owner)
@@ -258,7 +258,7 @@ void vmalert_stop(struct vmalert *v, void (*on_stopped)(void *owner), void *owne
     v->stop = (struct vmalert_stop){
         .phase = STOP_LEAVING, .drains_open = 1, .on_stopped = on_stopped, .owner = owner};
     vmalert_reload_cancel_read(&v->reload);
-    if (v->state) { // before a shard member hands its groups over: it will get them back
+    if (v->state) { // before the handover, since the groups return after a restart
         v->stop.drains_open++;
         state_file_close(v->state, on_drained, v);
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// vmalert: reads flags, makes the real world, runs until a signal.
+// The vmalert program: reads the flags, sets up the real env, and runs until a signal arrives.
 #define BANNED_ALLOW_IMPURE
 #include <signal.h>
 #include <sys/stat.h>
@@ -30,7 +30,8 @@
 
 #define PROGRESS_EVERY DUR_MS(200)
 
-// Upstream sizes only its caches by -memory.allowedBytes, so a command line may name very little.
+// Upstream sizes only its caches by -memory.allowedBytes, so existing command lines may give a
+// value that is too small for a whole process.
 #define ALLOWED_BYTES_MIN ((int64_t)32 << 20)
 
 struct program {
@@ -42,8 +43,8 @@ struct program {
     struct logging logging;
     struct console console;
     struct timer progress_timer;
-    struct err replay_err;        // of replay mode, when it is over
-    struct histogram *iterations; // NULL until there is an app that serves
+    struct err replay_err;        // the outcome of a replay
+    struct histogram *iterations; // durations of event loop iterations; NULL unless serving
 };
 
 static const char *find_env(UNUSED void *owner, const char *name)
@@ -56,7 +57,7 @@ static void fatal(const struct env *env, const struct err *err)
     log_printf(&env->log, LOG_ERROR, LOG_WHERE, "%.*s", STR(err_str(err)));
 }
 
-// For what is wrong before there is a log: as Go's own logger writes it.
+// Prints an error before logging is set up, in the format of Go's standard logger.
 static int complain(const struct err *err)
 {
     time_t now = time(NULL);
@@ -144,7 +145,8 @@ static void log_flags(const struct env *env, const struct vmalert_options *opt)
     ignored_flags_warn(flags, &env->log);
 }
 
-// The default of -memory.allowedPercent is upstream's share for caches, and no budget.
+// -memory.allowedPercent counts only if it is set explicitly. Its default is upstream's share for
+// caches, not a budget for the process.
 static struct memory_flags memory_flags_of(const struct vmalert_options *opt)
 {
     struct memory_flags flags = {0};
@@ -173,7 +175,8 @@ static bool is_same_directory(str a, str b)
            x.st_dev == y.st_dev && x.st_ino == y.st_ino;
 }
 
-// Only another process stops the start. The state file reports a directory that cannot be used.
+// Fails only if another process holds the lock. Other problems with the directory are reported by
+// the state file.
 static bool lock_storage(struct env *env, const struct vmalert_options *opt, struct err *err)
 {
     str path = opt->storage_data_path;
@@ -186,7 +189,8 @@ static bool lock_storage(struct env *env, const struct vmalert_options *opt, str
     return err_wrap(err, "cannot use -storageDataPath");
 }
 
-// Freeing would wait for a disk that hangs; that it does has been logged.
+// Exits at once if a disk hangs, because freeing would wait for it. The hang has been logged
+// already.
 static void free_app(struct program *p)
 {
     if (vmalert_write_stats(&p->app->write).is_disk_busy || state_file_is_writing(p->app->state))
@@ -194,7 +198,7 @@ static void free_app(struct program *p)
     vmalert_free(p->app);
 }
 
-// Reads the rules, those of web servers first, and starts; or only checks them.
+// Fetches the URLs among -rule, then starts the app or, with -dryRun, only checks the rules.
 static bool start(struct program *p, struct vmalert_options *opt, struct err *err)
 {
     struct rule_urls *urls = rule_urls_new(p->env, &opt->rule, on_urls, p);
@@ -282,7 +286,8 @@ static int run(struct program *p, struct vmalert_options *opt)
     return 0;
 }
 
-// Shows help or the version, or complains. Returns the exit code, or -1 to go on.
+// Parses the flags, and prints help, the version or an error. Returns the exit code, or -1 to
+// continue.
 static int read_flags(struct vmalert_options *opt, struct flags *flags, int argc, char **argv,
                       struct arena *mem)
 {
