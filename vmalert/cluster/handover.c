@@ -5,13 +5,13 @@
 #include "base/text/codec/cursor.h"
 #include "rules/group/group_state.h"
 
-#define RESPONSE_BYTES_SOFT ((size_t)1 << 20) // a response gets no further group beyond this
+#define RESPONSE_BYTES_SOFT ((size_t)1 << 20) // no group is added to a response of this size
 #define RESPONSE_BYTES_MAX  ((size_t)1 << 30)
 
-// The next or the running request to the member with one number.
+// The pending or running request to one member number.
 struct fetch {
     struct handover *handover;
-    const struct peer *peer; // until it is sent
+    const struct peer *peer; // set only until the request is sent
     struct {
         uint64_t remote, local;
     } keys[HANDOVER_GROUPS_MAX];
@@ -63,7 +63,7 @@ static unsigned number_of(const struct fetch *f)
     return (unsigned)(f - f->handover->fetches);
 }
 
-// The response has the order of the request.
+// The response lists the groups in the order of the request, and may omit some.
 static bool read_states(const struct fetch *f, str body, struct err *err)
 {
     struct handover *h = f->handover;
@@ -100,7 +100,7 @@ static void on_response(void *owner, const struct http_response *response, const
     h->opt.on_done(h->opt.owner);
 }
 
-// The response, and the alerts that are made of it, have to fit into memory together.
+// The response and the alerts that are decoded from it must fit into memory together.
 static size_t wanted_bytes_max(struct budget *b)
 {
     uint64_t half = budget_available(b, BUDGET_STATE) / 2;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// handover.h: fetches the states of groups (rules/group/group_state.h) from other members, in
-// batches, with one request at a time to each. Wire: docs/wire/members.md.
+// handover.h: fetches the states of groups (rules/group/group_state.h) from other members. It
+// batches groups, and has at most one request in flight per member. Wire format:
+// docs/wire/members.md.
 //
-// A request that fails is forgotten. The caller asks again for as long as the other member reports
-// that it holds the group.
+// A failed request is not retried here. The caller requests the group again for as long as the
+// other member reports that it holds it.
 #pragma once
 #include "vmalert/cluster/roster.h"
 
@@ -14,29 +15,30 @@ struct handover;
 
 struct handover_options {
     struct env *env;
-    dur_ns timeout;     // of a request
-    dur_ns retry_after; // one that brought nothing
-    // The state of our group with that key, from the member with that number. False: malformed.
+    dur_ns timeout;     // for each request
+    dur_ns retry_after; // the pause after a request that brought no state
+    // Receives the state of the local group `key` from member `number`. Returns false if it is
+    // malformed.
     bool (*on_state)(void *owner, unsigned number, uint64_t key, str state);
-    void (*on_done)(void *owner); // a request has ended
+    void (*on_done)(void *owner); // called when a request ends
     void *owner;
 };
 
 struct handover_stats {
-    uint64_t states, errors; // of groups; of requests
+    uint64_t states, errors; // group states received; failed requests
 };
 
 struct handover *handover_new(const struct handover_options *opt);
 void handover_free(struct handover *h); // NULL is fine
 const struct handover_stats *handover_stats(const struct handover *h);
 
-// Adds a group to the next request to that member, if there is room. handover_send must follow in
-// the same event loop iteration.
+// Adds a group to the next request to `from`, if there is room. `remote_key` is the group's key at
+// that member. handover_send must follow in the same event loop iteration.
 void handover_want(struct handover *h, const struct peer *from, uint64_t remote_key, uint64_t key);
 void handover_send(struct handover *h);
 
-// The response to another member's request. find: the group with that key, or NULL.
-// bytes_max: its parameter max_bytes.
+// Writes the response to another member's request. `find` returns the group with a key, or NULL.
+// `bytes_max` is the request's parameter max_bytes.
 void handover_respond(str request, size_t bytes_max,
                       const struct group *(*find)(const void *owner, uint64_t key),
                       const void *owner, struct buf *out);

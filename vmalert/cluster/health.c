@@ -3,7 +3,7 @@
 
 // ---- the datasource ----------------------------------------------------------------------------
 
-// Of the rule's last query, if it ended at `since` or later.
+// Rates the rule's last query. Returns SOURCE_UNTESTED unless it ended at `since` or later.
 static enum source_state last_result(const struct rule *r, time_ns since)
 {
     const struct rule_update *last = rule_updates_at(&r->updates, 0);
@@ -18,7 +18,8 @@ void source_health_observe(struct source_health *h, const struct group *g)
 {
     dur_ns window = add_saturated(g->conf->interval, g->conf->interval / 2);
     time_ns now = env_now(g->shared->env);
-    // An evaluation that started late meets its next tick early.
+    // A pending tick alone is not enough: an evaluation that started late meets its next tick
+    // early.
     bool is_overdue =
         g->has_pending_tick && sub_saturated(now, g->stats.last_evaluation) >= g->conf->interval;
     time_ns since = is_overdue ? sub_saturated(now, window) : TIME_UNSET;

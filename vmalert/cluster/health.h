@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // health.h: how well this member can evaluate one group, whether it holds the group or not.
 //
-// Health has two sources. The datasource is judged per group, since tenants and query languages
-// fail separately: by the group's evaluations while it is held, and otherwise by probes (prober.h).
-// The notifiers are judged for the member as a whole.
+// Health has two inputs. The datasource is rated per group, since tenants and query languages fail
+// separately. A held group is rated by its evaluations, and any other by probes (prober.h). The
+// notifiers are rated for the member as a whole.
 //
-// Members learn of an outage that they all share, and of its end, at different times. That must not
-// move a group. So a member reports that it is better only after the holder has had time to retry.
+// Members notice the start and the end of a shared outage at different times, and that must not
+// move a group. A member therefore reports better health only after the holder has had time to
+// retry.
 #pragma once
 #include "rules/group/group.h"
 
@@ -20,16 +21,18 @@ enum health { // from worst to best; the numbers are on the wire
 
 // ---- the datasource ----------------------------------------------------------------------------
 
-// The best response to any rule of the group, so that a broken rule counts against no member.
+// The best response to any rule of the group, so that one broken rule does not lower a member's
+// health.
 enum source_state { SOURCE_UNTESTED, SOURCE_FAILING, SOURCE_PARTIAL, SOURCE_COMPLETE };
 
 struct source_health {
     enum source_state state;
-    enum source_state last_result; // of a probe or an evaluation
-    bool is_stalled; // the evaluation under way gets no response: probes decide meanwhile
+    enum source_state last_result; // from the latest probe or evaluation
+    bool is_stalled; // the running evaluation gets no response, so probes set the state
 };
 
-// For a group that is held. Without a new result, as after a reload, the state stays.
+// Updates the state from the evaluations of a held group. Without a new result, as after a reload,
+// the state is kept.
 void source_health_observe(struct source_health *h, const struct group *g);
 
 // With needs_repeat, a better state counts only when two probes in a row have shown it.
@@ -39,13 +42,13 @@ void source_health_note_probe(struct source_health *h, enum source_state result,
 
 enum notifier_state {
     NOTIFIERS_UNTESTED,
-    NOTIFIERS_UP,       // one at least
+    NOTIFIERS_UP,       // at least one works
     NOTIFIERS_CHANGING, // the result has changed within the settling time
     NOTIFIERS_DOWN,
 };
 
 struct notifier_health {
-    enum notifier_state settled; // what the last result leads to
+    enum notifier_state settled; // the state that applies from settled_at on
     mono_ns settled_at;
 };
 
@@ -54,5 +57,5 @@ enum notifier_state notifier_health_at(const struct notifier_health *h, mono_ns 
 
 // ---- both --------------------------------------------------------------------------------------
 
-// What is untested is presumed to work. notifiers: NOTIFIERS_UP if the group needs none.
+// Anything untested is presumed to work. Pass NOTIFIERS_UP for a group that needs no notifier.
 enum health health_of(enum source_state source, enum notifier_state notifiers, bool is_held);

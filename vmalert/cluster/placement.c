@@ -17,7 +17,8 @@ uint64_t placement_seed(const struct group_conf *conf, uint64_t key)
     return conf->shard_key.n ? fnv1a64(FNV1A64_INIT, conf->shard_key) : key;
 }
 
-// That output of SplitMix64 (Steele, Lea, Flood 2014). No two members have the same.
+// Returns output `number` + 1 of SplitMix64 (Steele, Lea, Flood 2014). No two members get the same
+// score.
 static uint64_t score(uint64_t seed, int number)
 {
     uint64_t x = seed + (uint64_t)(number + 1) * 0x9e3779b97f4a7c15;
@@ -28,7 +29,7 @@ static uint64_t score(uint64_t seed, int number)
 
 uint64_t placement_phase(uint64_t key)
 {
-    return score(key, -1); // which is no member's
+    return score(key, -1); // -1 is no member's number
 }
 
 uint64_t placement_highest(uint64_t seed, uint64_t candidates, unsigned replicas)
@@ -72,7 +73,7 @@ uint64_t placement_owners(uint64_t seed, const struct candidates *c, unsigned re
         return home;
     uint64_t substitutes = (degraded & c->holding ? c->tested : all) & ~c->fixed;
     uint64_t eligible = home | c->holding | substitutes;
-    uint64_t preferred = c->holding | (home & ~c->tested); // a new member gets its part
+    uint64_t preferred = c->holding | (home & ~c->tested); // a new member gets its home groups
     uint64_t owners = placement_highest(seed, eligible & c->by_health[HEALTH_GOOD], replicas);
     for (size_t health = HEALTH_GOOD; health-- > 0;) {
         owners = fill_up(owners, seed, preferred & c->by_health[health], replicas);

@@ -14,7 +14,7 @@ static void slot_release(struct prober_slot *slot, dur_ns pause)
     env_timer_after(slot->prober->opt.env, &slot->timer, pause);
 }
 
-// The next probe follows the holder's next evaluation and the report of it.
+// The next probe waits until the holder has evaluated the group again and its report has arrived.
 static void slot_finish(struct prober_slot *slot, enum source_state result, int64_t intervals)
 {
     struct prober *p = slot->prober;
@@ -58,7 +58,7 @@ static void start_next(void *owner)
     struct query_request request =
         rule_group_request(conf, conf->rules[probe->rule % conf->rule_count].expr,
                            group_query_ts(conf, g->shared->eval_delay, env_now(p->opt.env)));
-    request.series_max = 1; // a probe has no use for them
+    request.series_max = 1; // the series are not needed
     p->started++;
     probe->slot = slot;
     slot->query = p->opt.datasource->start(p->opt.datasource->owner, &request, on_response, slot);

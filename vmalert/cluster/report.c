@@ -6,14 +6,14 @@
 #include "base/core/invariant.h"
 #include "base/text/codec/cursor.h"
 
-#define MAGIC S("TCM") // and the format's digit
+#define MAGIC S("TCM") // followed by the format's digit
 
-// Little-endian, as the machine. Each review reads every group of every report, so it is copied
-// whole.
+// The wire layout, which equals the in-memory layout on a little-endian machine. Every review reads
+// every group of every report, so it is decoded with a single copy.
 struct __attribute__((packed)) wire_group {
     uint64_t key;
     uint8_t flags;
-    uint8_t health; // from here on only in format 2
+    uint8_t health; // this and the following members exist only in format 2
     uint32_t file;
     uint64_t name, checksum, taken_from;
 };
@@ -23,7 +23,7 @@ static const size_t GROUP_BYTES[] = {[REPORT_FORMAT_1] = offsetof(struct wire_gr
 
 struct report_name {
     uint64_t name;
-    size_t index; // of the group
+    size_t index; // the group's position in the report
 };
 
 void report_done(struct report *r)
@@ -136,7 +136,7 @@ struct report_group report_find_rekeyed(const struct report *r, const struct rep
     return matches == 1 && !has_namesake ? g : (struct report_group){0};
 }
 
-// ---- the whole ---------------------------------------------------------------------------------
+// ---- whole reports ------------------------------------------------------------------------------
 
 static void put_groups_in_format_1(const struct report *r, struct buf *out)
 {
@@ -147,7 +147,8 @@ static void put_groups_in_format_1(const struct report *r, struct buf *out)
     }
 }
 
-// Members that ignore health take over only from one that is leaving.
+// Returns whether this member can serve none of its tested groups. It then reports itself as
+// leaving in format 1, because members that ignore health take over only from a leaving one.
 static bool is_out_of_service(const struct report *r)
 {
     bool is_tested = false;

@@ -1,59 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
-// report.h: what a member of a cluster of vmalerts reports about itself: who it is, which groups
-// its files have, and its progress and health for each. Wire: docs/wire/members.md.
+// report.h: what a shard member reports about itself: its identity, the groups in its files, and
+// its progress and health for each group. Wire format: docs/wire/members.md.
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/err.h"
 #include "vmalert/cluster/health.h"
 
 #define CLUSTER_NUMBERS_MAX 64                 // a set of members is a uint64_t
-#define REPORT_BYTES_MAX    ((size_t)64 << 20) // 1.7 million groups
+#define REPORT_BYTES_MAX    ((size_t)64 << 20) // enough for 1.7 million groups
 
 enum report_format {
-    REPORT_FORMAT_1 = 1, // of members that ignore health: only keys and flags
+    REPORT_FORMAT_1 = 1, // only keys and flags; its members ignore health
     REPORT_FORMAT_2,
 };
 
 enum report_flag {
-    REPORT_KNOWN = 1,      // its files have the group
-    REPORT_HELD = 2,       // and it evaluates it, from the next interval on at the latest
-    REPORT_OFFERED = 4,    // but it belongs to others
-    REPORT_EVALUATED = 8,  // once at least
-    REPORT_RESPONDED = 16, // and the datasource responds
-    REPORT_TAKEN = 32,     // somebody offers it, and it has the alerts of all who do
-    REPORT_TESTED = 64,    // its health is known, not presumed
+    REPORT_KNOWN = 1,      // the member's files have the group
+    REPORT_HELD = 2,       // the member evaluates it, or starts to within an interval
+    REPORT_OFFERED = 4,    // the member holds it, but other members own it
+    REPORT_EVALUATED = 8,  // the member has evaluated it at least once
+    REPORT_RESPONDED = 16, // evaluated, and the datasource responds
+    REPORT_TAKEN = 32,     // the member has fetched the alerts of all members that offer it
+    REPORT_TESTED = 64,    // the member's health for it is known, not presumed
 };
 
 struct report_group {
-    uint64_t key;   // placement_key
-    unsigned flags; // 0: there is no such group
+    uint64_t key;   // see placement_key
+    unsigned flags; // enum report_flag; 0 if the member lacks the group
     enum health health;
     uint32_t file;       // hash of the path
-    uint64_t name;       // hash
-    uint64_t checksum;   // of its definition
-    uint64_t taken_from; // the members whose offers REPORT_TAKEN is about
+    uint64_t name;       // hash of the name and tenant
+    uint64_t checksum;   // the checksum of the group's definition
+    uint64_t taken_from; // the members whose offers REPORT_TAKEN refers to
 };
 
 struct report {
     enum report_format format;
-    uint64_t life; // random, of the process; 0: there is no report
+    uint64_t life; // a random ID of the member's process; 0: no report yet
     uint8_t number, count, replicas;
     bool is_leaving;
-    uint64_t labels_sum; // of -external.label
-    uint64_t files_sum;  // of the groups' keys and checksums
+    uint64_t labels_sum; // hash of -external.label
+    uint64_t files_sum;  // hash of the groups' keys and checksums
     uint64_t groups_sum;
     struct buf groups;         // encoded, sorted by key
-    struct report_name *names; // an index of another member's groups; NULL in format 1
+    struct report_name *names; // an index by name, for peers' reports; NULL in format 1
 };
 
 void report_done(struct report *r);
 
-static inline uint64_t report_bit(const struct report *r) // in a set of members
+static inline uint64_t report_bit(const struct report *r) // the member's bit in a set of members
 {
     return (uint64_t)1 << r->number;
 }
 
-// This member's groups are written anew: clear, each group in the order of their keys, seal.
+// To rewrite the local report, call report_clear, then report_add_group in key order, then
+// report_seal.
 void report_clear(struct report *r);
 void report_add_group(struct report *r, const struct report_group *g);
 void report_seal(struct report *r);
@@ -63,16 +64,19 @@ static inline bool report_is_sealed(const struct report *r)
     return r->groups_sum != 0;
 }
 
-// For keys in rising order; *at begins at 0.
+// Keys must be looked up in ascending order, with *at starting at 0. The result has no flags if the
+// group is missing.
 struct report_group report_find_group(const struct report *r, uint64_t key, size_t *at);
 
-// The same group under another key: the members differ in its shard_key, or in whether it has a
-// namesake. It is the one with that name in the same file, or the only one on both sides.
+// Finds the same group under another key, for members that differ in its shard_key or in whether
+// another group shares its name. It is the group with that name in the same file, or the only one
+// with that name on both sides.
 struct report_group report_find_rekeyed(const struct report *r, const struct report_group *local,
                                         bool has_namesake);
 
-// The groups are left out for a caller that has those of `known_sum` already.
+// Encodes the report. The groups are omitted if their sum equals `known_sum`, since the requester
+// has them already.
 void report_put(const struct report *r, enum report_format format, uint64_t known_sum,
                 struct buf *out);
-// Brings *r up to date, or leaves it alone. Errors: ERR_SYNTAX.
+// Updates *r from an encoded report. On error (ERR_SYNTAX), *r is unchanged.
 bool report_read(struct report *r, str bytes, struct err *err);

@@ -111,7 +111,7 @@ static void on_report(void *owner, const struct http_response *response, const s
     struct err err = *why;
     bool ok =
         roster_check_response(response, &err) && report_read(&p->report, response->body, &err);
-    // A timeout that comes late shows our own pause, not theirs.
+    // A timeout that fires late means that this process was paused, not the peer.
     bool was_silent =
         err.code == ERR_TIMEOUT && env_mono(r->env) - p->polled_at < r->opt.timeout + RETRY_AFTER;
     p->call = NULL;
@@ -238,7 +238,8 @@ static void on_found(void *owner, const str *addresses, size_t count)
     r->opt.on_change(r->opt.owner);
 }
 
-// DNS loses a pod when it begins to end, which is when it has groups to hand over.
+// A lost peer is kept while it responds. DNS drops a pod when it starts to terminate, which is when
+// it has groups to hand over.
 void roster_tidy(struct roster *r)
 {
     for (size_t i = r->count; i-- > 0;) {

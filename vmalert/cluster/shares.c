@@ -5,9 +5,9 @@
 #include "vmalert/cluster/placement.h"
 #include "vmalert/cluster/shares_internal.h"
 
-// In timeouts of members.
+// These two are multiples of shares_options.timeout.
 #define STATES_TIMEOUT          2
-#define NOTIFIERS_SETTLING_TIME 2 // until every member has probed them, and its report is here
+#define NOTIFIERS_SETTLING_TIME 2 // time for every member to probe and report
 
 static int compare_keys(const void *a, const void *b)
 {
@@ -29,7 +29,7 @@ static void review_soon(void *owner)
         env_timer_set(s->env, &s->timer, soon);
 }
 
-// ---- states, out and in ------------------------------------------------------------------------
+// ---- sending and receiving states ---------------------------------------------------------------
 
 static const struct group *find_group(const void *shares, uint64_t key)
 {
@@ -42,7 +42,8 @@ void shares_put_states(const struct shares *s, str keys, size_t bytes_max, struc
     handover_respond(keys, bytes_max, find_group, s, out);
 }
 
-// The former holder's last evaluation failed, or reached no notifier.
+// Evaluates at once after a failover, because the former holder's last evaluation failed or reached
+// no notifier.
 static void repeat_last_evaluation(struct group *g)
 {
     env_timer_cancel(g->shared->env, &g->tick);
@@ -90,7 +91,7 @@ static void share_init(struct share *share, bool has_namesake)
         group_start(g);
 }
 
-// A reload says nothing about the datasource, so what is known of it stays.
+// A reload does not affect the datasource, so what is known about its health is kept.
 static void share_inherit(struct share *share, const struct share *old)
 {
     share->merged_from = old->merged_from;
@@ -134,7 +135,7 @@ void shares_set_groups(struct shares *s, struct group *const *groups, size_t cou
     env_timer_after(s->env, &s->timer, 0);
 }
 
-// ---- life, queries -----------------------------------------------------------------------------
+// ---- lifecycle and accessors --------------------------------------------------------------------
 
 struct shares *shares_new(const struct shares_options *opt)
 {

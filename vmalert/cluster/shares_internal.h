@@ -11,9 +11,10 @@ struct share {
     struct report_group own; // as of the last review
     uint64_t seed;
     bool has_namesake, has_alerts;
-    // Members whose alerts we have fetched since we see them hold it; since we see them offer it.
+    // The members whose alerts have been fetched since they were seen to hold the group, and since
+    // they were seen to offer it.
     uint64_t merged_from, taken_from;
-    bool is_failover; // it is being fetched from a member that is less healthy
+    bool is_failover; // the group is being fetched from a less healthy member
     struct source_health source;
     struct probe probe;
 };
@@ -29,13 +30,13 @@ struct shares {
     struct prober prober;
     struct notifier_health notifiers;
     struct shares_groups groups;
-    struct timer timer; // of the next review
+    struct timer timer; // runs the next review
 
     bool has_begun;                      // every address has been polled once
-    uint64_t presumed;                   // members that were never seen, and count all the same
-    uint64_t lives[CLUSTER_NUMBERS_MAX]; // of the members, at the last review
+    uint64_t presumed;                   // members that have never been seen, but count as present
+    uint64_t lives[CLUSTER_NUMBERS_MAX]; // the members' process IDs at the last review
     mono_ns reviewed_at, presumed_until, leave_by;
     void (*on_left)(void *owner);
 };
 
-void shares_review(void *shares); // the function of shares.timer
+void shares_review(void *shares); // the callback of shares.timer

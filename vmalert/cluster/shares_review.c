@@ -7,13 +7,13 @@
 #define MOVES_MAX 64 // groups that start or stop in one review
 
 struct review {
-    size_t places[ROSTER_PEERS_MAX]; // in the peers' reports, for report_find_group
-    uint64_t self;                   // as a candidate; 0: this member is leaving
-    uint64_t continuous;             // members that we have watched since the last review
+    size_t places[ROSTER_PEERS_MAX]; // a cursor in each peer's report, for report_find_group
+    uint64_t self;                   // this member's bit as a candidate; 0 if it is leaving
+    uint64_t continuous;             // members whose process is the same as at the last review
     enum notifier_state notifiers;
-    size_t moves;    // wanted; the first MOVES_MAX are made
-    size_t untaken;  // offered groups whose alerts a member that stays still lacks
-    size_t unplaced; // offered groups that no such member has in its files
+    size_t moves;    // moves wanted; only the first MOVES_MAX are made
+    size_t untaken;  // offered groups whose alerts a staying member still lacks
+    size_t unplaced; // offered groups that no staying member has in its files
 };
 
 // ---- what the others report about a group ------------------------------------------------------
@@ -25,24 +25,25 @@ struct holder {
 
 struct view {
     struct candidates candidates;
-    // Members with any version of the group.
+    // These sets include members with any version of the group.
     uint64_t staying, holding, offering;
-    uint64_t taken;         // they have the alerts that this member offers
-    uint64_t proven;        // they have evaluated it, and know their health
-    struct holder best;     // to get the alerts from
-    struct holder unmerged; // one whose alerts we lack
+    uint64_t taken;         // members that have fetched the alerts that this member offers
+    uint64_t proven;        // members that have evaluated the group and know their health
+    struct holder best;     // the best holder to fetch the alerts from
+    struct holder unmerged; // a holder whose alerts have not been fetched yet
 };
 
 static void add_candidate(struct candidates *c, uint64_t bit, const struct report_group *g)
 {
     if (candidates_all(c) & bit)
-        return; // two members have one number
+        return; // two members have the same number
     c->by_health[g->health] |= bit;
     c->holding |= g->flags & REPORT_HELD ? bit : 0;
     c->tested |= g->flags & REPORT_TESTED ? bit : 0;
 }
 
-// A member that has evaluated the group has the newer alerts; so has the healthier one.
+// Ranks holders by how recent their alerts are: first those that have evaluated the group, then by
+// health.
 static unsigned rank_of(const struct report_group *g)
 {
     return (g->flags & REPORT_EVALUATED ? HEALTH_COUNT : 0) + g->health;
@@ -105,7 +106,7 @@ static enum notifier_state notifiers_for(const struct share *share, const struct
     return share->has_alerts ? r->notifiers : NOTIFIERS_UP;
 }
 
-// Sets share->own, without the flags of a hand-over.
+// Sets share->own, except for the handover flags.
 static void assess(struct share *share, const struct review *r)
 {
     const struct group *g = share->group;
@@ -125,7 +126,8 @@ static void assess(struct share *share, const struct review *r)
                        (is_tested ? REPORT_TESTED : 0);
 }
 
-// The owners, if this member reported `own`. It ignores a member that has its number.
+// Returns the owners as they would be if this member reported `own`. Another member with the same
+// number is ignored.
 static uint64_t owners_with(const struct shares *s, const struct share *share, const struct view *v,
                             const struct review *r, const struct report_group *own)
 {
@@ -146,8 +148,8 @@ static bool would_own(const struct shares *s, const struct share *share, const s
     return owners_with(s, share, v, r, &own) & r->self;
 }
 
-// Is there a use in probing? A resting group that this member could not get at all forgets what its
-// probes found: that would be out of date when it is needed.
+// Returns whether a probe could change the placement. A resting group that this member cannot get
+// at all forgets its probe results, which would be outdated by the time they are needed.
 static bool needs_probe(struct shares *s, struct share *share, const struct view *v,
                         const struct review *r, bool is_owner)
 {
@@ -168,7 +170,8 @@ static bool needs_probe(struct shares *s, struct share *share, const struct view
 static void review_probe(struct shares *s, struct share *share, const struct view *v,
                          const struct review *r, bool is_owner)
 {
-    // The repeat gives a holder time to retry its datasource. One that lacks notifiers needs none.
+    // Requiring a repeat gives the holder time to retry its datasource. That is pointless if the
+    // holder lacks notifiers.
     const struct candidates *c = &v->candidates;
     share->probe.needs_repeat =
         share->group->is_resting && !(c->holding & c->by_health[HEALTH_NO_NOTIFIER]);
@@ -210,7 +213,7 @@ static void review_held_for_others(struct shares *s, struct share *share, const 
         assess(share, r);
         return;
     }
-    // Without owners, this member is leaving as the last one with its version of the group.
+    // No owners means that this member is leaving and is the last with its version of the group.
     r->untaken += owners ? (owners & ~v->taken) != 0 : v->staying && !(v->staying & v->taken);
     r->unplaced += !v->staying;
     s->groups.offered++;
@@ -273,7 +276,8 @@ static void log_failover(const struct shares *s, size_t before, enum notifier_st
         log_printf(&s->env->log, LOG_INFO, LOG_WHERE, "no group is failed over any more");
 }
 
-// A member that has just started may not be in the roster yet, and one that is may have died.
+// The roster must be current, because a member that has just started may be missing from it, and
+// one that is listed may have died.
 static bool may_leave(const struct shares *s, const struct review *r)
 {
     const struct roster *roster = &s->roster;
