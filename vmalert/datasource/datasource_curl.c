@@ -6,7 +6,7 @@
 #include "base/text/web/secrets.h"
 #include "base/text/web/shown_url.h"
 
-// A text that can be pasted: without a scheme the HTTP client speaks http.
+// Adds the scheme http if the URL has none, as the HTTP client does.
 static void put_curl_url(struct buf *b, str text, bool show)
 {
     if (str_find_str(text, S("://")) == STR_NONE)
@@ -69,7 +69,8 @@ void buf_put_datasource_curl(struct buf *b, const struct http_datasource_options
 {
     struct http_header *headers = takes->headers;
     size_t count = takes->header_count;
-    for (size_t i = 0; !opt->show_url && i < opt->header_count; i++) { // the flag is a secret
+    // The headers flag is a secret.
+    for (size_t i = 0; !opt->show_url && i < opt->header_count; i++) {
         const struct http_header *h = &opt->headers[i];
         if (str_eq(http_header_find(headers, count, h->name), h->value))
             headers_set(headers, &count, h->name, S(SECRETS_MASK));

@@ -13,14 +13,14 @@
 
 struct http_datasource {
     struct env *env;
-    struct datasource_target target; // texts in mem
+    struct datasource_target target; // its strings are in `mem`
     struct balancer *balancer;       // NULL: the URL names one host
     struct arena mem;
 };
 
-#define WORKER_BODY_BYTES (64 << 10) // a larger answer is read by a worker
+#define WORKER_BODY_BYTES (64 << 10) // a larger response is parsed on a worker thread
 
-// One query: its request, and a second try of it.
+// One query, including its retry.
 struct query {
     struct http_datasource *datasource;
     enum rule_type type;
@@ -33,20 +33,20 @@ struct query {
     const void *requester;
     query_done_fn *on_done;
     void *owner;
-    struct arena mem; // the request's texts; given to the receiver with the result
+    struct arena mem; // holds the request and the result; passed to on_done
     struct datasource_request request;
     struct balancer_call call;
-    struct timer timer; // instead of a call: fails with `problem`
+    struct timer timer; // reports `problem` if no request could be made
     mono_ns started, deadline;
 
-    // The answer. While is_reading, it and `mem` are a worker's.
+    // The response. While is_reading, a worker thread owns these members and `mem`.
     struct query_body body;
     int error_status;
     struct query_result result;
     struct query_listing listing;
     struct err problem;
     bool is_reading;
-    bool is_canceled; // meanwhile
+    bool is_canceled; // cancelled while is_reading
 };
 
 static bool target_init(struct datasource_target *t, const struct http_datasource_options *opt,
@@ -130,7 +130,7 @@ static void rename_metric(struct query_result *result)
     }
 }
 
-// vminsert has stripped the labels from what was written, and alerts are restored by their labels.
+// Adds the tenant labels back. vminsert has stripped them, and alerts are restored by their labels.
 static bool add_tenant_labels(struct query *q, struct quota *quota)
 {
     const struct label added[] = {
@@ -187,7 +187,8 @@ static void put_url(struct buf *b, const struct query *q)
         buf_put_shown_url(b, q->request.url);
 }
 
-// For an error inside a response with status 200; the HTTP client masks all other responses.
+// Masks secrets in an error from a response with status 200. The HTTP client masks all other
+// responses.
 static void mask_problem(struct query *q)
 {
     struct secrets secrets = {.items.mem = &q->mem};
@@ -305,7 +306,7 @@ static void query_send(struct query *q)
     q->call = balancer_http(q->datasource->env, q->datasource->balancer, &request, on_response, q);
 }
 
-// A query that cannot even be asked fails in the next turn, as every failure does.
+// A query that cannot be sent fails from a timer, because start() never calls back directly.
 static void on_rejection(void *owner)
 {
     struct query *q = owner;

@@ -1,38 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 // datasource_http.h: queries over HTTP: Prometheus' API, Graphite's render, VictoriaLogs' stats.
 //
-// Implements rules/query/datasource.h over env_http. One request per query (datasource_request.h),
-// retried once and at once when the connection turns out to be broken. spec: vmalert eval §3, §4.
+// Implements rules/query/datasource.h over env_http. Each query is one request
+// (datasource_request.h), which is retried once, immediately, if the connection turns out to be
+// broken.
 #pragma once
 #include "rules/query/datasource.h"
 
-// A query has a deadline: far above what slow ones need, so that one which will never be answered
-// (a process that was stopped, a proxy that forgot it) ends its group's wait.
+// The default timeout is far above what slow queries need. It exists so that a query that never
+// gets a response (from a stopped process or a faulty proxy) cannot block its group forever.
 #define QUERY_TIMEOUT_MIN       DUR_MINUTES(5)
-#define QUERY_TIMEOUT_INTERVALS 10 // of the group, where that is more
+#define QUERY_TIMEOUT_INTERVALS 10 // intervals of the group, if that is longer
 
 struct http_datasource;
 
 struct http_datasource_options {
-    str user_agent;          // borrowed; unless a header says otherwise. Empty: none
+    str user_agent;          // borrowed; a configured header overrides it; empty: none
     str url;                 // base URL, maybe with a query string
-    bool show_url;           // secrets in errors and curl lines
-    bool append_type_prefix; // /prometheus, /graphite in front of the API path
+    bool show_url;           // show secrets in errors and curl commands
+    bool append_type_prefix; // put /prometheus or /graphite before the API path
     bool has_tenants;        // -clusterMode: the URL is vmselect's (rules/file/tenant.h)
-    bool no_path_append;     // the URL is complete
+    bool no_path_append;     // the URL is complete, so no API path is appended
     bool no_step;            // no `step` on instant queries
     dur_ns query_step;       // `step` of instant queries; 0: the group's interval
-    dur_ns query_timeout;    // both tries together; 0: by the group's interval, see above
+    dur_ns query_timeout;    // covers both attempts; 0: the default above
     int64_t round_digits;    // 0: not sent
-    bool no_cache;           // replay: nocache=1
-    bool uses_ipv6;          // balancer_options.uses_ipv6
+    bool no_cache;           // send nocache=1, as a replay does
+    bool uses_ipv6;          // see balancer_options.uses_ipv6
     const struct http_header *headers;
     size_t header_count;
     const struct httpconf *conf;
 };
 
-// Texts are copied. Errors: a URL that cannot be parsed.
+// Copies the URL and the headers. Fails if the URL is invalid.
 struct http_datasource *
 http_datasource_new(struct env *env, const struct http_datasource_options *opt, struct err *err);
-void http_datasource_free(struct http_datasource *d); // no query is under way
+void http_datasource_free(struct http_datasource *d); // no query may be in flight
 struct datasource http_datasource_interface(struct http_datasource *d);

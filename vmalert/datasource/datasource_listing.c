@@ -12,7 +12,7 @@ static void add_name(struct json_reader *r, struct buf *names)
     buf_put(names, str_from(&name, sizeof(name)));
 }
 
-// {"metric": [{"type": "gauge", "help": …}, …]}
+// Collects the types from {"metric": [{"type": "gauge", "help": …}, …]}.
 static void read_types(struct json_reader *r, struct buf *names)
 {
     str key;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// datasource_listing.h: responses of /api/v1/labels, /api/v1/label/NAME/values and
+// datasource_listing.h: parses the responses of /api/v1/labels, /api/v1/label/NAME/values and
 // /api/v1/metadata.
 #pragma once
 #include "rules/query/datasource.h"
 
-// The names are copied to mem, and end at LISTING_NAMES_MAX. Errors: ERR_SYNTAX, ERR_INVALID (the
-// response reports an error).
+// Copies up to LISTING_NAMES_MAX names to `mem`. Errors: ERR_SYNTAX; ERR_INVALID if the response
+// reports an error.
 bool datasource_listing_parse(str body, struct arena *mem, struct query_listing *ret,
                               struct err *err);

@@ -5,7 +5,7 @@
 #include "base/service/client_auth.h"
 #include "rules/file/tenant.h"
 
-#define QUERY_IN_URL_MAX (4 << 10) // a longer one stands in the body: servers reject long URLs
+#define QUERY_IN_URL_MAX (4 << 10) // a longer query goes into the body; servers reject long URLs
 
 bool datasource_request_check(const struct datasource_target *t, const struct query_request *r,
                               struct err *err)
@@ -51,7 +51,7 @@ static void params_set(struct param_list *l, str name, str value)
     params_add(l, name, value);
 }
 
-// All values of a name replace all values it had.
+// Each name in `more` replaces all existing values of that name.
 static void params_merge(struct param_list *l, const struct url_params *more)
 {
     if (!more)
@@ -69,7 +69,7 @@ static void put_time(struct param_list *l, struct env *env, str name, time_ns t)
     params_set(l, name, buf_str(&text));
 }
 
-// Whole seconds: the one form that all servers know.
+// The step is sent in whole seconds, the only form that all servers accept.
 static void put_step(struct param_list *l, dur_ns step)
 {
     struct buf text = {.mem = l->mem};
@@ -144,11 +144,11 @@ static str put_form(const struct url_params *params, struct arena *mem)
     return buf_str(&text);
 }
 
-// Returns the form that holds the expression, or nothing if the list does.
+// Adds the expression to the URL parameters or, if it is too long, returns it as a form body.
 static str place_expr(struct param_list *l, str text)
 {
     struct url_param expr = {S("query"), text};
-    bool may_be_long = text.n > QUERY_IN_URL_MAX / 4; // escaping triples it at most
+    bool may_be_long = text.n > QUERY_IN_URL_MAX / 4; // escaping at most triples its length
     str form = may_be_long ? put_form(&(struct url_params){&expr, 1}, l->mem) : (str){0};
     params_drop(l, expr.name);
     if (form.n > QUERY_IN_URL_MAX)
@@ -204,10 +204,10 @@ static str path_of(const struct datasource_target *t, const struct query_request
 
 // ---- headers -----------------------------------------------------------------------------------
 
-#define OWN_HEADERS_MAX 4 // the type, the tenant's two, and the caller's
+#define OWN_HEADERS_MAX 4 // Content-Type, two tenant headers, and one for the caller
 
-// VictoriaLogs has the tenant in headers. Configured ones name another tenant than that of the
-// metrics, and win.
+// VictoriaLogs takes the tenant from headers. Explicitly configured ones win, because logs may have
+// a different tenant than metrics.
 static void put_logs_tenant(struct datasource_request *to, str text, struct arena *mem)
 {
     struct tenant tenant;

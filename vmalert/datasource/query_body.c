@@ -3,7 +3,7 @@
 
 #include "base/core/invariant.h"
 
-#define ARRAY_DEPTH 3 // of data.result
+#define ARRAY_DEPTH 3 // the nesting depth of data.result
 
 // ---- scanning ----------------------------------------------------------------------------------
 
@@ -90,7 +90,7 @@ static bool keep(struct query_body *b, str piece)
     return false;
 }
 
-// What stands before the array may still be in the piece.
+// Cuts the text back to the start of the array. Part of what precedes it may still be in `piece`.
 static void begin_skipping(struct query_body *b, str piece)
 {
     struct buf head = {0};
