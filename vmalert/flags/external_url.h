@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// external_url.h: where people reach this vmalert: the base of every link it gives out.
+// external_url.h: the URL at which users reach this vmalert, which is the base of all its links.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/err.h"
@@ -9,7 +9,7 @@ struct external_url {
     str path; // decoded
 };
 
-// flag: -external.url. Empty: this machine's name and the port of `listen`, the first listen
-// address. Errors: "failed to init external.url "x": invalid scheme …". Memory from mem.
+// `flag` is -external.url. If it is empty, the URL is made of `hostname` and the port of the
+// address `listen`. The result is allocated in `mem`. Errors: "failed to init external.url "x": …".
 bool external_url_init(str flag, str listen, bool is_tls, str hostname, struct arena *mem,
                        struct external_url *ret, struct err *err);

@@ -3,11 +3,11 @@
 
 #include "base/text/terminal.h"
 
-#define IGNORED_HELP "Accepted for compatibility" // what the help of such a flag begins with
+#define IGNORED_HELP "Accepted for compatibility" // the help of every ignored flag begins with this
 
 static const struct topic {
     const char *title;
-    const char *prefixes[8]; // of flags' names
+    const char *prefixes[8]; // a flag belongs here if its name has one of these
 } TOPICS[] = {
     {"Rules", {"rule", "group.", "evaluation", "external.", "config", "dryRun", "disableAlert"}},
     {"Datasource", {"datasource."}},

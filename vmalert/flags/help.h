@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// help.h: `vmalert -help`: the flags by what they are about; those that do nothing come last.
+// help.h: the output of `vmalert -help`: the flags grouped by topic, with the ignored ones last.
 #pragma once
 #include "base/flags/flags.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// ignored_flags.h: flags that are accepted so that command lines made for upstream's binaries
-// start: they tune what is not there, or belong to its paid edition (spec: vmalert flags §6).
+// ignored_flags.h: flags that are accepted only so that upstream's command lines work. They tune
+// features that do not exist here, or belong to upstream's paid edition.
 #pragma once
 #include "base/core/log.h"
 #include "base/flags/flags.h"
@@ -12,8 +12,8 @@ struct ignored_flags {
     str texts[4];
 };
 
-size_t ignored_flags_count(void); // for the array that ignored_flags_put fills
+size_t ignored_flags_count(void); // the number of flags that ignored_flags_put writes
 void ignored_flags_put(struct flag *to, struct ignored_flags *f);
 
-// One line for each that was given and would have done something: those of the paid edition.
+// Logs a warning for each license flag that was set.
 void ignored_flags_warn(const struct flags *flags, const struct log *log);

@@ -12,7 +12,7 @@ static bool bad_address(struct err *err, enum err_code code, str addr, const cha
     return err_set(err, code, "address %.*s: %s", STR(addr), why);
 }
 
-// The host in brackets of "[host]:port".
+// Splits "[host]:port".
 static bool split_brackets(str addr, str *ret_host, str *ret_port, struct err *err)
 {
     size_t end = str_find(addr, ']');
@@ -52,8 +52,6 @@ bool net_is_ipv6_addr(str s)
     str host = S(""), port = S("");
     return net_split_host_port(s, &host, &port, NULL) && str_find(host, ':') != STR_NONE;
 }
-
-// ---- URLs --------------------------------------------------------------------------------------
 
 // ---- TLS ---------------------------------------------------------------------------------------
 

@@ -295,7 +295,7 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
         copy[i].is_set = &is_set[i];
         if (str_starts(str_c(copy[i].name), S("remoteWrite.")) &&
             copy[i].to != &o->remote_write_tmp_data_path)
-            copy[i].given = arena_new(mem, struct flag_strs); // paired with the URLs
+            copy[i].given = arena_new(mem, struct flag_strs); // keeps one value per URL
     }
     return (struct flags){
         .style = FLAGS_GO,
@@ -318,7 +318,8 @@ bool vmalert_flag_is_set(const struct vmalert_options *o, const void *member)
     return false;
 }
 
-// A secret by its name, as upstream decides it, or because the table or -secret.flags says so.
+// A flag is secret if its name suggests so (upstream's rule), or if the table or -secret.flags says
+// so.
 static bool is_secret(const struct flag *flag, const struct vmalert_options *o)
 {
     static const char *const WORDS[] = {"pass", "key", "secret", "token"};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// options.h: vmalert's command line, as values.
+// options.h: the values of vmalert's command-line flags.
 #pragma once
 #include "base/core/log.h"
 #include "base/core/safe_mode.h"
@@ -41,7 +41,7 @@ struct vmalert_options {
     bool remote_read_show_url, remote_read_disable_path_append;
     dur_ns remote_read_lookback;
 
-    // Remote write. Of a repeated flag the last value; its entry of `flags` has all.
+    // Remote write. A repeated flag has its last value here; its entry in `flags` has all values.
     str remote_write_url, remote_write_headers, remote_write_tmp_data_path;
     int64_t remote_write_max_disk_usage;
     bool remote_write_show_url, remote_write_disable_path_append;
@@ -66,7 +66,7 @@ struct vmalert_options {
     dur_ns consul_sd_check_interval, consul_wait_time, dns_sd_check_interval;
     dur_ns file_sd_check_interval, http_sd_check_interval;
 
-    // Groups shared out.
+    // Sharding.
     int64_t cluster_members_count, cluster_replication_factor;
     str cluster_member_num, cluster_selector;
     struct flag_strs cluster_peer;
@@ -88,38 +88,40 @@ struct vmalert_options {
     int64_t logger_errors_per_second_limit, logger_warns_per_second_limit;
     bool logger_disable_timestamps;
     struct ignored_flags ignored;
-    struct flag_strs secret_flags; // names, besides those that are secret anyway
+    struct flag_strs secret_flags; // names of additional flags to treat as secret
     bool envflag_enable;
     str envflag_prefix;
     bool version;
 
-    // Not flags.
+    // The remaining members are not flags.
     bool evaluates_rules; // false for vmalert-tool, which accepts `tenant` without -clusterMode
     enum safe_mode safe_mode;
-    str hostname;          // of this machine
-    uint32_t cpus;         // of this machine
-    str os_release;        // "6.1.0-32-amd64"; empty: not known
-    uint64_t memory_bytes; // of this machine; 0: not known
-    struct arena *mem;     // where all texts live
-    // The environment, for %{NAME} in rule files; NULL: none.
+    str hostname;
+    uint32_t cpus;
+    str os_release;        // such as "6.1.0-32-amd64"; empty: unknown
+    uint64_t memory_bytes; // the machine's memory; 0: unknown
+    struct arena *mem;     // holds all strings
+    // Looks up an environment variable, for %{NAME} in rule files. May be NULL.
     const char *(*env_find)(void *owner, const char *name);
     void *env_owner;
-    // What the URLs among -rule gave, for the start (rule_urls.h); NULL: there are none.
+    // The fetched URLs among -rule (rule_urls.h). Set only during the start, and NULL if there are
+    // none.
     const struct rule_urls *rule_urls;
-    const struct flags *flags; // for /flags and metrics; NULL: not shown
+    const struct flags *flags; // the table, for /flags and metrics; may be NULL
 };
 
 struct flags vmalert_flags(struct vmalert_options *opt, struct arena *mem); // sorted by name
 
-// Was the flag of that member of `opt` on the command line, or in the environment?
+// Returns whether the flag that sets `member` of `opt` was given on the command line or in the
+// environment.
 bool vmalert_flag_is_set(const struct vmalert_options *opt, const void *member);
 
 struct tenant_options vmalert_tenant_options(const struct vmalert_options *opt);
 // Errors: a malformed -defaultTenant.*, or flags that contradict -clusterMode.
 bool vmalert_check_tenant_flags(const struct vmalert_options *opt, struct err *err);
 
-// The value a flag has now, for logs, /flags and metrics: "secret" where it is one.
+// Writes a flag's value for logs, /flags and metrics. A secret value is written as "secret".
 void buf_put_flag_value(struct buf *b, const struct flag *flag, const struct vmalert_options *opt);
 
-// Replaces %{NAME} by the environment's value; unknown names stay.
+// Writes `text` with each %{NAME} replaced by that environment variable. Unknown names are kept.
 void buf_put_expanded(struct buf *b, str text, const struct vmalert_options *opt);

@@ -8,10 +8,10 @@
 #define SKIP_VERIFY "tlsInsecureSkipVerify"
 
 static const struct client_flag {
-    const char *name; // behind the prefix
+    const char *name; // without the prefix
     size_t offset;    // in struct client_flags
     bool is_secret;
-    const char *help; // of what "requests to -<prefix>.url" are given
+    const char *help; // make_flag appends ", for requests to -<prefix>.url"
 } FLAGS[] = {
 #define F(name_, member, is_secret_, help_)                                                        \
     {                                                                                              \
@@ -98,9 +98,9 @@ struct client_flags client_flags_at(const struct client_flag_lists *lists, size_
     return f;
 }
 
-// ---- what they mean ----------------------------------------------------------------------------
+// ---- building the configuration -----------------------------------------------------------------
 
-// A JSON object of strings.
+// Parses a JSON object of strings.
 static bool parse_params(str text, const char *prefix, struct arena *mem, struct yaml_str_map *ret,
                          struct err *err)
 {
@@ -130,7 +130,7 @@ static bool parse_params(str text, const char *prefix, struct arena *mem, struct
     return true;
 }
 
-// An empty text is one empty scope, and is sent as such.
+// An empty text yields one empty scope, which is sent as it is.
 static struct str_list split_scopes(str text, struct arena *mem)
 {
     struct str_list list = {.items = arena_array(mem, str, text.n + 1)};
@@ -162,7 +162,7 @@ bool client_flags_build(struct env *env, const struct client_flags *f, const cha
     if (basic.username.n || basic.username_file.n || basic.password.n || basic.password_file.n)
         auth.basic_auth = &basic;
     if (oauth2.client_secret.n || oauth2.client_secret_file.n)
-        auth.oauth2 = &oauth2; // an ID alone means nothing
+        auth.oauth2 = &oauth2; // a client ID alone does not enable OAuth2
     struct httpconf *conf = arena_new(mem, struct httpconf);
     if (!parse_params(f->oauth2_endpoint_params, prefix, mem, &oauth2.endpoint_params, err) ||
         !client_auth_build(&auth, mem, conf, err))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// options_auth.h: the flags that say how vmalert identifies itself to one kind of server. The same
-// set stands behind -datasource, -remoteRead, -remoteWrite and, one item per URL, -notifier.
+// options_auth.h: the authentication and TLS flags of one HTTP client. The same set exists for
+// -cluster, -datasource, -remoteRead and -remoteWrite, and with one value per URL for -notifier.
 #pragma once
 #include "base/flags/flags.h"
 #include "base/service/client_auth.h"
@@ -28,6 +28,7 @@ void client_flag_lists_put(struct flag *to, const char *prefix, struct client_fl
                            struct arena *mem);
 struct client_flags client_flags_at(const struct client_flag_lists *lists, size_t index);
 
-// The description they give. Errors: "failed to configure auth: …", "failed to configure TLS: …".
+// Builds the HTTP client configuration from the flags. Errors: "failed to configure auth: …",
+// "failed to configure TLS: …".
 bool client_flags_build(struct env *env, const struct client_flags *f, const char *prefix,
                         struct arena *mem, const struct httpconf **ret, struct err *err);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// password.h: a password that a flag gives, as text or by reference: "file:///path",
-// "file://./path" or an http(s) URL (spec: vmalert flags §4).
+// password.h: a password from a flag, given literally or as a reference: "file:///path",
+// "file://./path" or an http(s) URL.
 //
-// References are read again when they are asked for and two seconds have passed. Until the first
-// success the password is one that nobody knows; a failed reading keeps the previous one and is
-// logged. URLs are asked in the background: a request meanwhile is judged by what is known.
+// A reference is read again when it is used and two seconds have passed. Until the first successful
+// read, the password is a random one. A failed read is logged and keeps the previous password. URLs
+// are fetched in the background, and requests meanwhile are checked against the last known value.
 // Thread: core.
 #pragma once
 #include "base/env/env.h"
@@ -12,22 +12,22 @@
 #define PASSWORD_BYTES_MAX     ((size_t)64 << 10)
 #define PASSWORD_REREAD_AFTER  DUR_SECONDS(2)
 #define PASSWORD_FETCH_TIMEOUT DUR_SECONDS(10)
-#define PASSWORD_UNKNOWN_WORDS 8 // 64-bit words of the unknown password
+#define PASSWORD_UNKNOWN_WORDS 8 // the length of the random password, in 64-bit words
 
 struct password {
     struct env *env;
-    const char *flag; // name, for logs
-    str source;       // the flag's value; empty: no password is asked for
-    struct buf value; // of a reference: as read last
+    const char *flag; // the flag's name, for logs
+    str source;       // the flag's value; empty: no password is required
+    struct buf value; // the last value read from a reference
     uint64_t unknown[PASSWORD_UNKNOWN_WORDS];
     mono_ns tried_at;
     bool was_tried, is_known;
-    struct http_call *call; // under way, or NULL
+    struct http_call *call; // the running fetch, or NULL
 };
 
-// source is borrowed for the password's life. Starts to fetch a URL.
+// Borrows `source` until password_done. If it is a URL, starts to fetch it.
 void password_init(struct password *p, struct env *env, const char *flag, str source);
-void password_done(struct password *p); // all zeros is fine
+void password_done(struct password *p); // accepts a zeroed struct
 
 static inline bool password_is_required(const struct password *p)
 {
@@ -36,5 +36,5 @@ static inline bool password_is_required(const struct password *p)
 
 bool password_matches(struct password *p, str given);
 
-// In a time that does not tell where they differ.
+// Compares in constant time, so that the timing does not reveal where the two differ.
 bool secret_matches(str wanted, str given);

@@ -21,7 +21,7 @@
     }
 
 static const struct push_flag {
-    struct flag flag; // without `to`
+    struct flag flag; // push_flags_put sets its `to`
     size_t offset;
 } FLAGS[] = {
     F("pushmetrics.disableCompression", FLAG_BOOL, disable_compression, "false",
@@ -52,12 +52,12 @@ void push_flags_put(struct flag *to, struct push_flags *f)
     }
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct push_target {
     struct push_metrics *owner;
-    str url, shown;         // the second: without the password
-    struct http_call *call; // under way, or NULL
+    str url, shown;         // `shown` omits the password
+    struct http_call *call; // the running push, or NULL
     mono_ns began;
     struct metric *pushes, *errors, *bytes;
     struct vmrange *duration, *block;
@@ -67,7 +67,7 @@ struct push_metrics {
     struct env *env;
     struct arena mem;
     dur_ns interval;
-    str labels; // joined
+    str labels; // the extra labels, joined with commas
     struct http_header *headers;
     size_t header_count;
     struct httpconf conf;
@@ -76,7 +76,7 @@ struct push_metrics {
     void (*put)(void *owner, struct buf *out);
     void *owner;
     struct timer timer;
-    void (*on_ended)(void *owner); // set: this is the end
+    void (*on_ended)(void *owner); // set during the final push
     mono_ns end_began;
 };
 
@@ -190,7 +190,7 @@ void push_metrics_free(struct push_metrics *p)
 
 // ---- pushes ------------------------------------------------------------------------------------
 
-// Names and values hold no line ends: an exposition escapes them.
+// Splitting into lines is safe, because an exposition escapes newlines in values.
 void buf_put_labelled(struct buf *b, str exposition, str labels)
 {
     str line, rest = exposition;
@@ -253,7 +253,7 @@ static void push(struct push_metrics *p, dur_ns timeout)
         struct push_target *t = &p->targets[i];
         if (t->call)
             continue;
-        struct http_request request = {.method = S("GET"), // with a body, as upstream's library
+        struct http_request request = {.method = S("GET"), // upstream also sends a GET with a body
                                        .url = t->url,
                                        .headers = p->headers,
                                        .header_count = p->header_count,
@@ -273,7 +273,7 @@ static void push(struct push_metrics *p, dur_ns timeout)
 static void on_timer(void *owner)
 {
     struct push_metrics *p = owner;
-    if (p->on_ended) { // a push from before the end may still be under way
+    if (p->on_ended) { // the final push has timed out
         finish(p);
         return;
     }

@@ -3,9 +3,9 @@
 #pragma once
 #include "base/flags/flags.h"
 
-bool rule_url_is_one(str source); // it begins with "http://" or "https://"
+bool rule_url_is_one(str source); // true if it begins with "http://" or "https://"
 
 // Appends the item without its secrets (shown_url.h).
 void buf_put_rule_url(struct buf *b, str source);
-// Appends "#2" for the second of the items that differ only in their secrets, and so on.
+// If several items differ only in their secrets, appends "#2" for the second of them, and so on.
 void buf_put_rule_url_number(struct buf *b, const struct flag_strs *rule, str source);

@@ -13,7 +13,7 @@
     }
 
 static const struct server_flag {
-    struct flag flag; // without `to`
+    struct flag flag; // server_flags_put sets its `to`
     size_t offset;    // in struct server_flags
 } FLAGS[] = {
     F("enableTCP6", FLAG_BOOL, enable_tcp6, "false",
@@ -169,8 +169,8 @@ bool server_flags_has_tls(const struct server_flags *f, size_t index)
 
 static bool need_file(str path, struct err *err)
 {
-    return path.n > 0 ||
-           err_set(err, ERR_NOT_FOUND, "open : no such file or directory"); // as Go's for ""
+    // Go's error for an empty path.
+    return path.n > 0 || err_set(err, ERR_NOT_FOUND, "open : no such file or directory");
 }
 
 bool server_flags_tls(const struct server_flags *f, size_t index, struct arena *mem,

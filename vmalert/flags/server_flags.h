@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// server_flags.h: the flags of vmalert's own HTTP servers: where they listen, over what, who is let
-// in (spec: vmalert flags §5.4, §9).
+// server_flags.h: the flags of vmalert's HTTP servers: addresses, TLS and authentication.
 #pragma once
 #include "base/flags/flags.h"
 #include "base/model/tlsconf.h"
 
-#define SERVER_FLAGS_LISTEN ":8880" // where -httpListenAddr is not given
+#define SERVER_FLAGS_LISTEN ":8880" // the default of -httpListenAddr
 
 struct server_flags {
     struct flag_strs http_listen_addr;
-    struct flag_bools use_proxy_protocol, tls, mtls; // one item per address; so the next four
+    // These and the next four have one item per address.
+    struct flag_bools use_proxy_protocol, tls, mtls;
     struct flag_strs tls_cert_file, tls_key_file, tls_min_version, mtls_ca_file;
     struct flag_strs tls_cipher_suites; // for all addresses
     struct flag_strs tls_autocert_hosts;
@@ -22,28 +22,29 @@ struct server_flags {
     str header_csp, header_frame_options, header_hsts;
     bool header_disable_server_hostname;
 
-    str auth_username, auth_password; // the second and the keys: as password.h reads them
+    str auth_username, auth_password; // the password and keys are sources for password.h
     str flags_auth_key, metrics_auth_key, pprof_auth_key, reload_auth_key;
 };
 
-// How many there are, for the array that server_flags_put fills.
+// Returns the number of flags that server_flags_put writes.
 size_t server_flags_count(void);
 void server_flags_put(struct flag *to, struct server_flags *f);
 
-// The addresses: that of the flag, or the default.
+// The listen addresses are those of -httpListenAddr, or the default.
 size_t server_flags_address_count(const struct server_flags *f);
 str server_flags_address(const struct server_flags *f, size_t index);
 bool server_flags_is_unix(const struct server_flags *f, size_t index, str *ret_path); // unix:PATH
-// The address under which other hosts reach this process; the count of addresses: there is none.
+// Returns the index of the first address that is not a Unix socket, or the address count if there
+// is none.
 size_t server_flags_first_tcp(const struct server_flags *f);
 
-// What this program cannot do. Errors: ERR_UNSUPPORTED.
+// Rejects unsupported or contradictory flags. Errors: ERR_UNSUPPORTED, ERR_INVALID.
 bool server_flags_check(const struct server_flags *f, struct err *err);
 
-// TLS of the server at this address; false, without an error, if it has none. Texts are borrowed
-// or in mem. The certificate is not read yet. Errors: ERR_INVALID.
+// server_flags_tls builds the TLS configuration for an address that has TLS. Its strings are
+// borrowed or in `mem`. The certificate is not read yet.
 bool server_flags_has_tls(const struct server_flags *f, size_t index);
 bool server_flags_tls(const struct server_flags *f, size_t index, struct arena *mem,
                       struct tlsconf *ret, struct err *err);
-// "cannot load TLS cert from -tlsCertFile=…: " in front of what is wrong.
+// Prefixes *err with "cannot load TLS cert from -tlsCertFile=…". Returns false.
 bool server_flags_wrap_tls(const struct server_flags *f, size_t index, struct err *err);
