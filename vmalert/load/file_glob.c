@@ -6,7 +6,7 @@
 #include "base/env/files.h"
 
 struct paths {
-    str *items; // mem_array
+    str *items; // heap
     size_t count, cap;
 };
 
@@ -19,7 +19,7 @@ struct search {
 
 // ---- the grammar -------------------------------------------------------------------------------
 
-// The length of a class "[…]" at the beginning of s; 0: it does not end, or is empty.
+// Returns the length of the class "[…]" at the start of s, or 0 if it is unterminated or empty.
 static size_t class_bytes(str s)
 {
     size_t i = 1;
@@ -31,7 +31,8 @@ static size_t class_bytes(str s)
     return i < s.n && i > begin ? i + 1 : 0;
 }
 
-// The length of what s begins with: one character, an escaped one, or a class. 0: it is broken.
+// Returns the length of the first element of s (a character, an escape or a class), or 0 if it is
+// malformed.
 static size_t piece_bytes(str s)
 {
     if (s.p[0] == '[')
@@ -45,7 +46,7 @@ static bool is_valid(str s)
 {
     size_t depth = 0;
     if (str_find(s, '\0') != STR_NONE)
-        return false; // no path holds one
+        return false; // no path contains a NUL
     while (s.n > 0) {
         size_t bytes = piece_bytes(s);
         if (bytes == 0 || (s.p[0] == '}' && depth == 0))
@@ -58,7 +59,7 @@ static bool is_valid(str s)
 
 // ---- braces ------------------------------------------------------------------------------------
 
-// Index of the first brace, or STR_NONE.
+// Returns the index of the first "{" outside of escapes and classes, or STR_NONE.
 static size_t find_brace(str s)
 {
     for (size_t i = 0; i < s.n; i += piece_bytes(str_skip(s, i))) {
@@ -68,7 +69,7 @@ static size_t find_brace(str s)
     return STR_NONE;
 }
 
-// The end of the alternative at `at`: its comma, or the brace that closes them all.
+// Returns the index of the "," or "}" that ends the alternative starting at `at`.
 static size_t alternative_end(str s, size_t at)
 {
     size_t depth = 0;
@@ -91,7 +92,7 @@ static bool expand_braces(struct search *q, str s, struct err *err)
         return true;
     }
     size_t close = open;
-    do // to the brace behind the last alternative
+    do // find the closing brace
         close = alternative_end(s, close + 1);
     while (s.p[close] == ',');
     for (size_t at = open; at < close;) {
@@ -107,7 +108,7 @@ static bool expand_braces(struct search *q, str s, struct err *err)
 
 // ---- one pattern without braces ----------------------------------------------------------------
 
-// Classes in env_glob's spelling: [^x] for [!x].
+// Rewrites [!x] as [^x], which env_glob expects.
 static str respell(struct arena *mem, str s)
 {
     char *text = arena_c(mem, s);
@@ -118,8 +119,8 @@ static str respell(struct arena *mem, str s)
     return str_from(text, s.n);
 }
 
-// Go's filepath.Clean: no empty names, no "." and no "name/..". A slash parts names also where it
-// is escaped or in a class: what is left of these is an error of env_glob's.
+// Like Go's filepath.Clean: removes empty names, "." and "name/..". A slash separates names even if
+// it is escaped or in a class; env_glob then rejects the fragments.
 static str clean(struct arena *mem, str path)
 {
     bool is_absolute = str_starts(path, S("/"));
@@ -159,7 +160,7 @@ static bool look_up(struct search *q, str pattern, str **ret, size_t *ret_count,
     return env_glob(q->env, pattern, q->mem, ret, ret_count, err);
 }
 
-// Where the first name "**" begins, or STR_NONE.
+// Returns the index of the first path component that is "**", or STR_NONE.
 static size_t find_stars(str s)
 {
     for (size_t at = 0; at < s.n;) {
@@ -185,7 +186,7 @@ static bool find_files(struct search *q, str pattern, struct err *err)
     }
     str directories = str_slice(pattern, 0, stars), rest = str_skip(pattern, stars + 3);
     while (str_eq(rest, S("**")) || str_starts(rest, S("**/")))
-        rest = str_skip(rest, 3); // once is enough
+        rest = str_skip(rest, 3); // a repeated ** adds nothing
     directories = directories.n > 1 ? str_trim_right(directories, '/') : directories;
     for (size_t depth = 0;; depth++) {
         str one = join(q->mem, directories, rest);
@@ -201,11 +202,11 @@ static bool find_files(struct search *q, str pattern, struct err *err)
     }
 }
 
-// ---- volumes of Kubernetes ---------------------------------------------------------------------
+// ---- Kubernetes volumes -------------------------------------------------------------------------
 
 #define DATA_LINK S("..data")
 
-// During an update there are two revisions, and a second link.
+// Also matches "..data_tmp", the second link that exists during an update.
 static bool is_revision(str name)
 {
     const str form = S("..0000_00_00_00_00_00.0");
@@ -237,20 +238,21 @@ str file_glob_mounted_name(str path, struct arena *mem)
     return S("");
 }
 
-// sorted: all that the pattern matches.
+// Returns whether `path` is another name for a mounted file that is found anyway. `sorted` has all
+// matches of the pattern.
 static bool is_second_name(const struct search *q, str pattern, str path,
                            const struct paths *sorted)
 {
     if (is_in_revision(path))
         return str_find_str(pattern, S("..2")) == STR_NONE;
     if (str_eq(path, DATA_LINK) || str_ends(path, S("/..data")))
-        return !str_ends(pattern, DATA_LINK); // a directory, which "*" matches
+        return !str_ends(pattern, DATA_LINK); // "*" also matches this directory
     str mounted = file_glob_mounted_name(path, q->mem);
     return mounted.n &&
            bsearch(&mounted, sorted->items, sorted->count, sizeof(str), str_cmp_items) != NULL;
 }
 
-// ---- all ---------------------------------------------------------------------------------------
+// ---- whole patterns -----------------------------------------------------------------------------
 
 static size_t sort_unique(str *items, size_t count)
 {

@@ -1,29 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-// file_glob.h: files by pattern, as -rule and -rule.templates write them (spec: vmalert rules §1).
+// file_glob.h: finds files by the patterns of -rule and -rule.templates.
 //
-// *, ?, [a-z], [^a-z] or [!a-z] within one name; {a,b} for one of several texts, which may hold
-// slashes and patterns; ** as a whole name for any number of folders; \ takes the meaning away.
-// Names that begin with a dot match, links to folders are followed. Built on env_glob, which
-// knows all but the braces and **: those become several of its patterns.
+// *, ?, [a-z], [^a-z] and [!a-z] match within one name. {a,b} matches either text, and may contain
+// slashes and patterns. ** as a whole name matches any number of directories. A backslash escapes.
+// Names that begin with a dot match, and links to directories are followed. Braces and ** are
+// expanded into several patterns for env_glob, which handles the rest.
 //
 // Kubernetes mounts a key of a ConfigMap or Secret under three names: "a.yml" links to
-// "..data/a.yml", and "..data" to the current revision, "..2026_01_01_00_00_00.1". Of those that a
-// pattern matches, only the first is found. A revision is found only by a pattern that names it.
+// "..data/a.yml", and "..data" links to the current revision, such as "..2026_01_01_00_00_00.1". If
+// a pattern matches several of them, only the first is returned. A revision is found only by a
+// pattern that names it.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/err.h"
 
 struct env;
 
-#define FILE_GLOB_BYTES_MAX    4096  // of a pattern
-#define FILE_GLOB_PATTERNS_MAX 1000  // that its braces stand for
-#define FILE_GLOB_DEPTH_MAX    40    // folders that ** stands for
-#define FILE_GLOB_LOOKUPS_MAX  10000 // of env_glob
+#define FILE_GLOB_BYTES_MAX    4096  // the length of a pattern
+#define FILE_GLOB_PATTERNS_MAX 1000  // patterns after brace expansion
+#define FILE_GLOB_DEPTH_MAX    40    // directory levels that ** matches
+#define FILE_GLOB_LOOKUPS_MAX  10000 // calls of env_glob
 
-// The paths, in mem, in order, each once; none is no error. Errors: ERR_SYNTAX "syntax error in
-// pattern", ERR_LIMIT.
+// Returns the matching paths in `mem`, sorted and without duplicates. No match is not an error.
+// Errors: ERR_SYNTAX, ERR_LIMIT.
 bool file_glob(struct env *env, str pattern, struct arena *mem, str **ret, size_t *ret_count,
                struct err *err);
 
-// For a path through "..data": the file's name in the volume itself, in mem. Otherwise empty.
+// For a path through "..data", returns the path without that component, in `mem`. Otherwise returns
+// an empty string.
 str file_glob_mounted_name(str path, struct arena *mem);

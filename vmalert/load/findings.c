@@ -5,16 +5,17 @@
 #include "base/env/work.h"
 #include "base/text/json/json_writer.h"
 
-// It may outlive the vmalert that started it, so it holds all that it reads.
+// A job may outlive the vmalert that started it, so it holds a copy of or a reference to everything
+// that it reads.
 struct findings_job {
-    struct findings *findings; // NULL: it is gone
+    struct findings *findings; // NULL after findings_done
     uint64_t version;
     struct arena mem;
     struct rule_files **files; // a reference for each group
     const struct group_conf **groups;
     size_t group_count;
     struct rule_template_env templates;
-    struct tpl_set *retired; // templates.base, once it is the job's to free
+    struct tpl_set *retired; // templates.base, if the job must free it
     struct findings_report report;
 };
 
@@ -74,7 +75,7 @@ static void check(void *owner)
 
 // ---- jobs --------------------------------------------------------------------------------------
 
-// The texts are shared. The structs are not, since a reload changes lines and comments in place.
+// Copies the structs, because a reload updates lines and comments in place. The strings are shared.
 static const struct group_conf *shallow_copy(const struct group_conf *g, struct arena *mem)
 {
     struct group_conf *copy = arena_new(mem, struct group_conf);
@@ -148,7 +149,7 @@ static void on_checked(void *owner)
     mem_free(job);
 }
 
-// ---- the owner ---------------------------------------------------------------------------------
+// ---- the interface ------------------------------------------------------------------------------
 
 void findings_init(struct findings *f, const struct rule_template_env *templates)
 {

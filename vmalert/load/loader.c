@@ -31,7 +31,8 @@ bool rule_outputs_check(const struct rule_outputs *outputs, const struct group_c
     return true;
 }
 
-// Without notifiers the flags are wrong, not a file: that still stops the start.
+// Missing notifiers are a mistake in the flags, not in a file. They must still stop the start, so
+// they do not make a file invalid.
 static bool check_group(void *owner, const struct group_conf *g, struct err *err)
 {
     const struct checker *c = owner;
@@ -39,7 +40,7 @@ static bool check_group(void *owner, const struct group_conf *g, struct err *err
     return rule_outputs_check(&outputs, g, err);
 }
 
-// A LogsQL expression is looked at in any case: what it results in decides how it is asked.
+// A LogsQL expression is always checked, because its pipes decide how it can be queried.
 static bool check_expr(void *owner, enum rule_type type, str expr, struct err *err)
 {
     const struct checker *c = owner;
@@ -159,7 +160,7 @@ static void add_file(struct rule_reader *r, uint64_t hash, str name, str raw, st
     xxh64_update(&r->sum, file->error);
 }
 
-// *ret is borrowed from `raw`, or from the URLs.
+// *ret points into `raw` or into the fetched URLs.
 static bool read_text(struct rule_reader *r, str path, struct buf *raw, str *ret, struct err *err)
 {
     if (r->is_url)
@@ -278,7 +279,7 @@ void rule_reader_warn(const struct rule_reader *r, const struct rule_files *pars
     buf_done(&names);
 }
 
-// Ends the reader.
+// Also frees the reader.
 static struct rule_files *read_and_parse(struct rule_reader *r, const struct tpl_set *templates,
                                          uint64_t *ret_sum, struct err *err)
 {

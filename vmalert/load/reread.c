@@ -8,12 +8,12 @@
 
 struct reread {
     struct reread_options opt;
-    struct timer timer; // the next slice
+    struct timer timer; // schedules the next slice
     struct rule_reader reader;
     struct reread_result result;
     struct err err;
-    bool is_parsing;  // a worker has the reader, the result and the error
-    bool is_canceled; // while it has
+    bool is_parsing;  // a worker thread owns reader, result and err
+    bool is_canceled; // cancelled while is_parsing
 };
 
 static void reread_free(struct reread *r)
@@ -38,7 +38,7 @@ static void reread_end(struct reread *r)
     struct reread_options opt = r->opt;
     struct reread_result result = r->result;
     struct err err = r->err;
-    if (err.code == ERR_NONE) { // else they go with r
+    if (err.code == ERR_NONE) { // on success, the receiver takes ownership
         r->result.files = NULL;
         r->result.templates = NULL;
     }

@@ -10,8 +10,8 @@
 struct rule_url {
     struct rule_urls *owner;
     str url;
-    struct http_call *call; // NULL: done
-    char *text;             // heap; NULL: failed
+    struct http_call *call; // NULL once the request has ended
+    char *text;             // heap; NULL if the request failed
     size_t bytes;
     struct err err;
 };
