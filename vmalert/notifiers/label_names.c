@@ -46,7 +46,7 @@ static int compare_sanitized(const void *a, const void *b)
                    ((const struct renaming *)b)->sanitized);
 }
 
-// Labels that all have the same sanitized name.
+// Renames a run of labels that all have the same sanitized name.
 static void rename_namesakes(const struct renaming *items, size_t count, struct arena *mem)
 {
     bool values_differ = false;

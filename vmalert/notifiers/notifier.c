@@ -222,13 +222,14 @@ static struct notifier *only_one_at(struct notifier *const *items, size_t count,
         if (!str_eq(items[i]->url, url))
             continue;
         if (found)
-            return NULL; // they may differ in their tenant
+            return NULL; // ambiguous: they may have different tenants
         found = items[i];
     }
     return found;
 }
 
-// A reload makes all notifiers anew. What waits for a URL, and its order, must outlast that.
+// A reload recreates all notifiers. The alerts that wait for a URL, and their order, must survive
+// that.
 static bool take_over_queue(struct notifiers *n, struct notifier *to, struct notifier *const *old,
                             size_t old_count)
 {
@@ -273,7 +274,7 @@ void notifiers_replace(struct notifiers *n, struct notifier *const *items, size_
 
 // ---- sending -----------------------------------------------------------------------------------
 
-// Notifiers without relabeling of their own share what is written.
+// Notifiers without their own relabeling share the same notices.
 void notifiers_send(struct notifiers *n, const struct group *g, const struct alerting_rule *rule,
                     const struct alert_due *due, size_t count)
 {
@@ -284,7 +285,7 @@ void notifiers_send(struct notifiers *n, const struct group *g, const struct ale
     for (size_t i = 0; i < n->count; i++) {
         struct notifier *to = n->items[i];
         if (to->url.n == 0) {
-            to->stats.sent += batch.count; // the black hole
+            to->stats.sent += batch.count; // -notifier.blackhole
         } else if (to->opt.relabel) {
             struct notices *own = notices_new(&batch, to->opt.relabel, &writer);
             notifier_queue_put(to->queue, own);
@@ -329,7 +330,8 @@ void notifiers_drain(struct notifiers *n, void (*on_drained)(void *owner), void 
     for (size_t i = 0; i < n->count; i++)
         notifier_queue_drain(n->items[i]->queue);
     timer_init(&n->drain_timer, on_drain_timer, n);
-    // Never from inside this call.
+    // A timer is used even if nothing is in flight, so that the callback never runs inside this
+    // call.
     env_timer_after(n->env, &n->drain_timer,
                     list_is_empty(&n->queues.requests) ? 0 : NOTIFIERS_DRAIN_MAX);
 }

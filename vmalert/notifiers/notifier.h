@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// notifier.h: alerts to every Alertmanager.
+// notifier.h: sends alerts to every Alertmanager.
 //
-// An evaluation hands its alerts over and goes on. Each notifier has a queue of its own
-// (notifier_queue.h), so that none waits for another. What a notifier did not get, and what one
-// that is new does not know, is handed over again by the next evaluation of the rule.
-// The set may change at any time. Of a notifier that leaves it, the requests in flight are finished
-// and what waits is dropped, unless one with the same URL comes and takes the queue over.
-// spec: vmalert notifier §3.
+// An evaluation hands its alerts over and does not wait. Each notifier has its own queue
+// (notifier_queue.h), so none delays another. If a notifier misses an alert, or is new, the rule's
+// next evaluation hands the alert over again.
+//
+// The set of notifiers may change at any time. When one is removed, its requests in flight finish
+// and its waiting alerts are dropped, unless a new notifier with the same URL takes over the queue.
 #pragma once
 #include "base/service/discovery/sd.h"
 #include "rules/group/group.h"
@@ -21,95 +21,99 @@ struct notifier_options {
     const struct http_header *headers;
     size_t header_count;
     const struct httpconf *conf;
-    const struct relabel *relabel; // of its alerts, after the one for all; NULL: none
+    const struct relabel *relabel; // applied to alerts after the global relabeling, or NULL
 
-    // Of a target in a file; NULL and none for a flag's.
-    struct notifier_config *config; // owns what is borrowed here, headers and labels excepted
+    // The remaining members describe a target of -notifier.config, and are zero for one from a
+    // flag.
+    struct notifier_config *config; // owns the borrowed members, except headers and labels
     enum sd_kind_id kind;
-    const struct label *labels; // after relabeling, sorted
+    const struct label *labels; // the target's labels after relabeling, sorted
     size_t label_count;
 };
 
 struct notifier_stats {
-    uint64_t sent, errors;       // in alerts
+    uint64_t sent, errors;       // numbers of alerts
     uint64_t put_off;            // alerts for which the queue had no room
     uint64_t rejected;           // new alerts for which the notifier had no memory
-    uint64_t reads, read_errors; // of its active alerts
-    struct vmrange *duration;    // NULL: not observed
+    uint64_t reads, read_errors; // requests for its active alerts
+    struct vmrange *duration;    // of its requests; may be NULL
 };
 
 #define NOTIFIER_SHEDDING_SHOWN DUR_MINUTES(5)
 
 // The last response that rejected new alerts (notifier_request.h).
 struct notifier_shedding {
-    char *cause; // heap; NULL: there was none
+    char *cause; // heap; NULL if no response has rejected alerts
     mono_ns shown_until, next_log_at;
 };
 
 struct notifier {
     uint32_t refs;
-    str url;   // as asked; empty: a black hole
-    str shown; // without password, unless wanted
+    str url;   // the request URL; empty for -notifier.blackhole
+    str shown; // the URL with its password masked, unless -notifier.showURL
     struct notifier_options opt;
     struct notifier_stats stats;
-    struct notifier_queue *queue; // NULL: it is in no set
+    struct notifier_queue *queue; // NULL unless it is in a set
     mono_ns read_error_logged_at;
-    uint64_t bit;     // of it in sets of notifiers, see alert_due
-    char *last_error; // of the request that ended last; heap. NULL: none
+    uint64_t bit;     // its bit in masks of notifiers (alert_due.to)
+    char *last_error; // the error of the latest request, or NULL; heap
     struct notifier_shedding shedding;
     struct arena mem;
-    struct arena labels_mem; // of opt.labels
+    struct arena labels_mem; // holds opt.labels
 };
 
-// link: the alert's page, appended to out (may fail: the error's text becomes the link).
+// Appends the generatorURL of an alert to `out`. On failure, the error text becomes part of the
+// link.
 typedef void alert_link_fn(void *owner, const struct group *g, const struct alerting_rule *rule,
                            const struct rule_alert *a, struct buf *out);
 
 struct notifiers *notifiers_new(struct env *env, alert_link_fn *link, void *link_owner);
-void notifiers_free(struct notifiers *n); // cancels what is under way
+void notifiers_free(struct notifiers *n); // cancels all requests
 
-// For a flag: /api/v2/alerts is appended to the URL. Errors: "url cannot be empty", a URL that
-// cannot be parsed.
+// Adds the notifier of a -notifier.url, and appends /api/v2/alerts to its URL. Fails if the URL is
+// empty or invalid.
 bool notifiers_add(struct notifiers *n, const struct notifier_options *opt, bool show_url,
                    struct err *err);
-// A notifier that takes everything and tells nobody (-notifier.blackhole).
+// Adds a notifier that discards all alerts (-notifier.blackhole).
 void notifiers_add_blackhole(struct notifiers *n);
 size_t notifiers_count(const struct notifiers *n);
 struct notifier *notifiers_at(struct notifiers *n, size_t i);
 
-// ---- a set that changes ------------------------------------------------------------------------
+// ---- changing the set ---------------------------------------------------------------------------
 
-// With the complete URL. The caller owns one reference. Errors: a URL that cannot be parsed.
+// opt->url must be the complete URL. The caller owns one reference. Fails if the URL is invalid.
 struct notifier *notifier_new(const struct notifier_options *opt, bool show_url, struct err *err);
 struct notifier *notifier_ref(struct notifier *n);
 void notifier_unref(struct notifier *n); // NULL is fine
 
-// The headers of a request about that group's alerts: `first`, the notifier's, the group's; a later
-// one replaces an earlier one. Heap, with room for one more; the texts are borrowed.
+// Returns the headers for a request about a group's alerts: `first`, then the notifier's, then the
+// group's. Later ones override earlier ones. The array is on the heap and has room for one more;
+// its strings are borrowed.
 struct http_header *notifier_headers(const struct notifier *n, const struct group_conf *group,
                                      struct http_header first, size_t *ret_count);
 
-// Those that discovery has for it now; copied.
+// Replaces the target's discovery labels with copies of `labels`.
 void notifier_set_labels(struct notifier *n, const struct label *labels, size_t count);
 
-// Replaces the set by these, sorted by address; takes a reference of each. Those that are in both
-// go on as they are.
+// Replaces the set with `items`, sorted by address, and takes a reference to each. Notifiers that
+// are in both the old and the new set keep their state.
 void notifiers_replace(struct notifiers *n, struct notifier *const *items, size_t count);
-// Relabeling of all alerts, before each notifier's own. Borrowed; NULL: none.
+// Sets the relabeling that applies to all alerts before each notifier's own. It is borrowed, and
+// may be NULL.
 void notifiers_set_relabel(struct notifiers *n, const struct relabel *relabel);
-// Told about each notifier that comes into the set or leaves it; either may be NULL.
+// Sets the callbacks for notifiers that join or leave the set. Either may be NULL.
 void notifiers_on_change(struct notifiers *n, void (*on_come)(void *owner, struct notifier *),
                          void (*on_gone)(void *owner, struct notifier *), void *owner);
 
 // ---- sending -----------------------------------------------------------------------------------
 
-// How long what waits may take at the end: one that answers needs no longer.
+// The time limit for sending the remaining alerts at shutdown.
 #define NOTIFIERS_DRAIN_MAX DUR_SECONDS(10)
 
-// group_hooks.send
+// Implements group_hooks.send.
 void notifiers_send(struct notifiers *n, const struct group *g, const struct alerting_rule *rule,
                     const struct alert_due *due, size_t count);
 
-// Sends what waits, for at most NOTIFIERS_DRAIN_MAX, then calls back once. Nothing may be sent any
-// more.
+// Sends the waiting alerts, for at most NOTIFIERS_DRAIN_MAX, then calls on_drained once.
+// notifiers_send must not be called afterwards.
 void notifiers_drain(struct notifiers *n, void (*on_drained)(void *owner), void *owner);

@@ -35,7 +35,7 @@ static void change_labels(struct label_list *l, const struct relabel *relabel)
 void alert_batch_init(struct alert_batch *b, const struct alert_due *due, size_t count,
                       const struct relabel *relabel)
 {
-    const struct label_names *valid = NULL; // the alerts of a rule seldom differ in them
+    const struct label_names *valid = NULL; // the last names found valid; alerts mostly share them
     *b = (struct alert_batch){0};
     b->due = arena_array(&b->mem, struct alert_due, count);
     b->labels = arena_array(&b->mem, struct label_list, count);
@@ -78,13 +78,13 @@ static void put_pairs(struct buf *b, const struct label *items, size_t count)
     buf_put_c(b, '}');
 }
 
-// The alerts of a rule end at the same time, and many began so.
+// Caches a formatted time. The alerts of a rule share their endsAt, and often their startsAt.
 struct written_time {
     time_ns t;
-    struct buf text; // empty: none yet
+    struct buf text; // empty before the first use
 };
 
-// What writing one alert leaves for the next.
+// Buffers that are reused from one alert to the next.
 struct drafts {
     struct written_time start, end;
     struct buf link;
@@ -109,7 +109,7 @@ static str time_json(struct written_time *last, time_ns t, struct env *env)
     return buf_str(&last->text);
 }
 
-// Single spaces included.
+// The spaces after two of the colons are upstream's.
 static void put_alert(struct buf *b, const struct rule_alert *a, const struct label_list *labels,
                       const struct alert_writer *w, struct drafts *d)
 {
@@ -170,7 +170,7 @@ struct notices *notices_new(struct alert_batch *batch, const struct relabel *rel
         if (due->alert->is_remembered)
             n->lifetime = group_alert_lifetime(w->group);
         arena_rewind(&batch->mem, mark);
-        if (i == 0) // the others are much like it
+        if (i == 0) // assume that the others have a similar size
             buf_reserve(&text, text.n * (batch->count - 1) / 16 * 17);
     }
     n->text = text.p;

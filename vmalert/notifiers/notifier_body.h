@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// notifier_body.h: alerts as a notifier gets them (spec: vmalert notifier §3.1, §3.2).
+// notifier_body.h: serializes alerts for the notifiers.
 #pragma once
 #include "base/trace/span.h"
 #include "vmalert/notifiers/notifier.h"
 
-// The alerts of one evaluation with the labels they are told with: names made valid, relabeled for
-// all notifiers, sorted. Those without any label are left out.
+// Alerts of one evaluation with their outgoing labels: names made valid, globally relabeled, and
+// sorted. Alerts that have no label left are omitted.
 struct alert_batch {
     struct arena mem;
-    struct alert_due *due; // count of them, with their labels
+    struct alert_due *due; // `due` and `labels` each have `count` entries
     struct label_list *labels;
     size_t count;
 };
@@ -25,42 +25,43 @@ struct alert_writer {
     const struct alerting_rule *rule;
 };
 
-// The state of one alert, written down.
+// A snapshot of one alert, serialized for sending.
 struct notice {
-    struct notices *all;      // of the same evaluation; it lives there
+    struct notices *all;      // the block that contains this notice
     struct rule_alert *alert; // one reference
     uint64_t to;
-    str json; // empty: relabeling left no label; it is counted and not sent
-    // Of the alert, when this was written.
+    str json; // empty if relabeling left no label; counted, but not sent
+    // The alert's state when the notice was made.
     time_ns end;
     uint32_t episode;
     bool is_firing, is_remembered;
 };
 
-// Immutable and shared by the queues of all notifiers without relabeling of their own.
+// The notices of one batch. Immutable, and shared by the queues of all notifiers without their own
+// relabeling.
 struct notices {
     uint32_t refs;
     struct rule_files *files;
-    const struct group_conf *group; // in `files`; its headers go with them
+    const struct group_conf *group; // lives in `files`; supplies notifier_headers
     size_t rule_alert_count;
-    uint64_t rule_key;       // differs between rules
-    struct span_place trace; // of the evaluation
+    uint64_t rule_key;       // identifies the rule
+    struct span_place trace; // the evaluation's span
     time_ns evaluated_at;    // the rule's good_at
-    dur_ns lifetime;         // of firing alerts; set if a notice is remembered
-    char *text;              // of all
-    size_t bytes;            // of all this
+    dur_ns lifetime;         // group_alert_lifetime; set only if a notice is remembered
+    char *text;              // the JSON of all notices
+    size_t bytes;            // the total size, including `text`
     size_t count;
     struct notice items[];
 };
 
-// JSON objects, byte for byte as upstream writes them. relabel: of one notifier, applied to copies;
-// NULL: none. The caller owns one reference.
+// Serializes the alerts byte for byte as upstream does. `relabel` is one notifier's own relabeling,
+// or NULL; it does not change the batch. The caller owns one reference.
 struct notices *notices_new(struct alert_batch *batch, const struct relabel *relabel,
                             const struct alert_writer *w);
 struct notices *notices_ref(struct notices *n);
 void notices_unref(struct notices *n); // NULL is fine
 
-// Does the notice carry a start or resolution that has not been delivered to that notifier?
+// Returns whether the notice carries a start or resolution that the notifier has not received.
 static inline bool notice_is_owed(const struct notice *notice, const struct notifier *to)
 {
     const struct rule_alert *a = notice->alert;
@@ -68,7 +69,7 @@ static inline bool notice_is_owed(const struct notice *notice, const struct noti
            notice->is_firing == (a->state == ALERT_FIRING);
 }
 
-// Afterwards the notice is not owed to that notifier.
+// Records that the notifier no longer needs the notice's start or resolution.
 static inline void notice_settle(const struct notice *notice, const struct notifier *to)
 {
     if (notice_is_owed(notice, to))

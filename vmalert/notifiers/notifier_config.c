@@ -15,20 +15,20 @@
 static const struct yaml_field FIELDS[] = {
     FIELD(scheme, "scheme", YAML_T_STR),
     FIELD(path_prefix, "path_prefix", YAML_T_STR),
-    SD_KINDS(SD_FIELD) // sections
+    SD_KINDS(SD_FIELD) // one field for each *_configs section
     FIELD(auth, "", YAML_T_STRUCT, .sub = &CLIENT_AUTH_YAML, .is_inline = true),
     FIELD(follow_redirects, "follow_redirects", YAML_T_BOOL),
     FIELD(relabel_confs, "relabel_configs", YAML_T_LIST, .sub = &RELABEL_CONF_YAML),
     FIELD(alert_relabel_confs, "alert_relabel_configs", YAML_T_LIST, .sub = &RELABEL_CONF_YAML),
     FIELD(timeout, "timeout", YAML_T_CUSTOM, YAML_DUR_VM),
-    FIELD(checksum, "checksum", YAML_T_STR), // upstream's own note, read by accident
+    FIELD(checksum, "checksum", YAML_T_STR), // an internal field that upstream accepts by accident
     {0},
 };
 
 const struct yaml_struct NOTIFIER_CONFIG_YAML = {
     .type_name = "notifier.config", .bytes = sizeof(struct notifier_config), .fields = FIELDS};
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct notifier_config *notifier_config_ref(struct notifier_config *c)
 {
@@ -64,7 +64,7 @@ static void note_unknown(struct yaml_binder *b, const struct yaml_struct *type,
 {
     struct buf *names = b->user;
     if (type != &NOTIFIER_CONFIG_YAML)
-        return; // inside of sections nobody looks
+        return; // as upstream, only top-level keys are checked
     if (names->n)
         buf_put(names, S(", "));
     buf_put(names, key->text);
@@ -119,7 +119,7 @@ struct notifier_config *notifier_config_parse(str text, struct err *err)
 
 // ---- clients -----------------------------------------------------------------------------------
 
-// Upstream's targets take an empty section, and OAuth2 without its secret, for none.
+// As upstream, an empty basic_auth, or oauth2 without a secret, counts as absent.
 static struct client_auth without_empty(const struct client_auth *a)
 {
     struct client_auth kept = *a;
@@ -136,7 +136,7 @@ static bool prepare_client(const struct client_auth *given, struct env *env, str
                            struct notifier_client *ret, struct err *err)
 {
     struct client_auth auth = without_empty(given);
-    auth.headers = (struct str_list){0}; // they go into the request, where groups may replace them
+    auth.headers = (struct str_list){0}; // added to each request, so that groups can override them
     if (!client_headers_parse(&given->headers, mem, &ret->headers, &ret->header_count, err) ||
         !client_auth_build(&auth, mem, &ret->conf, err))
         return err_wrap(err, "failed to configure auth");

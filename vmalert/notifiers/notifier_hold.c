@@ -7,19 +7,19 @@
 
 #define DECISIONS_PER_SLICE 1024
 
-// What the successful reads have shown of an alert.
+// What successful reads have shown about an alert.
 enum held_state {
-    HELD_OWN,       // nothing, or that no other sender refreshes it
-    HELD_REFRESHED, // by another sender
-    HELD_RESOLVED,  // the episode is not active
+    HELD_OWN,       // no other sender is known to refresh it
+    HELD_REFRESHED, // another sender refreshes it
+    HELD_RESOLVED,  // the notifier does not have this episode
 };
 
 struct held {
-    struct notice *notice; // the newest; one reference
+    struct notice *notice; // the newest notice; one reference
     enum held_state state;
-    uint64_t key;           // in listings
-    time_ns observed_until; // an episode that starts after it is a later one
-    time_ns own_end_bound;  // the copies that this vmalert has delivered all end before it
+    uint64_t key;           // its listed_alert.key
+    time_ns observed_until; // a listed episode that starts after this is a later one
+    time_ns own_end_bound;  // every copy that this vmalert delivered ends before this
 };
 
 enum read_result {
@@ -28,19 +28,20 @@ enum read_result {
     READ_REJECTED, // the notifier only accepts POST
 };
 
-// A cycle: read, decide on each held alert, wait for the gap. It ends when nothing is held.
+// A hold cycles: it reads the active alerts, decides on each held one, and waits. It frees itself
+// when nothing is held.
 struct notifier_hold {
     struct notifier_tenant *tenant;
-    struct notifier *notifier; // its queue's
+    struct notifier *notifier; // the notifier of the tenant's queue
     struct env *env;
     struct map held; // by the alert's labels
-    dur_ns lifetime; // the shortest of the alerts that it has held
+    dur_ns lifetime; // the shortest lifetime of any alert that was held
 
     struct timer timer;
     struct http_call *call;
     struct listing listing;
     struct err parse_err;
-    enum read_result result; // of the last read
+    enum read_result result; // the result of the last read
     struct map_walk deciding;
 };
 
@@ -113,9 +114,9 @@ bool notifier_hold_put(struct notifier_tenant *tenant, struct notice *notice, bo
         tenant->hold = hold_new(tenant, notice->all);
     struct notifier_hold *h = tenant->hold;
     const struct rule_alert *a = notice->alert;
-    struct listed_alert posted; // with the labels that relabeling has left
+    struct listed_alert posted; // parsed from the JSON, to get the labels after relabeling
     if (!listed_alert_parse(notice->json, h->listing.seed, &posted))
-        return true; // it has left none
+        return true; // relabeling left no labels
     struct held *held = find_held(h, notice);
     if (!held && (!has_memory || h->held.count >= tenant->queue->all->waiting_max))
         return false;
@@ -139,7 +140,8 @@ bool notifier_hold_put(struct notifier_tenant *tenant, struct notice *notice, bo
 void notifier_hold_remove(struct notifier_hold *h, const struct notice *newer)
 {
     struct held *held = find_held(h, newer);
-    // Two rules can have an alert with the same labels, and one's resolution is not the other's.
+    // Two rules can have alerts with the same labels. The resolution of one must not remove the
+    // other.
     if (held && (newer->is_firing || held->notice->alert == newer->alert))
         held_free(h, held);
 }
@@ -191,7 +193,7 @@ static void decide_firing(struct notifier_hold *h, struct held *held,
     }
 }
 
-// If the request fails, the resolution comes back with the next evaluation.
+// If the request fails, the next evaluation hands the resolution over again.
 static void decide_resolved(struct notifier_hold *h, struct held *held)
 {
     if (held->state != HELD_OWN)

@@ -35,8 +35,8 @@ static bool add_alert(struct listing *l, struct err *err)
     return true;
 }
 
-// Finds where the alert ends and leaves its grammar to listed_alert_parse. Returns how many bytes
-// of the piece belong to it.
+// Looks for the end of the current alert, without checking its grammar. Returns how many bytes of
+// the piece belong to it.
 static size_t scan_alert(struct listing *l, str piece)
 {
     size_t n = 0;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// notifier_listing.h: the active alerts of an Alertmanager, from its response to
-// GET /api/v2/alerts.
+// notifier_listing.h: parses an Alertmanager's active alerts from its response to GET
+// /api/v2/alerts.
 //
-// The response is parsed piece by piece as it arrives. Memory: about 60 bytes for each alert, and
-// the text of one.
+// The response is parsed piece by piece as it arrives. Memory: about 60 bytes per alert, plus the
+// text of the current one.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/buf.h"
@@ -16,7 +16,7 @@
 #define LISTING_ALERT_BYTES_MAX ((size_t)4 << 20)
 
 struct listed_alert {
-    uint64_t key; // hash of the labels in any order, without empty ones: Alertmanager drops those
+    uint64_t key; // order-independent hash of the labels; Alertmanager drops empty ones
     time_ns start, end;
 };
 
@@ -29,12 +29,12 @@ enum listing_state {
     LISTING_COMPLETE,
 };
 
-// Zeroed, with a seed, it is ready for the first piece.
+// A zeroed listing with a seed is ready for the first piece.
 struct listing {
-    uint64_t seed; // of keys
+    uint64_t seed; // for listed_alert.key
     enum listing_state state;
-    size_t depth;      // of objects in the alert that is arriving
-    struct buf text;   // of that alert
+    size_t depth;      // the nesting depth of objects in the current alert
+    struct buf text;   // the JSON of the current alert
     struct map alerts; // struct listed_alert, by key
     struct quota quota;
     struct arena mem;
@@ -43,7 +43,8 @@ struct listing {
 void listing_done(struct listing *l);
 // Errors: ERR_SYNTAX (not an array of alerts), ERR_LIMIT. No piece may follow an error.
 bool listing_parse_piece(struct listing *l, str piece, struct err *err);
-const struct listed_alert *listing_find(const struct listing *l, uint64_t key); // or NULL
+// NULL if not listed.
+const struct listed_alert *listing_find(const struct listing *l, uint64_t key);
 
-// One alert, as it is listed or posted. False: it is malformed, or has no endsAt.
+// Parses one alert as it is listed or posted. Returns false if it is malformed or has no endsAt.
 bool listed_alert_parse(str text, uint64_t seed, struct listed_alert *ret);

@@ -14,7 +14,7 @@ struct notifier_name {
     struct timer timer;
 };
 
-// One address of each family is one server.
+// One IPv4 and one IPv6 address count as a single server.
 static size_t count_servers(const struct dns_record *records, size_t count)
 {
     size_t ipv4_count = 0;
@@ -59,7 +59,7 @@ static bool has_host(const void *item, const void *host)
     return str_eq(str_c(((const struct notifier_name *)item)->host), *(const str *)host);
 }
 
-// Empty for an IP address.
+// Returns the URL's host name, or an empty string for an IP address.
 static str host_name(str url, struct arena *mem)
 {
     struct url parsed;

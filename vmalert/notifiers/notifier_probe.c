@@ -12,7 +12,7 @@ struct attempt {
 
 struct notifier_probe {
     struct notifier_probe_options opt;
-    struct list attempts;     // of the probe under way
+    struct list attempts;     // the requests of the running probe
     struct notifier *last_up; // one reference; NULL: the last probe failed
     size_t failures;
     struct timer timer;
@@ -32,7 +32,7 @@ static void cancel_attempts(struct notifier_probe *p)
         attempt_free(list_item(link, struct attempt, link));
 }
 
-// up: the notifier that accepted the probe; NULL: none did.
+// `up` is the notifier that accepted the probe, or NULL.
 static void finish(struct notifier_probe *p, struct notifier *up)
 {
     struct notifier *before = p->last_up;
@@ -44,7 +44,7 @@ static void finish(struct notifier_probe *p, struct notifier *up)
     p->opt.on_result(p->opt.owner, up != NULL);
 }
 
-// A notifier that rejects the empty list as such would accept alerts.
+// A notifier that rejects the list only for being empty (400, 422) would accept real alerts.
 static bool is_up(const struct http_response *response)
 {
     return response &&

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// notifier_probe.h: whether any notifier would accept alerts, also while there are none to send.
+// notifier_probe.h: tests whether any notifier would accept alerts, even while there are none to
+// send.
 //
-// A probe posts an empty list of alerts to the notifier that last accepted one. After a failure it
-// goes to all of them. Probes are not counted in a notifier's metrics and are not logged.
+// A probe posts an empty list to the notifier that accepted the last probe or, after a failure, to
+// all of them. Probes appear neither in a notifier's metrics nor in the log.
 #pragma once
 #include "vmalert/notifiers/notifier.h"
 
@@ -12,7 +13,8 @@ struct notifier_probe_options {
     struct env *env;
     struct notifiers *notifiers;
     dur_ns interval, timeout;
-    // A group whose notifier_headers to send, the next one after a failure. NULL: skip this probe.
+    // Returns the group whose notifier_headers to send, a different one after each failure. NULL
+    // skips this probe.
     const struct group_conf *(*pick_group)(void *owner, size_t failures);
     void (*on_result)(void *owner, bool is_any_up);
     void *owner;

@@ -9,7 +9,7 @@
 static void on_gap_over(void *owner);
 static void on_request_done(struct notifier_request *r);
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void free_tenant(struct notifier_queue *q, struct notifier_tenant *tenant)
 {
@@ -79,7 +79,8 @@ void notifier_queue_close(struct notifier_queue *q)
     free_if_finished(q);
 }
 
-// A hold's read borrows the old notifier's credentials. Its alerts are due at the new one anyway.
+// The holds are freed because their reads borrow the old notifier's credentials. Their alerts are
+// due at the new notifier anyway.
 void notifier_queue_set_notifier(struct notifier_queue *q, struct notifier *n)
 {
     free_holds(q);
@@ -122,7 +123,7 @@ void notifier_queue_put(struct notifier_queue *q, struct notices *notices)
 {
     struct notifier_tenant *tenant = tenant_for(q, notices->group);
     size_t queued_count = send_order_count(&tenant->order, notices->rule_key);
-    if (notices->lifetime) // some are remembered
+    if (notices->lifetime) // some notices are remembered
         queued_count += MIN(notifier_hold_count(tenant->hold), notices->rule_alert_count);
     bool has_memory = notifier_tenant_has_memory(tenant, notices, queued_count);
     for (size_t i = 0; i < notices->count; i++) {
@@ -145,7 +146,8 @@ struct notifier_queue_stats notifier_queue_stats(const struct notifier_queue *q)
 
 // ---- scheduling --------------------------------------------------------------------------------
 
-// When the destination's own limits allow its next request. MONO_NEVER: not before one has ended.
+// Returns when the tenant's own limits allow its next request, or MONO_NEVER if it must first get
+// more alerts or finish a request.
 static mono_ns due_at(const struct notifier_tenant *tenant)
 {
     if (!list_is_empty(&tenant->parts))
@@ -199,7 +201,8 @@ static void start_request(struct notifier_tenant *tenant)
     struct list *part = list_take_first(&tenant->parts);
     tenant->request_count++;
     q->request_count++;
-    // A request can belong to one trace only, but alerts do not wait for the sake of tracing.
+    // A request belongs to only one trace, so it is limited to one evaluation if another request
+    // can start at once. Alerts never wait for the sake of tracing.
     bool may_start_more = tenant->request_count < TENANT_REQUESTS_MAX && has_shared_requests(q);
     struct notifier_request *r = part ? list_item(part, struct notifier_request, link)
                                       : notifier_request_new(tenant, may_start_more);

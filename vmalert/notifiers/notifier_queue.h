@@ -1,57 +1,59 @@
 // SPDX-License-Identifier: Apache-2.0
 // notifier_queue.h: the alerts that wait for one notifier, and when their requests start.
 //
-//   evaluation ─► notices ─► destination: newest of each alert ─► requests ─► notifier
-//                                        │ no room                    │ failed
-//   next evaluation ◄─ alert.missed_by ◄─┴────────────────────────────┘
+//   evaluation ─► notices ─► tenant: the newest of each alert ─► requests ─► notifier
+//                                        │ no room                  │ failed
+//   next evaluation ◄─ alert.missed_by ◄─┴──────────────────────────┘
 //
-// The queue has a destination (notifier_tenant.h) for each set of `notifier_headers`. Failed
-// requests are not retried: an alert that is still worth sending comes back with its next
-// evaluation.
+// The queue has one tenant (notifier_tenant.h) for each set of `notifier_headers`. Failed requests
+// are not retried: the next evaluation hands over any alert that is still worth sending.
 //
-// A remembered alert (rules/rule/alerting.h) has the member "remembered":true. It is queued if the
-// destination's last successful response had the header "Tocsin-Accepts: remembered", and goes
-// through notifier_hold.h otherwise.
+// A remembered alert (rules/rule/alerting.h) is sent with the member "remembered":true. It is
+// queued if the tenant's last successful response had the header "Tocsin-Accepts: remembered".
+// Otherwise it goes through notifier_hold.h.
 //
-// A notice finds no room beyond NOTIFIER_WAITING_MAX, or if the memory budget has none for its rule
-// (rules/query/quota.h).
+// There is no room for a notice beyond NOTIFIER_WAITING_MAX, or if its rule exceeds its memory
+// quota (rules/query/quota.h).
 //
-// Destinations get requests in round-robin order. Half of a notifier's requests are reserved for
-// those that are not failing and have none in flight, so that tenants that hang delay no other.
+// Tenants start requests in round-robin order. Half of a notifier's requests are reserved for
+// tenants that are not failing and have none in flight, so that hanging tenants do not delay the
+// others.
 #pragma once
 #include "base/core/list.h"
 #include "base/core/map.h"
 #include "base/env/env.h"
 
-// Alerts of one destination; one that hangs then costs about as much memory as their rules.
+// The limit on waiting alerts per tenant. A hanging tenant then costs about as much memory as the
+// rules of its alerts.
 #define NOTIFIER_WAITING_MAX ((uint32_t)1000000)
 
-// Requests in flight.
+// The limits on requests in flight, per notifier and per tenant.
 #define NOTIFIER_REQUESTS_MAX 512
 #define TENANT_REQUESTS_MAX   8
-#define TENANT_PARTS_MAX      64 // with the parts of rejected ones
+#define TENANT_PARTS_MAX      64 // the tenant's limit while it sends the parts of split requests
 
-// Alerts wait this long after the last request has started, unless there are plenty: both sides pay
-// more for a request than for ten alerts, and a group's rules are evaluated in a row.
+// Alerts wait this long after the previous request has started, unless NOTIFIER_PLENTY are waiting.
+// A request costs both sides more than ten alerts do, and a group's rules are evaluated in quick
+// succession.
 #define NOTIFIER_REQUEST_GAP DUR_MS(5)
 #define NOTIFIER_PLENTY      64
-// The same while a request is in flight.
+// The same two values for a tenant that has a request in flight.
 #define NOTIFIER_REQUEST_GAP_BUSY DUR_MS(100)
 #define NOTIFIER_PLENTY_BUSY      1024
 
-// An unused destination is freed after one to two of these.
+// An unused tenant is freed after one to two times this duration.
 #define TENANT_IDLE_TIME DUR_HOURS(1)
 
 struct notifier_tenant;
 struct notices;
 struct notifier;
 
-// What the queues of a set share, closed ones included.
+// State that the queues of all notifiers share, including closed queues.
 struct notifier_queues {
     struct env *env;
-    uint32_t waiting_max;            // alerts, for each destination
-    struct list requests;            // in flight
-    void (*on_drained)(void *owner); // no request is left; NULL: they are not being drained
+    uint32_t waiting_max;            // the limit on waiting alerts per tenant
+    struct list requests;            // all requests in flight
+    void (*on_drained)(void *owner); // set while draining; called when no request is left
     void *owner;
 };
 
@@ -60,32 +62,32 @@ enum queue_priority { PRIORITY_RESERVED, PRIORITY_SHARED, PRIORITY_COUNT };
 struct notifier_queue {
     struct notifier_queues *all;
     struct notifier *notifier;         // one reference
-    struct map tenants;                // by their headers
-    struct list ready[PRIORITY_COUNT]; // destinations that may start a request
-    uint32_t request_count;            // in flight
-    struct timer sweep;                // of unused destinations
+    struct map tenants;                // struct notifier_tenant, by their headers
+    struct list ready[PRIORITY_COUNT]; // tenants that may start a request
+    uint32_t request_count;            // requests in flight
+    struct timer sweep;                // frees unused tenants
     bool is_closed;
 };
 
 struct notifier_queue *notifier_queue_new(struct notifier_queues *all, struct notifier *n);
-// Drops what waits. The queue frees itself after its last request. NULL is fine.
+// Drops the waiting alerts. The queue frees itself after its last request. NULL is fine.
 void notifier_queue_close(struct notifier_queue *q);
-// A reload has replaced the notifier by one with the same URL. Held alerts are dropped.
+// Switches to a new notifier with the same URL, after a reload. Held alerts are dropped.
 void notifier_queue_set_notifier(struct notifier_queue *q, struct notifier *n);
 
 // Queues the notices that are for this notifier.
 void notifier_queue_put(struct notifier_queue *q, struct notices *notices);
-// Starts the requests that are due, after alerts were put into the destination.
+// Starts the requests that are due. Call after adding alerts to the tenant.
 void notifier_queue_send(struct notifier_tenant *tenant);
 // Drops held alerts and sends the others. all->on_drained must be set.
 void notifier_queue_drain(struct notifier_queue *q);
 
 struct notifier_queue_stats {
-    size_t waiting, held; // alerts
+    size_t waiting, held; // numbers of alerts
     bool is_idle;         // nothing waits, and nothing is in flight
 };
 
 struct notifier_queue_stats notifier_queue_stats(const struct notifier_queue *q);
 
-// For shutdown: only closing may follow.
+// Cancels all requests at shutdown. Afterwards the queues may only be closed.
 void notifier_queues_cancel(struct notifier_queues *all);

@@ -6,19 +6,19 @@
 #include "base/text/json/json_reader.h"
 #include "vmalert/notifiers/notifier_hold.h"
 
-#define REMEMBERED_TAIL S(",\"remembered\":true}") // in the place of the closing brace
+#define REMEMBERED_TAIL S(",\"remembered\":true}") // replaces the alert's closing brace
 #define CAUSE_BYTES_MAX 1024
 
 // What a request shares with its parts.
 struct request_batch {
     uint32_t refs;
-    uint32_t splits_left; // within rules
+    uint32_t splits_left; // remaining splits within one rule's alerts
     struct notice **notices;
 };
 
 static void on_response(void *owner, const struct http_response *response, const struct err *why);
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static struct notifier_request *request_of(struct notifier_tenant *tenant,
                                            struct request_batch *batch, struct notice **notices,
@@ -134,7 +134,7 @@ static bool is_rule_boundary(const struct notifier_request *r, size_t at)
     return at > 0 && at < r->count && r->notices[at]->all != r->notices[at - 1]->all;
 }
 
-// The size of the first part of a rejected request; 0: it is not split.
+// Returns the number of notices in the first part of a rejected request, or 0 if it is not split.
 static size_t split_point(struct notifier_request *r, int status)
 {
     size_t middle = r->count / 2;
@@ -165,7 +165,7 @@ static bool split(struct notifier_request *r, int status)
     return true;
 }
 
-// How many of the notices from `from` on make a small body; one at least.
+// Returns how many notices from index `from` on fit into a small body; at least one.
 static size_t small_part_count(const struct notifier_request *r, size_t from)
 {
     size_t end = from + 1, bytes = 2 + body_bytes(r->notices[from]);
@@ -207,7 +207,7 @@ static bool accepts_remembered(const struct http_response *response)
     return false;
 }
 
-// Only a success says what the destination accepts: an error may come from a proxy.
+// Only a successful response shows what the notifier accepts, since an error may come from a proxy.
 static void on_accepted(struct notifier_request *r, const struct http_response *response)
 {
     struct notifier_tenant *tenant = r->tenant;
@@ -218,7 +218,7 @@ static void on_accepted(struct notifier_request *r, const struct http_response *
     time_ns now = env_now(tenant->queue->all->env);
     for (size_t i = 0; i < r->count; i++) {
         const struct notice *notice = r->notices[i];
-        if (!notice->is_firing || notice->end > now) // an expired copy starts nothing
+        if (!notice->is_firing || notice->end > now) // an expired copy starts no episode
             notice_settle(notice, tenant->queue->notifier);
         if (tenant->hold)
             notifier_hold_on_delivered(tenant->hold, notice);
@@ -226,7 +226,7 @@ static void on_accepted(struct notifier_request *r, const struct http_response *
     notifier_tenant_note_success(tenant, r->notices[0]->all->group);
 }
 
-// The body is a JSON string.
+// Returns the reason in a 429 response, whose body is a JSON string.
 static str cause_of(const struct http_response *response, struct arena *mem)
 {
     struct json_reader reader = json_reader_of(response->body, mem);

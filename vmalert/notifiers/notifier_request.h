@@ -1,45 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
-// notifier_request.h: one POST of alerts to a destination, and what its response means for them.
+// notifier_request.h: one POST of alerts to a notifier tenant, and the handling of its response.
 //
-// A request carries alerts of several rules. If it is rejected (400, 413, 422), it is replaced by
-// two parts, and so on until each rule has a request of its own. A rule's alerts are split further
-// without limit after 413, and NOTIFIER_SPLITS_MAX times otherwise. Later requests are unaffected.
+// A request carries alerts of several rules. If it is rejected (400, 413, 422), it is split into
+// two parts, repeatedly, until each rule has its own request. One rule's alerts are split further
+// without limit after a 413, and otherwise at most NOTIFIER_SPLITS_MAX times. Later requests are
+// unaffected.
 //
-// Two responses of an Alertmanager that is short of memory are no failures:
+// Two responses of an Alertmanager that is short of memory do not count as failures:
 //
 //   429, Tocsin-Rejected-Alerts: n   It has accepted all but n new alerts, and does not say which.
 //                                    The firing ones are sent again with their next evaluation.
-//   503, Retry-After                 To a large body. The request is split into small ones, and
-//                                    later requests are small for NOTIFIER_SMALL_BODIES_TIME.
+//   503, Retry-After                 The body was too large. The request is split into small ones,
+//                                    and later ones stay small for NOTIFIER_SMALL_BODIES_TIME.
 #pragma once
 #include "vmalert/notifiers/notifier_tenant.h"
 
-// Of a request with more than one alert: what proxies let pass.
+// The size limit of a request with more than one alert. Proxies accept this much by default.
 #define NOTIFIER_BODY_BYTES_MAX ((size_t)256 << 10)
-// What Tocsin's Alertmanager always has memory for.
+// Tocsin's Alertmanager always has memory for a body of this size.
 #define NOTIFIER_SMALL_BODY_BYTES_MAX ((size_t)64 << 10)
 #define NOTIFIER_SMALL_BODIES_TIME    DUR_MINUTES(1)
-// For a request and all its parts: enough to isolate three alerts among a thousand.
+// The total for a request and all its parts. It is enough to isolate three alerts among a thousand.
 #define NOTIFIER_SPLITS_MAX 32
 
 struct notifier_request {
-    struct list link; // in destination->parts, then in the list of those in flight
+    struct list link; // in tenant->parts, and once started in notifier_queues.requests
     struct notifier_tenant *tenant;
     struct request_batch *batch; // one reference
-    struct notice **notices;     // in the batch; in flight at the destination
+    struct notice **notices;     // a slice of batch->notices; the tenant counts them as in flight
     size_t count;
 
-    // Once it is started.
-    struct notifier *notifier; // one reference: the call borrows its options
+    // Set when the request starts.
+    struct notifier *notifier; // one reference, because the call borrows its options
     mono_ns started;
     struct span *span;
     struct http_call *call;
     void (*on_done)(struct notifier_request *);
 };
 
-// Takes as many as fit of the waiting alerts, of which there is one at least.
+// Takes as many waiting alerts as fit into one request. At least one must be waiting.
 struct notifier_request *notifier_request_new(struct notifier_tenant *tenant, bool is_of_one_trace);
-// When on_done is called, the outcome has been noted, or the parts are in destination->parts.
+// By the time on_done is called, the outcome has been recorded, or the request has been split into
+// tenant->parts.
 void notifier_request_start(struct notifier_request *r, void (*on_done)(struct notifier_request *));
-// Cancels it, and releases its alerts.
+// Cancels the request and releases its alerts.
 void notifier_request_free(struct notifier_request *r);

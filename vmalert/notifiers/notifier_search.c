@@ -9,7 +9,7 @@ struct notifier_search {
     struct notifier_search_options opt;
     struct notifiers *set;
     struct sd_finder *finder;
-    struct notifier **items; // ours; the set holds them
+    struct notifier **items; // the notifiers of this search; the set holds the references
     size_t count;
 };
 
@@ -22,7 +22,8 @@ static struct notifier *find(const struct notifier_search *s, str url)
     return NULL;
 }
 
-// A new reference, or NULL. One that was there before goes on as it is.
+// Returns a new reference to the notifier for an address, reusing an existing one. Returns NULL if
+// the URL is invalid.
 static struct notifier *notifier_at(const struct notifier_search *s, str address)
 {
     defer(arena_done) struct arena mem = {0};
@@ -33,7 +34,7 @@ static struct notifier *notifier_at(const struct notifier_search *s, str address
     options.kind = s->opt.finder.srv_name.n ? SD_DNS : SD_KUBERNETES;
     struct notifier *n = find(s, options.url);
     n = n ? notifier_ref(n) : notifier_new(&options, s->opt.show_url, &err);
-    if (!n) // the error would quote the password
+    if (!n) // the error text is not logged, since it would quote the password
         log_printf(&s->env->log, LOG_ERROR, LOG_WHERE,
                    "failed to init notifier for \"%.*s\": it makes no valid URL", STR(address));
     return n;
@@ -42,8 +43,9 @@ static struct notifier *notifier_at(const struct notifier_search *s, str address
 static void on_found(void *owner, const str *addresses, size_t count)
 {
     struct notifier_search *s = owner;
-    // A name server that has lost its data denies every name. The last SRV targets are names, too:
-    // they get no new connections while they do not exist, and their open ones stay in use.
+    // An empty SRV result keeps the last targets, because a name server that has lost its data
+    // denies every name. That is safe: the targets are names too, so they get no new connections
+    // while they do not exist, and their open connections stay in use.
     if (count == 0 && s->count > 0 && s->opt.finder.srv_name.n)
         return;
     if (count > NOTIFIER_TARGETS_MAX) {

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// notifier_search.h: a flag that stands for many notifiers: -notifier.selector, or a -notifier.url
-// with srv+. Those that are found come into the set, and leave it, beside whatever else is there.
+// notifier_search.h: the notifiers that one flag discovers: -notifier.selector, or a -notifier.url
+// with srv+. They join and leave the set without affecting its other members.
 #pragma once
 #include "base/service/discovery/sd_finder.h"
 #include "vmalert/notifiers/notifier.h"
 
 struct notifier_search;
 
-struct notifier_search_options {     // what it points to is borrowed for the search's life
-    struct sd_finder_options finder; // but for its callback
-    struct sd_url url;               // without the path of alerts
-    struct notifier_options each;    // but for URL and kind
+struct notifier_search_options {     // the search borrows everything that these point to
+    struct sd_finder_options finder; // its callback is ignored
+    struct sd_url url;               // without /api/v2/alerts
+    struct notifier_options each;    // for each notifier; `url` and `kind` are ignored
     bool show_url;
-    void (*on_ready)(void *owner); // once, later: the first ones are in the set
+    void (*on_ready)(void *owner); // called once, when the first result is in the set
     void *owner;
 };
 

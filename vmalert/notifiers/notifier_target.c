@@ -7,8 +7,7 @@
 
 #define ALERTS_PATH "api/v2/alerts"
 
-// "/" and the pieces of the prefix, without empty ones, "." and what ".." takes back (Go's
-// path.Join).
+// Returns "/<prefix>/api/v2/alerts", cleaned as by Go's path.Join.
 static str joined_path(str prefix, struct arena *mem)
 {
     struct buf path = {0};
@@ -33,7 +32,7 @@ static void merge_labels(const struct notifier_target_rules *rules, str target,
     str address = target, scheme = rules->scheme, path = joined_path(rules->path_prefix, to->mem);
     if (meta)
         label_list_copy(to, meta);
-    if (label_list_get(to, S("__scheme__")).n) // files and URLs of targets may say so
+    if (label_list_get(to, S("__scheme__")).n) // file and HTTP discovery may set these
         scheme = label_list_get(to, S("__scheme__"));
     if (label_list_get(to, S("__alerts_path__")).n)
         path = label_list_get(to, S("__alerts_path__"));
@@ -64,7 +63,8 @@ bool notifier_target_make(const struct notifier_target_rules *rules, str target,
     str url = arena_printf(mem, "%.*s://%.*s%s%.*s", STR(scheme),
                            STR(target_with_port(address, str_eq(scheme, S("https")), mem)),
                            str_starts(path, S("/")) ? "" : "/", STR(path));
-    address = shown_target(address, mem); // from here on the labels are only shown
+    // Mask secrets: from here on the labels are only displayed.
+    address = shown_target(address, mem);
     path = shown_target(path, mem);
     label_list_set_given(labels, S("__address__"), address);
     label_list_set_given(labels, S("__alerts_path__"), path);

@@ -6,13 +6,13 @@
 #include "base/service/client_auth.h"
 #include "vmalert/notifiers/notifier_hold.h"
 
-#define EMPTY_SET_SLOTS_MAX 1024 // an empty set keeps that much room for the next evaluation
+#define EMPTY_SET_SLOTS_MAX 1024 // an empty set keeps at most this capacity
 
 // ---- headers -----------------------------------------------------------------------------------
 
-// Those of a group that have an effect: each name once.
+// A group's effective notifier_headers, with each name once.
 struct header_set {
-    struct http_header *items; // heap; the texts are borrowed
+    struct http_header *items; // heap; the strings are borrowed
     size_t count;
     uint64_t hash;
 };
@@ -66,7 +66,7 @@ static str copy_text(char **to, str text)
     return copy;
 }
 
-// A destination outlives the rule files that named it.
+// The headers are copied because a tenant outlives the rule files that define them.
 static struct http_header *copy_headers(const struct header_set *s)
 {
     size_t bytes = s->count * sizeof(*s->items);
@@ -165,8 +165,9 @@ static void mark_missed(const struct notifier_tenant *tenant, struct notice *not
     notice->alert->missed_by |= tenant->queue->notifier->bit;
 }
 
-// A resolution does not replace another rule's firing alert, nor a remembered notice an observed
-// one, unless that has waited beyond its endsAt.
+// Returns whether the older notice must stay. A resolution does not replace another rule's firing
+// alert, and a remembered notice does not replace an observed one, unless the older one has passed
+// its endsAt.
 static bool outranks(const struct notice *older, const struct notice *newer, struct env *env)
 {
     bool is_weaker = (newer->is_remembered && !older->is_remembered) ||

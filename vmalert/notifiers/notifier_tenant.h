@@ -1,96 +1,101 @@
 // SPDX-License-Identifier: Apache-2.0
-// notifier_tenant.h: a notifier with one set of `notifier_headers`, which may select a tenant: the
-// alerts on their way there, and its health.
+// notifier_tenant.h: a notifier combined with one set of `notifier_headers`, which may select a
+// tenant. It has the alerts on their way there, and its own health.
 //
 //   put ─┬──────────────► waiting ─take─► in flight ─release─► (gone)
 //        └─► blocked ────────▲ when the same alert is released
 //
-// Equal labels are one alert to a destination, whichever rule they are from. Each of the three sets
-// has at most one notice of an alert, and a newer one replaces one that is not in flight. So
-// requests may overtake each other, and yet no state of an alert arrives after a newer one.
+// Alerts with equal labels are one alert here, whichever rule they come from. Each of the three
+// sets has at most one notice per alert, and a newer notice replaces one that is not in flight.
+// Requests may therefore overtake each other, yet an alert's older state never arrives after a
+// newer one.
 #pragma once
 #include "vmalert/notifiers/notifier_body.h"
 #include "vmalert/notifiers/send_order.h"
 
-// Between log lines about a destination that keeps failing, or keeps shedding alerts.
+// The time between log lines about a tenant that keeps failing or shedding alerts.
 #define TENANT_LOG_INTERVAL DUR_MINUTES(5)
 
-// By the request that ended last.
+// The outcome of the tenant's latest request.
 enum notifier_tenant_health {
     TENANT_HEALTHY,
-    TENANT_REJECTING, // the alerts themselves
+    TENANT_REJECTING, // it responds, but rejects the alerts (400, 413, 422)
     TENANT_FAILING,
 };
 
 struct notifier_tenant {
     struct notifier_queue *queue;
-    struct http_header *headers; // of the groups; heap, with their texts
+    struct http_header *headers; // the groups' notifier_headers; one heap block with their strings
     size_t header_count;
-    uint64_t hash; // of the headers
+    uint64_t hash; // hash of the headers
 
     struct map waiting, in_flight, blocked; // struct notice by labels; one reference each
-    struct send_order order;                // of `waiting`
-    bool is_full;                           // and that has been logged
-    bool accepts_remembered;                // its last successful response said so
-    struct notifier_hold *hold;             // remembered alerts while it does not; or NULL
+    struct send_order order;                // the order in which `waiting` is sent
+    bool is_full;                           // a full queue has been logged
+    bool accepts_remembered;                // from its last successful response
+    struct notifier_hold *hold;             // remembered alerts that it does not accept, or NULL
 
     enum notifier_tenant_health health;
     time_ns failing_since;
     mono_ns logged_at;
-    mono_ns small_bodies_until; // it has no memory for large ones
+    mono_ns small_bodies_until; // until then, it has no memory for large bodies
 
-    // For the queue's scheduling.
-    struct list parts;      // struct notifier_request: of rejected ones, not started yet
-    uint32_t request_count; // started
+    // The remaining members belong to the queue's scheduler.
+    struct list parts;      // struct notifier_request: parts of split requests, not yet started
+    uint32_t request_count; // requests in flight
     struct list ready_link; // in queue->ready[priority]
     enum queue_priority priority;
-    mono_ns emptied_at; // `waiting`, by a request
+    mono_ns emptied_at; // when a request last emptied `waiting`
     struct timer gap;
     bool was_used; // since the last sweep
 };
 
 struct notifier_tenant *notifier_tenant_new(struct notifier_queue *q,
                                             const struct group_conf *group);
-void notifier_tenant_free(struct notifier_tenant *tenant); // it is idle
+void notifier_tenant_free(struct notifier_tenant *tenant); // the tenant must be idle
 
-// The one with the group's headers, in any order and any case of their names; or NULL.
+// Returns the tenant with the group's headers, or NULL. The order and the case of header names are
+// ignored.
 struct notifier_tenant *notifier_tenant_find(const struct map *by_hash,
                                              const struct group_conf *group);
 
-// notifier_headers() for a request to it.
+// Like notifier_headers, with the tenant's headers.
 struct http_header *notifier_tenant_headers(const struct notifier_tenant *tenant,
                                             struct http_header first, size_t *ret_count);
 
 // ---- alerts ------------------------------------------------------------------------------------
 
-// Has the budget room for these notices beside the `queued_count` that their rule has here?
+// Returns whether the budget has room for these notices, in addition to the `queued_count` that
+// their rule already has here.
 bool notifier_tenant_has_memory(const struct notifier_tenant *tenant, const struct notices *notices,
                                 size_t queued_count);
-// Without memory, a notice can only replace an older one.
+// Queues a notice. Without memory, it can only replace an older notice.
 void notifier_tenant_put(struct notifier_tenant *tenant, struct notice *notice, bool has_memory);
-// There is no room for the notice: it comes back with its next evaluation.
+// Records that there is no room for the notice. The next evaluation hands it over again.
 void notifier_tenant_postpone(struct notifier_tenant *tenant, struct notice *notice);
 struct notice *
-notifier_tenant_first(const struct notifier_tenant *tenant); // of the waiting ones, or NULL
+notifier_tenant_first(const struct notifier_tenant *tenant); // the next waiting notice, or NULL
 void notifier_tenant_take_first(struct notifier_tenant *tenant, struct notice *first);
-// Its request has failed: it comes back with its next evaluation, unless it is outdated.
+// Records that the notice's request failed. The next evaluation hands it over again, unless a newer
+// notice is queued.
 void notifier_tenant_note_missed(struct notifier_tenant *tenant, struct notice *in_flight);
 void notifier_tenant_release(struct notifier_tenant *tenant, struct notice *in_flight);
 
-void notifier_tenant_drop_waiting(struct notifier_tenant *tenant); // blocked ones too
-void notifier_tenant_drop_remembered(
-    struct notifier_tenant *tenant); // they come back like missed ones
+void notifier_tenant_drop_waiting(struct notifier_tenant *tenant);    // includes blocked notices
+void notifier_tenant_drop_remembered(struct notifier_tenant *tenant); // and marks them as missed
 
-size_t notifier_tenant_waiting_count(const struct notifier_tenant *tenant); // blocked ones too
+// Includes blocked notices.
+size_t notifier_tenant_waiting_count(const struct notifier_tenant *tenant);
 bool notifier_tenant_is_idle(const struct notifier_tenant *tenant);
 
 // ---- health ------------------------------------------------------------------------------------
 
-// Both log changes and set the notifier's last_error. group: one of the request's. It stands for
-// the headers in the log, since their values are secret.
+// Both log changes of health and update the notifier's last_error. `group` is a group in the
+// request. Its name identifies the tenant in the log, since header values are secret.
 void notifier_tenant_note_success(struct notifier_tenant *tenant, const struct group_conf *group);
 void notifier_tenant_note_failure(struct notifier_tenant *tenant, const struct group_conf *group,
                                   enum notifier_tenant_health health, const struct err *err);
-// It has rejected that many new alerts for lack of memory, which is no failure. Logs now and then.
+// Records that the notifier rejected `count` new alerts for lack of memory, which is not a failure.
+// Logs at most once per TENANT_LOG_INTERVAL.
 void notifier_tenant_note_shedding(struct notifier_tenant *tenant, const struct group_conf *group,
                                    uint64_t count, str cause);

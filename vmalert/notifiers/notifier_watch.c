@@ -6,24 +6,24 @@
 #include "base/text/web/shown_url.h"
 #include "vmalert/notifiers/notifier.h"
 
-// One reading of the file, with its discovery and its notifiers.
+// One version of the file, with its discovery and its notifiers.
 struct generation {
     struct notifier_watch *watch;
     struct notifier_config *config;
-    struct sd *sd[SD_KIND_COUNT];           // NULL: the file has no such section
-    struct sd_yield *yields[SD_KIND_COUNT]; // beside its items; in the configuration's memory
+    struct sd *sd[SD_KIND_COUNT];           // NULL if the file has no such section
+    struct sd_yield *yields[SD_KIND_COUNT]; // one per item of the section; in config->mem
     struct notifier **items;                // one reference each
     size_t count;
-    struct timer timer; // the end of waiting
+    struct timer timer; // takes effect after NOTIFIER_WATCH_WAIT
 };
 
 struct notifier_watch {
     struct env *env;
     struct notifier_watch_options opt;
     struct notifiers *notifiers;
-    struct generation *current;    // NULL: the first one is still waited for
-    struct generation *next;       // waiting to become the current one; or NULL
-    void (*on_ready)(void *owner); // NULL: called already
+    struct generation *current;    // NULL until the first generation is ready
+    struct generation *next;       // the generation that waits for discovery, or NULL
+    void (*on_ready)(void *owner); // NULL once it has been called
     void *owner;
 };
 
@@ -34,11 +34,11 @@ struct builder {
     struct arena mem;
     struct notifier **items;
     size_t count, cap;
-    size_t kind_from;  // where the present kind begins
-    size_t kept_count; // by relabeling, of the present item
+    size_t kind_from;  // the index of the first item of the current kind
+    size_t kept_count; // targets of the current config item that relabeling kept
     enum sd_kind_id kind;
-    bool is_inherited; // the present target
-    bool is_full;      // and that has been said
+    bool is_inherited; // the current target comes from the previous generation
+    bool is_full;      // the limit on targets has been logged
 };
 
 static struct notifier *find_item(struct notifier *const *items, size_t count, enum sd_kind_id kind,
@@ -79,7 +79,7 @@ static bool has_room(struct builder *b)
     return false;
 }
 
-// A target that was there before goes on as it is, with its errors and counters.
+// An existing target keeps its notifier, with its errors and counters.
 static bool add_target(struct builder *b, str address, const struct label_list *meta,
                        const struct notifier_client *client, const struct relabel *relabel,
                        struct err *err)
@@ -185,7 +185,7 @@ static bool add_static(struct builder *b, struct err *err)
     return true;
 }
 
-// The static ones never change.
+// Static targets never change within a generation.
 static void keep_static(struct builder *b)
 {
     for (size_t i = 0; i < b->g->count; i++) {
@@ -286,7 +286,7 @@ static void start_discovery(struct generation *g)
     env_timer_after(w->env, &g->timer, is_discovering ? NOTIFIER_WATCH_WAIT : 0);
 }
 
-// Replaces the one that is waiting, if there is one.
+// Starts a new generation, replacing any that is still waiting.
 static bool begin(struct notifier_watch *w, struct notifier_config *takes, struct err *err)
 {
     struct generation *g = mem_new(struct generation);

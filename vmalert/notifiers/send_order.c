@@ -8,7 +8,7 @@
 struct line {
     struct list link;
     uint64_t rule_key;
-    const struct labels **alerts; // those from `first` to `end` wait
+    const struct labels **alerts; // the waiting ones are alerts[first] to alerts[end - 1]
     size_t first, end, cap;
     bool had_turn;
 };
@@ -75,7 +75,8 @@ size_t send_order_count(const struct send_order *o, uint64_t rule_key)
     return l ? l->end - l->first : 0;
 }
 
-// The line moves only now, so that it also yields to those that have come since its turn.
+// The line that was served last moves to the back only now, so that it also yields to lines that
+// were added since.
 void send_order_begin_request(struct send_order *o)
 {
     struct line *l = first_line(o);
