@@ -5,7 +5,7 @@
 #include "base/text/go/gotime.h"
 #include "base/text/unicode.h"
 
-struct piece { // of a rule's range, being asked
+struct piece { // one range query for a part of a rule's time range
     struct rule_run *run;
     struct query *query;
     struct timer retry;
@@ -14,13 +14,13 @@ struct piece { // of a rule's range, being asked
     bool is_busy;
 };
 
-struct rule_run { // a rule of the group under way
+struct rule_run { // the replay of one rule of the current group
     struct replay *replay;
     struct any_rule rule;
-    struct piece *pieces; // piece_count places
+    struct piece *pieces; // piece_count slots
     size_t piece_count, open;
-    time_ns next;         // where the next piece begins
-    time_ns pushed_until; // by a replay that was interrupted
+    time_ns next;         // the start time of the next piece
+    time_ns pushed_until; // An interrupted replay has already written the results up to here.
     bool is_started, is_done;
 };
 
@@ -30,17 +30,17 @@ struct replay {
     const struct replay_options *opt;
     replay_done_fn *on_done;
     void *owner;
-    size_t group;              // under way
-    struct replay_place place; // while there are no runs
+    size_t group;              // the index of the current group
+    struct replay_place place; // the position, valid while `runs` is NULL
     bool was_sending;
     struct rule_run *runs;
-    size_t run_count, open; // rules under way
-    struct timer timer;     // the start, pauses, the end
+    size_t run_count, open; // open: the number of rules in progress
+    struct timer timer;     // schedules the start, the pauses and the end
     uint64_t samples, pieces_done;
     struct err err;
 };
 
-// Each step goes through a timer: the stack does not grow with the number of pieces.
+// Each step runs from a timer, so that the stack does not grow with the number of pieces.
 static void schedule(struct replay *r, dur_ns pause);
 
 // ---- output ------------------------------------------------------------------------------------
@@ -53,7 +53,7 @@ static void schedule(struct replay *r, dur_ns pause);
         buf_done(&text_);                                                                          \
     } while (0)
 
-// As Go's %v: 2021-05-11 07:21:43 +0000 UTC
+// Formats the time like Go's %v: 2021-05-11 07:21:43 +0000 UTC
 static void put_time(struct buf *b, struct zoned_time t)
 {
     struct gotime text = gotime_from_zoned(t);
@@ -121,7 +121,7 @@ static void print_rule(const struct rule_run *run)
           (unsigned long long)any_rule_base(&run->rule)->conf->id);
 }
 
-// ---- the end -----------------------------------------------------------------------------------
+// ---- finishing ----------------------------------------------------------------------------------
 
 static void cancel_pieces(struct rule_run *run)
 {
@@ -291,7 +291,8 @@ static void start_piece(struct rule_run *run, struct piece *p)
     send_query(p);
 }
 
-// True: the next step comes later, when the results have arrived and the pause is over.
+// Returns true if it has scheduled the next step for later, because results are still being sent or
+// -replay.rulesDelay must pass after they were.
 static bool waits_for_results(struct replay *r)
 {
     bool was_sending = r->was_sending;
@@ -304,7 +305,7 @@ static bool waits_for_results(struct replay *r)
 
 static bool has_more(const struct rule_run *run)
 {
-    // Without attempts nothing is executed at all.
+    // If no attempts are allowed, no query is sent at all.
     return run->next < run->replay->opt->to.t && run->replay->opt->retry_attempts > 0;
 }
 
@@ -351,7 +352,8 @@ static void make_run(struct replay *r, const struct rule_conf *conf)
         run->rule.recording = recording_new(r->shared, r->files, group_of(r), conf);
     else
         run->rule.alerting = alerting_new(r->shared, r->files, group_of(r), conf);
-    // What a pending alert becomes depends on the piece before: that is asked again, if need be.
+    // The state of a pending alert depends on the previous piece. Such a rule therefore runs its
+    // pieces in order, and repeats them all when a replay is resumed.
     bool is_chained = !conf->is_recording && conf->for_ns > 0;
     run->is_started = run->is_done = r->run_count <= r->place.rule;
     if (r->run_count - 1 == r->place.rule)
@@ -381,7 +383,7 @@ static void finish_group(struct replay *r)
     schedule(r, 0);
 }
 
-// Goes on with whatever comes next: begins a group or rules of it, or ends.
+// Runs the next step: starts a group, starts more of its rules, or ends the replay.
 static void on_step(void *owner)
 {
     struct replay *r = owner;
@@ -458,7 +460,7 @@ struct replay_place replay_place(const struct replay *r)
     return place;
 }
 
-// ---- the range ---------------------------------------------------------------------------------
+// ---- the time range -----------------------------------------------------------------------------
 
 static bool read_time(const char *flag, str text, struct zoned_time *ret, struct err *err)
 {
