@@ -12,7 +12,7 @@
 //             u64 group ID  i64 interval  bytes group name  bytes rule name
 #define KIND              S("rules 1")
 #define RECORD_ALERTS     1
-#define RECORD_BYTES_SOFT ((size_t)64 << 10) // a record takes no further alert beyond this
+#define RECORD_BYTES_SOFT ((size_t)64 << 10) // No further alert is added to a record of this size.
 
 _Static_assert(IDENTITY_PARTS == 6, "the format has six");
 
@@ -20,7 +20,7 @@ _Static_assert(IDENTITY_PARTS == 6, "the format has six");
 
 struct entry {
     struct rule_alert *alert; // one reference
-    size_t head_at, head_end; // in `heads`
+    size_t head_at, head_end; // the record head's byte range in `heads`
 };
 
 static struct entry *next_entry(struct state_encoder *e)
@@ -46,8 +46,9 @@ void state_encoder_done(struct state_encoder *e)
     *e = (struct state_encoder){0};
 }
 
-// The file has no expressions. Without a good evaluation, a firing heartbeat is not resent, even if
-// its rule cannot be loaded.
+// Returns the time of the last good evaluation to store. The file holds no expressions, so a rule
+// that reads no series (a heartbeat) is stored without this time unless it has pending alerts. Its
+// firing alert is then not resent after a restart, even if the rule fails to load.
 static time_ns stored_good_at(const struct alerting_rule *r)
 {
     return r->reads_series || alerting_count(r, ALERT_PENDING) > 0 ? r->rule.good_at : TIME_UNSET;
@@ -137,8 +138,8 @@ struct decoder {
     dur_ns lookback;
     struct detached_alerts *detached;
     struct state_report *report;
-    struct rule_identity rule; // of the last record; the records of a rule follow each other
-    struct quota quota;        // of that rule
+    struct rule_identity rule; // the rule of the previous record; a rule's records are consecutive
+    struct quota quota;        // the memory quota of `rule`
 };
 
 struct head {
@@ -163,15 +164,17 @@ static bool read_head(struct cursor *c, struct head *ret)
     return !c->failed && ret->group.interval > 0;
 }
 
-// Also in the future: times from a clock that was far ahead would keep alerts pending.
+// A write time too far in the future is outdated too, because timestamps from a clock that was far
+// ahead would keep alerts pending.
 static bool is_outdated(const struct decoder *d, time_ns written_at)
 {
     time_ns now = env_now(d->shared->env);
     return sub_saturated(MAX(now, written_at), MIN(now, written_at)) > d->lookback;
 }
 
-// After a downtime in which its endsAt has passed, an alert that is gone must not fire again for a
-// whole keep_firing_for. That time counts from when the writer was last running, at the latest.
+// Marks the alerts as restored. If their endsAt passed during the downtime, an alert whose series
+// is gone must not fire again for a full keep_firing_for. That period therefore starts at the
+// latest time at which the previous process can have been running.
 static void mark_restored(struct alerting_rule *r, time_ns written_at)
 {
     const struct rules_shared *shared = r->rule.shared;
@@ -228,8 +231,8 @@ void state_decode(struct file_reader *file, const struct rules_shared *shared, d
     *ret = (struct state_report){0};
     frames_read(file, KIND, decode_record, &d, &scan);
     ret->damage = scan.damage;
-    if (ret->damage.code == ERR_NONE &&
-        (scan.torn_bytes || file->offset == 0)) // it is replaced whole
+    // The file is replaced atomically, so a torn or empty one is damaged.
+    if (ret->damage.code == ERR_NONE && (scan.torn_bytes || file->offset == 0))
         err_set(&ret->damage, ERR_SYNTAX, "unreadable from byte %llu",
                 (unsigned long long)scan.good_bytes);
 }

@@ -5,7 +5,7 @@
 #include "base/env/files.h"
 
 #define ALERTS_PER_SLICE 1024
-#define CHANGE_DELAY     DUR_MS(50) // one evaluation changes many alerts
+#define CHANGE_DELAY     DUR_MS(50) // batches the many changes of one evaluation
 #define WRITE_SLOW       DUR_SECONDS(30)
 
 enum writer_state { WRITER_IDLE, WRITER_ENCODING, WRITER_WRITING };
@@ -17,17 +17,18 @@ struct state_file {
     str path;
 
     enum writer_state state;
-    struct timer timer; // the next write, the next slice, or the end of patience with a write
+    struct timer timer; // fires for the next write, the next slice, or a write that takes too long
     struct state_encoder encoder;
-    struct replacement *replacement; // from the first piece until the last one is handed over
+    struct replacement *replacement; // open from the first piece until the last one is submitted
     mono_ns write_not_before;
-    // The oldest change that no write has picked up, and that is not on the disk. MONO_NEVER: none.
+    // changed_at: the oldest change that no write has collected yet. unsaved_since: the oldest
+    // change that is not on disk yet. Each is MONO_NEVER if there is no such change.
     mono_ns changed_at, unsaved_since;
-    bool is_failing; // and the log says so
+    bool is_failing; // Writes are failing, and this has been logged.
 
     bool is_closing;
-    struct state_encoder last; // the alerts at the close, while an earlier write is under way
-    struct timer closed;       // calls the owner back
+    struct state_encoder last; // the alerts at close time, held until an earlier write ends
+    struct timer closed;       // calls on_closed
     void (*on_closed)(void *owner);
     void *close_owner;
 
@@ -36,8 +37,8 @@ struct state_file {
 
 // ---- reading -----------------------------------------------------------------------------------
 
-// The next write would replace the file, with the alerts that were not loaded. One copy is kept for
-// each suffix, so that restarts cannot fill the volume.
+// Renames the file, because the next write would destroy the alerts that were not loaded. Only one
+// copy is kept per suffix, so that restarts cannot fill the volume.
 static void set_aside(struct state_file *f, const char *suffix, const char *why)
 {
     struct err err = ERR_INIT;
@@ -61,11 +62,11 @@ static void load(struct state_file *f, struct detached_alerts *into)
 {
     const struct log *log = &f->env->log;
     struct state_report report;
-    env_dir_make(f->env, f->opt.directory, NULL); // the first write reports a failure
+    env_dir_make(f->env, f->opt.directory, NULL); // The first write reports any failure.
     env_file_tidy(f->env, f->path);
     if (is_missing(f, f->path))
         return;
-    if (f->opt.safe_mode) { // the first copy is never replaced
+    if (f->opt.safe_mode) { // The first copy is never overwritten.
         bool is_first = is_missing(f, arena_printf(&f->mem, "%.*s.set-aside.1", STR(f->path)));
         set_aside(f, is_first ? ".1" : ".2", "safe mode: no alerts are restored");
         return;
@@ -124,7 +125,7 @@ static void note_outcome(struct state_file *f, const struct err *err)
     if (err->code != ERR_NONE) {
         metric_add(f->write_errors, 1);
         note_failure(f, err_str(err));
-        if (err->code == ERR_NOT_FOUND) // the disk has just responded, so this does not hang
+        if (err->code == ERR_NOT_FOUND) // The disk has just responded, so this will not hang.
             env_dir_make(f->env, f->opt.directory, NULL);
         return;
     }
@@ -152,7 +153,7 @@ static void encode_soon(struct state_file *f)
 static void continue_closing(struct state_file *f)
 {
     if (!timer_is_set(&f->closed))
-        return; // the owner has given up
+        return; // STATE_CLOSE_MAX has passed, and on_closed was called.
     if (f->last.file_bytes == 0) {
         env_timer_after(f->env, &f->closed, 0);
         return;
@@ -241,7 +242,7 @@ static void on_timer(void *owner)
     }
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void collect(void *owner)
 {
@@ -279,7 +280,7 @@ struct state_file *state_file_open(const struct state_file_options *opt,
     timer_init(&f->timer, on_timer, f);
     init_metrics(f, opt->metrics);
     load(f, into);
-    state_file_note_change(f); // a directory that cannot be written shows at once
+    state_file_note_change(f); // An early write reveals an unwritable directory right away.
     return f;
 }
 
