@@ -7,7 +7,7 @@
 #include "rules/metricsql/metricsql.h"
 #include "rules/query/result.h"
 
-// A number (or _) with an operator at either end; what stands between such pieces does not count.
+// Matches a number or _, with an optional operator at either end. Text between matches is ignored.
 #define PIECE      S("(?i)[+x-]?(?:\\d+(?:\\.\\d*)?|\\.\\d+|inf|nan|_)(?:e[+-]?\\d+)?[+x-]?")
 #define PIECES_MAX 3
 
@@ -20,7 +20,7 @@ struct parser {
 
 struct pieces {
     str items[PIECES_MAX];
-    size_t count; // may be more than were kept
+    size_t count; // may exceed PIECES_MAX
 };
 
 static struct pieces pieces_of(const struct parser *p, str item)
@@ -68,7 +68,7 @@ static bool read_count(struct parser *p, str text, int64_t *ret)
                    STR(text));
 }
 
-// start, start + step, … and `count` more.
+// Adds count + 1 values: start, start + step, and so on.
 static bool add_steps(struct parser *p, double start, double step, int64_t count)
 {
     for (int64_t i = 0; i <= count; i++) {
@@ -86,7 +86,7 @@ static bool add_one(struct parser *p, str text)
     return read_number(p, text, &value) && add(p, value, false);
 }
 
-// AxN: N + 1 times A; _xN: N gaps, at least one.
+// AxN adds the value A, N + 1 times. _xN adds N gaps, but at least one.
 static bool add_repeated(struct parser *p, str what, int64_t count)
 {
     double value;
@@ -113,7 +113,7 @@ static bool add_pair(struct parser *p, const struct pieces *x)
     return err_set(p->err, ERR_SYNTAX, "got invalid operation %c", last_char(x->items[0]));
 }
 
-// A+BxN, A-BxN
+// Handles A+BxN and A-BxN.
 static bool add_series(struct parser *p, const struct pieces *x, str whole)
 {
     double start, step;
@@ -183,7 +183,7 @@ bool input_series_parse(str series, str values, struct arena *mem, struct label_
         return err_wrap(err, "failed to parse input series value %.*s", STR(values));
     bool is_one = e->kind == MQL_SELECTOR && e->selector.count == 1;
     const struct mql_filters *f = is_one ? &e->selector.alternatives[0] : NULL;
-    if (!f || !f->count) // what upstream shows behind the colon is an error that is none
+    if (!f || !f->count) // Upstream wraps a nil error here, which prints as %!w(<nil>).
         return err_set(err, ERR_INVALID, "got invalid input series %.*s: %%!w(<nil>)", STR(series));
     for (size_t i = 0; i < f->count; i++)
         label_list_set(ret_labels, f->items[i].label, f->items[i].value);

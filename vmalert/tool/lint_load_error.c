@@ -19,7 +19,7 @@ static str without(struct arena *mem, str text, str part)
                         STR(str_skip(text, at + part.n)));
 }
 
-// Takes the first "line 7: " that begins a clause out of the message.
+// Moves the first "line N: " that begins a clause from the message to error->line.
 static void take_line(struct load_error *error, struct arena *mem)
 {
     str text = error->message;

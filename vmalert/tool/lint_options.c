@@ -10,7 +10,7 @@ static const char ABOUT[] =
     "them against the data. The comment \"# lint disable CHECK\" turns a check off for a rule.\n"
     "Exit status: 0 without errors, also with warnings; 1 with errors; 2 if it cannot run.";
 
-// The flags that are taken from vmalert. A final dot stands for all with that prefix.
+// The flags shared with vmalert. A name that ends in a dot matches all flags with that prefix.
 static const char *const SHARED[] = {
     "clusterMode",
     "datasource.",
@@ -29,7 +29,7 @@ static const char *const SHARED[] = {
     "rule.validateTemplates",
 };
 
-// The values of the linter's own flags, as they were given.
+// The raw values of the linter's own flags.
 struct given {
     struct flag_strs disable;
     str format;
@@ -103,7 +103,8 @@ static bool takes_next_argument(const struct flags *flags, str arg)
     return false;
 }
 
-// Go's style ends the flags at the first file. Returns the number of arguments in ret_flags.
+// Separates flags from files, because Go-style parsing would stop at the first file. Returns the
+// number of arguments in ret_flags.
 static int split_arguments(const struct flags *flags, int argc, char *const *argv, char **ret_flags,
                            struct flag_strs *ret_files)
 {
@@ -132,7 +133,7 @@ static bool take_given(struct lint_options *opt, const struct given *given, stru
         if (!lint_check_find(str_trim(given->disable.items[i]), &check))
             return err_set(err, ERR_INVALID, "-disable: unknown check \"%.*s\"",
                            STR(given->disable.items[i]));
-        if (check == LINT_DATASOURCE) // a failed query must never look like a clean result
+        if (check == LINT_DATASOURCE) // A failed query must never look like a clean result.
             return err_set(err, ERR_INVALID, "-disable: to send no queries, omit -datasource.url");
         opt->is_disabled[check] = true;
     }
@@ -157,7 +158,8 @@ bool lint_options_parse(struct lint_options *opt, int argc, char *const *argv, s
                         struct err *err)
 {
     struct flags of_vmalert = vmalert_flags(&opt->vmalert, mem);
-    if (!flags_parse(&of_vmalert, 1, argv, mem, NULL, err)) // the defaults of all of them
+    // Sets every vmalert flag to its default.
+    if (!flags_parse(&of_vmalert, 1, argv, mem, NULL, err))
         return false;
     struct given *given = arena_new(mem, struct given);
     const struct flags *flags = opt->vmalert.flags = lint_flags(opt, given, &of_vmalert, mem);

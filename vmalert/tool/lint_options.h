@@ -6,14 +6,14 @@
 #include "vmalert/flags/options.h"
 
 struct lint_options {
-    struct vmalert_options vmalert; // the caller sets what is not a flag
+    struct vmalert_options vmalert; // The caller sets the members that are not flags.
     struct flag_strs sources;       // files, patterns, directories and URLs
     bool is_disabled[LINT_CHECK_COUNT];
     bool wants_json, wants_help;
     uint32_t concurrency;
 };
 
-// Flags may also follow the files. argv[0] is the command's name. Texts live in mem or in argv.
+// Flags may also follow the files. argv[0] is the command's name. Strings point into mem or argv.
 bool lint_options_parse(struct lint_options *opt, int argc, char *const *argv, struct arena *mem,
                         struct err *err);
 

@@ -6,7 +6,7 @@
 #include "vmalert/load/loader.h"
 #include "vmalert/load/rule_urls.h"
 
-// A pattern that matches only this path.
+// Returns a glob pattern that matches only this path.
 static str escaped(struct arena *mem, str path)
 {
     struct buf pattern = {.mem = mem};
@@ -61,7 +61,7 @@ static bool is_rule_file(struct env *env, str path)
            may_have_rules(env, path);
 }
 
-// Adds a file, or the rule files below a directory. *found counts them, also those that are known.
+// Adds a file, or the rule files below a directory. *found counts them, including duplicates.
 static bool add_tree(struct lint_paths *p, str path, size_t depth, size_t *found, struct err *err)
 {
     str *entries = NULL;
@@ -93,7 +93,8 @@ bool lint_paths_add(struct lint_paths *p, str argument, struct err *err)
         add_path(p, argument);
         return true;
     }
-    // The shell has usually expanded the patterns, and a file's name may look like one.
+    // The shell has usually expanded patterns already, and a file name may contain glob characters.
+    // So the argument is tried as a literal path first.
     str pattern = source.pattern.n > 1 ? str_trim_right(source.pattern, '/') : source.pattern;
     str *paths = NULL;
     size_t count = 0, found = 0;

@@ -8,8 +8,8 @@
 #include "base/text/json/json_writer.h"
 #include "base/text/terminal.h"
 
-#define EXCERPT_CHARS_MAX 110 // of a longer line, the part around the span is shown
-#define CONTEXT_CHARS     30  // at least, on each side of the span
+#define EXCERPT_CHARS_MAX 110 // A longer line is cut down to the part around the span.
+#define CONTEXT_CHARS     30  // the minimum shown on each side of the span
 
 static enum lint_severity severity_of(const struct lint_entry *e)
 {
@@ -66,7 +66,7 @@ static void paint(struct printer *p, size_t from, enum paint colour)
     terminal_paint(p->out, from, p->has_colours ? colour : PAINT_NONE);
 }
 
-// Returns the columns that it takes.
+// Appends the text with tabs expanded and control characters escaped. Returns its width in columns.
 static size_t put_shown(struct buf *out, str text)
 {
     size_t from = out->n;
@@ -78,7 +78,8 @@ static size_t put_shown(struct buf *out, str text)
     return terminal_columns(str_skip(buf_str(out), from));
 }
 
-// The first or last characters of the text. Subtracts their number from *chars.
+// Returns up to *chars characters from the start or end of the text, and subtracts their number
+// from *chars.
 static str take_chars(str text, bool from_end, size_t *chars)
 {
     size_t n = 0;

@@ -10,7 +10,7 @@
 #include "vmalert/tool/lint_report.h"
 #include "vmalert/wiring/vmalert.h"
 
-#define LOAD_CHECK S("load") // not a check that can be disabled
+#define LOAD_CHECK S("load") // Unlike real checks, this one cannot be disabled.
 
 struct file {
     str name, shown_name;
@@ -22,14 +22,14 @@ struct lint_run {
     const struct lint_options *opt;
     struct arena mem;
     const struct vmalert *vmalert;
-    struct rule_reader reader; // holds the texts
+    struct rule_reader reader; // owns the file contents
     struct map files;          // struct file, by name
     struct rule_files *rules;
     const struct group_conf **groups;
 
     struct lint_findings findings;
     struct lint_report report;
-    struct lint_live *live; // NULL: not running
+    struct lint_live *live; // NULL unless live checks are running
     void (*on_progress)(void *owner, double share);
     void (*on_done)(void *owner);
     void *owner;

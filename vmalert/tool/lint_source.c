@@ -39,7 +39,7 @@ static str text_of_line(const struct lint_source *source, uint32_t line)
     return str_trim_right(str_trim_right(text, '\n'), '\r');
 }
 
-// part: a slice of the source's text. What it has beyond its first line is not underlined.
+// `part` must be a slice of source->text. Only its first line is underlined.
 static struct lint_place place_of(const struct lint_source *source, str part)
 {
     size_t at = (size_t)(part.p - source->text.p), low = 0, high = source->line_count;
@@ -62,14 +62,14 @@ struct lint_place lint_source_line(struct lint_source *source, struct arena *mem
     return text.n ? place_of(source, text) : (struct lint_place){.line = line};
 }
 
-// ---- a text as the file has it -----------------------------------------------------------------
+// ---- matching a decoded value against the file --------------------------------------------------
 
 static bool is_syntax(char c)
 {
     return char_is_space(c) || c == '\\' || c == '"' || c == '\'';
 }
 
-// The length of an escape such as \n or \u00e4 at the beginning of `written`, or 0.
+// Returns the length of an escape such as \u00e4 or \t at the start of `written`, or 0.
 static size_t escape_bytes(str written)
 {
     if (written.n < 2 || written.p[0] != '\\' || written.p[1] == '\0')
@@ -83,7 +83,7 @@ static size_t escape_bytes(str written)
     return digits || strchr("ntreab0", kind) ? 2 + digits : 0;
 }
 
-// Moves past one character of the file, of the value, or of both. False: they differ.
+// Advances past one character of the file, of the value, or of both. Returns false on a mismatch.
 static bool step(str written, str value, size_t *at, size_t *value_at)
 {
     char c = written.p[*at], wanted = value.p[*value_at];
@@ -91,7 +91,8 @@ static bool step(str written, str value, size_t *at, size_t *value_at)
     size_t escape = has_backslash ? 0 : escape_bytes(str_skip(written, *at));
     if (escape) {
         size_t bytes = 0;
-        if (!strchr("ntr", written.p[*at + 1])) { // white space is skipped by itself
+        // The value's white space is skipped by later steps.
+        if (!strchr("ntr", written.p[*at + 1])) {
             while (*value_at < value.n && char_is_space(value.p[*value_at]))
                 ++*value_at;
             utf8_decode(str_skip(value, *value_at), &bytes);
@@ -111,7 +112,8 @@ static bool step(str written, str value, size_t *at, size_t *value_at)
     return true;
 }
 
-// If `written` begins with the value: what the bytes from begin to end are written as.
+// If `written` starts with the encoded value, returns true and sets *ret to the part of `written`
+// that encodes the value's bytes from begin to end.
 static bool align(str written, str value, size_t begin, size_t end, str *ret)
 {
     size_t at = 0, value_at = 0, from = 0, to = 0;
@@ -128,8 +130,8 @@ static bool align(str written, str value, size_t begin, size_t end, str *ret)
     return true;
 }
 
-// Without the next part that may stand between a key and its text: an anchor, a tag, the header of
-// a block, a comment. Empty if there is none.
+// Skips one item that may stand between a key and its value: an anchor, a tag, a block scalar
+// header or a comment. Returns an empty string if there is none.
 static str skip_property(str written)
 {
     written = str_trim(written);
@@ -143,7 +145,7 @@ static str skip_property(str written)
     return str_skip(written, n);
 }
 
-// What follows the colon, if `rest` is the end of a key.
+// Given the text after a key, returns what follows the colon, or an empty string if there is none.
 static str after_colon(str rest)
 {
     while (rest.n && is_syntax(rest.p[0]))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// vmalert-tool: unit tests of rules, and the linter.
+// vmalert-tool: runs rule unit tests and the linter.
 #define BANNED_ALLOW_IMPURE
 #include <signal.h>
 #include <unistd.h>
@@ -15,8 +15,8 @@
 #include "vmalert/wiring/logging.h"
 
 #define TOOL_VERSION "vmalert-tool-tocsin-" TOCSIN_VERSION "-compatible-with-v1.150.0"
-#define EXIT_USAGE   2   // of lint, where 1 means that the rules have errors
-#define EXIT_SIGNAL  128 // plus its number
+#define EXIT_USAGE   2   // for lint, whose status 1 means that the rules have errors
+#define EXIT_SIGNAL  128 // The signal number is added.
 #define EXIT_FATAL   255
 
 static const char HELP[] = "NAME:\n"
@@ -58,7 +58,7 @@ static const char UNITTEST_HELP[] =
     "                                                        (default: ERROR).\n"
     "   --help, -h                                           show help\n";
 
-static volatile sig_atomic_t caught_signal; // the only way out of a signal handler
+static volatile sig_atomic_t caught_signal; // global because a signal handler sets it
 
 struct program {
     struct env *env;
@@ -113,7 +113,7 @@ static struct rule_urls *fetch(void *owner, const struct flag_strs *sources)
     return urls;
 }
 
-// As Go's own logger writes it.
+// Prints a line to stderr in the format of Go's standard logger.
 static void complain(str text)
 {
     time_t now = time(NULL);
@@ -163,7 +163,7 @@ static int run_unittest(struct program *p)
     return EXIT_FATAL;
 }
 
-// vmalert's own flags, none of them given.
+// Sets vmalert's own flags to their defaults, and the callbacks of the test run.
 static bool read_defaults(struct program *p, struct err *err)
 {
     char *argv[] = {(char[]){"vmalert"}, NULL};
@@ -324,7 +324,7 @@ static bool is_one_of(str arg, const char *const *names, size_t count)
     return false;
 }
 
-// A manual page of the texts above, or a script for a shell. False: neither was asked for.
+// Prints the manual page or a shell completion script. Returns false if arg requests neither.
 static bool describe(str arg)
 {
     struct program p = {0};

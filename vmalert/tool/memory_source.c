@@ -22,7 +22,7 @@ struct query {
     void *owner;
 };
 
-// ---- the world ---------------------------------------------------------------------------------
+// ---- the env ------------------------------------------------------------------------------------
 
 static struct memory_source *source_of(struct env *env)
 {
@@ -65,7 +65,7 @@ static void world_timer_cancel(struct env *env, struct timer *t)
     timer_queue_cancel(&source_of(env)->timers, t);
 }
 
-// Nobody waits meanwhile.
+// Runs the job synchronously, since a test has nothing else to do in the meantime.
 static void world_work(UNUSED struct env *env, UNUSED enum work_class class, void (*run)(void *job),
                        void (*on_done)(void *job), void *job)
 {
@@ -89,13 +89,13 @@ static const struct tzone *find_zone(void *owner, str name, struct arena *mem, s
     return NULL;
 }
 
-// A window behind something, outside of any function: the answer would be all samples in it.
+// A window outside any function, such as up[5m], yields a matrix of all samples in it.
 static bool is_matrix(const struct mql_expr *e)
 {
     return e->kind == MQL_ROLLUP && e->rollup.window;
 }
 
-// The answer a server gives to a query that failed.
+// Rewrites err into the error that a real server's response to the failed query would cause.
 static bool fail_like_server(str expr, time_ns ts, struct arena *mem, struct err *err)
 {
     struct buf message = {.mem = mem, .max = ERR_TEXT_BYTES}, url = {.mem = mem};
@@ -218,7 +218,7 @@ void memory_source_respond(struct memory_source *s)
 void memory_source_init(struct memory_source *s, struct env *real, struct memstore *store)
 {
     *s = (struct memory_source){.real = real, .store = store};
-    // The rules ask for nothing else: they make no connections here.
+    // Rules need no other operations here, because they open no connections.
     s->ops = (struct env_ops){
         .now = world_now,
         .mono = world_mono,

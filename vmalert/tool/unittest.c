@@ -31,7 +31,7 @@ static const char *missing_in_alert_case(const struct unittest_options *opt,
     return c->has_eval_time ? NULL : "missing required field \"eval_time\"";
 }
 
-// promtool's cases have no group, and their eval_time is 0 by default.
+// promtool's alert cases have no group name, and their eval_time defaults to 0.
 static const char *missing_in_promtool_test(const struct test_group *test)
 {
     for (size_t i = 0; i < test->alert_cases.count; i++) {
@@ -181,7 +181,7 @@ static enum unittest_outcome test_file(const struct unittest *u, str name, str t
 // ---- all files ---------------------------------------------------------------------------------
 
 struct texts {
-    struct label *items; // name and text of each file, sorted by name
+    struct label *items; // the name and content of each file, sorted by name
     size_t count, cap;
     struct arena *mem;
 };
@@ -278,7 +278,7 @@ enum unittest_outcome unittest_run(struct env *env, const struct unittest_option
     opt->vmalert->evaluation_interval = DUR_MINUTES(1);
     if (!load_texts(env, opt, &texts, err) || !read_external_labels(&u, &mem, err))
         outcome = UNITTEST_BROKEN;
-    // What fails is fixed first: the files behind it are not looked at.
+    // The run stops at the first file that fails.
     for (size_t i = 0; outcome == UNITTEST_PASSED && i < texts.count; i++) {
         if (opt->on_progress && texts.count > 1)
             opt->on_progress(opt->owner, (double)i / (double)texts.count);

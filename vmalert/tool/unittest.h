@@ -1,22 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-// unittest.h: `vmalert-tool unittest`: rules evaluated over given series in virtual time, and
-// compared with what is expected. spec: vmalert-tool.
+// unittest.h: `vmalert-tool unittest`. It evaluates rules over input series in virtual time, and
+// compares the results with the expected ones.
 #pragma once
 #include "base/env/env.h"
 #include "base/flags/flags.h"
 #include "vmalert/flags/options.h"
 
-#define UNITTEST_STEPS_MAX 10000000 // evaluations of all groups in one test
+#define UNITTEST_STEPS_MAX 10000000 // the most evaluation steps in one test
 
 struct unittest_options {
-    struct flag_strs files, external_labels; // name=value
+    struct flag_strs files, external_labels; // Each external label is name=value.
     str external_url;
     bool disable_alertgroup_label;
-    struct vmalert_options *vmalert; // vmalert's own flags with their defaults; changed on the way
-    void (*print)(void *owner, str text);           // to standard output
-    bool (*is_cancelled)(void *owner);              // NULL: never
-    void (*on_progress)(void *owner, double share); // before each of several files; may be NULL
-    // What the URLs among the sources give, or NULL; freed by the caller of it.
+    struct vmalert_options *vmalert; // vmalert's flags at their defaults; the run modifies them
+    void (*print)(void *owner, str text); // prints to standard output
+    bool (*is_cancelled)(void *owner);    // may be NULL
+    // Called before each file if there are several; may be NULL.
+    void (*on_progress)(void *owner, double share);
+    // Fetches the URLs among the sources, or returns NULL if there are none. The caller frees the
+    // result.
     struct rule_urls *(*fetch)(void *owner, const struct flag_strs *sources);
     void *owner;
 };
@@ -25,7 +27,7 @@ enum unittest_outcome {
     UNITTEST_PASSED,
     UNITTEST_FAILED,
     UNITTEST_CANCELLED,
-    UNITTEST_BROKEN, // nothing could be run: err says why
+    UNITTEST_BROKEN, // No test could be run; err has the reason.
 };
 
 // Errors: `failed to load test files ["x"]: …`, "no test file found", "missing '=' in `-label`. …".

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is expected compared with what there is, and how the difference is shown. spec: vmalert-tool
-// §6.
+// Compares a test's expected alerts and samples with the actual ones, and formats the differences.
 #include <math.h>
 
 #include "base/core/vec.h"
@@ -16,7 +15,7 @@
 
 struct labelled {
     struct label_list labels, annotations;
-    double value; // of samples
+    double value; // used only for samples
 };
 
 struct labelled_list {
@@ -58,7 +57,7 @@ static void sort(struct labelled_list *l)
         qsort(l->items, l->count, sizeof(*l->items), cmp_items);
 }
 
-// NaN equals nothing, as in Go. fuzzy_compare allows for the last bit.
+// NaN equals nothing, as in Go. With fuzzy_compare, the values may differ in the last bit.
 static bool are_equal_values(const struct test_run *t, double a, double b)
 {
     return a == b || (t->file->fuzzy_compare && nextafter(a, b) == b);
@@ -191,7 +190,7 @@ static void check_alerts(struct test_run *t, const struct test_alert_case *c)
     test_fail(t, buf_str(&b));
 }
 
-// Of several cases with the same time, group and alert the last one counts.
+// If several cases have the same time, group and alert, only the last one is checked.
 static bool is_superseded(const struct test_group *test, size_t at)
 {
     const struct test_alert_case *c = YAML_LIST_AT(&test->alert_cases, struct test_alert_case, at);
@@ -228,7 +227,7 @@ static str expr_title(struct test_run *t, const struct test_expr_case *c)
     return buf_str(&b);
 }
 
-// The operators of the filters do not count: {a=~"b"} is the label a="b".
+// The matching operators are ignored: {a=~"b"} means the label a="b".
 static bool read_labels(struct test_run *t, str text, struct label_list *to, struct err *err)
 {
     if (!text.n)

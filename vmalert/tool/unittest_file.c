@@ -12,7 +12,7 @@ static bool bind_duration(struct yaml_binder *b, const struct yaml_node *node, v
     return true;
 }
 
-// RFC 3339, or Unix seconds.
+// Accepts RFC 3339 or Unix seconds.
 static bool bind_start(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     struct zoned_time time;
@@ -111,8 +111,8 @@ const struct yaml_struct UNITTEST_FILE_YAML = {.type_name = "unittest.unitTestFi
                                                .bytes = sizeof(struct unittest_file),
                                                .fields = FILE_FIELDS};
 
-// A file is promtool's if it has something that only promtool accepts, and nothing that only
-// vmalert-tool does.
+// A file is in promtool's dialect if it has something that only promtool accepts, and nothing that
+// only vmalert-tool accepts.
 static enum unittest_dialect find_dialect(const struct unittest_file *f, bool needs_group_names)
 {
     bool is_promtools = f->has_fuzzy_compare;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// unittest_file.h: files of unit tests, as written. spec: vmalert-tool §3.
+// unittest_file.h: the parsed form of a rule unit test file. The comment on each struct is the name
+// of upstream's Go type.
 #pragma once
 #include "base/core/time.h"
 #include "base/text/yaml/yaml_bind.h"
@@ -18,54 +19,54 @@ struct test_alert_case { // unittest.alertTestCase
     dur_ns eval_time;
     bool has_eval_time;
     str group, alert;
-    struct yaml_list alerts; // of test_alert
+    struct yaml_list alerts; // struct test_alert
 };
 
 struct test_sample { // unittest.expSample
     str labels;
     double value;
-    str histogram; // promtool's; rejected
+    str histogram; // a promtool key; a test that uses it fails
 };
 
 struct test_expr_case { // unittest.metricsqlTestCase
     str expr;
     dur_ns eval_time;
     bool has_eval_time;
-    struct yaml_list samples; // of test_sample
+    struct yaml_list samples; // struct test_sample
 };
 
 struct test_group { // unittest.testGroup
     str name;
     dur_ns interval;
     bool has_interval;
-    struct yaml_list series;      // of test_series
-    struct yaml_list alert_cases; // of test_alert_case
-    struct yaml_list expr_cases;  // of test_expr_case
+    struct yaml_list series;      // struct test_series
+    struct yaml_list alert_cases; // struct test_alert_case
+    struct yaml_list expr_cases;  // struct test_expr_case
     struct yaml_str_map external_labels;
     bool has_external_labels;
 
-    // promtool's keys.
-    struct yaml_list promql_cases; // the parser moves them to expr_cases
+    // Keys that only promtool has.
+    struct yaml_list promql_cases; // The parser moves these to expr_cases.
     str external_url;
     time_ns start;
     bool has_start;
 };
 
-// For which tool a file was written: docs/rule-files.md has what follows from it.
+// The tool that a test file was written for. docs/rule-files.md lists the differences.
 enum unittest_dialect { UNITTEST_VMALERT, UNITTEST_PROMTOOL };
 
 struct unittest_file { // unittest.unitTestFile
     struct str_list rule_files, group_order;
-    dur_ns evaluation_interval; // 0: not set
-    struct yaml_list tests;     // of test_group
+    dur_ns evaluation_interval; // 0 if not set
+    struct yaml_list tests;     // struct test_group
     bool fuzzy_compare, has_fuzzy_compare;
     enum unittest_dialect dialect;
 };
 
-// Everything lives in mem. Errors: "failed to unmarshal file: yaml: unmarshal errors:\n  line 3:
-// …".
-// needs_group_names: vmalert-tool's own alert cases would have a `groupname`.
+// Allocates everything in mem. needs_group_names says whether vmalert-tool's dialect requires
+// `groupname` in alert cases; if so, cases without it indicate a promtool file.
+// Errors: "failed to unmarshal file: yaml: unmarshal errors: …".
 bool unittest_file_parse(str text, bool needs_group_names, struct arena *mem,
                          struct unittest_file *ret, struct err *err);
 
-extern const struct yaml_struct UNITTEST_FILE_YAML; // the file's keys
+extern const struct yaml_struct UNITTEST_FILE_YAML; // the schema of a test file

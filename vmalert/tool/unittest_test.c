@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One test: its input, its groups of rules, step by step through its time.
+// Runs one test: loads its input series, then evaluates its rule groups step by step.
 #include "base/core/alloc.h"
 #include "rules/templates/template.h"
 #include "vmalert/flags/external_url.h"
@@ -60,7 +60,8 @@ static bool has_label(const struct unittest *u, str name)
     return false;
 }
 
-// The test's own external labels stand below those of the group; those of the command line win.
+// Returns a copy of the group with the test's external labels added. The group's own labels and
+// those from the command line take precedence.
 static const struct group_conf *with_labels(struct test_run *t, const struct group_conf *g)
 {
     const struct yaml_str_map *own = &t->test->external_labels;
@@ -97,7 +98,7 @@ static void make_group(struct test_run *t, struct rule_files *files, const struc
     }
 }
 
-// Groups that are not listed go with the first one that is.
+// A group that group_eval_order does not list runs together with the first listed one.
 static size_t position_of(const struct unittest_file *f, str group)
 {
     for (size_t i = 0; i < f->group_order.count; i++) {
@@ -107,8 +108,8 @@ static size_t position_of(const struct unittest_file *f, str group)
     return 0;
 }
 
-// Prometheus gives external labels to templates, but adds them to alerts only when it sends them.
-// The rules have their labels by now.
+// Prometheus shows external labels to templates, but adds them to alerts only when it sends them.
+// The rules have already been created with their labels, so this affects only templates.
 static void give_labels_to_templates(struct test_run *t)
 {
     const struct yaml_str_map *own = &t->test->external_labels;
@@ -135,18 +136,18 @@ static void make_groups(struct test_run *t, const struct unittest_file *f, struc
         give_labels_to_templates(t);
 }
 
-// ---- a group at one instant --------------------------------------------------------------------
+// ---- evaluating a group at one time -------------------------------------------------------------
 
 struct pass {
     struct test_run *t;
-    struct evaluation **evaluations; // of the group's rules
+    struct evaluation **evaluations; // one per rule of the group
     size_t done;
 };
 
 static void on_evaluated(void *owner, struct evaluation *e)
 {
     struct pass *p = owner;
-    (void)e; // read when all are done: until then no rule sees what another one has given
+    (void)e; // Results are read after all rules finish, so no rule sees another's output.
     p->done++;
 }
 
