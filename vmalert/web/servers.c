@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// vmalert's HTTP servers: one for each -httpListenAddr, with the same pages (spec: vmalert flags
-// §9).
+// vmalert's HTTP servers, one for each -httpListenAddr, all with the same pages.
 #include "base/core/alloc.h"
 #include "base/model/webconf.h"
 #include "vmalert/flags/net_flags.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Routes of vmalert's own HTTP server (spec: vmalert flags §9, vmalert HTTP §1).
+// The routes of vmalert's HTTP server, and its built-in pages.
 #include "vmalert/web/web.h"
 #include "base/service/negotiate.h"
 #include "base/text/unicode.h"
@@ -18,8 +18,8 @@ static const struct http_header TEXT_HEADERS[] = {
     {S_INIT("X-Content-Type-Options"), S_INIT("nosniff")},
 };
 
-// Connections end when they are old, not all in the same moment: up to a tenth later, by their
-// address.
+// Returns whether the connection is older than -http.connTimeout. A hash of the peer's address adds
+// up to 10 % to the limit, so that connections do not all close at the same moment.
 static bool is_old(struct vmalert *v, const struct http_exchange *x)
 {
     dur_ns limit = v->opt->server.conn_timeout / DUR_SECONDS(1) * DUR_SECONDS(1);
@@ -34,7 +34,7 @@ static bool is_old(struct vmalert *v, const struct http_exchange *x)
     return true;
 }
 
-// Headers every answer carries, then the answer's own.
+// Puts the common headers before the response's own.
 void web_respond(struct vmalert *v, struct http_exchange *x, struct http_reply *r)
 {
     const struct server_flags *o = &v->opt->server;
@@ -82,7 +82,7 @@ void web_read_params(const struct http_exchange *x, struct url_params *ret)
     url_params_parse(text, x->mem, ret);
 }
 
-// The path with all parameters, for logs: keys are nobody's business there.
+// Writes the path and all parameters for the log, with the value of authKey masked.
 static void put_uri(struct buf *b, const struct http_exchange *x)
 {
     struct url_params params;
@@ -113,7 +113,7 @@ static void note_rejection(struct vmalert *v, const struct http_exchange *x, str
                STR(buf_str(&from)), STR(buf_str(&uri)), STR(text));
 }
 
-// Plain text with a line end, as Go's http.Error writes it.
+// Responds with plain text and a newline, like Go's http.Error.
 void web_respond_error(struct vmalert *v, struct http_exchange *x, int status, str text)
 {
     struct http_reply r = {
@@ -140,11 +140,11 @@ void web_respond_unauthorized(struct vmalert *v, struct http_exchange *x)
 
 // ---- built-in pages ----------------------------------------------------------------------------
 
-struct scrape { // in its exchange's memory
+struct scrape { // allocated in the exchange's arena
     struct vmalert *v;
     mono_ns began;
     struct exposition exposition;
-    str first; // piece, until it is taken
+    str first; // the first piece of the body, until it is sent
 };
 
 static bool scrape_put_piece(void *owner, struct buf *out)
@@ -158,7 +158,7 @@ static bool scrape_put_piece(void *owner, struct buf *out)
     return false;
 }
 
-// A short text is answered whole.
+// A body that fits into one piece is sent whole; a longer one is streamed.
 static void serve_metrics(struct vmalert *v, struct http_exchange *x)
 {
     defer(buf_done) struct buf first = {0};
@@ -231,7 +231,8 @@ static void serve_healthy(struct vmalert *v, struct http_exchange *x)
     web_respond_text(v, x, 200, S("VictoriaMetrics is Healthy.\n"));
 }
 
-// A rollout must not replace working replicas with ones that lack rules or notifiers.
+// Reports "not ready" without notifiers or with rules missing, so that a rollout does not replace
+// working replicas with such ones.
 static void serve_ready(struct vmalert *v, struct http_exchange *x)
 {
     if (vmalert_awaits_notifiers(v))
@@ -248,7 +249,7 @@ static void serve_robots(struct vmalert *v, struct http_exchange *x)
     web_respond_text(v, x, 200, S("User-agent: *\nDisallow: /\n"));
 }
 
-// As InfluxDB, whose clients ask for it.
+// Responds like InfluxDB, whose clients request this path.
 static void serve_ping(struct vmalert *v, struct http_exchange *x)
 {
     struct url_params params;
@@ -279,7 +280,7 @@ static const struct route ROUTES[] = {
     {"/robots.txt", serve_robots, WEB_FREE},  {"/-/reload", serve_reload, WEB_RELOAD},
 };
 
-// With and without /vmalert in front.
+// These routes are served both with and without the prefix /vmalert.
 static const struct route API[] = {
     {"/api/v1/rules", web_api_rules, WEB_BASIC},
     {"/api/v1/alerts", web_api_alerts, WEB_BASIC},
@@ -315,7 +316,8 @@ static const struct route *find_route(str path)
     return NULL;
 }
 
-// The path below -http.pathPrefix; false: answered already.
+// Removes -http.pathPrefix from *path. Returns false if it has responded with a redirect or an
+// error instead.
 static bool strip_prefix(struct vmalert *v, struct http_exchange *x, str *path)
 {
     str prefix = v->opt->server.path_prefix;

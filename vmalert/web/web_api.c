@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// spec: vmalert HTTP §2–§6.
+// The handlers of /api/v1 for rules, alerts, groups and notifiers.
 #include "vmalert/web/web_api.h"
 
 #include "base/core/invariant.h"
@@ -82,7 +82,7 @@ static void count_state(struct state_counts *c, str state)
 static void put_states(struct json_writer *w, struct state_counts *c)
 {
     json_member_object(w, "states");
-    for (size_t done = 0; done < c->count; done++) { // few: sorted by repeated search
+    for (size_t done = 0; done < c->count; done++) { // selection sort; there are few states
         size_t least = done;
         for (size_t i = done + 1; i < c->count; i++) {
             if (str_cmp(c->names[i], c->names[least]) < 0)
@@ -254,7 +254,7 @@ static bool read_id(struct api *a, const char *name, uint64_t *ret)
     return false;
 }
 
-// NULL: the request is done with.
+// Returns NULL if the request was rejected or forwarded. `a` has then been freed.
 static struct group *read_group(struct api *a)
 {
     uint64_t id;

@@ -4,11 +4,12 @@
 #include "base/text/encode.h"
 #include "vmalert/web/web_api.h"
 
-#define CREDENTIALS_BYTES_MAX 4096 // of an Authorization header
+#define CREDENTIALS_BYTES_MAX 4096 // the longest Authorization header accepted
 
 // ---- Basic authentication ----------------------------------------------------------------------
 
-// "Basic bmFtZTpwYXNzd29yZA==": name and password, in a buffer to be wiped. False: neither.
+// Decodes a header such as "Basic bmFtZTpwYXNzd29yZA==". The name and password point into `out`,
+// which the caller must wipe. Returns false if the header is missing or malformed.
 static bool read_credentials(const struct http_exchange *x, struct buf *out, str *ret_name,
                              str *ret_password)
 {

@@ -47,26 +47,26 @@ void web_cluster_states(struct vmalert *v, struct http_exchange *x)
     reply_bytes(v, x, v->shares, buf_str(&out));
 }
 
-// ---- a request that waits for others -----------------------------------------------------------
+// ---- requests that wait for other members -------------------------------------------------------
 
 struct peer_request {
     struct gathering *gathering;
     struct http_call *call;
-    str member; // for people
+    str member; // the member's name in messages
 };
 
 struct gathering {
     struct list link;
     struct vmalert *v;
     struct http_exchange *x;
-    str target; // that the others are asked for
+    str target; // the path and query sent to the other members
     struct peer_request requests[ROSTER_PEERS_MAX];
     size_t count, open_count;
     struct web_merge merge;
     size_t limit, page;
 };
 
-// The same question, about the member's own groups, and not in pages.
+// Returns the client's request target, restricted to a member's own groups and without pagination.
 static str target_for_members(const struct http_exchange *x)
 {
     struct buf target = {.mem = x->mem};
@@ -85,7 +85,7 @@ static str target_for_members(const struct http_exchange *x)
     return buf_str(&target);
 }
 
-// NULL: it has been refused.
+// Returns NULL if it has rejected the request.
 static struct gathering *gathering_new(struct vmalert *v, struct http_exchange *x)
 {
     size_t count = 0;

@@ -1,27 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-// web_cluster.h: the API of a vmalert that shares its groups with others.
+// web_cluster.h: the API of a vmalert that shards its groups across a cluster.
 //
-// Lists have this member's groups, or with cluster=1 everybody's; members that are missing from
-// them are named in "warnings". A single group, rule or alert is fetched from who has it, so that
-// links work at any member. Members ask each other with cluster=0, which is never passed on.
+// A list contains this member's groups, or those of all members with cluster=1; members that are
+// missing from it are named in "warnings". A single group, rule or alert is fetched from the member
+// that evaluates it, so that links work on any member. Requests between members carry cluster=0 and
+// are never forwarded again.
 #pragma once
 #include "vmalert/web/web_listing.h"
 #include "vmalert/wiring/vmalert.h"
 
-#define WEB_GATHERINGS_MAX     16 // requests at once that wait for other members
+#define WEB_GATHERINGS_MAX     16 // concurrent requests that wait for other members
 #define WEB_GATHERING_TIMEOUT  DUR_SECONDS(20)
-#define WEB_GATHERED_BYTES_MAX ((size_t)256 << 20) // of one member's answer
+#define WEB_GATHERED_BYTES_MAX ((size_t)256 << 20) // per member's response
 
-// What members ask of each other.
+// The endpoints that members call on each other.
 void web_cluster_report(struct vmalert *v, struct http_exchange *x);
 void web_cluster_states(struct vmalert *v, struct http_exchange *x);
 
 bool web_cluster_wants_all(const struct vmalert *v, const struct url_params *params);
-// Answers with the page that `wanted` describes. own: this member's list, all on one page.
+// Merges the lists of all members, and responds with the page that `wanted` describes. `own` is
+// this member's complete list.
 void web_cluster_gather(struct vmalert *v, struct http_exchange *x,
                         const struct web_listing *wanted, str own);
 
-// For a request about a group that rests here. False: there is nobody to ask; it is not answered.
+// Forwards a request about a group that this member does not evaluate. Returns false, without
+// responding, if there is no member to forward it to or it was already forwarded.
 bool web_cluster_pass_on(struct vmalert *v, struct http_exchange *x, const struct group *g);
 
-void web_cluster_stop(struct vmalert *v); // refuses those that wait
+void web_cluster_stop(struct vmalert *v); // rejects the waiting requests

@@ -8,7 +8,7 @@ static str first_of(const struct web_filter *f, const char *name)
     return f->params ? url_param_first(f->params, str_c(name), NULL) : (str){0};
 }
 
-// Does any value of a repeatable parameter equal the text? Without values everything passes.
+// Returns true if any value of the repeatable parameter equals the text, or if it has no values.
 static bool passes(const struct web_filter *f, const char *name, str text)
 {
     bool is_set = false;

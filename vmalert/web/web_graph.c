@@ -14,24 +14,24 @@
 struct subject {
     const struct group *group;
     const struct rule_conf *rule;
-    const struct alerting_rule *alerting; // of `alert`
-    const struct rule_alert *alert;       // NULL: all series of the rule
+    const struct alerting_rule *alerting; // the rule that owns `alert`
+    const struct rule_alert *alert;       // NULL to plot all series of the rule
 };
 
 struct graph {
     struct list link;
     struct vmalert *v;
     struct http_exchange *x;
-    struct rule_files *files; // a reference, for the group's settings in `request`
+    struct rule_files *files; // keeps the group settings in `request` alive
     struct graph_query queries;
     struct query_request request;
-    struct query *query; // NULL: none is under way
+    struct query *query; // the query in progress, or NULL
     struct timer timeout;
     struct buf body;
     struct json_writer w;
 };
 
-// ---- what is asked for -------------------------------------------------------------------------
+// ---- request parameters -------------------------------------------------------------------------
 
 static bool read_id(const struct url_params *params, const char *name, uint64_t *ret)
 {
@@ -58,7 +58,7 @@ static bool read_range(const struct url_params *params, dur_ns *ret, struct err 
            err_set(err, ERR_INVALID, "range must be a duration from 1m to 7d");
 }
 
-// Those labels of the alert that its series is sure to have.
+// Returns the alert's labels that certainly come from its series and were not added by the rule.
 static size_t series_labels(const struct subject *s, struct label ret[ONLY_LABELS_MAX])
 {
     size_t count = 0;
@@ -130,7 +130,8 @@ static int compare_lengths(const void *left, const void *right)
     return (a->sample_count < b->sample_count) - (a->sample_count > b->sample_count);
 }
 
-// Different series lead at different times; those that lead longest are shown.
+// The top series differ from step to step, so there may be too many. Those with the most points are
+// shown.
 static void put_result(struct json_writer *w, const char *key, const struct query_result *result)
 {
     defer(arena_done) struct arena mem = {0};
@@ -201,7 +202,7 @@ static void on_result(void *owner, const struct query_outcome *outcome, const st
     graph_free(g);
 }
 
-// The steps lie on a fixed grid, so that a plot does not change its shape at each refresh.
+// Steps are aligned to a fixed grid, so that a plot keeps its shape when it is refreshed.
 static struct query_request range_request(const struct group_conf *conf, dur_ns range, time_ns now)
 {
     struct query_request request = rule_group_request(conf, S(""), now);

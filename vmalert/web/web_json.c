@@ -55,8 +55,8 @@ static void put_headers(struct api *a, const char *key, const struct http_header
 
 // ---- alerts ------------------------------------------------------------------------------------
 
-// Rounded to float32, in as few digits as read back to it, without exponent: 12345678.9 is
-// 12345679.
+// Writes the value rounded to float32, with the fewest digits that round-trip and no exponent. For
+// example, 12345678.9 becomes 12345679.
 static void put_value(struct api *a, double value)
 {
     struct buf b = {0};
@@ -110,8 +110,8 @@ void api_put_alert(struct api *a, const struct group *g, const struct alerting_r
 
 // ---- rules -------------------------------------------------------------------------------------
 
-// Alerts beyond the quota are left out, so that one large rule does not hide the others, or its own
-// error. The quota's margin is for the copy that the HTTP server makes of the whole body.
+// Alerts beyond the memory quota are omitted, so that one large rule cannot hide the other rules or
+// its own error. The quota's margin covers the HTTP server's copy of the whole body.
 static void put_alerts_of(struct api *a, const struct group *g, const struct alerting_rule *r)
 {
     size_t left = r->alerts.count - alerting_count(r, ALERT_INACTIVE), start = a->body.n;
@@ -176,8 +176,8 @@ static void put_local_time(struct buf *b, const struct api *a, time_ns t)
     buf_put_time(b, t, env_utc_offset_s(a->v->env, t), 0);
 }
 
-// What the last evaluation ended with, or that there has been none for too long; and what that
-// means for firing alerts.
+// Returns the text for lastError: the error of the last evaluation, or a note that the evaluation
+// is overdue. It also says if firing alerts are being resent from an older result.
 static str rule_problem(struct api *a, const struct group *g, const struct any_rule *any)
 {
     const struct rule *r = any_rule_base(any);
@@ -202,7 +202,7 @@ static str rule_problem(struct api *a, const struct group *g, const struct any_r
     return ret;
 }
 
-// What the datasource said beside its last answer.
+// Writes the warnings or infos of the datasource's last response.
 static void put_notes(struct json_writer *w, const char *key, const str *notes, size_t count)
 {
     if (count == 0)

@@ -43,7 +43,7 @@ static void end_response(struct vmalert *v, struct http_exchange *x, struct json
 
 // ---- offline -----------------------------------------------------------------------------------
 
-struct offline_request { // in its exchange's memory
+struct offline_request { // allocated in the exchange's arena
     struct findings_request request;
     struct vmalert *v;
     struct http_exchange *x;
@@ -85,7 +85,7 @@ struct live_request {
     struct list link;
     struct vmalert *v;
     struct http_exchange *x;
-    struct rule_files *files; // a reference, for the rule
+    struct rule_files *files; // keeps the rule alive
     struct lint_findings findings;
     struct lint_live *run;
     struct timer timeout;

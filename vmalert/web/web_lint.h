@@ -6,13 +6,13 @@
 #include "vmalert/wiring/vmalert.h"
 
 #define WEB_LINT_WAITING_MAX  64 // requests that wait for the offline checks
-#define WEB_LINT_LIVE_MAX     2  // runs at once; each has one query under way
+#define WEB_LINT_LIVE_MAX     2  // concurrent runs; each runs one query at a time
 #define WEB_LINT_LIVE_TIMEOUT DUR_MINUTES(3)
 
 // GET /api/v1/lint[?group_id=…[&rule_id=…]]: the offline findings.
 void web_lint_offline(struct vmalert *v, struct http_exchange *x);
-// POST /api/v1/lint/live?group_id=…&rule_id=…: runs the live checks for a loaded rule. A run
-// outlasts a reload that removes its rule, and a client that disconnects.
+// POST /api/v1/lint/live?group_id=…&rule_id=…: runs the live checks for a loaded rule. The run
+// continues even if a reload removes the rule or the client disconnects.
 void web_lint_live(struct vmalert *v, struct http_exchange *x);
 
-void web_lint_stop(struct vmalert *v); // rejects the requests that wait
+void web_lint_stop(struct vmalert *v); // rejects the waiting requests

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// web_listing.h: what stands around the items of a list in the API, and which of them a page has.
+// web_listing.h: the JSON envelope and the pagination of a list in the API.
 #pragma once
 #include "base/core/err.h"
 #include "base/text/json/json_writer.h"
 
 struct web_listing {
-    str name;                 // "groups"
-    size_t count, rule_count; // on all pages
-    size_t limit, page;       // group_limit and page_num; 0: not given
-    str warnings;             // JSON strings, with commas
-    size_t from, to;          // web_listing_begin: the items to write
+    str name;                 // the list's JSON key, such as "groups"
+    size_t count, rule_count; // totals over all pages
+    size_t limit, page;       // group_limit and page_num, or 0 if not given
+    str warnings;             // comma-separated JSON strings
+    size_t from, to;          // the range of items to write, set by web_listing_begin
 };
 
-// Errors: there is no such page.
+// Fails if the page does not exist.
 bool web_listing_begin(struct web_listing *l, struct json_writer *w, struct err *err);
 void web_listing_end(struct json_writer *w);

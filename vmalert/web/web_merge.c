@@ -9,9 +9,9 @@
 #define KEY_COUNT 3
 
 struct merged_item {
-    str keys[KEY_COUNT];              // by which it is sorted and known
-    str evaluated_at;                 // of a group
-    size_t rule_count, failing_count; // the same
+    str keys[KEY_COUNT];              // sort and identify the item
+    str evaluated_at;                 // groups only
+    size_t rule_count, failing_count; // groups only
     str text;
 };
 
@@ -60,7 +60,7 @@ static void read_item(struct web_merge *m, struct json_reader *r)
     vec_push(m, item);
 }
 
-// Into an object, up to the value of that member.
+// Enters an object and advances to the value of the wanted member.
 static void enter(struct json_reader *r, str wanted)
 {
     str key;
@@ -105,7 +105,8 @@ static int compare_keys(const struct merged_item *a, const struct merged_item *b
     return order;
 }
 
-// Of replicas, the one with the most working rules comes first, and then the one evaluated last.
+// Among replicas of one group, the one with the most healthy rules sorts first, and then the one
+// evaluated most recently.
 static int compare_items(const void *a, const void *b)
 {
     const struct merged_item *x = a, *y = b;

@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// web_merge.h: several members' answers to /api/v1/rules or /api/v1/alerts, as one vmalert with all
-// groups would give it: each item once, in the same order, in the same pages.
+// web_merge.h: merges the responses of several members to /api/v1/rules or /api/v1/alerts. The
+// result is what a single vmalert with all groups would return: each item once, with the same order
+// and pagination.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/buf.h"
 #include "base/core/err.h"
 
 struct web_merge {
-    bool of_groups; // else of alerts
+    bool of_groups; // true for a list of groups, false for alerts
     struct arena mem;
     struct merged_item *items;
     size_t count, cap;
-    struct buf warnings; // JSON strings, with commas
+    struct buf warnings; // comma-separated JSON strings
 };
 
 void web_merge_done(struct web_merge *m);
 
-// Takes the items of a whole listing, which is copied; or none of them. Errors: ERR_SYNTAX.
+// Copies a listing and adds its items. On ERR_SYNTAX it adds none of them.
 bool web_merge_add(struct web_merge *m, str body, struct err *err);
 void web_merge_warn(struct web_merge *m, str text);
 
-// limit, page: group_limit and page_num, or 0. Errors: there is no such page.
+// limit and page are group_limit and page_num, or 0. Fails if the page does not exist.
 bool web_merge_put(struct web_merge *m, size_t limit, size_t page, struct buf *out,
                    struct err *err);

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// The pages for people: one file of ui/ into which the server writes which page it is, and the
-// scripts and styles beside it (spec: vmalert HTTP §9).
+// Serves the web UI. Every page is the same HTML file from ui/, into which the server writes the
+// page's name; the scripts and styles are static assets.
 #include "base/core/invariant.h"
 #include "base/text/encode.h"
 #include "base/text/web/assets.h"
 #include "vmalert/web/web_api.h"
 
-extern const struct asset VMALERT_UI[]; // made from ui/ when the program is built
+extern const struct asset VMALERT_UI[]; // generated from ui/ at build time
 
 struct placeholder {
-    str name; // "BASE", written as @BASE@
+    str name; // "BASE" for the placeholder @BASE@
     str value;
 };
 
-// The template's placeholders become their values, as HTML.
+// Copies the template, replacing each placeholder by its HTML-escaped value.
 static void put_expanded(struct buf *out, str text, const struct placeholder *values, size_t count)
 {
     str before, name;
@@ -77,7 +77,7 @@ static void serve_asset(struct vmalert *v, struct http_exchange *x, const struct
 bool web_serve_ui(struct vmalert *v, struct http_exchange *x, str path)
 {
     static const struct {
-        const char *path, *page, *base; // base: from the page to /vmalert/
+        const char *path, *page, *base; // base: the relative path from the page to /vmalert/
     } PAGES[] = {
         {"/", "welcome", "vmalert/"},
         {"/vmalert", "welcome", "vmalert/"},
