@@ -108,7 +108,7 @@ static bool read_format(str name, enum log_format *ret, struct err *err)
            unsupported(err, "loggerFormat", name, "default, json");
 }
 
-// "ts:timestamp,msg:message"
+// Parses -loggerJSONFields, such as "ts:timestamp,msg:message".
 static bool read_json_names(struct logging *l, struct log_sink *sink, str text, struct err *err)
 {
     static const char *const NAMES[] = {"ts", "level", "caller", "msg"};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What vmalert counts, under upstream's names (spec: vmalert HTTP §10).
+// vmalert's general metrics. Those that upstream also has keep upstream's names.
 #include "base/core/alloc.h"
 #include "rules/group/detached_alerts.h"
 #include "vmalert/wiring/figures.h"
@@ -86,12 +86,12 @@ void vmalert_metrics_notifier_gone(struct vmalert *v, struct notifier *n)
     n->stats.duration = NULL;
     for (size_t i = 0; i < notifiers_count(v->notifiers); i++) {
         if (str_eq(notifiers_at(v->notifiers, i)->shown, n->shown))
-            return; // another kind of discovery found it as well
+            return; // Another notifier has the same address.
     }
     metric_remove(v->families->alerts_send_duration, &n->shown);
 }
 
-// ---- computed at each exposition ---------------------------------------------------------------
+// ---- computed at each scrape --------------------------------------------------------------------
 
 enum notifier_figure { SENT, ERRORS, WAITING, PUT_OFF, REJECTED, HELD, READS, READ_ERRORS };
 

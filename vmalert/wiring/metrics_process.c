@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What /metrics says about the process itself, besides process_* (spec: vmalert HTTP §10.3).
+// Metrics about the process itself, other than process_*.
 #include "base/core/alloc.h"
 #include "vmalert/wiring/vmalert.h"
 
@@ -9,7 +9,7 @@ static struct metric_family *gauges(struct vmalert *v, const char *name, const c
     return metrics_family(v->metrics, METRIC_GAUGE, name, help, labels, NULL, 0);
 }
 
-// "v1.150.0" of the version's text: what dashboards compare.
+// Returns the "v1.150.0" part of the version string, which dashboards compare.
 static str short_version(str version)
 {
     size_t at = str_find_last(version, 'v');

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The series of each group and rule. They are as many as all else that vmalert holds, so they are
-// not kept: a scrape reads them from the groups.
+// The metrics of each group and rule. Storing these series would take about as much memory as
+// everything else in vmalert, so each scrape reads them directly from the groups.
 #include "vmalert/wiring/vmalert.h"
 
 enum group_figure { ITERATIONS, MISSED, RESETS, INTERVAL, LIMIT, PARTIAL };

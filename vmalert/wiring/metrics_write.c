@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What /metrics says about remote write: upstream's names for all targets together, ours for each.
+// Remote write metrics: upstream's vmalert_* totals over all targets, and tocsin_* for each target.
 #include "vmalert/wiring/figures.h"
 #include "vmalert/wiring/vmalert.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// vmalert.h: the parts of a running vmalert, for those that connect them (vmalert_*.c), measure
-// them (metrics*.c) and show them (web/). app.h starts and ends the whole.
+// vmalert.h: the subsystems of a running vmalert, for the code that connects them (vmalert_*.c),
+// measures them (metrics*.c) and shows them (web/). app.h starts and stops the program.
 #pragma once
 #include "base/env/http_server.h"
 #include "base/metrics/metrics.h"
@@ -176,75 +176,83 @@ struct vmalert {
     struct vmalert_stop stop;
 };
 
-// ---- vmalert_reload.c: the groups in force -----------------------------------------------------
+// ---- vmalert_reload.c: loading and reloading groups ---------------------------------------------
 
-// Reads the rules for a start, into first_files.
+// Reads the rules at startup into config.first_files.
 bool vmalert_load_groups(struct vmalert *v, struct err *err);
-// The groups of the first files, once it is known whom to tell; later: nothing.
+// Starts the groups of config.first_files. Call it once the notifiers are known; later calls do
+// nothing.
 void vmalert_start_groups(void *owner);
 void vmalert_free_groups(struct vmalert *v);
-struct group *vmalert_find_group(const struct vmalert *v, uint64_t id); // or NULL
+struct group *vmalert_find_group(const struct vmalert *v, uint64_t id); // NULL if not found
 
-// Rereads rules and templates, at once or when the URLs among -rule have answered. Errors are
-// logged, counted and shown; the old rules stay then.
-// is_requested: SIGHUP or /-/reload, not the periodic check.
+// Rereads rules and templates, after fetching any URLs among -rule. On an error the old rules keep
+// running, and the error is logged, counted and shown in the UI. is_requested is true for SIGHUP
+// and /-/reload, and false for the periodic check.
 void vmalert_reload(struct vmalert *v, bool is_requested);
-void vmalert_check_regularly(struct vmalert *v); // every -configCheckInterval
+void vmalert_check_regularly(struct vmalert *v); // starts the -configCheckInterval timer
 // Cancels a reload that is fetching or reading. One that is being applied continues.
 void vmalert_reload_cancel_read(struct vmalert_reload *r);
 void vmalert_reload_done(struct vmalert_reload *r, struct env *env);
 
 // ---- vmalert_cluster.c -------------------------------------------------------------------------
 
-bool vmalert_cluster_init(struct vmalert *v, struct err *err); // after the servers, before groups
-void vmalert_cluster_free(struct vmalert *v);                  // before the groups
+// Call after the HTTP servers have started and before the groups start.
+bool vmalert_cluster_init(struct vmalert *v, struct err *err);
+void vmalert_cluster_free(struct vmalert *v); // call before freeing the groups
 
 // ---- vmalert_link.c ----------------------------------------------------------------------------
 
-bool vmalert_link_init(struct vmalert *v, struct err *err); // again after templates have changed
-// The page of an alert: what a notification's generatorURL points to. An alert_link_fn.
+// Compiles -external.alert.source. Call it again when the templates change.
+bool vmalert_link_init(struct vmalert *v, struct err *err);
+// Writes the URL of the alert's page, which is the generatorURL of a notification. An
+// alert_link_fn.
 void vmalert_alert_link(void *owner, const struct group *g, const struct alerting_rule *rule,
                         const struct rule_alert *a, struct buf *out);
 
-// ---- vmalert_clients.c, vmalert_notifiers.c: whom it asks, and whom it tells -------------------
+// ---- vmalert_clients.c, vmalert_notifiers.c: datasources and notifiers --------------------------
 
 bool vmalert_datasource_init(struct vmalert *v, struct err *err);
 bool vmalert_notifiers_init(struct vmalert *v, struct err *err);
-// Whether alerts would go nowhere because discovery has yet to find its first notifier.
+// Returns whether alerts would be lost because discovery has not found its first notifier yet.
 bool vmalert_awaits_notifiers(const struct vmalert *v);
 void vmalert_notifiers_free(struct vmalert *v);
-// The headers and the credentials of one client's flags. The scheme wins over an Authorization
-// among the headers.
+// Builds a client's headers and credentials from its flags. If the flags set an authentication
+// scheme, an Authorization header in headers_text is dropped.
 bool vmalert_read_client(struct vmalert *v, str headers_text, const struct client_flags *flags,
                          const char *prefix, const struct http_header **ret_headers,
                          size_t *ret_count, const struct httpconf **ret_conf, struct err *err);
 
 // ---- vmalert_state.c ---------------------------------------------------------------------------
 
-void vmalert_state_init(struct vmalert *v); // before the groups start; without its flag: nothing
+// Call before the groups start. Does nothing without -storageDataPath.
+void vmalert_state_init(struct vmalert *v);
 void vmalert_state_free(struct vmalert *v);
 
 // ---- vmalert_tracing.c -------------------------------------------------------------------------
 
-bool vmalert_tracing_init(struct vmalert *v, struct err *err); // without its flag: nothing
+// Does nothing without -tracing.endpoint.
+bool vmalert_tracing_init(struct vmalert *v, struct err *err);
 
 // ---- vmalert_write.c: remote write to all targets ----------------------------------------------
 
-bool vmalert_write_init(struct vmalert *v, struct err *err); // without its flag: nothing
+// Does nothing without -remoteWrite.url.
+bool vmalert_write_init(struct vmalert *v, struct err *err);
 void vmalert_write_free(struct write_targets *targets);
-// Returns how often on_drained will come.
+// Calls on_drained once for each target, and returns the number of targets.
 size_t vmalert_write_drain(struct write_targets *targets, void (*on_drained)(void *owner),
                            void *owner);
-struct remote_write_stats vmalert_write_stats(const struct write_targets *targets); // the sums
+// Returns the sums over all targets.
+struct remote_write_stats vmalert_write_stats(const struct write_targets *targets);
 
 // ---- vmalert_replay.c --------------------------------------------------------------------------
 
-// Replays all rules, sends what they give and calls back once. err: ERR_NONE, or "replay failed:
-// …". print: for standard output. False: it was not started.
+// Replays all rules, writes the results and calls on_done once, with ERR_NONE or "replay failed:
+// …". `print` writes to standard output. Returns false if the replay could not be started.
 bool vmalert_replay(struct vmalert *v, void (*print)(void *owner, str text),
                     void (*on_done)(void *owner, const struct err *err), void *owner,
                     struct err *err);
-double vmalert_replay_progress(const struct vmalert *v); // of one that was started: 0 to 1
+double vmalert_replay_progress(const struct vmalert *v); // from 0 to 1; needs a started replay
 void vmalert_replay_free(struct vmalert *v);
 
 // ---- metrics*.c --------------------------------------------------------------------------------
@@ -254,13 +262,14 @@ void vmalert_metrics_init_process(struct vmalert *v); // metrics_process.c
 void vmalert_metrics_free(struct vmalert *v);
 void vmalert_metrics_init_rules(struct vmalert *v);
 void vmalert_metrics_put(struct vmalert *v, struct buf *out);
-// group_hooks.on_iteration
+// The group_hooks.on_iteration callback.
 void vmalert_metrics_iteration(void *owner, const struct group *g, dur_ns duration);
 void vmalert_metrics_group_gone(void *owner, const struct group *g);
 void vmalert_metrics_notifier(struct vmalert *v, struct notifier *n);
 void vmalert_metrics_notifier_gone(struct vmalert *v, struct notifier *n);
-void vmalert_metrics_write(void *owner); // metrics_write.c: collects
+void vmalert_metrics_write(void *owner); // the collector for remote write
 void vmalert_metrics_write_histograms(struct metrics *m, struct remote_write_options *to);
-void vmalert_metrics_served(struct vmalert *v, dur_ns duration); // one answer of /metrics
+// Records how long one /metrics response took.
+void vmalert_metrics_served(struct vmalert *v, dur_ns duration);
 
 extern const char VMALERT_VERSION[]; // "vmalert-…-v1.150.0-tocsin"

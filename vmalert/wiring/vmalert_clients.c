@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The clients that flags describe: datasource and remote read.
+// Builds the datasource and remote read clients from their flags.
 #include "base/core/alloc.h"
 #include "vmalert/wiring/vmalert.h"
 
@@ -18,7 +18,7 @@ bool vmalert_read_client(struct vmalert *v, str headers_text, const struct clien
     return true;
 }
 
-// A connection for each request, as the server is told.
+// Adds "Connection: close", so that each request uses its own connection.
 static void disable_keep_alive(struct vmalert *v, struct http_datasource_options *o)
 {
     struct http_header *headers = arena_array(&v->mem, struct http_header, o->header_count + 1);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The flags -cluster.*: this vmalert as one of several that shard the groups (cluster/shares.h).
+// The -cluster.* flags, which make this vmalert one of several members that shard the groups
+// (cluster/shares.h).
 #include "vmalert/cluster/shares.h"
 #include "vmalert/notifiers/notifier_probe.h"
 #include "vmalert/wiring/figures.h"
@@ -7,14 +8,14 @@
 
 #define PORT_DEFAULT 8880
 #define TIMEOUT_MIN  DUR_MS(500)
-#define TIMEOUT_MAX  DUR_SECONDS(20) // two polls have to fit into SHARES_LEAVE_MAX
+#define TIMEOUT_MAX  DUR_SECONDS(20) // Two polls must fit into SHARES_LEAVE_MAX.
 
 // ---- metrics -----------------------------------------------------------------------------------
 
 static void collect(void *owner)
 {
     struct vmalert *v = owner;
-    if (!v->shares) // at the very end
+    if (!v->shares) // already freed during shutdown
         return;
     const struct roster *roster = shares_roster(v->shares);
     const struct shares_stats stats = shares_stats(v->shares);
@@ -51,9 +52,9 @@ static void collect(void *owner)
     figures_set(v->metrics, figures, ARRAY_LEN(figures), "", NULL);
 }
 
-// ---- probes of the notifiers -------------------------------------------------------------------
+// ---- notifier probes ----------------------------------------------------------------------------
 
-// The first group with an alerting rule from that index on, in a circle.
+// Returns the first group with an alerting rule, searching from `index` and wrapping around.
 static const struct group_conf *pick_alerting_group(void *owner, size_t index)
 {
     const struct vmalert *v = owner;
@@ -88,7 +89,7 @@ static void probe_notifiers(struct vmalert *v)
 
 // ---- flags -------------------------------------------------------------------------------------
 
-// "3", or "vmalert-3".
+// Parses -cluster.memberNum, such as "3" or "vmalert-3".
 static bool read_number(const struct vmalert_options *o, uint8_t *ret, struct err *err)
 {
     str text = o->cluster_member_num, name, digits;
@@ -130,8 +131,9 @@ static uint64_t sum_labels(const struct rule_template_env *t)
     return alert_id(t->external_labels, t->external_label_count);
 }
 
-// The others serve as this member does at its first TCP address. Without one, a proxy stands in
-// front of them, at the port named "http" or at the default one.
+// The other members are assumed to use the scheme and port of this member's first TCP listener. If
+// it has none, they are assumed to run behind a proxy, on the port named "http" or the default
+// port.
 static bool add_selector(struct vmalert *v, struct roster *roster, struct err *err)
 {
     const struct server_flags *server = &v->opt->server;

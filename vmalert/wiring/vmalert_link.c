@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where the link of a notification leads: our own page of the alert, or -external.alert.source.
+// The link in a notification: either vmalert's own page for the alert, or -external.alert.source.
 #include "base/core/alloc.h"
 #include "vmalert/wiring/vmalert.h"
 

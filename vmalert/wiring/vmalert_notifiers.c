@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whom vmalert tells: the notifiers of flags, or those of -notifier.config (spec: vmalert notifier
-// §1).
+// Sets up the notifiers, from the -notifier.* flags or from -notifier.config.
 #include "base/text/web/shown_url.h"
 #include "vmalert/notifiers/notifier_search.h"
 #include "vmalert/wiring/vmalert.h"
@@ -8,7 +7,7 @@
 #define NOTIFIER_TIMEOUT DUR_SECONDS(10)
 #define NOTIFIER_PORT    9093
 
-// What the flags that go with -notifier.url say in that place.
+// Reads the -notifier.* flags that belong to the i-th -notifier.url.
 static bool read_options(struct vmalert *v, size_t i, struct notifier_options *ret, struct err *err)
 {
     const struct vmalert_options *o = v->opt;
@@ -96,7 +95,7 @@ static void send_alerts(void *owner, const struct group *g, const struct alertin
     notifiers_send(v->notifiers, g, rule, due, count);
 }
 
-// It learns what fires with the next evaluations, whatever -rule.resendDelay says.
+// A new notifier gets all firing alerts at the next evaluations, regardless of -rule.resendDelay.
 static void on_notifier_come(void *owner, struct notifier *n)
 {
     struct vmalert *v = owner;

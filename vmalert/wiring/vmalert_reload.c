@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The groups in force: how they come from the files, and how a reload replaces them.
+// Creates the running groups from the rule files, and updates them on a reload.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/map.h"
@@ -8,10 +8,11 @@
 #include "vmalert/load/rule_urls.h"
 #include "vmalert/wiring/vmalert.h"
 
-// A folder whose rules are all gone may be one that is being replaced: it gets that long.
+// A directory that has lost all its rules may be in the middle of a replacement, so its groups keep
+// running for this long.
 #define DIRECTORY_GRACE DUR_SECONDS(5)
 
-#define UNREADABLE_RETRY DUR_SECONDS(5) // of a file that -rule.skipInvalidFiles has skipped
+#define UNREADABLE_RETRY DUR_SECONDS(5) // for a file skipped by -rule.skipInvalidFiles
 
 #define GROUPS_PER_SLICE 256
 
@@ -68,7 +69,7 @@ static struct group *add_group(struct vmalert *v, const struct group_conf *conf)
     buf_put_rule_url_number(&number, &v->opt->rule, conf->file);
     if (number.n && !v->opt->rule_strip_file_path)
         group_add_file_suffix(g, buf_str(&number));
-    if (conf->scope.n) { // metrics tell groups apart by name and file
+    if (conf->scope.n) { // Metrics identify a group by its name and file.
         group_add_file_suffix(g, S("#"));
         group_add_file_suffix(g, conf->scope);
     }
@@ -85,13 +86,14 @@ static void update_group(struct group *g, const struct group_conf *conf)
     group_update(g, own, own->groups);
 }
 
-// Groups are matched by ID: known ones keep their schedule. Alerts find their rules through the
-// orphans, wherever these are now.
+// Groups are matched by ID, and existing ones keep their schedule. The alerts of changed or removed
+// rules are detached, and then given to the matching rules in whatever group these now are.
 static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
                         bool templates_changed)
 {
     struct group **groups = mem_array(struct group *, files->group_count + 1);
-    defer(map_done) struct map gone = {0}; // by ID; in the end what is not in the files any more
+    // Groups by ID. After the loop below, only the removed ones are left.
+    defer(map_done) struct map gone = {0};
     for (size_t i = 0; i < v->group_count; i++)
         map_insert(&gone, v->groups[i]->conf->id, v->groups[i]);
     for (size_t i = 0; i < files->group_count; i++) {
@@ -162,8 +164,8 @@ static str directory_of(const struct group_conf *g)
     return str_cut_last(g->file, '/', &directory, &base) ? directory : (str){0};
 }
 
-// Is any group of that one's folder left, or another of its name? The search begins at *at, where
-// the one before ended: both lists are in the order of their files.
+// Returns whether `files` has a group in the same directory as `old`, or one with the same name.
+// The search starts at *at, where the previous one ended, because both lists are sorted by file.
 static bool is_left(const struct group_conf *old, const struct rule_files *files, size_t *at)
 {
     str directory = directory_of(old);
@@ -175,7 +177,7 @@ static bool is_left(const struct group_conf *old, const struct rule_files *files
     return false;
 }
 
-// A group of a folder that has none any more, or NULL.
+// Returns a running group whose directory has no groups left in `files`, or NULL.
 static const struct group_conf *find_lost(const struct vmalert *v, const struct rule_files *files)
 {
     size_t at = 0;
@@ -197,7 +199,8 @@ static void forget_directory(struct vmalert *v)
     env_timer_cancel(v->env, &v->reload.directory_timer);
 }
 
-// Has a folder lost all its rules just now? Then the groups in force stay until a second look.
+// Returns true if a directory has lost all its rules within DIRECTORY_GRACE. The running groups are
+// then kept until a second reload confirms the loss.
 static bool waits_for_directory(struct vmalert *v, const struct rule_files *files)
 {
     const struct group_conf *lost = find_lost(v, files);
@@ -223,8 +226,8 @@ static void use_templates(struct vmalert *v, struct tpl_set *templates)
 {
     v->config.templates = templates;
     v->shared.templates.base = templates;
-    rule_texts_done(
-        &v->config.link); // compiled beside the old set; it compiled before, so it does now
+    // The link was compiled with the old templates. It compiled before, so it compiles again.
+    rule_texts_done(&v->config.link);
     vmalert_link_init(v, NULL);
 }
 
@@ -242,8 +245,8 @@ static void activate_files(struct vmalert *v, struct rule_files *files, bool tem
 
 static void end_reload(struct vmalert *v, const struct err *err);
 
-// Groups that have changed are updated one after another. What comes or goes does so at the end,
-// since rules may move from the one to the other.
+// Updates the changed groups, a few per loop iteration. Groups are added and removed together at
+// the end, because a rule may move from a removed group to a new one.
 static void update_groups(void *owner)
 {
     struct vmalert *v = owner;
@@ -281,7 +284,7 @@ static bool has_name(const void *conf, const void *name)
     return str_eq(((const struct group_conf *)conf)->name, *(const str *)name);
 }
 
-// valid: the groups of the valid files, by name.
+// `valid` maps names to the groups of the valid files.
 static bool may_have_moved_to_invalid(const struct group_conf *g, const struct rule_files *files,
                                       const struct map *valid)
 {
@@ -294,8 +297,8 @@ static bool may_have_moved_to_invalid(const struct group_conf *g, const struct r
     return false;
 }
 
-// The loaded groups of a file that has become invalid stand in for it, and so do those that may
-// have moved there.
+// Adds to `files` the running groups of each file that has become invalid, and those that may have
+// moved into such a file.
 static void keep_last_good(const struct vmalert *v, struct rule_files *files)
 {
     if (files->invalid_count == 0)
@@ -317,7 +320,8 @@ static void keep_last_good(const struct vmalert *v, struct rule_files *files)
     mem_free(kept);
 }
 
-// Compiled texts belong to their templates: when those have changed, all groups change at once.
+// Applies the reread files. Compiled texts depend on their template set, so if the templates have
+// changed, all groups are updated at once.
 static bool use(struct vmalert *v, const struct reread_result *new, struct err *err)
 {
     bool templates_changed = new->sums.templates != v->config.sums.templates;
@@ -350,7 +354,8 @@ static bool use(struct vmalert *v, const struct reread_result *new, struct err *
     return true;
 }
 
-// A file that could not be read or fetched is retried without a signal: nobody is editing it.
+// Schedules the next periodic check. A file that could not be read or fetched is retried soon,
+// because it may recover without an edit and so without a reload signal.
 static void schedule_check(struct vmalert *v)
 {
     mono_ns now = env_mono(v->env);
@@ -402,7 +407,7 @@ static void on_reread(void *owner, const struct reread_result *result, const str
     v->reload.reread = NULL;
     if (result && result->files)
         use(v, result, &err);
-    else if (result) // all is as it was
+    else if (result) // nothing has changed
         forget_directory(v);
     if (v->reload.phase != RELOAD_APPLYING)
         end_reload(v, &err);
@@ -414,7 +419,7 @@ static void on_reload_urls(void *owner)
     struct err err = ERR_INIT;
     bool is_requested = v->reload.is_requested;
     v->reload.is_requested = false;
-    vmalert_start_groups(v); // if they are still waiting
+    vmalert_start_groups(v); // in case they still wait for discovery
     if (v->notifier_discovery.watch && !notifier_watch_reload(v->notifier_discovery.watch, &err)) {
         err_wrap(&err, "failed to reload notifier config");
         end_reload(v, &err);
@@ -451,8 +456,9 @@ void vmalert_reload(struct vmalert *v, bool is_requested)
         v->reload.is_requested = true;
         log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "SIGHUP received. Going to reload rules ...");
     }
+    // The running reload may have read the files before they changed.
     if (v->reload.phase != RELOAD_IDLE)
-        v->reload.is_queued = true; // what is being read may be older than what made us ask
+        v->reload.is_queued = true;
     else
         start_reload(v);
 }

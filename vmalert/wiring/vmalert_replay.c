@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Replay as a mode of the program: from flags to the last sample sent.
+// Replay mode: runs a replay from the flags, until the last sample is sent.
 //
-// With -remoteWrite.tmpDataPath it notes its place whenever all before that is on the disk, waits
-// for a target however long that is away, and goes on from the note when it is started again.
+// With -remoteWrite.tmpDataPath, the replay saves its position in a note whenever all earlier
+// samples are on disk. It then also waits indefinitely for an unreachable target, and resumes from
+// the note after a restart.
 #include "base/core/alloc.h"
 #include "vmalert/replay/replay_note.h"
 #include "vmalert/wiring/vmalert.h"
@@ -13,17 +14,17 @@ struct replay_job {
     struct vmalert *app;
     struct replay_options options;
     struct replay *replay;
-    uint64_t samples; // pushed
-    bool is_over;     // no more will be
-    struct err err;   // why, if it is not complete
-    size_t draining;  // targets
+    uint64_t samples; // pushed so far
+    bool is_over;     // No more samples will be pushed.
+    struct err err;   // why the replay failed, or ERR_NONE
+    size_t draining;  // the number of targets still draining
 
-    str directory; // empty: none, and nothing of this paragraph is used
+    str directory; // If the directory is empty, the members from here to has_gap are unused.
     struct timer look;
     struct replay_note note;
-    struct replay_place reached; // to be noted when so many samples are safe:
+    struct replay_place reached; // the position to save once reached_samples are on disk
     uint64_t reached_samples;
-    bool has_gap; // samples were dropped: there is nothing to go on with
+    bool has_gap; // Samples were dropped, so the replay cannot be resumed.
 
     void (*print)(void *owner, str text);
     void (*on_done)(void *owner, const struct err *err);
@@ -59,7 +60,7 @@ static bool push(void *owner, const struct series *series, size_t count, struct 
     return job->app->hooks.push(job->app, series, count, 0, err);
 }
 
-// A queue that fills faster than it empties would drop samples: the next query waits.
+// Delays the next query while a queue is filling up, so that no samples are dropped.
 static bool is_busy(void *owner)
 {
     const struct replay_job *job = owner;
@@ -133,7 +134,7 @@ static void reach(struct replay_job *job)
     job->reached_samples = job->samples;
 }
 
-// What is at risk is always the newest.
+// Returns whether all samples up to `reached` are on disk. Unsaved samples are always the newest.
 static bool is_reached_safe(const struct replay_job *job)
 {
     for (size_t i = 0; i < job->app->write.count; i++) {
@@ -159,7 +160,7 @@ static void keep_note(struct replay_job *job)
     reach(job);
 }
 
-// ---- from the start to the end -----------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void on_drained(void *owner)
 {

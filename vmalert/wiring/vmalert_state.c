@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The flag -storageDataPath: the alerts of all groups, and the orphans, in the state file.
+// -storageDataPath: saves the alerts of all groups, and the detached alerts, in the state file.
 #include "vmalert/state/state_file.h"
 #include "vmalert/wiring/vmalert.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tracer of -tracing.*.
+// Sets up the tracer from the -tracing.* flags.
 #include "base/trace/tracer.h"
 #include "vmalert/wiring/vmalert.h"
 

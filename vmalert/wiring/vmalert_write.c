@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The targets of remote write: what their flags say, and what is done to all of them.
+// Creates the remote write targets from their flags, and applies operations to all of them.
 #include "base/env/files.h"
 #include "base/service/discovery/balancer.h"
 #include "base/service/disk/spool.h"
@@ -7,7 +7,8 @@
 #include "vmalert/wiring/vmalert.h"
 
 #define TARGETS_MAX 64
-// Series in memory in front of a folder. They wait for nothing but their compression.
+// The minimum size of the memory queue in front of a disk queue, in series. Series stay there only
+// until they are compressed.
 #define KEPT_QUEUE_MIN   2000000
 #define DIRECTORY_PREFIX "queue-"
 
@@ -22,7 +23,7 @@ static size_t url_count(const struct vmalert_options *o)
     return 1;
 }
 
-// The options as they would be with only the index-th of `count` URLs.
+// Sets *ret to the options with only the index-th value of each per-URL flag.
 static bool pair_flags(struct vmalert *v, size_t index, size_t count, struct vmalert_options *ret,
                        struct err *err)
 {
@@ -42,8 +43,8 @@ static bool pair_flags(struct vmalert *v, size_t index, size_t count, struct vma
     return true;
 }
 
-// <url>/api/v1/write, with doubled slashes removed. With -clusterMode the labels of each series
-// name its tenant.
+// Builds <url>/api/v1/write without a doubled slash. With -clusterMode it uses the multitenant
+// endpoint, where each series' labels name its tenant.
 static bool take_url(struct write_target *t, const struct vmalert_options *o, struct arena *mem,
                      struct url *ret, struct err *err)
 {
@@ -67,12 +68,13 @@ static bool take_url(struct write_target *t, const struct vmalert_options *o, st
     return true;
 }
 
-// A queue stays with its URL when the order of the flags changes, or a password.
+// The queue's directory is named after the URL without secrets, so it survives a changed password
+// or flag order.
 static bool take_directory(struct vmalert *v, struct write_target *t,
                            const struct vmalert_options *o, struct err *err)
 {
     int64_t bytes = o->remote_write_max_disk_usage;
-    size_t twins = 0; // that differ in a tenant's header, say
+    size_t twins = 0; // earlier targets with the same URL, e.g. for other tenants
     if (o->remote_write_tmp_data_path.n == 0)
         return true;
     if (bytes != 0 && (bytes < (int64_t)SPOOL_BYTES_MIN || bytes > (int64_t)SPOOL_BYTES_MAX))
@@ -129,7 +131,8 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
     return true;
 }
 
-// They are not removed: a URL may have been mistyped.
+// Warns about queues that belong to no target. They are not removed, because a URL may just have
+// been mistyped.
 static void warn_of_strays(struct vmalert *v)
 {
     defer(arena_done) struct arena mem = {0};
