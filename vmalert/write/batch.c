@@ -151,7 +151,7 @@ struct batch_extent batch_part_extent(const struct batch *b)
     return e;
 }
 
-// A stable partition: the rows with at most that rule and that time come first.
+// Splits by a stable partition: rows whose rule and time are at most the given ones come first.
 static void split_after(struct batch *b, uint64_t rule, int64_t ts_ms)
 {
     struct batch_row *rows = b->index + b->done;

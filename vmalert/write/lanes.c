@@ -39,8 +39,8 @@ struct batch *lanes_take(struct lanes *l)
     return link ? list_item(link, struct batch, link) : NULL;
 }
 
-// Series go to the lanes in turn, which fills them more evenly than their hashes would. Series
-// whose hashes collide share a lane, which does no harm.
+// Series are assigned to lanes round-robin, which fills them more evenly than hashing would. Series
+// whose hashes collide share a lane, which is harmless.
 static void regroup(void *job)
 {
     struct lanes *l = job;

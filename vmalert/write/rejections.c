@@ -13,7 +13,8 @@ bool rejections_split(const struct rejections *r, struct batch *b, bool has_back
            (!has_backlog && r->parts < REJECTED_PARTS_MAX && batch_split_in_halves(b));
 }
 
-// A few rules that are always rejected must not add up to the limits over many flushes.
+// Resets the counts, so that a few rules that are always rejected do not reach the limits over many
+// flushes.
 void rejections_on_batch(struct rejections *r, bool has_backlog)
 {
     if (!has_backlog)
@@ -28,7 +29,8 @@ static bool is_of_last_rule(const struct rejections *r, const struct batch *b)
     return e.rule_min == r->last_rule && e.rule_max == r->last_rule;
 }
 
-// Where another replica has written the same series, each rule's newest samples are accepted.
+// If another replica has written the same series, only each rule's newest samples are accepted. An
+// accepted part of the last rejected rule therefore does not reset the count of rules.
 void rejections_on_accept(struct rejections *r, const struct batch *b)
 {
     if (is_of_last_rule(r, b))

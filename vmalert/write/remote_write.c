@@ -5,11 +5,11 @@
 #include "vmalert/write/write_request.h"
 
 #define DRAIN_LOOK           DUR_MS(5)
-#define KEPT_BATCH_BYTES_MAX ((size_t)1 << 20) // compressed; the block that passes it is the last
+#define KEPT_BATCH_BYTES_MAX ((size_t)1 << 20) // compressed size; the last block may exceed it
 
 // ---- in memory ---------------------------------------------------------------------------------
 
-// Half of what the spool takes leaves room for the series that passes it.
+// The limit is half a spool block, which leaves room for the series that crosses it.
 static bool is_full(const struct remote_write *w, const struct batch *b)
 {
     return b->rows == w->opt.batch_max ||
@@ -37,8 +37,8 @@ static struct batch *take_from_memory(struct remote_write *w, bool even_small)
     return b;
 }
 
-// Senders take their batches when they leave, not as series come in: what those with nothing to do
-// could hold does not count against the queue.
+// Senders take a batch only when they send it, not as series arrive. So what the idle senders could
+// hold is added to the queue's capacity.
 static bool has_room(const struct remote_write *w)
 {
     int64_t idle = (int64_t)(w->opt.concurrency - w->busy);
@@ -46,7 +46,7 @@ static bool has_room(const struct remote_write *w)
     return (int64_t)w->queued < add_saturated(room, (int64_t)w->opt.queue_max);
 }
 
-// The quota is that of the pushing rule: its own series in the queue, and half of the whole queue.
+// The pushing rule is charged for its own series in the queue plus half of the whole queue.
 static bool has_memory(const struct remote_write *w, size_t count, size_t pushed_before,
                        struct quota *quota)
 {
@@ -91,7 +91,7 @@ bool remote_write_push(struct remote_write *w, const struct series *series, size
     return i == count || reject_full(w, count - i, &quota, err);
 }
 
-// ---- by way of the disk ------------------------------------------------------------------------
+// ---- through the disk ---------------------------------------------------------------------------
 
 static size_t rows_in_memory(const struct remote_write *w)
 {
@@ -115,7 +115,7 @@ static void keep_next(struct remote_write *w)
         batch_encode(w->keeping, w->env, ENCODING_ZSTD, SIZE_MAX, on_compressed, w);
 }
 
-// At a flush, what is being compressed is waited for: it goes in the same request.
+// A flush waits for the batch that is being compressed, so that it goes into the same request.
 static bool is_due(const struct remote_write *w)
 {
     struct spool_stats s = spool_stats(w->spool);
@@ -157,7 +157,7 @@ bool remote_write_has_backlog(const struct remote_write *w)
     return w->queued + (disk.put - disk.taken) >= w->opt.batch_max;
 }
 
-// VictoriaMetrics accepts samples in any order, so a queue need not overflow behind one request.
+// VictoriaMetrics accepts samples in any order, so a backlog need not wait for one slow request.
 static bool may_overtake(const struct remote_write *w)
 {
     return w->protocol == PROTOCOL_VICTORIAMETRICS && !(w->spool && w->stats.is_failing) &&
@@ -173,7 +173,8 @@ static void on_regrouped(void *owner)
     lanes_free(take(&w->lanes));
 }
 
-// Not with a folder: after a crash the lanes that had arrived could not be told from the others.
+// Lanes are not used with a disk queue: after a crash it would be unknown which of them had been
+// delivered.
 static bool wants_lanes(const struct remote_write *w)
 {
     return !w->spool && w->protocol != PROTOCOL_VICTORIAMETRICS && w->busy == 0 &&
@@ -239,7 +240,7 @@ static void on_flush(void *owner)
     env_timer_after(w->env, &w->flush_timer, w->opt.flush_interval);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct remote_write *remote_write_new(struct env *env, const struct remote_write_options *opt,
                                       struct err *err)
@@ -331,7 +332,7 @@ static void give_up_in_time(struct remote_write *w, dur_ns waited)
     give_up(w);
 }
 
-// First the series, then the disk's note of what has been delivered.
+// Waits first for the series to be sent, and then for the spool to record their delivery on disk.
 static void on_drain_look(void *owner)
 {
     struct remote_write *w = owner;

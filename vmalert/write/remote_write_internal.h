@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// remote_write_internal.h: between the queue (remote_write.c) and its senders
+// remote_write_internal.h: the state shared by the queue (remote_write.c) and its senders
 // (remote_write_send.c).
 #pragma once
 #include "base/service/discovery/balancer.h"
@@ -12,27 +12,27 @@ enum write_protocol { PROTOCOL_UNKNOWN, PROTOCOL_VICTORIAMETRICS, PROTOCOL_PROME
 
 enum sender_request {
     REQUEST_SAMPLES,      // the batch's current part
-    REQUEST_EMPTY_PROBE,  // does the target accept anything?
-    REQUEST_MARKER_PROBE, // the same with a stale marker, for one that rejects empty requests
+    REQUEST_EMPTY_PROBE,  // an empty request, to test whether the target accepts anything
+    REQUEST_MARKER_PROBE, // a probe with one stale marker, for targets that reject empty requests
 };
 
 struct sender {
     struct remote_write *writer;
-    struct batch *batch; // NULL: it has nothing to do
+    struct batch *batch; // NULL if the sender is idle
     mono_ns started;
     size_t dropped_rows;
 
-    // For the current part.
+    // The state of the current part.
     struct sender_part {
         enum sender_request request;
         mono_ns started;
         uint32_t attempts;
         uint32_t retry_count;
-        bool is_resent;        // at once, after the connection was cut
-        bool has_failed_probe; // so the rejection before it says nothing about the samples
-        int rejected_with;     // the last status
+        bool is_resent;        // already resent immediately after a cut connection
+        bool has_failed_probe; // If so, the earlier rejection says nothing about the samples.
+        int rejected_with;     // the HTTP status of the last rejection
     } part;
-    struct err failure; // of the last request with samples
+    struct err failure; // the error of the last request with samples
 
     struct balancer_call call;
     struct timer timer;
@@ -41,27 +41,27 @@ struct sender {
 struct remote_write {
     struct env *env;
     struct remote_write_options opt;
-    struct list batches; // in memory; the last one grows
-    size_t queued;       // their rows
+    struct list batches; // in memory; new series go into the last one
+    size_t queued;       // the number of rows in `batches`
     size_t queued_bytes;
     struct timer flush_timer;
     struct remote_write_stats stats;
 
-    struct sender *senders; // opt.concurrency
+    struct sender *senders; // opt.concurrency entries
     size_t busy;
-    enum write_protocol protocol; // that the target has accepted; Prometheus' is final
-    mono_ns not_before;           // its Retry-After
+    enum write_protocol protocol; // what the target has accepted; PROTOCOL_PROMETHEUS is final
+    mono_ns not_before;           // from the target's Retry-After
     struct rejections rejections;
 
-    // Without a folder.
-    struct lanes *lanes; // being made for the senders; or NULL
-    bool is_flush_due;   // a batch that is not full waits only for a sender
+    // Used without a directory.
+    struct lanes *lanes; // the regrouping in progress, or NULL
+    bool is_flush_due;   // A partial batch is sent as soon as a sender is free.
 
-    // With a folder.
+    // Used with a directory.
     struct spool *spool;
-    struct batch *keeping;   // being compressed for it: one at a time, for the order's sake
-    struct timer keep_timer; // while it is set, a batch that is not full may grow
-    uint64_t due_row;        // rows before it do not wait for a full batch
+    struct batch *keeping;   // being compressed for the spool; one at a time, to keep the order
+    struct timer keep_timer; // While this is set, a partial batch may keep growing.
+    uint64_t due_row;        // Rows before this one are sent even in a partial batch.
 
     bool is_closed, has_given_up;
     mono_ns closed_at;
@@ -80,5 +80,6 @@ void sender_start(struct sender *s, struct batch *takes);
 void sender_cancel(struct sender *s);
 void sender_on_close(struct sender *s);
 
-void remote_write_go_on(struct remote_write *w);             // something has come, or ended
-bool remote_write_has_backlog(const struct remote_write *w); // a full batch waits
+// Starts whatever work is possible. Call it when series arrive or a batch ends.
+void remote_write_go_on(struct remote_write *w);
+bool remote_write_has_backlog(const struct remote_write *w); // true if a full batch is waiting

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// One batch on its way to the target, part by part:
+// Sends one batch to the target, part by part. The next step depends on the response:
 //
-//   accepted    the next part
+//   accepted    send the next part
 //   failed      retry after a backoff
-//   rejected    split it; if that is not possible, drop it. With a folder a probe has to be
-//               accepted first, or else the rejection counts as a failure.
+//   rejected    split the part, or drop it if it cannot be split. With a disk queue, a probe must
+//               be accepted before a drop; otherwise the rejection counts as a failure.
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/env/backoff.h"
@@ -14,7 +14,7 @@
 #include "vmalert/write/remote_write_internal.h"
 #include "vmalert/write/write_request.h"
 
-// Between attempts that have no end.
+// The bounds of the backoff with a disk queue, where retries never end.
 #define KEPT_BACKOFF_MIN DUR_MS(10)
 #define KEPT_BACKOFF_MAX DUR_MINUTES(1)
 
@@ -170,7 +170,8 @@ static void retry(struct sender *s)
     env_timer_after(w->env, &s->timer, delay);
 }
 
-// A target that has rejected both encodings and the probes may, once fixed, accept either.
+// After a failed probe the part is encoded again, because a target that rejected both encodings may
+// accept either one once it is fixed.
 static void on_retry_timer(void *owner)
 {
     struct sender *s = owner;
@@ -251,7 +252,7 @@ static void on_rejected(struct sender *s, int status)
 static void fall_back_to_snappy(struct sender *s)
 {
     const struct remote_write *w = s->writer;
-    if (!s->batch->index) // once for a batch
+    if (!s->batch->index) // log only once per batch
         log_printf(
             &w->env->log, LOG_INFO, LOG_WHERE,
             "received unsupported media type or bad request from remote storage at \"%.*s\". "
@@ -272,7 +273,7 @@ static void on_error_status(struct sender *s, const struct http_response *respon
     } else if (status == 400 || status == 409 || status == 413 || status == 422) {
         on_rejected(s, status);
     } else if (w->spool || status / 100 != 4 || status == 429) {
-        retry(s); // what is on the disk can wait until a password or a route is fixed
+        retry(s); // Samples on disk can wait until a password or route is fixed.
     } else {
         w->stats.is_failing = false;
         log_failure(s, false);
@@ -356,7 +357,8 @@ static void post_probe(struct sender *s)
     post(s, ENCODING_SNAPPY, buf_str(&body), false);
 }
 
-// Samples in memory do not wait for a time at which the shutdown would have dropped them.
+// During shutdown, samples that are only in memory ignore a Retry-After that ends after they would
+// be dropped.
 static bool awaits_retry_after(const struct remote_write *w)
 {
     bool is_too_late =

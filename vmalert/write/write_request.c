@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sizes are worked out first, so that each byte is written once, to where it stays.
+// Sizes are computed first, so that each byte is written once, directly to its final position.
 #include "vmalert/write/write_request.h"
 
 #include "base/core/hash.h"
@@ -15,13 +15,13 @@ static size_t label_bytes(const struct label *l)
     return (l->name.n ? field_bytes(l->name.n) : 0) + (l->value.n ? field_bytes(l->value.n) : 0);
 }
 
-static size_t sample_bytes(const struct sample *s) // NaN is a value; -0 is none
+static size_t sample_bytes(const struct sample *s) // NaN is written; -0 is omitted like 0.
 {
     return (s->value != 0 ? 1 + sizeof(s->value) : 0) +
            (s->ts_ms ? 1 + pb_uvarint_bytes((uint64_t)s->ts_ms) : 0);
 }
 
-// A tag, and a value or a length. All of these return the end of what they wrote.
+// Writes a tag and then a value or length. Each put_* function returns the end of its output.
 static char *put_number(char *to, uint64_t tag, uint64_t x)
 {
     *to++ = (char)tag;
@@ -74,7 +74,7 @@ void buf_put_write_request_series(struct buf *b, const struct series *s)
 
 // ---- reading -----------------------------------------------------------------------------------
 
-// The last field with that tag, as pb_read_value has it; empty if it is left out.
+// Returns the last field with the wanted tag, as pb_read_value reads it, or an empty string.
 static str find_field(str message, uint64_t wanted)
 {
     str found = S("");
@@ -113,7 +113,7 @@ bool write_request_next(struct cursor *c, struct encoded_series *ret)
         ret->labels = str_slice(message, 0, message.n - cursor_left(&series));
     }
     struct cursor time = cursor_from(find_field(pb_read_bytes(&series), PB_TAG(2, PB_VARINT)));
-    ret->ts_ms = (int64_t)cursor_uvarint(&time); // 0 if it is left out
+    ret->ts_ms = (int64_t)cursor_uvarint(&time); // 0 if the field is omitted
     if (series.failed)
         cursor_fail(c);
     return !c->failed;
