@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// vmalert: reads flags, makes the real world, runs until a signal.
+// The vmalert program: reads the flags, sets up the real env, and runs until a signal arrives.
 #define BANNED_ALLOW_IMPURE
 #include <signal.h>
 #include <sys/stat.h>
@@ -30,7 +30,8 @@
 
 #define PROGRESS_EVERY DUR_MS(200)
 
-// Upstream sizes only its caches by -memory.allowedBytes, so a command line may name very little.
+// Upstream sizes only its caches by -memory.allowedBytes, so existing command lines may give a
+// value that is too small for a whole process.
 #define ALLOWED_BYTES_MIN ((int64_t)32 << 20)
 
 struct program {
@@ -42,8 +43,8 @@ struct program {
     struct logging logging;
     struct console console;
     struct timer progress_timer;
-    struct err replay_err;   // of replay mode, when it is over
-    struct histogram *turns; // NULL until there is an app that serves
+    struct err replay_err;        // the outcome of a replay
+    struct histogram *iterations; // durations of event loop iterations; NULL unless serving
 };
 
 static const char *find_env(UNUSED void *owner, const char *name)
@@ -56,7 +57,7 @@ static void fatal(const struct env *env, const struct err *err)
     log_printf(&env->log, LOG_ERROR, LOG_WHERE, "%.*s", STR(err_str(err)));
 }
 
-// For what is wrong before there is a log: as Go's own logger writes it.
+// Prints an error before logging is set up, in the format of Go's standard logger.
 static int complain(const struct err *err)
 {
     time_t now = time(NULL);
@@ -87,7 +88,7 @@ static void on_signal(void *owner, int signum)
         vmalert_reload(p->app, true);
         return;
     }
-    if (p->app->is_stopping)
+    if (p->app->stop.phase != STOP_NONE)
         return;
     log_printf(&p->env->log, LOG_INFO, LOG_WHERE, "service received signal %s",
                signum == SIGINT ? "interrupt" : "terminated");
@@ -105,8 +106,8 @@ static void on_turn(void *owner, dur_ns busy)
 {
     struct program *p = owner;
     invariants_log(&p->env->log);
-    if (p->turns)
-        histogram_observe(p->turns, dur_to_seconds(busy));
+    if (p->iterations)
+        histogram_observe(p->iterations, dur_to_seconds(busy));
 }
 
 static bool set_up_log(struct program *p, const struct vmalert_options *o, struct err *err)
@@ -144,7 +145,8 @@ static void log_flags(const struct env *env, const struct vmalert_options *opt)
     ignored_flags_warn(flags, &env->log);
 }
 
-// The default of -memory.allowedPercent is upstream's share for caches, and no budget.
+// -memory.allowedPercent counts only if it is set explicitly. Its default is upstream's share for
+// caches, not a budget for the process.
 static struct memory_flags memory_flags_of(const struct vmalert_options *opt)
 {
     struct memory_flags flags = {0};
@@ -155,10 +157,10 @@ static struct memory_flags memory_flags_of(const struct vmalert_options *opt)
     return flags;
 }
 
-static bool hold_folder(struct env *env, str folder, struct err *err)
+static bool hold_directory(struct env *env, str directory, struct err *err)
 {
     struct err why = ERR_INIT;
-    if (folder.n == 0 || (env_dir_make(env, folder, &why) && folder_lock(folder, &why)) ||
+    if (directory.n == 0 || (env_dir_make(env, directory, &why) && folder_lock(directory, &why)) ||
         why.code == ERR_UNSUPPORTED)
         return true;
     *err = why;
@@ -173,7 +175,8 @@ static bool is_same_directory(str a, str b)
            x.st_dev == y.st_dev && x.st_ino == y.st_ino;
 }
 
-// Only another process stops the start. The state file reports a directory that cannot be used.
+// Fails only if another process holds the lock. Other problems with the directory are reported by
+// the state file.
 static bool lock_storage(struct env *env, const struct vmalert_options *opt, struct err *err)
 {
     str path = opt->storage_data_path;
@@ -186,15 +189,16 @@ static bool lock_storage(struct env *env, const struct vmalert_options *opt, str
     return err_wrap(err, "cannot use -storageDataPath");
 }
 
-// Freeing would wait for a disk that hangs; that it does has been logged.
+// Exits at once if a disk hangs, because freeing would wait for it. The hang has been logged
+// already.
 static void free_app(struct program *p)
 {
-    if (vmalert_write_stats(p->app).is_disk_busy || state_file_is_writing(p->app->state))
+    if (vmalert_write_stats(&p->app->write).is_disk_busy || state_file_is_writing(p->app->state))
         _exit(EXIT_PLAIN);
     vmalert_free(p->app);
 }
 
-// Reads the rules, those of web servers first, and starts; or only checks them.
+// Fetches the URLs among -rule, then starts the app or, with -dryRun, only checks the rules.
 static bool start(struct program *p, struct vmalert_options *opt, struct err *err)
 {
     struct rule_urls *urls = rule_urls_new(p->env, &opt->rule, on_urls, p);
@@ -202,7 +206,7 @@ static bool start(struct program *p, struct vmalert_options *opt, struct err *er
         env_uv_run(p->env);
     opt->rule_urls = urls;
     bool ok = opt->dry_run && vmalert_check(p->env, opt, err);
-    if (!opt->dry_run && hold_folder(p->env, opt->remote_write_tmp_data_path, err) &&
+    if (!opt->dry_run && hold_directory(p->env, opt->remote_write_tmp_data_path, err) &&
         lock_storage(p->env, opt, err)) {
         if (opt->storage_data_path.n && opt->replay_from.n == 0)
             opt->safe_mode = crash_file_open(opt->storage_data_path);
@@ -263,17 +267,17 @@ static int run(struct program *p, struct vmalert_options *opt)
         return run_replay(p);
     logging_expose(&p->logging, p->app->metrics);
     struct process_metrics *process = process_metrics_new(p->app->metrics, PROCESS_METRICS_VM);
-    p->turns = process_metrics_turns(p->app->metrics);
+    p->iterations = process_metrics_turns(p->app->metrics);
     process_budget_expose(p->budget, p->app->metrics);
     crash_expose(p->app->metrics);
     env_uv_expose_dns(p->env, p->app->metrics);
     env_uv_on_signal(p->env, SIGHUP, on_signal, p);
     env_uv_on_signal(p->env, SIGTERM, on_signal, p);
     env_uv_on_signal(p->env, SIGINT, on_signal, p);
-    p->app->on_reloaded = service_reloaded;
+    p->app->reload.on_done = service_reloaded;
     service_ready(&p->service, p->env);
     env_uv_run(p->env);
-    p->turns = NULL;
+    p->iterations = NULL;
     free_app(p);
     crash_file_close();
     process_metrics_free(process);
@@ -282,18 +286,19 @@ static int run(struct program *p, struct vmalert_options *opt)
     return 0;
 }
 
-// Shows help or the version, or complains. Returns the exit code, or -1 to go on.
+// Parses the flags, and prints help, the version or an error. Returns the exit code, or -1 to
+// continue.
 static int read_flags(struct vmalert_options *opt, struct flags *flags, int argc, char **argv,
                       struct arena *mem)
 {
     struct err err = ERR_INIT;
     for (int i = 1; i < argc; i++) {
-        defer(buf_done) struct buf answer = {0};
+        defer(buf_done) struct buf text = {0};
         str arg = str_c(argv[i]);
         if (str_eq(arg, S("-h")) || str_eq(arg, S("-help")) || str_eq(arg, S("--help")))
-            vmalert_help(flags, console_has_colours(STDOUT_FILENO), &answer);
-        if (answer.n || flags_answer_go(flags, arg, VMALERT_VERSION, &answer)) {
-            fwrite(answer.p, 1, answer.n, stdout);
+            vmalert_help(flags, console_has_colours(STDOUT_FILENO), &text);
+        if (text.n || flags_answer_go(flags, arg, VMALERT_VERSION, &text)) {
+            fwrite(text.p, 1, text.n, stdout);
             return 0;
         }
     }

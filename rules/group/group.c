@@ -7,8 +7,8 @@
 #include "rules/group/group_send.h"
 #include "rules/group/group_state.h"
 #include "rules/group/iteration.h"
-#include "rules/group/orphans.h"
 #include "rules/group/restore.h"
+#include "rules/rule/rule_identity.h"
 
 // ---- time --------------------------------------------------------------------------------------
 
@@ -89,13 +89,13 @@ static void rule_free(struct any_rule *r)
     *r = (struct any_rule){0};
 }
 
-static void orphan_alerts(const struct group *g, struct any_rule *r)
+static void detach_alerts(const struct group *g, struct any_rule *r)
 {
-    if (r->alerting && g->hooks->orphans)
-        orphans_take(g->hooks->orphans, r->alerting);
+    if (r->alerting && g->hooks->on_detach)
+        g->hooks->on_detach(g->hooks->owner, r->alerting);
 }
 
-// Would its alerts have other labels, or go to another tenant?
+// Returns whether the new configuration gives the rule's alerts other labels or another tenant.
 static bool changes_alerts(const struct rule *r, const struct group_conf *group,
                            const struct rule_conf *conf)
 {
@@ -111,11 +111,11 @@ static void rule_update(struct any_rule *r, const struct group *g, const struct 
         return;
     }
     if (changes_alerts(&r->alerting->rule, g->conf, conf))
-        orphan_alerts(g, r);
+        detach_alerts(g, r);
     alerting_update(r->alerting, g->files, g->conf, conf);
 }
 
-// Rules that have not been evaluated yet ask remote read for the time before eval_ts.
+// Makes the rules that have not been evaluated yet restore their state as of just before eval_ts.
 static void restore_rules_before(struct group *g, time_ns eval_ts)
 {
     time_ns ts = group_query_ts(g->conf, g->shared->eval_delay, eval_ts);
@@ -125,7 +125,7 @@ static void restore_rules_before(struct group *g, time_ns eval_ts)
     }
 }
 
-// The rule with that ID among those not taken yet; it is taken out.
+// Moves the rule with this ID from `rules` to *ret. Returns false if there is none.
 static bool take_rule(struct any_rule *rules, size_t count, uint64_t id, struct any_rule *ret)
 {
     for (size_t i = 0; i < count; i++) {
@@ -138,16 +138,16 @@ static bool take_rule(struct any_rule *rules, size_t count, uint64_t id, struct 
     return false;
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static str shown_file(const struct group_conf *conf, bool strip_path, struct buf *text)
 {
     defer(buf_done) struct buf shown = {0};
     buf_put_shown_url(&shown, conf->file);
-    str file = buf_str(&shown), folder, base;
+    str file = buf_str(&shown), directory, base;
     if (!strip_path)
         return str_from(mem_dup(file), file.n);
-    if (!str_cut_last(file, '/', &folder, &base))
+    if (!str_cut_last(file, '/', &directory, &base))
         base = file;
     buf_clear(text);
     buf_put_u64(text, conf->id);
@@ -194,7 +194,7 @@ void group_wake(struct group *g)
         g->rules[i] = rule_new(g, &g->conf->rules[i]);
 }
 
-// Whatever refers to rules ends, silently.
+// Cancels all work that refers to the group's rules, without callbacks.
 static void cancel_work(struct group *g)
 {
     iteration_cancel(take(&g->iteration));
@@ -252,7 +252,7 @@ void group_update(struct group *g, struct rule_files *files, const struct group_
             g->rules[i] = rule_new(g, &conf->rules[i]);
     }
     for (size_t i = 0; i < old_count; i++) {
-        orphan_alerts(g, &old[i]);
+        detach_alerts(g, &old[i]);
         rule_free(&old[i]);
     }
     mem_free(old);
@@ -266,7 +266,7 @@ void group_remove(struct group *g)
 {
     cancel_work(g);
     for (size_t i = 0; i < g->rule_count; i++)
-        orphan_alerts(g, &g->rules[i]);
+        detach_alerts(g, &g->rules[i]);
     group_free(g);
 }
 
@@ -350,7 +350,7 @@ dur_ns group_alert_lifetime(const struct group *g)
 
 time_ns group_rule_late_since(const struct group *g, const struct any_rule *rule)
 {
-    const struct rule_update *last = rule_history_at(&any_rule_base(rule)->history, 0);
+    const struct rule_update *last = rule_updates_at(&any_rule_base(rule)->updates, 0);
     time_ns since = last ? last->time : g->stats.last_evaluation;
     dur_ns age = sub_saturated(env_now(g->shared->env), since);
     return g->is_late && age >= mul_saturated(g->conf->interval, 2) ? since : TIME_UNSET;
@@ -362,7 +362,7 @@ static void group_iterate(struct group *g)
     case GROUP_TICK_ON_TIME:
         break;
     case GROUP_TICK_MISSED:
-        g->stats.missed += !g->is_late; // else on_tick has counted
+        g->stats.missed += !g->is_late; // for a late group, on_tick has counted it
         break;
     case GROUP_TICK_RESET:
         g->stats.resets++;
@@ -406,7 +406,7 @@ static void on_tick(void *owner)
 static void start_ticking(void *owner)
 {
     struct group *g = owner;
-    restore_cancel(take(&g->restore)); // what it has not got to is asked afterwards
+    restore_cancel(take(&g->restore)); // the remaining rules are restored after the iteration
     env_timer_cancel(g->shared->env, &g->tick);
     timer_init(&g->tick, on_tick, g);
     env_timer_set(g->shared->env, &g->tick, g->next_tick);
@@ -435,7 +435,7 @@ static void on_start(void *owner)
     env_timer_after(g->shared->env, &g->tick, state_wait(g));
 }
 
-// delay: below 0 for an evaluation that is overdue.
+// A negative `delay` means that the first evaluation is overdue.
 static void start_after(struct group *g, time_ns now, dur_ns delay)
 {
     g->eval_ts = add_saturated(now, delay);

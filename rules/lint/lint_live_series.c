@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-// no-series: a selector that matches nothing, and which part of it is at fault.
+// The check no-series: finds selectors that match nothing, and which part of them is wrong.
 //
-// The present is queried. The last week is looked up in the index, which reads no samples.
+// Current series are found with a query. The last week is looked up in the index, which reads no
+// samples.
 #include "base/text/unicode.h"
 #include "rules/lint/lint_live_internal.h"
 #include "rules/metricsql/node.h"
 
 #define INSTANT_LOOKBACK DUR_MINUTES(5)
 #define VALUES_SHOWN_MAX 5
-#define FILTERS_MAX      16 // of one selector, that are tried one by one
+#define FILTERS_MAX      16 // filters of one selector that are tested individually
 
 // Series with these words in the metric's name, or in a filter, often exist only during an outage.
 static const char *const OUTAGE_WORDS[] = {"err",       "fail",    "timeout", "panic",  "crash",
                                            "exception", "fatal",   "reject",  "denied", "drop",
                                            "discard",   "corrupt", "oom",     "evict",  "throttl"};
-// The values of these labels come into being when they first happen.
+// A value of one of these labels appears only when that outcome first occurs.
 static const char *const OUTCOME_LABELS[] = {"code",     "status",    "state",   "phase",
                                              "reason",   "result",    "outcome", "level",
                                              "severity", "condition", "success", "health"};
@@ -22,7 +23,7 @@ static const char *const OUTCOME_LABELS[] = {"code",     "status",    "state",  
 // What is wrong with a selector.
 struct verdict {
     enum lint_severity severity;
-    str message, advice; // no message: nothing
+    str message, advice; // an empty message means no finding
     str nearest;         // the name that the advice proposes, or empty
 };
 
@@ -31,14 +32,15 @@ struct suspect {
     struct arena *mem;
     const struct site *site;
     str text, metric;
-    const struct mql_filter *filters; // the metric's first; NULL: the selector has another form
+    // The name filter comes first; NULL if the selector has another form.
+    const struct mql_filter *filters;
     size_t filter_count;
-    str metric_text; // as a selector
+    str metric_text; // a selector with only the metric name
 };
 
 // ---- outages -----------------------------------------------------------------------------------
 
-// Only at the start of a word: "interrupts" has no "err".
+// Matches only at the start of a word, so "interrupts" does not count as "err".
 static bool has_outage_word(str text)
 {
     for (size_t at = 0; at < text.n; at++) {
@@ -73,16 +75,17 @@ static bool has_outage_filter(const struct suspect *s)
     return false;
 }
 
-// ---- questions ---------------------------------------------------------------------------------
+// ---- queries ------------------------------------------------------------------------------------
 
-enum presence { PRESENCE_UNKNOWN, ABSENT, PRESENT }; // unknown: the check must return
+// After PRESENCE_UNKNOWN, the check must return.
+enum presence { PRESENCE_UNKNOWN, ABSENT, PRESENT };
 
 static enum presence presence_of(const struct live_response *r)
 {
     return !r ? PRESENCE_UNKNOWN : r->series_count || r->name_count ? PRESENT : ABSENT;
 }
 
-static enum presence ask_now(struct live_worker *w, str selector, dur_ns lookback)
+static enum presence query_now(struct live_worker *w, str selector, dur_ns lookback)
 {
     enum presence now = presence_of(LIVE_QUERY(w, "count(%.*s)", STR(selector)));
     if (now != ABSENT || lookback <= INSTANT_LOOKBACK)
@@ -92,7 +95,7 @@ static enum presence ask_now(struct live_worker *w, str selector, dur_ns lookbac
                                   STR(live_duration_text(lookback, &w->mem))));
 }
 
-static const struct live_response *ask_week(struct live_worker *w, str selector)
+static const struct live_response *query_week(struct live_worker *w, str selector)
 {
     return live_list(w, QUERY_LABEL_VALUES, selector, METRIC_NAME_LABEL);
 }
@@ -107,7 +110,8 @@ static struct nearest nearest_among(const struct live_response *r, str wanted)
 
 // ---- verdicts ----------------------------------------------------------------------------------
 
-// Proposes the nearest name, or else lists some. what: "its labels".
+// Proposes the nearest name in `r`, or else lists some of its names. `what` introduces the list, as
+// in "its labels".
 static struct verdict propose(const struct suspect *s, str message, const struct live_response *r,
                               str wanted, const char *what)
 {
@@ -136,7 +140,7 @@ static struct verdict blame_selector(const struct suspect *s, str advice)
 
 static struct verdict blame_metric(const struct suspect *s)
 {
-    const struct live_response *all = ask_week(s->w, S(""));
+    const struct live_response *all = query_week(s->w, S(""));
     if (!all)
         return (struct verdict){0};
     struct nearest nearest = nearest_among(all, s->metric);
@@ -181,12 +185,13 @@ static struct verdict blame_filter(const struct suspect *s, const struct mql_fil
     return v.nearest.n || !is_outage_filter(f) ? v : (struct verdict){0};
 }
 
-// An outage filter that matches nothing is no fault, and must not hide a later one.
+// Tests each filter on its own. An outage filter that matches nothing is normal, and must not hide
+// a later filter that is wrong.
 static struct verdict blame_filters(const struct suspect *s)
 {
     for (size_t i = 1; i < MIN(s->filter_count, FILTERS_MAX); i++) {
         const struct mql_filter pair[] = {s->filters[0], s->filters[i]};
-        const struct live_response *week = ask_week(s->w, live_filters_text(pair, 2, s->mem));
+        const struct live_response *week = query_week(s->w, live_filters_text(pair, 2, s->mem));
         if (!week)
             return (struct verdict){0};
         if (week->state != RESPONSE_COMPLETE)
@@ -205,7 +210,7 @@ static struct verdict judge_never(const struct suspect *s)
 {
     if (!s->filters)
         return blame_selector(s, S(""));
-    const struct live_response *metric = ask_week(s->w, s->metric_text);
+    const struct live_response *metric = query_week(s->w, s->metric_text);
     if (!metric)
         return (struct verdict){0};
     return metric->state == RESPONSE_COMPLETE && metric->name_count == 0 ? blame_metric(s)
@@ -221,7 +226,7 @@ static struct verdict judge_not_now(const struct suspect *s)
 {
     if (may_need_outage(s))
         return (struct verdict){0};
-    enum presence metric = s->filters ? ask_now(s->w, s->metric_text, 0) : PRESENT;
+    enum presence metric = s->filters ? query_now(s->w, s->metric_text, 0) : PRESENT;
     if (metric == PRESENCE_UNKNOWN)
         return (struct verdict){0};
     if (metric == PRESENT)
@@ -238,7 +243,7 @@ static struct verdict judge_not_now(const struct suspect *s)
 
 static struct verdict judge(const struct suspect *s)
 {
-    const struct live_response *week = ask_week(s->w, s->text);
+    const struct live_response *week = query_week(s->w, s->text);
     if (!week)
         return (struct verdict){0};
     if (week->state == RESPONSE_COMPLETE)
@@ -252,14 +257,14 @@ static struct verdict judge(const struct suspect *s)
 
 // ---- the check ---------------------------------------------------------------------------------
 
-// Does the right side of `or` stand in? It does if it has series, or needs none.
-static enum presence ask_fallback(struct live_worker *w, const struct mql_expr *fallback)
+// Returns PRESENT if the right side of `or` can replace the left: it has series, or needs none.
+static enum presence query_fallback(struct live_worker *w, const struct mql_expr *fallback)
 {
     struct sites selectors, joins;
     bool needs_series = false;
     live_find_sites(fallback, w->rule->group->interval, &w->mem, &selectors, &joins);
     for (const struct site *s = selectors.items; s < selectors.items + selectors.count; s++) {
-        enum presence now = ask_now(w, live_selector_text(s->expr, &w->mem), s->lookback);
+        enum presence now = query_now(w, live_selector_text(s->expr, &w->mem), s->lookback);
         if (now != ABSENT)
             return now;
         needs_series |= s->role != SITE_OPTIONAL;
@@ -267,7 +272,8 @@ static enum presence ask_fallback(struct live_worker *w, const struct mql_expr *
     return needs_series ? ABSENT : PRESENT;
 }
 
-// `old or new` is how rules survive a renaming, so a near name that the fallback has is no typo.
+// Rules use `old or new` to survive the renaming of a metric, so a similar name that the fallback
+// contains is not a typo.
 static bool is_typo(const struct suspect *s, const struct verdict *v)
 {
     return v->nearest.n &&
@@ -286,7 +292,7 @@ void live_check_series(struct live_worker *w, const struct site *selector)
     struct suspect s = {w, &w->mem, selector, live_selector_text(selector->expr, &w->mem),
                         .metric = live_metric_name(selector->expr)};
     if (selector->role == SITE_OPTIONAL || is_written_by_rules(w, s.metric) ||
-        ask_now(w, s.text, selector->lookback) != ABSENT)
+        query_now(w, s.text, selector->lookback) != ABSENT)
         return;
     if (parsed->count == 1 && s.metric.n) {
         s.filters = parsed->alternatives->items;
@@ -294,7 +300,7 @@ void live_check_series(struct live_worker *w, const struct site *selector)
         s.metric_text = live_filters_text(s.filters, 1, s.mem);
     }
     enum presence fallback =
-        selector->role == SITE_ALTERNATIVE ? ask_fallback(w, selector->fallback) : ABSENT;
+        selector->role == SITE_ALTERNATIVE ? query_fallback(w, selector->fallback) : ABSENT;
     if (fallback == PRESENCE_UNKNOWN)
         return;
     struct verdict v = judge(&s);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/metricsql/node.h"
 
+#include "base/core/vec.h"
 #include "base/text/unicode.h"
 #include "rules/metricsql/metricsql.h"
 
@@ -87,7 +88,7 @@ static uint32_t height_of_children(const struct mql_expr *e)
 
 bool mql_node_measure(struct mql_expr *e, struct err *err)
 {
-    bool is_transparent = e->kind == MQL_PARENS && e->call.count == 1; // it is dropped later
+    bool is_transparent = e->kind == MQL_PARENS && e->call.count == 1; // mql_simplify drops it
     e->height = height_of_children(e) + !is_transparent;
     return e->height <= MQL_HEIGHT_MAX ||
            err_set(err, ERR_LIMIT, "the expression nests more than %d levels deep", MQL_HEIGHT_MAX);
@@ -97,25 +98,17 @@ bool mql_node_measure(struct mql_expr *e, struct err *err)
 
 void *mql_grow(struct arena *mem, void *items, size_t count, size_t *cap, size_t item_bytes)
 {
-    if (count < *cap)
-        return items;
-    *cap = MAX(*cap * 2, 4);
-    void *grown = arena_array_bytes(mem, *cap, item_bytes);
-    if (count)
-        memcpy(grown, items, count * item_bytes);
-    return grown;
+    return count < *cap ? items : vec_grow(mem, items, count, cap, count + 1, item_bytes);
 }
 
 void mql_list_add(struct mql_list *l, struct arena *mem, struct mql_expr *e)
 {
-    l->items = mql_grow(mem, l->items, l->count, &l->cap, sizeof(struct mql_expr *));
-    l->items[l->count++] = e;
+    vec_push_in(l, mem, e);
 }
 
 void mql_names_add(struct mql_names *l, struct arena *mem, str name)
 {
-    l->items = mql_grow(mem, l->items, l->count, &l->cap, sizeof(*l->items));
-    l->items[l->count++] = name;
+    vec_push_in(l, mem, name);
 }
 
 bool mql_names_has(const str *names, size_t count, str name)
@@ -131,8 +124,7 @@ bool mql_names_has(const str *names, size_t count, str name)
 
 void mql_filter_add(struct mql_filter_list *l, struct arena *mem, struct mql_filter f)
 {
-    l->items = mql_grow(mem, l->items, l->count, &l->cap, sizeof(*l->items));
-    l->items[l->count++] = f;
+    vec_push_in(l, mem, f);
 }
 
 bool mql_filter_eq(const struct mql_filter *a, const struct mql_filter *b)
@@ -193,7 +185,7 @@ bool mql_selector_is_only_name(const struct mql_selector *s)
 
 // ---- strings -----------------------------------------------------------------------------------
 
-// '…' as a literal in double quotes.
+// Converts a single-quoted literal into a double-quoted one.
 static str requote(struct arena *mem, str literal)
 {
     struct buf out = {.mem = mem};

@@ -7,7 +7,7 @@
 #include "base/text/json/json_reader.h"
 #include "rules/query/warning.h"
 
-#define ITEM_BYTES_PER_CHARGE (16 << 10) // of the labels or samples of one series
+#define ITEM_BYTES_PER_CHARGE (16 << 10) // a series is charged each time it grows by this much
 
 double stale_nan(void)
 {
@@ -35,40 +35,41 @@ void series_keep_texts(struct series *s, const struct series *neighbour, struct 
     }
 }
 
-// ---- an answer being read ----------------------------------------------------------------------
+// ---- a response being parsed --------------------------------------------------------------------
 
-// Functions fail for JSON that is not what they want; a text that is no JSON fails the reader.
-struct answer {
+// Parse functions return false for JSON of the wrong structure. Invalid JSON marks the reader as
+// failed instead.
+struct response {
     struct json_reader json;
     bool is_range;
     struct arena *mem;
     struct quota *quota;
-    size_t charged_bytes; // to the quota
+    size_t charged_bytes; // bytes charged to the quota so far
     struct query_result *result;
-    struct buf series;          // struct series, so far
-    struct buf labels, samples; // of the one being read
+    struct buf series;          // an array of struct series
+    struct buf labels, samples; // arrays for the current series
     struct series previous;
 };
 
-static void answer_done(struct answer *a)
+static void response_done(struct response *a)
 {
     buf_done(&a->labels);
     buf_done(&a->samples);
 }
 
-static struct answer answer_of(str body, struct arena *mem, struct quota *quota,
-                               struct query_result *result)
+static struct response response_of(str body, struct arena *mem, struct quota *quota,
+                                   struct query_result *result)
 {
     *result = (struct query_result){.series = arena_new(mem, struct series)};
-    return (struct answer){.json = json_reader_of(body, mem),
-                           .mem = mem,
-                           .quota = quota,
-                           .result = result,
-                           .series.mem = mem};
+    return (struct response){.json = json_reader_of(body, mem),
+                             .mem = mem,
+                             .quota = quota,
+                             .result = result,
+                             .series.mem = mem};
 }
 
-// Pays for what has been read. A refusal ends the reading.
-static bool charge(struct answer *a)
+// Charges the memory used since the last call to the quota. If that is exceeded, parsing stops.
+static bool charge(struct response *a)
 {
     size_t bytes = a->mem->used_bytes + a->labels.cap + a->samples.cap;
     if (quota_take(a->quota, bytes - a->charged_bytes))
@@ -78,30 +79,30 @@ static bool charge(struct answer *a)
     return !a->quota->is_exceeded;
 }
 
-static void add_item(struct answer *a, struct buf *items, const void *item, size_t bytes)
+static void add_item(struct response *a, struct buf *items, const void *item, size_t bytes)
 {
     buf_put(items, str_from(item, bytes));
     if (items->n % ITEM_BYTES_PER_CHARGE == 0)
         charge(a);
 }
 
-static bool explain_quota(const struct answer *a, struct err *err)
+static bool explain_quota(const struct response *a, struct err *err)
 {
     return quota_explain(a->quota, "the series of the response", err);
 }
 
-static bool answer_end(struct answer *a, str body, struct err *err)
+static bool response_end(struct response *a, str body, struct err *err)
 {
     if (a->quota->is_exceeded)
         return explain_quota(a, err);
     if (json_read_end(&a->json))
         return true;
-    if (json_parse(body, false, a->mem, err)) // which has the words
+    if (json_parse(body, false, a->mem, err)) // parse again, for a precise error text
         err_set(err, ERR_SYNTAX, "unexpected JSON value");
     return err_wrap(err, "failed to decode response");
 }
 
-// These three skip a value of another type.
+// The next three functions skip a value of an unexpected type.
 static bool enter(struct json_reader *r, char bracket)
 {
     bool is_there = json_peek(r) == bracket;
@@ -129,7 +130,7 @@ static bool read_number(struct json_reader *r, double *ret)
 
 // ---- series ------------------------------------------------------------------------------------
 
-static bool read_labels(struct answer *a, struct err *err)
+static bool read_labels(struct response *a, struct err *err)
 {
     struct label l;
     buf_clear(&a->labels);
@@ -146,7 +147,7 @@ static bool read_labels(struct answer *a, struct err *err)
     return true;
 }
 
-static bool add_sample(struct answer *a, double value, double seconds, struct err *err)
+static bool add_sample(struct response *a, double value, double seconds, struct err *err)
 {
     if (!(fabs(seconds) < 9e15))
         return err_set(err, ERR_SYNTAX, "timestamp %g is out of range", seconds);
@@ -155,8 +156,8 @@ static bool add_sample(struct answer *a, double value, double seconds, struct er
     return true;
 }
 
-// Its bytes in the result's memory; the buffer is empty then.
-static void *keep_items(struct answer *a, struct buf *items)
+// Copies the buffer's contents to the result's arena, and empties the buffer.
+static void *keep_items(struct response *a, struct buf *items)
 {
     void *kept = arena_alloc_raw(a->mem, items->n);
     if (items->n)
@@ -165,8 +166,8 @@ static void *keep_items(struct answer *a, struct buf *items)
     return kept;
 }
 
-// Of the labels and samples that have been read.
-static bool add_series(struct answer *a, struct err *err)
+// Adds a series from the labels and samples that have been read.
+static bool add_series(struct response *a, struct err *err)
 {
     if (a->result->count == RESULT_SERIES_MAX)
         return err_set(err, ERR_LIMIT, "at most %d series are read", RESULT_SERIES_MAX);
@@ -185,7 +186,7 @@ static bool add_series(struct answer *a, struct err *err)
 
 // ---- Prometheus: the result --------------------------------------------------------------------
 
-// An infinity that was written in digits is a number too large, not one that the datasource meant.
+// Used to distinguish an overflowing number such as 1e999 from a literal "Inf".
 static bool has_digit(str s)
 {
     size_t i = 0;
@@ -194,8 +195,8 @@ static bool has_digit(str s)
     return i < s.n;
 }
 
-// [1704067200.5, "1"]: seconds and a number's text.
-static bool read_sample(struct answer *a, struct err *err)
+// Reads a sample such as [1704067200.5, "1"].
+static bool read_sample(struct response *a, struct err *err)
 {
     struct json_reader *r = &a->json;
     double seconds = 0, value;
@@ -211,8 +212,8 @@ static bool read_sample(struct answer *a, struct err *err)
     return add_sample(a, value, seconds, err);
 }
 
-// [1704067200.5, {"count": "7", "sum": "1.5", "buckets": […]}]
-static bool read_histogram(struct answer *a, struct err *err)
+// Reads a native histogram such as [1704067200.5, {"count": "7", "sum": "1.5", "buckets": […]}].
+static bool read_histogram(struct response *a, struct err *err)
 {
     struct json_reader *r = &a->json;
     double seconds = 0, count = 0;
@@ -231,7 +232,7 @@ static bool read_histogram(struct answer *a, struct err *err)
     return add_sample(a, count, seconds, err);
 }
 
-static bool read_samples(struct answer *a, bool (*read_one)(struct answer *, struct err *),
+static bool read_samples(struct response *a, bool (*read_one)(struct response *, struct err *),
                          struct err *err)
 {
     if (!a->is_range) {
@@ -251,7 +252,7 @@ static int compare_times(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static bool read_series(struct answer *a, struct err *err)
+static bool read_series(struct response *a, struct err *err)
 {
     struct json_reader *r = &a->json;
     bool has_metric = false;
@@ -275,13 +276,13 @@ static bool read_series(struct answer *a, struct err *err)
         return err_set(err, ERR_SYNTAX, "no `metric` object");
     if (a->samples.n == 0)
         return err_set(err, ERR_SYNTAX, "metric contains no values");
-    if (a->result->has_histograms) // a range lists them apart from the floats of the series
+    if (a->result->has_histograms) // a range lists histograms and floats separately
         qsort(a->samples.p, a->samples.n / sizeof(struct sample), sizeof(struct sample),
               compare_times);
     return add_series(a, err);
 }
 
-static bool read_result(struct answer *a, str type, struct err *err)
+static bool read_result(struct response *a, str type, struct err *err)
 {
     a->result->count = a->series.n = a->labels.n = a->samples.n = 0;
     if (a->is_range && !str_eq(type, S("matrix")))
@@ -304,14 +305,14 @@ static bool read_result(struct answer *a, str type, struct err *err)
     return true;
 }
 
-// ---- Prometheus: what stands around it ---------------------------------------------------------
+// ---- Prometheus: the envelope -------------------------------------------------------------------
 
 struct envelope {
     str status, error_type, error, result_type, series_fetched;
-    str unread_result; // it came before its type, or something is wrong with it; empty: it is read
+    str unread_result; // a result to parse again, because it failed or preceded its type
 };
 
-static void read_data(struct answer *a, struct envelope *e)
+static void read_data(struct response *a, struct envelope *e)
 {
     str key;
     for (bool is_in = enter(&a->json, '{'); is_in && json_read_member(&a->json, &key);) {
@@ -329,7 +330,7 @@ static void read_data(struct answer *a, struct envelope *e)
     }
 }
 
-static void read_stats(struct answer *a, struct envelope *e)
+static void read_stats(struct response *a, struct envelope *e)
 {
     str key;
     for (bool is_in = enter(&a->json, '{'); is_in && json_read_member(&a->json, &key);) {
@@ -342,7 +343,7 @@ static void read_stats(struct answer *a, struct envelope *e)
     }
 }
 
-static void read_notes(struct answer *a, bool are_warnings)
+static void read_notes(struct response *a, bool are_warnings)
 {
     struct query_result *r = a->result;
     str **notes = are_warnings ? &r->warnings : &r->infos;
@@ -358,7 +359,7 @@ static void read_notes(struct answer *a, bool are_warnings)
     }
 }
 
-static void read_envelope(struct answer *a, struct envelope *e)
+static void read_envelope(struct response *a, struct envelope *e)
 {
     struct json_reader *r = &a->json;
     str key;
@@ -388,11 +389,11 @@ static void read_envelope(struct answer *a, struct envelope *e)
 bool result_parse_prometheus(str body, bool is_range, struct arena *mem, struct quota *quota,
                              struct query_result *ret, struct err *err)
 {
-    defer(answer_done) struct answer a = answer_of(body, mem, quota, ret);
+    defer(response_done) struct response a = response_of(body, mem, quota, ret);
     struct envelope e;
     a.is_range = is_range;
     read_envelope(&a, &e);
-    if (!answer_end(&a, body, err))
+    if (!response_end(&a, body, err))
         return false;
     if (str_eq(e.status, S("error")))
         return err_set(err, ERR_INVALID, "response error \"%.*s\": %.*s", STR(e.error_type),
@@ -415,8 +416,8 @@ bool result_parse_prometheus(str body, bool is_range, struct arena *mem, struct 
 
 // ---- Graphite ----------------------------------------------------------------------------------
 
-// [[value, seconds], …]: the last that has a value.
-static bool read_points(struct answer *a, struct err *err)
+// Reads [[value, seconds], …], and keeps the last point that has a value.
+static bool read_points(struct response *a, struct err *err)
 {
     struct json_reader *r = &a->json;
     for (bool is_in = enter(r, '['); is_in && json_read_item(r);) {
@@ -433,7 +434,7 @@ static bool read_points(struct answer *a, struct err *err)
     return true;
 }
 
-static bool read_target(struct answer *a, struct err *err)
+static bool read_target(struct response *a, struct err *err)
 {
     bool ok = true;
     str key;
@@ -452,11 +453,11 @@ static bool read_target(struct answer *a, struct err *err)
 bool result_parse_graphite(str body, struct arena *mem, struct quota *quota,
                            struct query_result *ret, struct err *err)
 {
-    defer(answer_done) struct answer a = answer_of(body, mem, quota, ret);
+    defer(response_done) struct response a = response_of(body, mem, quota, ret);
     bool ok = enter(&a.json, '[') || err_set(err, ERR_SYNTAX, "the response must be an array");
     while (ok && json_read_item(&a.json))
         ok = read_target(&a, err);
     if (!ok && !a.json.has_failed)
         return err_wrap(err, "failed to decode response");
-    return answer_end(&a, body, err);
+    return response_end(&a, body, err);
 }

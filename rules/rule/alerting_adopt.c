@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Alerts that go from one rule to others.
+// Moves alerts from one rule to others.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "rules/rule/alerting_internal.h"
@@ -29,7 +29,7 @@ static void add_holder(struct rule_alert *a)
     a->copies->holders++;
 }
 
-// One block: the array, then the texts it points at.
+// Returns one heap block: the array, followed by its strings.
 static struct label *copy_annotations(const struct rule_alert *a)
 {
     size_t bytes = a->annotation_count * sizeof(struct label);
@@ -131,14 +131,15 @@ static void put_alert(struct alerting_rule *r, struct rule_alert *a /* takes */)
     map_insert(&r->alerts, a->id, a);
 }
 
-// The first rule that lacks the alert gets the object itself, which notifiers may refer to.
-void alerting_adopt(struct alerting_rule *const *heirs, size_t count, struct alerting_rule *from,
+// The first rule that lacks the alert gets the original object, because notifier queues may refer
+// to it.
+void alerting_adopt(struct alerting_rule *const *adopters, size_t count, struct alerting_rule *from,
                     struct rule_alert *a)
 {
     bool is_placed = false, is_active_elsewhere = false;
     assert(count > 0);
     for (size_t i = 0; i < count; i++) {
-        struct alerting_rule *r = heirs[i];
+        struct alerting_rule *r = adopters[i];
         struct rule_alert *own = find_active(r, a->id);
         if (r->rule.good_at == TIME_UNSET)
             r->rule.good_at = from->rule.good_at;

@@ -53,7 +53,7 @@ void alerting_state_put(const struct alerting_rule *r, size_t bytes_max, struct 
     map_each (const struct rule_alert, a, &r->alerts) {
         size_t before = out->n;
         alert_state_put(a, out);
-        // The margin is for the copy that the HTTP server makes.
+        // The quota's margin covers the copy that the HTTP server makes.
         if (out->n - start > MAX(bytes_max, QUOTA_GRANTED_BYTES) ||
             !quota_take(&(struct quota){.budget = budget, .bytes = before - start},
                         out->n - before)) {
@@ -78,7 +78,7 @@ static struct label read_pair(struct cursor *c)
     return (struct label){name, cursor_bytes(c, cursor_uvarint(c))};
 }
 
-// One heap block: the array, then the bytes that it points into.
+// Returns one heap block: the array, followed by the bytes that it points into.
 static struct label *read_pairs(struct cursor *c, size_t *ret_count)
 {
     uint64_t count = cursor_uvarint(c);
@@ -94,7 +94,7 @@ static struct label *read_pairs(struct cursor *c, size_t *ret_count)
     return pairs;
 }
 
-// Returns what it costs.
+// Returns the memory that the alert takes.
 static uint64_t read_alert(struct cursor *c, struct alerting_rule *into)
 {
     uint8_t state = cursor_u8(c), is_restored = cursor_u8(c);
@@ -146,14 +146,15 @@ bool alerting_state_fits(const struct alerting_rule *r, str state)
     return fits;
 }
 
-// Was the alert already there when the rule was first evaluated? It may then be older than it
-// seems.
+// Returns whether the alert was already active at the rule's first evaluation, so that it may be
+// older than it seems.
 static bool has_unknown_start(const struct alerting_rule *r, const struct rule_alert *a)
 {
     return r->complete_at == TIME_UNSET || a->active_at <= r->complete_at;
 }
 
-// Is there a use in an alert that only `other` has? One that fires must at least be resolved.
+// Returns whether an alert that only the other state has is worth keeping. A firing one must at
+// least be resolved. `lead` is how much newer the state of `r` is.
 static bool is_worth_taking(const struct alerting_rule *r, const struct rule_alert *a, dur_ns lead)
 {
     switch (a->state) {
@@ -167,16 +168,17 @@ static bool is_worth_taking(const struct alerting_rule *r, const struct rule_ale
     return false;
 }
 
-// Episodes that `r` has not seen. Its next evaluation continues or resolves them.
+// Takes over the episodes that `r` has not seen. Its next evaluation continues or resolves them.
 static void take_unseen(struct alerting_rule *r, const struct alerting_rule *other, dur_ns lead)
 {
     map_each (struct rule_alert, a, &other->alerts) {
-        struct rule_alert *ours = alerting_find(r, a->id);
-        bool is_seen = ours && (ours->state != ALERT_INACTIVE || ours->resolved_at >= a->active_at);
+        struct rule_alert *local = alerting_find(r, a->id);
+        bool is_seen =
+            local && (local->state != ALERT_INACTIVE || local->resolved_at >= a->active_at);
         if (is_seen || !is_worth_taking(r, a, lead))
             continue;
-        if (ours)
-            alerting_delete(r, ours);
+        if (local)
+            alerting_delete(r, local);
         if (lead > 0 && r->rule.conf->keep_firing_for_ns > 0 && a->keep_firing_since == TIME_UNSET)
             a->keep_firing_since = other->rule.good_at;
         map_insert(&r->alerts, a->id, rule_alert_ref(a));
@@ -185,23 +187,23 @@ static void take_unseen(struct alerting_rule *r, const struct alerting_rule *oth
 
 static void take_ages(struct alerting_rule *r, const struct map *alerts, bool are_recent)
 {
-    map_each (const struct rule_alert, theirs, alerts) {
-        struct rule_alert *ours = alerting_find(r, theirs->id);
-        if (!ours || ours->state == ALERT_INACTIVE || theirs->state == ALERT_INACTIVE ||
-            !(are_recent || has_unknown_start(r, ours)))
+    map_each (const struct rule_alert, remote, alerts) {
+        struct rule_alert *local = alerting_find(r, remote->id);
+        if (!local || local->state == ALERT_INACTIVE || remote->state == ALERT_INACTIVE ||
+            !(are_recent || has_unknown_start(r, local)))
             continue;
         time_ns active_at =
-            alert_resumed_active_at(theirs, r->rule.good_at, r->rule.group->interval);
-        ours->active_at = MIN(ours->active_at, active_at);
-        if (theirs->state == ALERT_FIRING &&
-            (ours->state == ALERT_PENDING || theirs->start < ours->start)) {
-            ours->state = ALERT_FIRING;
-            ours->start = theirs->start;
+            alert_resumed_active_at(remote, r->rule.good_at, r->rule.group->interval);
+        local->active_at = MIN(local->active_at, active_at);
+        if (remote->state == ALERT_FIRING &&
+            (local->state == ALERT_PENDING || remote->start < local->start)) {
+            local->state = ALERT_FIRING;
+            local->start = remote->start;
         }
     }
 }
 
-// Leaves what `r` had in `other`.
+// Swaps the states, so that `other` has the old alerts of `r`.
 static void replace(struct alerting_rule *r, struct alerting_rule *other)
 {
     alerting_pause_pending(r);
@@ -243,7 +245,7 @@ bool alerting_state_take(struct alerting_rule *r, str state)
     return !c.failed;
 }
 
-// ---- from the storage --------------------------------------------------------------------------
+// ---- from remote read ---------------------------------------------------------------------------
 
 size_t alerting_state_presume(struct alerting_rule *r, const struct query_result *result)
 {

@@ -2,6 +2,7 @@
 #include "rules/templates/template.h"
 
 #include "base/core/alloc.h"
+#include "base/core/vec.h"
 #include "rules/templates/tplfuncs.h"
 
 struct tpl_set *rule_template_set_new(void)
@@ -60,19 +61,12 @@ static bool note_query(struct rule_queries *qs, str expr, struct err *err)
     if (qs->count == RULE_QUERIES_MAX)
         return err_set(err, ERR_LIMIT, "more than %d different queries in one evaluation",
                        RULE_QUERIES_MAX);
-    if (qs->count == qs->cap) {
-        qs->cap = qs->cap ? qs->cap * 2 : 4;
-        struct rule_query *grown = arena_array(qs->mem, struct rule_query, qs->cap);
-        if (qs->count)
-            memcpy(grown, qs->items, qs->count * sizeof(*grown));
-        qs->items = grown;
-    }
-    qs->items[qs->count++] = (struct rule_query){.expr = arena_str(qs->mem, expr)};
+    vec_push_in(qs, qs->mem, (struct rule_query){.expr = arena_str(qs->mem, expr)});
     qs->pending_count++;
     return err_set(err, ERR_CANCELED, "the query has no result yet");
 }
 
-static bool answer_query(void *owner, str expr, struct arena *mem,
+static bool lookup_query(void *owner, str expr, struct arena *mem,
                          const struct rule_tpl_metric **ret, size_t *ret_count, struct err *err)
 {
     struct rule_queries *qs = owner;
@@ -149,7 +143,7 @@ static bool execute(const struct rule_template_env *te, const struct tpl_set *co
         .clock = te->env,
         .external_url = te->external_url_full,
         .path_prefix = te->external_path,
-        .query = answer_query,
+        .query = lookup_query,
         .owner = queries,
     };
     struct rule_tpl_data values = tpl_data(te, data);

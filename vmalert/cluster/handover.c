@@ -5,15 +5,15 @@
 #include "base/text/codec/cursor.h"
 #include "rules/group/group_state.h"
 
-#define RESPONSE_BYTES_SOFT ((size_t)1 << 20) // a response gets no further group beyond this
+#define RESPONSE_BYTES_SOFT ((size_t)1 << 20) // no group is added to a response of this size
 #define RESPONSE_BYTES_MAX  ((size_t)1 << 30)
 
-// The next or the running request to the member with one number.
+// The pending or running request to one member number.
 struct fetch {
     struct handover *handover;
-    const struct peer *peer; // until it is sent
+    const struct peer *peer; // set only until the request is sent
     struct {
-        uint64_t theirs, ours;
+        uint64_t remote, local;
     } keys[HANDOVER_GROUPS_MAX];
     size_t count;
     struct http_call *call;
@@ -47,15 +47,15 @@ const struct handover_stats *handover_stats(const struct handover *h)
     return &h->stats;
 }
 
-void handover_want(struct handover *h, const struct peer *from, uint64_t their_key, uint64_t key)
+void handover_want(struct handover *h, const struct peer *from, uint64_t remote_key, uint64_t key)
 {
     struct fetch *f = &h->fetches[from->report.number];
     if (f->call || env_mono(h->opt.env) < f->not_before || f->count == HANDOVER_GROUPS_MAX ||
         (f->peer && f->peer != from))
         return;
     f->peer = from;
-    f->keys[f->count].theirs = their_key;
-    f->keys[f->count++].ours = key;
+    f->keys[f->count].remote = remote_key;
+    f->keys[f->count++].local = key;
 }
 
 static unsigned number_of(const struct fetch *f)
@@ -63,7 +63,7 @@ static unsigned number_of(const struct fetch *f)
     return (unsigned)(f - f->handover->fetches);
 }
 
-// The response has the order of the request.
+// The response lists the groups in the order of the request, and may omit some.
 static bool read_states(const struct fetch *f, str body, struct err *err)
 {
     struct handover *h = f->handover;
@@ -71,10 +71,10 @@ static bool read_states(const struct fetch *f, str body, struct err *err)
     for (size_t i = 0; cursor_left(&c); i++) {
         uint64_t key = cursor_u64le(&c);
         str state = cursor_bytes(&c, cursor_uvarint(&c));
-        while (i < f->count && f->keys[i].theirs != key)
+        while (i < f->count && f->keys[i].remote != key)
             i++;
         if (c.failed || i == f->count ||
-            !h->opt.on_state(h->opt.owner, number_of(f), f->keys[i].ours, state))
+            !h->opt.on_state(h->opt.owner, number_of(f), f->keys[i].local, state))
             return err_set(err, ERR_SYNTAX, "its response is malformed");
         h->stats.states++;
     }
@@ -100,7 +100,7 @@ static void on_response(void *owner, const struct http_response *response, const
     h->opt.on_done(h->opt.owner);
 }
 
-// The response, and the alerts that are made of it, have to fit into memory together.
+// The response and the alerts that are decoded from it must fit into memory together.
 static size_t wanted_bytes_max(struct budget *b)
 {
     uint64_t half = budget_available(b, BUDGET_STATE) / 2;
@@ -113,7 +113,7 @@ static void fetch_send(struct fetch *f)
     size_t bytes_max = wanted_bytes_max(f->handover->opt.env->budget);
     buf_printf(&url, HANDOVER_PATH "?max_bytes=%zu", bytes_max);
     for (size_t i = 0; i < f->count; i++)
-        buf_put_u64le(&body, f->keys[i].theirs);
+        buf_put_u64le(&body, f->keys[i].remote);
     const struct http_request request = {
         .method = S("POST"),
         .url = buf_str(&url),

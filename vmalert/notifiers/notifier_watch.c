@@ -2,27 +2,28 @@
 #include "vmalert/notifiers/notifier_watch.h"
 
 #include "base/core/alloc.h"
+#include "base/core/vec.h"
 #include "base/text/web/shown_url.h"
 #include "vmalert/notifiers/notifier.h"
 
-// One reading of the file, with its discovery and its notifiers.
+// One version of the file, with its discovery and its notifiers.
 struct generation {
     struct notifier_watch *watch;
     struct notifier_config *config;
-    struct sd *sd[SD_KIND_COUNT];           // NULL: the file has no such section
-    struct sd_yield *yields[SD_KIND_COUNT]; // beside its items; in the configuration's memory
+    struct sd *sd[SD_KIND_COUNT];           // NULL if the file has no such section
+    struct sd_yield *yields[SD_KIND_COUNT]; // one per item of the section; in config->mem
     struct notifier **items;                // one reference each
     size_t count;
-    struct timer timer; // the end of waiting
+    struct timer timer; // takes effect after NOTIFIER_WATCH_WAIT
 };
 
 struct notifier_watch {
     struct env *env;
     struct notifier_watch_options opt;
     struct notifiers *notifiers;
-    struct generation *current;    // NULL: the first one is still waited for
-    struct generation *next;       // waiting to become the current one; or NULL
-    void (*on_ready)(void *owner); // NULL: called already
+    struct generation *current;    // NULL until the first generation is ready
+    struct generation *next;       // the generation that waits for discovery, or NULL
+    void (*on_ready)(void *owner); // NULL once it has been called
     void *owner;
 };
 
@@ -33,21 +34,12 @@ struct builder {
     struct arena mem;
     struct notifier **items;
     size_t count, cap;
-    size_t kind_from;  // where the present kind begins
-    size_t kept_count; // by relabeling, of the present item
+    size_t kind_from;  // the index of the first item of the current kind
+    size_t kept_count; // targets of the current config item that relabeling kept
     enum sd_kind_id kind;
-    bool is_inherited; // the present target
-    bool is_full;      // and that has been said
+    bool is_inherited; // the current target comes from the previous generation
+    bool is_full;      // the limit on targets has been logged
 };
-
-static void add_item(struct builder *b, struct notifier *takes)
-{
-    if (b->count == b->cap) {
-        b->cap = b->cap ? 2 * b->cap : 16;
-        b->items = mem_resize(b->items, b->cap, sizeof(*b->items));
-    }
-    b->items[b->count++] = takes;
-}
 
 static struct notifier *find_item(struct notifier *const *items, size_t count, enum sd_kind_id kind,
                                   str url)
@@ -87,7 +79,7 @@ static bool has_room(struct builder *b)
     return false;
 }
 
-// A target that was there before goes on as it is, with its errors and counters.
+// An existing target keeps its notifier, with its errors and counters.
 static bool add_target(struct builder *b, str address, const struct label_list *meta,
                        const struct notifier_client *client, const struct relabel *relabel,
                        struct err *err)
@@ -110,7 +102,7 @@ static bool add_target(struct builder *b, str address, const struct label_list *
     struct notifier *known = is_static ? NULL : find_item(g->items, g->count, b->kind, target.url);
     if (known) {
         notifier_set_labels(known, target.labels.items, target.labels.count);
-        add_item(b, notifier_ref(known));
+        vec_push(b, notifier_ref(known));
         return true;
     }
     const struct notifier_options options = {
@@ -127,7 +119,7 @@ static bool add_target(struct builder *b, str address, const struct label_list *
     };
     struct notifier *fresh = notifier_new(&options, g->watch->opt.show_url, err);
     if (fresh)
-        add_item(b, fresh);
+        vec_push(b, fresh);
     return fresh;
 }
 
@@ -193,14 +185,14 @@ static bool add_static(struct builder *b, struct err *err)
     return true;
 }
 
-// The static ones never change.
+// Static targets never change within a generation.
 static void keep_static(struct builder *b)
 {
     for (size_t i = 0; i < b->g->count; i++) {
         if (b->g->items[i]->opt.kind != SD_STATIC)
             continue;
         b->g->items[i]->refs++;
-        add_item(b, b->g->items[i]);
+        vec_push(b, b->g->items[i]);
     }
 }
 
@@ -282,19 +274,19 @@ static void on_round(void *owner)
 static void start_discovery(struct generation *g)
 {
     struct notifier_watch *w = g->watch;
-    bool is_asking = false;
+    bool is_discovering = false;
     for (int kind = 0; kind < SD_KIND_COUNT; kind++) {
         const struct sd_options options = {.interval = w->opt.intervals[kind],
                                            .wait = w->opt.consul_wait};
         g->sd[kind] = sd_start((enum sd_kind_id)kind, w->opt.hub, &g->config->sd[kind], &options,
                                on_round, g);
         g->yields[kind] = arena_array(&g->config->mem, struct sd_yield, g->config->sd[kind].count);
-        is_asking |= g->sd[kind] != NULL;
+        is_discovering |= g->sd[kind] != NULL;
     }
-    env_timer_after(w->env, &g->timer, is_asking ? NOTIFIER_WATCH_WAIT : 0);
+    env_timer_after(w->env, &g->timer, is_discovering ? NOTIFIER_WATCH_WAIT : 0);
 }
 
-// Replaces the one that is waiting, if there is one.
+// Starts a new generation, replacing any that is still waiting.
 static bool begin(struct notifier_watch *w, struct notifier_config *takes, struct err *err)
 {
     struct generation *g = mem_new(struct generation);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/tool/unittest.h"
 
+#include "base/core/vec.h"
 #include "base/env/files.h"
 #include "rules/templates/template.h"
 #include "vmalert/load/file_glob.h"
@@ -30,7 +31,7 @@ static const char *missing_in_alert_case(const struct unittest_options *opt,
     return c->has_eval_time ? NULL : "missing required field \"eval_time\"";
 }
 
-// promtool's cases have no group, and their eval_time is 0 by default.
+// promtool's alert cases have no group name, and their eval_time defaults to 0.
 static const char *missing_in_promtool_test(const struct test_group *test)
 {
     for (size_t i = 0; i < test->alert_cases.count; i++) {
@@ -78,10 +79,10 @@ static bool verify_test(const struct unittest_options *opt, enum unittest_dialec
 
 // ---- one file ----------------------------------------------------------------------------------
 
-static str folder_of(str path)
+static str directory_of(str path)
 {
-    str folder, base;
-    return str_cut_last(path, '/', &folder, &base) ? folder : S(".");
+    str directory, base;
+    return str_cut_last(path, '/', &directory, &base) ? directory : S(".");
 }
 
 static struct flag_strs rule_sources(const struct unittest_file *f, str file, struct arena *mem)
@@ -91,7 +92,7 @@ static struct flag_strs rule_sources(const struct unittest_file *f, str file, st
         str path = f->rule_files.items[i];
         bool is_relative = path.n && path.p[0] != '/' && !str_starts(path, S("http"));
         ret.items[i] =
-            is_relative ? arena_printf(mem, "%.*s/%.*s", STR(folder_of(file)), STR(path)) : path;
+            is_relative ? arena_printf(mem, "%.*s/%.*s", STR(directory_of(file)), STR(path)) : path;
     }
     return ret;
 }
@@ -180,7 +181,7 @@ static enum unittest_outcome test_file(const struct unittest *u, str name, str t
 // ---- all files ---------------------------------------------------------------------------------
 
 struct texts {
-    struct label *items; // name and text of each file, sorted by name
+    struct label *items; // the name and content of each file, sorted by name
     size_t count, cap;
     struct arena *mem;
 };
@@ -193,14 +194,7 @@ static bool add_text(struct texts *t, str name, str text, struct err *err)
                            "duplicate found for file name \"%.*s\": file names must be unique",
                            STR(name));
     }
-    if (t->count == t->cap) {
-        t->cap = MAX(t->cap * 2, 8);
-        struct label *grown = arena_array(t->mem, struct label, t->cap);
-        if (t->count)
-            memcpy(grown, t->items, t->count * sizeof(*grown));
-        t->items = grown;
-    }
-    t->items[t->count++] = (struct label){name, arena_str(t->mem, text)};
+    vec_push_in(t, t->mem, (struct label){name, arena_str(t->mem, text)});
     return true;
 }
 
@@ -284,7 +278,7 @@ enum unittest_outcome unittest_run(struct env *env, const struct unittest_option
     opt->vmalert->evaluation_interval = DUR_MINUTES(1);
     if (!load_texts(env, opt, &texts, err) || !read_external_labels(&u, &mem, err))
         outcome = UNITTEST_BROKEN;
-    // What fails is fixed first: the files behind it are not looked at.
+    // The run stops at the first file that fails.
     for (size_t i = 0; outcome == UNITTEST_PASSED && i < texts.count; i++) {
         if (opt->on_progress && texts.count > 1)
             opt->on_progress(opt->owner, (double)i / (double)texts.count);

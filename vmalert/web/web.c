@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Routes of vmalert's own HTTP server (spec: vmalert flags §9, vmalert HTTP §1).
+// The routes of vmalert's HTTP server, and its built-in pages.
 #include "vmalert/web/web.h"
 #include "base/service/negotiate.h"
 #include "base/text/unicode.h"
@@ -18,8 +18,8 @@ static const struct http_header TEXT_HEADERS[] = {
     {S_INIT("X-Content-Type-Options"), S_INIT("nosniff")},
 };
 
-// Connections end when they are old, not all in the same moment: up to a tenth later, by their
-// address.
+// Returns whether the connection is older than -http.connTimeout. A hash of the peer's address adds
+// up to 10 % to the limit, so that connections do not all close at the same moment.
 static bool is_old(struct vmalert *v, const struct http_exchange *x)
 {
     dur_ns limit = v->opt->server.conn_timeout / DUR_SECONDS(1) * DUR_SECONDS(1);
@@ -30,11 +30,11 @@ static bool is_old(struct vmalert *v, const struct http_exchange *x)
         limit = add_saturated(limit, DUR_SECONDS((int64_t)(addr_hash(0, &x->peer) % spread_s)));
     if (env_mono(v->env) - x->connected_at < limit)
         return false;
-    v->web.old_connections++;
+    v->web.stats.old_connections++;
     return true;
 }
 
-// Headers every answer carries, then the answer's own.
+// Puts the common headers before the response's own.
 void web_respond(struct vmalert *v, struct http_exchange *x, struct http_reply *r)
 {
     const struct server_flags *o = &v->opt->server;
@@ -82,7 +82,7 @@ void web_read_params(const struct http_exchange *x, struct url_params *ret)
     url_params_parse(text, x->mem, ret);
 }
 
-// The path with all parameters, for logs: keys are nobody's business there.
+// Writes the path and all parameters for the log, with the value of authKey masked.
 static void put_uri(struct buf *b, const struct http_exchange *x)
 {
     struct url_params params;
@@ -97,7 +97,7 @@ static void put_uri(struct buf *b, const struct http_exchange *x)
     }
 }
 
-static void note_refusal(struct vmalert *v, const struct http_exchange *x, str text)
+static void note_rejection(struct vmalert *v, const struct http_exchange *x, str text)
 {
     defer(buf_done) struct buf peer = {0}, from = {0}, quoted = {0};
     defer(buf_done) struct buf uri = {.max = WEB_LOGGED_URI_BYTES_MAX};
@@ -113,7 +113,7 @@ static void note_refusal(struct vmalert *v, const struct http_exchange *x, str t
                STR(buf_str(&from)), STR(buf_str(&uri)), STR(text));
 }
 
-// Plain text with a line end, as Go's http.Error writes it.
+// Responds with plain text and a newline, like Go's http.Error.
 void web_respond_error(struct vmalert *v, struct http_exchange *x, int status, str text)
 {
     struct http_reply r = {
@@ -122,7 +122,7 @@ void web_respond_error(struct vmalert *v, struct http_exchange *x, int status, s
         .header_count = ARRAY_LEN(TEXT_HEADERS),
         .body = arena_printf(x->mem, "%.*s\n", STR(text)),
     };
-    note_refusal(v, x, text);
+    note_rejection(v, x, text);
     web_respond(v, x, &r);
 }
 
@@ -140,11 +140,11 @@ void web_respond_unauthorized(struct vmalert *v, struct http_exchange *x)
 
 // ---- built-in pages ----------------------------------------------------------------------------
 
-struct scrape { // in its exchange's memory
+struct scrape { // allocated in the exchange's arena
     struct vmalert *v;
     mono_ns began;
     struct exposition exposition;
-    str first; // piece, until it is taken
+    str first; // the first piece of the body, until it is sent
 };
 
 static bool scrape_put_piece(void *owner, struct buf *out)
@@ -158,7 +158,7 @@ static bool scrape_put_piece(void *owner, struct buf *out)
     return false;
 }
 
-// A short text is answered whole.
+// A body that fits into one piece is sent whole; a longer one is streamed.
 static void serve_metrics(struct vmalert *v, struct http_exchange *x)
 {
     defer(buf_done) struct buf first = {0};
@@ -172,7 +172,7 @@ static void serve_metrics(struct vmalert *v, struct http_exchange *x)
                                         .with_metadata = v->opt->metrics_expose_metadata}};
     struct http_reply reply = {
         .status = 200, .headers = is_open ? &OPENMETRICS_TYPE : TEXT_HEADERS, .header_count = 1};
-    v->web.metrics++;
+    v->web.stats.metrics++;
     if (scrape_put_piece(s, &first)) {
         s->first = arena_str(x->mem, buf_str(&first));
         reply.next = scrape_put_piece;
@@ -204,11 +204,11 @@ static void serve_flags(struct vmalert *v, struct http_exchange *x)
 
 static void serve_health(struct vmalert *v, struct http_exchange *x)
 {
-    if (!v->is_stopping) {
+    if (v->stop.phase == STOP_NONE) {
         web_respond_text(v, x, 200, S("OK"));
         return;
     }
-    dur_ns rest = MAX(v->stop_at - env_mono(v->env), 0);
+    dur_ns rest = MAX(v->stop.delay_ends_at - env_mono(v->env), 0);
     str text =
         arena_printf(x->mem, "The server is in delayed shutdown mode, which will end in %.3fs\n",
                      dur_to_seconds(rest));
@@ -231,12 +231,13 @@ static void serve_healthy(struct vmalert *v, struct http_exchange *x)
     web_respond_text(v, x, 200, S("VictoriaMetrics is Healthy.\n"));
 }
 
-// A rollout must not replace working replicas with ones that lack rules or notifiers.
+// Reports "not ready" without notifiers or with rules missing, so that a rollout does not replace
+// working replicas with such ones.
 static void serve_ready(struct vmalert *v, struct http_exchange *x)
 {
     if (vmalert_awaits_notifiers(v))
         web_respond_text(v, x, 503, S("Not ready: discovery has not found a notifier yet.\n"));
-    else if (!v->skipped_files.was_ever_empty)
+    else if (!v->config.skipped_files.was_ever_empty)
         web_respond_text(v, x, 503,
                          S("Not ready: a rule file has been invalid since the start.\n"));
     else
@@ -248,7 +249,7 @@ static void serve_robots(struct vmalert *v, struct http_exchange *x)
     web_respond_text(v, x, 200, S("User-agent: *\nDisallow: /\n"));
 }
 
-// As InfluxDB, whose clients ask for it.
+// Responds like InfluxDB, whose clients request this path.
 static void serve_ping(struct vmalert *v, struct http_exchange *x)
 {
     struct url_params params;
@@ -260,7 +261,7 @@ static void serve_ping(struct vmalert *v, struct http_exchange *x)
 
 static void serve_pprof(struct vmalert *v, struct http_exchange *x)
 {
-    v->web.pprof++;
+    v->web.stats.pprof++;
     web_respond_error(v, x, 404, S("there are no profiles"));
 }
 
@@ -279,7 +280,7 @@ static const struct route ROUTES[] = {
     {"/robots.txt", serve_robots, WEB_FREE},  {"/-/reload", serve_reload, WEB_RELOAD},
 };
 
-// With and without /vmalert in front.
+// These routes are served both with and without the prefix /vmalert.
 static const struct route API[] = {
     {"/api/v1/rules", web_api_rules, WEB_BASIC},
     {"/api/v1/alerts", web_api_alerts, WEB_BASIC},
@@ -315,7 +316,8 @@ static const struct route *find_route(str path)
     return NULL;
 }
 
-// The path below -http.pathPrefix; false: answered already.
+// Removes -http.pathPrefix from *path. Returns false if it has responded with a redirect or an
+// error instead.
 static bool strip_prefix(struct vmalert *v, struct http_exchange *x, str *path)
 {
     str prefix = v->opt->server.path_prefix;
@@ -360,7 +362,7 @@ void vmalert_serve(void *owner, struct http_exchange *x)
 {
     struct vmalert *v = owner;
     struct buf decoded = {0};
-    v->web.requests++;
+    v->web.stats.requests++;
     str path =
         url_path_unescape(x->path, &decoded) ? arena_str(x->mem, buf_str(&decoded)) : x->path;
     buf_done(&decoded);
@@ -379,7 +381,7 @@ void vmalert_serve(void *owner, struct http_exchange *x)
     }
     if (web_serve_ui(v, x, path))
         return;
-    v->web.unsupported++;
+    v->web.stats.unsupported++;
     struct err err = ERR_INIT;
     err_set(&err, ERR_NOT_FOUND, "unsupported path requested: \"%.*s\"", STR(path));
     web_respond_error(v, x, 400, err_str(&err));

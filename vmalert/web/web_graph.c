@@ -14,24 +14,24 @@
 struct subject {
     const struct group *group;
     const struct rule_conf *rule;
-    const struct alerting_rule *alerting; // of `alert`
-    const struct rule_alert *alert;       // NULL: all series of the rule
+    const struct alerting_rule *alerting; // the rule that owns `alert`
+    const struct rule_alert *alert;       // NULL to plot all series of the rule
 };
 
 struct graph {
     struct list link;
     struct vmalert *v;
     struct http_exchange *x;
-    struct rule_files *files; // a reference, for the group's settings in `request`
+    struct rule_files *files; // keeps the group settings in `request` alive
     struct graph_query queries;
     struct query_request request;
-    struct query *query; // NULL: none is under way
+    struct query *query; // the query in progress, or NULL
     struct timer timeout;
     struct buf body;
     struct json_writer w;
 };
 
-// ---- what is asked for -------------------------------------------------------------------------
+// ---- request parameters -------------------------------------------------------------------------
 
 static bool read_id(const struct url_params *params, const char *name, uint64_t *ret)
 {
@@ -58,7 +58,7 @@ static bool read_range(const struct url_params *params, dur_ns *ret, struct err 
            err_set(err, ERR_INVALID, "range must be a duration from 1m to 7d");
 }
 
-// Those labels of the alert that its series is sure to have.
+// Returns the alert's labels that certainly come from its series and were not added by the rule.
 static size_t series_labels(const struct subject *s, struct label ret[ONLY_LABELS_MAX])
 {
     size_t count = 0;
@@ -130,7 +130,8 @@ static int compare_lengths(const void *left, const void *right)
     return (a->sample_count < b->sample_count) - (a->sample_count > b->sample_count);
 }
 
-// Different series lead at different times; those that lead longest are shown.
+// The top series differ from step to step, so there may be too many. Those with the most points are
+// shown.
 static void put_result(struct json_writer *w, const char *key, const struct query_result *result)
 {
     defer(arena_done) struct arena mem = {0};
@@ -174,7 +175,7 @@ static void on_timeout(void *owner)
 
 static void on_result(void *owner, const struct query_outcome *outcome, const struct err *err);
 
-static void ask(struct graph *g, str expr)
+static void send_query(struct graph *g, str expr)
 {
     const struct datasource *source = &g->v->hooks.datasource;
     g->request.expr = expr;
@@ -192,7 +193,7 @@ static void on_result(void *owner, const struct query_outcome *outcome, const st
     if (str_eq(g->request.expr, g->queries.values))
         put_result(&g->w, "values", outcome->result);
     if (!str_eq(g->request.expr, g->queries.condition)) {
-        ask(g, g->queries.condition);
+        send_query(g, g->queries.condition);
         return;
     }
     put_result(&g->w, "condition", outcome->result);
@@ -201,7 +202,7 @@ static void on_result(void *owner, const struct query_outcome *outcome, const st
     graph_free(g);
 }
 
-// The steps lie on a fixed grid, so that a plot does not change its shape at each refresh.
+// Steps are aligned to a fixed grid, so that a plot keeps its shape when it is refreshed.
 static struct query_request range_request(const struct group_conf *conf, dur_ns range, time_ns now)
 {
     struct query_request request = rule_group_request(conf, S(""), now);
@@ -232,12 +233,12 @@ static bool start(struct vmalert *v, struct http_exchange *x, const struct subje
                         .queries = queries,
                         .request = range_request(s->group->conf, range, env_now(v->env)),
                         .w = {.out = &g->body}};
-    g->request.requester = &v->graphs;
-    list_append(&v->graphs, &g->link);
+    g->request.requester = &v->web.graphs;
+    list_append(&v->web.graphs, &g->link);
     timer_init(&g->timeout, on_timeout, g);
     env_timer_after(v->env, &g->timeout, WEB_GRAPH_TIMEOUT);
     put_head(g, s);
-    ask(g, queries.values);
+    send_query(g, queries.values);
     return true;
 }
 
@@ -262,16 +263,16 @@ void web_graph(struct vmalert *v, struct http_exchange *x)
         s.rule = group_conf_find_rule(s.group->conf, id);
     if (!s.rule)
         web_api_reject(v, x, 404, S("no such rule or alert is known"));
-    else if (v->server_count == 0)
+    else if (v->stop.phase >= STOP_CLOSING)
         web_api_reject(v, x, 503, S(WEB_STOPPING));
-    else if (list_length(&v->graphs) == WEB_GRAPHS_MAX)
+    else if (list_length(&v->web.graphs) == WEB_GRAPHS_MAX)
         web_api_reject(v, x, 429, S("other graphs are being queried; retry in a moment"));
     else if (!start(v, x, &s, &params, &err))
-        web_api_refuse(v, x, 400, &err);
+        web_api_reject_err(v, x, 400, &err);
 }
 
 void web_graph_stop(struct vmalert *v)
 {
-    list_each_safe (link, &v->graphs)
+    list_each_safe (link, &v->web.graphs)
         fail(list_item(link, struct graph, link), 503, S(WEB_STOPPING));
 }

@@ -2,15 +2,16 @@
 #include "vmalert/web/web_merge.h"
 
 #include "base/core/alloc.h"
+#include "base/core/vec.h"
 #include "base/text/json/json_reader.h"
 #include "vmalert/web/web_listing.h"
 
 #define KEY_COUNT 3
 
 struct merged_item {
-    str keys[KEY_COUNT];              // by which it is sorted and known
-    str evaluated_at;                 // of a group
-    size_t rule_count, failing_count; // the same
+    str keys[KEY_COUNT];              // sort and identify the item
+    str evaluated_at;                 // groups only
+    size_t rule_count, failing_count; // groups only
     str text;
 };
 
@@ -56,14 +57,10 @@ static void read_item(struct web_merge *m, struct json_reader *r)
         }
     }
     item.text.n = (size_t)(r->p - item.text.p);
-    if (m->count == m->cap) {
-        m->cap = 2 * m->cap + 64;
-        m->items = mem_resize(m->items, m->cap, sizeof(item));
-    }
-    m->items[m->count++] = item;
+    vec_push(m, item);
 }
 
-// Into an object, up to the value of that member.
+// Enters an object and advances to the value of the wanted member.
 static void enter(struct json_reader *r, str wanted)
 {
     str key;
@@ -108,7 +105,8 @@ static int compare_keys(const struct merged_item *a, const struct merged_item *b
     return order;
 }
 
-// Of replicas, the one with the most working rules comes first, and then the one evaluated last.
+// Among replicas of one group, the one with the most healthy rules sorts first, and then the one
+// evaluated most recently.
 static int compare_items(const void *a, const void *b)
 {
     const struct merged_item *x = a, *y = b;

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// The pages for people: one file of ui/ into which the server writes which page it is, and the
-// scripts and styles beside it (spec: vmalert HTTP §9).
+// Serves the web UI. Every page is the same HTML file from ui/, into which the server writes the
+// page's name; the scripts and styles are static assets.
 #include "base/core/invariant.h"
 #include "base/text/encode.h"
 #include "base/text/web/assets.h"
 #include "vmalert/web/web_api.h"
 
-extern const struct asset VMALERT_UI[]; // made from ui/ when the program is built
+extern const struct asset VMALERT_UI[]; // generated from ui/ at build time
 
 struct placeholder {
-    str name; // "BASE", written as @BASE@
+    str name; // "BASE" for the placeholder @BASE@
     str value;
 };
 
-// The template's placeholders become their values, as HTML.
+// Copies the template, replacing each placeholder by its HTML-escaped value.
 static void put_expanded(struct buf *out, str text, const struct placeholder *values, size_t count)
 {
     str before, name;
@@ -33,14 +33,14 @@ static void serve_shell(struct vmalert *v, struct http_exchange *x, str page, st
                                             S_INIT("text/html; charset=utf-8")};
     bool is_proxied = http_header_find(x->headers, x->header_count, S("X-Forwarded-For")).n > 0;
     struct buf skipped = {.mem = x->mem};
-    buf_put_skipped_files(&skipped, &v->skipped_files);
+    buf_put_skipped_files(&skipped, &v->config.skipped_files);
     const struct invariant *failed = invariants_failed();
     const struct placeholder values[] = {
         {S("BASE"), base},
         {S("PAGE"), page},
         {S("PROGRAM"), str_c(VMALERT_VERSION)},
         {S("PROXIED"), is_proxied ? S("true") : S("false")},
-        {S("RELOAD_ERROR"), str_c(v->reload_error)},
+        {S("RELOAD_ERROR"), str_c(v->reload.error)},
         {S("SKIPPED_FILES"), buf_str(&skipped)},
         {S("SAFE_MODE"), v->opt->safe_mode ? S("true") : S("")},
         {S("INTERNAL_ERROR"), failed ? str_c(failed->where) : S("")},
@@ -77,7 +77,7 @@ static void serve_asset(struct vmalert *v, struct http_exchange *x, const struct
 bool web_serve_ui(struct vmalert *v, struct http_exchange *x, str path)
 {
     static const struct {
-        const char *path, *page, *base; // base: from the page to /vmalert/
+        const char *path, *page, *base; // base: the relative path from the page to /vmalert/
     } PAGES[] = {
         {"/", "welcome", "vmalert/"},
         {"/vmalert", "welcome", "vmalert/"},
@@ -102,8 +102,8 @@ bool web_serve_ui(struct vmalert *v, struct http_exchange *x, str path)
     for (size_t i = 0; i < ARRAY_LEN(PAGES); i++) {
         if (!str_eq(path, str_c(PAGES[i].path)))
             continue;
-        bool is_refused = strcmp(PAGES[i].page, "welcome") == 0 && !str_eq(x->method, S("GET"));
-        if (is_refused)
+        bool is_rejected = strcmp(PAGES[i].page, "welcome") == 0 && !str_eq(x->method, S("GET"));
+        if (is_rejected)
             web_respond_error(
                 v, x, 400,
                 arena_printf(x->mem, "path \"%.*s\" supports only GET method", STR(x->path)));
@@ -124,6 +124,6 @@ void web_serve_favicon(struct vmalert *v, struct http_exchange *x)
                            .headers = HEADERS,
                            .header_count = ARRAY_LEN(HEADERS),
                            .body = asset_find(VMALERT_UI, S("favicon.ico"))->raw};
-    v->web.favicon++;
+    v->web.stats.favicon++;
     web_respond(v, x, &r);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What /metrics says about the process itself, besides process_* (spec: vmalert HTTP §10.3).
+// Metrics about the process itself, other than process_*.
 #include "base/core/alloc.h"
 #include "vmalert/wiring/vmalert.h"
 
@@ -9,7 +9,7 @@ static struct metric_family *gauges(struct vmalert *v, const char *name, const c
     return metrics_family(v->metrics, METRIC_GAUGE, name, help, labels, NULL, 0);
 }
 
-// "v1.150.0" of the version's text: what dashboards compare.
+// Returns the "v1.150.0" part of the version string, which dashboards compare.
 static str short_version(str version)
 {
     size_t at = str_find_last(version, 'v');
@@ -32,21 +32,11 @@ static void put_flags(struct vmalert *v)
     }
 }
 
-static void collect_uptime(void *owner)
-{
-    struct vmalert *v = owner;
-    dur_ns up = env_mono(v->env) - v->started_at;
-    dur_ns up_s = up / DUR_SECONDS(1);
-    metric_get(gauges(v, "vm_app_uptime_seconds", "Whole seconds since the start", ""), NULL)
-        ->value = (double)up_s;
-}
-
 void vmalert_metrics_init_process(struct vmalert *v)
 {
     const struct vmalert_options *o = v->opt;
     str version = str_c(VMALERT_VERSION);
     time_ns now_s = env_now(v->env) / DUR_SECONDS(1);
-    v->started_at = env_mono(v->env);
     metric_get(gauges(v, "vm_app_version", "Version of this program", "version,short_version"),
                (str[]){version, short_version(version)})
         ->value = 1;
@@ -62,5 +52,4 @@ void vmalert_metrics_init_process(struct vmalert *v)
     metrics_gauge(v->metrics, "vm_available_cpu_cores", "CPUs of this machine")->value =
         (double)o->cpus;
     put_flags(v);
-    metrics_on_collect(v->metrics, collect_uptime, v);
 }

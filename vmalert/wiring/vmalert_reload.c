@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// The groups in force: how they come from the files, and how a reload replaces them.
+// Creates the running groups from the rule files, and updates them on a reload.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/map.h"
-#include "rules/group/orphans.h"
+#include "rules/group/detached_alerts.h"
 #include "vmalert/cluster/shares.h"
 #include "vmalert/load/rule_urls.h"
 #include "vmalert/wiring/vmalert.h"
 
-// A folder whose rules are all gone may be one that is being replaced: it gets that long.
-#define FOLDER_GRACE DUR_SECONDS(5)
+// A directory that has lost all its rules may be in the middle of a replacement, so its groups keep
+// running for this long.
+#define DIRECTORY_GRACE DUR_SECONDS(5)
 
-#define UNREADABLE_RETRY DUR_SECONDS(5) // of a file that -rule.skipInvalidFiles has skipped
+#define UNREADABLE_RETRY DUR_SECONDS(5) // for a file skipped by -rule.skipInvalidFiles
 
-#define GROUPS_PER_TURN 256
+#define GROUPS_PER_SLICE 256
 
 // ---- groups ------------------------------------------------------------------------------------
 
@@ -34,14 +35,14 @@ static bool check_groups(const struct vmalert *v, const struct rule_files *files
 
 bool vmalert_load_groups(struct vmalert *v, struct err *err)
 {
-    v->first_files =
-        load_rules_to_run(v->env, v->opt, v->templates, outputs_of(v), &v->sums.rules, err);
-    if (!v->first_files)
+    v->config.first_files = load_rules_to_run(v->env, v->opt, v->config.templates, outputs_of(v),
+                                              &v->config.sums.rules, err);
+    if (!v->config.first_files)
         return err_wrap(err, "cannot parse configuration file");
-    if (!check_groups(v, v->first_files, err))
+    if (!check_groups(v, v->config.first_files, err))
         return err_wrap(err, "failed to start");
-    skipped_files_set(&v->skipped_files, v->first_files, &v->opt->rule, &v->env->log);
-    v->reloaded_at = env_now(v->env);
+    skipped_files_set(&v->config.skipped_files, v->config.first_files, &v->opt->rule, &v->env->log);
+    v->reload.succeeded_at = env_now(v->env);
     return true;
 }
 
@@ -68,7 +69,7 @@ static struct group *add_group(struct vmalert *v, const struct group_conf *conf)
     buf_put_rule_url_number(&number, &v->opt->rule, conf->file);
     if (number.n && !v->opt->rule_strip_file_path)
         group_add_file_suffix(g, buf_str(&number));
-    if (conf->scope.n) { // metrics tell groups apart by name and file
+    if (conf->scope.n) { // Metrics identify a group by its name and file.
         group_add_file_suffix(g, S("#"));
         group_add_file_suffix(g, conf->scope);
     }
@@ -85,13 +86,14 @@ static void update_group(struct group *g, const struct group_conf *conf)
     group_update(g, own, own->groups);
 }
 
-// Groups are matched by ID: known ones keep their schedule. Alerts find their rules through the
-// orphans, wherever these are now.
+// Groups are matched by ID, and existing ones keep their schedule. The alerts of changed or removed
+// rules are detached, and then given to the matching rules in whatever group these now are.
 static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
                         bool templates_changed)
 {
     struct group **groups = mem_array(struct group *, files->group_count + 1);
-    defer(map_done) struct map gone = {0}; // by ID; in the end what is not in the files any more
+    // Groups by ID. After the loop below, only the removed ones are left.
+    defer(map_done) struct map gone = {0};
     for (size_t i = 0; i < v->group_count; i++)
         map_insert(&gone, v->groups[i]->conf->id, v->groups[i]);
     for (size_t i = 0; i < files->group_count; i++) {
@@ -112,7 +114,7 @@ static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
     v->groups = groups;
     v->group_count = files->group_count;
     findings_set_groups(&v->findings, v->groups, v->group_count);
-    orphans_settle(v->hooks.orphans, v->groups, v->group_count, files);
+    detached_alerts_settle(v->detached, v->groups, v->group_count, files);
     rule_files_unref(files);
     if (v->shares)
         shares_set_groups(v->shares, v->groups, v->group_count);
@@ -121,30 +123,31 @@ static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
 void vmalert_start_groups(void *owner)
 {
     struct vmalert *v = owner;
-    if (v->first_files && !v->is_stopping)
-        apply_files(v, take(&v->first_files), false);
+    if (v->config.first_files && v->stop.phase == STOP_NONE)
+        apply_files(v, take(&v->config.first_files), false);
 }
 
 void vmalert_free_groups(struct vmalert *v)
 {
     vmalert_cluster_free(v);
-    env_timer_cancel(v->env, &v->new_timer);
-    map_done(&v->known);
-    rule_files_unref(take(&v->new_files));
+    env_timer_cancel(v->env, &v->reload.apply.timer);
+    map_done(&v->reload.apply.running);
+    rule_files_unref(take(&v->reload.apply.files));
     for (size_t i = 0; i < v->group_count; i++)
         group_free(v->groups[i]);
     mem_free(v->groups);
     v->groups = NULL;
     v->group_count = 0;
     findings_set_groups(&v->findings, NULL, 0);
-    orphans_free(take(&v->hooks.orphans));
+    detached_alerts_free(take(&v->detached));
 }
 
 // ---- reload ------------------------------------------------------------------------------------
 
 static bool is_unchanged(const struct vmalert *v, const struct rule_files *files)
 {
-    if (files->group_count != v->group_count || files->invalid_count || v->skipped_files.count)
+    if (files->group_count != v->group_count || files->invalid_count ||
+        v->config.skipped_files.count)
         return false;
     for (size_t i = 0; i < files->group_count; i++) {
         const struct group_conf *conf = v->groups[i]->conf;
@@ -155,26 +158,26 @@ static bool is_unchanged(const struct vmalert *v, const struct rule_files *files
     return true;
 }
 
-static str folder_of(const struct group_conf *g)
+static str directory_of(const struct group_conf *g)
 {
-    str folder, base;
-    return str_cut_last(g->file, '/', &folder, &base) ? folder : (str){0};
+    str directory, base;
+    return str_cut_last(g->file, '/', &directory, &base) ? directory : (str){0};
 }
 
-// Is any group of that one's folder left, or another of its name? The search begins at *at, where
-// the one before ended: both lists are in the order of their files.
+// Returns whether `files` has a group in the same directory as `old`, or one with the same name.
+// The search starts at *at, where the previous one ended, because both lists are sorted by file.
 static bool is_left(const struct group_conf *old, const struct rule_files *files, size_t *at)
 {
-    str folder = folder_of(old);
+    str directory = directory_of(old);
     for (size_t i = 0; i < files->group_count; i++, ++*at) {
         const struct group_conf *g = &files->groups[*at % files->group_count];
-        if (str_eq(folder_of(g), folder) || str_eq(g->name, old->name))
+        if (str_eq(directory_of(g), directory) || str_eq(g->name, old->name))
             return true;
     }
     return false;
 }
 
-// A group of a folder that has none any more, or NULL.
+// Returns a running group whose directory has no groups left in `files`, or NULL.
 static const struct group_conf *find_lost(const struct vmalert *v, const struct rule_files *files)
 {
     size_t at = 0;
@@ -185,92 +188,95 @@ static const struct group_conf *find_lost(const struct vmalert *v, const struct 
     return NULL;
 }
 
-static void on_folder_timer(void *owner)
+static void on_directory_timer(void *owner)
 {
     vmalert_reload(owner, false);
 }
 
-static void forget_folder(struct vmalert *v)
+static void forget_directory(struct vmalert *v)
 {
-    v->folder_missing_since = 0;
-    env_timer_cancel(v->env, &v->folder_timer);
+    v->reload.directory_missing_since = 0;
+    env_timer_cancel(v->env, &v->reload.directory_timer);
 }
 
-// Has a folder lost all its rules just now? Then the groups in force stay until a second look.
-static bool waits_for_folder(struct vmalert *v, const struct rule_files *files)
+// Returns true if a directory has lost all its rules within DIRECTORY_GRACE. The running groups are
+// then kept until a second reload confirms the loss.
+static bool waits_for_directory(struct vmalert *v, const struct rule_files *files)
 {
     const struct group_conf *lost = find_lost(v, files);
     mono_ns now = env_mono(v->env);
-    bool is_waiting = v->folder_missing_since > 0;
-    if (!lost || (is_waiting && now - v->folder_missing_since >= FOLDER_GRACE)) {
-        forget_folder(v);
+    bool is_waiting = v->reload.directory_missing_since > 0;
+    if (!lost || (is_waiting && now - v->reload.directory_missing_since >= DIRECTORY_GRACE)) {
+        forget_directory(v);
         return false;
     }
     if (is_waiting)
         return true;
-    v->folder_missing_since = now;
-    timer_init(&v->folder_timer, on_folder_timer, v);
-    env_timer_after(v->env, &v->folder_timer, FOLDER_GRACE);
+    v->reload.directory_missing_since = now;
+    timer_init(&v->reload.directory_timer, on_directory_timer, v);
+    env_timer_after(v->env, &v->reload.directory_timer, DIRECTORY_GRACE);
     log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
                "directory \"%.*s\" has no rules any more; its groups stop if that is still so in "
                "%d seconds",
-               STR(folder_of(lost)), (int)(FOLDER_GRACE / DUR_SECONDS(1)));
+               STR(directory_of(lost)), (int)(DIRECTORY_GRACE / DUR_SECONDS(1)));
     return true;
 }
 
 static void use_templates(struct vmalert *v, struct tpl_set *templates)
 {
-    v->templates = templates;
+    v->config.templates = templates;
     v->shared.templates.base = templates;
-    rule_texts_done(&v->link); // compiled beside the old set; it compiled before, so it does now
+    // The link was compiled with the old templates. It compiled before, so it compiles again.
+    rule_texts_done(&v->config.link);
     vmalert_link_init(v, NULL);
 }
 
-static void put_in_force(struct vmalert *v, struct rule_files *files, bool templates_changed)
+static void activate_files(struct vmalert *v, struct rule_files *files, bool templates_changed)
 {
-    skipped_files_set(&v->skipped_files, files, &v->opt->rule, &v->env->log);
+    skipped_files_set(&v->config.skipped_files, files, &v->opt->rule, &v->env->log);
     apply_files(v, files, templates_changed);
-    if (v->skipped_files.count) {
-        v->reload_errors++;
+    if (v->config.skipped_files.count) {
+        v->reload.error_count++;
         return;
     }
-    v->reloaded_at = env_now(v->env);
+    v->reload.succeeded_at = env_now(v->env);
     log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "Rules reloaded successfully");
 }
 
 static void end_reload(struct vmalert *v, const struct err *err);
 
-// Groups that have changed are updated one after another. What comes or goes does so at the end,
-// since rules may move from the one to the other.
+// Updates the changed groups, a few per loop iteration. Groups are added and removed together at
+// the end, because a rule may move from a removed group to a new one.
 static void update_groups(void *owner)
 {
     struct vmalert *v = owner;
-    struct rule_files *files = v->new_files;
-    struct slice slice = slice_begin(v->env, GROUPS_PER_TURN);
-    while (v->new_at < files->group_count && slice_goes_on(&slice)) {
-        const struct group_conf *conf = &files->groups[v->new_at++];
-        struct group *g = map_find(&v->known, conf->id, has_id, &conf->id);
+    struct rule_files *files = v->reload.apply.files;
+    struct slice slice = slice_begin(v->env, GROUPS_PER_SLICE);
+    while (v->reload.apply.next_group < files->group_count && slice_goes_on(&slice)) {
+        const struct group_conf *conf = &files->groups[v->reload.apply.next_group++];
+        struct group *g = map_find(&v->reload.apply.running, conf->id, has_id, &conf->id);
         if (g && g->conf->checksum != conf->checksum)
             update_group(g, conf);
     }
-    if (v->new_at < files->group_count) {
-        env_timer_after(v->env, &v->new_timer, 0);
+    if (v->reload.apply.next_group < files->group_count) {
+        env_timer_after(v->env, &v->reload.apply.timer, 0);
         return;
     }
     struct err ok = ERR_INIT;
-    map_done(&v->known);
-    put_in_force(v, take(&v->new_files), false);
+    map_done(&v->reload.apply.running);
+    activate_files(v, take(&v->reload.apply.files), false);
     end_reload(v, &ok);
 }
 
 static void begin_update(struct vmalert *v, struct rule_files *files)
 {
-    v->new_files = files;
-    v->new_at = 0;
+    v->reload.phase = RELOAD_APPLYING;
+    v->reload.apply.files = files;
+    v->reload.apply.next_group = 0;
     for (size_t i = 0; i < v->group_count; i++)
-        map_insert(&v->known, v->groups[i]->conf->id, v->groups[i]);
-    timer_init(&v->new_timer, update_groups, v);
-    env_timer_after(v->env, &v->new_timer, 0);
+        map_insert(&v->reload.apply.running, v->groups[i]->conf->id, v->groups[i]);
+    timer_init(&v->reload.apply.timer, update_groups, v);
+    env_timer_after(v->env, &v->reload.apply.timer, 0);
 }
 
 static bool has_name(const void *conf, const void *name)
@@ -278,7 +284,7 @@ static bool has_name(const void *conf, const void *name)
     return str_eq(((const struct group_conf *)conf)->name, *(const str *)name);
 }
 
-// valid: the groups of the valid files, by name.
+// `valid` maps names to the groups of the valid files.
 static bool may_have_moved_to_invalid(const struct group_conf *g, const struct rule_files *files,
                                       const struct map *valid)
 {
@@ -291,8 +297,8 @@ static bool may_have_moved_to_invalid(const struct group_conf *g, const struct r
     return false;
 }
 
-// The loaded groups of a file that has become invalid stand in for it, and so do those that may
-// have moved there.
+// Adds to `files` the running groups of each file that has become invalid, and those that may have
+// moved into such a file.
 static void keep_last_good(const struct vmalert *v, struct rule_files *files)
 {
     if (files->invalid_count == 0)
@@ -314,10 +320,11 @@ static void keep_last_good(const struct vmalert *v, struct rule_files *files)
     mem_free(kept);
 }
 
-// Compiled texts belong to their templates: when those have changed, all groups change at once.
+// Applies the reread files. Compiled texts depend on their template set, so if the templates have
+// changed, all groups are updated at once.
 static bool use(struct vmalert *v, const struct reread_result *new, struct err *err)
 {
-    bool templates_changed = new->sums.templates != v->sums.templates;
+    bool templates_changed = new->sums.templates != v->config.sums.templates;
     struct tpl_set *unused = new->templates;
     keep_last_good(v, new->files);
     if (!check_groups(v, new->files, err)) {
@@ -325,16 +332,16 @@ static bool use(struct vmalert *v, const struct reread_result *new, struct err *
         tpl_set_free(unused);
         return err_wrap(err, "error while reloading rules");
     }
-    if (waits_for_folder(v, new->files)) {
+    if (waits_for_directory(v, new->files)) {
         rule_files_unref(new->files);
         tpl_set_free(unused);
         return true;
     }
-    v->sums = new->sums;
+    v->config.sums = new->sums;
     if (templates_changed) {
-        unused = v->templates;
+        unused = v->config.templates;
         use_templates(v, new->templates);
-        put_in_force(v, new->files, true);
+        activate_files(v, new->files, true);
     } else if (is_unchanged(v, new->files)) {
         for (size_t i = 0; i < v->group_count; i++)
             rule_files_update_layout(v->groups[i]->files, &new->files->groups[i]);
@@ -347,17 +354,19 @@ static bool use(struct vmalert *v, const struct reread_result *new, struct err *
     return true;
 }
 
-// A file that could not be read or fetched is retried without a signal: nobody is editing it.
+// Schedules the next periodic check. A file that could not be read or fetched is retried soon,
+// because it may recover without an edit and so without a reload signal.
 static void schedule_check(struct vmalert *v)
 {
     mono_ns now = env_mono(v->env);
-    mono_ns at = timer_is_set(&v->check_timer) ? timer_deadline(&v->check_timer) : MONO_NEVER;
+    mono_ns at =
+        timer_is_set(&v->reload.check_timer) ? timer_deadline(&v->reload.check_timer) : MONO_NEVER;
     if (v->opt->config_check_interval > 0)
         at = MIN(at, add_saturated(now, v->opt->config_check_interval));
-    if (v->skipped_files.has_unreadable)
+    if (v->config.skipped_files.has_unreadable)
         at = MIN(at, now + UNREADABLE_RETRY);
-    if (at != MONO_NEVER && !v->is_stopping)
-        env_timer_set(v->env, &v->check_timer, at);
+    if (at != MONO_NEVER && v->stop.phase == STOP_NONE)
+        env_timer_set(v->env, &v->reload.check_timer, at);
 }
 
 static void start_reload(struct vmalert *v);
@@ -367,25 +376,26 @@ static void report_reload(const struct vmalert *v, const struct err *err)
     defer(buf_done) struct buf error = {0};
     if (err->code != ERR_NONE)
         buf_put(&error, err_str(err));
-    else if (v->skipped_files.count)
-        buf_put_skipped_files(&error, &v->skipped_files);
-    v->on_reloaded(buf_str(&error));
+    else if (v->config.skipped_files.count)
+        buf_put_skipped_files(&error, &v->config.skipped_files);
+    v->reload.on_done(buf_str(&error));
 }
 
 static void end_reload(struct vmalert *v, const struct err *err)
 {
-    rule_urls_free(take(&v->reload_urls));
-    mem_free(v->reload_error);
-    v->reload_error = err->code == ERR_NONE ? NULL : mem_dup(err_str(err));
-    if (v->reload_error) {
-        v->reload_errors++;
+    v->reload.phase = RELOAD_IDLE;
+    rule_urls_free(take(&v->reload.urls));
+    mem_free(v->reload.error);
+    v->reload.error = err->code == ERR_NONE ? NULL : mem_dup(err_str(err));
+    if (v->reload.error) {
+        v->reload.error_count++;
         log_printf(&v->env->log, LOG_ERROR, LOG_WHERE, "%.*s", STR(err_str(err)));
     }
     schedule_check(v);
-    if (v->reload_again) {
-        v->reload_again = false;
+    if (v->reload.is_queued) {
+        v->reload.is_queued = false;
         start_reload(v);
-    } else if (v->on_reloaded) {
+    } else if (v->reload.on_done) {
         report_reload(v, err);
     }
 }
@@ -394,12 +404,12 @@ static void on_reread(void *owner, const struct reread_result *result, const str
 {
     struct vmalert *v = owner;
     struct err err = *why;
-    v->reread = NULL;
+    v->reload.reread = NULL;
     if (result && result->files)
         use(v, result, &err);
-    else if (result) // all is as it was
-        forget_folder(v);
-    if (!v->new_files)
+    else if (result) // nothing has changed
+        forget_directory(v);
+    if (v->reload.phase != RELOAD_APPLYING)
         end_reload(v, &err);
 }
 
@@ -407,21 +417,22 @@ static void on_reload_urls(void *owner)
 {
     struct vmalert *v = owner;
     struct err err = ERR_INIT;
-    bool is_asked = v->reload_is_asked;
-    v->reload_is_asked = false;
-    vmalert_start_groups(v); // if they are still waiting
-    if (v->watch && !notifier_watch_reload(v->watch, &err)) {
+    bool is_requested = v->reload.is_requested;
+    v->reload.is_requested = false;
+    vmalert_start_groups(v); // in case they still wait for discovery
+    if (v->notifier_discovery.watch && !notifier_watch_reload(v->notifier_discovery.watch, &err)) {
         err_wrap(&err, "failed to reload notifier config");
         end_reload(v, &err);
         return;
     }
-    v->reread = reread_start(&(struct reread_options){
+    v->reload.phase = RELOAD_READING;
+    v->reload.reread = reread_start(&(struct reread_options){
         .env = v->env,
         .opt = v->opt,
-        .is_quiet = !is_asked,
-        .urls = v->reload_urls,
+        .is_quiet = !is_requested,
+        .urls = v->reload.urls,
         .outputs = outputs_of(v),
-        .known = v->sums,
+        .known = v->config.sums,
         .on_done = on_reread,
         .owner = v,
     });
@@ -429,23 +440,25 @@ static void on_reload_urls(void *owner)
 
 static void start_reload(struct vmalert *v)
 {
-    v->reload_urls = rule_urls_new(v->env, &v->opt->rule, on_reload_urls, v);
-    if (!v->reload_urls)
+    v->reload.phase = RELOAD_FETCHING;
+    v->reload.urls = rule_urls_new(v->env, &v->opt->rule, on_reload_urls, v);
+    if (!v->reload.urls)
         on_reload_urls(v);
 }
 
-void vmalert_reload(struct vmalert *v, bool is_asked)
+void vmalert_reload(struct vmalert *v, bool is_requested)
 {
-    if (v->is_stopping)
+    if (v->stop.phase != STOP_NONE)
         return;
-    if (is_asked) {
-        v->reloads++;
+    if (is_requested) {
+        v->reload.request_count++;
         v->env->reload_count++;
-        v->reload_is_asked = true;
+        v->reload.is_requested = true;
         log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "SIGHUP received. Going to reload rules ...");
     }
-    if (v->reload_urls || v->reread || v->new_files)
-        v->reload_again = true; // what is being read may be older than what made us ask
+    // The running reload may have read the files before they changed.
+    if (v->reload.phase != RELOAD_IDLE)
+        v->reload.is_queued = true;
     else
         start_reload(v);
 }
@@ -459,6 +472,22 @@ static void on_check_timer(void *owner)
 
 void vmalert_check_regularly(struct vmalert *v)
 {
-    timer_init(&v->check_timer, on_check_timer, v);
+    timer_init(&v->reload.check_timer, on_check_timer, v);
     schedule_check(v);
+}
+
+void vmalert_reload_cancel_read(struct vmalert_reload *r)
+{
+    reread_cancel(take(&r->reread));
+    rule_urls_free(take(&r->urls));
+    if (r->phase != RELOAD_APPLYING)
+        r->phase = RELOAD_IDLE;
+}
+
+void vmalert_reload_done(struct vmalert_reload *r, struct env *env)
+{
+    vmalert_reload_cancel_read(r);
+    env_timer_cancel(env, &r->check_timer);
+    env_timer_cancel(env, &r->directory_timer);
+    mem_free(r->error);
 }

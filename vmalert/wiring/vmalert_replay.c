@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Replay as a mode of the program: from flags to the last sample sent.
+// Replay mode: runs a replay from the flags, until the last sample is sent.
 //
-// With -remoteWrite.tmpDataPath it notes its place whenever all before that is on the disk, waits
-// for a target however long that is away, and goes on from the note when it is started again.
+// With -remoteWrite.tmpDataPath, the replay saves its position in a note whenever all earlier
+// samples are on disk. It then also waits indefinitely for an unreachable target, and resumes from
+// the note after a restart.
 #include "base/core/alloc.h"
 #include "vmalert/replay/replay_note.h"
 #include "vmalert/wiring/vmalert.h"
@@ -13,17 +14,17 @@ struct replay_job {
     struct vmalert *app;
     struct replay_options options;
     struct replay *replay;
-    uint64_t samples; // pushed
-    bool is_over;     // no more will be
-    struct err err;   // why, if it is not complete
-    size_t draining;  // targets
+    uint64_t samples; // pushed so far
+    bool is_over;     // No more samples will be pushed.
+    struct err err;   // why the replay failed, or ERR_NONE
+    size_t draining;  // the number of targets still draining
 
-    str folder; // empty: none, and nothing of this paragraph is used
+    str directory; // If the directory is empty, the members from here to has_gap are unused.
     struct timer look;
     struct replay_note note;
-    struct replay_place reached; // to be noted when so many samples are safe:
+    struct replay_place reached; // the position to save once reached_samples are on disk
     uint64_t reached_samples;
-    bool has_gap; // samples were dropped: there is nothing to go on with
+    bool has_gap; // Samples were dropped, so the replay cannot be resumed.
 
     void (*print)(void *owner, str text);
     void (*on_done)(void *owner, const struct err *err);
@@ -59,12 +60,12 @@ static bool push(void *owner, const struct series *series, size_t count, struct 
     return job->app->hooks.push(job->app, series, count, 0, err);
 }
 
-// A queue that fills faster than it empties would drop samples: the next query waits.
+// Delays the next query while a queue is filling up, so that no samples are dropped.
 static bool is_busy(void *owner)
 {
     const struct replay_job *job = owner;
-    for (size_t i = 0; i < job->app->target_count; i++) {
-        const struct write_target *t = &job->app->targets[i];
+    for (size_t i = 0; i < job->app->write.count; i++) {
+        const struct write_target *t = &job->app->write.items[i];
         struct remote_write_stats s = remote_write_stats(t->writer);
         if (s.queued > t->backlog_max ||
             (s.pending > 0 && s.disk_bytes > t->opt.disk_bytes_max / 2))
@@ -76,9 +77,9 @@ static bool is_busy(void *owner)
 static bool is_sending(void *owner)
 {
     const struct replay_job *job = owner;
-    for (size_t i = 0; i < job->app->target_count; i++)
-        remote_write_flush(job->app->targets[i].writer);
-    return vmalert_write_stats(job->app).pending > 0;
+    for (size_t i = 0; i < job->app->write.count; i++)
+        remote_write_flush(job->app->write.items[i].writer);
+    return vmalert_write_stats(&job->app->write).pending > 0;
 }
 
 // ---- the note ----------------------------------------------------------------------------------
@@ -90,16 +91,16 @@ static uint64_t task_of(const struct vmalert *v)
     defer(buf_done) struct buf all = {0};
     buf_put_i64(&all, o->replay_max_datapoints);
     buf_put_c(&all, o->disable_alertgroup_label ? '-' : '+');
-    buf_put_hex64(&all, v->sums.templates);
+    buf_put_hex64(&all, v->config.sums.templates);
     for (size_t i = 0; i < ARRAY_LEN(texts); i++)
         buf_put_hex64(&all, xxh64(texts[i]));
     for (size_t i = 0; i < o->external_label.count; i++)
         buf_put_hex64(&all, xxh64(o->external_label.items[i]));
-    for (size_t i = 0; i < v->target_count; i++)
-        buf_put_hex64(&all, v->targets[i].id);
-    for (size_t i = 0; i < v->files->group_count; i++) {
-        buf_put_hex64(&all, v->files->groups[i].id);
-        buf_put_hex64(&all, v->files->groups[i].checksum);
+    for (size_t i = 0; i < v->write.count; i++)
+        buf_put_hex64(&all, v->write.items[i].id);
+    for (size_t i = 0; i < v->config.first_files->group_count; i++) {
+        buf_put_hex64(&all, v->config.first_files->groups[i].id);
+        buf_put_hex64(&all, v->config.first_files->groups[i].checksum);
     }
     return xxh64(buf_str(&all));
 }
@@ -109,7 +110,7 @@ static void read_note(struct replay_job *job)
     struct env *env = job->app->env;
     struct replay_note old;
     job->note = (struct replay_note){.task = task_of(job->app), .to = job->options.to.t};
-    if (!replay_note_read(env, job->folder, &old))
+    if (!replay_note_read(env, job->directory, &old))
         return;
     if (old.task != job->note.task) {
         log_printf(&env->log, LOG_WARN, LOG_WHERE,
@@ -123,7 +124,7 @@ static void read_note(struct replay_job *job)
     log_printf(&env->log, LOG_INFO, LOG_WHERE,
                "replay continues where it was interrupted: %llu of %zu groups and %llu rules of "
                "the next are done",
-               (unsigned long long)old.place.group, job->app->files->group_count,
+               (unsigned long long)old.place.group, job->app->config.first_files->group_count,
                (unsigned long long)old.place.rule);
 }
 
@@ -133,11 +134,11 @@ static void reach(struct replay_job *job)
     job->reached_samples = job->samples;
 }
 
-// What is at risk is always the newest.
+// Returns whether all samples up to `reached` are on disk. Unsaved samples are always the newest.
 static bool is_reached_safe(const struct replay_job *job)
 {
-    for (size_t i = 0; i < job->app->target_count; i++) {
-        if (remote_write_stats(job->app->targets[i].writer).at_risk >
+    for (size_t i = 0; i < job->app->write.count; i++) {
+        if (remote_write_stats(job->app->write.items[i].writer).at_risk >
             job->samples - job->reached_samples)
             return false;
     }
@@ -146,27 +147,27 @@ static bool is_reached_safe(const struct replay_job *job)
 
 static void keep_note(struct replay_job *job)
 {
-    if (!job->has_gap && vmalert_write_stats(job->app).dropped_samples > 0) {
+    if (!job->has_gap && vmalert_write_stats(&job->app->write).dropped_samples > 0) {
         job->has_gap = true;
-        replay_note_write(job->app->env, job->folder, NULL);
+        replay_note_write(job->app->env, job->directory, NULL);
     }
     if (job->has_gap || !is_reached_safe(job))
         return;
     if (memcmp(&job->reached, &job->note.place, sizeof(job->reached)) != 0) {
         job->note.place = job->reached;
-        replay_note_write(job->app->env, job->folder, &job->note);
+        replay_note_write(job->app->env, job->directory, &job->note);
     }
     reach(job);
 }
 
-// ---- from the start to the end -----------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void on_drained(void *owner)
 {
     struct replay_job *job = owner;
     if (--job->draining > 0)
         return;
-    uint64_t dropped = vmalert_write_stats(job->app).dropped_samples;
+    uint64_t dropped = vmalert_write_stats(&job->app->write).dropped_samples;
     if (job->err.code != ERR_NONE) {
         keep_note(job);
     } else if (dropped) {
@@ -174,7 +175,7 @@ static void on_drained(void *owner)
                 "failed to push all generated samples to remote write url, dropped %llu samples "
                 "out of %llu",
                 (unsigned long long)dropped,
-                (unsigned long long)job->samples * job->app->target_count);
+                (unsigned long long)job->samples * job->app->write.count);
     } else {
         log_printf(&job->app->env->log, LOG_INFO, LOG_WHERE, "replay succeed!");
     }
@@ -184,14 +185,14 @@ static void on_drained(void *owner)
 static void drain(struct replay_job *job)
 {
     env_timer_cancel(job->app->env, &job->look);
-    job->draining = vmalert_write_drain(job->app, on_drained, job);
+    job->draining = vmalert_write_drain(&job->app->write, on_drained, job);
 }
 
 static void on_look(void *owner)
 {
     struct replay_job *job = owner;
     if (job->is_over && !is_sending(job)) {
-        replay_note_write(job->app->env, job->folder, NULL);
+        replay_note_write(job->app->env, job->directory, NULL);
         drain(job);
         return;
     }
@@ -208,13 +209,13 @@ static void on_replayed(void *owner, uint64_t samples, const struct err *err)
         log_printf(&job->app->env->log, LOG_INFO, LOG_WHERE,
                    "replay evaluation finished, generated %llu samples",
                    (unsigned long long)samples);
-        if (job->folder.n == 0)
+        if (job->directory.n == 0)
             drain(job);
         return;
     }
     job->err = *err;
     err_wrap(&job->err, "replay failed");
-    if (job->folder.n)
+    if (job->directory.n)
         drain(job);
     else
         job->on_done(job->owner, &job->err);
@@ -245,13 +246,13 @@ bool vmalert_replay(struct vmalert *v, void (*print_text)(void *owner, str text)
     };
     if (!replay_read_range(&job->options, o->replay_from, o->replay_to, env_now(v->env), err))
         return err_wrap(err, "replay failed");
-    job->folder = o->remote_write_tmp_data_path;
-    if (job->folder.n) {
+    job->directory = o->remote_write_tmp_data_path;
+    if (job->directory.n) {
         job->options.is_sending = is_sending;
         read_note(job);
         timer_init(&job->look, on_look, job);
         env_timer_after(v->env, &job->look, LOOK_INTERVAL);
     }
-    job->replay = replay_start(&v->shared, v->files, &job->options, on_replayed, job);
+    job->replay = replay_start(&v->shared, v->config.first_files, &job->options, on_replayed, job);
     return true;
 }

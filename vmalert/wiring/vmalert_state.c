@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The flag -storageDataPath: the alerts of all groups, and the orphans, in the state file.
+// -storageDataPath: saves the alerts of all groups, and the detached alerts, in the state file.
 #include "vmalert/state/state_file.h"
 #include "vmalert/wiring/vmalert.h"
 
-static void add_orphan(void *encoder, const struct alerting_rule *r,
-                       const struct rule_identity *identity)
+static void add_detached(void *encoder, const struct alerting_rule *r,
+                         const struct rule_identity *identity)
 {
     state_encoder_add(encoder, r, identity);
 }
@@ -19,7 +19,7 @@ static void add_rules(void *owner, struct state_encoder *e)
                 state_encoder_add(e, g->rules[j].alerting, NULL);
         }
     }
-    orphans_visit(v->hooks.orphans, add_orphan, e);
+    detached_alerts_visit(v->detached, add_detached, e);
 }
 
 void vmalert_state_init(struct vmalert *v)
@@ -39,7 +39,7 @@ void vmalert_state_init(struct vmalert *v)
         log_printf(&v->env->log, LOG_ERROR, LOG_WHERE,
                    "safe mode, after repeated crashes: the stored alerts are set aside. To leave "
                    "safe mode, restart the process with SIGTERM");
-    v->state = state_file_open(&options, v->hooks.orphans);
+    v->state = state_file_open(&options, v->detached);
     v->shared.on_alerts_changed = state_file_note_change;
     v->shared.alerts_owner = v->state;
 }

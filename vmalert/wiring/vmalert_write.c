@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The targets of remote write: what their flags say, and what is done to all of them.
+// Creates the remote write targets from their flags, and applies operations to all of them.
 #include "base/env/files.h"
 #include "base/service/discovery/balancer.h"
 #include "base/service/disk/spool.h"
@@ -7,9 +7,10 @@
 #include "vmalert/wiring/vmalert.h"
 
 #define TARGETS_MAX 64
-// Series in memory in front of a folder. They wait for nothing but their compression.
-#define KEPT_QUEUE_MIN 2000000
-#define FOLDER_PREFIX  "queue-"
+// The minimum size of the memory queue in front of a disk queue, in series. Series stay there only
+// until they are compressed.
+#define KEPT_QUEUE_MIN   2000000
+#define DIRECTORY_PREFIX "queue-"
 
 // ---- flags -------------------------------------------------------------------------------------
 
@@ -22,7 +23,7 @@ static size_t url_count(const struct vmalert_options *o)
     return 1;
 }
 
-// The options as they would be with only the index-th of `count` URLs.
+// Sets *ret to the options with only the index-th value of each per-URL flag.
 static bool pair_flags(struct vmalert *v, size_t index, size_t count, struct vmalert_options *ret,
                        struct err *err)
 {
@@ -42,8 +43,8 @@ static bool pair_flags(struct vmalert *v, size_t index, size_t count, struct vma
     return true;
 }
 
-// <url>/api/v1/write, with doubled slashes removed. With -clusterMode the labels of each series
-// name its tenant.
+// Builds <url>/api/v1/write without a doubled slash. With -clusterMode it uses the multitenant
+// endpoint, where each series' labels name its tenant.
 static bool take_url(struct write_target *t, const struct vmalert_options *o, struct arena *mem,
                      struct url *ret, struct err *err)
 {
@@ -67,12 +68,13 @@ static bool take_url(struct write_target *t, const struct vmalert_options *o, st
     return true;
 }
 
-// A queue stays with its URL when the order of the flags changes, or a password.
-static bool take_folder(struct vmalert *v, struct write_target *t, const struct vmalert_options *o,
-                        struct err *err)
+// The queue's directory is named after the URL without secrets, so it survives a changed password
+// or flag order.
+static bool take_directory(struct vmalert *v, struct write_target *t,
+                           const struct vmalert_options *o, struct err *err)
 {
     int64_t bytes = o->remote_write_max_disk_usage;
-    size_t twins = 0; // that differ in a tenant's header, say
+    size_t twins = 0; // earlier targets with the same URL, e.g. for other tenants
     if (o->remote_write_tmp_data_path.n == 0)
         return true;
     if (bytes != 0 && (bytes < (int64_t)SPOOL_BYTES_MIN || bytes > (int64_t)SPOOL_BYTES_MAX))
@@ -80,11 +82,11 @@ static bool take_folder(struct vmalert *v, struct write_target *t, const struct 
             err, ERR_INVALID,
             "-remoteWrite.maxDiskUsagePerURL must be between 1MiB and 64GiB; got %lld bytes",
             (long long)bytes);
-    for (const struct write_target *other = v->targets; other < t; other++)
+    for (const struct write_target *other = v->write.items; other < t; other++)
         twins += other->id == t->id;
-    t->opt.folder = arena_printf(&v->mem, "%.*s/" FOLDER_PREFIX "%016llx-%zu",
-                                 STR(str_trim_right(o->remote_write_tmp_data_path, '/')),
-                                 (unsigned long long)t->id, twins + 1);
+    t->opt.directory = arena_printf(&v->mem, "%.*s/" DIRECTORY_PREFIX "%016llx-%zu",
+                                    STR(str_trim_right(o->remote_write_tmp_data_path, '/')),
+                                    (unsigned long long)t->id, twins + 1);
     t->opt.disk_bytes_max = bytes ? (uint64_t)bytes : SPOOL_BYTES_MAX;
     t->opt.queue_max = MAX(t->opt.queue_max, KEPT_QUEUE_MIN);
     return true;
@@ -93,7 +95,7 @@ static bool take_folder(struct vmalert *v, struct write_target *t, const struct 
 static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_t number,
                        struct err *err)
 {
-    struct write_target *t = &v->targets[v->target_count];
+    struct write_target *t = &v->write.items[v->write.count];
     t->opt = (struct remote_write_options){
         .queue_max = (size_t)MAX(o->remote_write_max_queue_size, 1),
         .batch_max = (size_t)MAX(o->remote_write_max_batch_size, 1),
@@ -106,13 +108,13 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
     };
     struct url url;
     t->backlog_max = t->opt.queue_max / 2;
-    if (!take_url(t, o, &v->mem, &url, err) || !take_folder(v, t, o, err) ||
+    if (!take_url(t, o, &v->mem, &url, err) || !take_directory(v, t, o, err) ||
         !vmalert_read_client(v, o->remote_write_headers, &o->remote_write_auth, "remoteWrite",
                              &t->opt.headers, &t->opt.header_count, &t->opt.conf, err))
         return false;
     t->name = arena_printf(&v->mem, "%zu:%.*s", number,
                            STR(o->remote_write_show_url ? t->opt.url : S("secret-url")));
-    vmalert_metrics_write_histograms(v, &t->opt);
+    vmalert_metrics_write_histograms(v->metrics, &t->opt);
     t->opt.balancer =
         balancer_new(v->env, &(struct balancer_options){&url, t->opt.conf, o->server.enable_tcp6});
     t->writer = remote_write_new(v->env, &t->opt, err);
@@ -120,28 +122,30 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
         balancer_free(t->opt.balancer);
         return err_wrap(err, "cannot use -remoteWrite.tmpDataPath");
     }
-    v->target_count++;
-    if (t->opt.folder.n)
+    v->write.count++;
+    if (t->opt.directory.n)
         log_printf(&v->env->log, LOG_INFO, LOG_WHERE,
                    "remote write to %.*s: %llu samples wait in \"%.*s\"", STR(t->name),
-                   (unsigned long long)remote_write_stats(t->writer).pending, STR(t->opt.folder));
+                   (unsigned long long)remote_write_stats(t->writer).pending,
+                   STR(t->opt.directory));
     return true;
 }
 
-// They are not removed: a URL may have been mistyped.
+// Warns about queues that belong to no target. They are not removed, because a URL may just have
+// been mistyped.
 static void warn_of_strays(struct vmalert *v)
 {
     defer(arena_done) struct arena mem = {0};
-    str folder = str_trim_right(v->opt->remote_write_tmp_data_path, '/'), *paths;
+    str directory = str_trim_right(v->opt->remote_write_tmp_data_path, '/'), *paths;
     size_t count;
-    if (folder.n == 0 || !env_glob(v->env, spool_pattern(folder, FOLDER_PREFIX "*", &mem), &mem,
-                                   &paths, &count, NULL))
+    if (directory.n == 0 || !env_glob(v->env, spool_pattern(directory, DIRECTORY_PREFIX "*", &mem),
+                                      &mem, &paths, &count, NULL))
         return;
     for (size_t i = 0; i < count; i++) {
         str name = str_skip(paths[i], str_find_last(paths[i], '/') + 1);
         bool is_used = false;
-        for (size_t j = 0; j < v->target_count; j++)
-            is_used |= str_ends(v->targets[j].opt.folder, name);
+        for (size_t j = 0; j < v->write.count; j++)
+            is_used |= str_ends(v->write.items[j].opt.directory, name);
         if (!is_used)
             log_printf(
                 &v->env->log, LOG_WARN, LOG_WHERE,
@@ -158,12 +162,12 @@ static bool push_series(void *owner, const struct series *series, size_t count,
 {
     const struct vmalert *v = owner;
     bool ok = true;
-    for (size_t i = 0; i < v->target_count; i++) {
-        if (remote_write_push(v->targets[i].writer, series, count, pushed_before, err))
+    for (size_t i = 0; i < v->write.count; i++) {
+        if (remote_write_push(v->write.items[i].writer, series, count, pushed_before, err))
             continue;
         ok = false;
-        if (v->target_count > 1)
-            err_wrap(err, "%.*s", STR(v->targets[i].name));
+        if (v->write.count > 1)
+            err_wrap(err, "%.*s", STR(v->write.items[i].name));
     }
     return ok;
 }
@@ -174,7 +178,7 @@ bool vmalert_write_init(struct vmalert *v, struct err *err)
     if (count > TARGETS_MAX)
         return err_set(err, ERR_LIMIT, "-remoteWrite.url is given %zu times; at most %d", count,
                        TARGETS_MAX);
-    v->targets = arena_array(&v->mem, struct write_target, count);
+    v->write.items = arena_array(&v->mem, struct write_target, count);
     for (size_t i = 0; i < count; i++) {
         struct vmalert_options own;
         if (!pair_flags(v, i, count, &own, err) ||
@@ -182,33 +186,34 @@ bool vmalert_write_init(struct vmalert *v, struct err *err)
             return err_wrap(err, "failed to init remoteWrite");
     }
     warn_of_strays(v);
-    if (v->target_count > 0) {
+    if (v->write.count > 0) {
         v->hooks.push = push_series;
         metrics_on_collect(v->metrics, vmalert_metrics_write, v);
     }
     return true;
 }
 
-void vmalert_write_free(struct vmalert *v)
+void vmalert_write_free(struct write_targets *targets)
 {
-    for (size_t i = 0; i < v->target_count; i++) {
-        remote_write_free(v->targets[i].writer);
-        balancer_free(v->targets[i].opt.balancer);
+    for (size_t i = 0; i < targets->count; i++) {
+        remote_write_free(targets->items[i].writer);
+        balancer_free(targets->items[i].opt.balancer);
     }
 }
 
-size_t vmalert_write_drain(struct vmalert *v, void (*on_drained)(void *owner), void *owner)
+size_t vmalert_write_drain(struct write_targets *targets, void (*on_drained)(void *owner),
+                           void *owner)
 {
-    for (size_t i = 0; i < v->target_count; i++)
-        remote_write_drain(v->targets[i].writer, on_drained, owner);
-    return v->target_count;
+    for (size_t i = 0; i < targets->count; i++)
+        remote_write_drain(targets->items[i].writer, on_drained, owner);
+    return targets->count;
 }
 
-struct remote_write_stats vmalert_write_stats(const struct vmalert *v)
+struct remote_write_stats vmalert_write_stats(const struct write_targets *targets)
 {
     struct remote_write_stats sum = {0};
-    for (size_t i = 0; i < v->target_count; i++) {
-        struct remote_write_stats s = remote_write_stats(v->targets[i].writer);
+    for (size_t i = 0; i < targets->count; i++) {
+        struct remote_write_stats s = remote_write_stats(targets->items[i].writer);
         sum.pushed += s.pushed;
         sum.errors += s.errors;
         sum.dropped_samples += s.dropped_samples;

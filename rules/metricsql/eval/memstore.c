@@ -6,14 +6,15 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/map.h"
+#include "base/core/vec.h"
 #include "base/model/vm_regex.h"
 #include "rules/metricsql/eval/stored_value.h"
 #include "rules/metricsql/node.h"
 
-#define HASH_SEED 0x6d656d73746f7265 // an attacker's labels never come here
+#define HASH_SEED 0x6d656d73746f7265 // can be fixed: the labels are trusted
 
 struct stored {
-    struct label *labels; // one heap block with its texts
+    struct label *labels; // one heap block that also holds the strings
     size_t label_count;
     uint64_t hash;
     double *values;
@@ -116,7 +117,8 @@ static struct stored *stored_new(const struct label *labels, size_t count, uint6
     return s;
 }
 
-// The labels that have a value, sorted. False: too many, or one twice.
+// Copies the labels with non-empty values to `to`, sorted. Fails if there are too many, or a name
+// repeats.
 static bool normalize(const struct label *labels, size_t count, struct label *to, size_t *ret_count,
                       struct err *err)
 {
@@ -184,13 +186,13 @@ bool memstore_add(struct memstore *m, const struct label *labels, size_t label_c
 
 struct condition {
     const struct mql_filter *filter;
-    struct vm_regex regex; // of those that are one
+    struct vm_regex regex; // set for regexp filters
 };
 
 struct conditions {
     struct condition *items;
-    size_t *ends; // of each alternative, in items
-    size_t count; // of alternatives
+    size_t *ends; // the index in `items` at which each alternative ends
+    size_t count; // the number of alternatives
 };
 
 static void conditions_done(struct conditions *c)
@@ -236,7 +238,7 @@ static bool holds(const struct condition *c, const struct stored *s)
 {
     str value = value_of(s, c->filter->label);
     if (c->filter->is_regexp && c->filter->is_negative && str_eq(c->filter->value, S(".*")))
-        return value.n == 0; // as in VictoriaMetrics: not anything, so nothing
+        return value.n == 0; // as in VictoriaMetrics, a missing label matches
     bool is_equal =
         c->filter->is_regexp ? vm_regex_matches(&c->regex, value) : str_eq(value, c->filter->value);
     return is_equal != c->filter->is_negative;
@@ -276,18 +278,17 @@ bool memstore_select(const struct memstore *m, const struct mql_selector *select
     defer(conditions_done) struct conditions c = {0};
     if (!conditions_init(&c, selector, mem, err))
         return false;
-    struct memstore_series *found = NULL;
-    size_t count = 0, cap = 0;
+    VEC(struct memstore_series) found = {0};
     map_each (struct stored, s, &m->series) {
         size_t from = first_at_or_after(s, min_ms);
         size_t to = max_ms < INT64_MAX ? first_at_or_after(s, max_ms + 1) : s->count;
         if (from >= to || !matches(&c, s))
             continue;
-        found = mql_grow(mem, found, count, &cap, sizeof(*found));
-        found[count++] = (struct memstore_series){s->labels, s->label_count, s->values + from,
-                                                  s->timestamps + from, to - from};
+        vec_push_in(&found, mem,
+                    (struct memstore_series){s->labels, s->label_count, s->values + from,
+                                             s->timestamps + from, to - from});
     }
-    *ret = found;
-    *ret_count = count;
+    *ret = found.items;
+    *ret_count = found.count;
     return true;
 }
