@@ -82,11 +82,11 @@ int days_in_month(int64_t year, int month)
 }
 
 // Reads exactly `digits` decimal digits and the character behind them (0: none).
-static inline bool take_number(str *s, size_t digits, char behind, int max, int *ret)
+static inline bool take_number(str *s, size_t digits, char separator, int max, int *ret)
 {
     int x = 0;
-    size_t width = digits + (behind != 0);
-    if (s->n < width || (behind && s->p[digits] != behind))
+    size_t width = digits + (separator != 0);
+    if (s->n < width || (separator && s->p[digits] != separator))
         return false;
     for (size_t i = 0; i < digits; i++) {
         if (!char_is_digit(s->p[i]))

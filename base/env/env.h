@@ -26,7 +26,7 @@ struct env {
     struct budget *budget; // NULL: memory is unlimited
     struct http_meter metered;
     uint32_t reload_count; // of the configuration; a rejected token does not outlive a reload
-    bool has_turns;        // of a loop: their slices share SLICE_TIME
+    bool has_slices;       // of a loop: their slices share SLICE_TIME
     mono_ns slices_end;    // in this turn; 0: none has begun
 };
 

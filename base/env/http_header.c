@@ -9,3 +9,13 @@ str http_header_find(const struct http_header *headers, size_t count, str name)
     }
     return (str){0};
 }
+
+size_t http_header_drop(struct http_header *headers, size_t count, str name)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (!str_eq_nocase(headers[i].name, name))
+            headers[kept++] = headers[i];
+    }
+    return kept;
+}

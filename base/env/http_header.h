@@ -8,3 +8,5 @@ struct http_header {
 };
 
 str http_header_find(const struct http_header *headers, size_t count, str name); // any case
+// Removes every header of that name, in any case. Returns the new count.
+size_t http_header_drop(struct http_header *headers, size_t count, str name);

@@ -26,7 +26,7 @@ struct slice {
 
 static inline struct slice slice_begin(struct env *e, size_t steps_max)
 {
-    if (!e->has_turns || e->slices_end == 0)
+    if (!e->has_slices || e->slices_end == 0)
         e->slices_end = add_saturated(env_mono(e), SLICE_TIME);
     return (struct slice){e, e->slices_end, steps_max};
 }

@@ -151,7 +151,7 @@ static bool set_rest(struct go_parser *p)
     return true;
 }
 
-static bool refuse_rest(const struct go_parser *p)
+static bool reject_rest(const struct go_parser *p)
 {
     defer(buf_done) struct buf left = {.max = ERR_TEXT_BYTES};
     for (size_t i = p->at; i < p->count; i++) {
@@ -190,7 +190,7 @@ bool flags_parse_go(const struct flags *f, int argc, char *const *argv, struct a
     if (!set_rest(&p))
         return false;
     if (!ret_args)
-        return p.at == p.count || refuse_rest(&p);
+        return p.at == p.count || reject_rest(&p);
     ret_args->items = p.args + p.at;
     ret_args->count = p.count - p.at;
     return true;

@@ -3,6 +3,7 @@
 // before a bad value in front of it.
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
+#include "base/core/vec.h"
 #include "base/flags/flags_internal.h"
 
 // A switch: the line is not to be run but to be completed.
@@ -34,8 +35,7 @@ struct parser {
     struct token peeked;
     str joined;              // switches behind the one that was read last: -abc
     struct flag_strs pushed; // a value that was written behind '=' or a short flag; at most one
-    struct element *elements;
-    size_t element_count, element_cap;
+    VEC(struct element) elements;
     size_t next_arg; // of the innermost command
     bool has_file_error;
 };
@@ -163,15 +163,6 @@ static void advance(struct parser *p)
 
 // ---- elements ------------------------------------------------------------------------------
 
-static void add_element(struct parser *p, struct element e)
-{
-    if (p->element_count == p->element_cap) {
-        p->element_cap = MAX(16, p->element_cap * 2);
-        p->elements = mem_resize(p->elements, p->element_cap, sizeof(*p->elements));
-    }
-    p->elements[p->element_count++] = e;
-}
-
 static bool unknown_flag(struct parser *p, struct token t)
 {
     if (t.kind == TOKEN_SHORT)
@@ -181,8 +172,8 @@ static bool unknown_flag(struct parser *p, struct token t)
 
 static bool has_switch(const struct parser *p, str name)
 {
-    for (size_t i = 0; i < p->element_count; i++)
-        if (p->elements[i].flag && str_eq(str_c(p->elements[i].flag->name), name))
+    for (size_t i = 0; i < p->elements.count; i++)
+        if (p->elements.items[i].flag && str_eq(str_c(p->elements.items[i].flag->name), name))
             return true;
     return false;
 }
@@ -226,7 +217,7 @@ static bool parse_flag(struct parser *p, struct token t)
     }
     if (is_help(str_c(flag->name)))
         p->chosen->wants_help = true;
-    add_element(p, (struct element){.flag = flag, .value = value});
+    vec_push(&p->elements, (struct element){.flag = flag, .value = value});
     return true;
 }
 
@@ -310,7 +301,7 @@ static bool parse_arg(struct parser *p, struct token t, struct flag_strs *ret_ar
     const struct flags_arg *arg = &last->args[p->next_arg];
     if (!arg->is_repeated)
         p->next_arg++;
-    add_element(p, (struct element){.arg = arg, .value = t.text});
+    vec_push(&p->elements, (struct element){.arg = arg, .value = t.text});
     advance(p);
     return true;
 }
@@ -350,15 +341,15 @@ static bool parse_tokens(struct parser *p, struct flag_strs *ret_args)
 static bool is_given(const struct parser *p, const struct flag *flag, size_t before)
 {
     for (size_t i = 0; i < before; i++)
-        if (p->elements[i].flag == flag)
+        if (p->elements.items[i].flag == flag)
             return true;
     return false;
 }
 
 static bool set_values(struct parser *p)
 {
-    for (size_t i = 0; i < p->element_count; i++) {
-        const struct element *e = &p->elements[i];
+    for (size_t i = 0; i < p->elements.count; i++) {
+        const struct element *e = &p->elements.items[i];
         if (e->arg) {
             flag_strs_add(e->arg->to, e->value, p->mem);
             continue;
@@ -381,7 +372,7 @@ static bool set_defaults(struct parser *p, const struct flag *items, size_t coun
     if (!is_inner)
         f.default_find = NULL;
     for (size_t i = 0; i < count; i++)
-        if (!is_given(p, &items[i], p->element_count) &&
+        if (!is_given(p, &items[i], p->elements.count) &&
             !flag_set_default(&f, &items[i], p->mem, p->err))
             return false;
     return true;
@@ -393,7 +384,7 @@ static void note_missing(const struct parser *p, const struct flag *items, size_
     for (size_t i = 0; i < count; i++) {
         const struct flag *flag = &items[i];
         str value;
-        if (!flag->is_required || is_given(p, flag, p->element_count) ||
+        if (!flag->is_required || is_given(p, flag, p->elements.count) ||
             (p->f->default_find && p->f->default_find(p->f->env_owner, flag, &value)))
             continue;
         buf_printf(names, "%s'--%s'", names->n ? ", " : "", flag->name);
@@ -421,7 +412,7 @@ static bool check_required(struct parser *p)
 
 // The version is asked for, or how the line may go on: nothing is run, so nothing needs to be
 // complete.
-static bool only_asks(const struct parser *p)
+static bool is_info_request(const struct parser *p)
 {
     return has_switch(p, S("version")) || has_switch(p, COMPLETION);
 }
@@ -436,22 +427,22 @@ static bool set_all(struct parser *p)
             return false;
     if (!set_values(p))
         return false;
-    if (depth && p->chosen->path[depth - 1]->command_count && !only_asks(p))
+    if (depth && p->chosen->path[depth - 1]->command_count && !is_info_request(p))
         return err_set(p->err, ERR_SYNTAX, "must select a subcommand of '%s'",
                        p->chosen->path[depth - 1]->name);
-    return only_asks(p) || check_required(p);
+    return is_info_request(p) || check_required(p);
 }
 
 // Nothing is to be run: the switches that are on the line are set, and nothing is an error.
 static void set_switches(struct parser *p)
 {
     err_clear(p->err);
-    for (size_t i = 0; i < p->element_count; i++) {
-        const struct flag *flag = p->elements[i].flag;
+    for (size_t i = 0; i < p->elements.count; i++) {
+        const struct flag *flag = p->elements.items[i].flag;
         if (flag && flag->type == FLAG_BOOL)
-            flag_set(FLAGS_KINGPIN, flag, p->elements[i].value, p->mem, NULL);
-        if (p->elements[i].arg)
-            flag_strs_add(p->elements[i].arg->to, p->elements[i].value, p->mem);
+            flag_set(FLAGS_KINGPIN, flag, p->elements.items[i].value, p->mem, NULL);
+        if (p->elements.items[i].arg)
+            flag_strs_add(p->elements.items[i].arg->to, p->elements.items[i].value, p->mem);
     }
 }
 
@@ -478,6 +469,6 @@ bool flags_parse_kingpin(const struct flags *f, int argc, char *const *argv, str
     } else if (ok) {
         ok = set_all(&p);
     }
-    mem_free(p.elements);
+    vec_done(&p.elements);
     return ok;
 }

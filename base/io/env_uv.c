@@ -106,12 +106,12 @@ static void uv_env_timer_cancel(struct env *env, struct timer *t)
 
 // ---- turns ---------------------------------------------------------------------------------
 
-static void report_turn(struct env_uv *e)
+static void report_iteration(struct env_uv *e)
 {
     mono_ns now = (mono_ns)uv_hrtime();
     uint64_t idle = uv_metrics_idle_time(&e->loop);
-    dur_ns busy = now - e->turn_began - (dur_ns)(idle - e->idle_ns_seen);
-    e->turn_began = now;
+    dur_ns busy = now - e->iteration_began - (dur_ns)(idle - e->idle_ns_seen);
+    e->iteration_began = now;
     e->idle_ns_seen = idle;
     e->options.on_turn(e->options.owner, MAX(busy, 0));
 }
@@ -125,7 +125,7 @@ static void on_prepare(uv_prepare_t *prepare)
     }
     loop_queue_flush(&e->queue);
     if (e->options.on_turn && !e->is_closing)
-        report_turn(e);
+        report_iteration(e);
     e->env.slices_end = 0;
     arm_timer(e);
 }
@@ -133,7 +133,7 @@ static void on_prepare(uv_prepare_t *prepare)
 void env_uv_run(struct env *env)
 {
     struct env_uv *e = env_uv_of(env);
-    e->turn_began = (mono_ns)uv_hrtime();
+    e->iteration_began = (mono_ns)uv_hrtime();
     while (!e->is_stopping)
         uv_run(&e->loop, UV_RUN_DEFAULT);
     e->is_stopping = false;
@@ -297,7 +297,7 @@ struct env_uv *env_uv_new_bare(const struct env_uv_options *options)
         return NULL;
     }
     e->env.ops = &OPS;
-    e->env.has_turns = true;
+    e->env.has_slices = true;
     e->options = *options;
     struct list *const lists[] = {&e->turn_hooks, &e->signals,   &e->udps,    &e->listeners,
                                   &e->streams,    &e->servers,   &e->orphans, &e->replaces,

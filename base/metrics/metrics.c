@@ -31,10 +31,10 @@ void metrics_free(struct metrics *m)
 {
     if (!m)
         return;
-    for (size_t i = 0; i < m->family_count; i++)
-        family_free(m->families[i]);
-    mem_free(m->families);
-    mem_free(m->collectors);
+    for (size_t i = 0; i < m->families.count; i++)
+        family_free(m->families.items[i]);
+    vec_done(&m->families);
+    vec_done(&m->collectors);
     mem_free(m);
 }
 
@@ -67,15 +67,15 @@ static void family_set_labels(struct metric_family *f, const char *label_names)
 
 size_t metrics_position(const struct metrics *m, const char *name, bool *ret_is_there)
 {
-    size_t lo = 0, hi = m->family_count;
+    size_t lo = 0, hi = m->families.count;
     while (lo < hi) {
         size_t mid = (lo + hi) / 2;
-        if (strcmp(m->families[mid]->name, name) < 0)
+        if (strcmp(m->families.items[mid]->name, name) < 0)
             lo = mid + 1;
         else
             hi = mid;
     }
-    *ret_is_there = lo < m->family_count && strcmp(m->families[lo]->name, name) == 0;
+    *ret_is_there = lo < m->families.count && strcmp(m->families.items[lo]->name, name) == 0;
     return lo;
 }
 
@@ -86,7 +86,7 @@ struct metric_family *metrics_family(struct metrics *m, enum metric_kind kind, c
     bool is_there;
     size_t at = metrics_position(m, name, &is_there);
     if (is_there) {
-        struct metric_family *known = m->families[at];
+        struct metric_family *known = m->families.items[at];
         if (known->kind != kind || strcmp(known->label_text, label_names) != 0)
             panic("metric %s registered twice", name);
         return known;
@@ -100,14 +100,11 @@ struct metric_family *metrics_family(struct metrics *m, enum metric_kind kind, c
     f->bound_count = bound_count;
     family_set_labels(f, label_names);
 
-    if (m->family_count == m->family_cap) {
-        m->family_cap = MAX(32, m->family_cap * 2);
-        m->families = mem_resize(m->families, m->family_cap, sizeof(struct metric_family *));
-    }
-    memmove(&m->families[at + 1], &m->families[at],
-            (m->family_count - at) * sizeof(struct metric_family *));
-    m->families[at] = f;
-    m->family_count++;
+    vec_reserve(&m->families, m->families.count + 1);
+    memmove(&m->families.items[at + 1], &m->families.items[at],
+            (m->families.count - at) * sizeof(struct metric_family *));
+    m->families.items[at] = f;
+    m->families.count++;
     return f;
 }
 
@@ -262,8 +259,7 @@ void metric_read_rows(struct metric_family *f, metric_rows_fn *fn, void *owner, 
 
 void metrics_on_collect(struct metrics *m, void (*fn)(void *owner), void *owner)
 {
-    m->collectors = mem_resize(m->collectors, m->collector_count + 1, sizeof(*m->collectors));
-    m->collectors[m->collector_count++] = (struct metric_collector){fn, owner};
+    vec_push(&m->collectors, (struct metric_collector){fn, owner});
 }
 
 struct metric *metrics_counter(struct metrics *m, const char *name, const char *help)

@@ -279,7 +279,7 @@ static void put_open_metadata(const struct metrics *m, const struct writer *w,
     if (f->kind != METRIC_COUNTER)
         put_open_head(w, f, name, kind_name(f->kind));
     else if (str_cut_last(name, '_', &stem, &last) && str_eq(last, S("total")) &&
-             !bsearch(&stem, m->families, m->family_count, sizeof(struct metric_family *),
+             !bsearch(&stem, m->families.items, m->families.count, sizeof(struct metric_family *),
                       compare_name))
         put_open_head(w, f, stem, "counter");
     else
@@ -325,12 +325,12 @@ bool exposition_put(struct exposition *e, size_t full, struct buf *out)
     const struct metrics *m = e->metrics;
     const struct writer w = {.out = out, .is_vm = e->is_vm};
     bool is_there;
-    for (size_t i = 0; i < m->collector_count && !e->family; i++)
-        m->collectors[i].fn(m->collectors[i].owner);
-    for (size_t i = e->family ? metrics_position(m, e->family, &is_there) : 0; i < m->family_count;
-         i++) {
-        e->family = m->families[i]->name;
-        while (put_next(e, &w, m->families[i])) {
+    for (size_t i = 0; i < m->collectors.count && !e->family; i++)
+        m->collectors.items[i].fn(m->collectors.items[i].owner);
+    for (size_t i = e->family ? metrics_position(m, e->family, &is_there) : 0;
+         i < m->families.count; i++) {
+        e->family = m->families.items[i]->name;
+        while (put_next(e, &w, m->families.items[i])) {
             if (out->n >= full)
                 return true;
         }

@@ -2,6 +2,7 @@
 // metrics_internal.h: what metrics.c keeps and metrics_expose.c writes.
 #pragma once
 #include "base/core/map.h"
+#include "base/core/vec.h"
 #include "base/metrics/metrics.h"
 
 struct metric_label {
@@ -39,10 +40,8 @@ struct metric_collector {
 };
 
 struct metrics {
-    struct metric_family **families; // sorted by name
-    size_t family_count, family_cap;
-    struct metric_collector *collectors;
-    size_t collector_count;
+    VEC(struct metric_family *) families; // sorted by name
+    VEC(struct metric_collector) collectors;
 };
 
 // Where a family of that name is, or would have to be inserted.

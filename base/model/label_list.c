@@ -1,20 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/model/label_list.h"
 
+#include "base/core/vec.h"
 #include "base/text/unicode.h"
 
 // ---- the list ----------------------------------------------------------------------------------
 
 void label_list_add(struct label_list *l, str name, str value)
 {
-    if (l->count == l->cap) {
-        size_t cap = l->cap ? 2 * l->cap : 16;
-        struct label *grown = arena_array(l->mem, struct label, cap);
-        if (l->count)
-            memcpy(grown, l->items, l->count * sizeof(*grown));
-        l->items = grown;
-        l->cap = cap;
-    }
+    vec_reserve_in(l, l->mem, MAX(l->count + 1, 16)); // most lists never grow again
     l->items[l->count++] = (struct label){name, value};
 }
 

@@ -233,7 +233,7 @@ static void set_from_dotted_name(const struct relabel_rule *r, struct label_list
 
 // ---- one rule, all rules -----------------------------------------------------------------------
 
-static bool is_asked(const struct relabel_rule *r, const struct label_list *l)
+static bool condition_holds(const struct relabel_rule *r, const struct label_list *l)
 {
     for (size_t i = 0; i < r->selector_count; i++) {
         if (selector_matches_labels(&r->selectors[i], l->items, l->count))
@@ -244,7 +244,7 @@ static bool is_asked(const struct relabel_rule *r, const struct label_list *l)
 
 static void apply(const struct relabel_rule *r, struct label_list *l)
 {
-    if (!is_asked(r, l)) {
+    if (!condition_holds(r, l)) {
         keep_if(l, r->action != RELABEL_KEEP);
         return;
     }

@@ -56,7 +56,7 @@ static bool sources_are_absent(const void *from)
 
 // ---- regex -------------------------------------------------------------------------------------
 
-static bool refuse_regex(struct yaml_binder *b, const char *go_type)
+static bool reject_regex(struct yaml_binder *b, const char *go_type)
 {
     return yaml_fail(b, "unexpected type for `regex`: %s; want string or []string", go_type);
 }
@@ -83,7 +83,7 @@ static bool put_regex(struct yaml_binder *b, const struct yaml_node *node, struc
     if (node->kind == YAML_SEQUENCE)
         return put_regex_list(b, node, out);
     if (node->kind == YAML_MAPPING)
-        return refuse_regex(b, "map[interface {}]interface {}");
+        return reject_regex(b, "map[interface {}]interface {}");
     str tag = yaml_short_tag(node);
     if (node->kind == YAML_NULL)
         buf_put(out, S("null"));
@@ -92,7 +92,7 @@ static bool put_regex(struct yaml_binder *b, const struct yaml_node *node, struc
     else if (str_eq(tag, S("!!int")) && yaml_to_i64(node, &i))
         buf_put_i64(out, i);
     else if (str_eq(tag, S("!!int")))
-        return refuse_regex(b, "uint64");
+        return reject_regex(b, "uint64");
     else if (str_eq(tag, S("!!float")) && yaml_to_f64(node, &x))
         buf_put_f64(out, x, 'f', -1);
     else

@@ -60,7 +60,7 @@ static bool require_sources(const struct relabel_conf *c, const char *action, st
            err_set(err, ERR_INVALID, "missing `source_labels` for `action=%s`", action);
 }
 
-static bool refuse_regex(const struct relabel_conf *c, const char *action, struct err *err)
+static bool reject_regex(const struct relabel_conf *c, const char *action, struct err *err)
 {
     return !c->regex.is_given ||
            err_set(err, ERR_INVALID, "`regex` cannot be used for `action=%s`", action);
@@ -87,7 +87,7 @@ static bool check_contains(const struct relabel_conf *c, const char *action, str
         return err_set(err, ERR_INVALID,
                        "`source_labels` must contain at least a single entry for `action=%s`",
                        action);
-    return refuse_regex(c, action, err);
+    return reject_regex(c, action, err);
 }
 
 static bool check_equal(const struct relabel_conf *c, const char *action, struct err *err)
@@ -96,7 +96,7 @@ static bool check_equal(const struct relabel_conf *c, const char *action, struct
         return fail_with_sources(c, action, "contain at least two entries", err);
     if (c->target_label.n)
         return err_set(err, ERR_INVALID, "`target_label` cannot be used for `action=%s`", action);
-    return refuse_regex(c, action, err);
+    return reject_regex(c, action, err);
 }
 
 static bool check_metrics(const struct relabel_conf *c, const char *action, struct err *err)
@@ -154,7 +154,7 @@ static bool check_action(const struct relabel_conf *c, enum relabel_action actio
         return check_equal(c, name, err);
     case RELABEL_KEEPEQUAL:
     case RELABEL_DROPEQUAL:
-        return require_target(c, name, err) && refuse_regex(c, name, err);
+        return require_target(c, name, err) && reject_regex(c, name, err);
     case RELABEL_KEEP:
     case RELABEL_DROP:
         return c->when.is_given || require_sources(c, name, err);
@@ -203,14 +203,14 @@ static str without_group(str expr)
     if (!str_starts(inner, S("?")))
         return inner;
     char end = (char)(str_starts(inner, S("?P<")) || str_starts(inner, S("?<")) ? '>' : ':');
-    str flags, behind;
-    if (!str_cut(inner, end, &flags, &behind))
+    str flags, after;
+    if (!str_cut(inner, end, &flags, &after))
         return expr;
     for (size_t i = 1; end == ':' && i < flags.n; i++) {
         if (flags.p[i] != 's' && flags.p[i] != 'i')
             return expr;
     }
-    return behind;
+    return after;
 }
 
 bool relabel_regex_is_default(str expr)

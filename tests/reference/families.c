@@ -18,8 +18,8 @@ static const char *const KINDS[] = {
 
 void list_and_free_registry(struct metrics *m)
 {
-    for (size_t i = 0; m && i < m->family_count; i++) {
-        const struct metric_family *f = m->families[i];
+    for (size_t i = 0; m && i < m->families.count; i++) {
+        const struct metric_family *f = m->families.items[i];
         printf("family\t%s\t%s\t%s\t%s\n", f->name, KINDS[f->kind], f->label_text, f->help);
         fflush(stdout); // whole lines: the log goes to the same file
     }

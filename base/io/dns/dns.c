@@ -52,8 +52,8 @@ struct entry {
     // The next one.
     struct list link; // dns.waiting
     struct dns_lookup *lookup;
-    mono_ns asked_at;
-    dur_ns wait; // of DNS_HOST queries, from asked_at
+    mono_ns lookup_began_at;
+    dur_ns wait; // of DNS_HOST queries, from lookup_began_at
 
     // DNS_HOST queries.
     mono_ns dialled_at; // 0: there was none
@@ -316,7 +316,7 @@ static void take_result(struct entry *e, const struct dns_result *result)
 static void plan_next_lookup(struct entry *e, dur_ns ttl)
 {
     mono_ns now = now_of(e->dns);
-    dur_ns took = now - e->asked_at;
+    dur_ns took = now - e->lookup_began_at;
     if (dns_is_failure(e->outcome) && took >= DNS_WAIT_MIN)
         e->wait = 0;
     else
@@ -360,10 +360,10 @@ static void entry_refresh(struct entry *e)
 {
     if (is_refreshing(e))
         return;
-    e->asked_at = now_of(e->dns);
+    e->lookup_began_at = now_of(e->dns);
     if (e->state == NAME_FRESH)
-        e->wait =
-            CLAMP((e->asked_at - e->expires_at) / DNS_WAIT_OLD_DIVISOR, e->wait, DNS_WAIT_OLD_MAX);
+        e->wait = CLAMP((e->lookup_began_at - e->expires_at) / DNS_WAIT_OLD_DIVISOR, e->wait,
+                        DNS_WAIT_OLD_MAX);
     list_append(&e->dns->waiting, &e->link);
     start_lookups(e->dns);
 }
@@ -385,7 +385,7 @@ static bool may_redial(const struct entry *e)
 }
 
 // Both return how many records the query gets. is_late: its lookup has not ended in time.
-static size_t answer_host(const struct entry *e, bool is_late, struct err *err)
+static size_t complete_host(const struct entry *e, bool is_late, struct err *err)
 {
     e->dns->stale_answer_count += is_late || e->state != NAME_FRESH;
     if (e->state == NAME_GONE && !may_redial(e)) {
@@ -395,7 +395,7 @@ static size_t answer_host(const struct entry *e, bool is_late, struct err *err)
     return e->count;
 }
 
-static size_t answer_lookup(const struct dns_query *q, bool is_late, struct err *err)
+static size_t complete_lookup(const struct dns_query *q, bool is_late, struct err *err)
 {
     const struct entry *e = q->entry;
     if (is_late)
@@ -414,8 +414,8 @@ static void on_query_timer(void *owner)
     struct err err;
     err_clear(&err);
     bool is_late = !q->has_result;
-    size_t count = q->is_for_host && e->state != NAME_UNKNOWN ? answer_host(e, is_late, &err)
-                                                              : answer_lookup(q, is_late, &err);
+    size_t count = q->is_for_host && e->state != NAME_UNKNOWN ? complete_host(e, is_late, &err)
+                                                              : complete_lookup(q, is_late, &err);
     q->fn(q->owner, e->records, count, &err); // the query still keeps the entry from eviction
     dns_cancel(q);
 }
@@ -449,7 +449,7 @@ struct dns_query *dns_resolve(struct env *env, str name, enum dns_kind kind, dur
     entry_refresh(e);
     dur_ns wait = timeout > 0 ? timeout : DUR_MAX;
     if (q->is_for_host && e->state != NAME_UNKNOWN)
-        wait = CLAMP(e->asked_at + e->wait - now, 0, wait);
+        wait = CLAMP(e->lookup_began_at + e->wait - now, 0, wait);
     if (wait < DUR_MAX)
         set_timer(dns, &q->timer, wait);
     return q;

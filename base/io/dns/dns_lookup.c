@@ -35,7 +35,7 @@ struct dns_lookup {
     uv_getaddrinfo_t libc_request;
 };
 
-static void ask_next_candidate(struct dns_lookup *l);
+static void query_next_candidate(struct dns_lookup *l);
 
 static bool wants_addresses(const struct dns_lookup *l)
 {
@@ -132,7 +132,7 @@ static void on_libc_done(uv_getaddrinfo_t *request, UNUSED int status, struct ad
 }
 
 // Not for a name that is known to be in DNS: libc would only wait for the same servers.
-static bool ask_libc(struct dns_lookup *l)
+static bool query_libc(struct dns_lookup *l)
 {
     struct dns_resolver *r = l->resolver;
     if (!l->config.needs_libc || !dns_is_failure(l->verdict.outcome) || l->known_fqdn.n ||
@@ -155,7 +155,7 @@ static void after_last_candidate(struct dns_lookup *l)
 {
     if (wants_addresses(l) && l->config.order == DNS_HOSTS_LAST && finish_from_hosts(l))
         return;
-    if (!wants_addresses(l) || !ask_libc(l))
+    if (!wants_addresses(l) || !query_libc(l))
         finish(l, (struct dns_result){.response = l->verdict});
 }
 
@@ -199,12 +199,12 @@ static void after_candidate(struct dns_lookup *l)
     if (is_known || (is_name_itself && !l->is_verdict_final))
         l->verdict = decisive->response;
     l->is_verdict_final |= is_known;
-    ask_next_candidate(l);
+    query_next_candidate(l);
 }
 
 static void on_response(void *owner, const struct dns_response *response);
 
-static void ask_server(struct question *q)
+static void query_server(struct question *q)
 {
     struct dns_lookup *l = q->lookup;
     const struct dns_config *c = &l->config;
@@ -227,14 +227,14 @@ static void on_response(void *owner, const struct dns_response *response)
     q->response = *response;
     if (dns_is_failure(response->outcome) &&
         ++q->failure_count < l->config.attempts * l->config.server_count)
-        ask_server(q);
+        query_server(q);
     else if (--l->open_count == 0)
         after_candidate(l);
     else if (l->config.is_sequential)
-        ask_server(q + 1);
+        query_server(q + 1);
 }
 
-static void ask_next_candidate(struct dns_lookup *l)
+static void query_next_candidate(struct dns_lookup *l)
 {
     if (l->candidate_index == l->candidate_count) {
         after_last_candidate(l);
@@ -244,7 +244,7 @@ static void ask_next_candidate(struct dns_lookup *l)
     for (size_t i = 0; i < l->question_count; i++) {
         l->questions[i].failure_count = 0;
         if (i == 0 || !l->config.is_sequential)
-            ask_server(&l->questions[i]);
+            query_server(&l->questions[i]);
     }
 }
 
@@ -260,7 +260,7 @@ static void on_start(void *owner)
     if (order != DNS_HOSTS_ONLY)
         l->candidates = dns_config_candidates(&l->config, l->name, &l->mem, &l->candidate_count);
     l->first_server = l->config.rotates ? l->resolver->rotation++ : 0;
-    ask_next_candidate(l);
+    query_next_candidate(l);
 }
 
 struct dns_lookup *dns_lookup_start(struct dns_resolver *r, str name, enum dns_kind kind,

@@ -21,7 +21,7 @@
 struct append {
     struct list link; // appender.waiting or .writing
     struct buf bytes;
-    bool is_refused; // too much was waiting: not written
+    bool is_rejected; // too much was waiting: not written
     file_done_fn *fn;
     void *owner;
 };
@@ -123,12 +123,12 @@ static void group_run(void *job)
 // Takes one append off its list and tells its owner.
 static void append_end(struct appender *a, struct append *p)
 {
-    struct err refusal = ERR_INIT;
-    if (p->is_refused)
-        err_set(&refusal, ERR_LIMIT, "write %s: too much waits for the disk", a->path);
+    struct err rejection = ERR_INIT;
+    if (p->is_rejected)
+        err_set(&rejection, ERR_LIMIT, "write %s: too much waits for the disk", a->path);
     a->pending_bytes -= p->bytes.n;
     if (p->fn)
-        p->fn(p->owner, a->err.code == ERR_NONE ? &refusal : &a->err);
+        p->fn(p->owner, a->err.code == ERR_NONE ? &rejection : &a->err);
     buf_done(&p->bytes);
     mem_free(p);
 }
@@ -182,8 +182,8 @@ void appender_append(struct appender *a, struct buf *takes, file_done_fn *fn, vo
     struct append *p = mem_new(struct append);
     *p = (struct append){.bytes = *takes, .fn = fn, .owner = owner};
     *takes = (struct buf){.max = takes->max};
-    p->is_refused = p->bytes.n + a->pending_bytes > APPENDER_PENDING_BYTES_MAX;
-    if (p->is_refused)
+    p->is_rejected = p->bytes.n + a->pending_bytes > APPENDER_PENDING_BYTES_MAX;
+    if (p->is_rejected)
         buf_done(&p->bytes);
     a->pending_bytes += p->bytes.n;
     list_append(&a->waiting, &p->link);

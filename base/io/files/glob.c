@@ -9,27 +9,17 @@
 
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
+#include "base/core/vec.h"
 #include "base/io/files/files.h"
 
 struct names {
     struct arena *mem;
-    str *list; // mem_array
-    size_t count;
-    size_t cap;
+    VEC_MEMBERS(str); // on the heap; the strings are in mem
 };
-
-static void names_add(struct names *n, str name)
-{
-    if (n->count == n->cap) {
-        n->cap = MAX(16, n->cap * 2);
-        n->list = mem_resize(n->list, n->cap, sizeof(str));
-    }
-    n->list[n->count++] = name;
-}
 
 static void names_done(struct names *n)
 {
-    mem_free(n->list);
+    vec_done(n);
 }
 
 // ---- matching ------------------------------------------------------------------------------
@@ -219,16 +209,16 @@ static bool glob_dir(struct names *found, str dir, str pattern)
             continue;
         is_fine = name_match(pattern, name, &matches);
         if (is_fine && matches && found->count < GLOB_MATCHES_MAX)
-            names_add(found, arena_str(found->mem, name));
+            vec_push(found, arena_str(found->mem, name));
     }
     closedir(d);
     if (found->count == first)
         return is_fine;
-    qsort(found->list + first, found->count - first, sizeof(str), str_cmp_items);
+    qsort(found->items + first, found->count - first, sizeof(str), str_cmp_items);
     for (size_t i = first; i < found->count; i++)
-        found->list[i] =
+        found->items[i] =
             path_clean(found->mem, arena_printf(found->mem, "%.*s%s%.*s", STR(dir),
-                                                dir.n ? "/" : "", STR(found->list[i])));
+                                                dir.n ? "/" : "", STR(found->items[i])));
     return is_fine;
 }
 
@@ -240,7 +230,7 @@ static bool glob_into(struct names *found, str pattern)
     struct stat st;
     if (!has_meta(pattern)) {
         if (str_find(pattern, '\0') == STR_NONE && lstat(arena_c(found->mem, pattern), &st) == 0)
-            names_add(found, arena_str(found->mem, pattern));
+            vec_push(found, arena_str(found->mem, pattern));
         return true;
     }
     size_t slash = str_find_last(pattern, '/');
@@ -252,7 +242,7 @@ static bool glob_into(struct names *found, str pattern)
     if (!glob_into(&dirs, dir)) // each level is one element shorter
         return false;
     for (size_t i = 0; i < dirs.count; i++) {
-        if (!glob_dir(found, dirs.list[i], last))
+        if (!glob_dir(found, dirs.items[i], last))
             return false;
     }
     return true;
@@ -268,7 +258,7 @@ bool files_glob(UNUSED struct env *env, str pattern, struct arena *mem, str **re
         return err_set(err, ERR_SYNTAX, "syntax error in pattern");
     *ret = arena_array(mem, str, MAX(found.count, 1));
     if (found.count)
-        memcpy(*ret, found.list, found.count * sizeof(str));
+        memcpy(*ret, found.items, found.count * sizeof(str));
     *ret_count = found.count;
     return true;
 }

@@ -7,10 +7,10 @@
 #include "base/io/http_client/http_client_internal.h"
 #include "base/io/http_client/http_secrets.h"
 
-#define CALLS_PER_TURN 32 // that start: curl handles all new ones at once, 25 µs each
+#define CALLS_PER_ITERATION 32 // that start: curl handles all new ones at once, 25 µs each
 // The limit while responses are waiting. Starting more calls than end would open thousands of
 // connections, and each open connection makes all calls slower.
-#define CALLS_PER_TURN_BEHIND 2
+#define CALLS_PER_ITERATION_BUSY 2
 
 static struct http_client *client_new(struct env_uv *e);
 static void client_pump(struct http_client *c);
@@ -216,7 +216,7 @@ static void on_share_over(void *owner)
 static void client_pump(struct http_client *c)
 {
     while (!c->is_closing && http_queues_have_next(&c->queues)) {
-        if (c->started_count == CALLS_PER_TURN) {
+        if (c->started_count == CALLS_PER_ITERATION) {
             if (!timer_is_set(&c->pump_timer))
                 timer_queue_set(&c->env->timers, &c->pump_timer, (mono_ns)uv_hrtime());
             return;
@@ -232,7 +232,7 @@ static void client_pump(struct http_client *c)
 static void on_pump_timer(void *owner)
 {
     struct http_client *c = owner;
-    c->started_count = c->is_behind ? CALLS_PER_TURN - CALLS_PER_TURN_BEHIND : 0;
+    c->started_count = c->is_behind ? CALLS_PER_ITERATION - CALLS_PER_ITERATION_BUSY : 0;
     c->is_behind = false;
     client_pump(c);
 }

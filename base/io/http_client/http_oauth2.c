@@ -242,9 +242,9 @@ static void put_form(struct auth_fetch *f, struct buf *body)
     bool in_body = f->style == TOKEN_STYLE_BODY;
     for (size_t i = 0; i < f->param_count; i++) {
         str name = f->params[i].name;
-        bool is_ours = in_body && (str_eq(name, S("client_id")) ||
-                                   (str_eq(name, S("client_secret")) && f->client_secret.n));
-        if (!is_ours)
+        bool is_overridden = in_body && (str_eq(name, S("client_id")) ||
+                                         (str_eq(name, S("client_secret")) && f->client_secret.n));
+        if (!is_overridden)
             items[params.count++] = (struct url_param){name, f->params[i].value};
     }
     if (in_body) {

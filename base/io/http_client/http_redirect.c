@@ -115,7 +115,7 @@ static enum redirect_step choose_step(const struct http_call *call, const struct
 }
 
 // Only the name of another host is shown: the rest of either URL may be a secret.
-static bool refuse(struct http_call *call, const struct http_url *to, const char *consequence)
+static bool reject(struct http_call *call, const struct http_url *to, const char *consequence)
 {
     const struct http_url *from = &call->request.url;
     str where = !str_eq_nocase(to->host, from->host)
@@ -224,7 +224,7 @@ bool http_redirect_follow(struct http_call *call)
         become_get(call);
         break;
     case STEP_PROBE:
-        refuse(call, &to, LOSES_BODY);
+        reject(call, &to, LOSES_BODY);
         call->redirects.refusal = arena_str(&call->mem, err_str(&call->err));
         err_clear(&call->err);
         become_get(call);
@@ -234,11 +234,11 @@ bool http_redirect_follow(struct http_call *call)
         call->response.status = 200;
         return false;
     case STEP_LOSES_BODY:
-        return refuse(call, &to, LOSES_BODY);
+        return reject(call, &to, LOSES_BODY);
     case STEP_LOSES_QUERY:
-        return refuse(call, &to, "drop the query string");
+        return reject(call, &to, "drop the query string");
     case STEP_LEAKS_BODY:
-        return refuse(call, &to, "send the credentials in the body to another host");
+        return reject(call, &to, "send the credentials in the body to another host");
     }
     return move_to(call, to);
 }

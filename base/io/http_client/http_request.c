@@ -69,12 +69,7 @@ bool http_request_has_header(const struct call_request *r, str name)
 
 void http_request_drop_header(struct call_request *r, str name)
 {
-    size_t kept = 0;
-    for (size_t i = 0; i < r->header_count; i++) {
-        if (!str_eq_nocase(r->headers[i].name, name))
-            r->headers[kept++] = r->headers[i];
-    }
-    r->header_count = kept;
+    r->header_count = http_header_drop(r->headers, r->header_count, name);
 }
 
 void http_request_set_header(struct call_request *r, struct arena *mem, str name, str value)

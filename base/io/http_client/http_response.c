@@ -21,13 +21,8 @@ static void header_add(struct http_call *call, str name, str value)
 // As in Go, a decoded body loses the headers that describe its encoded form.
 static void drop_encoding_headers(struct call_response *r)
 {
-    size_t kept = 0;
-    for (size_t i = 0; i < r->header_count; i++) {
-        if (!str_eq_nocase(r->headers[i].name, S("Content-Encoding")) &&
-            !str_eq_nocase(r->headers[i].name, S("Content-Length")))
-            r->headers[kept++] = r->headers[i];
-    }
-    r->header_count = kept;
+    r->header_count = http_header_drop(r->headers, r->header_count, S("Content-Encoding"));
+    r->header_count = http_header_drop(r->headers, r->header_count, S("Content-Length"));
 }
 
 static void on_end_of_headers(struct http_call *call)

@@ -65,17 +65,16 @@ static str split_port(str authority, str *ret_port)
     return has_brackets ? str_slice(host, 1, host.n - 1) : host;
 }
 
-static bool parse_authority(str authority, struct arena *mem, struct http_url *url, str *ret_port,
-                            struct err *err)
+static bool parse_authority(const struct url_pieces *p, struct arena *mem, struct http_url *url,
+                            str *ret_port, struct err *err)
 {
-    str user_info, host_port, user, password;
-    if (str_cut_last(authority, '@', &user_info, &host_port)) {
-        str_cut(user_info, ':', &user, &password);
+    if (p->user_info.n) {
+        str user, password;
+        str_cut(str_slice(p->user_info, 0, p->user_info.n - 1), ':', &user, &password);
         url->authorization =
             http_basic_authorization(unescaped(user, mem), unescaped(password, mem), mem);
-        authority = host_port;
     }
-    url->host = http_host_to_ascii(unescaped(split_port(authority, ret_port), mem), mem);
+    url->host = http_host_to_ascii(unescaped(split_port(p->host, ret_port), mem), mem);
     if (url->host.n == 0)
         return err_set(err, ERR_INVALID, "http: no Host in request URL");
     for (size_t i = 0; i < url->host.n; i++) {
@@ -112,14 +111,12 @@ bool http_url_parse(str text, struct arena *mem, struct http_url *ret, struct er
         return err_set(err, ERR_INVALID, "net/url: invalid control character in URL");
     str query = str_skip(text, MIN(text.n, str_find(text, '?')));
     text.n -= query.n;
-    size_t colon = str_find_str(text, S("://"));
-    str scheme = str_slice(text, 0, colon == STR_NONE ? 0 : colon), port;
+    struct url_pieces pieces = url_cut(text);
+    str scheme = str_slice(text, 0, pieces.scheme.n ? pieces.scheme.n - strlen("://") : 0), port;
     struct http_url url = {.is_https = str_eq_nocase(scheme, S("https"))};
     if (!url.is_https && !str_eq_nocase(scheme, S("http")))
         return err_set(err, ERR_INVALID, "unsupported protocol scheme \"%.*s\"", STR(scheme));
-    str rest = str_skip(text, colon + 3);
-    str path = str_skip(rest, MIN(rest.n, str_find(rest, '/')));
-    if (!parse_authority(str_slice(rest, 0, rest.n - path.n), mem, &url, &port, err))
+    if (!parse_authority(&pieces, mem, &url, &port, err))
         return false;
 
     struct buf out = {.mem = mem};
@@ -133,7 +130,7 @@ bool http_url_parse(str text, struct arena *mem, struct http_url *ret, struct er
     buf_put(&out, port.n ? S(":") : S(""));
     buf_put(&out, port);
     size_t target_at = out.n;
-    buf_put_request_path(&out, path.n ? path : S("/"));
+    buf_put_request_path(&out, pieces.rest.n ? pieces.rest : S("/"));
     put_query(&out, query);
     buf_put_c(&out, '\0');
     url.text = out.p;

@@ -88,8 +88,8 @@ static void on_linger(void *owner, int fd, UNUSED int events)
 
 static void on_first_byte(void *owner, int fd, UNUSED int events)
 {
-    static const char ANSWER[] = "HTTP/1.0 400 Bad Request\r\n\r\n"
-                                 "Client sent an HTTP request to an HTTPS server.\n";
+    static const char RESPONSE[] = "HTTP/1.0 400 Bad Request\r\n\r\n"
+                                   "Client sent an HTTP request to an HTTPS server.\n";
     struct pending_connection *p = owner;
     struct http_server *s = p->server;
     struct addr peer = p->peer;
@@ -101,7 +101,7 @@ static void on_first_byte(void *owner, int fd, UNUSED int events)
         http_server_add_connection(s, pending_release(p), &peer);
         return;
     }
-    send(fd, ANSWER, sizeof(ANSWER) - 1, MSG_NOSIGNAL);
+    send(fd, RESPONSE, sizeof(RESPONSE) - 1, MSG_NOSIGNAL);
     shutdown(fd, SHUT_WR);
     poll_set(s->env, fd, POLL_READ, on_linger, p);
 }

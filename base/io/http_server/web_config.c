@@ -13,7 +13,7 @@
 #define VERDICT_BYTES 32
 
 // Of nobody's password, with the usual cost: for names that are unknown.
-static const char NOBODY[] = "$2b$10$8iH9r6x363h/H96dklUOOOzjK28VUlWluPAy3OrjjFhLnW9qZVCvS";
+static const char DUMMY_HASH[] = "$2b$10$8iH9r6x363h/H96dklUOOOzjK28VUlWluPAy3OrjjFhLnW9qZVCvS";
 
 struct verdict {
     uint8_t key[VERDICT_BYTES];
@@ -132,7 +132,8 @@ bool web_access_has_tls(const struct web_access *a)
 
 // ---- answers -------------------------------------------------------------------------------
 
-static void answer(struct exchange *x, int status, const char *text, const struct http_header *more)
+static void respond(struct exchange *x, int status, const char *text,
+                    const struct http_header *more)
 {
     struct http_header headers[3] = {
         {S("Content-Type"), S("text/plain; charset=utf-8")},
@@ -147,10 +148,10 @@ static void answer(struct exchange *x, int status, const char *text, const struc
                                                     .body = str_c(text)});
 }
 
-static void answer_unauthorized(struct exchange *x)
+static void respond_unauthorized(struct exchange *x)
 {
     static const struct http_header BASIC = {S_INIT("WWW-Authenticate"), S_INIT("Basic")};
-    answer(x, 401, "Unauthorized\n", &BASIC);
+    respond(x, 401, "Unauthorized\n", &BASIC);
 }
 
 // Copies, since the file may be read again before the reply is sent.
@@ -241,7 +242,7 @@ static void login_conclude(struct login *l)
     if (is_good)
         on_allowed(x);
     else
-        answer_unauthorized(x);
+        respond_unauthorized(x);
 }
 
 static void login_compared(void *job)
@@ -300,34 +301,27 @@ static bool read_credentials(const struct exchange *x, struct buf *out, str *ret
            str_find(*ret_password, '\0') == STR_NONE;
 }
 
-static str find_hash(const struct web_access *a, str name)
-{
-    for (size_t i = 0; i < a->conf.users.count; i++) {
-        if (str_eq(a->conf.users.items[i].key, name))
-            return a->conf.users.items[i].value;
-    }
-    return S("");
-}
-
 static void authenticate(struct web_access *a, struct exchange *x,
                          void (*on_allowed)(struct exchange *x))
 {
     defer(buf_wipe) struct buf secret = {0};
     str name, password;
     if (!read_credentials(x, &secret, &name, &password)) {
-        answer_unauthorized(x);
+        respond_unauthorized(x);
         return;
     }
     if (a->login_count >= WEB_LOGINS_MAX) {
-        answer(x, 503, "too many logins at once\n", NULL);
+        respond(x, 503, "too many logins at once\n", NULL);
         return;
     }
     struct login *l = mem_new(struct login);
-    str hash = find_hash(a, name);
+    const str *found = yaml_str_map_find(&a->conf.users, name);
+    str hash = found ? *found : S("");
     *l = (struct login){
         .access = a, .exchange = x, .on_allowed = on_allowed, .is_known = hash.n > 0};
     memcpy(l->password, password.p, password.n);
-    memcpy(l->hash, l->is_known ? hash.p : NOBODY, l->is_known ? hash.n : sizeof(NOBODY) - 1);
+    memcpy(l->hash, l->is_known ? hash.p : DUMMY_HASH,
+           l->is_known ? hash.n : sizeof(DUMMY_HASH) - 1);
     verdict_key(a, name, l, l->key);
     x->public.user = arena_str(&x->mem, name); // without a good verdict no handler sees it
     list_append(&a->logins, &l->link);
@@ -346,11 +340,11 @@ void web_access_check(struct web_access *a, struct exchange *x,
 {
     access_reload_if_changed(a);
     if (!a->is_good) {
-        answer(x, 500, "Internal Server Error\n", NULL);
+        respond(x, 500, "Internal Server Error\n", NULL);
         return;
     }
     if (!has_token(a)) {
-        answer(x, 429, "Too Many Requests\n", NULL);
+        respond(x, 429, "Too Many Requests\n", NULL);
         return;
     }
     take_headers(a, x);
@@ -434,7 +428,7 @@ void web_access_free(struct web_access *a)
         struct login *l = list_item(node, struct login, link);
         struct exchange *x = take(&l->exchange);
         if (x)
-            answer_unauthorized(x); // an orphan: it goes nowhere
+            respond_unauthorized(x); // an orphan: it goes nowhere
         bool is_at_worker = a->is_comparing && a->logins.next == node;
         if (is_at_worker)
             continue; // frees itself

@@ -74,7 +74,7 @@ struct env_uv {
     struct env_uv_counts counts;
 
     uint64_t idle_ns_seen; // for on_turn
-    mono_ns turn_began;
+    mono_ns iteration_began;
     char *read_buffer; // READ_BUFFER_BYTES; used by one callback at a time
 };
 

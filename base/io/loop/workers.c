@@ -32,7 +32,7 @@ struct pool {
     struct workers *workers;
     struct list waiting; // struct job
     size_t waiting_count;
-    uv_cond_t has_news;
+    uv_cond_t has_work;
     uv_thread_t threads[THREADS_MAX];
     unsigned thread_count, busy_count;
 };
@@ -58,7 +58,7 @@ static void take_jobs(void *owner)
         if (!node && w->is_stopping)
             break;
         if (!node) {
-            uv_cond_wait(&p->has_news, &w->lock);
+            uv_cond_wait(&p->has_work, &w->lock);
             continue;
         }
         struct job *j = list_item(node, struct job, link);
@@ -112,7 +112,7 @@ void io_work(struct env *env, enum work_class class, void (*run)(void *job),
         p->thread_count < CLASSES[class].threads_max)
         thread_add(p); // if there can't be one more, the job waits for those that are
     uv_mutex_unlock(&w->lock);
-    uv_cond_signal(&p->has_news);
+    uv_cond_signal(&p->has_work);
 }
 
 static void on_job_done(void *owner)
@@ -139,7 +139,7 @@ struct workers *workers_new(void)
         struct pool *p = &w->pools[i];
         p->workers = w;
         list_init(&p->waiting);
-        check(uv_cond_init(&p->has_news));
+        check(uv_cond_init(&p->has_work));
         check(thread_add(p));
     }
     return w;
@@ -150,13 +150,13 @@ void workers_free(struct workers *w)
     uv_mutex_lock(&w->lock);
     w->is_stopping = true;
     for (size_t i = 0; i < WORK_CLASSES; i++)
-        uv_cond_broadcast(&w->pools[i].has_news);
+        uv_cond_broadcast(&w->pools[i].has_work);
     uv_mutex_unlock(&w->lock);
     for (size_t i = 0; i < WORK_CLASSES; i++) {
         struct pool *p = &w->pools[i];
         for (unsigned t = 0; t < p->thread_count; t++)
             uv_thread_join(&p->threads[t]);
-        uv_cond_destroy(&p->has_news);
+        uv_cond_destroy(&p->has_work);
     }
     uv_mutex_destroy(&w->lock);
     mem_free(w);

@@ -5,9 +5,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define ACCEPTS_PER_TURN 64
-#define RETRY_PAUSE      DUR_MS(100) // unless a slot is released earlier
-#define LOG_INTERVAL     DUR_MINUTES(1)
+#define ACCEPTS_PER_ITERATION 64
+#define RETRY_PAUSE           DUR_MS(100) // unless a slot is released earlier
+#define LOG_INTERVAL          DUR_MINUTES(1)
 
 // ---- client slots --------------------------------------------------------------------------
 
@@ -133,14 +133,14 @@ static bool has_room(const struct env_uv *e)
     return e->slot_count < e->slot_max &&
            (e->slot_count < kept_slots_max(e) ||
             budget_take_leaving(e->env.budget, BUDGET_WORK, CLIENT_SLOT_BYTES,
-                                ACCEPTS_PER_TURN * CLIENT_SLOT_BYTES / 2));
+                                ACCEPTS_PER_ITERATION * CLIENT_SLOT_BYTES / 2));
 }
 
 static void on_acceptable(void *owner, int listen_fd, UNUSED int events)
 {
     struct acceptor *a = owner;
     const struct env_uv *e = a->env;
-    for (int i = 0; i < ACCEPTS_PER_TURN && a->fd >= 0; i++) {
+    for (int i = 0; i < ACCEPTS_PER_ITERATION && a->fd >= 0; i++) {
         if (a->uses_slots && !has_room(e)) {
             if (i == 0) // a client is waiting for certain
                 on_slots_exhausted(a);

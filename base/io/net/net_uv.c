@@ -41,8 +41,8 @@ static void on_udp_closed(uv_handle_t *handle)
 static void udp_widen(struct udp *u)
 {
     for (int bytes = RECEIVE_BUFFER_BYTES; bytes >= RECEIVE_BUFFER_BYTES_MIN; bytes /= 2) {
-        int asked = bytes;
-        if (uv_recv_buffer_size((uv_handle_t *)&u->handle, &asked) == 0)
+        int requested = bytes;
+        if (uv_recv_buffer_size((uv_handle_t *)&u->handle, &requested) == 0)
             return;
     }
 }

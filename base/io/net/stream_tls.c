@@ -47,7 +47,7 @@ static void stream_tls_opened(struct stream *s)
         s->events.on_open(s->owner);
 }
 
-static void stream_tls_turn(struct stream *s)
+static void stream_tls_advance(struct stream *s)
 {
     struct err err = ERR_INIT;
     str data = S("");
@@ -76,7 +76,7 @@ void stream_tls_start(struct stream *s)
     s->state = STREAM_SHAKING;
     s->starts_tls = false;
     stream_set_timer(s, HANDSHAKE_TIMEOUT);
-    stream_tls_turn(s); // a client speaks first
+    stream_tls_advance(s); // a client speaks first
 }
 
 // The handshake begins in the next turn of the loop: it may fail at once, and no callback comes
@@ -95,7 +95,7 @@ void net_stream_starttls(struct stream *s, struct tls *tls)
 void stream_tls_read(struct stream *s, str ciphertext)
 {
     tls_session_feed(s->tls, ciphertext);
-    stream_tls_turn(s);
+    stream_tls_advance(s);
 }
 
 void stream_tls_eof(struct stream *s)

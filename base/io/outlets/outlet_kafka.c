@@ -81,7 +81,7 @@ static void on_outcome(UNUSED rd_kafka_t *producer, const rd_kafka_message_t *m,
 }
 
 // Errors pile up in the library until they are fetched, also while nothing is sent.
-static void fetch_news(void *owner)
+static void poll_events(void *owner)
 {
     struct kafka *k = owner;
     k->rd.poll(k->producer, 0);
@@ -233,7 +233,7 @@ struct outlet *outlet_kafka_open(struct env *env, const struct outlet_kafka *con
         kafka_free(k);
         return NULL;
     }
-    timer_init(&k->timer, fetch_news, k);
+    timer_init(&k->timer, poll_events, k);
     env_timer_after(env, &k->timer, POLL_INTERVAL);
     return &k->outlet;
 }

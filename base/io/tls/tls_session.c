@@ -14,7 +14,7 @@ struct tls_session {
     struct buf server_name; // a client expects it in the certificate
     str in; // ciphertext that GnuTLS has not taken yet; borrowed from tls_session_feed
     struct buf out;
-    struct err refusal; // of the certificate
+    struct err rejection; // of the certificate
     bool is_open;
     bool is_over;
     char record[RECORD_BYTES_MAX];
@@ -50,7 +50,7 @@ static int wire_poll(gnutls_transport_ptr_t owner, UNUSED unsigned timeout_ms)
 static int on_certificate(gnutls_session_t g)
 {
     struct tls_session *s = gnutls_session_get_ptr(g);
-    bool ok = tls_verify(&s->tls->conf, s->creds, g, buf_str(&s->server_name), &s->refusal);
+    bool ok = tls_verify(&s->tls->conf, s->creds, g, buf_str(&s->server_name), &s->rejection);
     return ok ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
 
@@ -133,8 +133,8 @@ struct buf *tls_session_out(struct tls_session *s)
 static enum tls_step session_fail(struct tls_session *s, int rc, struct err *err)
 {
     s->is_over = true;
-    if (s->refusal.code != ERR_NONE)
-        *err = s->refusal;
+    if (s->rejection.code != ERR_NONE)
+        *err = s->rejection;
     else if (rc == GNUTLS_E_FATAL_ALERT_RECEIVED)
         err_set(err, ERR_NETWORK, "remote error: tls: %s",
                 gnutls_alert_get_name(gnutls_alert_get(s->g)));

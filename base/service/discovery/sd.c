@@ -3,6 +3,7 @@
 #include "base/service/discovery/sd.h"
 
 #include "base/core/alloc.h"
+#include "base/core/vec.h"
 
 #define SD_KIND_ROW(id, section) [SD_##id] = &id##_SD,
 const struct sd_kind *const SD_KIND_TABLE[SD_KIND_COUNT] = {SD_KINDS(SD_KIND_ROW)};
@@ -56,17 +57,8 @@ const struct sd_kind STATIC_SD = {
 
 struct label_list *sd_targets_add(struct sd_targets *t)
 {
-    if (t->count == t->cap) {
-        size_t cap = t->cap ? 2 * t->cap : 16;
-        struct label_list *grown = arena_array(&t->mem, struct label_list, cap);
-        if (t->count)
-            memcpy(grown, t->items, t->count * sizeof(*grown));
-        t->items = grown;
-        t->cap = cap;
-    }
-    struct label_list *l = &t->items[t->count++];
-    *l = (struct label_list){.mem = &t->mem};
-    return l;
+    vec_push_in(t, &t->mem, (struct label_list){.mem = &t->mem});
+    return &t->items[t->count - 1];
 }
 
 void sd_targets_add_all(struct sd_targets *t, const struct sd_targets *more)

@@ -2,6 +2,7 @@
 // Discovery by Consul (spec: vmalert notifier §8): one long poll for the names of the services and
 // one for the nodes of each service that is wanted.
 #include "base/core/alloc.h"
+#include "base/core/vec.h"
 #include "base/service/discovery/sd_consul_internal.h"
 #include "base/text/json/json.h"
 #include "base/text/web/url.h"
@@ -18,8 +19,8 @@ struct consul_poll {
     struct timer timer;
     mono_ns started;
     int64_t index;
-    bool has_answered; // or failed, once
-    bool is_read;      // successfully, once
+    bool has_responded; // or failed, once
+    bool is_read;       // successfully, once
     bool is_retry;
 };
 
@@ -35,8 +36,7 @@ struct consul_item { // of consul_sd_configs
     const struct consul_sd_conf *conf;
     char *datacenter; // heap; NULL: has to be asked for
     struct consul_poll names;
-    struct consul_service **services;
-    size_t service_count;
+    VEC(struct consul_service *) services;
 };
 
 struct sd_consul {
@@ -84,9 +84,9 @@ static void service_free(struct consul_service *s)
 
 static struct consul_service *find_service(const struct consul_item *item, str name)
 {
-    for (size_t i = 0; i < item->service_count; i++) {
-        if (str_eq(str_c(item->services[i]->name), name))
-            return item->services[i];
+    for (size_t i = 0; i < item->services.count; i++) {
+        if (str_eq(str_c(item->services.items[i]->name), name))
+            return item->services.items[i];
     }
     return NULL;
 }
@@ -97,16 +97,15 @@ static void add_service(struct consul_item *item, str name)
     poll_init(&s->poll, item);
     s->name = mem_dup(name);
     s->is_listed = true;
-    item->services = mem_resize(item->services, item->service_count + 1, sizeof(*item->services));
-    item->services[item->service_count++] = s;
+    vec_push(&item->services, s);
     item->owner->base.hub->stats.watchers_created++;
     poll_start(&s->poll);
 }
 
 static void update_services(struct consul_item *item, const struct str_list *names)
 {
-    for (size_t i = 0; i < item->service_count; i++)
-        item->services[i]->is_listed = false;
+    for (size_t i = 0; i < item->services.count; i++)
+        item->services.items[i]->is_listed = false;
     for (size_t i = 0; i < names->count; i++) {
         struct consul_service *s = find_service(item, names->items[i]);
         if (s)
@@ -115,13 +114,13 @@ static void update_services(struct consul_item *item, const struct str_list *nam
             add_service(item, names->items[i]);
     }
     size_t kept = 0;
-    for (size_t i = 0; i < item->service_count; i++) {
-        if (item->services[i]->is_listed)
-            item->services[kept++] = item->services[i];
+    for (size_t i = 0; i < item->services.count; i++) {
+        if (item->services.items[i]->is_listed)
+            item->services.items[kept++] = item->services.items[i];
         else
-            service_free(item->services[i]);
+            service_free(item->services.items[i]);
     }
-    item->service_count = kept;
+    item->services.count = kept;
 }
 
 // ---- requests ----------------------------------------------------------------------------------
@@ -218,8 +217,8 @@ static bool read_nodes(struct consul_service *s, str body, struct err *err)
     return ok;
 }
 
-static bool read_answer(struct consul_poll *p, const struct http_response *r, bool *ret_changed,
-                        struct err *err)
+static bool read_response(struct consul_poll *p, const struct http_response *r, bool *ret_changed,
+                          struct err *err)
 {
     if (!sd_client_check_status(&p->item->conf->client, r, err))
         return false;
@@ -258,13 +257,13 @@ static void on_response(void *owner, const struct http_response *response, const
     struct err err = *why;
     bool changed = false, was_ready = is_ready(&sd->base), was_agent = !p->item->datacenter;
     p->call = NULL;
-    if (!response || !read_answer(p, response, &changed, &err)) {
+    if (!response || !read_response(p, response, &changed, &err)) {
         log_failure(p, &err);
     } else if (was_agent) { // the datacenter is known: the catalog is asked at once
         poll_start(p);
         return;
     }
-    p->has_answered = true;
+    p->has_responded = true;
     poll_again(p, !response && http_was_cut_off(why));
     if (is_ready(&sd->base) && (changed || !was_ready))
         sd->base.on_round(sd->base.owner);
@@ -328,9 +327,9 @@ static void stop(struct sd *base)
     for (size_t i = 0; i < sd->count; i++) {
         struct consul_item *item = &sd->items[i];
         poll_done(&item->names);
-        for (size_t j = 0; j < item->service_count; j++)
-            service_free(item->services[j]);
-        mem_free(item->services);
+        for (size_t j = 0; j < item->services.count; j++)
+            service_free(item->services.items[j]);
+        vec_done(&item->services);
         mem_free(item->datacenter);
         log_printf(&sd->base.env->log, LOG_INFO, LOG_WHERE,
                    "stopped Consul service watcher for \"%.*s\"", STR(item->conf->client.shown));
@@ -343,10 +342,10 @@ static bool is_ready(const struct sd *base)
 {
     const struct sd_consul *sd = consul_of(base);
     for (size_t i = 0; i < sd->count; i++) {
-        if (!sd->items[i].names.has_answered)
+        if (!sd->items[i].names.has_responded)
             return false;
-        for (size_t j = 0; j < sd->items[i].service_count; j++) {
-            if (!sd->items[i].services[j]->poll.has_answered)
+        for (size_t j = 0; j < sd->items[i].services.count; j++) {
+            if (!sd->items[i].services.items[j]->poll.has_responded)
                 return false;
         }
     }
@@ -356,15 +355,15 @@ static bool is_ready(const struct sd *base)
 static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *out)
 {
     const struct consul_item *item = &consul_of(sd)->items[conf_index];
-    for (size_t i = 0; i < item->service_count; i++)
-        sd_targets_add_all(out, &item->services[i]->targets);
+    for (size_t i = 0; i < item->services.count; i++)
+        sd_targets_add_all(out, &item->services.items[i]->targets);
 }
 
 static bool is_pending(const struct sd *sd, size_t conf_index, const struct label_list *target)
 {
     const struct consul_item *item = &consul_of(sd)->items[conf_index];
-    for (size_t i = 0; i < item->service_count; i++) {
-        const struct consul_service *s = item->services[i];
+    for (size_t i = 0; i < item->services.count; i++) {
+        const struct consul_service *s = item->services.items[i];
         if (!s->poll.is_read &&
             (!target || str_eq(label_list_get(target, S("__meta_consul_service")), str_c(s->name))))
             return true;

@@ -16,7 +16,7 @@ struct sd_finder {
     struct sd *sd;
     struct sd_yield yield;
     struct timer wait_timer;
-    uint64_t told; // a hash of the addresses; 0: nothing yet
+    uint64_t notified_sum; // a hash of the addresses; 0: nothing yet
 };
 
 // ---- from targets to addresses -----------------------------------------------------------------
@@ -68,7 +68,7 @@ static str next_pod(const struct sd_finder_options *opt, enum pod_filter filter,
     return passes(filter, pod) ? address : S("");
 }
 
-static void tell(void *owner)
+static void notify_owner(void *owner)
 {
     struct sd_finder *f = owner;
     const struct sd_conf *conf = f->confs.items;
@@ -90,17 +90,17 @@ static void tell(void *owner)
     }
     env_timer_cancel(f->hub->from.env, &f->wait_timer);
     sd_yield_note(&f->yield, f->hub, conf->sought, found, kept);
-    if (sum == f->told)
+    if (sum == f->notified_sum)
         return;
-    f->told = sum;
+    f->notified_sum = sum;
     f->opt.on_found(f->opt.owner, addresses, kept);
 }
 
 static void on_round(void *owner)
 {
     struct sd_finder *f = owner;
-    if (f->told || sd_is_ready(f->sd))
-        tell(f);
+    if (f->notified_sum || sd_is_ready(f->sd))
+        notify_owner(f);
 }
 
 // ---- life --------------------------------------------------------------------------------------
@@ -149,7 +149,7 @@ struct sd_finder *sd_finder_new(struct sd_hub *hub, const struct sd_finder_optio
     enum sd_kind_id kind = opt->srv_name.n ? SD_DNS : SD_KUBERNETES;
     struct sd_finder *f = mem_new(struct sd_finder);
     *f = (struct sd_finder){.hub = hub, .opt = *opt};
-    timer_init(&f->wait_timer, tell, f);
+    timer_init(&f->wait_timer, notify_owner, f);
     if (!prepare(f, SD_KIND_TABLE[kind], err)) {
         sd_finder_free(f);
         return NULL;
@@ -189,6 +189,6 @@ str sd_url_at(const struct sd_url *url, str address, struct arena *mem)
     struct buf text = {.mem = mem};
     buf_put(&text, url->before);
     buf_put(&text, address);
-    buf_put(&text, url->behind);
+    buf_put(&text, url->after);
     return buf_str(&text);
 }

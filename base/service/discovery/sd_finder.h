@@ -33,7 +33,7 @@ void sd_finder_free(struct sd_finder *f); // NULL is fine
 
 // A URL in which what is found takes the place of the host: "https://u:p@" "srv+name" "/prefix".
 struct sd_url {
-    str before, srv_name, behind;
+    str before, srv_name, after;
 };
 
 // False: its host does not begin with srv+. A port is dropped: the records have their own.

@@ -4,7 +4,7 @@
 #include "base/service/discovery/sd_client.h"
 #include "base/service/discovery/sd_groups.h"
 
-#define ANSWER_TIMEOUT DUR_SECONDS(30)
+#define RESPONSE_TIMEOUT DUR_SECONDS(30)
 
 struct http_sd_conf {
     struct sd_conf base;
@@ -40,14 +40,14 @@ struct http_item {
     struct http_call *call;
     struct timer timer;
     struct sd_targets targets; // of the last good answer
-    bool has_answered;         // or failed, once
+    bool has_responded;        // or failed, once
     bool is_read;              // successfully, once
 };
 
 struct sd_http {
     struct sd base;
     dur_ns interval;
-    size_t count, unanswered_count;
+    size_t count, pending_count;
     struct http_item items[];
 };
 
@@ -67,13 +67,13 @@ static void on_response(void *owner, const struct http_response *r, const struct
     } else {
         item->is_read = true;
     }
-    sd->unanswered_count -= !item->has_answered;
-    item->has_answered = true;
+    sd->pending_count -= !item->has_responded;
+    item->has_responded = true;
     env_timer_after(sd->base.env, &item->timer, sd->interval);
     sd->base.on_round(sd->base.owner);
 }
 
-static void ask(void *owner)
+static void send_request(void *owner)
 {
     struct http_item *item = owner;
     struct sd_http *sd = item->owner;
@@ -87,7 +87,7 @@ static void ask(void *owner)
         .url = item->client->url,
         .headers = headers,
         .header_count = ARRAY_LEN(headers),
-        .timeout = ANSWER_TIMEOUT,
+        .timeout = RESPONSE_TIMEOUT,
         .response_bytes_max = SD_RESPONSE_BYTES_MAX,
         .conf = &item->client->conf,
         .requester = sd,
@@ -102,13 +102,13 @@ static struct sd *start(const struct sd *base, const struct yaml_list *confs,
     struct sd_http *sd = mem_zalloc(sizeof(*sd) + confs->count * sizeof(*sd->items));
     sd->base = *base;
     sd->interval = MAX(opt->interval, SD_INTERVAL_MIN);
-    sd->count = sd->unanswered_count = confs->count;
+    sd->count = sd->pending_count = confs->count;
     for (size_t i = 0; i < sd->count; i++) {
         struct http_item *item = &sd->items[i];
         item->owner = sd;
         item->client = &YAML_LIST_AT(confs, struct http_sd_conf, i)->client;
-        timer_init(&item->timer, ask, item);
-        ask(item);
+        timer_init(&item->timer, send_request, item);
+        send_request(item);
     }
     return &sd->base;
 }
@@ -131,7 +131,7 @@ static void stop(struct sd *base)
 
 static bool is_ready(const struct sd *sd)
 {
-    return http_of(sd)->unanswered_count == 0;
+    return http_of(sd)->pending_count == 0;
 }
 
 static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *out)

@@ -82,9 +82,9 @@ static uint64_t header_generation(str payload, str kind)
     str magic = cursor_bytes(&c, sizeof(FRAMES_MAGIC) - 1);
     str padded = cursor_bytes(&c, FRAMES_KIND_BYTES);
     uint64_t generation = cursor_u64le(&c);
-    bool is_ours = !c.failed && cursor_left(&c) == 0 && str_eq(magic, S(FRAMES_MAGIC)) &&
-                   str_eq(str_trim_right(padded, ' '), kind);
-    return is_ours ? generation : 0;
+    bool is_valid = !c.failed && cursor_left(&c) == 0 && str_eq(magic, S(FRAMES_MAGIC)) &&
+                    str_eq(str_trim_right(padded, ' '), kind);
+    return is_valid ? generation : 0;
 }
 
 static void scan_damage(struct frames_scan *s, uint64_t at, const char *what)

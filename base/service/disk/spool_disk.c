@@ -55,13 +55,13 @@ static void on_silence(void *owner)
     begin_failing(owner, S("the disk does not respond"));
 }
 
-static void begin_asking(struct spool *s, struct segment *g)
+static void begin_request(struct spool *s, struct segment *g)
 {
     s->subject = g;
     env_timer_after(s->env, &s->silence, SILENCE_MAX);
 }
 
-static struct segment *end_asking(struct spool *s)
+static struct segment *end_request(struct spool *s)
 {
     env_timer_cancel(s->env, &s->silence);
     return take(&s->subject);
@@ -77,7 +77,7 @@ static void close_file(struct spool *s)
 static void on_removed(void *owner, const struct err *err)
 {
     struct spool *s = owner;
-    struct segment *g = end_asking(s);
+    struct segment *g = end_request(s);
     warn(s, err);
     list_remove(&g->link);
     mem_free(g);
@@ -89,7 +89,7 @@ static void remove_file(struct spool *s, struct segment *g)
     defer(buf_done) struct buf path = {0};
     if (s->file_first_byte == g->first_byte)
         close_file(s);
-    begin_asking(s, g);
+    begin_request(s, g);
     env_file_remove(s->env, path_of(s, g, &path), on_removed, s);
 }
 
@@ -98,7 +98,7 @@ static void remove_file(struct spool *s, struct segment *g)
 static void on_loaded(void *owner, const struct err *err)
 {
     struct spool *s = owner;
-    struct segment *g = end_asking(s);
+    struct segment *g = end_request(s);
     if (err->code == ERR_IO && ++s->load_failures < LOAD_ATTEMPTS_MAX) {
         env_timer_after(s->env, &s->load_pause, RETRY_PAUSE);
     } else if (g == spool_front(s)) { // or it was dropped meanwhile
@@ -116,7 +116,7 @@ static void on_loaded(void *owner, const struct err *err)
 static void load_file(struct spool *s, struct segment *g)
 {
     defer(buf_done) struct buf path = {0};
-    begin_asking(s, g);
+    begin_request(s, g);
     env_file_load(s->env, path_of(s, g, &path), &s->loaded, on_loaded, s);
 }
 
@@ -138,7 +138,7 @@ static bool can_make_room(const struct spool *s)
 static void on_written(void *owner, const struct err *err)
 {
     struct spool *s = owner;
-    struct segment *g = end_asking(s);
+    struct segment *g = end_request(s);
     if (err->code == ERR_NONE) {
         size_t bytes = MIN(s->writing_bytes, g->bytes - g->written_bytes); // none, in the trash
         g->written_bytes += bytes;
@@ -182,7 +182,7 @@ static void write_file(struct spool *s, struct segment *g)
     buf_put(&bytes, str_skip(buf_str(&g->data), g->written_bytes));
     s->writing_bytes = bytes.n;
     s->writing_row = g->end_row;
-    begin_asking(s, g);
+    begin_request(s, g);
     env_append(s->env, s->file, &bytes, on_written, s);
 }
 
@@ -216,7 +216,7 @@ void spool_stop(struct spool *s)
 
 // ---- opening -----------------------------------------------------------------------------------
 
-static bool refuse_newer(str path, struct err *err)
+static bool reject_newer(str path, struct err *err)
 {
     return err_set(err, ERR_UNSUPPORTED,
                    "%.*s was written by a newer version: let that one empty the queue, or move the "
@@ -230,7 +230,7 @@ static bool add_file(struct spool *s, str path, struct err *err)
     struct segment *before = list_is_empty(&s->segments) ? NULL : spool_last(s);
     struct segment *g = spool_add_segment(s);
     if (!segment_parse_name(g, str_skip(path, str_find_last(path, '/') + 1)))
-        return refuse_newer(path, err);
+        return reject_newer(path, err);
     g->may_have_file = true;
     g->end_row = SEGMENT_NUMBER_MAX;
     if (!before)
@@ -253,7 +253,7 @@ static bool read_last(struct spool *s, str path, struct err *err)
         return false;
     segment_load(g, &s->loaded, &contents);
     if (contents.is_newer)
-        return refuse_newer(path, err);
+        return reject_newer(path, err);
     note_damage(s, &contents.damage);
     s->written_row = g->end_row = contents.end_row;
     s->taken = s->confirmed = MAX(contents.confirmed, spool_first(s)->first_row);

@@ -109,7 +109,7 @@ static str node_text(struct tpl_exec *e, const struct node *n)
     return buf_str(&text);
 }
 
-static bool refuse_arguments(struct tpl_exec *e, const struct node *command,
+static bool reject_arguments(struct tpl_exec *e, const struct node *command,
                              const struct tpl_value *final)
 {
     if (command->command.arg_count == 1 && !final)
@@ -130,19 +130,19 @@ static bool eval_command(struct tpl_exec *e, const struct node *command,
     case NODE_IDENT:
         return exec_function(e, first, command, &args, ret);
     case NODE_PIPE:
-        return refuse_arguments(e, command, final) && exec_pipeline(e, first, ret);
+        return reject_arguments(e, command, final) && exec_pipeline(e, first, ret);
     case NODE_VARIABLE:
         if (first->chain.name_count > 1)
             return exec_chain(e, first, &args, ret);
         e->node = first;
-        return exec_variable(e, first->chain.names[0], ret) && refuse_arguments(e, command, final);
+        return exec_variable(e, first->chain.names[0], ret) && reject_arguments(e, command, final);
     case NODE_BOOL:
     case NODE_NUMBER:
     case NODE_STRING:
     case NODE_DOT:
     case NODE_NIL:
         e->node = first;
-        return refuse_arguments(e, command, final) && exec_literal(e, first, ret);
+        return reject_arguments(e, command, final) && exec_literal(e, first, ret);
     case NODE_TEXT:
     case NODE_ACTION:
     case NODE_IF:

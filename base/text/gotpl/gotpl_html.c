@@ -5,6 +5,7 @@
 #include "base/text/gotpl/gotpl_html.h"
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
+#include "base/core/vec.h"
 #include "base/text/unicode.h"
 
 #define ANALYSIS_STEPS_MAX  500000 // nodes and text; what is in nested ranges counts repeatedly
@@ -35,11 +36,9 @@ struct loop {
 struct escaper {
     const struct tpl_set *set;
     struct arena *mem;
-    struct derived **derived; // heap; those of a discarded attempt are cut off again
-    size_t derived_count, derived_cap;
+    VEC(struct derived *) derived; // heap; those of a discarded attempt are cut off again
     struct loop *loop;
-    str *called; // heap; templates called since an attempt began
-    size_t called_count, called_cap;
+    VEC(str) called; // heap; templates called since an attempt began
     uint32_t steps_left, depth_left;
 };
 
@@ -137,26 +136,17 @@ static struct html_context leave_loop(struct escaper *e, struct html_context c,
 
 static struct derived *find_derived(struct escaper *e, str name)
 {
-    for (size_t i = 0; i < e->derived_count; i++) {
-        if (str_eq(e->derived[i]->tree.name, name))
-            return e->derived[i];
+    for (size_t i = 0; i < e->derived.count; i++) {
+        if (str_eq(e->derived.items[i]->tree.name, name))
+            return e->derived.items[i];
     }
     return NULL;
 }
 
-static void note_called(struct escaper *e, str name)
-{
-    if (e->called_count == e->called_cap) {
-        e->called_cap = e->called_cap ? 2 * e->called_cap : 16;
-        e->called = mem_resize(e->called, e->called_cap, sizeof(*e->called));
-    }
-    e->called[e->called_count++] = name;
-}
-
 static bool was_called(const struct escaper *e, size_t since, str name)
 {
-    for (size_t i = since; i < e->called_count; i++) {
-        if (str_eq(e->called[i], name))
+    for (size_t i = since; i < e->called.count; i++) {
+        if (str_eq(e->called.items[i], name))
             return true;
     }
     return false;
@@ -167,8 +157,8 @@ static bool was_called(const struct escaper *e, size_t since, str name)
 static bool try_body(struct escaper *e, struct derived *d, const struct node *root,
                      struct html_context start, struct html_context *ret)
 {
-    size_t derived_count = e->derived_count;
-    size_t called_count = e->called_count;
+    size_t derived_count = e->derived.count;
+    size_t called_count = e->called.count;
     struct loop *loop = e->loop;
     struct node *copy = NULL;
     d->end = start;
@@ -180,23 +170,19 @@ static bool try_body(struct escaper *e, struct derived *d, const struct node *ro
     if (is_good) {
         d->tree.root = copy;
     } else {
-        e->derived_count = derived_count;
-        e->called_count = called_count;
+        e->derived.count = derived_count;
+        e->called.count = called_count;
     }
     return is_good;
 }
 
 static struct derived *derived_new(struct escaper *e, str name, const struct tpl_tree *from)
 {
-    if (e->derived_count == e->derived_cap) {
-        e->derived_cap = e->derived_cap ? 2 * e->derived_cap : 16;
-        e->derived = mem_resize(e->derived, e->derived_cap, sizeof(struct derived *));
-    }
     struct derived *d = arena_new(e->mem, struct derived);
     d->tree = *from;
     d->tree.name = name;
     d->tree.root = NULL;
-    e->derived[e->derived_count++] = d;
+    vec_push(&e->derived, d);
     return d;
 }
 
@@ -209,7 +195,7 @@ static struct html_context escape_tree(struct escaper *e, struct html_context c,
     html_context_mangle(&mangled, &c, name);
     *ret_name = arena_str(e->mem, buf_str(&mangled));
     buf_done(&mangled);
-    note_called(e, *ret_name);
+    vec_push(&e->called, *ret_name);
     struct derived *known = find_derived(e, *ret_name);
     if (known)
         return known->end;
@@ -249,12 +235,12 @@ static struct html_context escape_loop_body(struct escaper *e, struct html_conte
         return c0;
 
     struct loop second = {.outer = e->loop};
-    size_t derived_count = e->derived_count, called_count = e->called_count;
+    size_t derived_count = e->derived.count, called_count = e->called.count;
     struct node *discarded = NULL;
     e->loop = &second;
     struct html_context c1 = escape_list(e, c0, n->branch.list, &discarded);
-    e->derived_count = derived_count;
-    e->called_count = called_count;
+    e->derived.count = derived_count;
+    e->called.count = called_count;
     c0 = join(e, c0, c1, n, "range");
     e->loop = second.outer;
     if (c0.state == ST_ERROR)
@@ -395,8 +381,8 @@ const struct tpl_tree *tpl_escape(const struct tpl_set *set, str name, struct ar
     if (c.state == ST_ERROR) {
         fail_with(c.error, name, err);
     } else {
-        for (size_t i = 0; i < e.derived_count; i++) {
-            struct tpl_tree *tree = &e.derived[i]->tree;
+        for (size_t i = 0; i < e.derived.count; i++) {
+            struct tpl_tree *tree = &e.derived.items[i]->tree;
             uint64_t hash = tpl_name_hash(tree->name);
             if (!map_find(ret_escaped, hash, tpl_tree_has_name, &tree->name))
                 map_insert(ret_escaped, hash, tree);
@@ -404,8 +390,8 @@ const struct tpl_tree *tpl_escape(const struct tpl_set *set, str name, struct ar
                 root = tree;
         }
     }
-    mem_free(e.derived);
-    mem_free(e.called);
+    vec_done(&e.derived);
+    vec_done(&e.called);
     return root;
 }
 

@@ -27,7 +27,7 @@ struct tpl_set {
 
 struct tpl_tree *tpl_find_own(const struct tpl_set *set, str name); // not in its bases
 // As tpl_parse; has_head: the set's head stands in front of the text.
-bool tpl_parse_behind(struct tpl_set *set, str name, str text, bool has_head, struct err *err);
+bool tpl_parse_after(struct tpl_set *set, str name, str text, bool has_head, struct err *err);
 const struct tpl_func *tpl_func_find(const struct tpl_set *set, str name);
 void tpl_set_put(struct tpl_set *set, struct tpl_tree *tree);
 uint64_t tpl_name_hash(str name);

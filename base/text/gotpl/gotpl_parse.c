@@ -30,21 +30,17 @@ static bool add_tree(struct parser *p, str name, struct node *root)
 {
     struct tpl_tree tree = {
         .name = name, .root = root, .source = p->source, .is_empty = is_empty_list(root)};
-    for (size_t i = 0; i < p->tree_count; i++) {
-        if (!str_eq(p->trees[i].name, name))
+    for (size_t i = 0; i < p->trees.count; i++) {
+        if (!str_eq(p->trees.items[i].name, name))
             continue;
-        if (p->trees[i].is_empty)
-            p->trees[i] = tree;
+        if (p->trees.items[i].is_empty)
+            p->trees.items[i] = tree;
         else if (!tree.is_empty)
             return parser_fail_quoted(p, "template: multiple definition of template ", name, "") !=
                    NULL;
         return true;
     }
-    if (p->tree_count == p->tree_cap) {
-        p->tree_cap = p->tree_cap ? 2 * p->tree_cap : 8;
-        p->trees = mem_resize(p->trees, p->tree_cap, sizeof(*p->trees));
-    }
-    p->trees[p->tree_count++] = tree;
+    vec_push(&p->trees, tree);
     return true;
 }
 
@@ -58,8 +54,8 @@ static const char *end_text(const struct node *end)
 // The body of a define or block: a template of its own, with its own variables.
 static bool parse_body(struct parser *p, str name, const char *context)
 {
-    struct names outer = p->vars;
-    p->vars = (struct names){0};
+    typeof(p->vars) outer = p->vars;
+    p->vars = (typeof(outer)){0};
     uint32_t range_depth = p->range_depth;
     p->range_depth = 0;
     parser_declare(p, S("$"));
@@ -324,8 +320,8 @@ static const struct node *head_in_use(struct parser *p)
 // keeps what the base has.
 static void publish(struct parser *p, str name)
 {
-    for (size_t i = 0; i < p->tree_count; i++) {
-        const struct tpl_tree *tree = &p->trees[i];
+    for (size_t i = 0; i < p->trees.count; i++) {
+        const struct tpl_tree *tree = &p->trees.items[i];
         bool is_text_itself = !p->set->options.is_html && str_eq(tree->name, name);
         bool is_known = is_text_itself ? tpl_find_own(p->set, name) : tpl_find(p->set, tree->name);
         if (tree->is_empty && is_known)
@@ -347,7 +343,7 @@ static void use_head(struct parser *p, const struct tpl_head *head, struct tpl_s
         parser_declare(p, head->names[i]);
 }
 
-bool tpl_parse_behind(struct tpl_set *set, str name, str text, bool has_head, struct err *err)
+bool tpl_parse_after(struct tpl_set *set, str name, str text, bool has_head, struct err *err)
 {
     if (text.n > TPL_TEXT_BYTES_MAX)
         return err_set(err, ERR_LIMIT, "template: %.*s: text is longer than %zu bytes", STR(name),
@@ -366,14 +362,14 @@ bool tpl_parse_behind(struct tpl_set *set, str name, str text, bool has_head, st
         publish(&p, source->name);
     else
         arena_rewind(&set->mem, mark);
-    mem_free(p.vars.items);
-    mem_free(p.trees);
+    vec_done(&p.vars);
+    vec_done(&p.trees);
     return is_good;
 }
 
 bool tpl_parse(struct tpl_set *set, str name, str text, struct err *err)
 {
-    return tpl_parse_behind(set, name, text, false, err);
+    return tpl_parse_after(set, name, text, false, err);
 }
 
 bool tpl_set_head(struct tpl_set *set, str text, struct err *err)
@@ -393,7 +389,7 @@ bool tpl_set_head(struct tpl_set *set, str text, struct err *err)
         memcpy(head->names, p.vars.items, p.vars.count * sizeof(str));
         set->head = head;
     }
-    mem_free(p.vars.items);
-    mem_free(p.trees);
+    vec_done(&p.vars);
+    vec_done(&p.trees);
     return is_good;
 }

@@ -3,14 +3,10 @@
 // gotpl_pipeline.c (what stands inside an action). Functions that return a node return NULL after a
 // failure, which is then in p->err.
 #pragma once
+#include "base/core/vec.h"
 #include "base/text/gotpl/gotpl_internal.h"
 
 // Declared names of the innermost definition; scopes are marks into it.
-struct names {
-    str *items;
-    size_t count, cap;
-};
-
 struct parser {
     struct tpl_set *set;
     struct arena *mem;
@@ -21,11 +17,10 @@ struct parser {
     uint32_t action_line; // where the current action began, 0 outside
     uint32_t range_depth;
     uint32_t nesting; // lists and parentheses
-    struct names vars;
+    VEC(str) vars;
     struct node *root;           // of the text itself
     const struct tpl_head *head; // in front of it; NULL: nothing
-    struct tpl_tree *trees;      // of this text
-    size_t tree_count, tree_cap;
+    VEC(struct tpl_tree) trees;  // of this text
     struct err *err;
 };
 

@@ -125,12 +125,7 @@ struct node *parser_node(struct parser *p, enum node_kind kind, struct token at)
 
 void parser_declare(struct parser *p, str name)
 {
-    struct names *v = &p->vars;
-    if (v->count == v->cap) {
-        v->cap = v->cap ? 2 * v->cap : 16;
-        v->items = mem_resize(v->items, v->cap, sizeof(*v->items));
-    }
-    v->items[v->count++] = name;
+    vec_push(&p->vars, name);
 }
 
 static bool parser_is_declared(const struct parser *p, str name)
@@ -324,7 +319,7 @@ static bool parse_declarations(struct parser *p, struct node *pipe, const char *
 {
     while (parser_peek_nonspace(p).kind == TOK_VARIABLE) {
         struct token variable = parser_next(p);
-        struct token behind = parser_peek(p);
+        struct token adjacent = parser_peek(p);
         struct token after = parser_peek_nonspace(p);
         if (after.kind == TOK_ASSIGN || after.kind == TOK_DECLARE) {
             pipe->pipe.is_assign = after.kind == TOK_ASSIGN;
@@ -345,8 +340,8 @@ static bool parse_declarations(struct parser *p, struct node *pipe, const char *
             parser_fail(p, "range can only initialize variables");
             return false;
         }
-        if (behind.kind == TOK_SPACE)
-            parser_backup3(p, variable, behind);
+        if (adjacent.kind == TOK_SPACE)
+            parser_backup3(p, variable, adjacent);
         else
             parser_backup2(p, variable);
         return true;

@@ -106,7 +106,7 @@ static struct tpl_set *compile(const struct tpl_set *base, str text, size_t bloc
 {
     defer(tpl_set_free_p) struct tpl_set *set = tpl_set_clone(base);
     set->mem.block_bytes = block_bytes;
-    if (!tpl_parse_behind(set, S(""), text, true, err))
+    if (!tpl_parse_after(set, S(""), text, true, err))
         return NULL;
     tpl_prepare(set, S(""), NULL);
     return take(&set);
@@ -167,5 +167,5 @@ bool tpl_render(const struct tpl_set *base, str text, const struct tpl_run *run,
     if (text.n == 0)
         return true;
     defer(tpl_set_free_p) struct tpl_set *set = tpl_set_clone(base);
-    return tpl_parse_behind(set, S(""), text, true, err) && tpl_execute(set, S(""), run, out, err);
+    return tpl_parse_after(set, S(""), text, true, err) && tpl_execute(set, S(""), run, out, err);
 }

@@ -66,12 +66,12 @@ static bool syntax_add_name(struct syntax *s, str name) // false: it is there al
 // allows, is left away. Returns where copying goes on.
 static size_t syntax_rewrite_group(struct syntax *s, str p, size_t from, size_t at)
 {
-    str rest = str_skip(p, at), name, behind;
+    str rest = str_skip(p, at), name, after;
     bool is_short = str_starts(rest, S("(?<"));
     if (!is_short && !str_starts(rest, S("(?P<")))
         return from;
     size_t name_at = is_short ? 3 : 4;
-    if (!str_cut(str_skip(rest, name_at), '>', &name, &behind))
+    if (!str_cut(str_skip(rest, name_at), '>', &name, &after))
         return from; // malformed: libre2 says so
     bool is_first = name.n == 0 || syntax_add_name(s, name);
     if (is_first && !is_short)

@@ -6,6 +6,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/map.h"
+#include "base/core/vec.h"
 #include "base/text/encode.h"
 
 // Keys and anchors come from the operator's own files: a fixed seed keeps parsing deterministic.
@@ -36,8 +37,7 @@ struct builder {
     struct arena *mem;
     struct err *err;
     struct map anchors; // of the current document, by name
-    struct yaml_node **pending;
-    size_t pending_count, pending_cap;
+    VEC(struct yaml_node *) pending;
     struct frame frames[YAML_DEPTH_MAX];
     size_t depth;
     yaml_mark_t end;         // of the latest event that has characters
@@ -51,7 +51,7 @@ static void builder_done(struct builder *b)
 {
     yaml_parser_delete(&b->parser);
     map_done(&b->anchors);
-    mem_free(b->pending);
+    vec_done(&b->pending);
 }
 
 static void event_done(yaml_event_t *event)
@@ -133,19 +133,10 @@ static struct anchor *anchor_declare(struct builder *b, const yaml_char_t *text)
 
 // ---- the tree ------------------------------------------------------------------------------
 
-static void pending_push(struct builder *b, struct yaml_node *node)
-{
-    if (b->pending_count == b->pending_cap) {
-        b->pending_cap *= 2;
-        b->pending = mem_resize(b->pending, b->pending_cap, sizeof(struct yaml_node *));
-    }
-    b->pending[b->pending_count++] = node;
-}
-
 // A complete node becomes a child of the innermost open container, or the document's root.
 static void node_completed(struct builder *b, struct yaml_node *node, size_t weight, size_t height)
 {
-    pending_push(b, node);
+    vec_push(&b->pending, node);
     if (b->depth == 0)
         return;
     struct frame *parent = &b->frames[b->depth - 1];
@@ -271,7 +262,7 @@ static bool open_container(struct builder *b, enum yaml_kind kind, const yaml_ev
     b->frames[b->depth++] = (struct frame){
         .node = node,
         .anchor = anchor_declare(b, anchor),
-        .first_pending = b->pending_count,
+        .first_pending = b->pending.count,
         .weight = 1,
         .height = 1,
     };
@@ -281,7 +272,7 @@ static bool open_container(struct builder *b, enum yaml_kind kind, const yaml_ev
 static void close_container(struct builder *b)
 {
     struct frame *f = &b->frames[--b->depth];
-    b->pending_count = f->first_pending;
+    b->pending.count = f->first_pending;
     node_end(b, f->node);
     // An inner node may have taken the name over: then this one is out of reach already.
     if (f->anchor && !f->anchor->node)
@@ -292,11 +283,12 @@ static void close_container(struct builder *b)
 static bool close_sequence(struct builder *b)
 {
     const struct frame *f = &b->frames[b->depth - 1];
-    size_t count = b->pending_count - f->first_pending;
+    size_t count = b->pending.count - f->first_pending;
     f->node->count = count;
     f->node->items = arena_array(b->mem, struct yaml_node *, count);
     if (count)
-        memcpy(f->node->items, &b->pending[f->first_pending], count * sizeof(struct yaml_node *));
+        memcpy(f->node->items, &b->pending.items[f->first_pending],
+               count * sizeof(struct yaml_node *));
     close_container(b);
     return true;
 }
@@ -416,8 +408,8 @@ static bool merge_size(const struct yaml_node *value, size_t *ret)
 static bool close_mapping(struct builder *b)
 {
     struct frame *f = &b->frames[b->depth - 1];
-    struct yaml_node **children = &b->pending[f->first_pending];
-    size_t child_count = b->pending_count - f->first_pending;
+    struct yaml_node **children = &b->pending.items[f->first_pending];
+    size_t child_count = b->pending.count - f->first_pending;
     size_t room = 0;
     for (size_t i = 0; i + 1 < child_count; i += 2) {
         size_t merged = 1;
@@ -487,7 +479,7 @@ static bool handle_event(struct builder *b, const yaml_event_t *event)
 static bool next_document(struct builder *b, struct yaml_node **ret)
 {
     *ret = NULL;
-    b->pending_count = 0;
+    b->pending.count = 0;
     map_clear(&b->anchors);
     for (;;) {
         defer(event_done) yaml_event_t event;
@@ -496,7 +488,7 @@ static bool next_document(struct builder *b, struct yaml_node **ret)
         if (event.type == YAML_DOCUMENT_END_EVENT && b->tag_error.code != ERR_NONE)
             return err_set(b->err, ERR_SYNTAX, "%.*s", STR(err_str(&b->tag_error)));
         if (event.type == YAML_DOCUMENT_END_EVENT) {
-            *ret = b->pending[0];
+            *ret = b->pending.items[0];
             return true;
         }
         if (event.type == YAML_STREAM_END_EVENT)
@@ -510,8 +502,7 @@ static void builder_init(struct builder *b, str text, const struct yaml_options 
     static const struct yaml_options strict = {0};
     *b = (struct builder){
         .opt = opt ? opt : &strict, .mem = mem, .err = err, .spent_max = YAML_NODES_MAX + text.n};
-    b->pending_cap = PENDING_CAP_FIRST;
-    b->pending = mem_array(struct yaml_node *, PENDING_CAP_FIRST);
+    vec_reserve(&b->pending, PENDING_CAP_FIRST);
     if (!yaml_parser_initialize(&b->parser))
         panic("out of memory");
     yaml_parser_set_input_string(&b->parser, (const unsigned char *)(text.n ? text.p : "\n"),
@@ -523,25 +514,17 @@ bool yaml_parse_all(str text, const struct yaml_options *opt, struct arena *mem,
 {
     defer(builder_done) struct builder b;
     builder_init(&b, text, opt, mem, err);
-    struct yaml_node **docs = NULL;
-    size_t count = 0, cap = 0;
+    VEC(struct yaml_node *) docs = {0};
     for (;;) {
         struct yaml_node *doc;
         if (!next_document(&b, &doc))
             return false;
         if (!doc)
             break;
-        if (count == cap) {
-            struct yaml_node **grown = arena_array(mem, struct yaml_node *, cap * 2 + 4);
-            if (count)
-                memcpy(grown, docs, count * sizeof(struct yaml_node *));
-            docs = grown;
-            cap = cap * 2 + 4;
-        }
-        docs[count++] = doc;
+        vec_push_in(&docs, mem, doc);
     }
-    *ret_docs = docs;
-    *ret_count = count;
+    *ret_docs = docs.items;
+    *ret_count = docs.count;
     return true;
 }
 

@@ -31,35 +31,35 @@ struct k8s_watch {
     uint64_t identity;   // of URL and client
     struct list readers; // never empty; the first one lends its query
     struct k8s_store store;
-    uint64_t told_changes;
+    uint64_t notified_changes;
     bool is_ready, has_listed;
     mono_ns listed_at;
     mono_ns list_due_at; // MONO_NEVER: no watch was interrupted since the last list
 
     struct http_call *call;
     bool is_listing; // that call
-    mono_ns asked_at;
+    mono_ns requested_at;
     mono_ns watch_ends_at; // if nothing interrupts it; 0: the last request was no watch
-    struct err refusal;    // why the store would not have its events
+    struct err rejection;  // why the store would not have its events
     struct timer timer;    // the next request: after a pause, or in the place of a silent one
     uint32_t retry_count;  // since the backoff was reset
     uint64_t complaint;    // a hash of the last one
     mono_ns complained_at;
 };
 
-static void ask(void *owner);
+static void send_request(void *owner);
 
 static const struct k8s_query *query_of(const struct k8s_watch *w)
 {
     return list_item(w->readers.next, struct k8s_reader, link)->query;
 }
 
-static void tell_readers(struct k8s_watch *w)
+static void notify_readers(struct k8s_watch *w)
 {
-    if (w->is_ready && w->told_changes == w->store.changes)
+    if (w->is_ready && w->notified_changes == w->store.changes)
         return;
     w->is_ready = true;
-    w->told_changes = w->store.changes;
+    w->notified_changes = w->store.changes;
     list_each (node, &w->readers) {
         struct k8s_reader *r = list_item(node, struct k8s_reader, link);
         r->on_change(r->owner);
@@ -102,7 +102,7 @@ static void complain(struct k8s_watch *w, const struct err *err)
     const struct k8s_query *q = query_of(w);
     uint64_t complaint = xxh64(err_str(err));
     w->hub->stats.errors++;
-    tell_readers(w);
+    notify_readers(w);
     if (complaint == w->complaint && env_mono(w->env) - w->complained_at < COMPLAINT_INTERVAL)
         return;
     w->complaint = complaint;
@@ -122,10 +122,10 @@ static dur_ns retry_after(const struct http_response *r)
     return MIN(mul_saturated(seconds, DUR_SECONDS(1)), K8S_RETRY_AFTER_MAX);
 }
 
-static void ask_later(struct k8s_watch *w, dur_ns at_least)
+static void request_later(struct k8s_watch *w, dur_ns at_least)
 {
     dur_ns last = w->retry_count > 0 ? backoff_interval(&BACKOFF, w->retry_count - 1) : 0;
-    if (env_mono(w->env) - w->asked_at >
+    if (env_mono(w->env) - w->requested_at >
         last + DUR_SECONDS(1)) // the request itself took long enough
         w->retry_count = 0;
     dur_ns delay = backoff_delay(&BACKOFF, w->retry_count++, w->env);
@@ -143,31 +143,31 @@ static bool on_piece(void *owner, str piece)
 {
     struct k8s_watch *w = owner;
     uint64_t events = w->store.events;
-    bool ok = k8s_store_take_events(&w->store, piece, &w->refusal);
+    bool ok = k8s_store_take_events(&w->store, piece, &w->rejection);
     if (w->store.events > events)
         w->retry_count = 0;
     await_events(w);
-    tell_readers(w);
+    notify_readers(w);
     return ok;
 }
 
 static void on_response(void *owner, const struct http_response *r, const struct err *why)
 {
     struct k8s_watch *w = owner;
-    struct err err = w->refusal.code != ERR_NONE ? w->refusal : *why;
+    struct err err = w->rejection.code != ERR_NONE ? w->rejection : *why;
     int status = r ? r->status : 0;
     w->call = NULL;
     if (status == 200 && w->is_listing && k8s_store_take_page(&w->store, r->body, &err)) {
         if (w->store.version.n) {
             w->has_listed = true;
             w->listed_at = env_mono(w->env);
-            tell_readers(w);
+            notify_readers(w);
         }
-        ask(w);
+        send_request(w);
         return;
     }
     // Our version is too old, which is everyday life; or too new, for an API that was restored.
-    bool is_outdated = status == 410 || w->refusal.code == ERR_NOT_FOUND;
+    bool is_outdated = status == 410 || w->rejection.code == ERR_NOT_FOUND;
     bool is_routine = is_outdated && !w->is_listing;
     if (is_outdated || status == 504)
         k8s_store_start_over(&w->store);
@@ -175,7 +175,7 @@ static void on_response(void *owner, const struct http_response *r, const struct
         explain_status(w, r, &err);
     if (err.code != ERR_NONE && !is_routine)
         complain(w, &err);
-    ask_later(w, retry_after(r));
+    request_later(w, retry_after(r));
 }
 
 static void put_param(struct buf *url, const char *name, str value)
@@ -207,7 +207,7 @@ static void hang_up(struct k8s_watch *w)
     env_http_cancel(w->env, take(&w->call));
     env_timer_cancel(w->env, &w->timer);
     k8s_store_end_events(&w->store);
-    err_clear(&w->refusal);
+    err_clear(&w->rejection);
 }
 
 static void start_over_if_due(struct k8s_watch *w)
@@ -219,7 +219,7 @@ static void start_over_if_due(struct k8s_watch *w)
         k8s_store_start_over(&w->store);
 }
 
-static void ask(void *owner)
+static void send_request(void *owner)
 {
     struct k8s_watch *w = owner;
     defer(buf_done) struct buf url = {0};
@@ -237,7 +237,7 @@ static void ask(void *owner)
     hang_up(w);
     start_over_if_due(w);
     put_url(&url, query_of(w));
-    w->asked_at = env_mono(w->env);
+    w->requested_at = env_mono(w->env);
     w->is_listing = w->store.version.n == 0;
     if (w->is_listing) {
         w->list_due_at = MONO_NEVER;
@@ -250,7 +250,7 @@ static void ask(void *owner)
         buf_printf(&url, "watch=1&allowWatchBookmarks=true&timeoutSeconds=%d", seconds);
         request.timeout += DUR_SECONDS(seconds);
         request.on_piece = on_piece;
-        w->watch_ends_at = w->asked_at + DUR_SECONDS(seconds);
+        w->watch_ends_at = w->requested_at + DUR_SECONDS(seconds);
         await_events(w);
     }
     request.url = buf_str(&url);
@@ -277,7 +277,7 @@ static struct k8s_watch *watch_get(struct sd_hub *hub, const struct k8s_query *q
     w->store.seed = env_random(w->env);
     list_init(&w->readers);
     list_append(&hub->watches, &w->link);
-    timer_init(&w->timer, ask, w);
+    timer_init(&w->timer, send_request, w);
     env_timer_after(w->env, &w->timer, 0);
     return w;
 }
