@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// alloc.h: the heap. Running out of it ends the process with a message: every input is bounded,
-// so it means a configuration error, and no half-done state can come of it.
+// alloc.h: heap allocation. Running out of memory aborts the process with a message, so callers
+// need no error paths. Every input is bounded, so it indicates a configuration error.
 #pragma once
 #include "base/core/str.h"
 

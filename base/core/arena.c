@@ -10,7 +10,7 @@
 #define ALIGNMENT         16
 
 struct arena_block {
-    struct arena_block *next; // older
+    struct arena_block *next; // the next older block
     size_t used;
     size_t cap;
     _Alignas(ALIGNMENT) char bytes[];

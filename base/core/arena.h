@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// arena.h: bump allocation for things that die together.
+// arena.h: bump allocation for objects that are freed together.
 //
-// One arena per configuration, request, tick or query result; freed whole, so nothing in it has a
-// destructor. mark/rewind gives back what came after the mark. Not for sharing between threads.
+// A configuration, request, tick or query result typically has its own arena. It is freed as a
+// whole, so nothing in it has a destructor. arena_rewind frees everything allocated since
+// arena_mark. An arena is not thread-safe.
 #pragma once
 #include "base/core/str.h"
 
@@ -26,14 +27,14 @@ void arena_clear(struct arena *a); // keeps the newest block for reuse
 // Zeroed memory aligned for any type; never NULL.
 void *arena_alloc(struct arena *a, size_t bytes);
 void *arena_array_bytes(struct arena *a, size_t count, size_t item_bytes);
-// The same, uninitialised.
+// Like arena_alloc, but uninitialised.
 void *arena_alloc_raw(struct arena *a, size_t bytes);
 
 #define arena_new(a, type)          ((type *)arena_alloc((a), sizeof(type)))
 #define arena_array(a, type, count) ((type *)arena_array_bytes((a), (count), sizeof(type)))
 
-str arena_str(struct arena *a, str s); // copy, NUL-terminated behind its end
-char *arena_c(struct arena *a, str s); // the same as a C string
+str arena_str(struct arena *a, str s); // a copy, followed by a NUL that is not counted in n
+char *arena_c(struct arena *a, str s); // a copy as a C string
 str arena_printf(struct arena *a, const char *fmt, ...) PRINTF(2, 3);
 
 struct arena_mark arena_mark(const struct arena *a);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// banned.h: libc calls that have no place here become compile errors (-Werror=deprecated).
+// banned.h: makes unwanted libc calls compile errors (-Werror=deprecated).
 //
-// Unsafe: no bound on what they write, or a hidden static. Impure: they read the world behind
-// env.h; base/io and the programs' main.c define BANNED_ALLOW_IMPURE before the first include.
+// Unsafe calls write without a bound or use hidden static state. Impure calls bypass the I/O
+// interface (env.h); base/io and the programs' main.c permit them by defining BANNED_ALLOW_IMPURE
+// before the first include.
 #pragma once
 #ifndef __cplusplus
 #include <stdio.h>
@@ -10,7 +11,7 @@
 
 #define BANNED(use) __attribute__((deprecated("banned here: use " use)))
 
-// Declaring libc's functions again is the point.
+// The redeclarations are deliberate.
 // NOLINTBEGIN(readability-redundant-declaration,readability-inconsistent-declaration-parameter-name)
 
 char *strcpy(char *restrict, const char *restrict) BANNED("str or buf");

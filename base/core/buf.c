@@ -54,13 +54,13 @@ char *buf_reserve(struct buf *b, size_t n)
     return b->p + b->n;
 }
 
-// Apart from its callers, so that they are short enough to be inlined when the program is linked.
+// The slow path is kept out of line so that buf_put is small enough for link-time inlining.
 static __attribute__((noinline)) void buf_put_growing(struct buf *b, str s)
 {
     if (s.n == 0)
         return;
     char *to = buf_reserve(b, s.n);
-    if (!to) { // what still fits, so that a cut text shows its beginning
+    if (!to) { // keep what fits, so that a truncated text shows its beginning
         s.n = (b->max ? b->max : BUF_BYTES_MAX) - b->n;
         if (s.n == 0)
             return;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// buf.h: growing bytes with a hard maximum.
+// buf.h: a growing byte buffer with a hard maximum.
 //
-// Zero-initialised it is ready for use. Past `max` (0: BUF_BYTES_MAX) bytes are dropped and
-// `is_full` stays set: writers need not check each call, one look at the end decides.
-// With an arena it grows there: what it holds lives as long as the arena, buf_done only forgets it.
+// A zeroed buffer is ready for use. Bytes beyond `max` are dropped and set `is_full`, so a writer
+// can check once at the end. If `mem` is set, the buffer grows in that arena: the content lives as
+// long as the arena, and buf_done does not free it.
 #pragma once
 #include "base/core/str.h"
 
 struct arena;
 
-#define BUF_BYTES_MAX ((size_t)1 << 31) // for buffers that name no limit of their own
+#define BUF_BYTES_MAX ((size_t)1 << 31) // the limit of a buffer whose `max` is 0
 
 struct buf {
     char *p; // n bytes, not NUL-terminated
@@ -17,11 +17,11 @@ struct buf {
     size_t cap;
     size_t max;        // bytes; 0 means BUF_BYTES_MAX
     bool is_full;      // something was dropped
-    struct arena *mem; // where it grows; NULL: on the heap
+    struct arena *mem; // the arena in which the buffer grows; NULL: the heap
 };
 
 void buf_done(struct buf *b);
-void buf_wipe(struct buf *b);  // the same for secrets: zeroed first
+void buf_wipe(struct buf *b);  // like buf_done, but zeroes the memory first; for secrets
 void buf_clear(struct buf *b); // keeps the memory, clears is_full
 
 static inline str buf_str(const struct buf *b) // valid until the next change
@@ -42,5 +42,5 @@ void buf_put_i64(struct buf *b, int64_t x);
 void buf_put_hex(struct buf *b, str bytes);       // two lower-case digits per byte
 void buf_put_hex64(struct buf *b, uint64_t x);    // 16 lower-case digits
 void buf_put_lower(struct buf *b, str s);         // ASCII letters only
-void buf_insert(struct buf *b, size_t at, str s); // all of it or, where it is full, nothing
-void buf_remove_front(struct buf *b, size_t n);   // n is cut to b->n
+void buf_insert(struct buf *b, size_t at, str s); // inserts nothing unless all of s fits
+void buf_remove_front(struct buf *b, size_t n);   // n is clamped to b->n

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// defs.h: the words every file uses: attributes, scope-bound cleanup, checked arithmetic.
+// defs.h: definitions that every file uses: attributes, scope-bound cleanup, checked arithmetic.
 #pragma once
 #include <assert.h>
 #include <stdbool.h>
@@ -15,7 +15,7 @@
 
 #define ARRAY_LEN(a)               (sizeof(a) / sizeof((a)[0]))
 #define container_of(ptr, type, m) ((type *)(void *)((char *)(ptr)-offsetof(type, m)))
-#undef MIN // <sys/param.h>, which many system headers bring, has the same two
+#undef MIN // many system headers include <sys/param.h>, which also defines MIN and MAX
 #undef MAX
 #define MIN(a, b)        ((a) < (b) ? (a) : (b))
 #define MAX(a, b)        ((a) > (b) ? (a) : (b))

@@ -44,7 +44,7 @@ bool err_wrap(struct err *err, const char *fmt, ...)
         err->n = (uint32_t)n;
         return false;
     }
-    // The reason stands at the end, where it happened in front: the middle goes.
+    // Too long: drop the middle, because the start has the context and the end has the cause.
     size_t half = ERR_TEXT_BYTES / 2, rest = ERR_TEXT_BYTES - half - strlen("...");
     memcpy(err->text, whole, half);
     memcpy(err->text + half, "...", 3);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // err.h: an expected failure: a code for programs, a text for people.
 //
-// Functions that can fail return false (or NULL) and fill *err. Callers add context in front
-// ("cannot parse rules.yml: line 3: …"). A NULL err is fine everywhere. Texts longer than
-// ERR_TEXT_BYTES end in "...". A value between quotes in a format, "%.*s", is quoted as by
-// Go's %q (message_vprint).
+// A function that can fail returns false (or NULL) and fills *err, which may be NULL. Callers
+// prepend context ("cannot parse rules.yml: line 3: …"). A text longer than ERR_TEXT_BYTES is
+// shortened with "...". A "%.*s" between double quotes in a format is escaped like Go's %q (see
+// message_vprint).
 #pragma once
 #include "base/core/str.h"
 
@@ -15,7 +15,7 @@ enum err_code {
     ERR_LIMIT,   // a named maximum was reached
     ERR_NOT_FOUND,
     ERR_EXISTS,
-    ERR_IO,      // the operating system said no
+    ERR_IO,      // a system call failed
     ERR_NETWORK, // connection failed or broke
     ERR_TIMEOUT,
     ERR_CANCELED,
@@ -51,8 +51,8 @@ static inline str err_str(const struct err *err) // valid while err is unchanged
     return err ? str_from(err->text, err->n) : S("");
 }
 
-// struct err err = ERR_INIT; clears the whole struct: where that is too slow (once per alert, say),
-// declare it and call err_clear.
+// `struct err err = ERR_INIT;` zeroes the whole struct. On a hot path, declare the struct without
+// an initializer and call err_clear.
 #define ERR_INIT                                                                                   \
     {                                                                                              \
         .code = ERR_NONE, .n = 0                                                                   \

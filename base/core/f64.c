@@ -5,7 +5,7 @@
 
 #include "base/core/f64_chars.h"
 
-#define PLAIN_MIN 1e-4 // below this and from the next on Go writes an exponent
+#define PLAIN_MIN 1e-4 // Go writes an exponent below PLAIN_MIN and from PLAIN_END on
 #define PLAIN_END 1e6
 
 void buf_put_f64_shortest(struct buf *b, double x)

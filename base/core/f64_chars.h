@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// f64_chars.h: between doubles and decimal digits, correctly rounded, by C++'s <charconv> (Ryū,
-// Eisel-Lemire): printf and strtod compute with long numbers, and take several times as long.
+// f64_chars.h: correctly rounded conversion between doubles and decimal text. It uses C++'s
+// <charconv> (Ryū, Eisel-Lemire), which is several times faster than printf and strtod.
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -9,11 +9,11 @@
 extern "C" {
 #endif
 
-// As "%.*e" (form 'e') or "%.*f" would; prec < 0: with the fewest digits that read back as x.
-// Returns the length, for which there must be room; no NUL follows.
+// Formats x like "%.*e" (form 'e') or "%.*f". With prec < 0 it uses the fewest digits that parse
+// back to x. The result must fit in `text`. Returns its length; no NUL is written.
 size_t f64_to_chars(double x, char form, int prec, char *text, size_t bytes);
 
-// False: not all of it is a finite decimal number that a double can hold.
+// Returns false unless the whole text is a finite decimal number in the range of a double.
 bool f64_from_chars(const char *text, size_t bytes, double *ret);
 
 #ifdef __cplusplus

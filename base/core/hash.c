@@ -14,7 +14,7 @@ static uint64_t load64(const void *p)
 {
     uint64_t x;
     memcpy(&x, p, sizeof(x));
-    return x; // the machines we build for are little-endian; see CMakeLists.txt
+    return x; // only little-endian targets are supported; see CMakeLists.txt
 }
 
 static uint32_t load32(const void *p)
@@ -30,7 +30,7 @@ static uint64_t multiply_folded(uint64_t a, uint64_t b)
     return (uint64_t)product ^ (uint64_t)(product >> 64);
 }
 
-// Both factors of each product depend on the seed: who does not know it can't make one of them 0.
+// Both factors of each product depend on the seed, so an attacker cannot force a factor to 0.
 uint64_t hash_seeded(uint64_t seed, str s)
 {
     const uint64_t key = multiply_folded(seed ^ 0xa0761d6478bd642fULL, 0xe7037ed1a0b428dbULL);
@@ -145,8 +145,8 @@ uint64_t xxh64(str s)
     return xxh64_digest(&x);
 }
 
-// Eight bytes at a time: ROWS[k][n] is what byte n, followed by k zero bytes, does to the checksum.
-// That is linear, so eight constants make a row: those of its single bits.
+// Processes eight bytes at a time. ROWS[k][n] is the CRC contribution of byte n followed by k zero
+// bytes. The CRC is linear, so each row is generated from the eight values of its single bits.
 #define CRC_BIT(n, b, x) ((n) >> (b)&1 ? (x) : 0u)
 #define CRC_AT(n, a, b, c, d, e, f, g, h)                                                          \
     CRC_BIT(n, 0, a) ^ CRC_BIT(n, 1, b) ^ CRC_BIT(n, 2, c) ^ CRC_BIT(n, 3, d) ^ CRC_BIT(n, 4, e) ^ \
@@ -199,8 +199,8 @@ static uint32_t crc32_by_table(uint32_t crc, str s)
 }
 
 #ifdef __x86_64__
-// Carry-less multiplication moves 16 bytes onto the next 16 without changing the checksum. The
-// factors are x¹⁶⁰ and x⁹⁶ modulo the polynomial, bit-reflected.
+// Carry-less multiplication folds each 16-byte block into the next without changing the checksum.
+// The factors are x¹⁶⁰ and x⁹⁶ modulo the polynomial, bit-reflected.
 __attribute__((target("pclmul"))) static uint32_t crc32_by_folding(uint32_t crc, str s)
 {
     const __m128i factors = _mm_set_epi64x(0x0ccaa009e, 0x1751997d0);

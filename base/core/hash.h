@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// hash.h: three hashes with three jobs.
+// hash.h: non-cryptographic hashes and a checksum.
 //
-// hash_seeded: for tables; keyed, so that clients who choose the keys cannot make them collide.
-// fnv1a64 and xxh64: where files, packets and APIs show them.
+// hash_seeded is for hash tables. It is keyed, so clients that choose the keys cannot force
+// collisions. fnv1a64 and xxh64 are for values that appear in files, packets and APIs.
 #pragma once
 #include "base/core/str.h"
 
-// After wyhash (Wang Yi 2019), as in Go's own maps. Never show one: it may give away the seed.
+// Based on wyhash (Wang Yi 2019), like Go's maps. Never expose a result: it may reveal the seed.
 uint64_t hash_seeded(uint64_t seed, str s);
 
 // Mixes the bits of a number or of several hashes into a table hash.

@@ -18,9 +18,11 @@ struct heap {
 };
 
 void heap_done(struct heap *h);
-void heap_insert(struct heap *h, struct heap_node *node, int64_t key); // node is in no heap
-void heap_remove(struct heap *h, struct heap_node *node);              // not in the heap: nothing
-static inline struct heap_node *heap_first(const struct heap *h)       // smallest, or NULL
+// The node must not be in a heap.
+void heap_insert(struct heap *h, struct heap_node *node, int64_t key);
+// Does nothing if the node is not in a heap.
+void heap_remove(struct heap *h, struct heap_node *node);
+static inline struct heap_node *heap_first(const struct heap *h) // the smallest node, or NULL
 {
     return h->count ? h->nodes[0] : NULL;
 }

@@ -19,7 +19,7 @@
 struct invariant { // one check in the source
     const char *where, *condition;
     _Atomic uint64_t failure_count;
-    struct invariant *next; // in the list of failed ones
+    struct invariant *next; // the next check in the list of failed checks
     bool is_logged;
 };
 
@@ -30,8 +30,8 @@ struct invariant { // one check in the source
         invariant_check(&check_, (condition));                                                     \
     })
 
-// Subtracts from an unsigned sum that is kept by hand. A sum that wrapped would keep its limit
-// exceeded for good, so it stops at 0.
+// Subtracts from an unsigned running total. An underflow fails the invariant and clamps to 0,
+// because a wrapped total would exceed its limit permanently.
 #define tally_subtract(tally, amount)                                                              \
     do {                                                                                           \
         static struct invariant check_ = {LOG_WHERE, #tally " >= " #amount, 0, NULL, false};       \
@@ -48,9 +48,10 @@ static inline bool invariant_check(struct invariant *check, bool holds)
     return holds;
 }
 
-void invariants_tolerate(bool is_tolerant); // before any other thread exists
+void invariants_tolerate(bool is_tolerant); // call before starting any other thread
 
-const struct invariant *invariants_failed(void); // the first of a list, newest first; NULL: none
+// Returns the list of failed checks, newest first, or NULL.
+const struct invariant *invariants_failed(void);
 uint64_t invariants_failure_count(void);
 
 // Logs each failed check once. Only the core thread calls this, because the log is not thread-safe.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// list.h: intrusive doubly linked list. A node embedded in its owner; the owner unlinks it.
+// list.h: an intrusive doubly linked list. A node is embedded in its owner, which unlinks it.
 #pragma once
 #include "base/core/defs.h"
 
@@ -41,7 +41,7 @@ static inline void list_prepend(struct list *head, struct list *node)
     list_insert_before(head->next, node);
 }
 
-static inline void list_remove(struct list *node) // a node in no list is fine
+static inline void list_remove(struct list *node) // does nothing if the node is not in a list
 {
     if (!node->prev)
         return;

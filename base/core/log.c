@@ -54,7 +54,7 @@ static bool needs_quotes(str s)
     return false;
 }
 
-// "…" with JSON's escapes. For logfmt Go's own would differ only for control characters.
+// Writes s in quotes with JSON escapes. Go's logfmt escapes differ only for control characters.
 static void put_quoted(struct buf *b, str s)
 {
     buf_put_c(b, '"');
@@ -167,7 +167,7 @@ static void put_json(struct buf *b, const struct log *log, enum log_level level,
     buf_put_c(b, '}');
 }
 
-// VictoriaMetrics' lines have no attributes: they follow the message as text.
+// The VictoriaMetrics formats have no attributes, so these are appended to the message as text.
 static void put_vm_message(struct buf *b, const struct log *log, const char *front, str msg,
                            const struct log_attr *attrs)
 {
@@ -270,7 +270,7 @@ void log_printf(const struct log *log, enum log_level level, const char *where, 
     if (!log->sink)
         return;
     if (level < log->sink->level) {
-        log_write(log, level, where, S(""), LOG_ATTRS()); // only counted
+        log_write(log, level, where, S(""), LOG_ATTRS()); // only counts the line
         return;
     }
     char text[4096];

@@ -23,10 +23,11 @@ struct log_sink {
     enum log_level level; // less urgent lines are not written
     enum log_format format;
     bool no_timestamps;
-    const char *json_names[4]; // LOG_VM_JSON: of time, level, caller, message; NULL: ts, level, …
-    // VictoriaMetrics forms: shown every line; those that are not urgent enough will not be
-    // written. Returns what to put in front of the message, or NULL: it is not written. May be
-    // NULL.
+    // LOG_VM_JSON's keys for time, level, caller and message. NULL selects the default.
+    const char *json_names[4];
+    // An optional filter for the VictoriaMetrics formats. It sees every line, also those below the
+    // level (is_urgent is false), which are never written. Returns a prefix for the message, or
+    // NULL to suppress the line.
     const char *(*admit)(void *owner, enum log_level, const char *where, bool is_urgent);
     time_ns (*now)(void *owner);
     int32_t (*utc_offset_s)(void *owner, time_ns t);      // NULL: UTC
@@ -60,7 +61,7 @@ struct log_attr {
 
 struct log {
     struct log_sink *sink;                    // NULL: nothing is written
-    struct log_attr bound[LOG_BOUND_MAX + 1]; // their texts are borrowed for the logger's life
+    struct log_attr bound[LOG_BOUND_MAX + 1]; // added to every line; strings are borrowed
 };
 
 struct log log_root(struct log_sink *sink);
@@ -69,7 +70,7 @@ struct log log_with(const struct log *log, struct log_attr attr);
 // `where` is "file.c:123"; attrs end with an entry of kind 0.
 void log_write(const struct log *log, enum log_level level, const char *where, str msg,
                const struct log_attr *attrs);
-// A formatted message without attributes, for the VictoriaMetrics forms.
+// Logs a formatted message without attributes, as the VictoriaMetrics formats expect.
 void log_printf(const struct log *log, enum log_level level, const char *where, const char *fmt,
                 ...) PRINTF(4, 5);
 

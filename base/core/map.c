@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Linear probing over slot numbers. A removed item leaves an empty slot behind, which keeps probe
-// chains intact; rehashing squeezes the empty ones out.
+// Linear probing over slot numbers. A removed item leaves an empty slot, which keeps probe chains
+// intact. Rehashing drops the empty slots.
 #include "base/core/map.h"
 
 #include "base/core/alloc.h"
@@ -43,7 +43,7 @@ static size_t map_count_items(const struct map *m, size_t from, size_t end)
     return count;
 }
 
-// Keeps the place of each walk among the items that stay.
+// Adjusts each walk's position for the removal of the empty slots.
 static void map_squeeze_walks(struct map *m)
 {
     for (struct map_walk *w = m->walks; w; w = w->next) {
@@ -53,7 +53,7 @@ static void map_squeeze_walks(struct map *m)
     }
 }
 
-// Squeezes out removed slots and gives the index room for `wanted` slots at load 2/3 at most.
+// Drops the empty slots, and sizes the index for `wanted` slots at a load factor of at most 2/3.
 static void map_rehash(struct map *m, uint32_t wanted)
 {
     uint32_t cap = INDEX_CAP_FIRST;
@@ -80,7 +80,7 @@ static void map_rehash(struct map *m, uint32_t wanted)
         map_index_slot(m, i);
 }
 
-// The slot with that hash for which `eq` says yes (eq NULL: whose item is `key`), or NONE.
+// Returns the slot whose item matches `key`, or NONE. If eq is NULL, `key` is the item's address.
 static uint32_t map_find_slot(const struct map *m, uint64_t hash, map_eq_fn *eq, const void *key)
 {
     if (m->count == 0)

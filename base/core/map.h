@@ -1,31 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 // map.h: hash table of pointers that iterates in insertion order.
 //
-// The table keeps a 64-bit hash beside each item and asks the caller only when hashes agree, so
-// keys live inside the items. Items are borrowed: freeing them is the owner's business.
-// Cost: 16 bytes per item in insertion order plus 4 to 8 bytes of index; no allocation per item.
+// The table stores a 64-bit hash with each item and calls the comparison function only when hashes
+// match, so keys live inside the items. Items are borrowed; the caller frees them. Cost: 16 bytes
+// per item plus 4 to 8 bytes of index, and no allocation per item.
 #pragma once
 #include "base/core/str.h"
 
 struct map_slot {
     uint64_t hash;
-    void *item; // NULL: removed, skipped by iteration, squeezed out when the table grows
+    void *item; // NULL if removed; the slot is reclaimed at the next rehash
 };
 
 struct map {
     struct map_slot *slots; // in insertion order
     uint32_t *index;        // open addressing over slot numbers + 1; 0 is free
-    uint32_t slot_count;    // removed ones included
+    uint32_t slot_count;    // includes the slots of removed items
     uint32_t slot_cap;
     uint32_t index_cap;     // power of two
     uint32_t count;         // live items
-    struct map_walk *walks; // under way
+    struct map_walk *walks; // the active walks
 };
 
-// Is this item the one with that key?
+// Returns true if the item has that key.
 typedef bool map_eq_fn(const void *item, const void *key);
 
-// For a map whose hashes are its keys.
+// The comparison for a map in which the hash is the whole key.
 static inline bool map_eq_any(UNUSED const void *item, UNUSED const void *key)
 {
     return true;
@@ -41,26 +41,27 @@ void map_insert(struct map *m, uint64_t hash, void *item);
 
 // Removes and returns the item with that key, or NULL.
 void *map_remove(struct map *m, uint64_t hash, map_eq_fn *eq, const void *key);
-bool map_remove_item(struct map *m, uint64_t hash, const void *item); // by pointer
+// Finds the item by its address.
+bool map_remove_item(struct map *m, uint64_t hash, const void *item);
 
-// Puts `item` where the item with that pointer stood, keeping its place in the order.
+// Replaces old_item with `item`, which keeps its position in the order.
 void map_replace_item(struct map *m, uint64_t hash, const void *old_item, void *item);
 
 // Iterates: for (size_t i = 0; (item = map_next(m, &i)); ). Removing the current item is fine,
 // inserting is not.
 void *map_next(const struct map *m, size_t *cursor);
 
-// An iteration that lasts while the map changes. Zero-initialised it is at the start; it is over
-// when NULL has come, or with map_walk_end. What is there all the time comes exactly once, what is
-// put in meanwhile does not come.
+// An iteration that survives changes to the map. A zeroed walk is at the start. It ends when
+// map_walk_next returns NULL, or with map_walk_end. An item that stays in the map is visited
+// exactly once; an item inserted during the walk is not visited.
 struct map_walk {
-    struct map *map;       // NULL: not under way
-    struct map_walk *next; // of the same map
-    size_t at, end;        // among the slots
+    struct map *map;       // NULL while the walk is not active
+    struct map_walk *next; // the next active walk of the same map
+    size_t at, end;        // slot indexes
 };
 
 void *map_walk_next(struct map *m, struct map_walk *w);
-void map_walk_end(struct map_walk *w); // not under way: nothing
+void map_walk_end(struct map_walk *w); // does nothing if the walk is not active
 
 #define map_each(type, var, map)                                                                   \
     for (struct {                                                                                  \

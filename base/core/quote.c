@@ -21,7 +21,7 @@ static void put_escaped_rune(struct buf *b, uint32_t rune)
         buf_printf(b, "\\U%08x", (unsigned)rune);
 }
 
-static bool is_plain_ascii(char c) // stands in a quoted text as it is
+static bool is_plain_ascii(char c) // needs no escape inside quotes
 {
     return c >= ' ' && c < 0x7f && c != '"' && c != '\\';
 }
@@ -88,7 +88,7 @@ static bool take_digits(str *s, size_t count, uint32_t base, uint32_t *ret)
     return true;
 }
 
-// One escape behind its backslash.
+// Decodes one escape sequence; s starts after the backslash.
 static bool unquote_escape(str *s, struct buf *out)
 {
     if (s->n == 0)
@@ -167,7 +167,7 @@ bool unquote_go(str literal, struct buf *out)
 
 // ---- messages ----------------------------------------------------------------------------------
 
-// In the place of the quotes around a value while it is formatted. No UTF-8 has these bytes.
+// Placeholders for the quotes around a value during formatting. These bytes never occur in UTF-8.
 #define OPENS  '\xf8'
 #define CLOSES '\xf9'
 
@@ -204,7 +204,7 @@ static void put_message(struct buf *out, str marked, size_t bytes_max)
     buf_put(out, part);
 }
 
-// The marked format takes the same arguments as the literal that it was made from.
+// Replacing the quotes with placeholders leaves the format's conversions, and so `args`, valid.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
 int message_vprint(char *text, size_t size, const char *fmt, va_list args)
@@ -223,7 +223,7 @@ int message_vprint(char *text, size_t size, const char *fmt, va_list args)
     vsnprintf(buf_reserve(&marked, bytes + 1), bytes + 1, format.p, args);
     marked.n = bytes;
     put_message(&out, buf_str(&marked), SIZE_MAX);
-    if (out.n >= size) // the words behind a long value say what is wrong with it
+    if (out.n >= size) // truncate long values, to keep the explanation that follows them
         put_message(&out, buf_str(&marked), size / 4);
     buf_put_c(&out, '\0');
     memcpy(text, out.p, MIN(out.n, size));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// quote.h: values in messages, as Go's %q shows them: a quote or a line end inside a value must not
-// look like the message's own.
+// quote.h: quotes values in messages like Go's %q, so that a quote or a newline inside a value
+// cannot be mistaken for part of the message.
 #pragma once
 #include <stdarg.h>
 
@@ -8,17 +8,17 @@
 
 typedef bool rune_test_fn(uint32_t rune);
 
-// Go's strconv.Quote: "…" with \a \b \f \n \r \t \v \\ \" \xHH \uHHHH \UHHHHHHHH; runes that pass
-// the test stand as they are.
+// Go's strconv.Quote: "…" with \a \b \f
+// \r \t \v \\ \" \xHH \uHHHH \UHHHHHHHH. Runes for which is_print returns true are not escaped.
 void buf_put_quoted_by(struct buf *b, str s, rune_test_fn *is_print);
 
 // Go's strconv.Unquote of a "…" or `…` literal, quotes included. False if it is not one.
 bool unquote_go(str literal, struct buf *out);
 
-// Go's IsPrint as far as messages need it: not for controls, blanks other than the ASCII one,
-// directional marks and private characters. base/text/unicode.h knows every rune.
+// An approximation of Go's IsPrint: false for controls, non-ASCII spaces, directional marks and
+// private-use characters. base/text/unicode.h has the exact test.
 bool rune_is_visible(uint32_t rune);
 
-// vsnprintf for messages: a value between quotes in the format, "%.*s" or "%s", comes quoted, and
-// cut where the whole would not fit.
+// vsnprintf for messages. A "%.*s" or "%s" between double quotes in the format is escaped like Go's
+// %q, and truncated if the message would not fit.
 int message_vprint(char *text, size_t size, const char *fmt, va_list args) PRINTF(3, 0);

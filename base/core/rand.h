@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// rand.h: a reproducible generator (xoshiro256**, Blackman and Vigna 2018). The same seed gives
-// the same numbers for ever. Not for secrets.
+// rand.h: a reproducible random number generator (xoshiro256**, Blackman and Vigna 2018). A seed
+// always gives the same sequence. It is not suitable for secrets.
 #pragma once
 #include "base/core/defs.h"
 

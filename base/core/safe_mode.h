@@ -21,5 +21,5 @@ struct crash_series {
     time_ns latest[SAFE_MODE_CRASHES]; // newest first; 0: none
 };
 
-// Takes the crashes in their order. The mode never goes down.
+// Records a crash. Crashes must be added oldest first. The mode never decreases.
 void crash_series_add(struct crash_series *t, time_ns crashed_at);

@@ -4,11 +4,11 @@
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 
-// Aligned to its size, so that an object's address tells its chunk. Large enough to be mapped: what
-// of it was never used takes no memory.
+// A chunk is aligned to its size, so masking an object's address gives its chunk. It is large
+// enough for malloc to mmap it, so untouched pages use no memory.
 #define CHUNK_BYTES ((size_t)1 << 20)
 
-#ifndef __has_feature // GCC has none
+#ifndef __has_feature // GCC does not define it
 #define __has_feature(x) 0
 #endif
 
@@ -23,9 +23,9 @@ struct free_object {
 } __attribute__((packed, aligned(SLAB_STEP)));
 
 struct chunk {
-    struct list node; // in its class while it has room
+    struct list node; // linked into its size class while the chunk has free space
     struct free_object *free;
-    char *fresh; // from here on never used
+    char *fresh; // the start of the space that was never allocated
     uint32_t used;
 };
 
@@ -91,7 +91,7 @@ void slab_free(struct slab *s, void *p, size_t bytes)
     struct list *chunks = &class_of(s, object_bytes(bytes))->chunks;
     if (!list_is_linked(&c->node))
         list_append(chunks, &c->node);
-    if (--c->used == 0 && chunks->next != chunks->prev) { // the last one stays for what comes next
+    if (--c->used == 0 && chunks->next != chunks->prev) { // keep the class's last chunk for reuse
         list_remove(&c->node);
         mem_free(c);
     }

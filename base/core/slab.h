@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// slab.h: many small objects without the heap's overhead for each of them.
+// slab.h: an allocator for many small objects, which saves about 16 bytes each over malloc.
 //
-// Objects of one size (in steps of 4 bytes) share chunks; whoever frees one knows its size. A chunk
-// without objects goes back to the system. Saves about 16 bytes an object against malloc; larger
-// objects than SLAB_OBJECT_BYTES_MAX are malloc's. Under AddressSanitizer all are, so that it sees
-// their lives. One thread per slab.
+// Objects of one size class (steps of 4 bytes) share chunks, and the caller passes the size when
+// freeing. Empty chunks are released. Objects above SLAB_OBJECT_BYTES_MAX come from malloc; under
+// AddressSanitizer all objects do, so that it can track them. A slab is not thread-safe.
 #pragma once
 #include "base/core/list.h"
 
@@ -13,7 +12,7 @@
 #define SLAB_CLASSES          (SLAB_OBJECT_BYTES_MAX / SLAB_STEP)
 
 struct slab_class {
-    struct list chunks; // with room; zeroed until the first use
+    struct list chunks; // the chunks with free space; zeroed until the first use
 };
 
 struct slab { // zeroed: ready for use
@@ -22,5 +21,5 @@ struct slab { // zeroed: ready for use
 
 // Uninitialised, never NULL; aligned to 8 bytes if its size is a multiple of that, else to 4.
 void *slab_alloc(struct slab *s, size_t bytes);
-void slab_free(struct slab *s, void *p, size_t bytes); // as many bytes as were asked for
+void slab_free(struct slab *s, void *p, size_t bytes); // `bytes` must match the allocation
 void slab_done(struct slab *s);                        // all objects must have been freed

@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 
 #define INSERTION_MAX 24
-#define BITS_MAX      10 // of one pass: as many places are written to as the cache holds
+#define BITS_MAX      10 // bits per pass, limited so that the buckets being written fit in the cache
 #define PASSES_MAX    3
 
 // Items are rows of `width` words.
@@ -28,7 +28,8 @@ static void insertion_sort(uint64_t *rows, size_t count, size_t width)
     }
 }
 
-// All keys agree in their first `bits_done` bits.
+// Distributes the rows into buckets by the next bits of their keys. All keys agree in their first
+// `bits_done` bits.
 static void spread(uint64_t *rows, size_t count, size_t width, unsigned bits_done, uint64_t *spare)
 {
     if (bits_done >= PASSES_MAX * BITS_MAX) {
@@ -67,5 +68,5 @@ void sort_by_hash(void *items, size_t count, size_t item_bytes)
         spread(rows, count, width, 0, spare);
         mem_free(spare);
     }
-    insertion_sort(rows, count, width); // no row is far from its place
+    insertion_sort(rows, count, width); // cheap, because every row is already near its position
 }

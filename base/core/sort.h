@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// sort.h: sorting by hashes. They are spread evenly, so their first bits say about where each item
-// belongs, and the time is linear. Keys that are not spread cost what qsort does.
+// sort.h: a radix sort for hash values. Hashes are evenly distributed, so their top bits nearly
+// determine each item's position, and the time is linear. Skewed keys fall back to qsort.
 #pragma once
 #include "base/core/defs.h"
 
-// Each item begins with its uint64_t, and is aligned like it. Rising; equal ones in any order.
+// Sorts in ascending order, not stably. Each item must begin with its uint64_t key, and its size
+// must be a multiple of 8.
 void sort_by_hash(void *items, size_t count, size_t item_bytes);

@@ -157,9 +157,9 @@ bool str_to_f64(str s, double *ret)
     str digits = s.p[0] == '+' || s.p[0] == '-' ? str_skip(s, 1) : s;
     if (str_eq_nocase(digits, S("nan"))) {
         *ret = (double)NAN;
-        return digits.n == s.n; // Go refuses a signed NaN
+        return digits.n == s.n; // Go rejects a signed NaN
     }
-    // Go wants the exponent of a hexadecimal number to be written.
+    // Go requires an exponent in a hexadecimal number.
     bool is_hex = digits.n > 1 && digits.p[0] == '0' && to_lower(digits.p[1]) == 'x';
     if (is_hex && str_find(digits, 'p') == STR_NONE && str_find(digits, 'P') == STR_NONE)
         return false;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // str.h: borrowed slices of bytes.
 //
-// A str never owns its bytes; whoever hands one out says how long they live. It may hold any
-// bytes, NUL and invalid UTF-8 included, and is not NUL-terminated unless that is said.
+// A str never owns its bytes; a function that returns one documents their lifetime. It may hold any
+// bytes, including NUL and invalid UTF-8, and is not NUL-terminated unless documented.
 #pragma once
 #include "base/core/defs.h"
 
@@ -32,14 +32,14 @@ static inline bool str_eq(str a, str b)
     return a.n == b.n && (a.n == 0 || memcmp(a.p, b.p, a.n) == 0);
 }
 
-// Order by bytes, a prefix before what it begins. Returns <0, 0, >0.
+// Compares bytewise; a prefix sorts first. Returns <0, 0 or >0.
 int str_cmp(str a, str b);
-int str_cmp_items(const void *a, const void *b); // the same, for qsort of an array of str
+int str_cmp_items(const void *a, const void *b); // str_cmp for qsort of an array of str
 bool str_eq_nocase(str a, str b);                // ASCII letters only
 bool str_starts(str s, str prefix);
 bool str_ends(str s, str suffix);
 
-// The part from `from` up to but excluding `to`; both are cut to s.n.
+// Returns the bytes in [from, to). Both bounds are clamped to s.n.
 str str_slice(str s, size_t from, size_t to);
 static inline str str_skip(str s, size_t n)
 {
@@ -52,7 +52,8 @@ size_t str_find(str s, char c);
 size_t str_find_last(str s, char c);
 size_t str_find_str(str s, str needle); // 0 for the empty needle
 
-// Splits at the first (last) separator. False, and before = s, after = empty, if there is none.
+// Splits at the first (last) separator. If there is none, returns false with *ret_before = s and
+// *ret_after empty.
 bool str_cut(str s, char separator, str *ret_before, str *ret_after);
 bool str_cut_last(str s, char separator, str *ret_before, str *ret_after);
 
@@ -80,12 +81,12 @@ static inline int char_hex(char c) // the value of a hexadecimal digit, or -1
 
 // Removes ASCII white space from both ends.
 str str_trim(str s);
-str str_trim_right(str s, char c); // removes all c at the end
+str str_trim_right(str s, char c); // removes every trailing c
 
 // Decimal digits only, with a sign for i64; no white space. False on junk or overflow.
 bool str_to_u64(str s, uint64_t *ret);
 bool str_to_i64(str s, int64_t *ret);
 
-// Go's strconv.ParseFloat: decimal, hexadecimal, Inf, NaN in any case, underscores refused.
-// False on junk; a value out of range gives ±Inf and true.
+// Go's strconv.ParseFloat: decimal, hexadecimal, and Inf or NaN in any case; no underscores.
+// Returns false for invalid text. A value out of range gives ±Inf and true.
 bool str_to_f64(str s, double *ret);

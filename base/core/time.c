@@ -22,7 +22,7 @@ static int64_t days_from_civil(int64_t year, int month, int day)
     return era * 146097 + day_of_era - 719468;
 }
 
-static inline void civil_from_days(int64_t days, struct civil *c) // of a time_ns: after the year 0
+static inline void civil_from_days(int64_t days, struct civil *c) // valid only after the year 0
 {
     uint32_t era = (uint32_t)(days + 719468) / 146097;
     uint32_t day_of_era = (uint32_t)(days + 719468) % 146097;
@@ -42,7 +42,7 @@ void time_split(int64_t ns, int64_t *ret_s, int32_t *ret_nanos)
     *ret_nanos = (int32_t)(nanos < 0 ? nanos + NS_PER_S : nanos);
 }
 
-// Inlined, so that what a caller does not look at is not worked out.
+// Inlined, so that the compiler can skip the fields that a caller does not use.
 static inline __attribute__((always_inline)) struct civil civil_of(time_ns t, int32_t offset_s)
 {
     if (t == TIME_UNSET)
@@ -81,7 +81,7 @@ int days_in_month(int64_t year, int month)
     return DAYS[month - 1] + (month == 2 && is_leap);
 }
 
-// Reads exactly `digits` decimal digits and the character behind them (0: none).
+// Reads exactly `digits` decimal digits, then the separator unless that is 0.
 static inline bool take_number(str *s, size_t digits, char separator, int max, int *ret)
 {
     int x = 0;
@@ -152,7 +152,7 @@ bool time_parse_rfc3339(str s, struct zoned_time *ret)
     return true;
 }
 
-// The last digits of x, as many as asked for.
+// Writes the last `digits` decimal digits of x, padded with zeros.
 static inline void set_digits(char *to, size_t digits, int64_t x)
 {
 #define TEN(d) d "0" d "1" d "2" d "3" d "4" d "5" d "6" d "7" d "8" d "9"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// time.h: instants, durations, and their texts.
+// time.h: instants and durations, with their parsing and formatting.
 //
-// time_ns is the wall clock: nanoseconds since 1970-01-01 UTC, 1677 to 2262; what lies outside is
-// cut to TIME_MIN or TIME_MAX. mono_ns never goes back and has no fixed origin. dur_ns is a
-// difference of either.
+// time_ns is wall-clock time in nanoseconds since 1970-01-01 UTC. It covers 1677 to 2262; other
+// times are clamped to TIME_MIN or TIME_MAX. mono_ns is monotonic time with an arbitrary origin.
+// dur_ns is a difference of either.
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/err.h"
@@ -45,23 +45,23 @@ struct civil {
 
 struct civil civil_from_time(time_ns t, int32_t offset_s); // offset_s: east of UTC
 
-// Whole seconds, rounded down, and the rest: 0…999,999,999.
+// Splits into whole seconds, rounded down, and a remainder of 0…999,999,999 ns.
 void time_split(int64_t ns, int64_t *ret_s, int32_t *ret_nanos);
 int64_t unix_from_civil(int64_t year, int month, int day, int hour, int minute, int second);
 int days_in_month(int64_t year, int month);
 
 // An instant that remembers the UTC offset it was written with.
-struct zoned_time { // 12 bytes: alerts hold two
+struct zoned_time { // packed to 12 bytes, because every alert holds two
     time_ns t;
     int32_t offset_s;
 } __attribute__((packed, aligned(4)));
 
-// RFC 3339 §5.6 with any number of fraction digits (cut to ns). Go's parser: 'T' and 'Z' upper
-// case, offset ±hh:mm.
+// Parses RFC 3339 §5.6 with any number of fraction digits, truncated to nanoseconds. As in Go, 'T'
+// and 'Z' must be upper case, and the offset is ±hh:mm.
 bool time_parse_rfc3339(str s, struct zoned_time *ret);
 
-// RFC 3339. `digits` after the point: exactly so many (cut, not rounded), or FRACTION_SHORTEST for
-// up to nine without trailing zeros. Offset 0 is written Z.
+// Writes RFC 3339 with exactly `digits` fraction digits (truncated, not rounded), or for
+// FRACTION_SHORTEST up to nine without trailing zeros. An offset of 0 is written as Z.
 #define FRACTION_SHORTEST (-1)
 void buf_put_time(struct buf *b, time_ns t, int32_t offset_s, int digits);
 
@@ -75,12 +75,13 @@ void buf_put_dur_prometheus(struct buf *b, dur_ns d);
 
 // Go's time.ParseDuration: [+-](<decimal>(ns|us|µs|ms|s|m|h))+ or 0.
 bool dur_parse_go(str s, dur_ns *ret, struct err *err);
-// The same with d = 24 h and w = 7 d: the flags of alertmanager and amtool.
+// Like dur_parse_go, plus d = 24 h and w = 7 d. The flags of alertmanager and amtool use it.
 bool dur_parse_kingpin(str s, dur_ns *ret, struct err *err);
-// Prometheus' configuration grammar: integers, units y w d h m s ms in falling order, no sign.
+// Prometheus' configuration grammar: integers with the units y w d h m s ms in this order, no sign.
 bool dur_parse_prometheus(str s, dur_ns *ret, struct err *err);
-// MetricsQL's grammar, in milliseconds: mixed signs and fractions, units ms s m h d w y and i
-// (= step_ms), bare numbers are seconds. Cut to milliseconds and to the range of int64_t.
+// MetricsQL's grammar: mixed signs and fractions, units ms s m h d w y and i (= step_ms); a bare
+// number is seconds. The result is truncated to milliseconds and clamped to the range of int64_t.
 bool dur_ms_parse_metricsql(str s, int64_t step_ms, int64_t *ret_ms, struct err *err);
-// The same as a dur_ns, refused outside its range: rule files and template functions.
+// Parses MetricsQL's grammar into a dur_ns, and rejects values out of its range. Rule files and
+// template functions use it.
 bool dur_parse_vm(str s, dur_ns *ret, struct err *err);

@@ -14,7 +14,7 @@ static size_t count_digits(str s)
 
 // ---- Go ------------------------------------------------------------------------------------
 
-// A number of nanoseconds as <whole>.<fraction without trailing zeros>, of `unit_ns` each.
+// Writes ns / unit_ns as a decimal number without trailing zeros.
 static void put_with_fraction(struct buf *b, uint64_t ns, uint64_t unit_ns)
 {
     buf_put_u64(b, ns / unit_ns);
@@ -79,7 +79,7 @@ static const struct unit *unit_find(str name, const struct unit *units, size_t c
     return NULL;
 }
 
-// Package time has quotes of its own: what is not ASCII comes byte by byte.
+// Quotes like Go's time package, which escapes non-ASCII text byte by byte.
 static void put_go_quoted(struct buf *b, str s)
 {
     buf_put_c(b, '"');
@@ -93,7 +93,7 @@ static void put_go_quoted(struct buf *b, str s)
     buf_put_c(b, '"');
 }
 
-// Always false.
+// Sets an error in the wording of Go's time package, and returns false.
 static bool fail_go(struct err *err, const char *what, str unit, str whole)
 {
     defer(buf_done) struct buf text = {.max = ERR_TEXT_BYTES};
@@ -107,7 +107,8 @@ static bool fail_go(struct err *err, const char *what, str unit, str whole)
     return err_set(err, ERR_SYNTAX, "time: %.*s", STR(buf_str(&text)));
 }
 
-// One "<digits>[.<digits>]<unit>" from the front of s, added to *total (ns, at most 2^63).
+// Parses one "<digits>[.<digits>]<unit>" from the front of s and adds it to *total, which is in
+// nanoseconds and at most 2^63.
 static bool take_go_part(str *s, size_t unit_count, str whole, uint64_t *total, struct err *err)
 {
     size_t digits = count_digits(*s);
@@ -233,7 +234,7 @@ void buf_put_dur_prometheus(struct buf *b, dur_ns d)
     }
     for (size_t i = 0; i < ARRAY_LEN(PROMETHEUS_UNITS); i++) {
         const struct unit *unit = &PROMETHEUS_UNITS[i];
-        bool is_exact_only = i < 2; // years and weeks would hide how many days are meant
+        bool is_exact_only = i < 2; // years and weeks are used only if nothing remains
         if (ns < unit->ns || (is_exact_only && ns % unit->ns != 0))
             continue;
         buf_put_u64(b, ns / unit->ns);
@@ -244,8 +245,8 @@ void buf_put_dur_prometheus(struct buf *b, dur_ns d)
 
 // ---- VictoriaMetrics -----------------------------------------------------------------------
 
-// Length of the first "[-]<digits>[.<digits>]<unit>" of s, or 0. Upstream's scanner also takes
-// "-.5h" and "3.h", and refuses M (a number suffix), mi and mb.
+// Returns the length of the leading "[-]<digits>[.<digits>]<unit>" of s, or 0. Like upstream's
+// scanner, it accepts "-.5h" and "3.h", and rejects M (a number suffix), mi and mb.
 static size_t vm_part_bytes(str s)
 {
     size_t i = s.n && s.p[0] == '-';

@@ -24,8 +24,8 @@ mono_ns timer_queue_next(const struct timer_queue *q)
     return first ? first->key : MONO_NEVER;
 }
 
-// Timers set by what runs here belong to the next round, so one that re-arms itself for "now"
-// cannot keep the loop from its other work.
+// Timers that a callback sets belong to the next round, so a timer that re-arms itself with no
+// delay cannot starve the event loop.
 bool timer_queue_run_one(struct timer_queue *q, mono_ns now, uint64_t round)
 {
     struct heap_node *node = heap_first(&q->heap);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // timer.h: timers in one queue, ordered by deadline, then by the order in which they were set.
 //
-// The queue knows no clock: whoever owns one (the event loop, the simulator) asks for the next
-// deadline and runs what is due. A timer is embedded in its owner and fires once per set.
+// The queue has no clock. Its owner (the event loop or the simulator) reads the next deadline and
+// runs the timers that are due. A timer is embedded in its owner and fires once each time it is
+// set.
 #pragma once
 #include "base/core/heap.h"
 #include "base/core/time.h"
@@ -29,21 +30,23 @@ static inline bool timer_is_set(const struct timer *t)
     return heap_has(&t->node);
 }
 
-static inline mono_ns timer_deadline(const struct timer *t) // meaningful while it is set
+static inline mono_ns timer_deadline(const struct timer *t) // valid only while the timer is set
 {
     return t->node.key;
 }
 
 void timer_queue_done(struct timer_queue *q);
-void timer_queue_set(struct timer_queue *q, struct timer *t, mono_ns at); // moves a set timer
-void timer_queue_cancel(struct timer_queue *q, struct timer *t);          // not set: nothing
-mono_ns timer_queue_next(const struct timer_queue *q);                    // MONO_NEVER when empty
+// Sets the timer, or moves its deadline if it is already set.
+void timer_queue_set(struct timer_queue *q, struct timer *t, mono_ns at);
+// Does nothing if the timer is not set.
+void timer_queue_cancel(struct timer_queue *q, struct timer *t);
+mono_ns timer_queue_next(const struct timer_queue *q); // MONO_NEVER when empty
 
 // Runs the timers due at `now` that were set before this call; returns how many ran.
 size_t timer_queue_run(struct timer_queue *q, mono_ns now);
 
-// The same one by one, for a loop that may stop in between: all calls are given the round that was
-// asked for before the first. False: none is left.
+// For a loop that may stop between timers: call timer_queue_round once, then pass its result to
+// each timer_queue_run_one. That runs one due timer, or returns false if none is left.
 static inline uint64_t timer_queue_round(const struct timer_queue *q)
 {
     return q->heap.next_order;

@@ -52,7 +52,8 @@ static bool is_ascii(str s)
     for (size_t i = 0; s.n < sizeof(word) && i < s.n; i++)
         bits |= (uint8_t)s.p[i];
     for (size_t i = 0; s.n >= sizeof(word) && i < s.n; i += sizeof(word)) {
-        memcpy(&word, s.p + MIN(i, s.n - sizeof(word)), sizeof(word)); // the last one overlaps
+        // The last word may overlap the one before.
+        memcpy(&word, s.p + MIN(i, s.n - sizeof(word)), sizeof(word));
         bits |= word;
     }
     return !(bits & 0x8080808080808080ULL);
@@ -118,7 +119,7 @@ static uint32_t utf16_unit(str s, size_t at, bool is_little)
     return is_little ? second << 8 | first : first << 8 | second;
 }
 
-static bool put_utf16(struct buf *b, str s, bool is_little) // false: it is none
+static bool put_utf16(struct buf *b, str s, bool is_little) // false if s is not UTF-16
 {
     if (s.n % 2)
         return false;
@@ -153,7 +154,8 @@ void buf_make_utf8(struct buf *b)
         is_little = s.p[0];
     }
     struct buf text = {.mem = b->mem};
-    buf_reserve(&text, s.n / 2 * 3); // all at once: growing would leave copies of a secret behind
+    // Reserve once, because reallocation would leave copies of a secret in freed memory.
+    buf_reserve(&text, s.n / 2 * 3);
     if (!put_utf16(&text, str_skip(s, has_mark ? 2 : 0), is_little)) {
         buf_wipe(&text);
         return;

@@ -8,14 +8,15 @@
 
 // The first code point of s and its width in bytes. Empty: 0 and width 0. Invalid: RUNE_ERROR, 1.
 uint32_t utf8_decode(str s, size_t *ret_width);
-// The last one, for walking backwards.
+// Like utf8_decode, but for the last code point of s.
 uint32_t utf8_decode_last(str s, size_t *ret_width);
 
 bool utf8_is_valid(str s);
 size_t utf8_count(str s);                        // code points, invalid bytes count one each
-void buf_put_rune(struct buf *b, uint32_t rune); // an invalid one becomes U+FFFD
+void buf_put_rune(struct buf *b, uint32_t rune); // an invalid rune becomes U+FFFD
 void buf_put_repaired(struct buf *b, str s);     // invalid bytes become U+FFFD
 
-// A text file as editors save it becomes plain UTF-8: a byte-order mark goes, and UTF-16 is
-// converted, which a mark or a NUL beside the first character gives away. Other bytes stay.
+// Converts the content of a text file to plain UTF-8. It removes a byte-order mark and converts
+// UTF-16, which it detects by the mark or by a NUL in the first two bytes. Other content is
+// unchanged.
 void buf_make_utf8(struct buf *b);

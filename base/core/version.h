@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// version.h: which Tocsin this is. What it is compatible with is each program's own business.
+// version.h: Tocsin's own version. Each program defines the upstream version that it reports.
 #pragma once
 
 #define TOCSIN_VERSION "0.2.1" // CMakeLists.txt and docker/render.sh read it here

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// waiter.h: one who waits for something that comes once. Embedded in whoever waits, who takes it
-// off with list_remove(&w->node) to wait no more.
+// waiter.h: a list of callbacks for a one-time event. A waiter is embedded in its owner, which
+// cancels the wait with list_remove(&w->node).
 #pragma once
 #include "base/core/list.h"
 

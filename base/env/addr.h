@@ -10,11 +10,11 @@ struct addr {
 };
 
 bool addr_eq(const struct addr *a, const struct addr *b);
-uint64_t addr_hash(uint64_t seed, const struct addr *a); // for tables
+uint64_t addr_hash(uint64_t seed, const struct addr *a); // for hash tables
 bool addr_parse_ip(str text, struct addr *ret);          // "10.0.0.1" or "fd00::1"; port 0
 bool addr_parse(str text, struct addr *ret);             // "10.0.0.1:9094" or "[fd00::1]:9094"
 void buf_put_ip(struct buf *b, const struct addr *a);
-void buf_put_addr(struct buf *b, const struct addr *a); // an IPv6 address in brackets
+void buf_put_addr(struct buf *b, const struct addr *a); // ip:port, with an IPv6 address in brackets
 bool addr_is_unspecified(const struct addr *a);
 bool addr_is_loopback(const struct addr *a);
 struct addr addr_normal(struct addr a); // ::ffff:10.0.0.1 becomes 10.0.0.1

@@ -6,11 +6,11 @@
 struct backoff {
     dur_ns first, max;      // the bounds of the interval
     uint8_t growth_percent; // added with each retry; 100 doubles the interval
-    // The delay is uniform between these shares of the interval below and above it.
+    // Jitter: the delay is uniform from below_percent under the interval to above_percent over it.
     uint8_t below_percent, above_percent;
 };
 
 // The interval after `retry_count` earlier retries, without jitter.
 dur_ns backoff_interval(const struct backoff *b, uint32_t retry_count);
-// The same with jitter.
+// The interval after `retry_count` earlier retries, with jitter.
 dur_ns backoff_delay(const struct backoff *b, uint32_t retry_count, struct env *env);

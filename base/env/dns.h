@@ -5,10 +5,11 @@
 #include "base/env/env.h"
 
 enum dns_kind {
-    // The addresses to connect to. While lookups fail, these are the last good ones.
-    // ERR_NOT_FOUND may come with the name's former addresses: they are for open connections only.
+    // The addresses to connect to. While lookups fail, the result is the last good one.
+    // ERR_NOT_FOUND may come with the name's former addresses, which are valid only for connections
+    // that are already open.
     DNS_HOST,
-    // For discovery, which must see every failure.
+    // The remaining kinds are for service discovery, and report every failure.
     DNS_ADDR, // A and AAAA
     DNS_A,
     DNS_AAAA,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// env.h: the I/O interface. Every fact about the world and every effect on it goes through an env.
+// env.h: the I/O interface. All access to clocks, the network and files goes through an env.
 //
-// This header has the clocks, randomness and timers; its neighbours have the other subjects. There
-// are two implementations: base/io, and tests/sim with virtual time and a seeded world. The code
-// that uses them has one thread, and sees the same rules from both:
+// This header has the clocks, randomness and timers; the other headers of this directory have the
+// rest. There are two implementations: base/io, and the simulator in tests/sim, with virtual time
+// and seeded randomness. The calling code is single-threaded, and both follow these rules:
 //
 // - An operation never completes inside the call that starts it.
 // - An operation completes exactly once, or is cancelled. No callback follows a cancellation.
@@ -16,8 +16,9 @@
 #include "base/env/ops.h"
 
 struct http_meter {
-    uint64_t connections;   // open ones that have carried such a request
-    uint64_t bytes_written; // of failed attempts too; without TLS' own, and large bodies' headers
+    uint64_t connections; // open connections that have carried a request with is_metered
+    // Includes failed attempts. Excludes TLS overhead and the headers of large bodies.
+    uint64_t bytes_written;
 };
 
 struct env {
@@ -25,17 +26,17 @@ struct env {
     struct log log;
     struct budget *budget; // NULL: memory is unlimited
     struct http_meter metered;
-    uint32_t reload_count; // of the configuration; a rejected token does not outlive a reload
-    bool has_slices;       // of a loop: their slices share SLICE_TIME
-    mono_ns slices_end;    // in this turn; 0: none has begun
+    uint32_t reload_count; // configuration reloads so far; a reload discards rejected tokens
+    bool has_slices;       // all slices of one event loop iteration share SLICE_TIME
+    mono_ns slices_end;    // the deadline of this iteration's slices; 0: no slice has begun
 };
 
-static inline time_ns env_now(struct env *e) // wall clock; may jump
+static inline time_ns env_now(struct env *e) // the wall clock, which may jump
 {
     return e->ops->now(e);
 }
 
-static inline mono_ns env_mono(struct env *e) // never goes back; all timers live on it
+static inline mono_ns env_mono(struct env *e) // never goes back; all timers use this clock
 {
     return e->ops->mono(e);
 }
@@ -53,12 +54,13 @@ static inline uint64_t env_random(struct env *e) // 64 uniform bits
 
 uint64_t env_random_below(struct env *e, uint64_t n); // uniform in [0, n); n > 0
 
-static inline int32_t env_utc_offset_s(struct env *e, time_ns t) // the process' own zone
+static inline int32_t env_utc_offset_s(struct env *e, time_ns t) // in the local time zone
 {
     return e->ops->utc_offset_s(e, t);
 }
 
-static inline void env_timer_set(struct env *e, struct timer *t, mono_ns at) // moves a set one
+// Sets the timer, or moves its deadline if it is already set.
+static inline void env_timer_set(struct env *e, struct timer *t, mono_ns at)
 {
     e->ops->timer_set(e, t, at);
 }
@@ -68,10 +70,12 @@ static inline void env_timer_after(struct env *e, struct timer *t, dur_ns delay)
     e->ops->timer_set(e, t, add_saturated(e->ops->mono(e), delay));
 }
 
-static inline void env_timer_cancel(struct env *e, struct timer *t) // not set: nothing
+// Does nothing if the timer is not set.
+static inline void env_timer_cancel(struct env *e, struct timer *t)
 {
     e->ops->timer_cancel(e, t);
 }
 
 #define UUID_BYTES 36
-str env_uuid(struct env *env, char text[UUID_BYTES]); // random (RFC 9562 §5.4); no NUL
+// Writes a random UUID (RFC 9562 §5.4) to `text`, without a terminating NUL.
+str env_uuid(struct env *env, char text[UUID_BYTES]);

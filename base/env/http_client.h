@@ -6,11 +6,11 @@
 
 struct httpconf; // base/model/httpconf.h: authentication, TLS, proxy; NULL for none
 
-// A body that is made while it is sent, and is never in memory as a whole.
+// A request body that is generated while it is sent, so it is never in memory as a whole.
 struct http_long_body {
-    size_t bytes; // of all pieces; 0: there is no such body
+    size_t bytes; // the total size of the pieces; 0: the request has no long body
     size_t piece_count;
-    // Appends a piece; an index always gives the same bytes. The owner is the call's.
+    // Appends piece `index`, which must always be the same bytes. `owner` is that of env_http.
     void (*put_piece)(void *owner, size_t index, struct buf *out);
 };
 
@@ -18,7 +18,7 @@ struct http_long_body {
 // like a success. The policy says what such a redirect means for a request that it would change. A
 // redirect that the policy does not allow ends the call with ERR_REDIRECT.
 enum http_redirect_policy {
-    HTTP_REDIRECT_INTACT, // the request must arrive as it is
+    HTTP_REDIRECT_INTACT, // the method and body must arrive unchanged
     // A 303, or the 302 of Google Apps Script, leads to the request's result, which a GET fetches.
     // Another 302 is allowed only to a 5xx, such as a maintenance page.
     HTTP_REDIRECT_TO_RESULT,
@@ -50,11 +50,11 @@ struct http_request {
     // The status is the outcome. If the response's body is broken, too long or late, the response
     // has the part that arrived.
     bool is_body_optional;
-    bool new_connection; // a kept connection may be why the previous attempt failed
-    bool is_paced;       // the requester limits its requests and has asked the budget for them
+    bool new_connection; // do not reuse a connection, which may have made the last attempt fail
+    bool is_paced;       // the requester limits its own concurrency and has reserved the budget
     bool is_metered;     // the request counts in env.metered
-    // Nothing is sent. The response has no status, and the headers that the request would have had.
-    // For other protocols that use the same tokens.
+    // Only obtains credentials, for other protocols that use the same tokens. Nothing is sent: the
+    // response has no status, and contains the headers that the request would have had.
     bool credentials_only;
     str rejected_authorization; // with credentials_only: an earlier value that the server rejected
     // Called when there is a connection, before anything is written to it. False ends the call with
@@ -65,9 +65,11 @@ struct http_request {
     bool (*on_piece)(void *owner, str piece);
 };
 
-#define HTTP_RESPONSE_BYTES_MAX   ((size_t)64 << 20)
-#define HTTP_RESPONSE_SMALL_BYTES ((size_t)64 << 10) // a longer body asks the budget as it grows
-#define HTTP_CONNECTION_BYTES     ((size_t)96 << 10) // with TLS and a request under way
+#define HTTP_RESPONSE_BYTES_MAX ((size_t)64 << 20)
+// A longer body reserves memory budget as it grows.
+#define HTTP_RESPONSE_SMALL_BYTES ((size_t)64 << 10)
+// The memory of a TLS connection with an active request.
+#define HTTP_CONNECTION_BYTES ((size_t)96 << 10)
 
 struct http_response {
     int status;
@@ -77,17 +79,19 @@ struct http_response {
     struct buf *text; // holds the body, and the callback may take it; may be NULL
 };
 
-// The whole body, long or not, in mem. For implementations that do not send in pieces.
+// Returns the whole body, long or not, allocated in `mem`. It is meant for implementations that do
+// not send in pieces.
 str http_request_body(const struct http_request *r, void *owner, struct arena *mem);
 
-// Did the connection end during the request, because the server closed it or its node stopped
-// responding? Then an immediate retry is worthwhile.
+// Returns true if the connection ended during the request, because the server closed it or its host
+// stopped responding. An immediate retry is then worthwhile.
 bool http_was_cut_off(const struct err *why);
 
-// At most 64 requests of one requester to one host (scheme, name, port) are under way at once, and
-// 4,096 in all, a quarter of which is for requesters that have none yet; fewer when the memory
-// budget is short. Paced requests obey only the total. The others wait, their timeouts running.
-// More than 100,000 at once are refused (ERR_LIMIT).
+// Starts a request. At most 64 requests of one requester to one origin (scheme, host, port) are in
+// flight at once, and 4,096 in total, of which a quarter is reserved for requesters with none in
+// flight. The limits shrink when the memory budget is short. Paced requests obey only the total.
+// Other requests are queued, and their timeouts keep running. Beyond 100,000 pending requests, new
+// ones fail with ERR_LIMIT.
 //
 // Without a response, on_done gets NULL and the cause (ERR_NETWORK, ERR_TIMEOUT, ERR_LIMIT …). Its
 // text has no method and no URL: "connection refused".

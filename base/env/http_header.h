@@ -7,6 +7,7 @@ struct http_header {
     str name, value;
 };
 
-str http_header_find(const struct http_header *headers, size_t count, str name); // any case
-// Removes every header of that name, in any case. Returns the new count.
+// Returns the value of the first header of that name, ignoring case; empty if there is none.
+str http_header_find(const struct http_header *headers, size_t count, str name);
+// Removes every header of that name, ignoring case. Returns the new count.
 size_t http_header_drop(struct http_header *headers, size_t count, str name);

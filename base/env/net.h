@@ -5,9 +5,9 @@
 #include "base/env/env.h"
 
 struct stream_events {
-    void (*on_open)(void *owner);           // dialled: connected; and see env_stream_starttls
-    void (*on_data)(void *owner, str data); // any piece of the byte stream
-    // The stream is gone. ERR_NONE: the other side closed after a clean end.
+    void (*on_open)(void *owner); // a dial has connected, or a STARTTLS handshake has finished
+    void (*on_data)(void *owner, str data); // the next bytes, split at arbitrary points
+    // The stream has ended and is freed. ERR_NONE means that the peer closed it cleanly.
     void (*on_close)(void *owner, const struct err *why);
 };
 
@@ -18,7 +18,7 @@ static inline struct udp *env_udp_open(struct env *e, const struct addr *bind, u
     return e->ops->udp_open(e, bind, on_datagram, owner, ret_bound, err);
 }
 
-// Fire and forget: may be lost, late, doubled, reordered. At most 65,507 bytes.
+// Sends a datagram of at most 65,507 bytes. It may be lost, delayed, duplicated or reordered.
 static inline void env_udp_send(struct env *e, struct udp *u, const struct addr *to, str datagram)
 {
     e->ops->udp_send(u, to, datagram);
@@ -30,7 +30,7 @@ static inline void env_udp_close(struct env *e, struct udp *u)
         e->ops->udp_close(u);
 }
 
-// An accepted stream must get its events inside on_accept (env_stream_events) or be closed there.
+// on_accept must either call env_stream_events on the new stream or close it.
 static inline struct listener *env_listen(struct env *e, const struct addr *bind,
                                           accept_fn *on_accept, void *owner, struct addr *ret_bound,
                                           struct err *err)
@@ -44,16 +44,16 @@ static inline void env_listener_close(struct env *e, struct listener *l)
         e->ops->listener_close(l);
 }
 
-// Never NULL: a failed dial is an on_close.
+// Never returns NULL: a failure to connect is reported through on_close.
 static inline struct stream *env_dial(struct env *e, const struct addr *to,
                                       const struct stream_events *events, void *owner)
 {
     return e->ops->dial(e, to, events, owner);
 }
 
-// Reads what the description names and keeps it for the streams that are made with it; files are
-// read again when they change. Errors: ERR_INVALID (not a certificate, key and certificate do not
-// belong together …), ERR_NOT_FOUND, ERR_IO, ERR_LIMIT. Freeing it leaves its streams alone.
+// Loads the certificates and keys that `conf` names; the files are reloaded when they change.
+// Streams remain valid after the result is freed. Errors: ERR_INVALID (not a certificate, a key
+// that does not match the certificate …), ERR_NOT_FOUND, ERR_IO, ERR_LIMIT.
 static inline struct tls *env_tls_new(struct env *e, const struct tlsconf *conf, struct err *err)
 {
     return e->ops->tls_new(e, conf, err);
@@ -65,10 +65,11 @@ static inline void env_tls_free(struct env *e, struct tls *tls)
         e->ops->tls_free(tls);
 }
 
-// TLS streams differ from plain ones in this: they are accepted, and open, after the handshake
-// (which has a deadline); nothing may be written before; what one env_stream_write was given
-// travels in TLS records of its own; the other side's end without the goodbye that TLS demands is
-// an error (ERR_NETWORK "unexpected EOF").
+// TLS streams differ from plain ones as follows:
+// - on_accept and on_open are called after the handshake, which has a deadline. Nothing may be
+//   written earlier.
+// - The data of each env_stream_write is sent in separate TLS records.
+// - A close by the peer without close_notify is an error (ERR_NETWORK, "unexpected EOF").
 static inline struct listener *env_listen_tls(struct env *e, const struct addr *bind,
                                               struct tls *server, accept_fn *on_accept, void *owner,
                                               struct addr *ret_bound, struct err *err)
@@ -76,19 +77,19 @@ static inline struct listener *env_listen_tls(struct env *e, const struct addr *
     return e->ops->listen_tls(e, bind, server, on_accept, owner, ret_bound, err);
 }
 
-// `head` is what the stream begins with, written right before on_open; empty: nothing.
+// `head` is written to the stream just before on_open. It may be empty.
 static inline struct stream *env_dial_tls(struct env *e, const struct addr *to, struct tls *client,
                                           str head, const struct stream_events *events, void *owner)
 {
     return e->ops->dial_tls(e, to, client, head, events, owner);
 }
 
-// Goes on with TLS on an open plain stream (STARTTLS and its like): as server or client, as the
-// description behind `tls` says; a client may be given only to a dialled stream. on_open comes
-// (again) after the handshake, nothing may be written before. Each side calls it at a moment when
-// the other may say nothing more in plain. What the owner was handed before is plain text: bytes
-// behind the words that led here must be thrown away, or an attacker's plain text is taken for the
-// other side's (RFC 3207 §6). What comes from here on is decrypted or ends the stream.
+// Upgrades an open plain stream to TLS (STARTTLS), as server or client according to `tls`. Only a
+// dialled stream can be a client. on_open is called again after the handshake, and nothing may be
+// written until then. Call this at the point of the protocol after which the peer may send no more
+// plain text. The caller must discard any bytes that it has received beyond that point, or an
+// attacker's plain text would pass for the peer's (RFC 3207 §6). Later input is either decrypted or
+// ends the stream.
 static inline void env_stream_starttls(struct env *e, struct stream *s, struct tls *tls)
 {
     e->ops->stream_starttls(s, tls);
@@ -110,7 +111,7 @@ static inline size_t env_stream_pending(struct env *e, const struct stream *s) /
     return e->ops->stream_pending(s);
 }
 
-// No event comes any more; what was written before is still sent, then the stream ends.
+// Sends the pending data, then closes the stream. No further event is delivered.
 static inline void env_stream_close(struct env *e, struct stream *s)
 {
     if (s)

@@ -99,5 +99,6 @@ struct env_ops {
 
     void (*work)(struct env *, enum work_class, void (*run)(void *job), void (*on_done)(void *job),
                  void *job);
-    bool (*work_beside)(struct task other, struct task own); // NULL, or false: neither has run
+    // May be NULL. Returns false if it could not start a thread; neither task has run then.
+    bool (*work_beside)(struct task other, struct task own);
 };

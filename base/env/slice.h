@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// slice.h: long work on the core thread.
+// slice.h: time slices for long work on the core thread.
 #pragma once
 #include "base/env/env.h"
 
-// Long work on the core thread is cut into slices, a timer each, with a look at the sockets between
-// them:
+// Long work on the core thread is divided into slices. Each runs from a timer, so the event loop
+// polls the sockets between them:
 //
 //   struct slice slice = slice_begin(env, STEPS_MAX);
 //   while (at < count && slice_goes_on(&slice))
@@ -12,11 +12,11 @@
 //   if (at < count)
 //       env_timer_after(env, &timer, 0); // which comes back here
 //
-// A slice ends with its time or its steps: a clock may stand still during a call, as the
-// simulator's does. Many may begin in one loop turn, one for each connection that has news: they
-// share the time. Each takes a few steps all the same, so that all get on.
-#define SLICE_TIME        DUR_MS(1) // of a turn, and as much for its timers
-#define SLICE_CLOCK_STEPS 4         // between two looks at the clock
+// A slice is limited by steps as well as by time, because a clock may stand still during a call, as
+// the simulator's does. Slices that begin in the same event loop iteration share its time. Each
+// still gets a few steps, so that all make progress.
+#define SLICE_TIME        DUR_MS(1) // per loop iteration; its timers get the same amount again
+#define SLICE_CLOCK_STEPS 4         // steps between two readings of the clock
 
 struct slice {
     struct env *env;

@@ -3,16 +3,17 @@
 #pragma once
 #include "base/env/env.h"
 
-// What would hold up the core thread is done on others. Each class of work has threads of its own:
-// it waits for its own kind only, and jobs beyond the threads' number begin in order.
+// Work that would block the core thread runs on worker threads. Each class has its own thread pool,
+// so a job waits only for jobs of its class. Queued jobs start in order.
 enum work_class {
-    // Somebody waits for the answer: what he sent is decoded, what he asked for is sorted. It
-    // computes and never waits; 1 ms to 1 s, by the size that a request may have.
+    // CPU-bound work for which a client is waiting, such as decoding a request or sorting a
+    // response. A job never blocks, and takes 1 ms to 1 s, as the request size limits allow.
     WORK_PROMPT,
-    // Seconds, and as many jobs as strangers like: whole states of peers, hashes of passwords.
+    // Jobs that may take seconds and that remote parties can cause in any number: decoding a peer's
+    // full state, hashing a password.
     WORK_BULK,
-    // Waits for a disk, for ever if that hangs: env_append, env_file_load and the like, one job for
-    // each file.
+    // Blocking file I/O (env_append, env_file_load and the like), one job per file. A job never
+    // ends if the disk hangs.
     WORK_DISK,
     WORK_CLASSES
 };
@@ -26,18 +27,18 @@ struct task {
 #define WORK_BULK_THREADS_MAX   2
 #define WORK_DISK_THREADS_MAX   16
 
-// run(job) on another thread: it may touch only the job, which holds immutable input and its own
-// memory. on_done(job) comes on the core thread. Cannot be cancelled. How many jobs wait is for the
-// caller to bound.
+// Calls run(job) on a worker thread, then on_done(job) on the core thread. run may touch only the
+// job, which holds immutable input and its own memory. A job cannot be cancelled, and the caller
+// must limit how many are queued.
 static inline void env_work(struct env *e, enum work_class class, void (*run)(void *job),
                             void (*on_done)(void *job), void *job)
 {
     e->ops->work(e, class, run, on_done, job);
 }
 
-// For start-up: runs `own` here and `other` on another thread, if there is one, and waits for both.
-// They share no memory; of the environment, `other` may use only the clock, the budget and
-// env_file_read_at.
+// Runs `own` on this thread and `other` on a second thread, if one is available, and waits for
+// both. It is meant for start-up. The tasks must share no memory, and of the env, `other` may use
+// only the clock, the budget and env_file_read_at.
 static inline void env_work_beside(struct env *e, struct task other, struct task own)
 {
     if (e->ops->work_beside && e->ops->work_beside(other, own))
