@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/model/graphite.h"
 
-// The part of the template up to the next star, or that star. Empty at the template's end.
+// Consumes and returns a leading star, or else the text up to the next star. Returns an empty
+// string at the end of the template.
 static str next_part(str *template)
 {
     size_t star = str_find(*template, '*');
@@ -24,7 +25,7 @@ static bool add_match(struct graphite_matches *m, str text)
     return true;
 }
 
-// What follows a star is looked for from the left, once: there is no going back.
+// The text after a star matches at its first occurrence; there is no backtracking.
 bool graphite_match(str template, str name, struct graphite_matches *ret)
 {
     ret->items[0] = name;
@@ -47,7 +48,7 @@ bool graphite_match(str template, str name, struct graphite_matches *ret)
     return name.n == 0;
 }
 
-// A decimal index with an optional sign, as Go's strconv.Atoi reads it.
+// Looks up a capture by a decimal index, which may have a sign, as with Go's strconv.Atoi.
 static bool is_match(str index, const struct graphite_matches *m, str *ret)
 {
     int64_t i;
@@ -62,11 +63,11 @@ void graphite_expand(str template, const struct graphite_matches *matches, struc
     str before;
     while (str_cut(template, '$', &before, &template)) {
         buf_put(out, before);
-        size_t from = 0, to = 0, end; // of the index
+        size_t from = 0, to = 0, end; // the bounds of the index, and the end of the reference
         if (str_starts(template, S("{"))) {
             from = 1;
             to = str_find(template, '}');
-            if (to == STR_NONE) { // the rest is no reference
+            if (to == STR_NONE) { // an unclosed brace: the rest is literal text
                 buf_put_c(out, '$');
                 buf_put(out, template);
                 return;

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-// httpconf.h: what a client of somebody's HTTP server authenticates with, trusts and goes through.
+// httpconf.h: the authentication, TLS and proxy settings of an HTTP client.
 //
-// A neutral, immutable description: made from alertmanager.yml's http_config or from vmalert's
-// flags, handed to the HTTP client with a request (http_request.conf), applied in base/io. Texts
-// and arrays are borrowed: they live as long as whoever made the description says, which is at
-// least until the last request with it has ended.
+// An immutable description, built from alertmanager.yml's http_config or from vmalert's flags. It
+// is passed with a request (http_request.conf) and applied in base/io. Strings and arrays are
+// borrowed, and must stay valid until the last request that uses them has ended.
 //
-// A secret may be named by a file; the file is read when it is needed, so that it can be rotated.
+// A secret may be given as a file, which is read on use so that it can be rotated.
 #pragma once
 #include "base/core/arena.h"
 
-// Upstream's two clients differ in error texts and in a few rules: which of two credentials wins,
-// how much of a file is trimmed, whether compressed answers are asked for (Prometheus': no).
+// Upstream's two HTTP clients differ in error texts and in a few rules: which of two credentials
+// wins, how a secret file is trimmed, and whether compressed responses are requested (only VM
+// does).
 enum httpconf_dialect {
     HTTPCONF_PROMETHEUS, // Prometheus' common library: alertmanager
     HTTPCONF_VM,         // VictoriaMetrics: vmalert
 };
 
-// A text, or where to read it. At most one of the two is not empty; both empty: not set.
+// A secret, given inline or as a file. At most one member is set; both empty means no secret.
 struct httpconf_secret {
     str text;
-    // Trimmed when read (VM: at its end only). In the VM dialect an http:// or https:// URL is
-    // fetched instead.
+    // The content is trimmed. The VM dialect trims only its end, and fetches an http:// or https://
+    // URL given here.
     str file;
 };
 
@@ -32,8 +32,8 @@ static inline bool httpconf_is_given(const struct httpconf_secret *s)
 
 enum httpconf_auth {
     HTTPCONF_NO_AUTH,
-    HTTPCONF_BASIC,         // username, password
-    HTTPCONF_AUTHORIZATION, // type, credentials; a bearer token is one
+    HTTPCONF_BASIC,         // uses username and password
+    HTTPCONF_AUTHORIZATION, // uses type and credentials, for example a bearer token
     HTTPCONF_OAUTH2,
 };
 
@@ -46,8 +46,8 @@ struct httpconf_pair {
     str name, value;
 };
 
-enum httpconf_tls_version { // 0: the default
-    HTTPCONF_TLS_DEFAULT,   // 1.2 to 1.3
+enum httpconf_tls_version {
+    HTTPCONF_TLS_DEFAULT, // 1.2 to 1.3
     HTTPCONF_TLS10,
     HTTPCONF_TLS11,
     HTTPCONF_TLS12,
@@ -55,7 +55,8 @@ enum httpconf_tls_version { // 0: the default
 };
 
 struct httpconf_tls {
-    // PEM; not set: the system's authorities. A text beside a file is the file's fallback.
+    // PEM. If unset, the system's CAs are used. If both members are set, the text is the fallback
+    // for the file.
     struct httpconf_secret ca;
     struct httpconf_secret cert, key; // PEM; both or none
     str server_name;                  // expected in the certificate, sent as SNI; empty: the host
@@ -66,31 +67,31 @@ struct httpconf_tls {
 struct httpconf_proxy {
     str url;      // http, https, socks5, socks5h; user info in it is a credential; empty: none
     str no_proxy; // "host, .domain, 10.0.0.0/8, [::1]:80, *"
-    // Instead of the two: HTTP_PROXY, HTTPS_PROXY and NO_PROXY, and their lower-case forms.
+    // Use HTTP_PROXY, HTTPS_PROXY and NO_PROXY (or lower case) in place of url and no_proxy.
     bool from_environment;
     const struct httpconf_header *connect_headers; // sent with CONNECT only
     size_t connect_header_count;
 };
 
-// Client credentials (RFC 6749 §4.4), or with is_jwt an assertion (RFC 7523).
+// The client credentials grant (RFC 6749 §4.4), or with is_jwt a JWT assertion (RFC 7523).
 struct httpconf_oauth2 {
     str token_url;
     str client_id;
     struct httpconf_secret client_secret;
     const str *scopes; // none: no `scope` is sent
     size_t scope_count;
-    const struct httpconf_pair *params; // of the endpoint, sorted by name
+    const struct httpconf_pair *params; // endpoint_params, sorted by name
     size_t param_count;
 
     bool is_jwt;
     struct httpconf_secret key;         // RSA, PEM
     str key_id;                         // empty: no `kid`
-    unsigned signature_bits;            // 256, 384, 512: RS256 …
-    str issuer, audience;               // empty: client_id, token_url
+    unsigned signature_bits;            // 256, 384 or 512, for RS256, RS384 or RS512
+    str issuer, audience;               // the defaults are client_id and token_url
     const struct httpconf_pair *claims; // values are JSON; they override the standard ones
     size_t claim_count;
 
-    // How the token endpoint is reached.
+    // Settings for requests to the token endpoint.
     const struct httpconf_header *headers;
     size_t header_count;
     struct httpconf_tls tls;
@@ -105,28 +106,29 @@ struct httpconf {
     struct httpconf_secret credentials;
     const struct httpconf_oauth2 *oauth2;
 
-    // Added to the request's own, in this order. VM: but for names the request has itself.
+    // Appended to the request's headers in this order. The VM dialect skips names that it already
+    // has.
     const struct httpconf_header *headers;
     size_t header_count;
 
     struct httpconf_tls tls;
     struct httpconf_proxy proxy;
     bool no_redirects;
-    bool needs_http2; // for gRPC; trailers come among the headers. Otherwise HTTP/1.1 is spoken
+    bool needs_http2; // For gRPC; trailers are returned among the headers. The default is HTTP/1.1.
 
-    // Not empty: why no request can be made with this description ("… cannot use secret ref
-    // without manager"). Every request fails with it.
+    // If not empty, the configuration is unusable and every request fails with this text, such as
+    // "… cannot use secret ref without manager".
     str refusal;
 };
 
 // "TLS12" → HTTPCONF_TLS12; empty: the default. False for anything else.
 bool httpconf_parse_tls_version(str text, enum httpconf_tls_version *ret);
 
-// Go's textproto.CanonicalMIMEHeaderKey: "x-a-b" → "X-A-B"; names with other bytes than those of a
-// token stay as they are.
+// Go's textproto.CanonicalMIMEHeaderKey: "x-a-b" → "X-A-B". A name that is not a valid token is
+// copied unchanged.
 str httpconf_canonical_name(str name, struct arena *mem);
 
-// Copies of everything they point to, in mem.
+// Deep copies, allocated in `mem`.
 const struct httpconf_header *httpconf_copy_headers(const struct httpconf_header *headers,
                                                     size_t count, struct arena *mem);
 struct httpconf_tls httpconf_copy_tls(const struct httpconf_tls *tls, struct arena *mem);

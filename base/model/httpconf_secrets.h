@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// httpconf_secrets.h: the secrets that requests with a configuration carry.
+// httpconf_secrets.h: collects the secrets of an HTTP client configuration, for redaction.
 #pragma once
 #include "base/model/httpconf.h"
 #include "base/text/web/secrets.h"
 
-// The content of a secret's file, which must outlive the set; empty: unknown.
+// Returns the content of a secret's file, or an empty string if it is unknown. The content must
+// outlive the set of secrets.
 typedef str httpconf_read_fn(void *owner, str file);
 
 // conf may be NULL. Without `read`, secrets in files are left out.

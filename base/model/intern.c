@@ -17,7 +17,7 @@ void intern_done(struct intern *all)
     *all = (struct intern){0};
 }
 
-// Where the search for a hash begins; any number of places will do (Lemire 2016).
+// Maps a hash to its first slot. The capacity need not be a power of two (Lemire 2016).
 static uint32_t home(const struct intern_part *t, uint32_t hash)
 {
     return (uint32_t)((uint64_t)hash * t->cap >> 32);
@@ -28,7 +28,7 @@ static uint32_t after(const struct intern_part *t, uint32_t at)
     return at + 1 == t->cap ? 0 : at + 1;
 }
 
-// Steps from one place to another.
+// Returns the probe distance between two slots.
 static uint32_t steps(const struct intern_part *t, uint32_t from, uint32_t to)
 {
     return to >= from ? to - from : to + t->cap - from;
@@ -76,7 +76,7 @@ void intern_insert(struct intern *all, uint64_t hash, void *item)
 {
     struct intern_part *t = &all->parts[hash % INTERN_PARTS];
     assert(item);
-    if ((uint64_t)t->count * 6 >= (uint64_t)t->cap * 5) { // five sixths are taken
+    if ((uint64_t)t->count * 6 >= (uint64_t)t->cap * 5) { // the load factor has reached 5/6
         if (t->cap > UINT32_MAX / 2)
             panic("a table grew past %u items", t->count);
         intern_resize(t, MAX(CAP_FIRST, t->cap + t->cap / 4));
@@ -86,8 +86,8 @@ void intern_insert(struct intern *all, uint64_t hash, void *item)
     all->count++;
 }
 
-// Closes the gap at `at`: an item behind it moves there unless that would put it in front of the
-// place where its search begins (Knuth, The Art of Computer Programming 3, §6.4, algorithm R).
+// Closes the gap at `at` by moving later items back, but never before an item's home slot (Knuth,
+// The Art of Computer Programming 3, §6.4, algorithm R).
 static void intern_close_gap(struct intern_part *t, uint32_t at)
 {
     for (uint32_t next = after(t, at); t->places[next].item; next = after(t, next)) {
@@ -110,7 +110,7 @@ void intern_remove(struct intern *all, uint64_t hash, const void *item)
     t->count--;
     all->count--;
     if (t->cap > CAP_FIRST && t->count < t->cap / 8)
-        intern_resize(t, MAX(CAP_FIRST, t->cap / 2)); // what a storm of alerts took is given back
+        intern_resize(t, MAX(CAP_FIRST, t->cap / 2)); // shrink after an alert storm
 }
 
 void intern_prefetch(const struct intern *all, uint64_t hash)

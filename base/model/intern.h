@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// intern.h: the lean table under symbols and label sets: 12 bytes per place, no order.
+// intern.h: a compact unordered hash table for symbols and label sets, with 12 bytes per slot.
 //
-// Open addressing with linear probing; half of each item's hash stands beside its pointer, so
-// that neither a miss nor growing touches the items. Its parts grow one at a time: with millions
-// of items that still fits a turn of the loop. Items are borrowed and hold their keys.
+// It uses open addressing with linear probing. A slot stores half of the item's hash, so neither a
+// miss nor a resize reads the items. The table is split into parts that grow separately, which
+// keeps a resize short even with millions of items. Items are borrowed and contain their keys.
 #pragma once
 #include "base/core/map.h"
 
@@ -21,7 +21,7 @@ struct intern {
 
 void intern_done(struct intern *all);
 void *intern_find(const struct intern *all, uint64_t hash, map_eq_fn *eq,
-                  const void *key);                                // or NULL
-void intern_insert(struct intern *all, uint64_t hash, void *item); // whose key is not there yet
-void intern_remove(struct intern *all, uint64_t hash, const void *item); // which is there
-void intern_prefetch(const struct intern *all, uint64_t hash); // which will be looked for soon
+                  const void *key);                                      // NULL if absent
+void intern_insert(struct intern *all, uint64_t hash, void *item);       // the key must be absent
+void intern_remove(struct intern *all, uint64_t hash, const void *item); // item must be present
+void intern_prefetch(const struct intern *all, uint64_t hash); // prepares the cache for a lookup

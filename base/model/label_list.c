@@ -88,7 +88,7 @@ void label_list_remove_meta(struct label_list *l)
     remove_if(l, is_meta);
 }
 
-// ---- texts --------------------------------------------------------------------------------------
+// ---- formatting ---------------------------------------------------------------------------------
 
 static void put_label(struct buf *b, const struct label *l, bool *is_first)
 {

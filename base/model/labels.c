@@ -11,7 +11,7 @@
 
 // ---- the store ----------------------------------------------------------------------------------
 
-// A set that is looked for: sorted, no name twice.
+// A lookup key: labels sorted by name, without duplicates.
 struct label_key {
     const struct label *labels;
     size_t count;
@@ -36,7 +36,7 @@ static uint64_t label_hash(uint64_t seed, str name, str value)
     return hash_seeded(hash_seeded(seed, name), value);
 }
 
-// A sum, so that the processor can work on all labels at once.
+// The label hashes are summed, not chained, so that the CPU can compute them in parallel.
 uint64_t label_set_hash(uint64_t seed, const struct label *sorted, size_t count)
 {
     uint64_t hash = 0;
@@ -45,7 +45,7 @@ uint64_t label_set_hash(uint64_t seed, const struct label *sorted, size_t count)
     return hash;
 }
 
-// The same of a set.
+// Computes label_set_hash for an existing set.
 static uint64_t labels_key_hash(uint64_t seed, const struct labels *l)
 {
     uint64_t hash = 0;
@@ -54,7 +54,7 @@ static uint64_t labels_key_hash(uint64_t seed, const struct labels *l)
     return hash;
 }
 
-// Labels are short: two words that may overlap cost less than the call of memcmp.
+// Labels are short, so comparing two possibly overlapping words is cheaper than calling memcmp.
 static inline bool text_eq(str a, str b)
 {
     if (a.n != b.n)
@@ -141,7 +141,7 @@ static void names_unref(struct label_names *n)
 
 // ---- sets ---------------------------------------------------------------------------------------
 
-struct canonical { // stands in front of a set that is not loose
+struct canonical { // a header stored before each canonical set
     _Alignas(struct labels) uint32_t number;
 };
 
@@ -179,7 +179,7 @@ struct labels *labels_new_loose(struct label_store *s, const struct label *sorte
 void labels_prefetch(const struct label_store *s, uint64_t hash)
 {
     intern_prefetch(&s->sets, hash);
-    __asm__ volatile(""); // or GCC takes the function for one without effect
+    __asm__ volatile(""); // keeps GCC from removing calls as free of side effects
 }
 
 struct labels *labels_get_hashed(struct label_store *s, const struct label *sorted, size_t count,
@@ -284,8 +284,8 @@ static void label_insertion_sort(struct label *labels, size_t count)
     }
 }
 
-// Merge sort: `scratch` has room for half of the labels. Stable, and never quadratic whatever the
-// client sends.
+// A stable merge sort, which stays O(n log n) on hostile input. `scratch` has room for half of the
+// labels.
 static void label_merge_sort(struct label *labels, size_t count, struct label *scratch)
 {
     if (count <= INSERTION_SORT_MAX) {
@@ -342,7 +342,7 @@ const struct label *label_find(const struct label *labels, size_t count, str nam
     return NULL;
 }
 
-// ---- hashes and texts ---------------------------------------------------------------------------
+// ---- hashes and formatting ----------------------------------------------------------------------
 
 uint64_t label_fingerprint(const struct label *sorted, size_t count)
 {
@@ -357,7 +357,7 @@ uint64_t label_fingerprint(const struct label *sorted, size_t count)
 uint64_t labels_xxh64(const struct labels *l)
 {
     struct xxh64 x;
-    char joined[512]; // each update is dear
+    char joined[512]; // batches the input, because each xxh64_update is expensive
     size_t n = 0;
     xxh64_init(&x);
     for (size_t i = 0; i < 2 * (size_t)l->count; i++) {

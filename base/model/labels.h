@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // labels.h: canonical immutable label sets.
 //
-// Sorted by name (bytes), no name twice. Equal sets of one store are the same pointer, so looking
-// up a set that is already known costs one hash and one comparison and allocates nothing: that is
-// the hot path of an alert that is sent again and again. Core thread only.
+// A set is sorted bytewise by name and has no duplicate names. Within a store, equal sets are the
+// same pointer. Looking up a known set costs one hash and one comparison and allocates nothing,
+// which matters because alerts are resent constantly. Core thread only.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/buf.h"
@@ -15,7 +15,7 @@ struct label {
     str name, value;
 };
 
-// The names of a set; all sets with the same names share one.
+// The label names of a set, shared by all sets that have the same names.
 struct label_names {
     struct label_store *store;
     uint64_t hash;
@@ -28,13 +28,13 @@ struct label_store {
     struct symbol_table symbols;
     struct intern sets, names;
     uint32_t number_last;    // see labels_number
-    struct buf free_numbers; // uint32_t: of sets that are gone
+    struct buf free_numbers; // a uint32_t array of the numbers of freed sets, for reuse
     size_t bytes;            // held by all sets, symbols and names excluded
 };
 
 struct labels {
     struct label_names *names;
-    uint64_t fingerprint; // label_fingerprint; of a loose set 0
+    uint64_t fingerprint; // see label_fingerprint; 0 for a loose set
     uint32_t refs : 31;
     uint32_t is_loose : 1;
     uint32_t count;
@@ -42,32 +42,33 @@ struct labels {
 };
 
 void label_store_init(struct label_store *s, uint64_t seed);
-void label_store_done(struct label_store *s); // all sets must have been given back
+void label_store_done(struct label_store *s); // all sets must have been released
 
-// The canonical set of these labels; takes a reference. Sorts `labels` in place. Of equal names the
-// last one wins. Labels with empty values are kept: dropping them is the caller's decision.
+// Returns a new reference to the canonical set of these labels. Sorts `labels` in place; of
+// duplicate names the last wins. Labels with empty values are kept.
 struct labels *labels_get(struct label_store *s, struct label *labels, size_t count);
-// The same set if it is known: borrowed, or NULL.
+// Like labels_get, but only finds an existing set. Returns a borrowed pointer, or NULL.
 struct labels *labels_find(const struct label_store *s, struct label *labels, size_t count);
 void labels_unref(struct labels *l); // NULL is fine
 DEFER_PTR(struct labels, labels_unref)
 
-// labels_get in steps, for many sets in a row: any thread hashes, with the seed of the store's
-// symbols, and memory is fetched for some while others are looked up. `sorted` has no name twice,
-// here and below.
+// The steps of labels_get, for batches: any thread may compute the hashes (with the store's
+// symbols.seed), and later sets can be prefetched while earlier ones are looked up. Here and below,
+// `sorted` must have no duplicate names.
 uint64_t label_set_hash(uint64_t seed, const struct label *sorted, size_t count);
 void labels_prefetch(const struct label_store *s, uint64_t hash);
 struct labels *labels_get_hashed(struct label_store *s, const struct label *sorted, size_t count,
                                  uint64_t hash);
 
-// A set that is only carried along, like annotations: not canonical, with loose values (symbol.h).
+// Creates a loose set, for data that is never looked up, such as annotations. It is not canonical,
+// and its values are loose symbols (see symbol.h).
 struct labels *labels_new_loose(struct label_store *s, const struct label *sorted, size_t count);
 bool labels_are(const struct labels *l, const struct label *sorted, size_t count);
 
-// Canonical sets that are keys of a labels_map have small numbers, from 1, for as long as they
-// live.
-uint32_t labels_number(const struct labels *l); // 0: it has none
-uint32_t labels_give_number(struct labels *l);  // unless it has one
+// A canonical set gets a small number, from 1, when it first becomes a key of a labels_map. It
+// keeps the number until it is freed.
+uint32_t labels_number(const struct labels *l); // 0 if the set has no number
+uint32_t labels_give_number(struct labels *l);  // returns the number, assigning one if needed
 
 static inline struct labels *labels_ref(struct labels *l)
 {
@@ -75,7 +76,7 @@ static inline struct labels *labels_ref(struct labels *l)
     return l;
 }
 
-// For tables of label sets: equal sets are one pointer.
+// A hash for tables keyed by canonical sets. It uses the address, which identifies such a set.
 static inline uint64_t labels_hash(const struct labels *l)
 {
     return hash_mix((uintptr_t)l, l->count);
@@ -91,32 +92,37 @@ static inline str labels_value_at(const struct labels *l, size_t i)
     return symbol_str(l->values[i]);
 }
 
-// The value of that label, or the empty slice. ret_has (may be NULL) tells absent from empty.
+// Returns the label's value, or an empty string. The optional *ret_has distinguishes an absent
+// label from an empty value.
 str labels_value(const struct labels *l, str name, bool *ret_has);
 
 // ---- plain arrays of labels, for parsers and evaluation ----------------------------------------
 
-static inline int label_name_cmp(str a, str b) // most differ at once
+// Like str_cmp, with a fast path for names that differ in the first byte.
+static inline int label_name_cmp(str a, str b)
 {
     return a.n && b.n && a.p[0] != b.p[0] ? (uint8_t)a.p[0] - (uint8_t)b.p[0] : str_cmp(a, b);
 }
 
-void label_sort(struct label *labels, size_t count);          // by name, stable
-size_t label_sort_unique(struct label *labels, size_t count); // last one wins; new count
-const struct label *label_find(const struct label *labels, size_t count, str name); // linear
+void label_sort(struct label *labels, size_t count); // by name, stable
+// Sorts by name and keeps the last of duplicate names. Returns the new count.
+size_t label_sort_unique(struct label *labels, size_t count);
+// A linear search.
+const struct label *label_find(const struct label *labels, size_t count, str name);
 
-// ---- hashes and texts (upstream: common/model, prometheus/labels) ------------------------------
+// ---- hashes and formatting (upstream: common/model, prometheus/labels) --------------------------
 
-// FNV-1a 64 over name 0xff value 0xff …, sorted by name: "fingerprint" of the API, 16 hex digits.
+// The API's "fingerprint": FNV-1a 64 over name 0xff value 0xff …, sorted by name.
 uint64_t label_fingerprint(const struct label *sorted, size_t count);
 // xxHash64, seed 0, over the same bytes: the alert hash of the notification log.
 uint64_t labels_xxh64(const struct labels *l);
 
-// Order of label sets in lists (upstream: model.LabelSet.Before): fewer labels first, then over the
-// union of names in order a missing name sorts first, then values. <0, 0, >0.
+// Orders label sets like upstream's model.LabelSet.Before. The set with fewer labels sorts first.
+// Otherwise the first differing name decides: the set that lacks it, or has the smaller value,
+// sorts first. Returns <0, 0 or >0.
 int labels_cmp(const struct labels *a, const struct labels *b);
 
-// {name="value", other="…"}: values quoted as Go does, names as they are.
+// Writes {name="value", other="…"}. Values are quoted as in Go; names are not quoted.
 void buf_put_labels(struct buf *b, const struct labels *l);
 
 // ---- names --------------------------------------------------------------------------------------

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// labels_map.h: something for nearly each alert, found by its label set: an array over the sets'
-// numbers. Nothing is hashed, growing moves no item, and a walk may last while it changes.
+// labels_map.h: a map from canonical label sets to pointers, for data that nearly every alert has.
+// It is an array indexed by labels_number, so nothing is hashed and indexes are stable.
 //
-// Items are borrowed, and keep their label set alive while they are in it. Zeroed it is empty.
-// Memory: 8 bytes for each of as many sets as ever had numbers at once; for few of many, take
-// map.h.
+// A zeroed map is empty. Items are borrowed, and must hold a reference to their key. The map needs
+// 8 bytes for each label set that has a number, so use map.h if only a few sets have an entry.
 #pragma once
 #include "base/model/labels.h"
 
 struct labels_map {
-    void **items; // by number, up to `end`; NULL: none
+    void **items; // indexed by labels_number, below `end`; NULL: no entry
     uint32_t end, cap;
     uint32_t count;
 };
 
 void labels_map_done(struct labels_map *m);
 void *labels_map_find(const struct labels_map *m, const struct labels *key); // or NULL
-void labels_map_set(struct labels_map *m, struct labels *key, void *item);   // NULL removes
+void labels_map_set(struct labels_map *m, struct labels *key, void *item);   // a NULL item removes
 
-// for (size_t i = 0; (item = labels_map_next(m, &i)); ). What is there all the time comes once.
+// Iterates: for (size_t i = 0; (item = labels_map_next(m, &i)); ). The map may change meanwhile; an
+// item that stays in it is visited exactly once.
 void *labels_map_next(const struct labels_map *m, size_t *cursor);

@@ -95,7 +95,7 @@ bool matcher_eq(const struct matcher *a, const struct matcher *b)
     return matcher_cmp(a, b) == 0;
 }
 
-// ---- texts --------------------------------------------------------------------------------------
+// ---- formatting ---------------------------------------------------------------------------------
 
 str matcher_op_str(enum matcher_op op)
 {
@@ -121,7 +121,7 @@ static bool name_needs_quotes(str name)
     return false;
 }
 
-// The classic grammar's quoting: it knows no other escapes.
+// Quotes a value for the classic grammar, whose only escapes are \\, \" and \n.
 static void put_classic_value(struct buf *b, str value)
 {
     buf_put_c(b, '"');

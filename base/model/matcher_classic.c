@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The classic grammar: lenient about braces and what stands unquoted (spec: §2).
+// The classic matcher grammar, which is lenient about braces and unquoted values.
 #include "base/model/matcher_parse.h"
 #include "base/text/unicode.h"
 
@@ -41,7 +41,8 @@ static bool take_op(str *s, enum matcher_op *ret)
     return false;
 }
 
-// A backslash and what stands behind it: only \n, \" and \\ are escapes, others stay as they are.
+// Writes the escape sequence of a backslash and c. Only \n, \" and \\ are decoded; any other keeps
+// its backslash.
 static void put_unescaped(struct buf *out, char c)
 {
     if (c != 'n' && c != '"' && c != '\\')
@@ -49,7 +50,7 @@ static void put_unescaped(struct buf *out, char c)
     buf_put_c(out, (char)(c == 'n' ? '\n' : c));
 }
 
-// Undoes quotes and escapes of a value.
+// Removes the quotes from a value and decodes its escapes.
 static bool value_decode(str written, struct buf *out, struct err *err)
 {
     str raw = written;
@@ -101,7 +102,7 @@ bool matcher_parse_classic(str input, struct arena *mem, struct matcher *ret, st
     return true;
 }
 
-// Adds the matchers of a text without its braces, in which invalid bytes were replaced.
+// Parses a comma-separated list. The caller has removed the braces and repaired invalid UTF-8.
 static bool add_list(struct matcher_list *list, str s, struct arena *mem, struct err *err)
 {
     bool is_quoted = false, is_escaped = false;
@@ -126,7 +127,8 @@ static bool add_list(struct matcher_list *list, str s, struct arena *mem, struct
             is_escaped = false;
         }
     }
-    str last = str_trim_unicode(str_skip(s, from)); // only this one is trimmed, as errors show
+    // Only the last item is trimmed, which is visible in error messages.
+    str last = str_trim_unicode(str_skip(s, from));
     return last.n == 0 || add_classic(list, last, mem, err);
 }
 

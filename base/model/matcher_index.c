@@ -5,9 +5,9 @@
 #include "base/core/invariant.h"
 #include "base/text/regex/regex_set.h"
 
-#define EXPRESSION_HANDICAP 4 // an equality is preferred until so many more share it
+#define EXPRESSION_HANDICAP 4 // prefer an equality to a regex unless this many more lists share it
 
-struct name { // of a label that has buckets
+struct name { // a label name that has buckets
     uint64_t hash;
     size_t bucket_count;
     struct regex_set expressions;
@@ -23,10 +23,10 @@ struct bucket_key {
 
 struct matcher_bucket {
     struct bucket_key key;
-    struct regex_member *expression; // NULL: it is an equality
+    struct regex_member *expression; // NULL for an equality
     struct list entries;
     size_t count;
-    char text[]; // of key.value
+    char text[]; // the storage of key.value
 };
 
 void matcher_index_init(struct matcher_index *x, uint64_t seed)
@@ -116,7 +116,8 @@ static void bucket_free(struct matcher_index *x, struct matcher_bucket *b)
 
 // ---- entries ------------------------------------------------------------------------------------
 
-// What the empty value satisfies, the label's absence does as well; and that leads to no bucket.
+// A matcher that accepts the empty value also matches an absent label, which no bucket lookup would
+// find.
 static bool demands_value(const struct matcher *m)
 {
     bool is_findable = m->op == MATCH_EQ || (m->op == MATCH_RE && regex_set_takes(m->regex));
@@ -163,7 +164,7 @@ void matcher_index_remove(struct matcher_index *x, struct matcher_entry *e)
         bucket_free(x, e->bucket);
 }
 
-// ---- questions ----------------------------------------------------------------------------------
+// ---- lookups ------------------------------------------------------------------------------------
 
 struct question {
     matcher_candidate_fn *on_candidate;
@@ -215,7 +216,7 @@ struct matcher_table {
 struct matcher_table *matcher_table_new(size_t rows_max)
 {
     struct matcher_table *t = mem_zalloc(sizeof(*t) + rows_max * sizeof(*t->rows));
-    matcher_index_init(&t->index, 0); // no stranger chooses the keys
+    matcher_index_init(&t->index, 0); // no seed is needed: the keys come from the configuration
     t->found = mem_array(uint32_t, rows_max);
     return t;
 }

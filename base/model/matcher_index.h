@@ -1,44 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
-// matcher_index.h: which of many lists of matchers can match a label set, without trying them all.
-// Silences, inhibition rules and routes are found with it.
+// matcher_index.h: finds the matcher lists that may match a label set, without testing them all.
+// Silences, inhibition rules and routes use it.
 //
-// A list stands in the bucket of one of its matchers that demand a value, by = or by =~: the one
-// that it shares with the fewest others. A label set leads to the buckets of its values, by a table
-// and by a regex_set for each label name. Lists without such a matcher are always candidates.
-// One thread per index.
+// Each list is filed in the bucket of one of its = or =~ matchers that require a non-empty value,
+// choosing the matcher that the fewest other lists share. A lookup finds the buckets of a set's
+// label values through a hash table and a regex_set per label name. A list without such a matcher
+// is always a candidate. An index is not thread-safe.
 #pragma once
 #include "base/core/list.h"
 #include "base/model/matcher.h"
 
-struct matcher_entry { // part of whoever has the list
+struct matcher_entry { // embedded in the owner of a matcher list
     struct list node;
-    struct matcher_bucket *bucket; // NULL: among the rest
+    struct matcher_bucket *bucket; // NULL if the entry is in matcher_index.rest
 };
 
 struct matcher_index {
     uint64_t seed;
     struct map names, buckets;
     struct list rest;
-    size_t count, rest_count; // of all entries, of those in no bucket
+    size_t count, rest_count; // all entries, and those in `rest`
 };
 
 void matcher_index_init(struct matcher_index *x, uint64_t seed);
-void matcher_index_done(struct matcher_index *x); // all entries were removed
+void matcher_index_done(struct matcher_index *x); // all entries must have been removed
 void matcher_index_add(struct matcher_index *x, struct matcher_entry *e, const struct matchers *m);
 void matcher_index_remove(struct matcher_index *x, struct matcher_entry *e);
 
-// Calls back once for each entry that matches, and for some that do not, in no order. Returns how
-// often.
+// matcher_index_candidates calls this once for every matching entry and for some that do not match,
+// in no particular order. It returns the number of calls.
 typedef void matcher_candidate_fn(void *owner, struct matcher_entry *e);
 size_t matcher_index_candidates(struct matcher_index *x, const struct labels *l,
                                 matcher_candidate_fn *on_candidate, void *owner);
 
-// ---- the same for the rows of a configuration, where order counts -------------------------------
+// ---- an index of numbered rows, for configuration in which order matters ------------------------
 
 struct matcher_table;
 
 struct matcher_rows {
-    const uint32_t *items; // rising, from 0; borrowed until the table's next question
+    const uint32_t *items; // ascending row numbers from 0; valid until the table's next lookup
     size_t count;
 };
 

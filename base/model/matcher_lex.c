@@ -10,7 +10,7 @@ bool matcher_rune_is_reserved(uint32_t rune)
     return rune_is_space(rune);
 }
 
-// The rune at the front and its width; width 0 at the end.
+// Returns the next rune without consuming it. Its width is 0 at the end of the input.
 static uint32_t lexer_look(const struct matcher_lexer *l, size_t *ret_width)
 {
     return utf8_decode(str_skip(l->input, l->at), ret_width);
@@ -25,7 +25,7 @@ static uint32_t lexer_take(struct matcher_lexer *l) // 0 at the end
     return rune;
 }
 
-// The token ends where the lexer stands.
+// Completes a token that ends at the lexer's current position.
 static bool lexer_emit(const struct matcher_lexer *l, struct matcher_token *t,
                        enum matcher_token_kind kind)
 {

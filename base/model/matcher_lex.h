@@ -30,15 +30,15 @@ struct matcher_lexer {
     size_t at;     // bytes consumed
     size_t column; // runes consumed
     bool has_failed;
-    struct err error; // the first one; it comes again at every later call
+    struct err error; // the first error, which every later call repeats
 };
 
-// Reads the next token. At the end of the input: MATCHER_TOKEN_END, again and again.
+// Reads the next token. At the end of the input every call returns MATCHER_TOKEN_END.
 bool matcher_lexer_next(struct matcher_lexer *l, struct matcher_token *ret, struct err *err);
-// The same without consuming it. An error met here is sticky as well.
+// Reads the next token without consuming it. An error is sticky here too.
 bool matcher_lexer_peek(struct matcher_lexer *l, struct matcher_token *ret, struct err *err);
 
-bool matcher_rune_is_reserved(uint32_t rune); // may not stand in an unquoted token
+bool matcher_rune_is_reserved(uint32_t rune); // not allowed in an unquoted token
 
 // The matchers joined with commas, without braces.
 void buf_put_matchers_bare(struct buf *b, const struct matchers *m);

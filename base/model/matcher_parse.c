@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which grammar reads an input, and what is said where the two differ (spec: §4, §5).
+// Chooses the grammar for an input, and warns where the classic and UTF-8 parsers disagree.
 #include "base/model/matcher_parse.h"
 
 #include "base/model/matcher_lex.h"
@@ -45,7 +45,7 @@ static void warn_disagreement(const struct matcher_parser *p, str input)
                  LOG_C("origin", p->origin));
 }
 
-// Upstream compares an empty list with an absent one: no matchers count as different.
+// Two empty lists count as different, because upstream compares an empty slice with nil.
 static bool lists_agree(const struct matchers *a, const struct matchers *b)
 {
     if (a->count != b->count || a->count == 0)

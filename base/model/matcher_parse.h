@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// matcher_parse.h: the two grammars behind matchers_parse; private to the matcher files.
+// matcher_parse.h: the parsers of the two matcher grammars; private to the matcher files.
 #pragma once
 #include "base/model/matcher.h"
 
@@ -13,7 +13,7 @@ struct matcher_list {
 bool matcher_list_add(struct matcher_list *list, enum matcher_op op, str name, str value,
                       struct arena *mem, struct err *err);
 
-// Both give back all regular expressions when they fail.
+// On failure, these parsers free the regular expressions that they have compiled.
 bool matchers_parse_classic(str input, struct arena *mem, struct matchers *ret, struct err *err);
 bool matcher_parse_classic(str input, struct arena *mem, struct matcher *ret, struct err *err);
 bool matchers_parse_utf8(str input, struct arena *mem, struct matchers *ret, struct err *err);

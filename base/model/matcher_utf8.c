@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The UTF-8 grammar (spec: §3.3): one function per state, each of which names the next one.
+// The UTF-8 matcher grammar. Each parser state has a function, which sets the next state.
 #include "base/model/matcher_lex.h"
 #include "base/model/matcher_parse.h"
 #include "base/text/unicode.h"
@@ -17,7 +17,7 @@ enum state {
 struct parser {
     struct matcher_lexer lexer;
     bool has_open_brace;
-    bool is_at_end; // the last failed expectation met the end of the input
+    bool is_at_end; // the last failed expect_peek was at the end of the input
     struct matcher_list list;
     struct arena *mem;
     struct err *err;
@@ -27,7 +27,7 @@ struct parser {
 #define KIND_TEXT  (KIND(QUOTED) | KIND(UNQUOTED))
 #define KIND_OP    (KIND(EQ) | KIND(NE) | KIND(RE) | KIND(NRE))
 
-// Peeks; false with an error unless the token is one of `kinds`.
+// Peeks at the next token, and fails unless its kind is in the bit set `kinds`.
 static bool expect_peek(struct parser *p, unsigned kinds, struct matcher_token *ret)
 {
     p->is_at_end = false;
@@ -48,7 +48,7 @@ static bool expect(struct parser *p, unsigned kinds, struct matcher_token *ret)
     return expect_peek(p, kinds, ret) && matcher_lexer_next(&p->lexer, ret, p->err);
 }
 
-// Adds what was expected behind the error.
+// Appends ": expected <what>" to the current error, and returns false.
 static bool expected(struct parser *p, const char *what)
 {
     str cause = arena_str(p->mem, err_str(p->err));
@@ -195,7 +195,7 @@ bool matchers_parse_utf8(str input, struct arena *mem, struct matchers *ret, str
             return false;
         }
     }
-    err_clear(p.err); // a failed look at the end of the input was no failure
+    err_clear(p.err); // discard the error from peeking at the end of the input
     *ret = p.list.all;
     return true;
 }

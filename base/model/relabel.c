@@ -8,7 +8,7 @@
 
 // ---- values ------------------------------------------------------------------------------------
 
-// The values of the source labels with the separator between them; one alone is not copied.
+// Joins the values of the source labels with the separator. A single value is not copied.
 static str joined(const struct relabel_rule *r, const struct label_list *l)
 {
     if (r->source_count < 2)
@@ -34,7 +34,7 @@ struct groups {
     size_t count; // 0: no match
 };
 
-// A match that needed '.' to take a newline has no groups.
+// Finds no groups if the value matches only when '.' includes newlines (see vm_regex.h).
 static void find_groups(const struct relabel_rule *r, str value, struct groups *ret)
 {
     ret->count = MIN(regex_group_count(r->whole.plain) + 1, ARRAY_LEN(ret->spans));
@@ -141,7 +141,7 @@ static str mapped_name(const struct relabel_rule *r, str name, struct arena *mem
 
 static void map_names(const struct relabel_rule *r, struct label_list *l)
 {
-    size_t count = l->count; // those that are added are not mapped again
+    size_t count = l->count; // labels added by the loop are not mapped again
     for (size_t i = 0; i < count; i++) {
         str name = mapped_name(r, l->items[i].name, l->mem);
         if (!str_eq(name, l->items[i].name))
@@ -198,7 +198,7 @@ static bool is_target(const struct relabel_rule *r, const struct label_list *l)
     return str_eq(joined(r, l), label_list_get(l, r->target));
 }
 
-// ---- values made of others ---------------------------------------------------------------------
+// ---- derived values -----------------------------------------------------------------------------
 
 static void set_hash(const struct relabel_rule *r, struct label_list *l)
 {
@@ -303,7 +303,7 @@ static void apply(const struct relabel_rule *r, struct label_list *l)
     case RELABEL_UPPERCASE:
         set_case(r, l, rune_to_upper);
         return;
-    case RELABEL_DROP_METRICS: // compiled to drop and keep
+    case RELABEL_DROP_METRICS: // compile() turns these two into RELABEL_DROP and RELABEL_KEEP
     case RELABEL_KEEP_METRICS:
     case RELABEL_ACTIONS:
         assert(!"no action of a compiled rule");

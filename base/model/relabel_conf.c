@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Relabeling rules as files write them.
+// Reads and prints relabeling rules as YAML.
 #include "base/model/relabel.h"
 #include "base/model/selector.h"
 #include "base/text/go/gofmt.h"
 #include "base/text/yaml/yaml_print.h"
 
-// ---- texts that may be absent ------------------------------------------------------------------
+// ---- optional strings ---------------------------------------------------------------------------
 
 static bool bind_text(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
@@ -26,7 +26,7 @@ static bool text_is_absent(const void *from)
     return !((const struct relabel_text *)from)->is_given;
 }
 
-// A label alone is a list of one.
+// Accepts a single label name in place of a list.
 static bool bind_sources(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     struct str_list *list = to;
@@ -74,7 +74,7 @@ static bool put_regex_list(struct yaml_binder *b, const struct yaml_node *node, 
     return true;
 }
 
-// What Go's value of the node is printed as: 0x10 is 16, 1e3 is 1000, null is null.
+// Writes a scalar as Go prints its decoded value: 0x10 is 16, 1e3 is 1000, null is null.
 static bool put_regex(struct yaml_binder *b, const struct yaml_node *node, struct buf *out)
 {
     bool yes;
@@ -111,7 +111,7 @@ bool relabel_bind_regex(struct yaml_binder *b, const struct yaml_node *node, voi
     return true;
 }
 
-// Alternatives in lines, unless a | may stand inside of something.
+// Prints the alternatives as a YAML list, unless a | might be inside a group or a class.
 void relabel_print_regex(struct yaml_printer *p, const void *from)
 {
     str rest = ((const struct relabel_text *)from)->text, one;
@@ -134,7 +134,8 @@ void relabel_print_regex(struct yaml_printer *p, const void *from)
 
 // ---- if ----------------------------------------------------------------------------------------
 
-// The selector is checked here, so that its error is the file's, and compiled with the rule.
+// Validates the selector, so that a syntax error is reported while reading the file. It is compiled
+// later, with the rule.
 static bool add_selector(struct yaml_binder *b, str text, const char *what, struct relabel_if *to)
 {
     struct arena mem = {0};

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// relabel_internal.h: a compiled rule, between those who compile (relabel_rule.c) and who apply
-// (relabel.c).
+// relabel_internal.h: a compiled rule, built by relabel_rule.c and applied by relabel.c.
 #pragma once
 #include "base/model/graphite.h"
 #include "base/model/relabel.h"
@@ -32,7 +31,7 @@ enum relabel_action {
 
 struct relabel_rule {
     enum relabel_action action;
-    struct selector *selectors; // one must match; none: all match
+    struct selector *selectors; // the `if` selectors; one must match, unless there are none
     size_t selector_count;
     str *sources;
     size_t source_count;
@@ -40,19 +39,19 @@ struct relabel_rule {
     uint64_t modulus;
 
     bool regex_is_default;  // matches everything; `whole` is then ^(?:(.*))$
-    bool target_expands;    // has a $
-    bool replacement_reads; // has a {{
+    bool target_expands;    // `target` contains a $
+    bool replacement_reads; // `replacement` contains a {{label}} reference
     bool replacement_expands;
     struct vm_regex whole;
-    struct regex *search; // replace_all, labelmap_all
+    struct regex *search; // unanchored, for replace_all and labelmap_all
 
-    // labelmap of regex prefix(.*) or prefix(.+) by $1: the name without the prefix.
+    // A fast path: labelmap with regex prefix(.*) or prefix(.+) and $1 only removes the prefix.
     bool is_cut;
     str cut_prefix;
     size_t cut_rest_bytes_min;
 
-    str match;                  // graphite
-    struct yaml_str_map labels; // graphite: name → template
+    str match;                  // only for action graphite
+    struct yaml_str_map labels; // only for action graphite: label name → template
 };
 
 struct relabel {

@@ -194,7 +194,7 @@ static str without_anchors(str expr)
     return expr;
 }
 
-// What begins a group that changes nothing for ".*": "(", "(?:", "(?P<name>", "(?s:".
+// Removes an enclosing group that makes no difference to ".*": "(", "(?:", "(?P<name>", "(?s:".
 static str without_group(str expr)
 {
     if (!str_starts(expr, S("(")) || !str_ends(expr, S(")")))
@@ -230,7 +230,7 @@ bool relabel_regex_is_default(str expr)
 static bool is_literal(str s)
 {
     for (size_t i = 0; i < s.n; i++) {
-        if (strchr("\\.+*?()|[]{}^$", s.p[i])) // NUL as well
+        if (strchr("\\.+*?()|[]{}^$", s.p[i])) // strchr also matches a NUL byte
             return false;
     }
     return utf8_is_valid(s);
@@ -254,7 +254,8 @@ static bool fail_regex(str expr, struct err *err)
     return err_wrap(err, "cannot parse `regex` %.*s", STR(buf_str(&quoted)));
 }
 
-// The anchors are cut, except for the two actions that look for parts, spelled like this.
+// Strips the expression's anchors, unless the action is replace_all or labelmap_all in lower case.
+// Those search within the value.
 static bool compile_regex(struct relabel_rule *r, const struct relabel_conf *c, struct arena *mem,
                           struct err *err)
 {
@@ -339,7 +340,7 @@ static bool compile(struct relabel_rule *r, const struct relabel_conf *c, struct
     r->target_expands = str_find(r->target, '$') != STR_NONE;
     r->replacement_expands = str_find(r->replacement, '$') != STR_NONE;
     r->replacement_reads = str_find_str(r->replacement, S("{{")) != STR_NONE;
-    if (!compile_regex(r, c, mem, err)) // an error here comes before all others, as upstream's
+    if (!compile_regex(r, c, mem, err)) // as upstream, a regex error is reported first
         return false;
     if (!is_known)
         return err_set(err, no_action.code, "%.*s", STR(err_str(&no_action)));
@@ -360,7 +361,7 @@ bool relabel_new(const struct yaml_list *confs, struct relabel **ret, struct err
     struct relabel *r = mem_new(struct relabel);
     r->rules = arena_array(&r->mem, struct relabel_rule, confs->count);
     for (size_t i = 0; i < confs->count; i++) {
-        r->count++; // also the one that fails: what it has is freed
+        r->count++; // count it first, so that relabel_free also frees a rule that fails
         if (!compile(&r->rules[i], YAML_LIST_AT(confs, struct relabel_conf, i), &r->mem, err)) {
             relabel_free(r);
             return err_wrap(err, "error when parsing `relabel_config` #%zu", i + 1);

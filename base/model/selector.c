@@ -11,13 +11,13 @@ enum token_kind { TOKEN_END, TOKEN_NAME, TOKEN_STR, TOKEN_SIGN, TOKEN_JUNK };
 
 struct selector_parser {
     struct arena *mem;
-    str rest; // behind the token
+    str rest; // the input after the current token
     enum token_kind kind;
-    str text; // of the token: decoded name or string, or the sign
+    str text; // the token's decoded name or string, or its operator
     size_t token_bytes;
     struct selector *out;
     size_t alternative_cap;
-    size_t *caps; // of the alternatives
+    size_t *caps; // the capacity of each alternative's array of conditions
 };
 
 static void skip_space(str *s)
@@ -32,7 +32,8 @@ static void skip_space(str *s)
     }
 }
 
-// A backslash at the beginning: \xHH, \uHHHH or any printable rune. Returns its bytes, 0: invalid.
+// Decodes a leading \xHH, \uHHHH or backslash with a printable rune. Returns the number of bytes
+// read, or 0 if the escape is invalid.
 static size_t read_escape(str s, uint32_t *ret)
 {
     if (s.n < 2)
@@ -55,7 +56,8 @@ static size_t read_escape(str s, uint32_t *ret)
     return 2 + digits;
 }
 
-// An identifier: letters, _ and :, behind the first rune digits and dots too. Returns its bytes.
+// Reads an identifier: letters, _ and :, and after the first rune also digits and dots. Returns the
+// number of bytes read.
 static size_t read_name(str s, struct buf *out)
 {
     size_t at = 0;
@@ -79,7 +81,7 @@ static size_t read_name(str s, struct buf *out)
     return at;
 }
 
-// '…' by the rules of "…", except for quotes.
+// Converts a '…' literal to the equivalent "…" literal.
 static void requote(str literal, struct buf *out)
 {
     buf_put_c(out, '"');
@@ -98,7 +100,8 @@ static void requote(str literal, struct buf *out)
     buf_put_c(out, '"');
 }
 
-// A string: it ends at the next same quote behind an even number of backslashes. 0: invalid.
+// Reads a string literal up to its unescaped closing quote. Returns the number of bytes read, or 0
+// if the literal is invalid.
 static size_t read_string(str s, struct buf *out)
 {
     size_t end = 1, slashes = 0;
@@ -235,7 +238,7 @@ static bool read_value(struct selector_parser *p, str *ret, struct err *err)
     return true;
 }
 
-// label op "value", or a quoted metric name.
+// Reads either `label op "value"` or a quoted metric name.
 static bool read_filter(struct selector_parser *p, str *metric, struct err *err)
 {
     static const char *const OPS[] = {
@@ -281,7 +284,8 @@ static bool read_braces(struct selector_parser *p, str *metric, struct err *err)
     return true;
 }
 
-// Before the braces the name holds for every alternative, inside for those that name none.
+// A metric name before the braces applies to every alternative. One inside the braces applies only
+// to alternatives without a __name__ condition.
 static bool add_metric(struct selector_parser *p, str metric, bool is_in_front, struct err *err)
 {
     for (size_t i = 0; metric.n && i < p->out->count; i++) {
@@ -346,7 +350,7 @@ static bool is_negative(const struct selector_condition *c)
     return c->op == MATCH_NE || c->op == MATCH_NRE;
 }
 
-// What the condition says, or for a negative one what it denies.
+// Tests the value as if the operator were = or =~. The caller applies any negation.
 static bool fits(const struct selector_condition *c, str value)
 {
     return c->regex.plain ? vm_regex_matches(&c->regex, value) : str_eq(c->value, value);
@@ -377,7 +381,7 @@ static bool fits_labels(const struct selector_condition *c, const struct label *
         if (fits(c, labels[i].value))
             return true;
         if (is_metric)
-            return false; // only the first one counts
+            return false; // only the first __name__ counts
         is_there = true;
     }
     return !is_there && !is_metric && fits(c, (str){0});

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// symbol.h: interned strings: every label name and value is kept once.
+// symbol.h: interned strings, so that each label name and value is stored once.
 //
-// Equal texts are the same pointer within one table. Counted by plain integers: core thread only.
+// Within a table, equal strings are the same pointer. Reference counts are not atomic, so only the
+// core thread may use symbols.
 //
-// A text that is carried along and never looked for, like a description or a link, may be loose:
-// it is shared with an equal one that came lately, and takes no place in the table. Such texts are
-// either the same for many alerts in a row, or each alert's own.
+// A string that is never looked up, such as a description or a link, may be a loose symbol. It is
+// not in the table, and is shared only with an equal string in a small cache of recent ones. That
+// is enough because such strings tend to be either equal in many consecutive alerts or unique.
 #pragma once
 #include "base/core/slab.h"
 #include "base/model/intern.h"
 
-#define SYMBOLS_RECENT 8192 // loose ones that can be found
+#define SYMBOLS_RECENT 8192 // slots in the cache of recent loose symbols
 
 struct symbol {
     uint32_t refs : 31;
@@ -20,16 +21,16 @@ struct symbol {
 };
 
 struct symbol_table {
-    uint64_t seed; // set before the first use; clients choose the texts
+    uint64_t seed; // random, because clients choose the strings; set it before the first use
     struct intern table;
-    struct symbol_recent *recent; // by hash; NULL until there is a loose one
-    struct slab slab;             // of the symbols, and of what else lives as long as they do
+    struct symbol_recent *recent; // indexed by hash; allocated with the first loose symbol
+    struct slab slab;             // holds the symbols, and the label store's sets
     size_t bytes;                 // held by all symbols
 };
 
-void symbol_table_done(struct symbol_table *t); // all symbols must have been given back
-struct symbol *symbol_get(struct symbol_table *t, str text);        // takes a reference
-struct symbol *symbol_get_loose(struct symbol_table *t, str text);  // the same
+void symbol_table_done(struct symbol_table *t);              // all symbols must have been released
+struct symbol *symbol_get(struct symbol_table *t, str text); // returns a new reference
+struct symbol *symbol_get_loose(struct symbol_table *t, str text);  // returns a new reference
 struct symbol *symbol_find(const struct symbol_table *t, str text); // borrowed, or NULL
 void symbol_unref(struct symbol_table *t, struct symbol *s);        // NULL is fine
 

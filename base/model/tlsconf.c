@@ -141,7 +141,7 @@ const struct yaml_struct TLS_CLIENT_YAML = {.type_name = "config.plain",
 
 // ---- checks --------------------------------------------------------------------------------
 
-// The policy that the file names, if it does.
+// Sets client_auth from client_auth_type, if that is given.
 static bool resolve_client_auth(struct tlsconf *t, struct err *err)
 {
     static const struct {

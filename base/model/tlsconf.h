@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// tlsconf.h: one side of TLS connections as configuration files describe it: what we show, whom we
-// trust, what we insist on. base/io makes a `struct tls` of it (env_tls_new).
+// tlsconf.h: the configuration of a TLS server or client: its certificate, its trusted CAs and its
+// requirements. env_tls_new makes a `struct tls` from it.
 //
 // The tables bind the two blocks that upstream's files have: tls_server_config (the web
 // configuration file, the cluster's TLS file) and tls_client_config.
@@ -8,7 +8,7 @@
 #include "base/model/httpconf.h"
 #include "base/text/yaml/yaml_bind.h"
 
-#define TLS_FILE_BYTES_MAX ((size_t)1 << 20) // of a certificate, key or CA file
+#define TLS_FILE_BYTES_MAX ((size_t)1 << 20) // the limit for a certificate, key or CA file
 
 // The cipher suites that may be chosen: those Go calls secure.
 #define TLS_SUITE_COUNT 13
@@ -17,50 +17,51 @@ extern const struct tls_suite {
     uint16_t id; // RFC 8446 §B.4, RFC 5289, RFC 4492, RFC 7905
 } TLS_SUITES[TLS_SUITE_COUNT];
 
-enum tls_client_auth {       // what a server asks of its clients
-    TLS_NO_CLIENT_CERT,      // nothing
-    TLS_REQUEST_CLIENT_CERT, // one is asked for and not looked at
-    TLS_REQUIRE_ANY_CERT,    // one must be there
-    TLS_VERIFY_IF_GIVEN,     // one that is there must be good
-    TLS_REQUIRE_AND_VERIFY,  // a good one must be there
+enum tls_client_auth {       // a server's policy for client certificates
+    TLS_NO_CLIENT_CERT,      // not requested
+    TLS_REQUEST_CLIENT_CERT, // requested, optional, not verified
+    TLS_REQUIRE_ANY_CERT,    // required, not verified
+    TLS_VERIFY_IF_GIVEN,     // optional, verified
+    TLS_REQUIRE_AND_VERIFY,  // required, verified
 };
 
 struct tlsconf {
     bool is_server;
-    struct httpconf_secret cert, key; // PEM; the file counts where both are given
-    struct httpconf_secret ca;        // whom we trust; client: not set is the system's authorities
+    struct httpconf_secret cert, key; // PEM; the file wins if both text and file are set
+    struct httpconf_secret ca;        // the trusted CAs; a client defaults to the system's
     enum httpconf_tls_version min_version, max_version;
 
-    // Of servers.
+    // Server settings.
     enum tls_client_auth client_auth;
-    str client_auth_type;          // as the file names it; tlsconf_check_server() reads it
-    struct str_list client_sans;   // one of these must be in a client's certificate; empty: any
-    struct str_list cipher_suites; // up to TLS 1.2, by Go's names; empty: all good ones
-    struct str_list curves;        // "X25519", "CurveP256" …, best first; empty: all good ones
+    str client_auth_type; // the name in the file; tlsconf_check_server() parses it into client_auth
+    struct str_list client_sans;   // a client certificate must have one of these; empty: any
+    struct str_list cipher_suites; // Go's names, for TLS 1.2 and older; empty: all secure suites
+    struct str_list curves;        // "X25519", "CurveP256" … by preference; empty: the defaults
     bool prefer_server_ciphers;
 
-    // Of clients.
-    str server_name;           // to find in the server's certificate; empty: the address dialled
-    bool insecure_skip_verify; // any certificate will do
+    // Client settings.
+    str server_name;           // expected in the server's certificate; empty: the dialled address
+    bool insecure_skip_verify; // accept any certificate
     bool accepts_legacy;       // see base/io/tls/tls_policy.h; no file can set it
-    str ca_ref, cert_ref, key_ref; // of a secret manager; there is none, so each is refused
+    str ca_ref, cert_ref, key_ref; // secret manager references, which are always rejected
 };
 
 // Errors: those of upstream's parsers ("unknown TLS version: TLS9", "unknown cipher: x").
 extern const struct yaml_struct TLS_SERVER_YAML; // struct tlsconf
 extern const struct yaml_struct TLS_CLIENT_YAML; // struct tlsconf
 
-// What the table of a server cannot see: "missing one of cert or cert_file", "invalid ClientAuth:
-// x", "client CA's have been configured without a Client Auth Policy" …. Sets client_auth.
+// Validates a server's settings as a whole, and sets client_auth. Errors: "missing one of cert or
+// cert_file", "invalid ClientAuth: x", "client CA's have been configured without a Client Auth
+// Policy" …
 bool tlsconf_check_server(struct tlsconf *t, struct err *err);
 
-// What upstream refuses only when it makes a client's TLS of its description: versions that exclude
-// each other, and references to a manager of secrets, which there is none of.
+// Makes the checks that upstream defers until it creates a client: rejects a max_version below
+// min_version, and secret manager references.
 bool tlsconf_check_client(const struct tlsconf *t, struct err *err);
 
 // Relative file names become relative to `dir`.
 void tlsconf_join_dir(struct tlsconf *t, str dir, struct arena *mem);
 
-// Is `name` ("10.0.0.1", "a.example") what the certificate says (`san`: an address as text, or a
-// DNS name that may start with "*.")? As Go compares: any case, the star stands for one label.
+// Returns true if `name` ("10.0.0.1", "a.example") matches a certificate's `san`, which is an
+// address as text or a DNS name. As in Go, case is ignored and a leading "*." matches one label.
 bool tlsconf_name_matches(str san, str name);

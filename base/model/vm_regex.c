@@ -13,7 +13,7 @@ bool vm_regex_init(struct vm_regex *r, str pattern, struct err *err)
     *r = (struct vm_regex){.plain = regex_new(pattern, REGEX_WHOLE, err)};
     if (!r->plain)
         return false;
-    // "a)(b" makes sense inside the anchors only.
+    // Compile the bare pattern too, to reject one such as "a)(b" that is valid only when wrapped.
     struct regex *alone = regex_new(pattern, REGEX_SEARCH, err);
     if (alone)
         r->dotall = new_dotall(pattern, err);

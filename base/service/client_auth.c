@@ -13,12 +13,7 @@
 
 void headers_drop(struct http_header *list, size_t *count, str name)
 {
-    size_t kept = 0;
-    for (size_t i = 0; i < *count; i++) {
-        if (!str_eq_nocase(list[i].name, name))
-            list[kept++] = list[i];
-    }
-    *count = kept;
+    *count = http_header_drop(list, *count, name);
 }
 
 void headers_set(struct http_header *list, size_t *count, str name, str value)
@@ -177,7 +172,7 @@ static str quoted(str s, struct arena *mem)
 static bool build_authorization(const struct client_authorization *a, struct arena *mem,
                                 struct httpconf *ret, struct err *err)
 {
-    if (a->credentials.n && a->credentials_file.n) // the secret itself is not repeated
+    if (a->credentials.n && a->credentials_file.n) // the error must not show the secret
         return err_set(err, ERR_INVALID,
                        "both `credentials`=\"<secret>\" and `credentials_file`=%.*s are set",
                        STR(quoted(a->credentials_file, mem)));

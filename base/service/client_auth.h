@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// client_auth.h: how vmalert identifies itself to the servers it talks to, as flags and files say
-// it, and what that means to the HTTP client (base/model/httpconf.h).
+// client_auth.h: vmalert's client authentication and TLS settings, as given in flags and files, and
+// their translation to a struct httpconf.
 //
-// One set of rules for datasource, remote read, remote write, notifiers, discovery.
-// spec: vmalert flags §11.
+// The datasource, remote read, remote write, notifiers and service discovery all use these rules.
 #pragma once
 #include "base/env/env.h"
 #include "base/env/http_header.h"
@@ -37,7 +36,7 @@ struct client_oauth2 {
 };
 
 struct client_auth {
-    struct client_authorization *authorization; // NULL: none; so are the next three
+    struct client_authorization *authorization; // this and the next three pointers may be NULL
     struct client_basic_auth *basic_auth;
     struct client_oauth2 *oauth2;
     struct client_tls *tls;
@@ -45,31 +44,31 @@ struct client_auth {
     struct str_list headers; // "name: value"
 };
 
-// Table of a client's section in a file: authorization, basic_auth, bearer_token,
-// bearer_token_file, oauth2, tls_config, headers. Others may inline it.
+// YAML tables for a client's settings: authorization, basic_auth, bearer_token, bearer_token_file,
+// oauth2, tls_config, headers. Other tables may inline CLIENT_AUTH_YAML.
 extern const struct yaml_struct CLIENT_AUTH_YAML, CLIENT_BASIC_AUTH_YAML, CLIENT_OAUTH2_YAML,
     CLIENT_TLS_YAML;
 
-// Checks and translates. Texts are borrowed. Proxies are the environment's. Files of certificate
-// authorities are not read yet: see client_auth_read_ca. Errors: upstream's texts.
+// Validates the settings and translates them. Strings are borrowed. The proxy comes from the
+// environment. The CA file is not read; see client_auth_read_ca. Errors have upstream's texts.
 bool client_auth_build(const struct client_auth *a, struct arena *mem, struct httpconf *ret,
                        struct err *err);
 bool client_oauth2_build(const struct client_oauth2 *o, struct arena *mem,
                          struct httpconf_oauth2 *ret, struct err *err);
 
-// Requests follow changes of the CA file. This keeps its present content as their fallback, for
-// times when the file is missing or holds no certificate.
+// Stores the current content of the CA file as a fallback. Requests follow changes of the file, and
+// use the fallback while it is missing or holds no certificate.
 bool client_auth_read_ca(struct env *env, struct httpconf *conf, struct arena *mem,
                          struct err *err);
 
-// Lines "name: value", names in canonical form. Errors: "cannot parse headers: missing ':' in
-// header "x"; expecting "key: value" format".
+// Parses "name: value" lines, and canonicalizes the names. Errors: "cannot parse headers: missing
+// ':' in header "x"; expecting "key: value" format".
 bool client_headers_parse(const struct str_list *lines, struct arena *mem, struct http_header **ret,
                           size_t *ret_count, struct err *err);
-// The same from a flag: "name:value^^name2:value2".
+// Parses headers in the syntax of a flag: "name:value^^name2:value2".
 bool client_headers_parse_flag(str text, struct arena *mem, struct http_header **ret,
                                size_t *ret_count, struct err *err);
 
-// Puts a header into a list that has room for it, in the place of one with the same name.
+// Replaces the header of that name, or appends it. The list must have room for one more.
 void headers_set(struct http_header *list, size_t *count, str name, str value);
 void headers_drop(struct http_header *list, size_t *count, str name);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A client's section in a file.
+// The YAML tables for a client's authentication and TLS settings.
 #include "base/service/client_auth.h"
 
 static const struct yaml_field AUTHORIZATION_FIELDS[] = {

@@ -5,11 +5,11 @@
 #include "base/text/codec/gzip.h"
 #include "base/text/web/assets.h"
 
-#define PIECE_BYTES ((size_t)64 << 10) // compressed in one go
+#define PIECE_BYTES ((size_t)64 << 10) // input bytes per compression step
 
 struct compression {
     struct gzip *gzip;
-    struct http_reply source; // next, done, owner; no next: there is no more than `body`
+    struct http_reply source; // the original reply's next, done and owner; next may be NULL
     struct buf body;
     size_t done_bytes;
 };

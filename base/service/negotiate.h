@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// negotiate.h: an answer in the form that its client asks for (RFC 9110 §12).
+// negotiate.h: HTTP content negotiation (RFC 9110 §12).
 #pragma once
 #include "base/env/http_server.h"
 
-#define NEGOTIATE_GZIP_BYTES_MIN 1024 // less gains nothing
+#define NEGOTIATE_GZIP_BYTES_MIN 1024 // a smaller body is not worth compressing
 
-// Makes a reply a compressed one, if the client takes that. A long body, which is copied, and one
-// in pieces are compressed as they are taken; so the reply must be sent.
+// Turns `reply` into a gzip reply if the client accepts that. The body is copied and compressed
+// while it is sent, so the caller must send the reply, or that state leaks.
 void negotiate_gzip(const struct http_exchange *x, struct http_reply *reply);
 
-// Does the client want OpenMetrics at least as much as Prometheus' text?
+// Returns true if Accept ranks OpenMetrics at least as high as Prometheus' text format.
 bool negotiate_openmetrics(const struct http_exchange *x);
 extern const struct http_header OPENMETRICS_TYPE;

@@ -10,7 +10,7 @@
 #define PREFIX_BYTES 4 // "dns+", "srv+"
 
 struct server {
-    struct list link; // balancer.servers, while DNS names it
+    struct list link; // in balancer.servers while DNS lists the server
     uint32_t request_count;
     mono_ns skipped_until;
     bool is_verified_by_name; // its certificate is checked against NAME, not against `address`
@@ -25,7 +25,8 @@ struct balancer {
     uint16_t port;
     bool uses_ipv6;
     const struct httpconf *conf;
-    const struct httpconf *conf_by_name; // expects NAME in certificates; NULL: there is no choice
+    // `conf` with NAME as the TLS server name; NULL for plain HTTP or a configured server name.
+    const struct httpconf *conf_by_name;
 
     struct list servers; // the least recently chosen first
     size_t server_count;
@@ -46,7 +47,7 @@ struct balanced_request {
 
     struct server *server;
     struct http_call *call;
-    size_t tried_count; // of servers
+    size_t tried_count; // servers tried so far
     bool is_verified_by_name, has_tried_both_names;
     bool has_given_piece;
 };
@@ -172,7 +173,7 @@ static void request_end(struct balanced_request *r, const struct http_response *
     on_done(owner, response, why);
 }
 
-// scheme://userinfo@host/rest with another host.
+// Returns the URL with its host and port replaced by `address`.
 static str url_at(str url, const char *address, struct arena *mem)
 {
     struct url_pieces p = url_cut(url);
@@ -307,7 +308,7 @@ static void log_lookup(struct balancer *b, bool is_failing, const struct err *wh
     b->is_lookup_failing = is_failing;
 }
 
-// A request that one of the callbacks starts waits for the next lookup.
+// Sends or fails the waiting requests. A request that a callback starts waits for the next lookup.
 static void end_waiting(struct balancer *b, const struct err *why)
 {
     struct list waiting;
@@ -341,7 +342,7 @@ static void on_records(void *owner, const struct dns_record *records, size_t cou
     end_waiting(b, &why);
 }
 
-// Without a timeout of its own: a slow walk of the search list still ends with records.
+// The lookup has no timeout, so that a slow walk through the search list can still succeed.
 static void look_up(void *owner)
 {
     struct balancer *b = owner;
@@ -349,7 +350,7 @@ static void look_up(void *owner)
         b->query = env_resolve(b->env, b->name, b->kind, 0, on_records, b);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static const struct httpconf *conf_by_name(struct balancer *b)
 {
@@ -370,7 +371,7 @@ struct balancer *balancer_new(struct env *env, const struct balancer_options *op
     if (!is_srv && !str_starts(url->host, S("dns+")))
         return NULL;
     if (url_port(url).n && (!str_to_u64(url_port(url), &port) || port > UINT16_MAX))
-        return NULL; // the HTTP client reports it
+        return NULL; // the HTTP client will report the invalid port
     struct balancer *b = mem_new(struct balancer);
     *b = (struct balancer){.env = env,
                            .kind = is_srv ? DNS_SRV : DNS_ADDR,

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// sd.h: discovery: from what a file says about a service to the addresses behind it, now and later.
+// sd.h: service discovery, which keeps a list of targets up to date from a configuration.
 //
-//   a section of the file ──► items (conf, its table of fields) ──► struct sd, which asks for ever
+//   a section of the file ──► items (conf, its table of fields) ──► struct sd, which keeps polling
 //                                                                     │ on_round: something
 //   label sets with __address__ and __meta_… ◄──── sd_targets ────────┘ may have changed
 //
-// A kind of discovery is one file here and one row of SD_KINDS. What was found stays while a server
-// does not answer, also across a reload (sd_inherit). spec: vmalert notifier §5, §7, §8.
+// Each kind of discovery has a source file here and a row in SD_KINDS. Known targets are kept while
+// a server does not respond, also across a reload (sd_inherit).
 #pragma once
 #include "base/core/list.h"
 #include "base/env/env.h"
 #include "base/model/relabel.h"
 #include "base/service/client_auth.h"
 
-#define SD_TARGETS_MAX        ((size_t)10000)    // of one name or service; the rest is left out
-#define SD_RESPONSE_BYTES_MAX ((size_t)16 << 20) // of an HTTP API, of a file
+#define SD_TARGETS_MAX        ((size_t)10000)    // per name or service; further targets are ignored
+#define SD_RESPONSE_BYTES_MAX ((size_t)16 << 20) // the limit for an HTTP response or a file
 #define SD_INTERVAL_MIN       DUR_MS(10)
 
-// In the order in which targets are listed. STATIC: named, nothing has to be found.
+// Targets are listed in the order of these kinds. STATIC targets need no discovery.
 #define SD_KINDS(KIND)                                                                             \
     KIND(STATIC, "static_configs")                                                                 \
     KIND(CONSUL, "consul_sd_configs")                                                              \
@@ -30,7 +30,7 @@
 enum sd_kind_id { SD_KINDS(SD_KIND_ID) SD_KIND_COUNT };
 #undef SD_KIND_ID
 
-// ---- what is found -----------------------------------------------------------------------------
+// ---- discovered targets -------------------------------------------------------------------------
 
 struct sd_targets {
     struct arena mem;
@@ -42,29 +42,30 @@ struct label_list *sd_targets_add(struct sd_targets *t);
 void sd_targets_done(struct sd_targets *t);
 // host:port with brackets around an IPv6 address.
 str sd_join_port(str host, int64_t port, struct arena *mem);
-str sd_joined(const struct str_list *texts, struct arena *mem); // with commas
-// Adds copies that borrow the texts.
+str sd_joined(const struct str_list *texts, struct arena *mem); // joined with commas
+// Appends copies of the targets in `more`. The copies borrow its strings.
 void sd_targets_add_all(struct sd_targets *t, const struct sd_targets *more);
 
-// ---- what all discovery of a process shares ----------------------------------------------------
+// ---- state shared by all discovery in a process -------------------------------------------------
 
 struct metrics;
 
-struct sd_environment { // for CONSUL_HTTP_TOKEN and the like
+struct sd_environment { // access to environment variables such as CONSUL_HTTP_TOKEN
     struct env *env;
-    const char *(*find)(void *owner, const char *name); // NULL: none
+    const char *(*find)(void *owner, const char *name); // like getenv; may be NULL
     void *owner;
 };
 
-str sd_variable(const struct sd_environment *from, const char *name); // not set: empty
+// Empty if the variable is not set.
+str sd_variable(const struct sd_environment *from, const char *name);
 
-// Counted over the process' life (upstream's vm_promscrape_discovery_…).
+// Totals since the process started (upstream's vm_promscrape_discovery_…).
 struct sd_stats {
     uint64_t requests, retries, errors;
-    uint64_t watchers_created, watchers_stopped; // of Consul
+    uint64_t watchers_created, watchers_stopped; // Consul only
 };
 
-struct sd_hub { // outlives all that is started with it
+struct sd_hub { // must outlive every discovery that uses it
     struct sd_environment from;
     struct sd_stats stats;
     struct list watches; // struct k8s_watch
@@ -72,26 +73,27 @@ struct sd_hub { // outlives all that is started with it
     struct metrics *metrics;
 };
 
-// metrics: gets tocsin_discovery_…; NULL: nobody asks.
+// Registers tocsin_discovery_… with `metrics`, which may be NULL.
 void sd_hub_init(struct sd_hub *hub, const struct sd_environment *from, struct metrics *metrics);
 
-// How many targets a search has brought in the end: a metric, and a warning when it becomes none.
+// The final number of targets of one discovery. It feeds a metric, and a warning when it drops to
+// 0.
 struct sd_yield {
     struct list link;
-    str sought; // borrowed
+    str sought; // a description of the search, used as the metric's label; borrowed
     size_t count;
 };
 
-// `found`: before the caller chose among them.
+// Records a result. `found` counts the targets before filtering and relabeling, and `kept` after.
 void sd_yield_note(struct sd_yield *y, struct sd_hub *hub, str sought, size_t found, size_t kept);
 void sd_yield_done(struct sd_yield *y);
 
-// ---- a kind ------------------------------------------------------------------------------------
+// ---- kinds of discovery -------------------------------------------------------------------------
 
-struct sd_conf { // every item of a section begins with it
+struct sd_conf { // the first member of every kind's configuration item
     struct yaml_list alert_relabel_confs;
-    struct relabel *alert_relabel; // the same, compiled; NULL: none
-    str sought;                    // for people, by `prepare`: "SRV records of _am._tcp"
+    struct relabel *alert_relabel; // the compiled alert_relabel_confs; may be NULL
+    str sought; // a description set by `prepare`, such as "SRV records of _am._tcp"
 };
 #define SD_CONF_FIELD(type)                                                                        \
     YAML_FIELD(struct type, base.alert_relabel_confs, "alert_relabel_configs", YAML_T_LIST,        \
@@ -99,38 +101,40 @@ struct sd_conf { // every item of a section begins with it
 
 struct sd_options {
     dur_ns interval;
-    dur_ns wait; // of long polls; at most 1 s: the default
+    dur_ns wait; // the wait time of a long poll; 1 s or less selects the default
 };
 
 typedef void sd_round_fn(void *owner);
 
-struct sd { // each kind's own begins with it
+struct sd { // the first member of every kind's state
     const struct sd_kind *kind;
     struct sd_hub *hub;
     struct env *env;
     const struct yaml_list *confs;
-    struct sd_targets *inherited; // one for each item; NULL: none
+    struct sd_targets *inherited; // per item, the targets from before a reload; may be NULL
     sd_round_fn *on_round; // called after the first round, and whenever something may have changed
     void *owner;
 };
 
 struct sd_kind {
-    const char *name;               // "consulSD": of the API, of errors
-    const char *item;               // "consul_sd_config": of errors
-    const struct yaml_struct *yaml; // of an item
-    // Checks an item, and prepares what asking needs. dir: what relative files are relative to.
-    // Errors: upstream's.
+    const char *name;               // as in the API and in errors: "consulSD"
+    const char *item;               // as in errors about an item: "consul_sd_config"
+    const struct yaml_struct *yaml; // the YAML table of an item
+    // Validates an item and prepares its requests. Relative paths are resolved against `dir`.
+    // Errors have upstream's texts.
     bool (*prepare)(void *conf, const struct sd_environment *from, str dir, struct arena *mem,
                     struct err *err);
-    // Asks for all items of the section (prepared, borrowed), side by side and for ever. What it
-    // returns begins with *base. NULL: there is nothing to ask, and no need for the rest.
+    // Starts polling for all items of the section concurrently. The items are prepared and
+    // borrowed. The result begins with a copy of *base. NULL for a kind that discovers nothing; the
+    // functions below are then unused.
     struct sd *(*start)(const struct sd *base, const struct yaml_list *confs,
                         const struct sd_options *opt);
     void (*stop)(struct sd *sd);
-    bool (*is_ready)(const struct sd *sd); // each item has been answered, or has failed, once
+    bool (*is_ready)(const struct sd *sd); // Has every item had its first response or failure?
     void (*targets)(const struct sd *sd, size_t conf_index, struct sd_targets *out);
-    // Has the source that would list this target (a name, file, URL, service or namespace of the
-    // item) not yet been read successfully? target NULL: any source of the item.
+    // Returns true if the source that would list this target (a name, file, URL, service or
+    // namespace of the item) has never been read successfully. A NULL target means any source of
+    // the item.
     bool (*is_pending)(const struct sd *sd, size_t conf_index, const struct label_list *target);
 };
 
@@ -148,19 +152,20 @@ static inline struct sd_conf *sd_conf_at(enum sd_kind_id kind, const struct yaml
     return (struct sd_conf *)((char *)confs->items + i * SD_KIND_TABLE[kind]->yaml->bytes);
 }
 
-// Begins to ask. on_round never comes inside this call. NULL: there is nothing to ask.
+// Starts discovery, or returns NULL if there is nothing to discover. on_round is never called from
+// within this function.
 struct sd *sd_start(enum sd_kind_id kind, struct sd_hub *hub, const struct yaml_list *confs,
                     const struct sd_options *opt, sd_round_fn *on_round, void *owner);
 void sd_stop(struct sd *sd);           // NULL is fine
-bool sd_is_ready(const struct sd *sd); // NULL: true
+bool sd_is_ready(const struct sd *sd); // true for NULL
 
 // ---- reloads (sd_inherit.c) --------------------------------------------------------------------
 
-// `sd` replaces `old`, of the same kind: its items with pending sources copy the targets of their
-// predecessors. Either may be NULL.
+// Call when `sd` replaces `old` of the same kind. Each item that has a pending source copies the
+// targets of its predecessors. Either argument may be NULL.
 void sd_inherit(struct sd *sd, struct sd *old);
-// Appends to the item's own targets the inherited ones whose source is still pending; all of them,
-// if it has none of its own and any source is. The others are forgotten.
+// Appends to `found` the inherited targets whose source is still pending, and forgets the others.
+// If `found` is empty and any source is pending, it appends all inherited targets.
 void sd_add_inherited(struct sd *sd, size_t conf_index, struct sd_targets *found);
 
 // ---- static_configs (sd.c) ---------------------------------------------------------------------
@@ -168,5 +173,5 @@ void sd_add_inherited(struct sd *sd, size_t conf_index, struct sd_targets *found
 struct static_sd_conf {
     struct sd_conf base;
     struct str_list targets;
-    struct client_auth auth; // what is absent is inherited
+    struct client_auth auth; // unset fields default to the file's top-level settings
 };

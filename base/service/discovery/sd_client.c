@@ -11,8 +11,8 @@
 
 #define FIELD(member, name, ...) YAML_FIELD(struct sd_client, member, name, __VA_ARGS__)
 
-// The proxy's own section has the names of the client's with proxy_ in front. What else a client
-// may have (oauth2, TLS) a proxy is not given: see check_proxy().
+// Proxy settings use the client's keys with the prefix proxy_. Some are parsed only so that
+// check_proxy() can reject them.
 static const struct yaml_field FIELDS[] = {
     FIELD(auth, "", YAML_T_STRUCT, .sub = &CLIENT_AUTH_YAML, .is_inline = true),
     FIELD(follow_redirects, "follow_redirects", YAML_T_BOOL,
@@ -68,7 +68,8 @@ static void join_files(struct client_auth *a, str dir, struct arena *mem)
     join_tls(a->tls, dir, mem);
 }
 
-// What only a file or another server knows cannot be put into the proxy's headers.
+// Proxy credentials become fixed headers, so settings that need a file, a token endpoint or TLS are
+// not supported.
 static bool check_proxy(const struct client_auth *a, struct err *err)
 {
     const char *unwanted =

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Discovery by Consul (spec: vmalert notifier §8): one long poll for the names of the services and
-// one for the nodes of each service that is wanted.
+// Discovery by Consul: one long poll for the service names, and one for the nodes of each selected
+// service.
 #include "base/core/alloc.h"
 #include "base/core/vec.h"
 #include "base/service/discovery/sd_consul_internal.h"
@@ -12,29 +12,29 @@
 #define WAIT_MIN      DUR_SECONDS(1)
 #define AGENT_TIMEOUT DUR_SECONDS(30)
 
-// A question asked again and again; with `index` Consul answers when there is something new.
+// A repeated blocking query. Given `index`, Consul delays its response until something changes.
 struct consul_poll {
     struct consul_item *item;
     struct http_call *call;
     struct timer timer;
     mono_ns started;
     int64_t index;
-    bool has_responded; // or failed, once
-    bool is_read;       // successfully, once
+    bool has_responded; // the first request has ended, even if it failed
+    bool is_read;       // a request has succeeded
     bool is_retry;
 };
 
 struct consul_service {
-    struct consul_poll poll; // first: see service_of()
+    struct consul_poll poll; // see service_of()
     char *name;              // heap
     struct sd_targets targets;
-    bool is_listed; // in the catalog's newest answer
+    bool is_listed; // the latest catalog response lists the service
 };
 
-struct consul_item { // of consul_sd_configs
+struct consul_item { // the state of one item of consul_sd_configs
     struct sd_consul *owner;
     const struct consul_sd_conf *conf;
-    char *datacenter; // heap; NULL: has to be asked for
+    char *datacenter; // heap; NULL until the agent has been queried for it
     struct consul_poll names;
     VEC(struct consul_service *) services;
 };
@@ -167,7 +167,7 @@ static void log_failure(struct consul_poll *p, const struct err *err)
                    service_of(p)->name, STR(shown), STR(err_str(err)));
 }
 
-// Consul's rules for blocking queries: an index that went back starts from the beginning.
+// Applies Consul's rules for blocking queries: an index that goes backwards is reset to 0.
 static int64_t next_index(const struct consul_poll *p, const struct http_response *r)
 {
     int64_t index;
@@ -234,7 +234,7 @@ static bool read_response(struct consul_poll *p, const struct http_response *r, 
     return true;
 }
 
-// Asks again: at once where the connection just broke, for the first time in a row.
+// Schedules the next poll. If the connection broke, the first retry is immediate.
 static void poll_again(struct consul_poll *p, bool was_cut_off)
 {
     struct sd_consul *sd = p->item->owner;
@@ -259,7 +259,7 @@ static void on_response(void *owner, const struct http_response *response, const
     p->call = NULL;
     if (!response || !read_response(p, response, &changed, &err)) {
         log_failure(p, &err);
-    } else if (was_agent) { // the datacenter is known: the catalog is asked at once
+    } else if (was_agent) { // the datacenter is known, so query the catalog at once
         poll_start(p);
         return;
     }
@@ -281,7 +281,7 @@ static void poll_start(void *owner)
         .timeout = p->item->datacenter ? POLL_TIMEOUT : AGENT_TIMEOUT,
         .response_bytes_max = SD_RESPONSE_BYTES_MAX,
         .conf = &c->client.conf,
-        .requester = p, // which waits for minutes
+        .requester = p, // its own requester, because a long poll takes minutes
         .no_redirects = c->client.conf.no_redirects,
     };
     p->started = env_mono(sd->base.env);
@@ -290,7 +290,7 @@ static void poll_start(void *owner)
     arena_done(&mem);
 }
 
-// ---- all of them -------------------------------------------------------------------------------
+// ---- the sd_kind interface ----------------------------------------------------------------------
 
 static struct sd *start(const struct sd *base, const struct yaml_list *confs,
                         const struct sd_options *opt)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// consul_sd_configs: their table, and what they ask Consul with.
+// consul_sd_configs: the YAML table, and the credentials and query parameters for Consul.
 #include "base/env/files.h"
 #include "base/service/discovery/sd_consul_internal.h"
 #include "base/text/unicode.h"
@@ -88,7 +88,7 @@ static void prepare_args(struct consul_sd_conf *c, const struct sd_environment *
         put_arg(&args, "node-meta", arena_printf(mem, "%.*s:%.*s", STR(p->key), STR(p->value)));
     }
     size_t base = args.n;
-    put_arg(&args, "filter", c->filter); // the catalog knows filters, health knows tags
+    put_arg(&args, "filter", c->filter); // only the catalog API takes the filter
     c->names_args = arena_str(mem, buf_str(&args));
     args.n = base;
     for (size_t i = 0; i < c->tags.count; i++)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Consul's answers: names of services, labels of nodes.
+// Parses Consul's responses into service names and target labels.
 #include "base/service/discovery/sd_consul_internal.h"
 #include "base/text/json/json.h"
 
@@ -48,7 +48,7 @@ bool consul_names_parse(str body, const struct consul_sd_conf *c, struct arena *
     return true;
 }
 
-// The worst of the checks; one that nobody knows spoils the answer (Consul's AggregatedStatus).
+// Returns the worst status of the checks, or "" if one is unknown (Consul's AggregatedStatus).
 static str health(const json *checks)
 {
     static const char *const STATES[] = {"passing", "warning", "critical"};

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Discovery by DNS (spec: vmalert notifier §7).
+// Discovery by DNS.
 //
-// A name whose look-up fails keeps what it had: a DNS server that is down for a while costs no
-// notifier. A name that does not exist has none.
+// A name whose lookup fails keeps its targets, so a DNS outage removes no notifier. A name that
+// does not exist has no targets.
 #include "base/core/alloc.h"
 #include "base/env/dns.h"
 #include "base/service/discovery/sd.h"
@@ -16,7 +16,7 @@ struct dns_sd_conf {
     str type; // empty: SRV
     int64_t port;
     bool has_port;
-    enum dns_kind kind; // of type
+    enum dns_kind kind; // parsed from `type`
 };
 
 static const struct yaml_field FIELDS[] = {
@@ -60,7 +60,7 @@ static bool prepare(void *conf, const struct sd_environment *from, str dir, stru
     return true;
 }
 
-// ---- look-ups ----------------------------------------------------------------------------------
+// ---- lookups ------------------------------------------------------------------------------------
 
 struct dns_name { // one name of one item
     struct sd_dns *owner;
@@ -68,7 +68,7 @@ struct dns_name { // one name of one item
     size_t conf_index;
     str name;
     struct dns_query *query;
-    struct dns_record *records; // the last good answer, with its texts; heap. NULL: none yet
+    struct dns_record *records; // the last good result, on the heap; NULL before the first
     size_t record_count;
 };
 
@@ -77,7 +77,7 @@ struct sd_dns {
     struct dns_name *names;
     size_t count, open_count;
     dur_ns interval;
-    mono_ns started; // of the round
+    mono_ns started; // when the current round began
     struct timer timer;
     bool is_ready;
 };
@@ -144,7 +144,7 @@ static void on_timer(void *owner)
     for (size_t i = 0; i < d->count; i++) {
         struct dns_name *n = &d->names[i];
         bool is_addr = n->conf->kind == DNS_A || n->conf->kind == DNS_AAAA;
-        // Both families are asked for, and a failure of either is one of the name (upstream).
+        // As upstream, query both address families, and fail the name if either query fails.
         enum dns_kind kind = is_addr ? DNS_ADDR : n->conf->kind;
         n->query = env_resolve(d->base.env, n->name, kind, LOOKUP_TIMEOUT, on_answer, n);
     }

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Discovery by files that another program writes (sd_groups.h), read again at every interval.
 //
-// A file that cannot be read or understood keeps what it had. One that is gone has nothing.
+// A file that cannot be read or parsed keeps its previous targets. A deleted file loses them.
 #include "base/core/alloc.h"
 #include "base/env/files.h"
 #include "base/service/discovery/sd_client.h"
 #include "base/service/discovery/sd_groups.h"
 
-#define FILES_MAX ((size_t)1000) // of one pattern
+#define FILES_MAX ((size_t)1000) // per pattern
 
 struct file_sd_conf {
     struct sd_conf base;
-    struct str_list files; // patterns
+    struct str_list files; // glob patterns
 };
 
 static const struct yaml_field FIELDS[] = {
@@ -39,8 +39,8 @@ struct target_file {
     struct list link;
     size_t conf_index;
     char *path;     // heap
-    uint64_t round; // in which it was last seen
-    bool is_read;   // successfully, once
+    uint64_t round; // the last round in which the file existed
+    bool is_read;   // the file has been parsed successfully at least once
     struct sd_targets targets;
 };
 

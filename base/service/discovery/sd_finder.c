@@ -12,11 +12,11 @@ struct sd_finder {
     struct sd_hub *hub;
     struct sd_finder_options opt;
     struct arena mem;
-    struct yaml_list confs; // one
+    struct yaml_list confs; // has exactly one item
     struct sd *sd;
     struct sd_yield yield;
     struct timer wait_timer;
-    uint64_t notified_sum; // a hash of the addresses; 0: nothing yet
+    uint64_t notified_sum; // a hash of the addresses last passed to on_found; 0 before that
 };
 
 // ---- from targets to addresses -----------------------------------------------------------------
@@ -55,7 +55,8 @@ static enum pod_filter choose_filter(const struct sd_finder_options *opt,
     return PODS_RUNNING;
 }
 
-// A pod has a target for each port, one after the other. Moves *at behind them. Empty: not wanted.
+// Returns the address of the pod at *at, or "" if the filter excludes it. A pod has consecutive
+// targets, one per port, and *at is advanced past them.
 static str next_pod(const struct sd_finder_options *opt, enum pod_filter filter,
                     struct sd_targets *t, size_t *at)
 {
@@ -103,7 +104,7 @@ static void on_round(void *owner)
         notify_owner(f);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void put_names(struct buf *b, const str *names, size_t count)
 {
@@ -115,7 +116,7 @@ static void put_names(struct buf *b, const str *names, size_t count)
     json_array_end(&w);
 }
 
-// As it would stand in a file.
+// Writes the options as a YAML item of dns_sd_configs or kubernetes_sd_configs.
 static void put_item(struct buf *b, const struct sd_finder_options *opt)
 {
     if (opt->srv_name.n) {

@@ -34,7 +34,7 @@ static bool add_group(const struct target_group *g, struct label origin, struct 
     return true;
 }
 
-// JSON is nearly YAML, but not with the surrogate pairs that its writers like.
+// JSON needs its own parser, because the YAML parser rejects surrogate pair escapes.
 static bool add_json(const json *groups, struct label origin, struct sd_targets *out,
                      struct err *err)
 {
@@ -56,7 +56,7 @@ static bool add_json(const json *groups, struct label origin, struct sd_targets 
     return true;
 }
 
-// An empty text is most often a file that is being written: no targets are "[]".
+// An empty text is an error, because it usually is a half-written file. An empty list is "[]".
 static bool add_yaml(str text, struct label origin, struct sd_targets *out, struct err *err)
 {
     struct yaml_node *groups;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Discovery by a URL that answers with targets (sd_groups.h), asked at every interval.
+// Discovery by polling a URL that returns target groups (sd_groups.h).
 #include "base/core/alloc.h"
 #include "base/service/discovery/sd_client.h"
 #include "base/service/discovery/sd_groups.h"
@@ -39,9 +39,9 @@ struct http_item {
     const struct sd_client *client;
     struct http_call *call;
     struct timer timer;
-    struct sd_targets targets; // of the last good answer
-    bool has_responded;        // or failed, once
-    bool is_read;              // successfully, once
+    struct sd_targets targets; // from the last good response
+    bool has_responded;        // the first request has ended, even if it failed
+    bool is_read;              // a request has succeeded
 };
 
 struct sd_http {

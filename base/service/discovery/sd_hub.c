@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What all discovery of a process shares, and what it tells of itself.
+// The state that all discovery in a process shares, with its metrics and warnings.
 #include "base/metrics/metrics.h"
 #include "base/service/discovery/sd.h"
 

@@ -18,8 +18,9 @@ static bool seeks(const struct sd *sd, str sought)
     return false;
 }
 
-// An item without an equal on the other side has been edited, added or removed; which of these
-// cannot be known, so each new one succeeds each old one.
+// Returns true if new item i inherits from old item j. An item without an equal on the other side
+// was edited, added or removed. These cases look alike, so every unmatched new item inherits from
+// every unmatched old item.
 static bool succeeds(const struct sd *sd, size_t i, const struct sd *old, size_t j)
 {
     return str_eq(sought_at(sd, i), sought_at(old, j)) ||
@@ -60,7 +61,9 @@ void sd_inherit(struct sd *sd, struct sd *old)
                 continue;
             old->kind->targets(old, j, &found);
             sd_add_inherited(old, j, &found);
-            size_t of_others = to->count; // equal items must not multiply them at each reload
+            // Skip addresses from earlier predecessors, or equal items would multiply at each
+            // reload.
+            size_t of_others = to->count;
             for (size_t k = 0; k < found.count && to->count < SD_TARGETS_MAX; k++) {
                 if (!has_address(to, of_others, &found.items[k]))
                     copy_target(to, &found.items[k]);

@@ -26,7 +26,8 @@ void frames_put_header(struct buf *out, str kind, uint64_t generation)
     frames_put(out, buf_str(&b));
 }
 
-// The frame at the front, as far as its length says, if the file has so many bytes.
+// Peeks at the next frame without checking its CRC. Fails if its length is invalid or exceeds the
+// rest of the file.
 static bool frame_peek(struct file_reader *file, str *ret_frame)
 {
     struct cursor c = cursor_from(file_reader_peek(file, FRAMES_HEAD_BYTES));
@@ -58,8 +59,8 @@ static bool frame_take(struct file_reader *file, str *ret_payload)
 
 #define SEARCH_BYTES_MAX ((size_t)256 << 20)
 
-// Skips to the next valid frame. Most lengths that are tried can't be, so few checksums are
-// computed; *bytes_left bounds them when the bytes were chosen to look plausible.
+// Skips to the next valid frame. Most offsets have an impossible length, so few checksums are
+// computed. *bytes_left limits that work for crafted input.
 static bool frame_search(struct file_reader *file, size_t *bytes_left)
 {
     while (file_reader_peek(file, FRAMES_HEAD_BYTES + 1).n > FRAMES_HEAD_BYTES) {
@@ -122,8 +123,8 @@ static void scan_records(struct frames_scan *s, struct file_reader *file,
     }
 }
 
-// A crash that cuts the creation of a file leaves a part of the header, and perhaps zeros.
-// The last zeros of each piece are not skipped, because a frame may begin with some.
+// Returns true if the file holds only part of a header and then zeros, as after a crash during its
+// creation. The last zeros of each piece are not skipped, because a frame may begin with zeros.
 static bool is_header_torn(struct file_reader *file)
 {
     const size_t zeros_kept = FRAMES_HEAD_BYTES;

@@ -3,10 +3,10 @@
 #include "base/core/invariant.h"
 #include "base/service/disk/spool_internal.h"
 
-#define SEGMENTS_MIN       16 // within the limit: what goes at once is a small part
+#define SEGMENTS_MIN       16 // segments per size limit, so that dropping one loses little
 #define COMPLAINT_INTERVAL DUR_MINUTES(1)
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct spool *spool_open(struct env *env, const struct spool_options *opt, struct err *err)
 {
@@ -121,7 +121,7 @@ void spool_drop_first(struct spool *s, const char *why)
     discard_first(s);
 }
 
-// ---- the back ----------------------------------------------------------------------------------
+// ---- appending ----------------------------------------------------------------------------------
 
 static struct segment *segment_with_room(struct spool *s)
 {
@@ -166,7 +166,7 @@ void spool_put(struct spool *s, str bytes, uint32_t rows)
         append(s, bytes, rows);
 }
 
-// ---- the front ---------------------------------------------------------------------------------
+// ---- taking and confirming ----------------------------------------------------------------------
 
 bool spool_take(struct spool *s, uint64_t rows_max, struct spool_block *ret)
 {

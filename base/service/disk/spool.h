@@ -1,33 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-// spool.h: a queue in a folder, for what must reach somebody across his outages and our restarts.
+// spool.h: a persistent queue in a directory. It keeps outgoing data through outages of the
+// receiver and restarts of this process.
 //
-// Blocks go in at the back and are taken from the front. Each stands for some rows, and rows are
-// numbered as they come:
+// Blocks are appended at the back and taken from the front. Each block holds some rows, which are
+// numbered consecutively:
 //
 //        confirmed ─┐          taken ─┐                        ┌─ put
 //   … gone          │ with the reader │ waiting                │
 //
-// What was taken and not confirmed is taken again after a restart. The files are small segments
-// (docs/wire/spool.md), removed when all in them is confirmed or, oldest first, when the limit is
-// reached or the disk is full.
+// Blocks that were taken but not confirmed are taken again after a restart. The files are small
+// segments (docs/wire/spool.md). A segment is removed when all its rows are confirmed or, oldest
+// first, when the size limit is reached or the disk is full.
 //
-// Nothing but the opening waits for the disk. What it has not taken yet is in memory and is handed
-// out from there: a disk that fails or hangs costs durability, not delivery. Both are logged.
-// Thread: core. Memory: two segments, what is unwritten, 200 bytes a file. The folder is ours
-// alone.
+// Only spool_open blocks. Unwritten blocks are kept in memory and can be taken from there, so a
+// disk that fails or hangs costs durability, not delivery. Both cases are logged.
+// Thread: core. Memory: two segments, the unwritten data, and 200 bytes per file. Nothing else may
+// use the directory.
 #pragma once
 #include "base/env/env.h"
 
 #define SPOOL_BYTES_MIN           ((uint64_t)1 << 20)
 #define SPOOL_BYTES_MAX           ((uint64_t)64 << 30) // 65,536 files
-#define SPOOL_UNWRITTEN_BYTES_MAX ((uint64_t)32 << 20) // beyond, new blocks are dropped
+#define SPOOL_UNWRITTEN_BYTES_MAX ((uint64_t)32 << 20) // above this, new blocks are dropped
 
 struct spool;
 
 struct spool_options {
-    str folder;                     // made if need be
-    uint64_t bytes_max;             // of its files, within SPOOL_BYTES_MIN and _MAX
-    void (*on_loaded)(void *owner); // spool_take may succeed again
+    str folder;                     // created if missing
+    uint64_t bytes_max;             // the total file size, from SPOOL_BYTES_MIN to SPOOL_BYTES_MAX
+    void (*on_loaded)(void *owner); // a segment was loaded, so spool_take may succeed again
     void *owner;
 };
 
@@ -39,31 +40,33 @@ struct spool_block {
 
 struct spool_stats {
     uint64_t confirmed, taken, put; // row numbers
-    uint64_t unwritten_rows;        // that a crash would lose
-    uint64_t dropped_rows;          // in this life: no room, or damaged
+    uint64_t unwritten_rows;        // the rows that a crash would lose
+    uint64_t dropped_rows;          // since spool_open, for lack of space or through damage
     time_ns damaged_at;             // when a file was last found damaged or unreadable; 0: never
     uint64_t bytes;
-    bool is_failing; // the disk refuses or does not answer
-    bool is_busy;    // it is being asked
+    bool is_failing; // the disk returns errors or does not respond
+    bool is_busy;    // a disk operation is in progress
 };
 
-// Reads one segment, however many there are. Errors: ERR_IO; ERR_UNSUPPORTED (a newer version wrote
-// it; nothing is changed). Damage is none: what is good is used.
+// Opens the queue, reading only its last segment. Damaged data is skipped and is not an error.
+// Errors: ERR_IO; ERR_UNSUPPORTED if a newer version wrote the files, which are left unchanged.
 struct spool *spool_open(struct env *env, const struct spool_options *opt, struct err *err);
-// Asks the disk nothing any more; what it was asked comes to its end.
+// Starts no further disk operation. One that is in progress still completes.
 void spool_stop(struct spool *s);
-// When it is not busy, which it is not before the first turn, or the env is dead. NULL is fine.
+// Call only while is_busy is false (as it is until the event loop first runs), or when the env will
+// deliver no more callbacks. NULL is fine.
 void spool_free(struct spool *s);
 
-size_t spool_block_bytes_max(const struct spool *s);       // a larger one is dropped
+size_t spool_block_bytes_max(const struct spool *s);       // spool_put drops a larger block
 void spool_put(struct spool *s, str bytes, uint32_t rows); // rows > 0
 
-// The next block, borrowed until the next call. False: there is none, it has more rows than that,
-// or it is being loaded.
+// Takes the next block, which is valid until the next call. Returns false if the queue is empty,
+// the block has more than rows_max rows, or its segment is still being loaded.
 bool spool_take(struct spool *s, uint64_t rows_max, struct spool_block *ret);
-void spool_confirm(struct spool *s, uint64_t row); // all before it were taken and are done with
+// Marks all rows before `row` as delivered. They must have been taken.
+void spool_confirm(struct spool *s, uint64_t row);
 
 struct spool_stats spool_stats(const struct spool *s);
 
-// For env_glob: such names in that folder, whatever characters its own name has.
+// Returns an env_glob pattern for `names` in the directory, whose own name is escaped.
 str spool_pattern(str folder, const char *names, struct arena *mem);

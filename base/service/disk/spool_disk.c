@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Makes the folder follow the queue: removes, loads and writes, one thing at a time.
+// The spool's disk I/O: removes, loads and writes segment files, one operation at a time.
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/env/files.h"
@@ -8,8 +8,8 @@
 #define RETRY_PAUSE       DUR_MS(500)
 #define SILENCE_MAX       DUR_SECONDS(5)
 #define LOAD_ATTEMPTS_MAX 20
-// Younger segments make no room on a full disk: a reader who keeps up loses nothing because of what
-// somebody else has filled it with.
+// A younger segment is not dropped when the disk is full, so a reader that keeps up loses nothing
+// if another program fills the disk.
 #define DROP_AGE_MIN DUR_SECONDS(5)
 
 static str path_of(const struct spool *s, const struct segment *g, struct buf *path)
@@ -26,7 +26,7 @@ static void warn(const struct spool *s, const struct err *err)
                    STR(err_str(err)));
 }
 
-// Rows at the end of the last file are lost uncounted: nothing says how many there were.
+// Rows lost at the end of the last file are not counted, because their number is unknown.
 static void note_damage(struct spool *s, const struct err *err)
 {
     if (err->code != ERR_NONE)
@@ -101,7 +101,7 @@ static void on_loaded(void *owner, const struct err *err)
     struct segment *g = end_request(s);
     if (err->code == ERR_IO && ++s->load_failures < LOAD_ATTEMPTS_MAX) {
         env_timer_after(s->env, &s->load_pause, RETRY_PAUSE);
-    } else if (g == spool_front(s)) { // or it was dropped meanwhile
+    } else if (g == spool_front(s)) { // otherwise the segment was dropped during the load
         struct segment_contents contents;
         segment_load(g, &s->loaded, &contents);
         note_damage(s, err->code != ERR_NONE ? err : &contents.damage);
@@ -109,7 +109,7 @@ static void on_loaded(void *owner, const struct err *err)
     }
     buf_done(&s->loaded);
     s->wants_load = false;
-    spool_disk_go_on(s); // a write has its turn before the next load
+    spool_disk_go_on(s); // let a write run before the next load
     s->opt.on_loaded(s->opt.owner);
 }
 
@@ -140,7 +140,7 @@ static void on_written(void *owner, const struct err *err)
     struct spool *s = owner;
     struct segment *g = end_request(s);
     if (err->code == ERR_NONE) {
-        size_t bytes = MIN(s->writing_bytes, g->bytes - g->written_bytes); // none, in the trash
+        size_t bytes = MIN(s->writing_bytes, g->bytes - g->written_bytes); // 0 if it was discarded
         g->written_bytes += bytes;
         tally_subtract(s->unwritten_bytes, bytes);
         s->written_row = s->writing_row;
@@ -151,7 +151,8 @@ static void on_written(void *owner, const struct err *err)
         spool_drop_first(s, "the disk is full; the oldest go");
     } else {
         close_file(s);
-        if (err->code == ERR_INVALID && g->is_loaded) { // somebody has cut or removed the file
+        // Another process has truncated or removed the file.
+        if (err->code == ERR_INVALID && g->is_loaded) {
             s->unwritten_bytes += g->written_bytes;
             g->written_bytes = 0;
         }
@@ -169,7 +170,7 @@ static struct segment *first_unwritten(const struct spool *s)
     return g;
 }
 
-// Opening cuts off what a failed write has left.
+// Appends the segment's unwritten bytes. Reopening the file truncates what a failed write left.
 static void write_file(struct spool *s, struct segment *g)
 {
     defer(buf_done) struct buf path = {0}, bytes = {0};
@@ -186,7 +187,7 @@ static void write_file(struct spool *s, struct segment *g)
     env_append(s->env, s->file, &bytes, on_written, s);
 }
 
-// ---- what comes next ---------------------------------------------------------------------------
+// ---- scheduling ---------------------------------------------------------------------------------
 
 void spool_disk_go_on(struct spool *s)
 {
@@ -224,7 +225,7 @@ static bool reject_newer(str path, struct err *err)
                    STR(path));
 }
 
-// A name says where the segment begins, and so where the one before it ends.
+// Adds the segment of a file. Its name gives its start, and so the end of the previous segment.
 static bool add_file(struct spool *s, str path, struct err *err)
 {
     struct segment *before = list_is_empty(&s->segments) ? NULL : spool_last(s);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// spool_internal.h: between the queue (spool.c) and what makes the disk follow it (spool_disk.c).
+// spool_internal.h: the state shared by the queue (spool.c) and its disk I/O (spool_disk.c).
 #pragma once
 #include "base/service/disk/spool_segment.h"
 
@@ -7,22 +7,23 @@ struct spool {
     struct env *env;
     struct spool_options opt;
     struct arena mem;
-    struct list segments; // oldest first; the last is loaded, and stays
+    struct list segments; // oldest first; never empty, and the last is always loaded
     struct list trash;    // segments whose files are to be removed
     uint64_t confirmed, taken, dropped_rows;
-    uint64_t bytes, unwritten_bytes; // of the segments
+    uint64_t bytes, unwritten_bytes; // totals over `segments`
     time_ns damaged_at;
-    mono_ns complain_at; // of dropping, at the earliest
+    mono_ns complain_at; // the earliest time to log dropped rows again
 
-    // The disk is asked one thing at a time, so that files grow and go in their order.
-    struct segment *subject;  // of what it is asked; NULL: nothing
-    struct timer silence;     // of that
+    // Only one disk operation runs at a time, so files are written and removed in order.
+    struct segment *subject;  // the segment of the running operation; NULL if idle
+    struct timer silence;     // fires if the running operation takes too long
     struct appender *file;    // NULL: none is open
-    uint64_t file_first_byte; // of its segment
+    uint64_t file_first_byte; // first_byte of the segment to which `file` belongs
     size_t writing_bytes;
-    uint64_t writing_row, written_row; // the end of what it will have then, and has
+    // The end row of the running write, and of the last finished one.
+    uint64_t writing_row, written_row;
     struct buf loaded;
-    bool wants_load; // of the segment that is taken from next
+    bool wants_load; // the front segment has to be loaded
     uint32_t load_failures;
     struct timer write_pause, load_pause;
     bool is_failing, is_stopped;
@@ -38,9 +39,9 @@ static inline struct segment *spool_last(const struct spool *s)
     return list_item(s->segments.prev, struct segment, link);
 }
 
-struct segment *spool_front(const struct spool *s); // that is taken from next
+struct segment *spool_front(const struct spool *s); // the segment that spool_take reads next
 struct segment *spool_add_segment(struct spool *s);
-void spool_drop_first(struct spool *s, const char *why); // which is not the last
+void spool_drop_first(struct spool *s, const char *why); // needs at least two segments
 void spool_unload_if_idle(struct spool *s, struct segment *g);
 
 bool spool_disk_open(struct spool *s, struct err *err);

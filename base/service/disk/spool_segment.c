@@ -4,13 +4,13 @@
 #include "base/text/codec/cursor.h"
 
 #define KIND        S("spool")
-#define VERSION     1 // the header's generation
+#define VERSION     1 // stored in the generation field of the file's header
 #define NAME_DIGITS 20
 
 struct place {
     uint64_t first_row;
     uint32_t rows;
-    size_t at, bytes; // in data
+    size_t at, bytes; // the block's offset and size in segment.data
 };
 
 void buf_put_segment_name(struct buf *b, const struct segment *g)

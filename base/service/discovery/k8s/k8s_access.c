@@ -21,7 +21,7 @@ static str text(const struct yaml_node *mapping, const char *key)
     return v && v->kind == YAML_SCALAR ? v->text : S("");
 }
 
-// clusters: [{name: …, cluster: {…}}]
+// Finds an entry by name in a list such as `clusters: [{name: …, cluster: {…}}]`.
 static bool find_named(const struct yaml_node *list, const char *what, str name,
                        const struct yaml_node **ret, struct err *err)
 {
@@ -108,7 +108,7 @@ static bool use_kubeconfig(struct k8s_access *a, struct env *env, str path, stru
            sd_client_prepare(&a->client, env, a->api_server, sd_dir_of(path), mem, err);
 }
 
-// ---- the pod's own account ---------------------------------------------------------------------
+// ---- the pod's service account ------------------------------------------------------------------
 
 static bool read_account(struct env *env, str path, struct arena *mem, str *ret, struct err *err)
 {

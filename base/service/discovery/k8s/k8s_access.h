@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// k8s_access.h: where Kubernetes' API is, and who we are there. The first of these that is given:
-// api_server, kubeconfig_file, the first file of $KUBECONFIG, the pod's own account.
+// k8s_access.h: the address of the Kubernetes API and the credentials for it. They come from the
+// first of: api_server, kubeconfig_file, the first file in $KUBECONFIG, the pod's service account.
 //
-// Tokens in files, and the pod's authority, are read again as they are rotated. spec: Kubernetes
-// §9.2.
+// Token files and the pod's CA file are read again when they are rotated.
 #pragma once
 #include "base/service/discovery/sd.h"
 #include "base/service/discovery/sd_client.h"
@@ -12,15 +11,15 @@
 
 struct k8s_access {
     str api_server, kubeconfig_file;
-    struct sd_client client; // what it says itself wins over the pod's account
-    str namespace;           // of the kubeconfig's context; empty: there is no such file
+    struct sd_client client; // explicit settings override the pod's service account
+    str namespace;           // from the kubeconfig's context; empty without a kubeconfig
 };
 
-// Prepares the client. dir: what relative files are relative to. Errors name the variable, file or
-// field.
+// Prepares a->client. Relative paths are resolved against `dir`. An error names the variable, file
+// or field at fault.
 bool k8s_access_prepare(struct k8s_access *a, const struct sd_environment *from, str dir,
                         struct arena *mem, struct err *err);
 
-// The context's, or else the pod's.
+// Gets the namespace of the kubeconfig's context, or else that of the pod.
 bool k8s_access_own_namespace(const struct k8s_access *a, struct env *env, struct arena *mem,
                               str *ret, struct err *err);

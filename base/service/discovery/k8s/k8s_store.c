@@ -6,14 +6,14 @@
 #include "base/core/invariant.h"
 #include "base/text/json/json_writer.h"
 
-// ---- what is kept of an object -----------------------------------------------------------------
+// ---- the stored fields of an object -------------------------------------------------------------
 
 static int compare_key(const void *key, const void *item)
 {
     return str_cmp(*(const str *)key, str_c(*(const char *const *)item));
 }
 
-// Those that k8s_targets.c reads, at whatever depth.
+// Returns true for the keys that k8s_targets.c reads, at any depth.
 static bool is_needed(str key)
 {
     // clang-format off
@@ -228,8 +228,8 @@ static bool read_event(struct k8s_store *s, struct err *err)
     return true;
 }
 
-// Events stand in a row, with or without lines: one ends where its braces are even. Junk between
-// them is an event of one byte, for the parser to refuse.
+// Returns true if c completes an event. Newlines between events are optional, so an event ends when
+// its braces balance. A stray byte counts as an event, which the parser then rejects.
 static bool ends_event(struct k8s_store *s, char c)
 {
     if (s->is_in_string) {

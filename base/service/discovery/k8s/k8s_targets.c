@@ -6,7 +6,7 @@
 
 #define META "__meta_kubernetes_"
 
-// Labels of the target in the making. Of two with one name the later one counts.
+// These macros add a label to the target being built. Of duplicate names the later one wins.
 #define PUT(m, name, value)        label_list_add((m)->target, S(META name), (value))
 #define COPY(m, name, object, key) PUT(m, name, K8S_TEXT(object, key))
 #define PUT_BOOL(m, name, is_true) PUT(m, name, (is_true) ? S("true") : S("false"))
@@ -14,12 +14,12 @@
 
 struct maker {
     struct sd_targets *out;
-    struct arena *mem; // out's
+    struct arena *mem; // the arena of `out`
     const struct k8s_neighbours *neighbours;
     enum k8s_role role;
     const json *object, *metadata;
-    const json *service; // of endpoints; NULL: not known
-    struct map backends; // of endpoints: struct backend
+    const json *service; // the service of the endpoints; NULL if unknown
+    struct map backends; // struct backend: the pods of the endpoints
     struct label_list *target;
     bool is_full;
 };
@@ -27,13 +27,13 @@ struct maker {
 // A port that a container declares, or a container that declares none.
 struct pod_port {
     struct pod_port *next;
-    const json *container, *port; // the second may be NULL
+    const json *container, *port; // `port` may be NULL
     int number;
     bool is_init;
-    bool is_served; // an endpoint has its number
+    bool is_served; // an endpoint uses this port number
 };
 
-struct backend { // a pod behind endpoints
+struct backend { // a pod that an endpoint refers to
     const struct k8s_object *object;
     const json *pod;
     struct pod_port *ports;
@@ -233,7 +233,7 @@ static void add_service(struct maker *m, const struct k8s_object *o)
 
 // ---- endpoints and their slices ----------------------------------------------------------------
 
-// What all targets of the object have. kind, name: of what is behind the address.
+// Adds the labels common to all endpoint targets. `kind` and `name` are the address's targetRef.
 static void put_endpoints(struct maker *m, str kind, str name)
 {
     if (m->role == K8S_ENDPOINTS) {
@@ -289,7 +289,7 @@ static bool add_endpoint(struct maker *m, str ip, int port, const json *referenc
     if (!b)
         return true;
     put_pod(m, b->pod);
-    const json *named = NULL; // of a container's ports with that number the first one counts
+    const json *named = NULL; // if a container repeats a port number, use its first port
     for (struct pod_port *p = b->ports; p; p = p->next) {
         if (!p->port || p->number != port || (m->role == K8S_ENDPOINTS && !keeps_running(p)))
             continue;

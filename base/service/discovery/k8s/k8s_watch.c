@@ -6,10 +6,10 @@
 #include "base/env/backoff.h"
 #include "base/text/web/url.h"
 
-#define LIST_TIMEOUT       DUR_SECONDS(60) // of a page; the API's own
+#define LIST_TIMEOUT       DUR_SECONDS(60) // per page; equal to the API server's own timeout
 #define PAGE_BYTES_MAX     ((size_t)64 << 20)
-#define WATCH_SECONDS      300            // up to twice as long, so that not all come back at once
-#define COMPLAINT_INTERVAL DUR_MINUTES(1) // between equal lines of the log
+#define WATCH_SECONDS      300 // a watch lasts a random 1 to 2 times this, to spread reconnections
+#define COMPLAINT_INTERVAL DUR_MINUTES(1) // the minimum time between identical log lines
 #define MESSAGE_BYTES_MAX  512
 
 static const struct backoff BACKOFF = {
@@ -28,8 +28,8 @@ struct k8s_watch {
     struct list link; // sd_hub.watches
     struct sd_hub *hub;
     struct env *env;
-    uint64_t identity;   // of URL and client
-    struct list readers; // never empty; the first one lends its query
+    uint64_t identity;   // a hash of the URL and the client settings
+    struct list readers; // never empty; requests use the first reader's query
     struct k8s_store store;
     uint64_t notified_changes;
     bool is_ready, has_listed;
@@ -37,13 +37,13 @@ struct k8s_watch {
     mono_ns list_due_at; // MONO_NEVER: no watch was interrupted since the last list
 
     struct http_call *call;
-    bool is_listing; // that call
+    bool is_listing; // `call` is a list request, not a watch
     mono_ns requested_at;
-    mono_ns watch_ends_at; // if nothing interrupts it; 0: the last request was no watch
-    struct err rejection;  // why the store would not have its events
-    struct timer timer;    // the next request: after a pause, or in the place of a silent one
+    mono_ns watch_ends_at; // the watch's scheduled end; 0 if the last request was a list
+    struct err rejection;  // the error with which the store rejected an event
+    struct timer timer;    // starts the next request, after a pause or a silent watch
     uint32_t retry_count;  // since the backoff was reset
-    uint64_t complaint;    // a hash of the last one
+    uint64_t complaint;    // a hash of the last logged error
     mono_ns complained_at;
 };
 
@@ -68,7 +68,7 @@ static void notify_readers(struct k8s_watch *w)
 
 // ---- failures ----------------------------------------------------------------------------------
 
-// On one line, as kubectl takes it.
+// Writes the RBAC role that the query needs, as one line of JSON for kubectl.
 static void put_role(struct buf *b, const struct k8s_query *q)
 {
     const struct k8s_resource *r = &K8S_RESOURCES[q->role];
@@ -126,7 +126,7 @@ static void request_later(struct k8s_watch *w, dur_ns at_least)
 {
     dur_ns last = w->retry_count > 0 ? backoff_interval(&BACKOFF, w->retry_count - 1) : 0;
     if (env_mono(w->env) - w->requested_at >
-        last + DUR_SECONDS(1)) // the request itself took long enough
+        last + DUR_SECONDS(1)) // a request that outlasted the pause resets the backoff
         w->retry_count = 0;
     dur_ns delay = backoff_delay(&BACKOFF, w->retry_count++, w->env);
     env_timer_after(w->env, &w->timer, MAX(delay, at_least));
@@ -166,7 +166,7 @@ static void on_response(void *owner, const struct http_response *r, const struct
         send_request(w);
         return;
     }
-    // Our version is too old, which is everyday life; or too new, for an API that was restored.
+    // The stored version may be too old, which is routine, or too new (504) after an etcd restore.
     bool is_outdated = status == 410 || w->rejection.code == ERR_NOT_FOUND;
     bool is_routine = is_outdated && !w->is_listing;
     if (is_outdated || status == 504)
@@ -187,7 +187,7 @@ static void put_param(struct buf *url, const char *name, str value)
     buf_put_c(url, '&');
 }
 
-// Ready for one more parameter.
+// Writes the query's URL. It ends in '?' or '&', so the caller can append a parameter.
 static void put_url(struct buf *url, const struct k8s_query *q)
 {
     const struct k8s_resource *r = &K8S_RESOURCES[q->role];
@@ -223,7 +223,7 @@ static void send_request(void *owner)
 {
     struct k8s_watch *w = owner;
     defer(buf_done) struct buf url = {0};
-    // Proxies hold back what they compress.
+    // Disable compression, because a proxy that compresses would buffer the events.
     const struct http_header headers[] = {{S("Accept"), S("application/json")},
                                           {S("Accept-Encoding"), S("identity")}};
     struct http_request request = {

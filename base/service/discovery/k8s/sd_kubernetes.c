@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Discovery by Kubernetes' API, as vmagent does it (spec: Kubernetes §9). An item becomes queries:
-// for its role and for what that refers to, in each namespace. k8s/ has the rest.
+// Discovery by the Kubernetes API, compatible with vmagent. In each namespace, an item becomes one
+// query for its role and one for each kind of object that the role refers to.
 #include "base/core/alloc.h"
 #include "base/service/discovery/k8s/k8s_access.h"
 #include "base/service/discovery/k8s/k8s_targets.h"
 
-#define NAMESPACES_MAX ((size_t)256) // of an item; each costs up to three connections
-#define GATHER_TIME    DUR_MS(50)    // changes come in bursts
-#define ROUND_SHARE    10            // rounds take at most this part of the time
+#define NAMESPACES_MAX ((size_t)256) // per item; each namespace needs up to three connections
+#define GATHER_TIME    DUR_MS(50)    // a delay that batches a burst of changes into one round
+#define ROUND_SHARE    10            // rebuilding the targets may use at most 1/10 of the time
 
 // ---- an item -----------------------------------------------------------------------------------
 
@@ -32,7 +32,7 @@ struct kubernetes_sd_conf {
     struct yaml_list selectors;
     struct k8s_attached attached;
 
-    // prepare()
+    // Set by prepare():
     enum k8s_role role;
     struct k8s_query *queries; // those for `role` come first
     size_t query_count;
@@ -146,7 +146,7 @@ static void add_queries(struct kubernetes_sd_conf *c, enum k8s_role role, struct
     }
 }
 
-// One that is ignored would send alerts to everything there is.
+// Rejects unused or empty selectors. Ignoring one would send alerts to every discovered target.
 static bool check_selectors(const struct kubernetes_sd_conf *c, struct err *err)
 {
     for (size_t i = 0; i < c->selectors.count; i++) {
@@ -200,16 +200,16 @@ static bool prepare(void *conf, const struct sd_environment *from, str dir, stru
     return check_selectors(c, err);
 }
 
-// ---- all of them -------------------------------------------------------------------------------
+// ---- the sd_kind interface ----------------------------------------------------------------------
 
 struct kubernetes_item {
     const struct kubernetes_sd_conf *conf;
-    struct k8s_reader *readers; // beside its queries
+    struct k8s_reader *readers; // one per query of `conf`
 };
 
 struct sd_kubernetes {
     struct sd base;
-    struct timer timer; // of the next round
+    struct timer timer; // starts the next round
     mono_ns not_before;
     size_t count;
     struct kubernetes_item items[];
@@ -272,7 +272,7 @@ static struct sd *start(const struct sd *base, const struct yaml_list *confs,
             k8s_watch_join(&readers[j], base->hub);
         }
     }
-    on_change(sd); // all may be known already
+    on_change(sd); // a shared watch may already have all objects
     return &sd->base;
 }
 
@@ -319,7 +319,7 @@ static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *o
     }
 }
 
-// Has the target labels of an object that this query lists?
+// Returns true if the target has labels from an object that this query lists.
 static bool contributes_to(const struct k8s_query *q, const struct label_list *target)
 {
     defer(buf_done) struct buf name = {0};
