@@ -31,7 +31,7 @@ struct signal_handler {
     void *owner;
 };
 
-// ---- clock, chance -------------------------------------------------------------------------
+// ---- clocks and randomness ----------------------------------------------------------------------
 
 static time_ns uv_env_now(UNUSED struct env *env)
 {
@@ -64,17 +64,18 @@ static int32_t uv_env_utc_offset_s(struct env *env, time_ns t)
 
 // ---- timers --------------------------------------------------------------------------------
 
-// One libuv timer stands for the whole queue. It is armed once per turn, before the loop waits,
-// and counts in milliseconds: rounded up, so that the loop does not turn idly until the deadline.
+// One libuv timer serves the whole timer queue. It is armed once per iteration, before the loop
+// polls. Its delay is rounded up to milliseconds, so that the loop does not spin until the
+// deadline.
 static void on_timer(uv_timer_t *timer)
 {
     struct env_uv *e = timer->data;
     mono_ns began = (mono_ns)uv_hrtime();
-    e->env.slices_end = 0; // sockets may have used it up
+    e->env.slices_end = 0; // timers get their own time slice, whatever the sockets used
     uint64_t round = timer_queue_round(&e->timers);
     while (timer_queue_run_one(&e->timers, began, round)) {
         if ((mono_ns)uv_hrtime() - began >= SLICE_TIME)
-            return; // sockets get their look; the next turn comes at once
+            return; // poll the sockets; the remaining timers run in the next iteration
     }
 }
 
@@ -104,7 +105,7 @@ static void uv_env_timer_cancel(struct env *env, struct timer *t)
     timer_queue_cancel(&env_uv_of(env)->timers, t);
 }
 
-// ---- turns ---------------------------------------------------------------------------------
+// ---- loop iterations ----------------------------------------------------------------------------
 
 static void report_iteration(struct env_uv *e)
 {
@@ -194,7 +195,7 @@ static time_ns sink_now(void *owner)
     return uv_env_now(owner);
 }
 
-// Whole lines, also when stderr is a pipe that someone made non-blocking.
+// Writes the whole line, even if stderr is a non-blocking pipe.
 static void sink_write(UNUSED void *owner, UNUSED enum log_level level, str line)
 {
     while (line.n) {
@@ -206,7 +207,7 @@ static void sink_write(UNUSED void *owner, UNUSED enum log_level level, str line
         if (errno == EAGAIN)
             poll(&(struct pollfd){.fd = STDERR_FILENO, .events = POLLOUT}, 1, -1);
         else if (errno != EINTR)
-            return; // there is no one left to tell
+            return; // a failure to log cannot be reported
     }
 }
 
@@ -217,7 +218,7 @@ void env_uv_log_sink_init(struct log_sink *sink, struct env *env)
     env->log = log_root(sink);
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static const struct env_ops OPS = {
     .now = uv_env_now,
@@ -265,16 +266,17 @@ static const struct env_ops OPS = {
     .work_beside = io_work_beside,
 };
 
-// Initialisation that must come before the first thread; never undone except by the libraries'
-// own counters, so that several environments can follow each other in one process.
+// Process-wide initialisation, which must precede the first thread. It may be repeated, so a
+// process can create several environments in sequence.
 static bool process_init(struct err *err)
 {
     signal(SIGPIPE, SIG_IGN);
 #ifdef M_MMAP_THRESHOLD
-    // Fixed, or glibc raises it with each large block that is freed, and keeps what tables outgrew.
+    // Fix both thresholds. Otherwise glibc raises the mmap threshold whenever a large block is
+    // freed, and then keeps the memory that tables have outgrown.
     mallopt(M_MMAP_THRESHOLD, MMAP_BYTES_MIN);
     mallopt(M_TRIM_THRESHOLD,
-            TRIM_BYTES_MIN); // or each request's memory is given back and asked for
+            TRIM_BYTES_MIN); // avoids returning memory to the OS after every request
 #endif
 
     struct rlimit files;

@@ -13,7 +13,7 @@ struct dns {
     struct env_uv *env;
     struct dns_resolver resolver;
     struct map entries;  // struct entry by kind and name
-    struct list waiting; // entries whose lookup has to wait for DNS_LOOKUPS_MAX
+    struct list waiting; // entries whose lookup is delayed by DNS_LOOKUPS_MAX
     struct list queries; // every struct dns_query
     uint32_t lookup_count;
     uint64_t seed;
@@ -29,14 +29,14 @@ struct entry {
     str name;           // heap
     enum dns_kind kind; // DNS_HOST shares the entry of DNS_ADDR
     uint64_t hash;
-    bool is_cached; // else it serves a single query, and needs no lookup
+    bool is_cached; // false: a temporary entry with a ready result for one query
     struct list queries;
     mono_ns queried_at;
     struct timer timer; // refreshes or removes the entry
 
     enum name_state state;
     mono_ns changed_at;
-    bool is_logged; // that it is stale or gone
+    bool is_logged; // a warning that the name is stale or gone was logged
 
     // The last good result, in mem.
     struct arena mem;
@@ -49,19 +49,20 @@ struct entry {
     char *error; // heap; NULL: none
     mono_ns expires_at;
 
-    // The next one.
+    // The running or queued lookup.
     struct list link; // dns.waiting
     struct dns_lookup *lookup;
     mono_ns lookup_began_at;
-    dur_ns wait; // of DNS_HOST queries, from lookup_began_at
+    dur_ns wait; // how long DNS_HOST queries wait for it, from lookup_began_at
 
-    // DNS_HOST queries.
-    mono_ns dialled_at; // 0: there was none
+    // The history of DNS_HOST queries.
+    mono_ns dialled_at; // the time of the last one; 0: none
     mono_ns redial_until;
-    bool has_failed_request; // since the last good result
+    bool has_failed_request; // a request has failed since the last good result
 };
 
-// The timer is the query's timeout until the answer moves it to now: callbacks come from the loop.
+// The timer starts as the query's timeout. A result makes it fire at once, so the callback always
+// comes from the event loop.
 struct dns_query {
     struct entry *entry;
     bool is_for_host;
@@ -236,7 +237,8 @@ static struct entry *entry_get(struct dns *dns, str name, enum dns_kind kind)
 
 // ---- results -------------------------------------------------------------------------------
 
-// Returns whether old addresses stay: those of a family whose question has failed.
+// Stores a result. If the query for one address family failed, that family's old addresses are
+// kept. Returns true if any were kept.
 static bool store_records(struct entry *e, const struct dns_result *result)
 {
     const struct dns_response *r = &result->response;
@@ -281,7 +283,7 @@ static void log_change(struct entry *e)
         return;
     case NAME_GONE:
         if (!e->is_logged && e->changed_at - e->dialled_at > DNS_REDIAL_IDLE_MAX)
-            return; // no connection is open: most likely a pod that was removed
+            return; // no connection can be open; probably a pod was removed
         log_warn(log, "DNS name no longer exists; open connections stay in use", name, error);
         e->is_logged = true;
         return;
@@ -384,13 +386,14 @@ static bool may_redial(const struct entry *e)
     return now < e->redial_until && now - e->changed_at < DNS_REDIAL_FOR && !e->has_failed_request;
 }
 
-// Both return how many records the query gets. is_late: its lookup has not ended in time.
+// complete_host and complete_lookup return the number of records for the query. is_late means that
+// the lookup did not end in time.
 static size_t complete_host(const struct entry *e, bool is_late, struct err *err)
 {
     e->dns->stale_answer_count += is_late || e->state != NAME_FRESH;
     if (e->state == NAME_GONE && !may_redial(e)) {
         explain(e, err);
-        err->code = ERR_NOT_FOUND; // also if lookups have failed since
+        err->code = ERR_NOT_FOUND; // even if later lookups failed in another way
     }
     return e->count;
 }
@@ -416,7 +419,7 @@ static void on_query_timer(void *owner)
     bool is_late = !q->has_result;
     size_t count = q->is_for_host && e->state != NAME_UNKNOWN ? complete_host(e, is_late, &err)
                                                               : complete_lookup(q, is_late, &err);
-    q->fn(q->owner, e->records, count, &err); // the query still keeps the entry from eviction
+    q->fn(q->owner, e->records, count, &err); // `q` still protects `e` from eviction
     dns_cancel(q);
 }
 
@@ -455,7 +458,7 @@ struct dns_query *dns_resolve(struct env *env, str name, enum dns_kind kind, dur
     return q;
 }
 
-// A lookup goes on without queries: its result is cached for the next one.
+// The lookup continues after its last query is cancelled, and its result is cached.
 void dns_cancel(struct dns_query *q)
 {
     timer_queue_cancel(&q->entry->dns->env->timers, &q->timer);
@@ -504,7 +507,7 @@ void env_uv_expose_dns(struct env *env, struct metrics *m)
     metrics_on_collect(m, collect, dns);
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct dns *dns_new(struct env_uv *e)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#define BANNED_ALLOW_IMPURE // two variables of the environment are read here
+#define BANNED_ALLOW_IMPURE // reads LOCALDOMAIN and RES_OPTIONS
 #include "base/io/dns/dns_config.h"
 
 #include <unistd.h>
@@ -23,7 +23,7 @@ static str read_file(struct env_uv *e, str path, struct buf *text)
     return files_read(&e->env, path, FILE_BYTES_MAX, text, NULL) ? buf_str(text) : S("");
 }
 
-// Without its comment.
+// Consumes a line, and returns it without its comment.
 static str take_line(str *rest)
 {
     str line, comment;
@@ -32,7 +32,7 @@ static str take_line(str *rest)
     return line;
 }
 
-// Empty at the end.
+// Consumes a word. Returns an empty string if none is left.
 static str take_word(str *rest)
 {
     str text = str_trim(*rest);
@@ -108,10 +108,11 @@ static str own_domain(struct arena *mem)
 
 // ---- nsswitch.conf -------------------------------------------------------------------------
 
-// Actions such as [NOTFOUND=return] are ignored. Without "dns", another module stands for it.
+// Parses the sources of the "hosts:" line. Actions such as [NOTFOUND=return] are ignored. If "dns"
+// is missing, the first unknown module takes its position.
 static void parse_sources(struct dns_config *c, str words)
 {
-    size_t files_at = 0, dns_at = 0, module_at = 0; // from 1
+    size_t files_at = 0, dns_at = 0, module_at = 0; // positions from 1; 0: absent
     str word;
     for (size_t at = 1; (word = take_word(&words)).n; at++) {
         bool is_action =

@@ -7,9 +7,9 @@
 #include "base/env/dns.h"
 #include "base/io/loop/io.h"
 
-#define DNS_SERVERS_MAX    8    // Go and libc take three
+#define DNS_SERVERS_MAX    8    // Go and libc use only three
 #define DNS_NAME_BYTES_MAX 254  // with the final dot
-#define DNS_RECORDS_MAX    1024 // of one response, or of one name in the hosts file
+#define DNS_RECORDS_MAX    1024 // per response, or per name in the hosts file
 
 enum dns_order { DNS_HOSTS_FIRST, DNS_HOSTS_LAST, DNS_HOSTS_ONLY, DNS_HOSTS_UNUSED };
 
@@ -18,17 +18,17 @@ struct dns_config {
     size_t server_count; // at least 1
     str search;          // domains, separated by white space
     uint32_t ndots, attempts;
-    dur_ns timeout;     // of one question to one server
-    bool rotates;       // among the servers
-    bool is_sequential; // AAAA is asked for after A
+    dur_ns timeout;     // per query to one server
+    bool rotates;       // options rotate: spread the queries over the servers
+    bool is_sequential; // query AAAA after A, not in parallel
     bool is_tcp_only;
 
-    enum dns_order order; // for addresses
+    enum dns_order order; // when to consult the hosts file
     str hosts_path;
-    bool needs_libc; // for a module of nsswitch.conf, or for a name server with an IPv6 zone
+    bool needs_libc; // an nsswitch.conf module or a name server with an IPv6 zone requires libc
 };
 
-// Texts are in mem.
+// Reads the configuration. Its strings are allocated in `mem`.
 struct dns_config dns_config_read(struct env_uv *e, struct arena *mem);
 
 // The fully qualified names to try for `name`, in order, each with its final dot.

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/io/dns/dns_exchange.h"
 
-#define CARES_NO_DEPRECATED // their successors are not in 1.18, which Debian 12 has
+#define CARES_NO_DEPRECATED // c-ares 1.18 (Debian 12) lacks the replacement functions
 #include <ares.h>
 #include <arpa/nameser.h>
 
 #include "base/core/alloc.h"
 #include "base/text/codec/cursor.h"
 
-#define UDP_BYTES_MAX 1232 // offered by EDNS, as Go does
+#define UDP_BYTES_MAX 1232 // the EDNS payload size, the same as Go's
 
 #define FLAG_AUTHORITATIVE 0x0400
 #define FLAG_RECURSIVE     0x0080
@@ -18,7 +18,8 @@ struct dns_exchange {
     struct env_uv *env;
     struct dns_question question;
     ares_channel channel;
-    // The timeout, until a response moves it to now: a channel cannot be destroyed in its callback.
+    // The timeout. A response makes it fire at once, because a c-ares channel cannot be destroyed
+    // from its own callback.
     struct timer timer;
     struct dns_response response;
     dns_response_fn *on_response;
@@ -41,7 +42,7 @@ static struct dns_response without_records(enum dns_outcome outcome, const char 
 
 // ---- the message (RFC 1035 §4.1) -----------------------------------------------------------
 
-// A name may point to any earlier part of the message. mem NULL: the name is skipped.
+// Reads a possibly compressed name. If `mem` is NULL, the name is only skipped.
 static str read_name(struct cursor *c, str message, struct arena *mem)
 {
     char *text = NULL;
@@ -140,7 +141,7 @@ static void on_ares_done(void *owner, int status, UNUSED int timeouts, unsigned 
     if (message)
         finish(x, dns_response_parse(str_from(message, (size_t)bytes), x->question.kind,
                                      x->question.mem));
-    else if (status == ARES_EBADNAME || status == ARES_ENOTFOUND) // the question was not sent
+    else if (status == ARES_EBADNAME || status == ARES_ENOTFOUND) // c-ares rejected the name
         finish(x, without_records(DNS_NO_SUCH_NAME, "no such host"));
     else if (status == ARES_ECONNREFUSED)
         finish(x, without_records(DNS_FAILED, "read: connection refused"));

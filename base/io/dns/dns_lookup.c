@@ -6,7 +6,7 @@
 
 #include "base/core/alloc.h"
 
-// One record type of the current candidate.
+// The query for one record type of the current candidate.
 struct question {
     struct dns_lookup *lookup;
     enum dns_kind kind;
@@ -28,10 +28,10 @@ struct dns_lookup {
     size_t first_server;
     str *candidates;
     size_t candidate_count, candidate_index;
-    struct question questions[2]; // A and AAAA, or one
+    struct question questions[2]; // A and AAAA, or a single type
     size_t question_count, open_count;
     struct dns_response verdict; // the result if no candidate has records
-    bool is_verdict_final;       // it is the one for known_fqdn
+    bool is_verdict_final;       // `verdict` is the response for known_fqdn
     uv_getaddrinfo_t libc_request;
 };
 
@@ -42,7 +42,7 @@ static bool wants_addresses(const struct dns_lookup *l)
     return l->kind != DNS_SRV && l->kind != DNS_MX;
 }
 
-static uint8_t ip_bytes_of(enum dns_kind kind) // 0: not one family
+static uint8_t ip_bytes_of(enum dns_kind kind) // 0 unless DNS_A or DNS_AAAA
 {
     return kind == DNS_A ? 4 : kind == DNS_AAAA ? 16 : 0;
 }
@@ -58,7 +58,7 @@ static void finish(struct dns_lookup *l, struct dns_result result)
 
 enum rank { RANK_GLOBAL_IPV6, RANK_IPV4, RANK_LOCAL_IPV6, RANK_NO_ROUTE, RANK_COUNT };
 
-static bool is_global_ipv6(const struct addr *a) // or ::1, which ranks as high
+static bool is_global_ipv6(const struct addr *a) // ::1 counts as global too
 {
     return a->ip_bytes == 16 && ((a->ip[0] & 0xe0) == 0x20 || addr_is_loopback(a));
 }
@@ -68,7 +68,7 @@ static enum rank rank_of(struct addr to)
 {
     struct sockaddr_storage sa;
     struct addr source;
-    to.port = 9; // discard
+    to.port = 9; // the discard port
     socklen_t bytes = addr_to_os(&to, &sa);
     int fd = socket(sa.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
@@ -131,7 +131,8 @@ static void on_libc_done(uv_getaddrinfo_t *request, UNUSED int status, struct ad
     finish(l, (struct dns_result){.response = r.count ? r : l->verdict});
 }
 
-// Not for a name that is known to be in DNS: libc would only wait for the same servers.
+// Falls back to getaddrinfo, and returns true if it started. It is not used for a name known to be
+// in DNS, because libc would only wait for the same servers.
 static bool query_libc(struct dns_lookup *l)
 {
     struct dns_resolver *r = l->resolver;
@@ -161,7 +162,7 @@ static void after_last_candidate(struct dns_lookup *l)
 
 // ---- candidates ----------------------------------------------------------------------------
 
-// `first` has records.
+// Merges the A and AAAA responses. `first` must have records.
 static struct dns_result join_families(struct dns_lookup *l, const struct question *first)
 {
     struct dns_result result = {first->response, l->candidates[l->candidate_index], 0};
@@ -248,7 +249,7 @@ static void query_next_candidate(struct dns_lookup *l)
     }
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void on_start(void *owner)
 {

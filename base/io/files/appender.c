@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// A worker does everything that touches the file, opening and closing too: a disk that hangs holds
-// up no turn of the loop, not even while it takes writes into its cache.
+// Appending to files. A worker thread does all file operations, including open and close, so a hung
+// disk never blocks the event loop.
 //
-// Group commit: while a worker has the file, further appends wait; when it comes back, all of them
-// share one sync. The first error stays: what follows a hole would be of no use, so later appends
-// fail with it.
+// Group commit: appends that arrive while the worker is busy are queued, and then share one sync.
+// The first error is sticky, because data after a gap would be useless.
 //
-// A file without write permission is replaced by a copy, for which the directory's is enough.
+// A file without write permission is replaced by a copy, which needs only a writable directory.
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -21,7 +20,7 @@
 struct append {
     struct list link; // appender.waiting or .writing
     struct buf bytes;
-    bool is_rejected; // too much was waiting: not written
+    bool is_rejected; // over APPENDER_PENDING_BYTES_MAX, so it will not be written
     file_done_fn *fn;
     void *owner;
 };
@@ -30,17 +29,17 @@ struct appender {
     struct env_uv *env;
     char *path, *temporary;
     struct list waiting;
-    size_t pending_bytes; // of both lists
+    size_t pending_bytes; // the bytes in `waiting` and `writing`
     bool is_closing;
     file_done_fn *on_closed;
     void *owner;
 
-    bool is_busy; // a worker has what follows
+    bool is_busy; // a worker owns the members below
     int fd;       // -1: not open yet
     uint64_t bytes_kept;
     struct list writing;
-    bool is_last;   // the file is closed behind that
-    struct err err; // the first one
+    bool is_last;   // close the file after this group
+    struct err err; // the first error
 };
 
 // ---- on the worker -------------------------------------------------------------------------
@@ -120,7 +119,7 @@ static void group_run(void *job)
 
 // ---- on the core thread --------------------------------------------------------------------
 
-// Takes one append off its list and tells its owner.
+// Reports the outcome of an append to its owner, and frees it.
 static void append_end(struct appender *a, struct append *p)
 {
     struct err rejection = ERR_INIT;
@@ -156,7 +155,7 @@ static void group_done(void *job)
 static void group_start(struct appender *a)
 {
     a->is_busy = true;
-    a->is_last = a->is_closing; // nothing can be added behind a close
+    a->is_last = a->is_closing; // no append can follow a close
     for (struct list *node; (node = list_take_first(&a->waiting)) != NULL;)
         list_append(&a->writing, node);
     io_work(&a->env->env, WORK_DISK, group_run, group_done, a);
@@ -172,7 +171,7 @@ struct appender *appender_open(struct env *env, str path, uint64_t bytes_kept)
     a->bytes_kept = bytes_kept;
     list_init(&a->waiting);
     list_init(&a->writing);
-    group_start(a); // an empty one
+    group_start(a); // an empty group, which only opens the file
     return a;
 }
 

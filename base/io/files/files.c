@@ -26,7 +26,7 @@ static void char_free_p(char **p)
     mem_free(*p);
 }
 
-// A path as C string, or NULL with EINVAL for one that holds a NUL.
+// Copies a path to a C string. Returns NULL with EINVAL if the path contains a NUL.
 static char *path_c(str path)
 {
     if (str_find(path, '\0') != STR_NONE) {
@@ -132,7 +132,7 @@ bool files_dir_make(UNUSED struct env *env, str path, struct err *err)
 
 struct errand {
     char *path;
-    struct buf *out; // NULL: the file is removed
+    struct buf *out; // the destination of a load; NULL for a removal
     struct err err;
     file_done_fn *fn;
     void *owner;
@@ -197,7 +197,7 @@ char *file_temporary_path(struct env *env, str path)
     return mem_dup(buf_str(&temporary));
 }
 
-// The folder that holds path, and the name in it.
+// Returns the directory that contains `path`, on the heap, and sets *ret_name to the base name.
 static char *dir_c(str path, str *ret_name)
 {
     str dir;

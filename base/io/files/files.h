@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// files.h: whole files, names, and files that only grow. Error texts are Go's
-// ("open /x: no such file or directory").
+// files.h: the file operations of the I/O interface (base/env/files.h). Error texts are Go's ("open
+// /x: no such file or directory").
 //
-// Loading, removing, replacing and appending happen on workers. The pieces of replacements are
-// written one at a time, in order, so that the last one that was completed is the one that stays.
+// Loading, removing, replacing and appending run on worker threads. The pieces of all replacements
+// are written one at a time, in order, so the replacement that is finished last wins.
 #pragma once
 #include "base/io/loop/io.h"
 
-#define APPENDER_PENDING_BYTES_MAX ((size_t)512 << 20) // waiting for the disk; more is ERR_LIMIT
+#define APPENDER_PENDING_BYTES_MAX ((size_t)512 << 20) // unwritten bytes; more is ERR_LIMIT
 #define GLOB_MATCHES_MAX           100000
 #define FILE_MODE                  0644
 #define DIR_MODE                   0777 // before umask, as upstream
@@ -35,6 +35,7 @@ void appender_close(struct appender *a, file_done_fn *fn, void *owner);
 // ---- shared with appender.c and replacement.c ----------------------------------------------
 
 enum err_code file_error_code(int errnum);
-char *file_temporary_path(struct env *env, str path); // heap; one that files_tidy removes
-bool file_write_all(int fd, str data);                // false: errno says why
-bool dir_sync(const char *path);                      // syncs the directory that holds path
+// On the heap; a name that files_tidy recognizes.
+char *file_temporary_path(struct env *env, str path);
+bool file_write_all(int fd, str data); // sets errno on failure
+bool dir_sync(const char *path);       // syncs the directory that holds path

@@ -16,7 +16,7 @@ bool folder_lock(str path, struct err *err)
     if (fd < 0)
         return err_os(err, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "open %.*s", STR(path));
     if (flock(fd, LOCK_EX | LOCK_NB) == 0)
-        return true; // the descriptor stays open: it is the lock
+        return true; // the descriptor stays open to hold the lock
     int errnum = errno;
     close(fd);
     if (errnum != EWOULDBLOCK)

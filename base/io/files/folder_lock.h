@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // folder_lock.h: keeps other processes out of a directory.
 //
-// The lock is the kernel's, on the directory itself: it leaves no file behind and ends with the
-// process, however that ends. On a network file system it may exclude only processes of this host.
+// It uses flock(2) on the directory itself, so it creates no file and is released however the
+// process ends. On a network file system it may exclude only processes of this host.
 #pragma once
 #include "base/core/err.h"
 #include "base/core/str.h"

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Go's filepath.Glob. It differs from glob(3): '*' also matches names that begin with a dot, '['
-// needs no '!', a bad pattern is an error even where nothing could match, and results of
-// directories that hold a pattern themselves come directory by directory. Unreadable directories
-// are skipped.
+// Go's filepath.Glob. Unlike in glob(3), '*' also matches names that begin with a dot, a class is
+// negated by '^' and not '!', and a bad pattern is an error even if nothing could match. Results
+// are sorted per directory. Unreadable directories are skipped.
 #include <dirent.h>
 #include <errno.h>
 #include <sys/stat.h>
@@ -24,7 +23,7 @@ static void names_done(struct names *n)
 
 // ---- matching ------------------------------------------------------------------------------
 
-// One rune of a class, with its escape. False: the pattern ends too early or holds junk.
+// Reads one possibly escaped rune of a character class. Returns false for a bad pattern.
 static bool class_rune(str *pattern, uint32_t *ret)
 {
     if (pattern->n == 0 || pattern->p[0] == '-' || pattern->p[0] == ']')
@@ -42,7 +41,7 @@ static bool class_rune(str *pattern, uint32_t *ret)
     return pattern->n > 0;
 }
 
-// Behind '['. Moves *pattern behind the ']'.
+// Matches a character class. *pattern starts after the '[' and is advanced past the ']'.
 static bool class_match(str *pattern, uint32_t rune, bool *ret_matches)
 {
     bool is_negated = str_starts(*pattern, S("^"));
@@ -68,7 +67,8 @@ static bool class_match(str *pattern, uint32_t rune, bool *ret_matches)
     return true;
 }
 
-// One element that is not a star against the beginning of *name. False: bad pattern.
+// Matches one pattern element other than a star at the start of *name. Returns false for a bad
+// pattern.
 static bool element_match(str *pattern, str *name, bool *ret_matches)
 {
     size_t width = 1;
@@ -97,8 +97,8 @@ static bool element_match(str *pattern, str *name, bool *ret_matches)
     return true;
 }
 
-// Elements up to the next star. False: bad pattern. Always reads the whole chunk, so that a bad
-// pattern shows whatever the name is.
+// Matches the elements up to the next star. Returns false for a bad pattern. It always reads the
+// whole chunk, so that a syntax error is found whatever the name is.
 static bool chunk_match(str *pattern, str *name, bool *ret_matches)
 {
     bool all = true;
@@ -115,7 +115,7 @@ static bool chunk_match(str *pattern, str *name, bool *ret_matches)
     return true;
 }
 
-// Only the last star may need to take more: an earlier one gains nothing by it. Quadratic at worst.
+// Matches a whole name. Only the latest star needs to backtrack, so the worst case is quadratic.
 static bool name_match(str pattern, str name, bool *ret_matches)
 {
     bool has_star = false;
@@ -135,7 +135,7 @@ static bool name_match(str pattern, str name, bool *ret_matches)
                 return false;
         }
         if (!matches || (is_end && from.n)) {
-            // No match; the rest is still checked for its form.
+            // No match, but the rest of the pattern is still checked for syntax errors.
             for (str nothing = S(""); chunk.n; chunk = str_skip(chunk, chunk.p[0] == '*')) {
                 if (!chunk_match(&chunk, &nothing, &matches))
                     return false;
@@ -165,13 +165,13 @@ static bool has_meta(str s)
     return false;
 }
 
-// Go's filepath.Clean for what Join needs: "." elements and doubled slashes go, ".." eats what
-// stands before it.
+// The part of Go's filepath.Clean that Join needs: removes "." elements and repeated slashes, and
+// resolves "..".
 static str path_clean(struct arena *mem, str path)
 {
     struct buf out = {0};
     bool is_rooted = str_starts(path, S("/"));
-    size_t floor = 0; // nothing before it can be eaten
+    size_t floor = 0; // ".." cannot remove anything before this offset
     while (path.n) {
         str element, rest;
         str_cut(path, '/', &element, &rest);
@@ -194,7 +194,7 @@ static str path_clean(struct arena *mem, str path)
     return clean;
 }
 
-// The entries of one directory that match, sorted.
+// Appends the matching entries of one directory, sorted. Returns false for a bad pattern.
 static bool glob_dir(struct names *found, str dir, str pattern)
 {
     DIR *d = opendir(dir.n ? arena_c(found->mem, dir) : ".");
@@ -239,7 +239,7 @@ static bool glob_into(struct names *found, str pattern)
     if (!has_meta(dir))
         return glob_dir(found, dir, last);
     defer(names_done) struct names dirs = {.mem = found->mem};
-    if (!glob_into(&dirs, dir)) // each level is one element shorter
+    if (!glob_into(&dirs, dir)) // the recursion ends because `dir` is shorter
         return false;
     for (size_t i = 0; i < dirs.count; i++) {
         if (!glob_dir(found, dirs.items[i], last))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A replacement waits in env_uv.replaces with one piece, and a worker then writes that piece.
+// Atomic file replacement. Pieces are queued in env_uv.replaces, and a worker writes one at a time.
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 #include "base/core/alloc.h"
 #include "base/io/files/files.h"
 
-// Pages that are not on the disk yet count against a cgroup's limit, and cannot be reclaimed.
+// Sync after this many bytes, because dirty pages count against a cgroup's memory limit.
 #define UNSYNCED_BYTES_MAX ((size_t)4 << 20)
 #define COPY_PIECE_BYTES   ((size_t)256 << 10)
 
@@ -15,11 +15,11 @@ struct replacement {
     struct env_uv *env;
     struct list link;
     char *path, *temporary;
-    int fd; // of the temporary file; -1: not open yet
+    int fd; // the temporary file; -1: not open yet
     uint64_t written_bytes;
     size_t unsynced_bytes;
 
-    char *source; // NULL: this is no copy
+    char *source; // the file to copy from; NULL unless this is a copy
     struct buf piece;
     bool is_last;
     struct err err;
@@ -64,7 +64,7 @@ static bool put_in_place(struct replacement *r)
     return dir_sync(r->path) || err_os(&r->err, ERR_IO, errno, "sync directory of %s", r->path);
 }
 
-// The piece is freed here too: a large one takes the core thread too long.
+// Writes a piece. It is also freed here, because freeing a large one would delay the core thread.
 static void piece_run(void *job)
 {
     struct replacement *r = job;

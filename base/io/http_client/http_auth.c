@@ -6,7 +6,7 @@
 #include "base/io/http_client/http_client_internal.h"
 #include "base/text/unicode.h"
 
-// ---- what is fetched ---------------------------------------------------------------------------
+// ---- the cache of fetched values ----------------------------------------------------------------
 
 static bool fetch_has_key(const void *item, const void *key)
 {
@@ -63,7 +63,8 @@ struct auth_fetch *auth_fetch_get(struct http_auth *a, const uint8_t key[SHA256_
     return f;
 }
 
-// A value that arrived after the call asked is valid for that call, however short its lifetime.
+// A value that arrived after the call requested it is valid for that call, however short its
+// lifetime.
 bool auth_fetch_has_value(const struct auth_fetch *f, const struct http_call *call)
 {
     return f->fetched_at >= call->credentials.wanted_since || (mono_ns)uv_hrtime() < f->good_until;
@@ -85,7 +86,7 @@ enum auth_status auth_fetch_wait(struct auth_fetch *f, struct http_call *call)
 static void fetch_end(struct auth_fetch *f)
 {
     fetch_clear_request(f);
-    struct list resumed; // a resumed call may wait on this fetch again
+    struct list resumed; // a separate list, because a resumed call may wait on this fetch again
     list_init(&resumed);
     for (struct list *node; (node = list_take_first(&f->waiters)) != NULL;)
         list_append(&resumed, node);
@@ -115,7 +116,7 @@ void http_auth_leave(struct http_call *call)
     struct auth_fetch *f = take(&call->credentials.fetch);
     if (!f || !list_is_empty(&f->waiters) || !f->call)
         return;
-    http_client_cancel(take(&f->call)); // no call waits for it
+    http_client_cancel(take(&f->call)); // no other call is waiting for the fetch
     f->style = TOKEN_STYLE_UNKNOWN;     // the probe had no result
     f->is_probing = false;
     fetch_clear_request(f);
@@ -200,7 +201,7 @@ enum auth_status auth_secret(struct http_call *call, const struct httpconf_secre
 
 // ---- the Authorization header ------------------------------------------------------------------
 
-// The prefix of the error if the secret cannot be read.
+// Returns the error prefix, in the call's dialect, for a secret that cannot be read.
 static const char *reading(struct http_call *call, const char *prometheus, const char *vm,
                            const struct httpconf_secret *secret)
 {
@@ -337,7 +338,7 @@ enum auth_status http_auth_begin(struct http_call *call)
     return http_header_validate(S("Authorization"), value, &call->err) ? AUTH_READY : AUTH_FAILED;
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct http_auth *http_auth_new(struct env_uv *e)
 {

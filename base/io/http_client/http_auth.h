@@ -2,8 +2,8 @@
 // http_auth.h: adds the credentials and headers of a configuration (base/model/httpconf.h) to a
 // call. http_oauth2.c fetches tokens, and http_jwt.c signs assertions for them.
 //
-// A call gets its credentials before it joins a queue, so a call that waits for a token occupies no
-// place. Header values from files and servers are validated like any other.
+// A call gets its credentials before it joins a queue, so waiting for a token does not count
+// against the in-flight limits. Header values from files and servers are validated like any other.
 #pragma once
 #include "base/io/http_client/http_client.h"
 #include "base/io/http_client/http_file.h"
@@ -14,7 +14,7 @@
 #define HTTP_FETCH_TIMEOUT   DUR_SECONDS(60)
 #define HTTP_TOKEN_EARLY     DUR_SECONDS(10) // a token is replaced this long before it expires
 #define HTTP_TOKEN_BYTES_MAX ((size_t)1 << 20)
-// A server that rejects every token causes so many replacements at once, then one per interval.
+// Rejected tokens are replaced at a limited rate: this many in a burst, then one per interval.
 #define HTTP_TOKEN_REPLACE_BURST    3
 #define HTTP_TOKEN_REPLACE_INTERVAL DUR_MINUTES(1)
 #define HTTP_SECRET_AGE_MAX         DUR_SECONDS(1)
@@ -28,15 +28,15 @@ enum auth_status {
 enum token_style { TOKEN_STYLE_UNKNOWN, TOKEN_STYLE_HEADER, TOKEN_STYLE_BODY };
 
 struct call_credentials {
-    struct auth_fetch *fetch; // the one that the call waits for; NULL: none
-    mono_ns wanted_since;     // a value or an error that is newer is the result for this call
-    str token;                // the Authorization header, if it holds an OAuth2 token
-    uint8_t token_key[SHA256_BYTES]; // of that token's fetch
+    struct auth_fetch *fetch;        // the fetch that the call is waiting for, or NULL
+    mono_ns wanted_since;            // a fetch result after this time is accepted even if expired
+    str token;                       // the Authorization header, if it holds an OAuth2 token
+    uint8_t token_key[SHA256_BYTES]; // the key of that token's fetch
     str rejected;                    // the token that a server has rejected; empty: none
     bool is_applied;                 // the configuration's headers and certificates are in the call
 };
 
-// A value that is fetched over HTTP before other calls can start: a token, or a secret behind a
+// A value that must be fetched over HTTP before other calls can start: a token, or a secret at a
 // URL. All calls that need the same value share one fetch.
 struct auth_fetch {
     struct http_auth *auth;
@@ -50,9 +50,9 @@ struct auth_fetch {
     struct arena mem;
     struct httpconf conf;
     str url, client_id, client_secret, user_agent;
-    struct httpconf_pair *params; // of the body, without the client's credentials
+    struct httpconf_pair *params; // the form parameters, without the client's credentials
     size_t param_count;
-    bool is_probing; // the second style is still to be tried
+    bool is_probing; // the other token_style is tried if this request fails
     enum httpconf_dialect dialect;
 
     // The last value, which a failed request does not remove.
@@ -78,13 +78,13 @@ struct http_auth {
 };
 
 struct http_auth *http_auth_new(struct env_uv *e);
-void http_auth_close(struct http_auth *a); // cancels the fetches; before the calls are dropped
-void http_auth_free(struct http_auth *a);  // after the calls are dropped
+void http_auth_close(struct http_auth *a); // cancels the fetches; call it before freeing the calls
+void http_auth_free(struct http_auth *a);  // call it after freeing the calls
 
 // Adds headers and loads certificates. After AUTH_WAITING it runs again when the fetch has ended.
 enum auth_status http_auth_begin(struct http_call *call);
-// Looks at the call's response. True: the server has rejected a token that can be replaced, and the
-// call must be authorized and sent again. At most once for a call.
+// Returns true if the response rejects an OAuth2 token that may be replaced. The call must then be
+// authorized and sent again. This happens at most once per call.
 bool oauth2_take_rejection(struct http_call *call);
 void http_auth_leave(struct http_call *call); // the call stops waiting
 
@@ -97,13 +97,13 @@ struct auth_fetch *auth_fetch_get(struct http_auth *a, const uint8_t key[SHA256_
 bool auth_fetch_has_value(const struct auth_fetch *f, const struct http_call *call);
 bool auth_fetch_has_failed(const struct auth_fetch *f, const struct http_call *call);
 enum auth_status auth_fetch_wait(struct auth_fetch *f, struct http_call *call);
-// Both resume the waiters. The caller has set f->value or f->err.
+// End a fetch and resume its waiters. The caller has set f->value or f->err.
 void auth_fetch_succeed(struct auth_fetch *f, dur_ns good_for);
 void auth_fetch_fail(struct auth_fetch *f, dur_ns retry_after);
 
-// "<type> <token>" in call->mem.
+// Gets the Authorization value, "<type> <token>", allocated in call->mem.
 enum auth_status oauth2_header(struct http_call *call, const struct httpconf_oauth2 *o, str *ret);
 
-// A signed assertion (RFC 7523). Errors: a key that is not RSA in PEM.
+// Writes a signed assertion (RFC 7523). Fails unless the key is an RSA key in PEM.
 bool jwt_put(struct buf *out, struct env *env, const struct httpconf_oauth2 *o, str key_pem,
              struct err *err);

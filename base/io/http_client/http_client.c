@@ -7,7 +7,8 @@
 #include "base/io/http_client/http_client_internal.h"
 #include "base/io/http_client/http_secrets.h"
 
-#define CALLS_PER_ITERATION 32 // that start: curl handles all new ones at once, 25 µs each
+// The most calls started per loop iteration. curl sets up all new calls at once, at 25 µs each.
+#define CALLS_PER_ITERATION 32
 // The limit while responses are waiting. Starting more calls than end would open thousands of
 // connections, and each open connection makes all calls slower.
 #define CALLS_PER_ITERATION_BUSY 2
@@ -76,7 +77,7 @@ static void call_stop_transfer(struct http_call *call)
     timer_queue_cancel(&c->env->timers, &call->transfer.body_timer);
     if (!call->transfer.easy)
         return;
-    if (call->state == CALL_TRANSFERRING) // the deadline has passed, or the owner cancels
+    if (call->state == CALL_TRANSFERRING) // the deadline has passed, or the call is cancelled
         http_dial_note_failure(call);
     if (call->request.is_metered)
         meter_transfer(call);
@@ -88,7 +89,7 @@ static void call_stop_transfer(struct http_call *call)
         curl_easy_cleanup(take(&call->transfer.easy));
 }
 
-// Stops whatever the call is doing and frees its place in the queue.
+// Stops the call's current activity and removes the call from its queue.
 static void call_withdraw(struct http_call *call)
 {
     struct http_client *c = call->client;
@@ -113,7 +114,8 @@ static void call_free(struct http_call *call)
     mem_free(call);
 }
 
-// Calls the owner. Runs only from the loop, never inside curl or inside a call by the owner.
+// Calls on_done and frees the call. It must run from the event loop, never inside a curl callback
+// or a function that the owner has called.
 static void call_end(struct http_call *call)
 {
     struct http_client *c = call->client;
@@ -145,7 +147,7 @@ static void on_deadline(void *owner)
 {
     struct http_call *call = owner;
     if (http_response_suffices(call) && !is_success_premature(call)) {
-        env_timer_after(&call->env->env, &call->deadline, 0); // for a further request
+        env_timer_after(&call->env->env, &call->deadline, 0); // a follow-up request times out too
         call_take_response(call);
         return;
     }
@@ -255,7 +257,7 @@ static void call_take_response(struct http_call *call)
 {
     struct http_client *c = call->client;
     call->state = CALL_FINISHED;
-    err_clear(&call->err); // about a body that is not needed
+    err_clear(&call->err); // ignore an error in a body that is not needed
     bool is_redirect = http_redirect_is_due(call);
     if (!(is_redirect ? http_redirect_follow(call) : oauth2_take_rejection(call))) {
         call_end(call);
@@ -347,7 +349,8 @@ static void on_socket(void *owner, int fd, int events)
     }
     int flags = (events & POLL_READ ? CURL_CSELECT_IN : 0) |
                 (events & POLL_WRITE ? CURL_CSELECT_OUT : 0) |
-                (events & POLL_ERROR ? CURL_CSELECT_ERR | CURL_CSELECT_IN : 0); // to read which one
+                // Reading reveals the error.
+                (events & POLL_ERROR ? CURL_CSELECT_ERR | CURL_CSELECT_IN : 0);
     client_act(c, fd, flags);
 }
 
@@ -369,7 +372,7 @@ static int on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *owner,
                           UNUSED void *socket_data)
 {
     struct http_client *c = owner;
-    struct http_call *call = NULL; // none for a kept connection
+    struct http_call *call = NULL; // stays NULL for an idle connection
     curl_easy_getinfo(easy, CURLINFO_PRIVATE, &call);
     if (call)
         call->dial.fd = what == CURL_POLL_REMOVE ? -1 : fd;
@@ -467,7 +470,7 @@ void http_client_cancel(struct http_call *call)
     client_pump(c);
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static struct http_client *client_new(struct env_uv *e)
 {

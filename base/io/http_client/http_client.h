@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// http_client.h: the HTTP client behind env_http: libcurl's multi interface on the event loop.
+// http_client.h: the implementation of env_http: libcurl's multi interface on the event loop.
 //
 // A call gets its credentials, waits in the queue of its requester and origin, resolves the host
 // with our own DNS (curl would start a thread per name), and then becomes a curl transfer. A
@@ -17,16 +17,17 @@
 #include "base/env/http_client.h"
 #include "base/io/loop/io.h"
 
-#define HTTP_PER_QUEUE_MAX    64   // calls in flight
-#define HTTP_IN_FLIGHT_MAX    4096 // over all queues
-#define HTTP_UNBUDGETED       16   // calls in flight without asking the budget; idle queues: twice
+#define HTTP_PER_QUEUE_MAX 64   // calls in flight per queue
+#define HTTP_IN_FLIGHT_MAX 4096 // over all queues
+// Calls in flight that need no memory budget; twice as many for idle queues.
+#define HTTP_UNBUDGETED       16
 #define HTTP_CALLS_MAX        100000 // waiting and in flight; more are ERR_LIMIT
 #define HTTP_REDIRECTS_MAX    10
-#define HTTP_HEADER_BYTES_MAX ((size_t)256 << 10) // of a response, together; curl has 300 KiB
-#define HTTP_CONNECTIONS_KEPT 1024                // or what an eighth of the memory budget holds
-#define HTTP_CONNECTION_AGE_S 55                  // idle; below what servers usually grant
-#define HTTP_CONNECT_TIMEOUT  DUR_SECONDS(30) // all addresses of a name, TLS, a proxy's response
-#define HTTP_DIAL_SHARE       DUR_SECONDS(4)  // three SYNs
+#define HTTP_HEADER_BYTES_MAX ((size_t)256 << 10) // all headers of a response; curl allows 300 KiB
+#define HTTP_CONNECTIONS_KEPT 1024 // fewer if they would exceed an eighth of the memory budget
+#define HTTP_CONNECTION_AGE_S 55   // the idle limit, below the usual server timeout
+#define HTTP_CONNECT_TIMEOUT  DUR_SECONDS(30) // covers all addresses, TLS and a proxy's response
+#define HTTP_DIAL_SHARE       DUR_SECONDS(4)  // per address; enough for three SYNs
 #define HTTP_ACK_TIMEOUT      DUR_SECONDS(10)
 #define HTTP_BODY_GRACE       DUR_SECONDS(1) // the wait for a response body that is not needed
 #define HTTP_UNRESPONSIVE_FOR DUR_MINUTES(1)
@@ -37,4 +38,4 @@ struct http_call *http_client_start(struct env *env, const struct http_request *
 void http_client_cancel(struct http_call *call);
 
 // The first request creates the client, because libcurl and its dependencies take 3 MB.
-void http_client_free(struct http_client *c); // drops calls without callbacks
+void http_client_free(struct http_client *c); // frees pending calls without their callbacks

@@ -27,17 +27,17 @@ struct http_client {
     uint32_t call_count;
     bool is_closing;
 
-    // The share of one loop iteration.
+    // Limits on the work done in one loop iteration.
     struct turn_hook hook;
-    struct timer pump_timer; // the next iteration, for calls that may start
-    uint32_t started_count;  // since pump_timer fired
-    mono_ns sockets_end;     // of the time for responses; 0: none has arrived
+    struct timer pump_timer; // starts more calls in the next iteration
+    uint32_t started_count;  // calls started since pump_timer fired
+    mono_ns sockets_end;     // the end of this iteration's slice for responses; 0: not begun
     bool is_behind;          // a response was deferred since pump_timer fired
 
     CURLM *multi;
     struct timer curl_timer;
     struct buf sockets;      // enum socket_state, a byte for each descriptor
-    bool saw_plain_response; // on a TLS connection that curl has just closed
+    bool saw_plain_response; // a server has just responded to a TLS handshake in plain HTTP
     CURL *pool[HTTP_EASY_POOL_MAX];
     size_t pool_count;
 };
@@ -58,10 +58,10 @@ struct http_call {
     void *owner;
     const struct httpconf *conf; // NULL: none
     enum call_state state;
-    struct timer deadline; // CALL_ENDING: now
+    struct timer deadline; // in CALL_ENDING it fires at once
     struct list in_client;
     struct list link;         // http_queue.waiting, http_client.finished or auth_fetch.waiters
-    struct http_queue *queue; // in which the call waits or counts as in flight
+    struct http_queue *queue; // the queue in which the call waits or counts as in flight
     struct arena mem;
 
     struct call_request request;

@@ -30,7 +30,7 @@ static void mark_unresponsive(struct http_call *call, const struct addr *a)
     *s = (struct unresponsive_addr){*a, (mono_ns)uv_hrtime()};
 }
 
-// 0: the address is not known to be unresponsive.
+// Returns 0 if the address is not known to be unresponsive.
 static mono_ns unresponsive_since(struct http_call *call, const struct addr *a)
 {
     const struct unresponsive_addr *s = unresponsive_find(&call->client->unresponsive, a);
@@ -68,13 +68,13 @@ static void take_addresses(struct http_call *call, const struct dns_record *reco
     }
 }
 
-// The '+' lets the entry expire from curl's DNS cache.
+// Passes the resolved addresses to curl. The '+' lets the entry expire from curl's DNS cache.
 static void set_addresses(struct http_call *call)
 {
     struct addr literal;
     str host = http_dial_host(call);
     if (addr_parse_ip(host, &literal))
-        return; // curl needs no help
+        return; // an IP address needs no resolving
     defer(buf_done) struct buf line = {0};
     buf_printf(&line, "+%.*s:%u:", STR(host), call->dial.addrs[0].port);
     for (size_t i = 0; i < call->dial.addr_count; i++) {
@@ -89,7 +89,7 @@ static void set_addresses(struct http_call *call)
     curl_easy_setopt(call->transfer.easy, CURLOPT_RESOLVE, call->transfer.resolve_list);
 }
 
-// Returns false where the call never had a connection.
+// Gets the peer's address. Returns false if the call never had a connection.
 static bool find_peer(const struct http_call *call, struct addr *ret)
 {
     char *ip = NULL;
@@ -124,7 +124,7 @@ bool http_dial_give_up_addr(struct http_call *call)
     const struct addr *first = call->dial.addrs;
     mark_unresponsive(call, first);
     for (size_t i = 1; i < call->dial.addr_count; i++) {
-        if (call->dial.addrs[i].ip_bytes != first->ip_bytes) { // curl has tried this one as well
+        if (call->dial.addrs[i].ip_bytes != first->ip_bytes) { // curl raced this one too
             mark_unresponsive(call, &call->dial.addrs[i]);
             break;
         }
@@ -134,8 +134,8 @@ bool http_dial_give_up_addr(struct http_call *call)
 
 // ---- sockets -------------------------------------------------------------------------------
 
-// The last ACK is older than the keepalive probes allow. Many deadlines are shorter than
-// HTTP_ACK_TIMEOUT, so the kernel's own error would come too late.
+// Returns true if the last ACK is older than the keepalive probes allow. Many deadlines are shorter
+// than HTTP_ACK_TIMEOUT, so the kernel's own error would come too late.
 static bool is_ack_overdue(const struct http_call *call)
 {
     struct tcp_info info;
@@ -170,8 +170,8 @@ bool http_dial_has_unacked_data(const struct http_call *call)
     return call->dial.fd >= 0 && ioctl(call->dial.fd, SIOCOUTQ, &bytes) == 0 && bytes > 0;
 }
 
-// Data is waiting, but the peer's kernel replies to each window probe and retransmission. The reply
-// to the latest probe may still be on its way.
+// Returns true if data is waiting, but the peer's kernel still acknowledges window probes and
+// retransmissions. The reply to the latest probe may still be on its way.
 static bool is_peer_busy(const struct http_call *call)
 {
     struct tcp_info info;
@@ -218,12 +218,13 @@ static int on_new_socket(void *owner, curl_socket_t fd, UNUSED curlsocktype purp
     set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
     set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, timeout_s / 2);
     set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, timeout_s / 2);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, 2); // applies only while the timeout is off
+    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, 2); // used only while TCP_USER_TIMEOUT is off
     return CURL_SOCKOPT_OK;
 }
 
-// Stops watching the descriptor, which curl does not always ask for. If a plain HTTP server
-// responded to TLS, OpenSSL has read "HTTP/" as a record header and the rest is still unread.
+// Stops watching the descriptor, which curl does not always request, and closes it. It also detects
+// a plain HTTP response to a TLS handshake: OpenSSL has then consumed "HTTP/" as a record header,
+// and the version is still unread.
 static int on_close_socket(void *owner, curl_socket_t fd)
 {
     struct env_uv *e = owner;
@@ -246,7 +247,7 @@ void http_dial_setup(struct http_call *call, const struct dns_record *records, s
     curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, on_new_socket);
     curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, call);
     curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, on_close_socket);
-    curl_easy_setopt(easy, CURLOPT_CLOSESOCKETDATA, call->env); // lives longer than the call
+    curl_easy_setopt(easy, CURLOPT_CLOSESOCKETDATA, call->env); // the socket may outlive the call
     call->dial.fd = -1;
     take_addresses(call, records, count);
     set_addresses(call);

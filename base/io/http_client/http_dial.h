@@ -2,9 +2,9 @@
 // http_dial.h: the connection of a transfer: which address is dialled and for how long, and how an
 // unresponsive node is detected.
 //
-// curl gets all addresses of a name. It races IPv6 against IPv4 and moves on when a connection is
-// refused, but without any reply it may wait for its whole timeout (7.88, when driven by events).
-// So each address has a share of the time, after which the call dials again with the next address
+// curl gets all addresses of a name. It races IPv6 against IPv4 and moves on after "connection
+// refused", but if an address does not respond at all, curl 7.88 may wait for its whole timeout. So
+// each address gets a share of the time, after which the call dials again with the next address
 // first.
 #pragma once
 #include "base/env/dns.h"
@@ -20,25 +20,27 @@ struct unresponsive_addrs {
 
 struct call_dial {
     struct dns_query *query;
-    str lookup_error;   // with addresses: the name is gone, and only open connections may be used
-    struct addr *addrs; // of the host or the proxy, in the order to try; in the call's arena
+    // If set along with addrs, the name is gone and only open connections may be used.
+    str lookup_error;
+    struct addr *addrs; // the host's or proxy's addresses, in the order to try
     size_t addr_count;
-    size_t attempts;          // since connect_by was set
+    size_t attempts;          // dial attempts since connect_by was set
     mono_ns connect_by;       // 0: not dialled yet
     struct timer share_timer; // ends the share of the first address
-    struct timer watch_timer; // while the request is in flight
-    int fd;                   // as curl last reported it; -1: none
+    struct timer watch_timer; // runs http_dial_on_watch while the request is in flight
+    int fd;                   // the socket that curl last reported; -1: none
 };
 
-str http_dial_host(const struct http_call *call); // the proxy's, or else the URL's
+str http_dial_host(const struct http_call *call); // the proxy's host, or else the URL's
 void http_dial_explain_lookup(struct http_call *call, enum err_code code); // sets call->err
 void http_dial_setup(struct http_call *call, const struct dns_record *records, size_t count);
-// When share_timer fires. False: the call is connected. True: the call must dial again.
+// Call when share_timer fires. Returns false if the call has connected. Otherwise it marks the
+// address as unresponsive and returns true, and the call must dial again.
 bool http_dial_give_up_addr(struct http_call *call);
-// From the start of the request: keeps HTTP_ACK_TIMEOUT from ending the connection to a server that
-// is alive but does not read.
+// Call when the request starts. Keeps HTTP_ACK_TIMEOUT from closing the connection to a server that
+// is alive but not reading.
 void http_dial_watch(struct http_call *call);
 void http_dial_on_watch(void *owner);                          // watch_timer's callback
-bool http_dial_has_unacked_data(const struct http_call *call); // in the socket's send buffer
+bool http_dial_has_unacked_data(const struct http_call *call); // checks the socket's send buffer
 // After a failure: remembers the peer's address if its node has stopped responding.
 void http_dial_note_failure(struct http_call *call);

@@ -4,7 +4,7 @@
 
 #include "base/io/http_client/http_client_internal.h"
 
-// "127.0.0.1:5->127.0.0.1:9093"
+// Writes both ends of the connection: "127.0.0.1:5->127.0.0.1:9093".
 static void put_ends(struct buf *b, const struct http_call *call)
 {
     char *ip = NULL;
@@ -79,7 +79,7 @@ static void explain_result(struct http_call *call)
         err_os(&call->err, ERR_NETWORK, errnum ? (int)errnum : ECONNREFUSED, "dial tcp %s: connect",
                addr_text(call->dial.addrs, peer));
         return;
-    case CURLE_OPERATION_TIMEDOUT: // only the connect timeout is curl's
+    case CURLE_OPERATION_TIMEDOUT: // curl enforces only the connect timeout
         err_set(&call->err, ERR_TIMEOUT, "dial tcp %s: i/o timeout",
                 addr_text(call->dial.addrs, peer));
         return;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// http_file.h: files that credentials and certificates are read from, kept for a second.
+// http_file.h: a one-second cache of credential and certificate files.
 //
-// A request must see a rotated file, and a thousand requests in one second must not read it a
-// thousand times. Small files, read at once on the core thread.
+// Requests must see rotated files, without reading them for every request. The files are small, and
+// are read synchronously on the core thread.
 #pragma once
 #include "base/core/map.h"
 #include "base/io/loop/io.h"
@@ -12,11 +12,11 @@
 #define HTTP_FILES_KEPT     1024
 
 struct http_file {
-    uint32_t refs; // the cache's, and those of requests that use the content
+    uint32_t refs; // one for the cache, and one for each user of the content
     uint64_t hash; // of the path
     char *path;
     struct buf content;
-    struct err err; // why there is no content
+    struct err err; // set if the file could not be read
     mono_ns read_at;
 };
 
@@ -28,7 +28,7 @@ struct http_files {
 
 void http_files_done(struct http_files *f);
 
-// The file as it is, or was up to a second ago. Never NULL: look at ->err. A reference, the
-// caller's; the content does not change while it is held.
+// Returns a new reference to the file's content, at most one second old and immutable. The result
+// is never NULL; check ->err.
 struct http_file *http_file_get(struct http_files *f, str path);
 void http_file_unref(struct http_file *file); // NULL is fine

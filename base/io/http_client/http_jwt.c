@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A signed assertion of who the client is (RFC 7523, RFC 7515): RSA over SHA-2.
+// The signed JWT with which a client identifies itself (RFC 7523, RFC 7515), using RSA and SHA-2.
 #include <gnutls/abstract.h>
 #include <gnutls/gnutls.h>
 

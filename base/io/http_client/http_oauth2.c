@@ -3,9 +3,9 @@
 // library. The client's credentials go in an Authorization header first, and in the body if that
 // request fails for any reason. The style that worked is remembered.
 //
-// A 401 replaces the token, within a rate limit, and the call is sent once more. After a reload a
-// 401 or 403 replaces it whatever the limit. Other calls use the old token until there is a new
-// one.
+// A 401 replaces the token, within a rate limit, and the call is sent once more. After a reload, a
+// 401 or 403 replaces the token regardless of the limit. Other calls keep using the old token until
+// the new one arrives.
 #include "base/core/alloc.h"
 #include "base/io/http_client/http_client_internal.h"
 #include "base/text/json/json.h"
@@ -19,7 +19,7 @@
 
 static void token_request(struct auth_fetch *f);
 
-// ---- which token -------------------------------------------------------------------------------
+// ---- the cache key ------------------------------------------------------------------------------
 
 static void put_part(struct buf *b, str s)
 {
@@ -75,7 +75,7 @@ static void token_key(const struct http_call *call, const struct httpconf_oauth2
 
 struct token_response {
     str access_token, token_type;
-    int64_t expires_in; // s; 0: never
+    int64_t expires_in; // seconds; 0: the token never expires
     str error, error_description, error_uri;
 };
 
@@ -309,7 +309,7 @@ static bool has_param(const struct auth_fetch *f, str name)
     return false;
 }
 
-// The endpoint's own parameters may replace grant_type, and no other.
+// Builds the form parameters. endpoint_params may override grant_type, but no other parameter.
 static bool make_params(struct auth_fetch *f, const struct httpconf_oauth2 *o, str secret,
                         struct err *err)
 {
@@ -387,7 +387,8 @@ static bool may_replace(const struct auth_fetch *f)
            used <= (HTTP_TOKEN_REPLACE_BURST - 1) * HTTP_TOKEN_REPLACE_INTERVAL;
 }
 
-// A token endpoint may issue the same token again; the call then tries that one.
+// Returns true if the cached token is the one that was rejected for this call. If the endpoint has
+// issued the same token again since then, the call retries with it.
 static bool is_rejected_by(const struct auth_fetch *f, const struct http_call *call)
 {
     return f->fetched_at < call->credentials.wanted_since &&

@@ -17,7 +17,7 @@ static str with_scheme(str url, struct arena *mem)
 // ---- the environment ---------------------------------------------------------------------------
 
 struct http_proxy_env {
-    char *http, *https, *none; // "" where there is nothing
+    char *http, *https, *none; // "" if the variable is not set
 };
 
 static char *env_dup(const char *upper, const char *lower)
@@ -28,7 +28,7 @@ static char *env_dup(const char *upper, const char *lower)
     return mem_dup(str_c(value));
 }
 
-// As in Go, a variable that is no URL is ignored.
+// As in Go, a variable that is not a valid URL is ignored.
 static char *env_dup_url(const char *upper, const char *lower)
 {
     defer(arena_done) struct arena mem = {0};
@@ -69,7 +69,7 @@ static bool is_in_network(const struct addr *a, const struct addr *network, uint
     return rest == 0 || ((a->ip[whole] ^ network->ip[whole]) >> (8 - rest)) == 0;
 }
 
-// "10.0.0.0/8". False: it is no network.
+// Parses CIDR notation such as "10.0.0.0/8".
 static bool parse_network(str text, struct addr *ret, uint64_t *ret_bits)
 {
     str ip, bits;
@@ -143,7 +143,7 @@ bool http_proxy_is_excluded(str no_proxy, str host, uint16_t port)
 
 // ---- the choice --------------------------------------------------------------------------------
 
-// curl decodes the user and the password, however it gets them.
+// Percent-encodes the user and the password, because curl always decodes them.
 static str escape_user_info(const struct url *url, struct arena *mem)
 {
     struct buf b = {.mem = mem};
@@ -206,7 +206,7 @@ void http_proxy_setup(struct http_call *call)
     CURL *easy = call->transfer.easy;
     const struct call_proxy *p = &call->proxy;
     if (!p->is_used) {
-        curl_easy_setopt(easy, CURLOPT_PROXY, ""); // the environment is not curl's to read
+        curl_easy_setopt(easy, CURLOPT_PROXY, ""); // keep curl from reading the proxy variables
         return;
     }
     bool is_ipv6 = str_find(p->host, ':') != STR_NONE;
@@ -219,7 +219,7 @@ void http_proxy_setup(struct http_call *call)
     curl_easy_setopt(easy, CURLOPT_PROXY, url.p);
     curl_easy_setopt(easy, CURLOPT_NOPROXY, "");
     http_list_add(&call->transfer.proxy_list,
-                  "Proxy-Connection:"); // curl's own, which Go does not send
+                  "Proxy-Connection:"); // suppresses a header that curl adds and Go does not
     for (size_t i = 0; call->request.url.is_https && i < call->conf->proxy.connect_header_count;
          i++) {
         const struct httpconf_header *h = &call->conf->proxy.connect_headers[i];

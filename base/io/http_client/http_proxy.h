@@ -6,9 +6,9 @@
 #pragma once
 #include "base/env/env.h"
 
-struct call_proxy { // for the current URL
+struct call_proxy { // the proxy for the call's current URL
     bool is_used, is_socks;
-    bool is_https; // the connection to the proxy itself
+    bool is_https; // the connection to the proxy itself uses TLS
     str host;      // without brackets
     uint16_t port;
     str user_info; // "user:password@", escaped; empty: none
@@ -17,6 +17,6 @@ struct call_proxy { // for the current URL
 struct http_proxy_env *http_proxy_env_new(void); // reads the environment
 void http_proxy_env_free(struct http_proxy_env *e);
 
-bool http_proxy_choose(struct http_call *call); // sets call->proxy; false: call->err
+bool http_proxy_choose(struct http_call *call); // sets call->proxy, or call->err on failure
 bool http_proxy_is_excluded(str no_proxy, str host, uint16_t port);
-void http_proxy_setup(struct http_call *call); // for one transfer
+void http_proxy_setup(struct http_call *call); // sets curl's options for a transfer

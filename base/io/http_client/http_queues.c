@@ -5,7 +5,7 @@
 #include "base/core/hash.h"
 #include "base/io/http_client/http_client_internal.h"
 
-#define CALL_BYTES ((uint64_t)16 << 10) // allocated at once; the connection follows later
+#define CALL_BYTES ((uint64_t)16 << 10) // allocated when a call starts, before its connection
 
 // The calls of one requester to one origin.
 struct http_queue {
@@ -133,8 +133,8 @@ bool http_queues_have_next(struct http_queues *all)
     return next_queue(all) != NULL;
 }
 
-// Connections get at most half of the free memory: as much as they may hold has to stay free. A
-// queue with an alert to send needs only its own connection.
+// Connections may use at most half of the free memory: a call starts only if the memory that the
+// calls in flight may need stays free. A `sending` queue needs room only for its own connection.
 static bool has_memory(const struct http_queues *all, const struct http_queue *q)
 {
     if (q->ready_list == &all->paced ||

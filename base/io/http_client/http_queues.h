@@ -2,8 +2,8 @@
 // http_queues.h: which call of the HTTP client starts next.
 //
 // Each requester has a queue for each origin. A call starts when its queue and the client are below
-// their limits of calls in flight. Queues take turns. Idle queues, which have no call in flight, go
-// first, and a quarter of the client's limit is reserved for them.
+// their limits of calls in flight. Queues are served round-robin. Idle queues, which have no call
+// in flight, go first, and a quarter of the client's limit is reserved for them.
 #pragma once
 #include "base/core/map.h"
 #include "base/io/http_client/http_client.h"
@@ -21,7 +21,9 @@ struct http_queues {
 void http_queues_init(struct http_queues *all, struct env_uv *e);
 void http_queues_join(struct http_queues *all, struct http_call *call);
 bool http_queues_have_next(struct http_queues *all);
-// The call now counts as in flight. NULL: the memory budget has no room until another call ends.
+// Dequeues the next call and counts it as in flight. Returns NULL if the memory budget has no room
+// until another call ends.
 struct http_call *http_queues_take_next(struct http_queues *all);
-// For a call that waits or is in flight, after its `link` was removed. Others are ignored.
+// Releases a queued or in-flight call, whose `link` must already be removed. Does nothing for a
+// call in neither state.
 void http_queues_leave(struct http_queues *all, struct http_call *call);

@@ -13,7 +13,7 @@ bool http_redirect_is_due(const struct http_call *call)
            !call->redirects.is_disabled && http_response_header(&call->response, S("Location")).n;
 }
 
-// ---- where to ----------------------------------------------------------------------------------
+// ---- the destination ----------------------------------------------------------------------------
 
 // Errors do not show the Location, which often repeats a secret path.
 static bool resolve_location(struct http_call *call, struct http_url *ret)
@@ -51,7 +51,7 @@ static bool leaves_host(const struct http_call *call, const struct http_url *to)
 enum redirect_step {
     STEP_REPEAT, // the same method and body
     STEP_GET,    // a GET without a body
-    STEP_PROBE,  // such a GET, which can only fail: the server may be down for a moment
+    STEP_PROBE,  // a GET that only checks whether the redirect leads to a 5xx
     STEP_PROCESSED,
     STEP_LOSES_BODY,
     STEP_LOSES_QUERY,
@@ -65,7 +65,8 @@ static str path_of(const struct http_url *url)
     return path;
 }
 
-// A redirect to https or to a trailing slash leads to no result, whatever its status.
+// Returns true if the redirect only changes the scheme or a trailing slash. Such a redirect never
+// points to a request's result, whatever its status.
 static bool only_corrects_url(const struct http_url *from, const struct http_url *to)
 {
     str a = path_of(from), b = path_of(to);
@@ -114,7 +115,7 @@ static enum redirect_step choose_step(const struct http_call *call, const struct
     return STEP_LOSES_BODY;
 }
 
-// Only the name of another host is shown: the rest of either URL may be a secret.
+// Sets ERR_REDIRECT. The text shows only the host, because the rest of either URL may be secret.
 static bool reject(struct http_call *call, const struct http_url *to, const char *consequence)
 {
     const struct http_url *from = &call->request.url;
@@ -131,8 +132,8 @@ static bool reject(struct http_call *call, const struct http_url *to, const char
 
 // ---- the next request --------------------------------------------------------------------------
 
-// Any configured header may be an API key, so this lists what stays. Without its tenant header a
-// query would succeed with the series of the default tenant.
+// The headers that may be sent to another host. This is an allowlist, because any configured header
+// may be an API key. Tenant headers are kept, or a query would read the default tenant.
 static bool is_public(str name)
 {
     static const char *const NAMES[] = {"Accept",
@@ -177,7 +178,7 @@ static bool drop_credentials(struct http_call *call)
     return http_tls_load(call);
 }
 
-// As in Go: the previous URL, but not from https to http.
+// As in Go, the Referer is the previous URL, except from https to http.
 static void set_referer(struct http_call *call, const struct http_url *to)
 {
     struct call_request *r = &call->request;
@@ -202,7 +203,7 @@ static bool move_to(struct http_call *call, struct http_url to)
     struct call_request *r = &call->request;
     call->redirects.is_off_host = leaves_host(call, &to);
     if (names_origin(http_response_header(&call->response, S("Location"))))
-        http_request_drop_header(r, S("Host")); // the requester's was for the first server
+        http_request_drop_header(r, S("Host")); // a custom Host applied only to the first server
     else if (str_eq_nocase(to.host, r->url.host))
         to.authorization = r->url.authorization;
     set_referer(call, &to);

@@ -18,7 +18,7 @@ struct call_request { // in the call's arena, except for the body
     bool new_connection, credentials_only, is_paced, is_metered, is_body_secret;
 };
 
-// False: the request is invalid, and call->err says why.
+// Copies and validates the request. On failure it sets call->err.
 bool http_request_copy(struct http_call *call, const struct http_request *from);
 
 bool http_request_is(const struct call_request *r, const char *method);

@@ -52,7 +52,7 @@ static size_t on_header(char *data, size_t size, size_t count, void *owner)
         return 0;
     }
     str name, value;
-    if (str_starts(line, S("HTTP/"))) { // also after "100 Continue": the last response counts
+    if (str_starts(line, S("HTTP/"))) { // a new status line, also after "100 Continue"
         call->response.header_count = 0;
         str_cut(line, ' ', &name, &value);
         str_cut(value, ' ', &name, &value);
@@ -72,7 +72,8 @@ static bool give_piece(struct http_call *call, str piece)
            err_set(&call->err, ERR_CANCELED, "the response is no longer needed");
 }
 
-// A buffer that grows may be copied, so that it is in memory twice for a moment.
+// Reserves budget for `more` bytes. A growing buffer may be copied, which needs room for both
+// copies.
 static bool has_memory_for(struct http_call *call, size_t more)
 {
     const struct buf *body = &call->response.body;

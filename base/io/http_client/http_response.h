@@ -6,7 +6,7 @@
 
 struct call_response {
     int status;                  // 0: the headers of the final response are not complete yet
-    str reason;                  // of the last status line: "Not Found"
+    str reason;                  // the text of the last status line, such as "Not Found"
     struct http_header *headers; // in the call's arena
     size_t header_count, header_cap;
     size_t header_bytes;
@@ -17,7 +17,7 @@ struct call_response {
 };
 
 void http_response_setup(struct http_call *call); // installs curl's callbacks
-// Are the status and the headers here, and all that the call needs?
+// Returns true if the headers have arrived and the call does not need the body.
 bool http_response_suffices(const struct http_call *call);
-void http_response_clear(struct call_response *r); // for the next transfer
+void http_response_clear(struct call_response *r); // resets it for the next transfer
 str http_response_header(const struct call_response *r, str name);

@@ -36,7 +36,7 @@ void http_secrets_mask(struct http_call *call)
     struct secrets secrets = {.items.mem = &call->mem};
     collect(call, &secrets);
     if (call->err.code != ERR_NONE) {
-        // Only a server's text can have put the path there, and the path may be a secret.
+        // A server's error text may echo the URL, whose path may be a secret.
         secrets_add(&secrets, str_c(call->request.url.text));
         secrets_mask_err(&secrets, &call->err);
         return;

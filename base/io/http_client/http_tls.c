@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curl does the handshake, and tls_policy.h judges the server's certificate. The error texts are
-// those of Go's crypto/tls.
+// TLS for the HTTP client. curl does the handshake, and tls_policy.h verifies the server's
+// certificate. The error texts are those of Go's crypto/tls.
 #include "base/io/http_client/http_tls.h"
 
 #include <openssl/ssl.h>
@@ -10,7 +10,7 @@
 #include "base/io/tls/tls_policy.h"
 #include "base/io/tls/tls_trust.h"
 
-// ---- what is loaded ----------------------------------------------------------------------------
+// ---- certificate files --------------------------------------------------------------------------
 
 enum { FILE_CA, FILE_CERT, FILE_KEY };
 
@@ -65,7 +65,7 @@ static bool has_two_handshakes(const struct http_call *call)
     return call->request.url.is_https && call->proxy.is_https;
 }
 
-// True for whatever curl may take for an address, such as "0x7f.1".
+// Returns true for any host that curl might treat as an IP address, such as "0x7f.1".
 static bool may_be_address(str host)
 {
     str domain, label;
@@ -75,8 +75,9 @@ static bool may_be_address(str host)
     return str_find(host, ':') != STR_NONE || (label.n && char_is_digit(label.p[0]));
 }
 
-// curl does not say whether a handshake is with the proxy or with the server behind it. SNI does,
-// unless both are addresses; only then curl checks the names, and the policy the rest.
+// curl does not report whether a handshake is with the proxy or the origin server. SNI
+// distinguishes them, unless both hosts are IP addresses. Only then does curl check the names; the
+// policy still checks everything else.
 static bool does_curl_check_names(const struct http_call *call)
 {
     return has_two_handshakes(call) && may_be_address(call->proxy.host) &&
@@ -129,7 +130,7 @@ static void on_handshake_step(const SSL *constant, int where, UNUSED int result)
         SSL_set_options(ssl, SSL_OP_NO_RENEGOTIATION);
 }
 
-// For each new connection, to a proxy too.
+// curl calls this for each new TLS connection, including one to a proxy.
 static CURLcode on_tls_context(UNUSED CURL *easy, void *context, void *owner)
 {
     struct http_call *call = owner;
@@ -147,7 +148,7 @@ static CURLcode on_tls_context(UNUSED CURL *easy, void *context, void *owner)
                                                                          : CURLE_OUT_OF_MEMORY;
 }
 
-// ---- what curl is told -------------------------------------------------------------------------
+// ---- curl's options -----------------------------------------------------------------------------
 
 static str material(const struct http_call *call, size_t which, const struct httpconf_secret *s)
 {
@@ -181,15 +182,15 @@ static void set_versions(CURL *easy, const struct httpconf_tls *tls)
         curl_easy_setopt(easy, CURLOPT_SSL_CIPHER_LIST, "DEFAULT:@SECLEVEL=0");
 }
 
-// curl takes SNI from the URL, so the URL gets the name, and the connection goes to the host all
-// the same. False: no URL can have that name.
+// curl takes SNI from the URL, so put `name` into the URL and connect to the real host with
+// CURLOPT_CONNECT_TO. Returns false if `name` is not valid in a URL.
 static bool set_server_name(struct http_call *call, str name)
 {
     CURLU *u = curl_url();
     char *url = NULL, *host = NULL, *port = NULL;
     bool is_ipv6 = str_find(name, ':') != STR_NONE;
     str expected =
-        arena_printf(&call->mem, is_ipv6 ? "[%.*s]" : "%.*s", STR(name)); // as a URL has it
+        arena_printf(&call->mem, is_ipv6 ? "[%.*s]" : "%.*s", STR(name)); // IPv6 needs brackets
     bool ok =
         u &&
         curl_url_set(u, CURLUPART_URL, call->request.url.text, CURLU_PATH_AS_IS) == CURLUE_OK &&
@@ -226,9 +227,9 @@ static struct tls_trust *find_trust(struct http_call *call, const struct httpcon
     return tls_trust_of_pem(call->env, ca->text);
 }
 
-// curl gets no CAs. But it must not reuse a connection that was verified with other CAs or for
-// another server_name, and it compares CA directories for that. So it gets a directory that is
-// named after both and cannot exist.
+// curl gets no CAs, because on_chain does the verification. But curl must not reuse a connection
+// that was verified with other CAs or another server_name. It compares CURLOPT_CAPATH before reuse,
+// so it gets a nonexistent path that encodes both.
 static void set_trust(struct http_call *call, const struct httpconf_tls *tls)
 {
     CURL *easy = call->transfer.easy;
@@ -268,7 +269,7 @@ void http_tls_setup(struct http_call *call)
              material(call, FILE_CERT, &tls->cert));
     set_blob(easy, CURLOPT_SSLKEY_BLOB, CURLOPT_PROXY_SSLKEY_BLOB,
              material(call, FILE_KEY, &tls->key));
-    curl_easy_setopt(easy, CURLOPT_KEYPASSWD, ""); // an encrypted key fails; nobody is asked
+    curl_easy_setopt(easy, CURLOPT_KEYPASSWD, ""); // fail on an encrypted key, do not prompt
     curl_easy_setopt(easy, CURLOPT_PROXY_KEYPASSWD, "");
 }
 
@@ -277,9 +278,9 @@ void http_tls_clear(struct http_call *call)
     tls_trust_unref(take(&call->tls.trust));
 }
 
-// ---- what went wrong ---------------------------------------------------------------------------
+// ---- errors -------------------------------------------------------------------------------------
 
-// "file /etc/ca.pem", "inline"
+// Describes where a secret comes from: "file /etc/ca.pem" or "inline".
 static str source(struct http_call *call, const struct httpconf_secret *s)
 {
     return s->file.n ? arena_printf(&call->mem, "file %.*s", STR(s->file)) : S("inline");
@@ -301,7 +302,8 @@ void http_tls_explain(struct http_call *call)
                 call->transfer.error_text);
 }
 
-// OpenSSL's "…::tlsv13 alert certificate required, errno 0" in curl's own words.
+// Translates OpenSSL's text in curl's error, such as "…::tlsv13 alert certificate required, errno
+// 0", into Go's wording.
 bool http_tls_explain_alert(struct http_call *call)
 {
     static const struct {

@@ -9,15 +9,15 @@ struct tls_trust;
 struct call_tls {
     struct http_file *files[3]; // references: CA, certificate, key; NULL: not from a file
     struct tls_trust *trust;    // a reference; NULL: no TLS, or no verification
-    str host;                   // in the URL that curl has: the request's, or server_name
+    str host;                   // the host in the URL given to curl: the request's, or server_name
 };
 
-bool http_tls_load(struct http_call *call);   // reads the files of call->conf; false: call->err
+bool http_tls_load(struct http_call *call);   // reads call->conf's files; may set call->err
 void http_tls_unload(struct http_call *call); // releases them
 
-void http_tls_setup(struct http_call *call); // for one transfer
+void http_tls_setup(struct http_call *call); // sets curl's options for a transfer
 void http_tls_clear(struct http_call *call); // releases what http_tls_setup took
 
-// Both set call->err.
-void http_tls_explain(struct http_call *call);       // the transfer's result is about certificates
+// These describe a failed transfer in call->err.
+void http_tls_explain(struct http_call *call);       // for curl's certificate errors
 bool http_tls_explain_alert(struct http_call *call); // false: the server sent no TLS alert

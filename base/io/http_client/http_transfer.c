@@ -4,7 +4,8 @@
 #include "base/core/alloc.h"
 #include "base/io/http_client/http_client_internal.h"
 
-// curl sends the target as it is. An HTTP proxy needs the whole URL there, unless it is tunnelling.
+// Sets the request target, which curl sends unchanged. An HTTP proxy needs the absolute URL, unless
+// the request is tunnelled.
 static void set_url(struct http_call *call)
 {
     const struct http_url *url = &call->request.url;
@@ -136,7 +137,7 @@ static bool is_on_foreign_tls(const struct http_call *call)
            tls->internals;
 }
 
-// HTTP/2 gets a connection for each request: libcurl 7.88 fails on one that it has kept.
+// Each HTTP/2 request gets its own connection, because libcurl 7.88 fails when it reuses one.
 static void set_version(struct http_call *call)
 {
     bool is_http2 = call->conf && call->conf->needs_http2;

@@ -11,18 +11,19 @@ struct call_transfer {
     const char *host_line;         // a Host header that differs from curl's URL; NULL: none
     size_t next_piece, piece_sent; // of a long body
     struct timer body_timer;       // ends the wait for a response body that the call does not need
-    bool is_request_started;       // earlier headers are a proxy's response to CONNECT
+    // Headers received before this is set are a proxy's response to CONNECT.
+    bool is_request_started;
     bool is_retry;
-    bool is_decoding; // the client asked for gzip, not the requester
+    bool is_decoding; // the client added Accept-Encoding: gzip, so it decodes the body
     bool was_cut_off; // a kept connection ended before any byte of the response
     CURLcode result;
-    char error_text[CURL_ERROR_SIZE]; // curl's
+    char error_text[CURL_ERROR_SIZE]; // curl's error buffer
 };
 
 void http_transfer_setup(struct http_call *call, const struct dns_record *records, size_t count);
 void http_transfer_clear(struct http_call *call); // frees the lists and the response; keeps `easy`
 bool http_transfer_is_uploading(const struct http_call *call);
-bool http_transfer_may_retry(const struct http_call *call); // after a failure
+bool http_transfer_may_retry(const struct http_call *call); // call after a failed transfer
 void http_transfer_explain(struct http_call *call); // http_error.c: sets call->err from `result`
 
 void http_list_add(struct curl_slist **list, const char *line);

@@ -81,7 +81,7 @@ static bool parse_authority(const struct url_pieces *p, struct arena *mem, struc
         if ((uint8_t)url->host.p[i] <= ' ' || strchr("/?#@\\[]", url->host.p[i]))
             return err_set(err, ERR_INVALID, "invalid character in host name");
     }
-    // A port that is no number is not shown: it is often the start of a password with a '/' in it.
+    // A non-numeric port is not shown, because it is often the start of a password with a '/'.
     uint64_t port = url->is_https ? 443 : 80;
     if (ret_port->n && !str_to_u64(*ret_port, &port))
         return err_set(err, ERR_INVALID, "invalid port after host");

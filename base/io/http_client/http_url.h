@@ -8,7 +8,7 @@
 
 struct http_url {
     const char *text;   // origin and target: no user info, no fragment
-    const char *target; // the end of `text`: "/a%20b?c"
+    const char *target; // the path and query, a suffix of `text`: "/a%20b?c"
     str host;           // ASCII, without brackets
     uint16_t port;
     bool is_https;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// From the listening socket to microhttpd, which has none of its own: at EMFILE it would stop
-// accepting and never resume. A connection is pending until its PROXY header has been read, which
-// names the client's address, and until its first byte shows TLS. Plain HTTP there gets a 400.
+// Accepts connections and passes them to microhttpd. microhttpd does not get the listening socket,
+// because at EMFILE it would stop accepting and never resume. A connection is pending while its
+// PROXY header is read and, on a TLS server, until its first byte arrives. Plain HTTP sent to a TLS
+// server gets a 400.
 #include <errno.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -70,14 +71,15 @@ static void await_first_bytes(struct http_server *s, int fd, const struct addr *
     poll_set(s->env, fd, POLL_READ, on_readable, p);
 }
 
-// ---- HTTP where TLS is spoken ------------------------------------------------------------------
+// ---- plain HTTP sent to a TLS server ------------------------------------------------------------
 
 static void on_linger_end(void *owner)
 {
     close(pending_release(owner));
 }
 
-// Until the other side closes as well: a reset would overtake the answer.
+// Discards input until the client closes. Closing earlier would send a reset, which could destroy
+// the response.
 static void on_linger(void *owner, int fd, UNUSED int events)
 {
     char dropped[4096];
@@ -93,7 +95,7 @@ static void on_first_byte(void *owner, int fd, UNUSED int events)
     struct pending_connection *p = owner;
     struct http_server *s = p->server;
     struct addr peer = p->peer;
-    char first = 0; // of a method's name, or of a TLS record
+    char first = 0; // a capital letter starts an HTTP method, and never a TLS record
     ssize_t got = recv(fd, &first, 1, MSG_PEEK);
     if (got < 0 && (errno == EAGAIN || errno == EINTR))
         return;
@@ -106,7 +108,7 @@ static void on_first_byte(void *owner, int fd, UNUSED int events)
     poll_set(s->env, fd, POLL_READ, on_linger, p);
 }
 
-static void on_no_first_byte(void *owner) // microhttpd waits on
+static void on_no_first_byte(void *owner) // leave the wait to microhttpd
 {
     struct pending_connection *p = owner;
     struct http_server *s = p->server;
@@ -124,7 +126,7 @@ static void after_proxy_header(struct http_server *s, int fd, const struct addr 
 
 // ---- PROXY headers -----------------------------------------------------------------------------
 
-// Not a byte more than the header: what follows is TLS or HTTP.
+// Reads exactly the PROXY header, because the bytes after it belong to TLS or HTTP.
 static void on_readable(void *owner, int fd, UNUSED int events)
 {
     struct pending_connection *p = owner;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Listening addresses as text, with the error texts of Go's net.Listen.
+// Opens listening sockets from textual addresses, with the error texts of Go's net.Listen.
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -14,7 +14,7 @@
 
 // ---- TCP -----------------------------------------------------------------------------------
 
-// A name is looked up by libc: this happens at start-up only.
+// Resolves a host with libc's blocking lookup, which is acceptable at start-up.
 static bool resolve_host(str host, bool is_ipv4_only, struct addr *ret, struct err *err)
 {
     if (addr_parse_ip(host, ret)) {
@@ -44,7 +44,7 @@ static bool resolve_host(str host, bool is_ipv4_only, struct addr *ret, struct e
     return is_fine || err_set(err, ERR_NOT_FOUND, "listen tcp: lookup %s: no such host", name);
 }
 
-// "http": 80, as the system's table of services says.
+// Looks up a port by its service name, such as "http", in the system's services database.
 static bool find_service(str name, uint64_t *ret)
 {
     char text[64];
@@ -78,7 +78,7 @@ static bool listen_parse(str listen, bool is_ipv4_only, struct addr *ret, struct
     str host, port_text;
     uint64_t port = 0;
     if (listen.n == 0)
-        listen = S(":0"); // as Go: everywhere, at any port
+        listen = S(":0"); // as in Go: all interfaces, any port
     if (!str_cut_last(listen, ':', &host, &port_text))
         return err_set(err, ERR_INVALID, "listen tcp: address %.*s: missing port in address",
                        STR(listen));
@@ -116,7 +116,7 @@ int http_listen_socket(str listen, bool is_ipv4_only, struct addr *ret_bound, st
 
 // ---- Unix sockets --------------------------------------------------------------------------
 
-// What a killed process has left: a socket file that refuses connections.
+// Returns true for a socket file that nothing listens on, as left by a killed process.
 static bool is_stale_socket(const struct sockaddr_un *sa)
 {
     struct stat st;
@@ -131,7 +131,7 @@ static bool is_stale_socket(const struct sockaddr_un *sa)
     return is_stale;
 }
 
-// Nobody can connect before listen(), so the file's first mode does no harm.
+// No client can connect before listen(), so the file's mode before chmod does not matter.
 static bool bind_unix(int fd, str path)
 {
     struct sockaddr_un sa = {.sun_family = AF_UNIX};
@@ -161,7 +161,8 @@ int http_listen_unix(str path, struct err *err)
     return -1;
 }
 
-// The file goes first: while the socket listens, no successor can have replaced it.
+// The file is removed before the close. While the socket listens, no successor process can have
+// replaced the file.
 void http_close_socket(int fd, const struct http_server_options *options)
 {
     struct sockaddr_un sa = {0};
@@ -184,7 +185,7 @@ bool http_adopt_socket(int fd, struct addr *ret_bound, struct err *err)
         fcntl(fd, F_SETFD, FD_CLOEXEC) != 0 ||
         fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK) != 0)
         return err_os(err, ERR_NETWORK, errno, "descriptor %d", fd);
-    *ret_bound = (struct addr){0}; // stays so for a Unix socket
+    *ret_bound = (struct addr){0}; // stays zero for a Unix socket
     addr_from_os((struct sockaddr *)&sa, ret_bound);
     return listens || err_set(err, ERR_NETWORK, "descriptor %d does not listen", fd);
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The reply to an exchange: made into microhttpd's response, whole or in pieces. microhttpd takes
-// a response only when it asks for one, so a reply that comes later resumes the connection and
-// waits for the question.
+// Turns a reply into a microhttpd response, whole or streamed. microhttpd accepts a response only
+// inside its request callback, so a later reply resumes the connection and waits for that callback.
 #include "base/core/alloc.h"
 #include "base/io/http_server/http_exchange.h"
 
@@ -13,7 +12,7 @@ void exchange_tell_done(struct exchange *x)
         done(x->reply.owner);
 }
 
-// On the core thread.
+// Produces the next piece of a streamed reply. Runs on the core thread.
 static void make_piece(void *exchange)
 {
     struct exchange *x = exchange;
@@ -48,7 +47,7 @@ static ssize_t on_send(void *cls, UNUSED uint64_t pos, char *to, size_t max)
     return (ssize_t)n;
 }
 
-// Header values are one line: what would end it becomes a space, as in Go.
+// Copies header text, replacing line breaks, tabs and NULs with spaces to keep it on one line.
 static char *header_text(struct arena *mem, str s)
 {
     char *c = arena_c(mem, s);
@@ -73,7 +72,7 @@ static void add_headers(struct exchange *x, const struct http_reply *reply)
                                 header_text(&x->mem, x->access_headers[i].value));
 }
 
-// The body lives in the exchange, which outlives the response: no copy of microhttpd's own.
+// The body is stored in the exchange, which outlives the response, so microhttpd need not copy it.
 static void make_response(struct exchange *x, const struct http_reply *reply)
 {
     if (reply->next) {

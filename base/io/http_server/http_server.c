@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The core thread's part: connections are shared out among the loops, requests come back.
+// The core thread's part of the server: distributes connections over the loops, and handles the
+// requests that they send back.
 #include "base/io/http_server/http_server.h"
 
 #include "base/core/alloc.h"
 #include "base/io/http_server/http_exchange.h"
 
-#define SLOTS_PER_LOOP_MIN 64        // or there are fewer loops: each takes six descriptors
-#define STOP_LOOK_PAUSE    DUR_MS(2) // between two looks whether all requests have ended
+#define SLOTS_PER_LOOP_MIN 64 // fewer slots mean fewer loops, since each needs six descriptors
+#define STOP_LOOK_PAUSE    DUR_MS(2) // how often a stopping server checks for open requests
 
 // ---- connections ---------------------------------------------------------------------------
 
@@ -86,7 +87,7 @@ void http_server_on_request(void *exchange)
         hand_over(x);
 }
 
-// ---- the end -------------------------------------------------------------------------------
+// ---- stopping -----------------------------------------------------------------------------------
 
 static void server_free(struct http_server *s)
 {
@@ -120,8 +121,8 @@ static void on_stop_timer(void *owner)
 void http_server_stop(struct http_server *s, dur_ns grace, void (*on_stopped)(void *), void *owner)
 {
     assert(!timer_is_set(&s->stop_timer));
-    s->opt.counts = &s->own_counts; // the others may be gone
-    s->is_ending = grace <= 0;      // and so may the handler
+    s->opt.counts = &s->own_counts; // the caller may free its own counts from here on
+    s->is_ending = grace <= 0;      // without a grace period, never call the handler again
     s->grace_end = add_saturated(env_mono(&s->env->env), grace);
     s->on_stopped = on_stopped;
     s->stop_owner = owner;
@@ -133,13 +134,13 @@ void http_server_stop(struct http_server *s, dur_ns grace, void (*on_stopped)(vo
 
 void http_servers_drop(struct env_uv *e)
 {
-    list_each (node, &e->servers) // ending one runs the messages of all
+    list_each (node, &e->servers) // mark all first: freeing one server runs every server's messages
         list_item(node, struct http_server, link)->is_ending = true;
     list_each_safe (node, &e->servers)
         server_free(list_item(node, struct http_server, link));
 }
 
-// ---- the beginning -------------------------------------------------------------------------
+// ---- starting -----------------------------------------------------------------------------------
 
 static int listening_socket(const struct http_server_options *options, struct addr *ret_bound,
                             struct err *err)

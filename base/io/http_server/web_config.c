@@ -12,7 +12,7 @@
 
 #define VERDICT_BYTES 32
 
-// Of nobody's password, with the usual cost: for names that are unknown.
+// A hash with the usual cost. It is checked for unknown users, so that timing does not reveal them.
 static const char DUMMY_HASH[] = "$2b$10$8iH9r6x363h/H96dklUOOOzjK28VUlWluPAy3OrjjFhLnW9qZVCvS";
 
 struct verdict {
@@ -22,17 +22,17 @@ struct verdict {
 
 struct web_access {
     struct env *env;
-    uint32_t refs; // the server, and a login under way
+    uint32_t refs; // one for the server, and one for a running password check
     str path;
     struct tls_stamp stamp;
-    struct arena mem; // of conf
+    struct arena mem; // holds `conf`
     struct webconf conf;
-    bool is_good; // the file, when it was read last
+    bool is_good; // the file was valid when it was last read
     struct tls *tls;
 
     double tokens;
     mono_ns tokens_at;
-    struct web_rate_limit rate_limit; // of the start
+    struct web_rate_limit rate_limit; // fixed at the start; not reloaded
 
     struct verdict verdicts[WEB_VERDICTS_MAX];
     size_t verdict_count;
@@ -43,20 +43,20 @@ struct web_access {
 };
 
 struct login {
-    struct list link; // web_access.logins; the first one may be at a worker
+    struct list link; // in web_access.logins, whose first item may be on a worker
     struct web_access *access;
-    struct exchange *exchange; // NULL: nobody waits any more
+    struct exchange *exchange; // NULL if the request is no longer waiting
     void (*on_allowed)(struct exchange *x);
     uint8_t key[VERDICT_BYTES];
     char password[WEB_SECRET_BYTES_MAX + 1];
     char hash[64];
-    bool is_known; // the name; otherwise the comparison only takes its time
+    bool is_known; // the user exists; otherwise DUMMY_HASH is checked
     bool is_good;
 };
 
 // ---- the file ------------------------------------------------------------------------------
 
-// TLS without a file around it.
+// Uses TLS settings that were given directly, without a file.
 static bool access_set_tls(struct web_access *a, const struct tlsconf *tls, struct err *err)
 {
     a->tls = tls_new(a->env, tls, err);
@@ -130,7 +130,7 @@ bool web_access_has_tls(const struct web_access *a)
     return a->tls != NULL;
 }
 
-// ---- answers -------------------------------------------------------------------------------
+// ---- responses ----------------------------------------------------------------------------------
 
 static void respond(struct exchange *x, int status, const char *text,
                     const struct http_header *more)
@@ -154,7 +154,7 @@ static void respond_unauthorized(struct exchange *x)
     respond(x, 401, "Unauthorized\n", &BASIC);
 }
 
-// Copies, since the file may be read again before the reply is sent.
+// Copies the configured headers, because the file may be reloaded before the reply is sent.
 static void take_headers(const struct web_access *a, struct exchange *x)
 {
     const struct yaml_str_map *map = &a->conf.headers;
@@ -163,7 +163,7 @@ static void take_headers(const struct web_access *a, struct exchange *x)
         str value = map->items[i].value;
         x->access_headers[x->access_header_count++] = (struct http_header){
             arena_str(&x->mem, map->items[i].key),
-            value.n ? arena_str(&x->mem, value) : S(" ")}; // microhttpd sends no empty one
+            value.n ? arena_str(&x->mem, value) : S(" ")}; // microhttpd rejects an empty value
     }
 }
 
@@ -211,7 +211,7 @@ static struct verdict *verdict_find(struct web_access *a, const uint8_t key[VERD
     return NULL;
 }
 
-// A full memory forgets a tenth, at random.
+// Caches a result. A full cache first evicts a random tenth.
 static void verdict_add(struct web_access *a, const uint8_t key[VERDICT_BYTES], bool is_good)
 {
     if (a->verdict_count == WEB_VERDICTS_MAX) {
@@ -257,12 +257,12 @@ static void login_compared(void *job)
     access_unref(a);
 }
 
-// One at a time, in order: guessing passwords must not take all workers.
+// Checks one password at a time, in order, so that password guessing cannot occupy all workers.
 static void access_compare_next(struct web_access *a)
 {
     while (!a->is_comparing && !list_is_empty(&a->logins)) {
         struct login *l = list_item(a->logins.next, struct login, link);
-        const struct verdict *v = verdict_find(a, l->key); // the same was asked meanwhile
+        const struct verdict *v = verdict_find(a, l->key); // it may have been cached meanwhile
         if (v) {
             l->is_good = v->is_good;
             login_conclude(l);
@@ -287,7 +287,8 @@ static void verdict_key(const struct web_access *a, str name, const struct login
     crypto_generichash_final(&state, ret, VERDICT_BYTES);
 }
 
-// "Basic bmFtZTpwYXNzd29yZA==": name and password, in a buffer to be wiped. False: neither.
+// Decodes "Basic bmFtZTpwYXNzd29yZA==" into `out`, which the caller must wipe. Returns false if the
+// header is missing or malformed.
 static bool read_credentials(const struct exchange *x, struct buf *out, str *ret_name,
                              str *ret_password)
 {
@@ -323,7 +324,7 @@ static void authenticate(struct web_access *a, struct exchange *x,
     memcpy(l->hash, l->is_known ? hash.p : DUMMY_HASH,
            l->is_known ? hash.n : sizeof(DUMMY_HASH) - 1);
     verdict_key(a, name, l, l->key);
-    x->public.user = arena_str(&x->mem, name); // without a good verdict no handler sees it
+    x->public.user = arena_str(&x->mem, name); // a handler sees it only after a successful check
     list_append(&a->logins, &l->link);
     a->login_count++;
     const struct verdict *v = verdict_find(a, l->key);
@@ -408,7 +409,7 @@ void web_tls_apply(struct web_tls *t, gnutls_session_t session)
     tls_ignore_key_usage(session);
 }
 
-// ---- the end -------------------------------------------------------------------------------
+// ---- freeing ------------------------------------------------------------------------------------
 
 static void access_unref(struct web_access *a)
 {
@@ -428,10 +429,10 @@ void web_access_free(struct web_access *a)
         struct login *l = list_item(node, struct login, link);
         struct exchange *x = take(&l->exchange);
         if (x)
-            respond_unauthorized(x); // an orphan: it goes nowhere
+            respond_unauthorized(x); // the server is gone, so this only releases the exchange
         bool is_at_worker = a->is_comparing && a->logins.next == node;
         if (is_at_worker)
-            continue; // frees itself
+            continue; // the worker's completion callback frees it
         list_remove(&l->link);
         a->login_count--;
         login_free(l);

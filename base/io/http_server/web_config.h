@@ -1,37 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
-// web_config.h: access to an HTTP server: what a web configuration file says about TLS, users,
-// headers and rate (base/model/webconf.h), or TLS alone.
+// web_config.h: applies a web configuration (base/model/webconf.h) to an HTTP server: TLS, basic
+// authentication, response headers and the rate limit.
 //
-// The file is looked at before each request and each TLS connection, and read again when it has
-// changed. One that is no good answers every request with 500 until it is mended; the TLS settings
-// in force stay. Passwords are compared on a worker, one at a time; verdicts are remembered under a
-// keyed hash, so that no password stays in memory. Who is unknown costs as much time as who is.
+// The file is checked before each request and each TLS connection, and reloaded if it has changed.
+// While it is invalid, every request gets a 500, and the previous TLS settings stay active.
+// Passwords are verified on a worker, one at a time. The results are cached under a keyed hash, so
+// no password stays in memory. An unknown user takes as long to reject as a known one.
 #pragma once
 #include <gnutls/gnutls.h>
 
 #include "base/io/loop/io.h"
 #include "base/model/webconf.h"
 
-#define WEB_VERDICTS_MAX     100  // remembered
-#define WEB_LOGINS_MAX       1024 // waiting for their verdict; then 503
-#define WEB_SECRET_BYTES_MAX 1024 // of name and password; bcrypt looks at 72 bytes of the latter
+#define WEB_VERDICTS_MAX     100  // cached password checks
+#define WEB_LOGINS_MAX       1024 // pending password checks; more get a 503
+#define WEB_SECRET_BYTES_MAX 1024 // name and password together; bcrypt uses 72 password bytes
 
 struct exchange;
 struct web_access;
 
-// NULL: the file is bad.
+// Returns NULL if the configuration is invalid.
 struct web_access *web_access_new(struct env *env, const struct web_config *config,
                                   struct err *err);
-// Requests that wait for their verdict are answered: they must be orphans by then.
+// Responds with 401 to requests that still await a password check. Their server must be gone.
 void web_access_free(struct web_access *a);
 bool web_access_has_tls(const struct web_access *a);
 
-// A request's headers have come: hands it to on_allowed, or answers it, now or later.
+// Checks a request whose headers have arrived. It either calls on_allowed or sends an error
+// response, possibly later.
 void web_access_check(struct web_access *a, struct exchange *x,
                       void (*on_allowed)(struct exchange *x));
 
-// Certificate and demands for one TLS connection, as they are now. It must outlive the session.
+// Takes a snapshot of the TLS settings for one connection. It must outlive the session.
 struct web_tls *web_tls_new(struct web_access *a);
 void web_tls_free(struct web_tls *t);                            // NULL is fine
-void web_tls_apply(struct web_tls *t, gnutls_session_t session); // on the session's thread
-str web_tls_client_name(const struct web_tls *t); // the same; of a verified certificate, or empty
+void web_tls_apply(struct web_tls *t, gnutls_session_t session); // call on the session's thread
+// Returns the name in the verified client certificate, or "". Call it on the session's thread.
+str web_tls_client_name(const struct web_tls *t);

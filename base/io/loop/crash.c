@@ -14,7 +14,7 @@
 
 #define FRAMES_MAX         64
 #define SIGNAL_STACK_BYTES ((size_t)64 << 10)
-#define REPORT_SECONDS_MAX 5 // stderr may be a full pipe, and the unwinder takes a lock
+#define REPORT_SECONDS_MAX 5 // a report can hang on a full pipe or the unwinder's lock
 
 static const struct {
     int number;
@@ -37,7 +37,7 @@ static void put(int fd, const char *text)
     UNUSED ssize_t written = write(fd, text, strlen(text));
 }
 
-// At the last level further lines would change nothing, so a crash loop cannot fill the disk.
+// Nothing is recorded at the last safe mode level, so a crash loop cannot fill the disk.
 static void record_crash(void)
 {
     if (!process.path[0] || process.mode == SAFE_MODE_EMPTY)
@@ -79,10 +79,10 @@ static void on_fatal_signal(int signum, siginfo_t *info, UNUSED void *context)
     sigaction(signum, &process.former[i], NULL);
     if (signum == SIGSEGV && info->si_code > 0) {
         alarm(0); // a sanitizer's report or a core dump may take longer
-        return;   // the instruction faults again, and they show its address
+        return;   // the instruction faults again, so that report shows its address
     }
     raise(signum);
-    exit_as_crashed(signum); // a container's first process ignores its own signals
+    exit_as_crashed(signum); // PID 1 of a container ignores the signals that it raises
 }
 
 // ---- threads -----------------------------------------------------------------------------------

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// crash.h: what a server does about its own bugs.
+// crash.h: crash reports, and the crash record from which safe mode is derived.
 //
 // A fatal signal prints the version and a backtrace to stderr, and appends its Unix time to the
 // file "crashes" in the data directory. The next start derives its safe mode from that file.
@@ -17,9 +17,10 @@ void crash_catch(const char *program);
 // crash_catch provides the main thread's.
 void crash_run_thread(void (*run)(void *job), void *job);
 
-// Reads the earlier crashes, and records later ones there. Call it once the directory is locked.
+// Reads earlier crashes from the directory, and records later ones there. Call it once the
+// directory is locked.
 enum safe_mode crash_file_open(str directory);
-// After an orderly shutdown. In safe mode it removes the file, so the next start is a normal one.
+// Call after an orderly shutdown. In safe mode it removes the file, so the next start is normal.
 void crash_file_close(void);
 
-void crash_expose(struct metrics *m); // the safe mode and the failed invariants
+void crash_expose(struct metrics *m); // registers the safe mode and internal error metrics

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// io.h: what the files of this folder share: the environment itself, polled descriptors, the
-// operating system's addresses and error texts. Not for others.
+// io.h: declarations private to base/io: the environment struct, descriptor polling, and
+// conversions of the operating system's addresses and errors.
 #pragma once
 #include <sys/socket.h>
 #include <uv.h>
@@ -21,28 +21,28 @@ struct side_loop;
 struct tls_trusts;
 struct workers;
 
-// Something that looks at the world once per turn, right before the loop waits.
+// A callback that runs once per loop iteration, just before the loop polls.
 struct turn_hook {
     struct list link; // env_uv.turn_hooks
     void (*fn)(void *owner);
     void *owner;
 };
 
-struct known_offset { // of our zone
+struct known_offset { // a cached UTC offset of the local time zone
     time_t at;
     int32_t offset_s;
 };
 
 struct env_uv {
-    struct env env; // first: a struct env * of ours is a struct env_uv *
+    struct env env; // must be first, for env_uv_of
     struct env_uv_options options;
     uv_loop_t loop;
     struct loop_queue queue;
     uv_prepare_t prepare;
-    uv_timer_t timer;                 // the loop's view of `timers`
-    mono_ns timer_armed_at;           // deadline `timer` stands for
-    struct timer_queue timers;        // every timer, ours and our users'
-    struct known_offset offsets[256]; // by second: lists ask for the last minutes again and again
+    uv_timer_t timer;                 // fires for the earliest of `timers`
+    mono_ns timer_armed_at;           // the deadline for which `timer` is armed
+    struct timer_queue timers;        // all timers, of base/io and of its callers
+    struct known_offset offsets[256]; // a cache by second; API lists format many recent times
     struct rand rand;
     bool is_stopping;
     bool is_closing; // inside env_uv_free
@@ -56,21 +56,21 @@ struct env_uv {
     struct list orphans;        // exchanges that outlived their server
     struct list replaces;       // struct replacement: those with a piece to write, one at a time
     struct list acceptors;      // struct acceptor
-    struct list idle_slots;     // struct client_slot, the longest idle first
-    uv_mutex_t idle_slots_lock; // of that list: side loops move their own in it
+    struct list idle_slots;     // struct client_slot, longest idle first
+    uv_mutex_t idle_slots_lock; // guards idle_slots, which side loops also change
     size_t slot_count, kept_slot_count, slot_max;
     bool is_replacing;
-    struct side_loop *sides[HTTP_LOOPS_MAX]; // NULL: not started; the first place is this loop's
+    struct side_loop *sides[HTTP_LOOPS_MAX]; // NULL until started; index 0 is unused
     size_t core_connections_max;             // HTTP_SERVER_CORE_CONNECTIONS
     struct workers *workers;
-    size_t job_count; // what env_uv_free waits for: workers' jobs, files being closed
+    size_t job_count; // worker jobs in progress, which env_uv_free waits for
 
     struct fd_poll **polls; // by descriptor
     size_t poll_cap;
 
     struct dns *dns;
     struct http_client *http;
-    struct tls_trusts *trusts; // NULL: not asked for yet
+    struct tls_trusts *trusts; // NULL until first used
     struct env_uv_counts counts;
 
     uint64_t idle_ns_seen; // for on_turn
@@ -83,29 +83,31 @@ static inline struct env_uv *env_uv_of(struct env *env)
     return (struct env_uv *)(void *)env;
 }
 
-static inline mono_ns loop_now(const struct env_uv *e) // when this turn began, to the millisecond
+static inline mono_ns loop_now(const struct env_uv *e) // the start of this iteration, to the ms
 {
     return DUR_MS((int64_t)uv_now(&e->loop));
 }
 
 // ---- env_uv.c --------------------------------------------------------------------------------
 
-// Timers, polled descriptors and a queue, and nothing else. NULL: no descriptors are left.
+// Creates an environment with only timers, descriptor polling and a message queue. Returns NULL if
+// the process is out of descriptors.
 struct env_uv *env_uv_new_bare(const struct env_uv_options *options);
 void env_uv_free_bare(struct env_uv *e);
 
-// ---- side_loops.c: loops beside the core thread's, for HTTP servers --------------------------
+// ---- side_loops.c: additional event loops for HTTP servers --------------------------------------
 
-// Started when it is first asked for; 0 is the core's own. NULL: no thread or descriptor is left.
+// Returns a loop, starting it on first use; number 0 is the core loop. Returns NULL if no thread or
+// descriptor is available.
 struct env_uv *side_loop_get(struct env_uv *core, size_t number);
-void side_loops_end(struct env_uv *core); // after their servers
+void side_loops_end(struct env_uv *core); // call after the servers are freed
 
 // ---- workers.c -------------------------------------------------------------------------------
 
 struct workers *workers_new(void);
 void workers_free(struct workers *w); // no job may be left
 
-// What env_work does, for the files of this folder: they use WORK_DISK as well.
+// The implementation of env_work, which base/io also calls directly.
 void io_work(struct env *env, enum work_class class, void (*run)(void *job),
              void (*on_done)(void *job), void *job);
 bool io_work_beside(struct task other, struct task own);
@@ -114,35 +116,35 @@ bool io_work_beside(struct task other, struct task own);
 
 #define POLL_READ  1
 #define POLL_WRITE 2
-#define POLL_ERROR 4 // only reported
+#define POLL_ERROR 4 // reported, but never requested
 
 typedef void poll_fn(void *owner, int fd, int events);
 
-// Watches a descriptor for `events`, replacing what was asked before. At most one watch per
-// descriptor; it must be dropped before the descriptor is closed.
+// Watches a descriptor for `events`, replacing any earlier watch on it. Call poll_drop before
+// closing the descriptor.
 void poll_set(struct env_uv *e, int fd, int events, poll_fn *fn, void *owner);
-void poll_drop(struct env_uv *e, int fd); // not watched: nothing
+void poll_drop(struct env_uv *e, int fd); // does nothing if fd is not watched
 void poll_done(struct env_uv *e);
 
 // ---- os.c ------------------------------------------------------------------------------------
 
 #define OS_TEXT_BYTES 128
 
-// "connection refused": the words of Go's syscall package, which are libc's in lower case.
+// Returns the text for an errno as Go has it: libc's text in lower case ("connection refused").
 const char *os_text(int errnum, char text[static OS_TEXT_BYTES]);
 
-// "<operation>: <words for errnum>". Always returns false.
+// Sets the error "<operation>: <text for errnum>". Always returns false.
 bool err_os(struct err *err, enum err_code code, int errnum, const char *fmt, ...) PRINTF(4, 5);
 
 socklen_t addr_to_os(const struct addr *a, struct sockaddr_storage *ret);
-// An IPv4 address inside an IPv6 one becomes IPv4. False for other families.
+// An IPv4-mapped IPv6 address becomes IPv4. Returns false for a family other than IPv4 or IPv6.
 bool addr_from_os(const struct sockaddr *sa, struct addr *ret);
-// The same address for a socket that speaks only IPv6.
+// Converts an IPv4 address to its IPv4-mapped form, for an IPv6 socket.
 struct addr addr_mapped(const struct addr *a);
-// What to bind for listening at `a`. As in Go, 0.0.0.0 and [::] both stand for every address of
-// both families: that is [::] without IPV6_V6ONLY, or 0.0.0.0 on a host without IPv6.
+// Returns the address to bind in order to listen at `a`. As in Go, 0.0.0.0 and [::] both mean all
+// addresses of both families: [::] without IPV6_V6ONLY, or 0.0.0.0 on a host without IPv6.
 struct addr addr_to_bind(const struct addr *a);
-bool socket_allow_ipv4(int fd); // on an IPv6 socket, whatever net.ipv6.bindv6only says
+bool socket_allow_ipv4(int fd); // clears IPV6_V6ONLY, overriding net.ipv6.bindv6only
 
 #define ADDR_TEXT_BYTES 64
 const char *addr_text(const struct addr *a, char text[static ADDR_TEXT_BYTES]);
@@ -173,4 +175,4 @@ size_t net_stream_pending(const struct stream *s);
 void net_stream_close(struct stream *s);
 
 void net_udp_close_all(struct env_uv *e);
-void net_stream_close_all(struct env_uv *e); // listeners as well; nothing is flushed
+void net_stream_close_all(struct env_uv *e); // also closes listeners; nothing is flushed

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// loop_queue.h: messages from any thread to an event loop. Not for other folders.
+// loop_queue.h: messages from any thread to an event loop. Private to base/io.
 //
 // A message is embedded in the object that it is about, and passes ownership of that object to the
 // receiving loop. Messages that one thread sends with the same function run in order.
@@ -18,23 +18,23 @@ struct loop_message {
 
 struct loop_queue {
     uv_async_t wakeup;
-    uv_mutex_t lock; // of `incoming`
+    uv_mutex_t lock; // guards `incoming`
     struct list incoming;
     struct list outgoing; // sent by this loop at the end of its iteration
 };
 
 void loop_queue_init(struct loop_queue *q, uv_loop_t *loop);
-void loop_queue_close(struct loop_queue *q);   // no other thread refers to it any more
-void loop_queue_run_all(struct loop_queue *q); // now; otherwise the loop runs them in slices
+void loop_queue_close(struct loop_queue *q);   // no other thread may still use the queue
+void loop_queue_run_all(struct loop_queue *q); // runs all messages at once, not in slices
 void loop_queue_flush(struct loop_queue *q);   // sends `outgoing`
 
-// From any thread, at once.
+// Sends a message immediately. Any thread may call this.
 void loop_queue_send(struct loop_queue *to, struct loop_message *m, void (*run)(void *owner),
                      void *owner);
 // Sent at the end of this iteration, so callers up the stack may still use the object.
 void loop_queue_send_later(struct loop_queue *from, struct loop_queue *to, struct loop_message *m,
                            void (*run)(void *owner), void *owner);
-// Runs fn on the other loop and waits; every earlier message of either loop has then been sent.
-// Only the core thread may wait for another one. `to` may be `from`.
+// Runs fn on the loop of `to` and waits for it; both loops' earlier messages are sent first. Only
+// the core thread may call this. `to` may equal `from`.
 void loop_queue_call(struct loop_queue *from, struct loop_queue *to, void (*fn)(void *owner),
                      void *owner);

@@ -11,7 +11,7 @@ const char *os_text(int errnum, char text[static OS_TEXT_BYTES])
     char words[OS_TEXT_BYTES];
 #ifdef __GLIBC__
     const char *said = strerror_r(errnum, words, sizeof(words));
-#else // POSIX's
+#else // the POSIX strerror_r returns an int
     const char *said = strerror_r(errnum, words, sizeof(words)) == 0 ? words : "unknown error";
 #endif
     snprintf(text, OS_TEXT_BYTES, "%s", said);
@@ -41,7 +41,7 @@ socklen_t addr_to_os(const struct addr *a, struct sockaddr_storage *ret)
         memcpy(&in6->sin6_addr, a->ip, 16);
         return sizeof(*in6);
     }
-    struct sockaddr_in *in = (struct sockaddr_in *)ret; // no address: 0.0.0.0
+    struct sockaddr_in *in = (struct sockaddr_in *)ret; // an unset address becomes 0.0.0.0
     in->sin_family = AF_INET;
     in->sin_port = htons(a->port);
     memcpy(&in->sin_addr, a->ip, 4);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Descriptors owned by curl, c-ares and microhttpd, watched by the loop.
 //
-// libuv aborts when a watched descriptor is closed first, and when two handles watch one. So one
-// table by descriptor owns all watches, and a handle's memory goes in its close callback only.
+// libuv aborts if a watched descriptor is closed, or if two handles watch the same descriptor. So a
+// single table, indexed by descriptor, owns all watches. A handle is freed only in its close
+// callback.
 #include "base/core/alloc.h"
 #include "base/io/loop/io.h"
 
@@ -32,11 +33,11 @@ static void on_poll(uv_poll_t *handle, int status, int uv_events)
                  (uv_events & UV_WRITABLE ? POLL_WRITE : 0) | (status < 0 ? POLL_ERROR : 0);
     int watched = p->events;
     if (status < 0)
-        p->events = 0; // the loop has stopped watching it
+        p->events = 0; // libuv stops watching after an error
     p->fn(p->owner, p->fd, events);
     if (p->events || uv_is_closing((uv_handle_t *)handle))
         return;
-    p->events = watched; // there may be data in front of the error
+    p->events = watched; // watch again: unread data may precede the error
     start(p);
 }
 

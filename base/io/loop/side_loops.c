@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A side loop is a bare environment on a thread of its own. It stays until the core's goes, since
-// an exchange may outlive its server.
+// A side loop is a bare environment on its own thread. It lives until the core environment is
+// freed, because an exchange may outlive its server.
 #define BANNED_ALLOW_IMPURE
 #include <pthread.h>
 #include <sched.h>

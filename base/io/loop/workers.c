@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each class of work (base/env/env.h) has threads of its own, so that no class waits for another.
-// The first thread of each is there from the start: later, nothing fails for want of one. More come
-// when none is free for a job, up to the class' maximum, and stay.
+// The worker thread pools, one per work class (base/env/work.h). Each pool's first thread is
+// created at start-up, so a job can always run. More threads are added, up to the class's maximum,
+// when all are busy. Threads never exit while the environment lives.
 #include <pthread.h>
 
 #include "base/core/alloc.h"
 #include "base/io/loop/crash.h"
 #include "base/io/loop/io.h"
 
-#define THREADS_MAX WORK_DISK_THREADS_MAX // the largest of them
+#define THREADS_MAX WORK_DISK_THREADS_MAX // the largest maximum of any class
 
 static const struct {
     const char *thread_name; // for ps and gdb; at most 15 bytes
@@ -38,7 +38,7 @@ struct pool {
 };
 
 struct workers {
-    uv_mutex_t lock; // of all that follows
+    uv_mutex_t lock; // guards the members below
     struct pool pools[WORK_CLASSES];
     bool is_stopping;
 };
@@ -110,7 +110,7 @@ void io_work(struct env *env, enum work_class class, void (*run)(void *job),
     p->waiting_count++;
     if (p->waiting_count > p->thread_count - p->busy_count &&
         p->thread_count < CLASSES[class].threads_max)
-        thread_add(p); // if there can't be one more, the job waits for those that are
+        thread_add(p); // on failure, the job waits for an existing thread
     uv_mutex_unlock(&w->lock);
     uv_cond_signal(&p->has_work);
 }
@@ -123,7 +123,7 @@ static void on_job_done(void *owner)
     j.on_done(j.job);
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void check(int rc)
 {

@@ -41,7 +41,8 @@ void slot_acquire(struct env_uv *e, struct client_slot *slot, int fd)
     e->kept_slot_count += slot->is_kept;
 }
 
-// The descriptor is closed by the time the timers run.
+// Resumes paused acceptors through their timers, by which time the caller has closed the
+// descriptor.
 void client_slot_release(struct env_uv *e, struct client_slot *slot)
 {
     slot_mark_busy(e, slot);
@@ -54,7 +55,8 @@ void client_slot_release(struct env_uv *e, struct client_slot *slot)
     }
 }
 
-// The loop that polls the socket sees its end, and closes it.
+// Shuts down the longest idle connection. The loop that polls its socket then sees EOF and closes
+// it.
 static void evict_oldest_idle(struct acceptor *a)
 {
     struct env_uv *e = a->env;
@@ -127,7 +129,7 @@ static void on_success(struct acceptor *a)
     a->failing_since = 0;
 }
 
-// The margin is for the clients that are accepted in this turn, before any of them is read.
+// The margin covers the clients accepted in this iteration, whose memory is not in use yet.
 static bool has_room(const struct env_uv *e)
 {
     return e->slot_count < e->slot_max &&
@@ -142,7 +144,7 @@ static void on_acceptable(void *owner, int listen_fd, UNUSED int events)
     const struct env_uv *e = a->env;
     for (int i = 0; i < ACCEPTS_PER_ITERATION && a->fd >= 0; i++) {
         if (a->uses_slots && !has_room(e)) {
-            if (i == 0) // a client is waiting for certain
+            if (i == 0) // only the first pass knows that a client is waiting
                 on_slots_exhausted(a);
             return;
         }

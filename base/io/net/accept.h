@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// accept.h: accepts connections while there are descriptors. Not for other folders.
+// accept.h: accepts connections within the limits of descriptors and memory. Private to base/io.
 //
-// One loop accepts for every listening socket of this folder. When no descriptor is left it logs
-// that and retries; new clients wait in the socket's backlog.
+// The core loop accepts for every listening socket. When no descriptor is left, it logs that and
+// retries, while new clients wait in the socket's backlog.
 //
-// Each client of a web server takes a slot. The slots together get half of the process'
-// descriptors, so that its files and its own connections always find some. When the slots or the
-// memory budget are used up, the client that has been idle longest is evicted for the next one.
+// Each client of a web server takes a slot. The slots may use half of the process's descriptors,
+// which leaves the rest for files and outgoing connections. When the slots or the memory budget are
+// exhausted, the longest idle client is evicted for a new one.
 //
-// microhttpd touches a connection's whole buffer when it keeps it for another request. Kept
-// connections get a quarter of the budget, and the others are closed after their response.
+// microhttpd touches a connection's whole buffer when it keeps the connection alive. Keep-alive
+// connections may use a quarter of the budget; further connections are closed after one response.
 #pragma once
 #include "base/env/http_server.h"
 #include "base/io/loop/io.h"
@@ -17,39 +17,40 @@
 #define LISTEN_BACKLOG    4096
 #define CLIENT_SLOTS_MAX  8192 // or half of the descriptors, if that is less
 #define CLIENT_SLOT_BYTES ((size_t)128 << 10)
-#define CLIENT_IDLE_MIN   DUR_SECONDS(1) // before a client may be evicted
+#define CLIENT_IDLE_MIN   DUR_SECONDS(1) // a client idle for less is never evicted
 
 struct client_slot {
-    struct list link; // env_uv.idle_slots; in no list while the client waits for us
+    struct list link; // in env_uv.idle_slots, except while the slot is busy
     mono_ns idle_since;
     int fd;
-    bool is_kept; // after a response
+    bool is_kept; // the connection may be kept alive after a response
 };
 
-// `e` is the core's in all four.
+// In these four functions, `e` is the core environment.
 void slot_acquire(struct env_uv *e, struct client_slot *slot, int fd);
 void client_slot_release(struct env_uv *e,
                          struct client_slot *slot); // does not close the descriptor
-// From any thread. Idle: we wait for the client. Busy: the client waits for us, or is being closed.
+// Any thread may call these. Idle means that the server is waiting for the client. Busy means that
+// the client is waiting for the server, or is being closed.
 void slot_mark_idle(struct env_uv *e, struct client_slot *slot);
 void slot_mark_busy(struct env_uv *e, struct client_slot *slot);
 
 struct acceptor {
     struct env_uv *env;
     int fd; // the listening socket; -1 once it has stopped
-    // Takes the descriptor, which does not block. May stop the acceptor, but not free it.
+    // Takes ownership of a non-blocking descriptor. It may stop the acceptor, but not free it.
     void (*on_accept)(void *owner, int fd, const struct addr *peer);
     void *owner;
-    bool uses_slots;                           // on_accept acquires one for each connection
+    bool uses_slots;                           // on_accept acquires a slot for each connection
     struct http_server_counts *counts;         // where failures are counted
     struct list link;                          // env_uv.acceptors
     struct timer retry;                        // set while accepting is paused
-    mono_ns failing_since;                     // of a logged failure; 0: none
+    mono_ns failing_since;                     // when a logged series of failures began; 0: none
     mono_ns failure_logged_at, full_logged_at; // 0: never
 };
 
-// Bound and listening, or -1 with errno. Of an IPv6 address also for IPv4 where that is possible.
+// Returns a bound, listening socket, or -1 with errno. An IPv6 socket also accepts IPv4 if it can.
 int socket_listen(const struct addr *a, struct addr *ret_bound /* may be NULL */);
 
-void acceptor_start(struct acceptor *a); // the fields from `env` to `counts` are set
-void acceptor_stop(struct acceptor *a);  // before the socket is closed; again: nothing
+void acceptor_start(struct acceptor *a); // first set the members from `env` to `counts`
+void acceptor_stop(struct acceptor *a);  // call before closing the socket; idempotent

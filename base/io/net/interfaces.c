@@ -10,7 +10,7 @@
 #define ROUTE_LINES_MAX   100000
 #define DEFAULT_NAMES_MAX 64
 
-// Names of the interfaces that a default route of one family leaves by.
+// The names of the interfaces that have a default route for one address family.
 struct default_names {
     char names[DEFAULT_NAMES_MAX][IFNAMSIZ];
     size_t count;
@@ -75,7 +75,7 @@ static uint8_t count_bits(const uint8_t *mask, size_t bytes)
     return (uint8_t)bits;
 }
 
-// False: neither IPv4 nor IPv6.
+// Returns false unless the address is IPv4 or IPv6.
 static bool convert(const struct ifaddrs *from, struct interface_addr *ret)
 {
     *ret = (struct interface_addr){.is_up = (from->ifa_flags & IFF_UP) != 0};

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // interfaces.h: the addresses of this machine's network interfaces (Linux).
 //
-// For whoever must find an address under which others reach it. A snapshot: what changes later is
-// not told.
+// It is used to find an address at which peers can reach this host. The result is a snapshot.
 #pragma once
 #include "base/core/arena.h"
 #include "base/env/addr.h"
@@ -14,8 +13,8 @@ struct interface_addr {
     struct addr addr; // port 0
     uint8_t prefix_bits;
     bool is_up;
-    bool has_default_route; // of its family, as far as the system tells
+    bool has_default_route; // the interface has a default route for this address family
 };
 
-// All of them in the system's order, in mem. A system that tells nothing gives none.
+// Returns all addresses in the system's order, allocated in `mem`. On failure the list is empty.
 struct interface_addr *interfaces_read(struct arena *mem, size_t *ret_count);

@@ -13,7 +13,7 @@ void listener_hand_over(struct listener *l, struct stream *s)
         stream_destroy(s);
 }
 
-// An honest handshake is a matter of milliseconds: the oldest of many is the one to give up.
+// Drops the oldest unfinished handshake. A legitimate handshake takes only milliseconds.
 static void listener_drop_oldest(struct listener *l)
 {
     list_each (node, &l->env->streams) {
@@ -94,7 +94,7 @@ void net_listener_close(struct listener *l)
     int fd = l->acceptor.fd;
     acceptor_stop(&l->acceptor);
     close(fd);
-    // The memory goes a turn later: the call that led here may still look at it.
+    // Free the listener in a later callback, because a caller up the stack may still use it.
     uv_idle_init(&l->env->loop, &l->last_handle);
     l->last_handle.data = l;
     uv_close((uv_handle_t *)&l->last_handle, on_listener_closed);

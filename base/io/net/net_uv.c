@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Datagrams. libuv hands over at most 32 per readable event, then other work has its turn.
+// UDP sockets. libuv delivers at most 32 datagrams per event, so they cannot starve other work.
 #include "base/core/alloc.h"
 #include "base/io/loop/io.h"
 
-#define RECEIVE_BUFFER_BYTES     (2 << 20) // asked for; halved until the kernel agrees
+#define RECEIVE_BUFFER_BYTES     (2 << 20) // halved until the kernel accepts it
 #define RECEIVE_BUFFER_BYTES_MIN (16 << 10)
 
 struct udp {
@@ -26,7 +26,7 @@ static void on_udp_read(uv_udp_t *handle, ssize_t n, const uv_buf_t *data,
 {
     struct udp *u = handle->data;
     struct addr from;
-    // n < 0 is a passing error of the socket; no address means there was nothing to read.
+    // n < 0 is a transient socket error. A NULL address means that there was nothing to read.
     if (n < 0 || !from_os || (flags & UV_UDP_PARTIAL) || !addr_from_os(from_os, &from))
         return;
     u->env->counts.udp_received++;
@@ -76,7 +76,7 @@ struct udp *net_udp_open(struct env *env, const struct addr *bind, udp_fn *fn, v
     struct addr local = addr_to_bind(bind);
     u->is_ipv6 = local.ip_bytes == 16;
     if (uv_udp_init_ex(&e->loop, &u->handle, u->is_ipv6 ? AF_INET6 : AF_INET) != 0)
-        uv_udp_init(&e->loop, &u->handle); // without a socket: the bind reports why
+        uv_udp_init(&e->loop, &u->handle); // no socket yet; the bind will report the error
     u->handle.data = u;
     list_append(&e->udps, &u->link);
     int rc = udp_start(u, &local, ret_bound);
@@ -96,7 +96,7 @@ void net_udp_send(struct udp *u, const struct addr *to, str datagram)
     struct sockaddr_storage sa;
     addr_to_os(&target, &sa);
     uv_buf_t data = uv_buf_init((char *)(uintptr_t)datagram.p, (unsigned)datagram.n);
-    // Never queued: a datagram that the kernel does not take now is lost, as on any network.
+    // Never queue: a datagram that the kernel does not accept at once is dropped.
     if (uv_udp_try_send(&u->handle, &data, 1, (struct sockaddr *)&sa) < 0)
         u->env->counts.udp_dropped++;
     else

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// stream.h: a stream, between stream_uv.c and listen_uv.c (TCP), and stream_tls.c (TLS on it). Not
-// for others.
+// stream.h: the stream state shared by stream_uv.c, listen_uv.c and stream_tls.c. Private to
+// base/io.
 //
-// A stream's life: DIALLING -> [SHAKING ->] OPEN -> (CLOSING ->) GONE. SHAKING: the TLS handshake;
-// the listener's owner does not know of the stream yet, the dialler's has had no on_open; with
-// env_stream_starttls a stream goes from OPEN to SHAKING and back. CLOSING: the owner has let go;
-// what was written is flushed, our end is shut, and what the other side still sends is read and
-// dropped for a moment, since closing a socket with unread data would reset it and could destroy
-// our last bytes on their way. GONE: only libuv's close callback is to come.
+// States: DIALLING -> [SHAKING ->] OPEN -> [CLOSING ->] GONE.
+// - SHAKING: the TLS handshake, before on_accept or on_open. env_stream_starttls also moves an OPEN
+//   stream here and back.
+// - CLOSING: the owner has closed the stream. Pending data is flushed, the write side is shut down,
+//   and input is discarded for a moment. Closing a socket with unread data would reset the
+//   connection, which could destroy the last bytes sent.
+// - GONE: only libuv's close callback is outstanding.
 #pragma once
 #include "base/io/net/accept.h"
 #include "base/io/tls/tls.h"
 
 #define HANDSHAKE_TIMEOUT   DUR_SECONDS(10)
-#define HANDSHAKES_OPEN_MAX 256 // of one listener; then the oldest is given up
+#define HANDSHAKES_OPEN_MAX 256 // per listener; above it the oldest is dropped
 
 enum stream_state { STREAM_DIALLING, STREAM_SHAKING, STREAM_OPEN, STREAM_CLOSING, STREAM_GONE };
 
@@ -29,24 +30,24 @@ struct stream {
     struct addr peer;
     bool has_events;
     bool has_written;
-    bool has_ended;  // the other side's half is over, or of no interest any more
+    bool has_ended;  // the peer has closed its side, or reading has stopped
     bool starts_tls; // SHAKING: the handshake begins when `timer` fires
     size_t dropped;  // bytes read while CLOSING
-    // OPEN and DIALLING: reports `failure` from outside of the call that met it. SHAKING: its
-    // deadline. CLOSING: limits the flush and the linger.
+    // In OPEN and DIALLING it reports `failure` asynchronously. In SHAKING it is the handshake
+    // deadline, and in CLOSING it limits the flush and the linger.
     struct timer timer;
-    int failure;         // libuv's negative number, 0: none
+    int failure;         // a negative libuv error code; 0: none
     const char *failing; // the operation that failed: "dial", "read", "write"
 
     struct tls_session *tls;   // NULL: plain
-    struct listener *listener; // that waits for the handshake of an accepted stream; or NULL
-    struct buf head;           // a dialled TLS stream begins with it
-    struct err *why;           // what ended it, where that is not an operation of the system
+    struct listener *listener; // set during the handshake of an accepted stream
+    struct buf head;           // the first bytes to send after a dialled TLS handshake
+    struct err *why;           // the cause of the end, if it is not a system call error
 };
 
 struct listener {
     struct acceptor acceptor;
-    struct http_server_counts counts; // the acceptor's; nobody asks
+    struct http_server_counts counts; // required by the acceptor, but never read
     struct list link;                 // env_uv.listeners
     struct env_uv *env;
     accept_fn *fn;
@@ -59,21 +60,21 @@ struct listener {
 // ---- stream_uv.c ---------------------------------------------------------------------------
 
 struct stream *stream_new(struct env_uv *e, enum stream_state state);
-void stream_opened(struct stream *s); // connected: reading begins
+void stream_opened(struct stream *s); // starts reading on a connected stream
 void stream_write_raw(struct stream *s, str data);
-void stream_end(struct stream *s); // from the loop only, never from inside an owner's call
+void stream_end(struct stream *s); // calls on_close, so never call it inside an owner's call
 void stream_fail_later(struct stream *s, const char *failing, int failure);
 void stream_set_timer(struct stream *s, dur_ns delay);
 void stream_destroy(struct stream *s);
 
 // ---- listen_uv.c ---------------------------------------------------------------------------
 
-void listener_hand_over(struct listener *l, struct stream *s); // accepted, and shaken
+void listener_hand_over(struct listener *l, struct stream *s); // passes an open stream to on_accept
 
 // ---- stream_tls.c --------------------------------------------------------------------------
 
-void stream_tls_start(struct stream *s);                // connected: the handshake begins
-void stream_tls_read(struct stream *s, str ciphertext); // SHAKING and OPEN
-void stream_tls_eof(struct stream *s);                  // the connection ended without a goodbye
-void stream_tls_write(struct stream *s, str data);      // OPEN
+void stream_tls_start(struct stream *s); // begins the handshake on a connected stream
+void stream_tls_read(struct stream *s, str ciphertext); // in SHAKING or OPEN
+void stream_tls_eof(struct stream *s);                  // the connection ended without close_notify
+void stream_tls_write(struct stream *s, str data);      // only in OPEN
 void stream_tls_goodbye(struct stream *s);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // TLS between a TCP stream and its owner.
 //
-// An owner may close its stream inside any callback, and the system may refuse a write: each step
-// looks at the stream's state again.
+// An owner may close its stream in any callback, and a write may fail, so each step checks the
+// stream's state again.
 #include "base/core/alloc.h"
 #include "base/io/net/stream.h"
 
@@ -23,11 +23,11 @@ static void stream_tls_fail(struct stream *s, const struct err *err)
 {
     s->why = mem_new(struct err);
     *s->why = *err;
-    stream_end(s); // what was written last, the alert, is still sent
+    stream_end(s); // the pending TLS alert is still sent
 }
 
-// The handshake is done. From here on the end of this stream is a goodbye, even if its owner never
-// writes: has_written says that there is something to flush.
+// Completes the handshake. has_written is set so that closing the stream sends close_notify, even
+// if the owner never writes.
 static void stream_tls_opened(struct stream *s)
 {
     struct listener *l = s->listener;
@@ -68,7 +68,7 @@ static void stream_tls_advance(struct stream *s)
             stream_tls_fail(s, &err);
         }
     }
-    tls_session_feed(s->tls, S("")); // what was lent is gone
+    tls_session_feed(s->tls, S("")); // the borrowed ciphertext is about to become invalid
 }
 
 void stream_tls_start(struct stream *s)
@@ -76,17 +76,17 @@ void stream_tls_start(struct stream *s)
     s->state = STREAM_SHAKING;
     s->starts_tls = false;
     stream_set_timer(s, HANDSHAKE_TIMEOUT);
-    stream_tls_advance(s); // a client speaks first
+    stream_tls_advance(s); // a client sends the first message
 }
 
-// The handshake begins in the next turn of the loop: it may fail at once, and no callback comes
-// inside a call.
+// The handshake begins in the next loop iteration. It may fail at once, and a callback must not run
+// inside this call.
 void net_stream_starttls(struct stream *s, struct tls *tls)
 {
     assert(s->state == STREAM_OPEN && !s->tls);
     s->tls = tls_session_new(tls, &s->peer);
     if (s->failure)
-        return; // its on_close is on the way
+        return; // on_close is already scheduled
     s->state = STREAM_SHAKING;
     s->starts_tls = true;
     stream_set_timer(s, 0);

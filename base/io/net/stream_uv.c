@@ -4,9 +4,9 @@
 #include "base/io/net/stream.h"
 
 #define KEEPALIVE_S              15                // Go's default
-#define FLUSH_TIMEOUT            DUR_SECONDS(30)   // for bytes written before the close
-#define LINGER_TIMEOUT           DUR_SECONDS(5)    // for the other side's end
-#define LINGER_BYTES_MAX         ((size_t)1 << 20) // of what it still sends
+#define FLUSH_TIMEOUT            DUR_SECONDS(30)   // the time to send pending data after a close
+#define LINGER_TIMEOUT           DUR_SECONDS(5)    // the time to wait for the peer to close
+#define LINGER_BYTES_MAX         ((size_t)1 << 20) // the most input discarded while waiting
 #define STREAM_PENDING_BYTES_MAX ((size_t)256 << 20)
 
 struct write {
@@ -17,7 +17,7 @@ struct write {
 static void on_stream_timer(void *owner);
 static void stream_shut(struct stream *s);
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct stream *stream_new(struct env_uv *e, enum stream_state state)
 {
@@ -76,7 +76,7 @@ static void stream_explain(const struct stream *s, struct err *err)
         err_os(err, code, -s->failure, "%s tcp %s", s->failing, peer);
 }
 
-// The end that its owner hears of, if there is one.
+// Ends the stream, and calls the owner's on_close if there is one.
 void stream_end(struct stream *s)
 {
     struct err err = ERR_INIT;
@@ -88,7 +88,7 @@ void stream_end(struct stream *s)
     void *owner = s->owner;
     if (s->failure || !s->has_written) {
         stream_destroy(s);
-    } else { // the other side has ended its half; ours is still sent
+    } else { // the peer has closed its side, but pending output is still sent
         s->state = STREAM_CLOSING;
         stream_shut(s);
     }
@@ -107,7 +107,7 @@ static void stream_fail(struct stream *s, const char *failing, int failure)
     }
 }
 
-// Like stream_fail, but from inside a call of the owner: reported next turn.
+// Like stream_fail, but safe inside an owner's call: on_close follows in the next iteration.
 void stream_fail_later(struct stream *s, const char *failing, int failure)
 {
     if (s->failure)
@@ -122,7 +122,7 @@ static void on_stream_timer(void *owner)
 {
     struct stream *s = owner;
     if (s->state == STREAM_CLOSING)
-        stream_destroy(s); // too slow: what is unsent is lost
+        stream_destroy(s); // timed out; unsent data is lost
     else if (s->state == STREAM_SHAKING && s->starts_tls)
         stream_tls_start(s);
     else if (s->state == STREAM_SHAKING && !s->failure)
@@ -139,7 +139,7 @@ static void on_stream_alloc(uv_handle_t *handle, UNUSED size_t suggested, uv_buf
     *ret = uv_buf_init(s->env->read_buffer, READ_BUFFER_BYTES);
 }
 
-// Data for a stream that has been let go. A peer that sends for ever is cut off.
+// Discards input on a closing stream, and stops reading after LINGER_BYTES_MAX.
 static void stream_drop(struct stream *s, size_t bytes)
 {
     s->dropped += bytes;
@@ -273,7 +273,7 @@ void net_stream_close(struct stream *s)
     else if (is_connected)
         stream_shut(s);
     else
-        stream_set_timer(s, FLUSH_TIMEOUT); // on_connected shuts it
+        stream_set_timer(s, FLUSH_TIMEOUT); // on_connected will call stream_shut
 }
 
 void net_stream_events(struct stream *s, const struct stream_events *events, void *owner)

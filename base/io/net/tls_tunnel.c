@@ -23,11 +23,11 @@ struct relay {
     struct loop_message message;
     struct list link; // tls_tunnel.relays
     struct tls_tunnel *tunnel;
-    int fd; // our end of the socket pair
+    int fd; // the core thread's end of the socket pair
     struct addr server;
     struct buf host;
     struct stream *stream; // NULL: it has ended
-    struct buf to_library; // what the socket pair has not taken yet
+    struct buf to_library; // data that the socket pair has not accepted yet
     bool has_response;
     mono_ns stalled_since; // 0: the server keeps up
     struct timer timer;
@@ -48,13 +48,13 @@ static void relay_free(struct relay *r)
     mem_free(r);
 }
 
-// Until the handshake is done, the bytes wait as the head of the stream.
+// During the handshake, the library's bytes are buffered in the stream's `head`.
 static bool has_room(const struct relay *r)
 {
     return r->stream->head.n + net_stream_pending(r->stream) < TLS_TUNNEL_BUFFER_BYTES;
 }
 
-// Returns what recv(2) did.
+// Forwards one piece from the library to the server. Returns the result of recv(2).
 static ssize_t copy_to_server(struct relay *r)
 {
     char piece[16 << 10];
@@ -186,7 +186,7 @@ void tls_tunnel_close(struct tls_tunnel *t)
         return;
     while (!list_is_empty(&t->relays)) {
         struct relay *r = list_item(t->relays.next, struct relay, link);
-        shutdown(r->fd, SHUT_RD); // the library can add no more
+        shutdown(r->fd, SHUT_RD); // keep the library from writing more
         while (r->stream && copy_to_server(r) > 0)
             continue;
         relay_free(r);

@@ -3,9 +3,9 @@
 //
 //   the library's thread ── plaintext, socket pair ──► core thread ── TLS stream ──► server
 //
-// The library's connections so get the trust store, the certificate policy and the renewal of files
-// that every other stream has. The library sees each connection succeed at once, and end if the
-// dial or the handshake fails.
+// The library's connections thus get the same trust store, certificate policy and file reloading as
+// every other stream. To the library, each connection succeeds at once, and is closed if the dial
+// or the handshake fails.
 //
 // Memory: per connection a TLS session, and at most twice TLS_TUNNEL_BUFFER_BYTES each way.
 #pragma once
@@ -14,7 +14,7 @@
 #include "base/env/env.h"
 
 #define TLS_TUNNEL_BUFFER_BYTES ((size_t)256 << 10)
-#define TLS_TUNNEL_STALL_MAX    DUR_MINUTES(1) // of a server that reads nothing
+#define TLS_TUNNEL_STALL_MAX    DUR_MINUTES(1) // the limit for a server that reads nothing
 
 struct tls_tunnel;
 typedef void tls_tunnel_error_fn(void *owner, const struct err *why);
@@ -24,12 +24,12 @@ typedef void tls_tunnel_error_fn(void *owner, const struct err *why);
 struct tls_tunnel *tls_tunnel_new(struct env *env, const struct tlsconf *conf,
                                   tls_tunnel_error_fn *on_error, void *owner, struct err *err);
 
-// In place of connect(2), on any thread; returns 0 or an errno. The certificate must be valid for
+// Replaces connect(2), on any thread. Returns 0 or an errno. The certificate must be valid for
 // `host`, unless the configuration has a server_name.
 int tls_tunnel_connect(struct tls_tunnel *t, int fd, const struct sockaddr *to, str host);
 
-// Sends on what the library has written, and ends all connections, later ones too. No callback
-// comes any more.
+// Forwards what the library has already written, and closes all current and future connections. No
+// callback follows.
 void tls_tunnel_close(struct tls_tunnel *t); // NULL is fine
-// From a loop message that was sent after the last tls_tunnel_connect had returned.
+// Call this only from a loop message that was sent after the last tls_tunnel_connect returned.
 void tls_tunnel_free(struct tls_tunnel *t); // NULL is fine

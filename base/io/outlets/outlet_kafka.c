@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Records for a topic of Kafka. librdkafka keeps and sends them on threads of its own; what became
-// of them is fetched by a timer, so its callbacks come on the core thread. It speaks
-// plaintext; TLS is ours (tls_tunnel.h), so renewed files need no new producer.
+// The Kafka outlet. librdkafka buffers and sends records on its own threads. A timer polls it for
+// results, so its callbacks run on the core thread. The library speaks plaintext, and tls_tunnel.h
+// adds TLS, so rotated certificates need no new producer.
 #include "base/io/loop/io.h"
 #include "base/io/outlets/outlets.h"
 
@@ -14,7 +14,7 @@
 #include "base/model/tlsconf.h"
 
 #define LIBRARY       "librdkafka.so.1"
-#define POLL_INTERVAL DUR_MS(10) // while records wait
+#define POLL_INTERVAL DUR_MS(10) // while records are pending
 #define ERROR_BYTES   512
 
 // clang-format off
@@ -43,7 +43,7 @@ struct kafka {
     struct timer timer;
 };
 
-// It stays loaded: the libraries that it brings along leave handlers for the end of the process.
+// Loads librdkafka. It is never unloaded, because its dependencies register exit handlers.
 static bool load(struct library *rd, struct err *err)
 {
     void *handle = dlopen(LIBRARY, RTLD_NOW);
@@ -68,7 +68,7 @@ static void report(struct kafka *k, size_t lost, rd_kafka_resp_err_t code, const
 static void on_error(UNUSED rd_kafka_t *producer, int code, const char *text, void *owner)
 {
     struct kafka *k = owner;
-    if (!k->tunnel || code != RD_KAFKA_RESP_ERR__TRANSPORT) // the tunnel knows the cause
+    if (!k->tunnel || code != RD_KAFKA_RESP_ERR__TRANSPORT) // the tunnel reports the real cause
         report(k, 0, code, text);
 }
 
@@ -80,7 +80,7 @@ static void on_outcome(UNUSED rd_kafka_t *producer, const rd_kafka_message_t *m,
         report(k, 1, m->err, k->rd.err2str(m->err));
 }
 
-// Errors pile up in the library until they are fetched, also while nothing is sent.
+// The library queues errors until it is polled, so poll even while nothing is being sent.
 static void poll_events(void *owner)
 {
     struct kafka *k = owner;
@@ -111,7 +111,7 @@ static size_t kafka_waiting(const struct outlet *o)
 
 // ---- TLS ---------------------------------------------------------------------------------------
 
-// On a thread of the library.
+// Runs on a thread of librdkafka.
 static int on_connect(int fd, const struct sockaddr *to, UNUSED int to_bytes, const char *broker,
                       void *owner)
 {
@@ -152,15 +152,15 @@ static bool set_all(struct kafka *k, const struct outlet_kafka *c, rd_kafka_conf
     bool waits_for_all = str_eq(c->acks, S("all"));
     const struct {
         const char *name;
-        str value; // empty: the library's
+        str value; // empty: keep the library's default
     } settings[] = {
         {"bootstrap.servers", c->brokers},
         {"client.id", c->client_id},
         {"acks", waits_for_all ? c->acks : str_c(str_eq(c->acks, S("none")) ? "0" : "1")},
         {"enable.idempotence", waits_for_all ? S("true") : S("")},
         {"compression.codec", c->compression},
-        {"partitioner", S("murmur2_random")}, // a key's partition is the same as with upstream
-        {"message.timeout.ms", S("0")},       // they wait until a broker is back
+        {"partitioner", S("murmur2_random")}, // chooses the same partition as upstream
+        {"message.timeout.ms", S("0")},       // no timeout: wait for a broker
         {"queue.buffering.max.messages", arena_printf(&k->mem, "%u", c->waiting_max)},
         {"queue.buffering.max.kbytes",
          arena_printf(&k->mem, "%zu", OUTLET_WAITING_BYTES_MAX >> 10)},
@@ -187,7 +187,7 @@ static bool start(struct kafka *k, const struct outlet_kafka *c, struct err *err
     if (set_all(k, c, conf, err)) {
         char why[ERROR_BYTES];
         k->producer = k->rd.new(RD_KAFKA_PRODUCER, conf, why, sizeof(why));
-        if (k->producer) // which has taken conf
+        if (k->producer) // the producer owns conf
             return true;
         err_set(err, ERR_INVALID, "%s", why);
     }
@@ -195,7 +195,7 @@ static bool start(struct kafka *k, const struct outlet_kafka *c, struct err *err
     return false;
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void kafka_free(void *job)
 {
@@ -205,7 +205,7 @@ static void kafka_free(void *job)
     mem_free(k);
 }
 
-static void end_threads(void *job) // one may be waiting for a name's address
+static void end_threads(void *job) // may block on a thread that is in a DNS lookup
 {
     struct kafka *k = job;
     k->rd.destroy(k->producer);

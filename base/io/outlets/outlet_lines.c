@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lines for a file or for standard output. A worker writes one batch while the next one grows.
+// The outlet for a file or standard output. A worker writes one batch while the next is collected.
 #include "base/io/files/files.h"
 
 #include <errno.h>
@@ -13,11 +13,11 @@
 #include "base/core/alloc.h"
 #include "base/io/outlets/outlets.h"
 
-#define LOOK_MS 100 // whether a reader that takes nothing is still waited for
+#define LOOK_MS 100 // how often a blocked write checks whether the outlet was closed
 
 struct batch {
     struct buf text;
-    size_t count; // of lines
+    size_t count; // the number of lines
 };
 
 struct lines {
@@ -25,10 +25,10 @@ struct lines {
     struct env *env;
     struct outlet_owner owner;
     char *path;                 // NULL: standard output
-    struct batch next, writing; // the second is empty unless a worker has it
+    struct batch next, writing; // `writing` is empty unless a worker is writing it
     atomic_bool is_closed;
 
-    // The worker's.
+    // Owned by the worker.
     int fd;       // -1: not open
     bool is_torn; // the last write ended inside a line
     str unwritten;
@@ -51,7 +51,8 @@ static bool follow_path(struct lines *l)
     return l->fd >= 0;
 }
 
-// So much a pipe that is ready takes at once, and with no line of the log in between.
+// Returns the size of the next write to a pipe: whole lines of at most PIPE_BUF bytes. Such a write
+// is atomic, so log output cannot land inside a line.
 static size_t pipe_piece_bytes(str text)
 {
     str piece = str_slice(text, 0, PIPE_BUF);
@@ -59,7 +60,7 @@ static size_t pipe_piece_bytes(str text)
     return end == STR_NONE ? piece.n : end + 1;
 }
 
-// Takes what was written off the text. False: errno says why.
+// Writes *text, and advances it past the written bytes. Sets errno on failure.
 static bool write_text(struct lines *l, str *text)
 {
     struct stat st;

@@ -9,7 +9,7 @@
 
 #define CLEAR_TO_END "\033[K"
 
-// The result is `text` itself, or in `room`.
+// Escapes control codes for a terminal. Returns either `text` itself or a string in `room`.
 static str as_shown(int fd, str text, struct buf *room)
 {
     if (!console_is_terminal(fd))
@@ -53,7 +53,7 @@ void console_want_bar(struct console *c, struct log_sink *sink, mono_ns now)
         sink->write = write_log_line;
 }
 
-// The cursor stays in front of the bar: whatever comes next takes its place.
+// The cursor returns to the start of the line, so that the next output overwrites the bar.
 static void draw(const struct console *c)
 {
     if (c->bar.n)

@@ -13,17 +13,18 @@
 
 struct hierarchy {
     const char *file_system;
-    const char *controller; // v2 has none
+    const char *controller; // empty for cgroup v2
     const char *limit_files[2];
 };
 
-// Above memory.high the kernel stalls a process that has nothing to reclaim.
+// memory.high counts as a limit, because above it the kernel stalls a process that has nothing to
+// reclaim.
 static const struct hierarchy HIERARCHIES[] = {
     {"cgroup", "memory", {"memory.limit_in_bytes"}},
     {"cgroup2", "", {"memory.max", "memory.high"}},
 };
 
-// Empty if it cannot be read.
+// Returns the file's content, or an empty string if it cannot be read.
 static str read_text(struct arena *mem, const char *root, str directory, const char *name)
 {
     struct buf path = {.mem = mem}, text = {.mem = mem};
@@ -101,7 +102,7 @@ static uint64_t lowest_limit(struct arena *mem, const char *root, const struct h
         buf_printf(&directory, "%.*s%.*s", STR(mount_point), STR(path));
         for (size_t i = 0; i < ARRAY_LEN(h->limit_files) && h->limit_files[i]; i++) {
             str text = read_text(mem, root, buf_str(&directory), h->limit_files[i]);
-            if (str_to_u64(str_trim(text), &limit)) // not "max"
+            if (str_to_u64(str_trim(text), &limit)) // "max" does not parse, and is skipped
                 lowest = MIN(lowest, limit);
         }
     } while (str_cut_last(path, '/', &path, &name));

@@ -13,8 +13,8 @@ struct memory_limits { // in bytes, or MEMORY_LIMIT_NONE
 };
 
 struct memory_flags {
-    double ratio;   // of the limit; outside (0, 1]: MEMORY_RATIO_DEFAULT
-    uint64_t bytes; // the budget itself; 0: the ratio decides
+    double ratio;   // the budget's share of the limit; outside (0, 1]: MEMORY_RATIO_DEFAULT
+    uint64_t bytes; // an explicit budget; 0: use the ratio
 };
 
 struct memory_budget_sizes {
@@ -23,12 +23,13 @@ struct memory_budget_sizes {
 
 struct memory_limits memory_limits_read(void);
 
-// GOMEMLIMIT is a soft limit upstream, so a cgroup's limit overrules it, except for loading.
+// Computes the budget. Upstream treats GOMEMLIMIT as a soft limit, so a cgroup limit overrides it,
+// except in load_bytes.
 struct memory_budget_sizes memory_budget_sizes(struct memory_limits limits,
                                                struct memory_flags flags);
 
-// The lowest limit of the process's cgroup and its ancestors, v1 or v2. `root` is put in front of
-// all paths: "" for the real ones.
+// Returns the lowest memory limit of the process's cgroup and its ancestors, v1 or v2. `root` is a
+// prefix for all paths, which is "" outside tests.
 uint64_t memory_cgroup_limit(const char *root);
 
 // "512MiB", "1073741824" or "off", as Go reads GOMEMLIMIT. False: the text is none of these.

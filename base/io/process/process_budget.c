@@ -11,7 +11,7 @@
 
 #define REFRESH_INTERVAL DUR_SECONDS(10) // Kubernetes resizes running pods
 
-// malloc_trim walks the heap. It gets at most a twentieth of the time.
+// malloc_trim walks the whole heap, so it is limited to a twentieth of the time.
 #define RECLAIM_GAP_MIN    DUR_MS(10)
 #define RECLAIM_GAP_FACTOR 20
 
@@ -21,12 +21,13 @@ struct process_budget {
     struct memory_flags flags;
     int statm_fd;
     uint64_t page_bytes;
-    _Atomic uint64_t next_reclaim_at; // by uv_hrtime
+    _Atomic uint64_t next_reclaim_at; // on the uv_hrtime clock
     struct timer refresh_timer;
     struct metric *budget_gauge, *used_gauge;
 };
 
-// /proc/self/statm: size, resident and file-backed resident pages, and more.
+// Returns the anonymous resident bytes. The first three fields of /proc/self/statm count the total,
+// resident and file-backed resident pages.
 static uint64_t measure(void *owner)
 {
     const struct process_budget *p = owner;

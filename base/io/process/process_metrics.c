@@ -138,7 +138,7 @@ static bool read_file(struct process_metrics *p, const char *path, str *ret)
     return true;
 }
 
-// The number behind `key` and white space at the start of a line; lines "VmRSS:   1234 kB".
+// Parses the number after `key` at the start of a line, as in "VmRSS:   1234 kB".
 static bool line_number(str text, const char *key, double *ret)
 {
     while (text.n) {
@@ -163,7 +163,7 @@ static void put_line_number(struct process_metrics *p, str text, const char *key
 
 // ---- sources -------------------------------------------------------------------------------
 
-// proc(5): fields of /proc/self/stat behind the name in brackets, counted from 3.
+// Reads /proc/self/stat. Fields are numbered as in proc(5); the first after "(name)" is 3.
 static void collect_stat(struct process_metrics *p)
 {
     enum { FIRST = 3, MINOR = 10, MAJOR = 12, USER = 14, SYSTEM = 15, THREAD_COUNT = 20 };
@@ -229,14 +229,14 @@ static void collect_fds(struct process_metrics *p)
     DIR *dir = opendir("/proc/self/fd");
     if (!dir)
         return;
-    double count = -1; // the directory's own
+    double count = -1; // do not count the descriptor of `dir` itself
     for (struct dirent *e; (e = readdir(dir));)
         count += e->d_name[0] != '.';
     closedir(dir);
     put(p, OPEN_FDS, count);
 }
 
-// The columns InOctets and OutOctets of the IpExt lines: names in the first, numbers in the second.
+// Reads InOctets and OutOctets from the two IpExt lines, which hold the names and then the values.
 static void collect_network(struct process_metrics *p)
 {
     str text, names = S(""), numbers = S("");
@@ -264,7 +264,8 @@ static void collect_network(struct process_metrics *p)
     }
 }
 
-// "some avg10=0.00 … total=12345" in microseconds: some tasks waited, or all were stalled.
+// Reads the total, in microseconds, from a pressure line such as "some avg10=0.00 … total=12345".
+// `kind` is "some" (any task waited) or "full" (all tasks were stalled).
 static void put_pressure(struct process_metrics *p, str text, const char *kind, enum family_id id)
 {
     while (text.n) {
@@ -291,7 +292,7 @@ static void collect_pressure(struct process_metrics *p, const char *file, enum f
     put_pressure(p, text, "full ", stalled);
 }
 
-// "max 100000" or "<quota> <period>"
+// Limits `cores` by the cgroup's cpu.max, which is "max 100000" or "<quota> <period>".
 static double cores_by_quota(struct process_metrics *p, double cores)
 {
     char path[512];
@@ -333,7 +334,7 @@ static void collect(void *owner)
 
 // ---- start ---------------------------------------------------------------------------------
 
-// cgroup v2: the line "0::/path". Where v1 is there as well, v2 stands beside its controllers.
+// Finds the cgroup v2 directory from the line "0::/path". A hybrid system mounts v2 at "unified".
 static char *find_cgroup(struct process_metrics *p)
 {
     str text;

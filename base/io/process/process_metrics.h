@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // process_metrics.h: process_* families, read from /proc/self at each exposition (Linux).
 //
-// What the system does not tell (no /proc, no cgroup) is left out. Cost: about ten small files per
-// exposition.
+// A value that the system does not provide (no /proc, no cgroup) is omitted. Each exposition reads
+// about ten small files.
 #pragma once
 #include "base/metrics/metrics.h"
 
@@ -10,12 +10,12 @@ struct process_metrics;
 
 enum process_metrics_set {
     PROCESS_METRICS_CLIENT_GOLANG, // the nine families of client_golang
-    PROCESS_METRICS_VM,            // those of VictoriaMetrics, a superset but for the network's
+    PROCESS_METRICS_VM, // VictoriaMetrics' families: a superset, without the network counters
 };
 
-// Registers the families and a collector. Lives until after the registry's last exposition.
+// Registers the families and a collector. The result must outlive the registry's last exposition.
 struct process_metrics *process_metrics_new(struct metrics *m, enum process_metrics_set set);
 void process_metrics_free(struct process_metrics *p); // NULL is fine
 
-// Of the loop's turns, which env_uv_options.on_turn tells: tocsin_loop_turn_seconds.
+// Registers tocsin_loop_turn_seconds, the histogram for the busy time of loop iterations.
 struct histogram *process_metrics_turns(struct metrics *m);

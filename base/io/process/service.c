@@ -80,7 +80,7 @@ void service_reloaded(str error)
     int fd = path ? open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC) : -1;
     if (fd < 0) // also when no ExecReload is waiting
         return;
-    char line[PIPE_BUF]; // written whole or not at all
+    char line[PIPE_BUF]; // a write of this size is atomic
     str text = error.n ? str_slice(error, 0, sizeof(line) - 1) : S("reloaded");
     for (size_t i = 0; i < text.n; i++)
         line[i] = (char)(text.p[i] == '\n' ? ' ' : text.p[i]);

@@ -3,9 +3,9 @@
 //
 //   service_catch_signals ──► start ──► service_ready ──► run ──► service_stopping
 //
-// The service manager hears of each step at NOTIFY_SOCKET (sd_notify(3)). The watchdog's keep-alive
-// comes from a timer of the core loop, so a frozen loop gets the process restarted. Without the
-// variables, none of this does anything.
+// Each step is reported to the service manager at NOTIFY_SOCKET (sd_notify(3)). The watchdog's
+// keep-alive comes from a timer on the core loop, so a frozen loop gets the process restarted.
+// Without systemd's environment variables, nothing is sent.
 #pragma once
 #include "base/env/env.h"
 
@@ -15,13 +15,13 @@ struct service {
     struct timer keep_alive;
 };
 
-// Before any thread exists. Until env_uv_on_signal takes them over, SIGHUP stays pending, and
-// SIGTERM and SIGINT exit with 0: a container's first process would ignore them.
+// Call before any other thread exists. Until env_uv_on_signal takes over, SIGHUP stays pending, and
+// SIGTERM and SIGINT exit with status 0. Without a handler, PID 1 of a container would ignore them.
 void service_catch_signals(void);
 
 void service_ready(struct service *s, struct env *env);
-void service_stopping(struct service *s); // the keep-alive ends; the stop has its own timeout
+void service_stopping(struct service *s); // ends the keep-alive; systemd's stop timeout applies
 
-// A signal has no result, so the unit's ExecReload waits for one line on the named pipe
-// TOCSIN_RELOAD_PIPE: "reloaded", or the error. An empty error is success.
+// Reports the result of a reload; an empty error means success. A signal cannot return a result, so
+// the unit's ExecReload waits for one line on the named pipe TOCSIN_RELOAD_PIPE.
 void service_reloaded(str error);

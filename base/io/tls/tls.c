@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Descriptions of one side: copies, and GnuTLS' words for versions, suites and curves.
+// Creates a struct tls: copies its configuration, and translates the versions, cipher suites and
+// curves into a GnuTLS priority string.
 #include "base/io/tls/tls.h"
 
 #include "base/core/alloc.h"
@@ -37,12 +38,12 @@ static void put_versions(struct buf *out, const struct tlsconf *c)
     unsigned min = c->min_version ? c->min_version : HTTPCONF_TLS12;
     unsigned max = c->max_version ? c->max_version : HTTPCONF_TLS13;
     buf_put(out, S(":-VERS-ALL"));
-    for (unsigned v = max; v >= min; v--) // a server may take the first that it knows
+    for (unsigned v = max; v >= min; v--) // newest first: a server may pick the first match
         buf_printf(out, ":+VERS-TLS%s", NAMES[v]);
 }
 
-// The parts of a suite of TLS 1.2. All combinations of parts become possible; the session refuses
-// those that are not listed.
+// Enables the key exchange, cipher and MAC of a TLS 1.2 suite. GnuTLS then allows every combination
+// of enabled parts, so suite_is_allowed() rejects those that are not configured.
 static void put_suite(struct buf *out, str name)
 {
     static const struct {
@@ -68,7 +69,7 @@ static void put_suites(struct buf *out, const struct tlsconf *c)
     for (size_t i = 0; i < c->cipher_suites.count; i++)
         are_any |= str_find_str(c->cipher_suites.items[i], S("_WITH_")) != STR_NONE;
     if (!are_any)
-        return; // those of TLS 1.3 cannot be chosen
+        return; // TLS 1.3 suites are not configurable
     buf_put(out, S(":-KX-ALL:-CIPHER-ALL:-MAC-ALL"));
     for (size_t i = 0; i < c->cipher_suites.count; i++)
         put_suite(out, c->cipher_suites.items[i]);
@@ -98,7 +99,7 @@ static void put_curves(struct buf *out, const struct tlsconf *c)
 static bool make_priority(struct tls *t, struct err *err)
 {
     defer(buf_done) struct buf text = {0};
-    // As in Go, our own certificate signs handshakes whatever its key usage says.
+    // As in Go, the local certificate signs handshakes regardless of its key usage.
     buf_put(&text, S("NORMAL:%DEBUG_ALLOW_KEY_USAGE_VIOLATIONS"));
     put_versions(&text, &t->conf);
     put_suites(&text, &t->conf);
@@ -112,7 +113,7 @@ static bool make_priority(struct tls *t, struct err *err)
                    gnutls_strerror(rc));
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct tls *tls_new(struct env *env, const struct tlsconf *conf, struct err *err)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Errors of OpenSSL are taken off its queue: libcurl would report them as the handshake's.
+// This file removes its errors from OpenSSL's error queue, or libcurl would blame the handshake.
 #include "base/io/tls/tls_anchors.h"
 
 #include <openssl/err.h>
@@ -9,7 +9,7 @@
 
 struct anchor {
     X509_NAME *subject;
-    unsigned char *der; // NULL: it has been parsed
+    unsigned char *der; // NULL once it has been parsed
     long der_bytes;
     X509 *certificate; // NULL: not parsed yet, or damaged
 };
@@ -37,8 +37,8 @@ void tls_anchors_done(struct tls_anchors *all)
     uv_mutex_destroy(&all->lock);
 }
 
-// RFC 5280 §4.1: { { [0] version, serial, algorithm, issuer, validity, subject, … } … }, where the
-// version is optional. NULL: malformed.
+// Extracts the subject from a DER certificate, or returns NULL if that is malformed. RFC 5280 §4.1:
+// { { optional [0] version, serial, algorithm, issuer, validity, subject, … } … }.
 static X509_NAME *read_subject(const unsigned char *at, long bytes)
 {
     enum { ENCLOSING = 2, BEFORE_SUBJECT = 4, MALFORMED = 0x80 };

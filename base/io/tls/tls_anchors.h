@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // tls_anchors.h: a set of trusted certificates, each parsed when a chain first names it.
 //
-// OpenSSL 3.0 needs most of a millisecond to parse a certificate, and a process meets few of the
+// OpenSSL 3.0 takes almost a millisecond to parse a certificate, and a process needs few of the
 // system's CAs. So only the subjects are read in advance.
 // Thread: any, once the set is complete.
 #pragma once
@@ -14,13 +14,13 @@ struct tls_anchors {
     struct buf items;
     size_t count;
     size_t parsed_count;
-    uv_mutex_t lock; // of parsing
+    uv_mutex_t lock; // guards the lazy parsing
 };
 
 void tls_anchors_init(struct tls_anchors *all);
 void tls_anchors_done(struct tls_anchors *all);
 
-void tls_anchors_add(struct tls_anchors *all, str pem_block); // a damaged one is skipped
+void tls_anchors_add(struct tls_anchors *all, str pem_block); // skips a damaged certificate
 
 // The next certificate with that subject, or NULL. *cursor starts at 0. Borrowed from the set.
 X509 *tls_anchors_next(struct tls_anchors *all, const X509_NAME *subject, size_t *cursor);

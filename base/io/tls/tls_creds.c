@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Certificates, keys and authorities: reading them, and reading them again when they change.
+// Loads certificates, keys and CAs, and reloads them when their files change.
 #include <sys/stat.h>
 
 #include "base/core/alloc.h"
@@ -9,11 +9,11 @@
 #include "base/io/tls/tls_trust.h"
 
 struct tls_creds {
-    uint32_t refs; // the side's, and one per session
+    uint32_t refs; // one for the struct tls, and one per session
     gnutls_certificate_credentials_t handle;
     struct tls_trust *trust; // NULL: no chain is verified
 
-    // A client's own certificate, as tls_creds_pair() gives it; none: no chain.
+    // A client's own certificate chain, for tls_creds_pair(). It may be empty.
     gnutls_pcert_st *chain;
     unsigned chain_count;
     gnutls_privkey_t key;
@@ -50,10 +50,10 @@ void tls_creds_unref(struct tls_creds *c)
 }
 
 // ---- a client's certificate ----------------------------------------------------------------
-// A client sends the one that it has, whatever the server has asked for: the server then says what
-// it does not like. GnuTLS by itself would keep it back unless one of the named authorities has
-// issued it and, for an RSA key, the server takes PKCS #1 signatures. Those of Go 1.26 take RSA-PSS
-// only, which the same key makes; those of Go 1.19 take both.
+// A client always sends its certificate, whatever the server requested, and lets the server judge
+// it. GnuTLS would withhold it unless a CA that the server names has issued it and, for an RSA key,
+// the server accepts PKCS #1 signatures. Go 1.26 servers accept only RSA-PSS, which the same key
+// can produce; Go 1.19 servers accept both.
 
 void tls_creds_pair(const struct tls_creds *c, gnutls_pcert_st **ret_chain, unsigned *ret_count,
                     gnutls_privkey_t *ret_key)
@@ -114,7 +114,7 @@ struct tls_stamp tls_stamp_of(str path)
     };
 }
 
-// Looks at the files; have they changed since the last look?
+// Updates the stamps, and returns true if any file has changed since the last call.
 static bool files_changed(struct tls *t)
 {
     const str files[TLS_FILES] = {
@@ -131,8 +131,8 @@ static bool files_changed(struct tls *t)
     return is_changed;
 }
 
-// The text behind a description, in a buffer of its own, since a key is wiped afterwards: room for
-// the largest is made at once so that no copy stays behind.
+// Copies an inline secret or reads its file into `out`, which the caller may wipe. The maximum size
+// is reserved first, so that no reallocation leaves a copy of a key in freed memory.
 static bool read_secret(struct tls *t, const struct httpconf_secret *s, struct buf *out,
                         struct err *err)
 {
@@ -195,7 +195,7 @@ static size_t use_trust(struct tls *t, struct tls_creds *c, struct tls_trust *tr
 static bool load_authorities(struct tls *t, struct tls_creds *to, struct err *err)
 {
     defer(buf_done) struct buf ca = {0};
-    if (uses_system_trust(&t->conf)) // none installed: nothing is trusted
+    if (uses_system_trust(&t->conf)) // without installed CAs, nothing is trusted
         use_trust(t, to, tls_trust_of_system(env_uv_of(t->env)));
     if (!httpconf_is_given(&t->conf.ca))
         return true;
@@ -220,7 +220,7 @@ static struct tls_creds *creds_new(void)
 
 bool tls_creds_load(struct tls *t, struct err *err)
 {
-    files_changed(t); // before reading: a change meanwhile is seen next time
+    files_changed(t); // stamp first, so that a change during the read is seen next time
     struct tls_creds *c = creds_new();
     if (!load_pair(t, c, err) || !load_authorities(t, c, err)) {
         tls_creds_unref(c);

@@ -4,7 +4,7 @@
 #include "base/io/loop/io.h"
 #include "base/model/tlsconf.h"
 
-#define LIST_BYTES_MAX 1024 // of the names in an error
+#define LIST_BYTES_MAX 1024 // the limit for the list of names in an error
 
 static void sans_free(GENERAL_NAMES **sans)
 {
@@ -160,7 +160,7 @@ bool tls_names_is_permitted(const NAME_CONSTRAINTS *constraints, str name,
     if (name.n == 0)
         return true;
     if (parse_ip(name, &(struct addr){0}))
-        return match == TLS_NAME_SAN; // which is checked with the other SANs
+        return match == TLS_NAME_SAN; // NAME_CONSTRAINTS_check covers IP SANs
     name = without_final_dot(name);
     return is_in_subtrees(constraints->permittedSubtrees, name, true) &&
            !is_in_subtrees(constraints->excludedSubtrees, name, false);

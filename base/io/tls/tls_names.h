@@ -8,8 +8,8 @@
 
 enum tls_name_match { TLS_NAME_NONE, TLS_NAME_SAN, TLS_NAME_COMMON };
 
-// Where the certificate has `name`, a DNS name or an IP address. With TLS_NAME_NONE, err lists the
-// names that it has.
+// Returns where the certificate has `name`, a DNS name or an IP address. For TLS_NAME_NONE, `err`
+// lists the names that it does have.
 enum tls_name_match tls_names_match(const X509 *certificate, str name, bool accepts_legacy,
                                     struct err *err);
 

@@ -10,7 +10,7 @@
 #include "base/io/tls/tls_names.h"
 #include "base/io/tls/tls_trust.h"
 
-#define SECURITY_BITS_MIN 80 // RSA of 1,024 bits; SHA-1 has 63
+#define SECURITY_BITS_MIN 80 // the strength of 1,024-bit RSA; SHA-1 has 63
 
 struct search {
     const struct tls_policy *policy;
@@ -21,7 +21,7 @@ struct search {
     int steps_left;
     X509 *path[TLS_POLICY_DEPTH_MAX]; // path[0] is the leaf
     size_t length;
-    struct err reason; // against the first path whose signatures were good
+    struct err reason; // why the first path with valid signatures was rejected
 };
 
 // ---- one certificate ---------------------------------------------------------------------------
@@ -240,7 +240,7 @@ static bool find_path(struct search *s, bool follows_key_ids)
     return complete_path(s);
 }
 
-// The trust store's own copy of the leaf, or NULL.
+// Returns the trust store's own copy of the leaf, or NULL.
 static X509 *find_pinned(struct tls_trust *trust, const X509 *leaf)
 {
     size_t cursor = 0;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// tls_policy.h: whether a peer's certificate is accepted. HTTP, SMTP, gossip, Kafka and our own
-// servers all ask here; libcurl, GnuTLS and librdkafka verify nothing themselves.
+// tls_policy.h: decides whether a peer's certificate is accepted. HTTP, SMTP, gossip, Kafka and
+// Tocsin's servers all use it; libcurl, GnuTLS and librdkafka verify nothing themselves.
 //
 // The rules and the error texts are those of Go's crypto/x509:
 //   - The chain ends at any certificate of the trust store: a root, an intermediate or the leaf.
@@ -28,12 +28,12 @@ struct tls_policy {
     bool is_peer_client; // otherwise the peer is a server
     // The server's DNS name or IP address. Empty for a client, or if the caller checks the name.
     str name;
-    // Also accepts what Go rejects, but OpenSSL accepted for HTTP and Kafka in earlier releases: a
-    // common name where there is no DNS or IP SAN, a trailing dot in a SAN, and a trusted CA that
-    // has keyCertSign but no basic constraints.
+    // Also accept what Go rejects but OpenSSL accepts: a common name where there is no DNS or IP
+    // SAN, a trailing dot in a SAN, and a trusted CA that has keyCertSign but no basic constraints.
+    // HTTP and Kafka clients set this, because released versions accept such certificates.
     bool accepts_legacy;
 };
 
-// `sent` is what the peer sent, the leaf first; not empty.
-// Errors: ERR_INVALID "tls: failed to verify certificate: x509: …".
+// `sent` is the peer's certificate list, leaf first, and must not be empty. Errors: ERR_INVALID
+// "tls: failed to verify certificate: x509: …".
 bool tls_policy_check(const struct tls_policy *policy, STACK_OF(X509) * sent, struct err *err);

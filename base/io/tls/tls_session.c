@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One TLS conversation, fed with bytes.
+// A TLS session that reads from and writes to memory buffers.
 #include <errno.h>
 
 #include "base/core/alloc.h"
@@ -11,10 +11,10 @@ struct tls_session {
     struct tls *tls;
     struct tls_creds *creds;
     gnutls_session_t g;
-    struct buf server_name; // a client expects it in the certificate
+    struct buf server_name; // the name that a client expects in the server's certificate
     str in; // ciphertext that GnuTLS has not taken yet; borrowed from tls_session_feed
     struct buf out;
-    struct err rejection; // of the certificate
+    struct err rejection; // why the peer's certificate was rejected
     bool is_open;
     bool is_over;
     char record[RECORD_BYTES_MAX];
@@ -63,11 +63,11 @@ static int on_certificate_wanted(gnutls_session_t g, UNUSED const struct gnutls_
     tls_creds_pair(s->creds, ret_chain, ret_count, ret_key);
     *ret_ocsp = NULL;
     *ret_ocsp_count = 0;
-    *ret_flags = 0; // they stay ours
+    *ret_flags = 0; // GnuTLS must not free the chain or the key
     return 0;
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct tls_session *tls_session_new(struct tls *t, const struct addr *peer)
 {
@@ -106,7 +106,7 @@ void tls_session_set_server_name(struct tls_session *s, str name)
         name = str_slice(name, 1, name.n - 1);
     buf_clear(&s->server_name);
     buf_put(&s->server_name, name);
-    // RFC 6066 §3: no address, and no final dot.
+    // RFC 6066 §3: SNI must not be an IP address or end in a dot.
     if (str_find(name, ':') == STR_NONE && !addr_parse_ip(name, &(struct addr){0}))
         gnutls_server_name_set(s->g, GNUTLS_NAME_DNS, name.p, str_trim_right(name, '.').n);
 }
@@ -145,7 +145,8 @@ static enum tls_step session_fail(struct tls_session *s, int rc, struct err *err
     return TLS_FAILED;
 }
 
-// Listed suites bind TLS 1.2; those of 1.3 are all good (see put_suite()).
+// The configured suites restrict only TLS 1.2 and older; see put_suite() for why this check is
+// needed.
 static bool suite_is_allowed(struct tls_session *s)
 {
     const struct str_list *allowed = &s->tls->conf.cipher_suites;
@@ -175,8 +176,8 @@ static enum tls_step handshake_step(struct tls_session *s, struct err *err)
     return TLS_OPENED;
 }
 
-// "Again" is also what GnuTLS says behind a record that is for itself (a ticket, new keys): then
-// more may have come with it.
+// GnuTLS also returns GNUTLS_E_AGAIN after an internal record (a ticket, a key update), so keep
+// reading while input remains.
 static enum tls_step record_step(struct tls_session *s, str *ret_data, struct err *err)
 {
     ssize_t n;
@@ -186,7 +187,7 @@ static enum tls_step record_step(struct tls_session *s, str *ret_data, struct er
     if (n == GNUTLS_E_AGAIN || n == GNUTLS_E_INTERRUPTED)
         return TLS_MORE;
     if (n < 0)
-        return session_fail(s, (int)n, err); // a wish for another handshake, too
+        return session_fail(s, (int)n, err); // includes a request to renegotiate
     if (n == 0) {
         s->is_over = true;
         return TLS_END;
@@ -213,7 +214,7 @@ bool tls_session_write(struct tls_session *s, str data)
     while (data.n) {
         ssize_t n = gnutls_record_send(s->g, data.p, MIN(data.n, RECORD_BYTES_MAX));
         if (n <= 0)
-            return false; // the session is broken: reading says why
+            return false; // the next read reports the error
         data = str_skip(data, (size_t)n);
     }
     return true;

@@ -16,7 +16,7 @@ struct tls_trust {
     char text[];
 };
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static struct tls_trust *trust_new(str pem, uint64_t hash)
 {
@@ -92,7 +92,8 @@ static bool has_pem(const void *item, const void *pem)
 struct tls_trust *tls_trust_of_pem(struct env_uv *e, str pem)
 {
     struct tls_trusts *all = tls_trusts_of(e);
-    uint64_t hash = hash_mix(pem.n, xxh64(str_slice(pem, 0, 256))); // each request comes here
+    // Hash only a prefix, because this runs for every request.
+    uint64_t hash = hash_mix(pem.n, xxh64(str_slice(pem, 0, 256)));
     struct tls_trust *t = map_find(&all->by_pem, hash, has_pem, &pem);
     if (!t) {
         evict(all, loop_now(e));
@@ -103,7 +104,7 @@ struct tls_trust *tls_trust_of_pem(struct env_uv *e, str pem)
     return tls_trust_ref(t);
 }
 
-// ---- parsing: block by block, so that a damaged certificate costs no other one ---------------
+// ---- parsing, block by block, so that a damaged certificate affects no other --------------------
 
 bool tls_trust_next_certificate(str *pem, str *ret_block)
 {

@@ -37,7 +37,7 @@ static bool has_changed(const struct tls_trusts *all)
     return stamp != all->system_stamp;
 }
 
-// Before the path is read, so that a change in between is noticed next time.
+// Records a path's stamp. Call it before reading the path, so that a concurrent change is noticed.
 static void watch(struct tls_trusts *all, str path)
 {
     all->system_stamp = add_stamp(all->system_stamp, path);
@@ -50,7 +50,7 @@ static void watch(struct tls_trusts *all, str path)
 struct reader {
     struct env_uv *env;
     struct buf pem;
-    struct map seen; // by hash: a directory usually repeats the bundle
+    struct map seen; // certificates read so far; a directory usually repeats the bundle
 };
 
 static bool read_file(struct reader *r, str path)
@@ -71,7 +71,7 @@ static bool read_file(struct reader *r, str path)
     return true;
 }
 
-// A link within the directory, such as OpenSSL's hashed names, leads to a file that is read anyway.
+// Skips links within the directory, such as OpenSSL's hashed names: their targets are read anyway.
 static bool is_worth_reading(const char *path)
 {
     char target[256];

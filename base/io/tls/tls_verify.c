@@ -8,8 +8,8 @@
 
 #define SENT_MAX 32 // certificates of a peer; further ones are ignored
 
-// Only GnuTLS' compatibility mode skips that check. It starts after the hellos, in which it would
-// withhold the extended master secret and encrypt-then-MAC.
+// Only GnuTLS' compatibility mode skips the key usage check. It is enabled after the hello
+// messages, because in them it would disable the extended master secret and encrypt-then-MAC.
 static int on_certificate_message(gnutls_session_t session, UNUSED unsigned type,
                                   UNUSED unsigned when, unsigned is_incoming,
                                   UNUSED const gnutls_datum_t *message)
@@ -33,7 +33,7 @@ static void chain_free(STACK_OF(X509) * *chain)
 static bool parse_chain(const gnutls_datum_t *sent, unsigned count, STACK_OF(X509) * chain)
 {
     bool ok = true;
-    ERR_set_mark(); // libcurl reads the same thread's queue
+    ERR_set_mark(); // keep errors out of the queue that libcurl reads
     for (unsigned i = 0; ok && i < MIN(count, SENT_MAX); i++) {
         const unsigned char *der = sent[i].data;
         X509 *certificate = d2i_X509(NULL, &der, sent[i].size);
