@@ -145,7 +145,7 @@ static void expand_env(const struct flags *f, str text, int rounds_left, struct 
         else if (rounds_left > 0)
             expand_env(f, str_c(value), rounds_left - 1, out);
         else
-            buf_put(out, str_c(value)); // a cycle
+            buf_put(out, str_c(value)); // too deep, probably a cycle
         text = str_skip(text, at + placeholder.n);
     }
     buf_put(out, text);

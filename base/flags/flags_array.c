@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Array flags of Go style: where an item ends, and what its quotes mean.
+// Splits the value of a Go-style array flag into items, and unquotes them.
 #include "base/core/utf8.h"
 #include "base/flags/flags_internal.h"
 
@@ -11,7 +11,7 @@ unsigned flag_digit_value(char c)
     return lower >= 'a' && lower <= 'z' ? (unsigned)(lower - 'a') + 10 : 99;
 }
 
-// A list grows when its count is a power of two.
+// The capacity is implicit: the array is full when its count is a power of two.
 void *flag_list_grown(void *items, size_t count, size_t item_bytes, struct arena *mem)
 {
     if (count & (count - 1))
@@ -28,7 +28,7 @@ void flag_strs_add(struct flag_strs *list, str item, struct arena *mem)
     list->items[list->count++] = item;
 }
 
-static bool is_escaped(str s, size_t at) // by an odd number of backslashes
+static bool is_escaped(str s, size_t at) // true after an odd number of backslashes
 {
     size_t n = 0;
     while (n < at && s.p[at - 1 - n] == '\\')
@@ -52,7 +52,7 @@ static char closer_of(char c)
 
 #define BRACKET_DEPTH_MAX 64
 
-// Where the quote or bracket at `at` is closed; STR_NONE if it is not.
+// Returns the index at which the quote or bracket at `at` is closed, or STR_NONE.
 static size_t find_closer(str s, size_t at)
 {
     char stack[BRACKET_DEPTH_MAX];
@@ -83,19 +83,19 @@ static size_t find_closer(str s, size_t at)
     return STR_NONE;
 }
 
-// The bytes of s up to the next comma that separates items.
+// Returns the length of the first item: up to a comma outside quotes and brackets.
 static size_t item_bytes(str s)
 {
     size_t at = 0;
     while (at < s.n && s.p[at] != ',') {
         bool opens = s.p[at] == '"' || s.p[at] == '\'' || closer_of(s.p[at]);
         size_t end = opens ? find_closer(s, at) : STR_NONE;
-        at = end == STR_NONE ? at + 1 : end + 1; // an opener without a closer is a character
+        at = end == STR_NONE ? at + 1 : end + 1; // an unclosed quote or bracket is literal
     }
     return at;
 }
 
-// The value of one hexadecimal or octal escape of `digits` digits; false on junk.
+// Parses exactly `digits` hexadecimal or octal digits of an escape sequence.
 static bool escape_number(str s, size_t at, size_t digits, unsigned base, uint32_t *ret)
 {
     if (at + digits > s.n)
@@ -111,7 +111,8 @@ static bool escape_number(str s, size_t at, size_t digits, unsigned base, uint32
     return true;
 }
 
-// One escape of a Go string literal, behind its backslash. Returns its bytes; 0: not one.
+// Decodes one escape of a Go string literal; `at` is just after the backslash. Returns the number
+// of bytes read, or 0 if the escape is invalid.
 static size_t unquote_escape(str s, size_t at, struct buf *out)
 {
     static const char NAMES[] = "abfnrtv\\\"", VALUES[] = "\a\b\f\n\r\t\v\\\"";
@@ -139,7 +140,7 @@ static size_t unquote_escape(str s, size_t at, struct buf *out)
     return 1 + digits;
 }
 
-// The inside of a "…" literal; false where Go's Unquote refuses it.
+// Decodes the inside of a "…" literal. Returns false where Go's Unquote fails.
 static bool unquote(str inside, struct buf *out)
 {
     for (size_t at = 0; at < inside.n;) {
@@ -161,7 +162,7 @@ static bool unquote(str inside, struct buf *out)
 static str drop_escapes(str inside, char quote, struct arena *mem)
 {
     defer(buf_done) struct buf text = {0};
-    for (size_t at = 0; at < inside.n; at++) { // first \<quote>, then \\, each in its own pass
+    for (size_t at = 0; at < inside.n; at++) { // unescape quotes first, and \\ in a second pass
         if (inside.p[at] == '\\' && at + 1 < inside.n && inside.p[at + 1] == quote)
             at++;
         buf_put_c(&text, inside.p[at]);
@@ -188,7 +189,7 @@ static str unquote_item(str item, struct arena *mem)
     return drop_escapes(inside, '"', mem);
 }
 
-// Splits an array's value. An empty one is one empty item, as is what stands around each comma.
+// An empty value gives one empty item, and a leading, trailing or double comma gives one too.
 struct flag_strs flag_split_items(str value, struct arena *mem)
 {
     struct flag_strs list = {0};

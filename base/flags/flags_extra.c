@@ -5,7 +5,7 @@
 
 // ---- manual page -------------------------------------------------------------------------------
 
-// A dot or an apostrophe at the start of a line, and any backslash, would be read as commands.
+// Escapes text for roff, which reads any backslash, and a leading dot or apostrophe, as a command.
 static void put_roff(struct buf *out, str text)
 {
     for (size_t i = 0; i < text.n; i++) {
@@ -61,7 +61,7 @@ static void put_man_commands(struct buf *out, const struct flags_command *items,
     }
 }
 
-// The first sentence, as a title has it.
+// Returns the first sentence without its full stop, for the NAME section.
 static str summary(str about)
 {
     size_t n = 0;
@@ -86,7 +86,7 @@ void flags_help_man(const struct flags *f, const char *version, struct buf *out)
 
 // ---- scripts -----------------------------------------------------------------------------------
 
-// A script with the program's name for each "{}", and its flags for each "$$".
+// Writes a script, replacing "{}" with the program's name and "$$" with its flag names.
 static void put_script(struct buf *out, const struct flags *f, const char *text)
 {
     for (const char *c = text; *c; c++) {
@@ -104,8 +104,8 @@ static void put_script(struct buf *out, const struct flags *f, const char *text)
     }
 }
 
-// The program is asked with whole words only: "" or "--" stands for the one at the cursor, which
-// the shell compares with the answer, and --flag=value is two words.
+// The script passes only whole words to the program. It replaces the word at the cursor with "" or
+// "--", and filters the results itself. --flag=value is passed as two words.
 
 static const char BASH[] =
     "_{}_complete() {\n"
@@ -129,7 +129,8 @@ static const char BASH[] =
     "}\n"
     "complete -F _{}_complete -o default {}\n";
 
-// In zsh a file that begins with #compdef is the function's body when it is run for the first time.
+// When zsh autoloads a #compdef file, it runs the file as the function's body, so that must call
+// the real function. A sourced file registers it instead.
 #define ZSH_END                                                                                    \
     "if [[ $funcstack[1] == _{} ]]; then\n"                                                        \
     "    _{} \"$@\"\n"                                                                             \
@@ -223,7 +224,7 @@ void flags_script_fish(const struct flags *f, struct buf *out)
     }
 }
 
-// ---- answers -----------------------------------------------------------------------------------
+// ---- handling the switches ----------------------------------------------------------------------
 
 bool flags_answer(const struct flags *f, const struct flags_chosen *chosen,
                   const struct flags_asked *asked, const char *version, int argc, char *const *argv,
@@ -268,11 +269,11 @@ bool flags_answer_go(const struct flags *f, str arg, const char *version, struct
     return true;
 }
 
-// ---- proposals ---------------------------------------------------------------------------------
+// ---- completions --------------------------------------------------------------------------------
 
 struct proposals {
     struct buf *out;
-    bool is_next; // one stands there already
+    bool is_next; // a completion was already written, so a newline is due
 };
 
 static void propose(struct proposals *p, const char *dashes, str text)
@@ -320,7 +321,7 @@ static struct level level_at(const struct flags *f, const struct flags_chosen *c
     return (struct level){c->items, c->count, c->commands, c->command_count};
 }
 
-// The flag that a word names: --output or -o. NULL: none.
+// Returns the flag that a word such as --output or -o names, or NULL.
 static const struct flag *find_flag(const struct flags *f, const struct flags_chosen *chosen,
                                     str word)
 {
@@ -348,7 +349,8 @@ static bool has_argument(const struct flags_command *c)
     return false;
 }
 
-// Commands that could stand where defaults were taken, or next; none once there are arguments.
+// Proposes the next subcommands, and the alternatives to default commands that were not named. It
+// proposes nothing once a positional argument was given.
 static void propose_next(struct proposals *p, const struct flags *f,
                          const struct flags_chosen *chosen)
 {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// flags_extra.h: what programs print about themselves besides --help: the long help, a manual page,
-// and scripts by which a shell completes their command lines.
+// flags_extra.h: the informational switches besides --help: long help, a man page, and shell
+// completion.
 //
-// kingpin's programs have switches for it, which scripts of upstream's programs use as well. Go's
-// have none: ours take --help-man and --completion-script-* like --help, outside of the table.
+// kingpin programs have these switches in their flag table, under the names that upstream's scripts
+// use. Go's flag package has none, so the Go-style programs handle --help-man and
+// --completion-script-* like --help, outside the table.
 #pragma once
 #include "base/flags/flags.h"
 
@@ -11,7 +12,7 @@ struct flags_asked {
     bool help, help_long, help_man, complete, script_bash, script_zsh, script_fish, version;
 };
 
-// For a table of flags; `to` is a struct flags_asked *.
+// Entries for a flag table; `to` is a struct flags_asked *.
 #define FLAGS_ASKED_SWITCHES(to)                                                                   \
     FLAGS_ASKED_SWITCH("help", &(to)->help, "Show help; see also --help-long and --help-man.",     \
                        .short_name = 'h'),                                                         \
@@ -28,23 +29,25 @@ struct flags_asked {
         .name = (name_), .type = FLAG_BOOL, .to = (to_), .help = (help_), __VA_ARGS__              \
     }
 
-// Puts what was asked for into `out`, but for the version. False: nothing was, so the program has
-// to run. The line is the one that `chosen` was made of.
+// Writes the output of the informational switch that was given, except --version. Returns false if
+// there was none, so the program should run. argv is the command line that produced `chosen`.
 bool flags_answer(const struct flags *f, const struct flags_chosen *chosen,
                   const struct flags_asked *asked, const char *version, int argc, char *const *argv,
                   struct buf *out);
-// The same for one argument of a program in Go's style, --help included.
+// Like flags_answer, for one argument of a Go-style program. It also handles --help.
 bool flags_answer_go(const struct flags *f, str arg, const char *version, struct buf *out);
 
 void flags_help_long(const struct flags *f, struct buf *out); // with the flags of all commands
-void flags_help_man(const struct flags *f, const char *version, struct buf *out); // in man(7)
+// In man(7) format.
+void flags_help_man(const struct flags *f, const char *version, struct buf *out);
 
-// Scripts for a shell. Those of kingpin's programs ask the program, by --completion-bash.
+// Shell completion scripts. Those of kingpin programs run the program with --completion-bash.
 void flags_script_bash(const struct flags *f, struct buf *out);
 void flags_script_zsh(const struct flags *f, struct buf *out);
 void flags_script_fish(const struct flags *f, struct buf *out);
 
-// How the line may go on, one proposal a line: argv is the whole line, "--completion-bash" first,
-// the word at the cursor last. Upstream's script leaves that out where it is empty.
+// Writes the possible completions, one per line. argv is the whole command line, with
+// "--completion-bash" first and the word at the cursor last. Upstream's script omits that word if
+// it is empty.
 void flags_complete(const struct flags *f, const struct flags_chosen *chosen, int argc,
                     char *const *argv, struct buf *out);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Go's flag package, as vmalert uses it: %{NAME} in arguments first, and the environment behind.
+// Go's flag package as vmalert uses it: expands %{NAME}, parses the arguments, and then reads the
+// remaining flags from the environment.
 #include "base/core/alloc.h"
 #include "base/flags/flags_internal.h"
 
@@ -7,9 +8,9 @@ struct go_parser {
     const struct flags *f;
     struct arena *mem;
     struct err *err;
-    str *args; // count of them, environment expanded, without empty ones
+    str *args; // the arguments after expansion, without empty ones
     size_t count, at;
-    bool *is_given; // per flag of the table
+    bool *is_given; // indexed like the flag table
 };
 
 static void expand_args(struct go_parser *p, int argc, char *const *argv)
@@ -65,7 +66,7 @@ void flag_take_given(const struct flag *flag, size_t index, void *to, struct are
 {
     struct flag elsewhere = *flag;
     elsewhere.to = to;
-    flag_set(FLAGS_GO, &elsewhere, flag->given->items[index], mem, NULL); // it was taken before
+    flag_set(FLAGS_GO, &elsewhere, flag->given->items[index], mem, NULL); // it parsed before
 }
 
 static bool is_help(str name)
@@ -73,7 +74,7 @@ static bool is_help(str name)
     return str_eq(name, S("help")) || str_eq(name, S("h"));
 }
 
-// One flag with its value. *ret_stop: help was asked for.
+// Parses one flag and its value. Sets *ret_stop if the flag requests help.
 static bool parse_one(struct go_parser *p, str arg, bool *ret_stop)
 {
     str body = str_skip(arg, 1 + (arg.n > 1 && arg.p[1] == '-')), name, value;
@@ -104,7 +105,7 @@ static bool is_flag_on(const struct go_parser *p, const char *name)
     return flag && flag->type == FLAG_BOOL && *(const bool *)flag->to;
 }
 
-// datasource.url → <prefix>datasource_url
+// Returns a flag's environment variable: datasource.url → <prefix>datasource_url.
 static str env_name(struct go_parser *p, const struct flag *flag)
 {
     const struct flag *prefix = find_flag(p, S("envflag.prefix"));

@@ -25,7 +25,7 @@ static bool next_word(str *rest, str *ret)
     return true;
 }
 
-// One paragraph; lines after the first begin with `indent` spaces.
+// Writes one wrapped paragraph. Lines after the first begin with `indent` spaces.
 static void put_wrapped(struct buf *out, str text, size_t indent)
 {
     size_t column = 0, width = WIDTH > indent + 20 ? WIDTH - indent : 20;
@@ -45,7 +45,7 @@ static void put_wrapped(struct buf *out, str text, size_t indent)
     buf_put_c(out, '\n');
 }
 
-// Paragraphs between empty lines; one that begins with white space is kept as it is.
+// Wraps paragraphs that are separated by empty lines. An indented paragraph is not wrapped.
 static void put_paragraphs(struct buf *out, str text)
 {
     while (text.n) {
@@ -123,7 +123,7 @@ struct table {
     size_t count;
 };
 
-// False: there is none to show.
+// Writes the rows of the visible flags. Returns false if there are none.
 static bool put_flag_rows(struct buf *out, const struct table *tables, size_t table_count)
 {
     bool have_short = false;
@@ -148,7 +148,7 @@ static bool put_flag_rows(struct buf *out, const struct table *tables, size_t ta
     return count > 0;
 }
 
-// Required flags by name, "[<flags>]" for the others (help and its like do not count).
+// Writes the required flags by name, and "[<flags>]" if there are others besides the help switches.
 static void put_flag_summary(struct buf *out, const struct flag *items, size_t count)
 {
     static const char *const UNCOUNTED[] = {"help",
@@ -199,7 +199,7 @@ static void put_indented(struct buf *out, str text)
     }
 }
 
-// All commands that do something, by their full names; is_long: with their flags.
+// Lists the leaf commands by their full names, with their flags if is_long.
 static void put_commands(struct buf *out, const struct flags_command *items, size_t count,
                          str parents, bool is_long)
 {
@@ -318,7 +318,7 @@ static const char *go_type_name(const struct flag *flag)
     return "value";
 }
 
-// What upstream adds to the description of its own types.
+// Returns the text that upstream appends to the help of VictoriaMetrics' own flag types.
 static const char *go_type_hint(enum flag_type type)
 {
     if (type == FLAG_BYTES)
@@ -359,7 +359,7 @@ static void put_go_default(struct buf *out, const struct flag *flag)
     buf_put_c(out, ')');
 }
 
-// A word in `backquotes` inside the description names the value; the quotes go away.
+// Returns the name of the flag's value: a `backquoted` word in its help, or else its type.
 static str go_value_name(const struct flag *flag)
 {
     str before, rest, quoted, after;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// kingpin's command lines: tokens first, then all values, so that an unknown flag is reported
-// before a bad value in front of it.
+// The kingpin syntax. All tokens are read before any value is parsed, so an unknown flag is
+// reported ahead of an earlier bad value.
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
 #include "base/core/vec.h"
 #include "base/flags/flags_internal.h"
 
-// A switch: the line is not to be run but to be completed.
+// With this switch, the command line is completed for a shell and not run.
 #define COMPLETION S("completion-bash")
 
 enum token_kind { TOKEN_END, TOKEN_LONG, TOKEN_SHORT, TOKEN_ARG };
@@ -16,7 +16,7 @@ struct token {
     str text; // without dashes
 };
 
-// What the command line says, in its order. Exactly one of flag and arg is set.
+// A flag or positional argument on the command line. Exactly one of `flag` and `arg` is set.
 struct element {
     const struct flag *flag;
     const struct flags_arg *arg;
@@ -30,13 +30,13 @@ struct parser {
     struct flags_chosen *chosen;
     struct flag_strs stack; // arguments still to be read, the next one last
     size_t arg_count;       // read so far, those of files included
-    bool only_args;         // behind "--"
+    bool only_args;         // "--" was seen
     bool has_peeked;
     struct token peeked;
-    str joined;              // switches behind the one that was read last: -abc
-    struct flag_strs pushed; // a value that was written behind '=' or a short flag; at most one
+    str joined;              // the unread letters of joined short switches, as in -abc
+    struct flag_strs pushed; // a value attached by '=' or to a short flag; at most one
     VEC(struct element) elements;
-    size_t next_arg; // of the innermost command
+    size_t next_arg; // the index of the innermost command's next positional argument
     bool has_file_error;
 };
 
@@ -89,7 +89,7 @@ static const struct flag *find_flag(const struct parser *p, str name, bool is_sh
     return found ? found : find_in(p->f->items, p->f->count, name, is_short);
 }
 
-// x, xVALUE, or joined switches: what is behind the first letter is kept for the next token.
+// Reads -x, -xVALUE or joined switches. The text after the first letter becomes the next token.
 static struct token short_token(struct parser *p, str letters)
 {
     size_t width;
@@ -178,7 +178,7 @@ static bool has_switch(const struct parser *p, str name)
     return false;
 }
 
-// Switches that have something printed about the program and do nothing else.
+// Returns true for the switches that only print information about the program.
 static bool is_help(str name)
 {
     static const char *const NAMES[] = {"help",
@@ -208,7 +208,7 @@ static bool parse_flag(struct parser *p, struct token t)
     if (!flag_is_switch(flag)) {
         struct token next = peek(p);
         if (next.kind == TOKEN_END && has_switch(p, COMPLETION))
-            return true; // its value is what is to be completed
+            return true; // the missing value is the word to complete
         if (next.kind != TOKEN_ARG)
             return err_set(p->err, ERR_SYNTAX, "expected argument for flag '%s%.*s'",
                            t.kind == TOKEN_SHORT ? "-" : "--", STR(t.text));
@@ -244,7 +244,7 @@ static const struct flags_command *find_command(struct commands c, str name)
     return NULL;
 }
 
-// Help shows what was typed, so it takes no defaults.
+// Returns the default subcommand, or NULL. Help describes only what was typed, so it takes none.
 static const struct flags_command *default_command(const struct parser *p, struct commands c)
 {
     for (size_t i = 0; i < c.count && !p->chosen->wants_help; i++)
@@ -323,8 +323,8 @@ static bool parse_tokens(struct parser *p, struct flag_strs *ret_args)
         case TOKEN_SHORT: {
             if (parse_flag(p, t))
                 break;
-            // An unknown flag may belong to the default command. Not after its value was looked
-            // for.
+            // An unknown flag may belong to the default command, so retry with that. Do not retry
+            // if the flag was known and its value was missing.
             const struct flags_command *c = default_command(p, current_commands(p));
             if (!c || !p->has_peeked || peek(p).kind != t.kind || !str_eq(peek(p).text, t.text))
                 return false;
@@ -364,8 +364,8 @@ static bool set_values(struct parser *p)
     return true;
 }
 
-// is_inner: the table is that of the innermost command or of the program, which are the ones that
-// a configuration file's defaults reach.
+// is_inner is true for the flags of the program and of the innermost command. Only these take
+// defaults from a configuration file.
 static bool set_defaults(struct parser *p, const struct flag *items, size_t count, bool is_inner)
 {
     struct flags f = *p->f;
@@ -410,8 +410,7 @@ static bool check_required(struct parser *p)
     return true;
 }
 
-// The version is asked for, or how the line may go on: nothing is run, so nothing needs to be
-// complete.
+// Returns true for --version and shell completion, which need no command or required flags.
 static bool is_info_request(const struct parser *p)
 {
     return has_switch(p, S("version")) || has_switch(p, COMPLETION);
@@ -433,7 +432,7 @@ static bool set_all(struct parser *p)
     return is_info_request(p) || check_required(p);
 }
 
-// Nothing is to be run: the switches that are on the line are set, and nothing is an error.
+// For help and completion: stores only the switches and positional arguments, and ignores errors.
 static void set_switches(struct parser *p)
 {
     err_clear(p->err);
@@ -462,7 +461,7 @@ bool flags_parse_kingpin(const struct flags *f, int argc, char *const *argv, str
     if (ret_chosen->wants_help) {
         set_switches(&p);
         ok = true;
-    } else if (has_switch(&p, COMPLETION)) { // half a line may be a bad one
+    } else if (has_switch(&p, COMPLETION)) { // an incomplete line need not be valid
         if (!ok || !set_all(&p))
             set_switches(&p);
         ok = true;

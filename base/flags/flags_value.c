@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Text into values, and the error texts of Go's parsers.
+// Converts flag values from text, with the error texts of Go's parsers.
 #include <math.h>
 
 #include "base/flags/flags_internal.h"
@@ -12,14 +12,14 @@ static const char *fault_text(enum number_fault fault)
     return fault == FAULT_RANGE ? "value out of range" : "invalid syntax";
 }
 
-// `strconv.ParseInt: parsing "x": invalid syntax`
+// Sets an error such as `strconv.ParseInt: parsing "x": invalid syntax`.
 static bool number_error(struct err *err, const char *function, str value, enum number_fault fault)
 {
     return err_set(err, ERR_SYNTAX, "strconv.%s: parsing \"%.*s\": %s", function, STR(value),
                    fault_text(fault));
 }
 
-// Go's flag package has short words for its own number types.
+// Go's flag package has shorter error texts for its built-in types.
 static bool go_flag_error(struct err *err, enum number_fault fault)
 {
     return err_set(err, ERR_SYNTAX, fault == FAULT_RANGE ? "value out of range" : "parse error");
@@ -42,8 +42,8 @@ static bool parse_bool(str s, bool *ret)
     return false;
 }
 
-// Go's base 0: a prefix chooses the base, and underscores may stand between digits (or behind the
-// prefix).
+// Parses like Go's ParseUint with base 0: a prefix selects the base, and underscores may appear
+// between digits or after the prefix.
 static enum number_fault parse_base0(str s, uint64_t *ret)
 {
     unsigned base = 10;
@@ -120,7 +120,7 @@ static const struct {
     {S_INIT("GiB"), 0x1p30}, {S_INIT("TiB"), 0x1p40},
 };
 
-// ret_text: the number with its suffix in canonical letters, in mem.
+// Parses a size such as "10mib". *ret_text is its canonical spelling ("10MiB"), in `mem`.
 static bool parse_size(str s, struct arena *mem, int64_t *ret, str *ret_text, struct err *err)
 {
     double factor = 1, x;
@@ -163,7 +163,7 @@ static bool add_bools(struct flag_bools *to, const struct flag_strs *items, stru
     return true;
 }
 
-// One item of an array of numbers. An empty one leaves *ret, which holds the default.
+// Parses one item of a numeric array. An empty item leaves the default in *ret.
 static bool parse_number_item(const struct flag *flag, str item, struct arena *mem, int64_t *ret,
                               str *ret_text, struct err *err)
 {
@@ -238,8 +238,8 @@ static bool set_enum(const struct flag *flag, str value, struct err *err)
                    STR(buf_str(&names)), STR(value));
 }
 
-// kingpin reads its integers as floats and cuts them. What no integer can hold becomes the lowest
-// one, as Go's conversion gives on amd64.
+// kingpin parses an integer as a float and truncates it. A value out of range becomes INT64_MIN, as
+// in Go on amd64.
 static enum number_fault parse_kingpin_int(str s, int64_t *ret)
 {
     double x;

@@ -8,8 +8,8 @@
 #include "base/core/map.h"
 #include "base/metrics/metrics_internal.h"
 
-// Label values may come from clients, but a family holds few children and is bounded: a fixed seed
-// keeps the exposition deterministic.
+// A fixed seed keeps the exposition deterministic. Label values may come from clients, but
+// METRIC_CHILDREN_MAX limits the effect of collisions.
 #define TABLE_SEED 0x5bd1e9955bd1e995ULL
 
 const double METRIC_BUCKETS_DEFAULT[11] = {.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10};
@@ -40,7 +40,7 @@ void metrics_free(struct metrics *m)
 
 // ---- families ------------------------------------------------------------------------------
 
-// "status,version=v2": names, of which those with a value are constant.
+// Parses label names such as "status,version=v2". A name with a value is a constant label.
 static void family_set_labels(struct metric_family *f, const char *label_names)
 {
     f->label_text = mem_dup(str_c(label_names));
@@ -55,7 +55,7 @@ static void family_set_labels(struct metric_family *f, const char *label_names)
         f->by_name[f->label_count] = f->label_count;
         f->label_count++;
     }
-    for (size_t i = 1; i < f->label_count; i++) // sorted by name, for client_golang's form
+    for (size_t i = 1; i < f->label_count; i++) // client_golang's format sorts labels by name
         for (size_t k = i;
              k > 0 && str_cmp(f->labels[f->by_name[k - 1]].name, f->labels[f->by_name[k]].name) > 0;
              k--) {
@@ -151,7 +151,7 @@ static size_t value_bytes(const struct metric_family *f)
     return 0;
 }
 
-// One block: the child with its values' slices, their text, and the number.
+// Allocates the child together with its label values and their text. The number is separate.
 static struct metric_child *child_new(const struct metric_family *f, const struct child_key *key)
 {
     size_t text_bytes = 0;
@@ -306,14 +306,14 @@ void vmrange_observe(struct vmrange *h, double x)
             h->above++;
     } else {
         size_t bucket = (size_t)at;
-        if (bucket > 0 && at == trunc(at)) // upper bounds belong to the bucket below
+        if (bucket > 0 && at == trunc(at)) // an upper bound is inclusive
             bucket--;
         h->counts[bucket]++;
     }
 }
 
-// Above the maximum the sample walks through the window with a stride that is coprime to its size:
-// every slot is replaced in turn, and no chance is needed.
+// Once the window is full, new samples overwrite slots with a stride that is coprime to its size.
+// That replaces every slot in turn without needing random numbers.
 void quantile_summary_observe(struct quantile_summary *s, double x)
 {
     struct quantile_window *w = &s->current;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // metrics.h: counters, gauges, histograms and their text exposition.
 //
-// A registry holds families in the order of their names. A child is found once (by its label
-// values) and then updated by a plain store: no lookup, no lock on hot paths. Core thread only.
+// A registry holds metric families, sorted by name. A family's series are its children. Look up a
+// child once by its label values; updates then need no lookup or lock. Core thread only.
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/time.h"
@@ -19,16 +19,17 @@ enum metric_kind {
     METRIC_QUANTILES, // see quantile_summary_get
 };
 
-#define METRIC_LABELS_MAX   8
-#define METRIC_BUCKETS_MAX  32
-#define METRIC_CHILDREN_MAX 100000 // per family; beyond: the child with all values "overflow"
+#define METRIC_LABELS_MAX  8
+#define METRIC_BUCKETS_MAX 32
+// Per family. Further series share one child whose label values are all "overflow".
+#define METRIC_CHILDREN_MAX 100000
 
 struct metric { // counter or gauge
     double value;
 };
 
-struct histogram {        // also a summary without quantiles: no bounds
-    const double *bounds; // upper ones, rising, without +Inf
+struct histogram {        // without bounds, it is a summary without quantiles
+    const double *bounds; // ascending upper bounds, without +Inf
     size_t bound_count;
     uint64_t *counts; // bound_count + 1
     uint64_t count;
@@ -38,31 +39,32 @@ struct histogram {        // also a summary without quantiles: no bounds
 struct metrics *metrics_new(void);
 void metrics_free(struct metrics *m);
 
-// Registers a family; texts are literals. label_names: comma separated, "" for none; a constant one
-// is written with its value: "status,version=v2". Bounds are borrowed. Registering a name twice is
-// a programming error, unless it is the same family again: then that one is returned.
+// Registers a family. name, help and bounds are borrowed. label_names is a comma-separated list or
+// "", in which a constant label has its value: "status,version=v2". Registering the same family
+// again returns it; a name reused with another kind or other labels panics.
 struct metric_family *metrics_family(struct metrics *m, enum metric_kind kind, const char *name,
                                      const char *help, const char *label_names,
                                      const double *bounds, size_t bound_count);
 
-// The child with these label values (as many as names); created at zero. Stays valid until removed.
+// Returns the child with these values, one per non-constant label. A new child starts at zero. The
+// pointer is valid until the child is removed.
 struct metric *metric_get(struct metric_family *f, const str *values);
 struct histogram *histogram_get(struct metric_family *f, const str *values);
-void metric_remove(struct metric_family *f, const str *values); // not there: nothing
+void metric_remove(struct metric_family *f, const str *values); // a missing child is fine
 void metric_remove_all(struct metric_family *f);
 
-// A family whose children are computed at each exposition: fn calls metric_get(...)->value = ….
+// Registers a callback that runs before each exposition, to set computed values.
 void metrics_on_collect(struct metrics *m, void (*fn)(void *owner), void *owner);
 
-// A counter or gauge without children, for series by the ten thousand: they are read from what they
-// are about while the text is written, in its order. That may change between two calls.
+// A counter or gauge with very many series can have a row reader in place of children. The reader
+// yields the series one by one during the exposition. Its data may change between two calls.
 struct metric_row {
-    size_t at[2];                  // the reader's place; zeros at first
-    str values[METRIC_LABELS_MAX]; // until the next call
-    char text[24];                 // room for one of them
+    size_t at[2];                  // the reader's own cursor, initially zero
+    str values[METRIC_LABELS_MAX]; // the label values; valid until the next call
+    char text[24];                 // optional storage for one label value
     double value;
 };
-// The next row. False: there is none.
+// Fills in the next row, or returns false at the end.
 typedef bool metric_rows_fn(void *owner, const void *what, struct metric_row *row);
 void metric_read_rows(struct metric_family *f, metric_rows_fn *fn, void *owner, const void *what);
 
@@ -95,29 +97,30 @@ extern const double METRIC_BUCKETS_DEFAULT[11]; // client_golang's: .005 … 10
 // labels by name. A family without children is left out. with_metadata: # HELP, # TYPE.
 void metrics_expose(struct metrics *m, bool with_metadata, struct buf *out);
 
-// OpenMetrics 1.0, with the same series. Those that its types have no room for (a counter without
-// _total, buckets by vmrange) are of the type unknown.
+// OpenMetrics 1.0, with the same series. Families that its types cannot express (a counter without
+// _total, vmrange buckets) get the type "unknown".
 void metrics_expose_open(struct metrics *m, struct buf *out);
 
 // VictoriaMetrics' form: whole numbers in full, labels in the order of registration with ", "
 // between them, histograms by vmrange (bounds NULL) or le. with_metadata: # HELP name, # TYPE.
 void metrics_expose_vm(struct metrics *m, bool with_metadata, struct buf *out);
 
-// Any of the three in pieces, between which the registry may change. Zeroed but for the first four.
+// An exposition in any of the three formats, written in pieces. The registry may change between
+// pieces. Set the first four members, and zero the rest.
 struct exposition {
     struct metrics *metrics;
     bool is_vm, is_open, with_metadata;
-    const char *family; // the one that it has come to; NULL: it has not begun
-    size_t put_count;   // of its children or rows
+    const char *family; // the name of the current family; NULL before the start
+    size_t put_count;   // the children or rows of that family already written
     struct metric_row row;
 };
-// Appends until the text is `full` bytes long, or a little more. False: that was all.
+// Appends series until `out` has at least `full` bytes. Returns false when the exposition is done.
 bool exposition_put(struct exposition *e, size_t full, struct buf *out);
 
 // ---- VictoriaMetrics' histograms ----------------------------------------------------------------
 
-// 18 buckets per decade from 1e-9 to 1e18 and one at each end; only those that were hit are shown,
-// and an empty histogram not at all. Negative values and NaN are ignored.
+// 18 buckets per decade from 1e-9 to 1e18, plus one at each end. Empty buckets and empty histograms
+// are not exposed. Negative values and NaN are ignored.
 #define VMRANGE_DECADE_MIN (-9)
 #define VMRANGE_DECADE_MAX 18
 #define VMRANGE_PER_DECADE 18
@@ -134,23 +137,23 @@ void vmrange_observe(struct vmrange *h, double x);
 
 // ---- VictoriaMetrics' summaries -----------------------------------------------------------------
 
-// Quantiles 0.5, 0.9, 0.97, 0.99 and 1 over the last five minutes, from a bounded sample; _sum and
-// _count over the whole life. The window turns by quantile_summary_rotate, which its owner calls
-// every QUANTILE_WINDOW / 2.
+// Quantiles 0.5, 0.9, 0.97, 0.99 and 1 over the last five minutes, from a bounded sample. _sum and
+// _count cover all observations. The owner must call quantile_summary_rotate every QUANTILE_WINDOW
+// / 2.
 #define QUANTILE_WINDOW      DUR_MINUTES(5)
 #define QUANTILE_SAMPLES_MAX 256
 
 struct quantile_window {
     double samples[QUANTILE_SAMPLES_MAX];
-    uint64_t seen; // observations since the window began; above the maximum they replace older ones
+    uint64_t seen; // observations in this window; may exceed the number of samples
 };
 
 struct quantile_summary {
-    struct quantile_window current, previous; // the older half is still shown
+    struct quantile_window current, previous; // quantiles are computed over both halves
     uint64_t count;
     double sum;
 };
 
 struct quantile_summary *quantile_summary_get(struct metric_family *f, const str *values);
 void quantile_summary_observe(struct quantile_summary *s, double x);
-void quantile_summary_rotate(struct metric_family *f); // all children: kind METRIC_QUANTILES
+void quantile_summary_rotate(struct metric_family *f); // rotates every child of the family

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The text of /metrics in client_golang's and in VictoriaMetrics' spelling, and as OpenMetrics.
+// Writes /metrics in the formats of client_golang, VictoriaMetrics and OpenMetrics.
 #include <math.h>
 
 #include "base/core/alloc.h"
@@ -9,7 +9,7 @@
 struct writer {
     struct buf *out;
     bool is_vm;
-    const char *only_suffix; // lines with another one are left out; NULL: none are
+    const char *only_suffix; // if set, only series with this suffix are written
 };
 
 static void put_value(const struct writer *w, double x)
@@ -45,7 +45,8 @@ static void put_label(struct buf *out, str name, str value)
     buf_put_c(out, '"');
 }
 
-// {a="x",b="y"} with one more label behind the rest (le, vmrange, quantile), or nothing at all.
+// Writes {a="x",b="y"} with an optional last label (le, vmrange, quantile). Writes nothing if there
+// are no labels.
 static void put_labels(const struct writer *w, const struct metric_family *f, const str *values,
                        const char *extra_name, str extra_value)
 {
@@ -107,8 +108,8 @@ static void put_histogram(const struct writer *w, const struct metric_family *f,
     put_line(w, f, child->values, "_count", (double)h->count);
 }
 
-// Bounds come from repeated multiplication, as upstream computes them, and are shown with four
-// digits.
+// Writes the non-empty buckets and returns the total count. As upstream, the bounds come from
+// repeated multiplication and have four significant digits.
 static uint64_t put_vmranges(const struct writer *w, const struct metric_family *f,
                              const struct metric_child *child)
 {
@@ -218,7 +219,7 @@ static void put_child(const struct writer *w, const struct metric_family *f,
     }
 }
 
-// By label values in the order in which they are shown.
+// Orders children by their label values, with the labels sorted by name.
 static int compare_children(const void *a, const void *b, void *owner)
 {
     const struct metric_child *x = *(struct metric_child *const *)a;
@@ -271,7 +272,8 @@ static int compare_name(const void *name, const void *family)
     return str_cmp(*(const str *)name, str_c((*(struct metric_family *const *)family)->name));
 }
 
-// There a counter's family is named without _total, and no two families may have one name.
+// OpenMetrics names a counter's family without _total. If that suffix is missing or the shorter
+// name is taken, the type is "unknown".
 static void put_open_metadata(const struct metrics *m, const struct writer *w,
                               const struct metric_family *f)
 {
@@ -297,7 +299,7 @@ static void put_open_vmranges(struct writer w, const struct metric_family *f)
     }
 }
 
-// The next child or row. False: none is left.
+// Writes the family's next child or row. Returns false if none is left.
 static bool put_next(struct exposition *e, const struct writer *w, struct metric_family *f)
 {
     sort_children(f);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// metrics_internal.h: what metrics.c keeps and metrics_expose.c writes.
+// metrics_internal.h: the registry's structs, shared by metrics.c and metrics_expose.c.
 #pragma once
 #include "base/core/map.h"
 #include "base/core/vec.h"
@@ -8,13 +8,13 @@
 struct metric_label {
     str name;
     bool is_constant;
-    str value;          // of a constant one
-    size_t value_index; // else: which of the child's values
+    str value;          // if is_constant
+    size_t value_index; // otherwise, the index into the child's values
 };
 
 struct metric_child {
     void *value;  // struct metric, histogram, vmrange or quantile_summary
-    str values[]; // value_count of the family; their text stands behind
+    str values[]; // the family's value_count label values, followed by their text
 };
 
 struct metric_family {
@@ -27,9 +27,9 @@ struct metric_family {
     const double *bounds;
     size_t bound_count;
     struct map children;
-    struct metric_child **sorted; // children.count, by label values; made by the exposition
+    struct metric_child **sorted; // the children sorted by label values; rebuilt when stale
     bool sorted_is_stale;
-    metric_rows_fn *read_row; // in place of children; NULL: it has those
+    metric_rows_fn *read_row; // if set, it supplies the series in place of `children`
     void *rows_owner;
     const void *rows_what;
 };
@@ -44,5 +44,5 @@ struct metrics {
     VEC(struct metric_collector) collectors;
 };
 
-// Where a family of that name is, or would have to be inserted.
+// Returns the index of the family with that name, or the index at which to insert it.
 size_t metrics_position(const struct metrics *m, const char *name, bool *ret_is_there);

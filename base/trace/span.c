@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A span is written as it goes, as the fields of opentelemetry.proto.trace.v1.Span.
+// A span is encoded incrementally, as the fields of opentelemetry.proto.trace.v1.Span.
 #include "base/trace/span.h"
 
 #include <inttypes.h>
@@ -31,7 +31,7 @@ struct span {
     mono_ns began_mono;
     struct buf name, fields;
     uint32_t link_count;
-    uint64_t last_linked; // the second half of that trace's id
+    uint64_t last_linked; // the second half of the last linked trace's id
     char traceparent[TRACEPARENT_BYTES + 1];
 };
 
@@ -68,7 +68,7 @@ static bool read_traceparent(str text, struct span_place *ret, bool *ret_is_samp
     return is_whole && !c.failed && version != 0xff && ret->id && (ret->trace[0] || ret->trace[1]);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void put_id(struct buf *out, unsigned field, const uint64_t *words, size_t count)
 {
@@ -111,7 +111,7 @@ struct span *span_below(struct span_place parent, enum span_kind kind, const cha
     struct env *env = parent.tracer->env;
     struct span *s = mem_new(struct span);
     s->place = parent;
-    s->place.id = env_random(env) | 1; // 0 is none
+    s->place.id = env_random(env) | 1; // an id of 0 is invalid
     s->began_at = env_now(env);
     s->began_mono = env_mono(env);
     span_rename(s, str_c(name));
@@ -136,7 +136,7 @@ void span_end(struct span *s)
     mem_free(s);
 }
 
-// ---- what it says ------------------------------------------------------------------------------
+// ---- attributes, links and status ---------------------------------------------------------------
 
 struct span_place span_place(const struct span *s)
 {
@@ -166,7 +166,7 @@ static void put_number(struct buf *out, const char *key, unsigned type, uint64_t
     size_t pair = pb_write_begin(out, ATTRIBUTES);
     pb_write_text(out, KEY, str_c(key));
     size_t value = pb_write_begin(out, VALUE);
-    buf_put_uvarint(out, PB_TAG(type, PB_VARINT)); // of a oneof: also where it is 0
+    buf_put_uvarint(out, PB_TAG(type, PB_VARINT)); // a oneof member is written even if it is 0
     buf_put_uvarint(out, x);
     pb_write_end(out, value);
     pb_write_end(out, pair);
@@ -214,7 +214,7 @@ void span_fail(struct span *s, str why)
     pb_write_end(&s->fields, status);
 }
 
-// ---- requests; their URLs are left out, since many are secrets ---------------------------------
+// ---- HTTP requests; URLs are omitted, because many contain secrets ------------------------------
 
 struct span *span_http_begin(struct span_place parent, str method, struct http_header *headers,
                              size_t *count)

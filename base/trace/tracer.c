@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is sent (opentelemetry.proto.collector.trace.v1):
+// The request body (opentelemetry.proto.collector.trace.v1):
 //
 //   ExportTraceServiceRequest { 1 ResourceSpans { 1 Resource { 1 KeyValue… }
 //                                                 2 ScopeSpans { 1 Scope { 1 name }  2 Span… } } }
 //
-// gRPC puts five bytes in front: whether it is compressed, and its length.
+// gRPC adds a five-byte prefix: a compression flag and the length.
 #include "base/trace/tracer_internal.h"
 
 #include "base/core/alloc.h"
@@ -18,7 +18,7 @@
 
 static void send_batch(void *owner);
 
-// ---- waiting -----------------------------------------------------------------------------------
+// ---- the queue ----------------------------------------------------------------------------------
 
 static void schedule(struct tracer *t)
 {
@@ -58,12 +58,12 @@ static void remove_waiting(struct tracer *t, size_t bytes, size_t count, size_t 
 // ---- a request ---------------------------------------------------------------------------------
 
 struct outcome {
-    size_t exported_count; // of the batch
-    bool may_retry;        // OTLP, "Failures"
+    size_t exported_count; // spans of the batch that the collector accepted
+    bool may_retry;        // the OTLP standard calls the failure retryable
     struct err err;        // set if a span was not exported
 };
 
-// The last value of this field; empty: there is none.
+// Returns the last value of a protobuf field, or an empty string if it is absent.
 static str field_of(str message, uint64_t tag)
 {
     str found = S("");
@@ -96,7 +96,8 @@ static void read_success(const struct tracer *t, str body, struct outcome *o)
 
 static void read_response(const struct tracer *t, const struct http_response *r, struct outcome *o)
 {
-    // Cancelled, deadline exceeded, exhausted, aborted, out of range, unavailable, data loss.
+    // The retryable gRPC codes: cancelled, deadline exceeded, resource exhausted, aborted, out of
+    // range, unavailable, data loss.
     static const bool GRPC_MAY_RETRY[] = {
         [1] = true, [4] = true, [8] = true, [10] = true, [11] = true, [14] = true, [15] = true};
     uint64_t code = 0;
@@ -200,7 +201,7 @@ static void send_batch(void *owner)
     t->call = env_http(t->env, &request, on_response, t);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct tracer *tracer_new(struct env *env, struct metrics *metrics, str service, str version,
                           str host)
@@ -249,7 +250,7 @@ void tracer_configure(struct tracer *t, const struct tracer_options *opt)
     t->is_compressed = opt->is_compressed;
     t->sampling_fraction = opt->sampling_fraction;
     t->timeout = opt->timeout > 0 ? opt->timeout : DUR_SECONDS(10);
-    str host = opt->endpoint, resolver = S("dns:///"); // gRPC's longer way to name a host
+    str host = opt->endpoint, resolver = S("dns:///"); // gRPC targets may have this prefix
     if (str_starts(host, resolver))
         host = str_skip(host, resolver.n);
     t->url = arena_printf(&t->mem, "%s://%.*s%s", opt->is_insecure ? "http" : "https", STR(host),
@@ -258,7 +259,8 @@ void tracer_configure(struct tracer *t, const struct tracer_options *opt)
         .headers = httpconf_copy_headers(opt->http->headers, opt->http->header_count, &t->mem),
         .header_count = opt->http->header_count,
         .tls = httpconf_copy_tls(&opt->http->tls, &t->mem),
-        .proxy.from_environment = !opt->is_grpc || !opt->is_insecure, // none passes bare HTTP/2 on
+        // Proxies do not forward cleartext HTTP/2.
+        .proxy.from_environment = !opt->is_grpc || !opt->is_insecure,
         .needs_http2 = opt->is_grpc,
         .refusal = arena_str(&t->mem, opt->http->refusal),
     };

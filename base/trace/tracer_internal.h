@@ -5,7 +5,7 @@
 
 struct tracer {
     struct env *env;
-    struct buf resource; // encoded
+    struct buf resource; // the encoded Resource message
     struct metric *exported, *dropped;
 
     bool is_on, is_grpc, is_compressed;
@@ -13,17 +13,18 @@ struct tracer {
     dur_ns timeout;
     str url;
     struct httpconf http;
-    struct arena mem; // of these
+    struct arena mem; // holds `url` and `http`
 
-    struct buf waiting; // spans, as fields of ScopeSpans
+    struct buf waiting; // the queued spans, encoded as fields of ScopeSpans
     size_t waiting_count;
-    size_t batch_bytes, batch_count; // the first of them, which are being sent
-    struct http_call *call;          // NULL: none is under way
-    uint32_t failures;               // of this batch
+    size_t batch_bytes, batch_count; // the front part of `waiting` that is being sent
+    struct http_call *call;          // the export request in flight, or NULL
+    uint32_t failures;               // failed attempts for the current batch
     bool has_logged_failure;         // since the last success
-    struct timer timer;              // the next request
-    struct timer drain_timer;        // set: the program ends
+    struct timer timer;              // starts the next request
+    struct timer drain_timer;        // set during tracer_drain
 };
 
 void tracer_put(struct tracer *t, str span);
-void span_put_attribute(struct buf *out, unsigned field, const char *key, str text); // a KeyValue
+// Writes a KeyValue message with a string value.
+void span_put_attribute(struct buf *out, unsigned field, const char *key, str text);
