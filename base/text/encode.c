@@ -30,8 +30,8 @@ static int base64_value(char c)
 bool base64_decode(str text, struct buf *out)
 {
     uint32_t bits = 0;
-    size_t digits = 0, padding = 0; // of the current group of four
-    bool is_over = false;           // a padded group is the last one
+    size_t digits = 0, padding = 0; // counts within the current group of four
+    bool is_over = false;           // a padded group was seen, and nothing may follow it
     for (size_t i = 0; i < text.n; i++) {
         char c = text.p[i];
         if (c == '\r' || c == '\n')
@@ -67,7 +67,7 @@ bool hex_decode(str text, struct buf *out)
     return true;
 }
 
-static str html_escape(char c) // empty: none is needed
+static str html_escape(char c) // empty if c needs no escape
 {
     switch (c) {
     case '<':

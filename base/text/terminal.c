@@ -6,9 +6,9 @@
 #include "base/core/controls.h"
 #include "base/core/utf8.h"
 
-#define CODE_BYTES   5 // of "\033[00m"
+#define CODE_BYTES   5 // the length of "\033[00m"
 #define BAR_CELLS    20
-#define LEFT_SECONDS 3.6e6 // more is not said: it is too early to know
+#define LEFT_SECONDS 3.6e6 // a longer estimate is unreliable and not shown
 
 void terminal_paint(struct buf *b, size_t from, enum paint paint)
 {

@@ -17,4 +17,4 @@ void buf_put_quoted(struct buf *b, str s);
 void buf_put_quoted_ascii(struct buf *b, str s);
 
 str str_trim_unicode(str s);       // removes White_Space from both ends
-str str_trim_right_unicode(str s); // only at the end
+str str_trim_right_unicode(str s); // removes White_Space from the end only

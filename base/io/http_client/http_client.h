@@ -2,7 +2,7 @@
 // http_client.h: the implementation of env_http: libcurl's multi interface on the event loop.
 //
 // A call gets its credentials, waits in the queue of its requester and origin, resolves the host
-// with our own DNS (curl would start a thread per name), and then becomes a curl transfer. A
+// with base/io/dns (curl would start a thread per name), and then becomes a curl transfer. A
 // redirect goes through the same steps. The deadline runs from the start of the call.
 //
 // The client behaves like Go's: it accepts and decodes gzip unless the request has its own

@@ -7,12 +7,12 @@
 
 #include "base/core/alloc.h"
 
-// In locked memory; its size is a multiple of the alignment that libsodium's state needs, since
-// sodium_malloc puts the end of a block at the end of a page.
+// sodium_malloc places a block at the end of a page, so the struct's size must be a multiple of the
+// alignment that libsodium's state needs.
 struct aead_key {
     crypto_aead_aes256gcm_state state;   // the expanded key, for libsodium
-    uint8_t bytes[AEAD_KEY_BYTES_MAX];   // the key as it is, for GnuTLS
-    gnutls_cipher_algorithm_t algorithm; // GNUTLS_CIPHER_UNKNOWN: libsodium's
+    uint8_t bytes[AEAD_KEY_BYTES_MAX];   // the raw key, for GnuTLS
+    gnutls_cipher_algorithm_t algorithm; // GNUTLS_CIPHER_UNKNOWN: use libsodium
     uint32_t key_bytes;
     uint64_t padding;
 };
@@ -32,7 +32,7 @@ static gnutls_cipher_algorithm_t algorithm_of(size_t key_bytes)
     }
 }
 
-// GnuTLS' handles serve one thread, and making one is cheap: each message has its own.
+// A GnuTLS handle is not thread-safe but cheap to create, so each message gets its own.
 static int cipher_init(const struct aead_key *k, gnutls_aead_cipher_hd_t *ret)
 {
     gnutls_datum_t datum = {(unsigned char *)(uintptr_t)k->bytes, k->key_bytes};

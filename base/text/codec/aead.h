@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // aead.h: AES-GCM with keys of 16, 24 or 32 bytes (SP 800-38D; nonce 12 bytes, tag 16 bytes).
 //
-// Keys live in memory that is locked, fenced by guard pages and wiped when freed. Keys of 32 bytes
-// use libsodium where the machine has the instructions for it, all others GnuTLS.
-// Cost: some 2 GB/s with those instructions. Several threads may use one key at a time.
+// Keys live in locked memory with guard pages, and are wiped when freed. A 32-byte key uses
+// libsodium if the CPU has AES instructions; all other cases use GnuTLS. Throughput is about 2 GB/s
+// with those instructions. Several threads may use one key at once.
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/err.h"
@@ -18,12 +18,12 @@ struct aead_key;
 struct aead_key *aead_key_new(str key, struct err *err);
 void aead_key_free(struct aead_key *k); // NULL is fine
 
-// Appends ciphertext and tag. A nonce must never be used twice with one key. `data` is protected,
-// but not part of what is sent.
+// Appends the ciphertext and the tag. A nonce must never be used twice with one key. `data` is
+// associated data: it is authenticated, but not part of the output.
 void aead_seal(const struct aead_key *k, const uint8_t nonce[AEAD_NONCE_BYTES], str data, str plain,
                struct buf *out);
 
-// Appends the plaintext of ciphertext and tag. False, and nothing is appended: another key, another
-// `data`, or the bytes were changed.
+// Verifies `sealed` and appends its plaintext. Returns false, and appends nothing, if the key or
+// `data` is wrong or the bytes were modified.
 bool aead_open(const struct aead_key *k, const uint8_t nonce[AEAD_NONCE_BYTES], str data,
                str sealed, struct buf *out);

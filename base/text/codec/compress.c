@@ -14,7 +14,7 @@ void buf_put_zstd(struct buf *b, str data)
         return;
     size_t n = ZSTD_compress(to, room, data.p, data.n, ZSTD_CLEVEL_DEFAULT);
     if (ZSTD_isError(n))
-        panic("zstd: %s", ZSTD_getErrorName(n)); // room is enough: only memory can be missing
+        panic("zstd: %s", ZSTD_getErrorName(n)); // only a lack of memory can cause this
     b->n += n;
 }
 
@@ -31,7 +31,7 @@ void buf_put_snappy(struct buf *b, str data)
 
 #define ZSTD_PIECE_BYTES ((size_t)128 << 10)
 
-// Frame by frame and piece by piece: what a frame says of its size is not believed.
+// Decompresses in pieces, because the size that a frame declares cannot be trusted.
 bool zstd_decompress(str data, size_t bytes_max, struct buf *out, struct err *err)
 {
     ZSTD_DCtx *context = ZSTD_createDCtx();

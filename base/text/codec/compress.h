@@ -7,5 +7,5 @@
 void buf_put_zstd(struct buf *b, str data);   // one frame, the library's default level
 void buf_put_snappy(struct buf *b, str data); // block format
 
-// Appends the original; more than bytes_max of it: ERR_LIMIT, malformed: ERR_SYNTAX.
+// Appends the decompressed data. Errors: ERR_LIMIT (more than bytes_max), ERR_SYNTAX.
 bool zstd_decompress(str data, size_t bytes_max, struct buf *out, struct err *err);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// cursor.h: sticky-error reader and writer under all binary codecs.
+// cursor.h: the byte reader and writers used by all binary codecs.
 //
-// After the first short read `failed` stays set and every further read gives zeros, so that codecs
-// read field after field and look once at the end. Slices that it hands out are borrowed from the
-// input. Nothing is allocated from a length that the input merely declares.
+// Errors are sticky: after the first short read, `failed` stays set and every read returns zeros. A
+// codec can thus read all its fields and check once at the end. Returned slices point into the
+// input. Nothing is allocated based on a length that the input merely declares.
 #pragma once
 #include "base/core/buf.h"
 
@@ -25,13 +25,13 @@ static inline size_t cursor_left(const struct cursor *c)
     return (size_t)(c->end - c->p);
 }
 
-static inline void cursor_fail(struct cursor *c) // malformed
+static inline void cursor_fail(struct cursor *c) // marks the input as malformed
 {
     c->failed = true;
     c->p = c->end;
 }
 
-// True when n bytes are there; marks the cursor short if not.
+// Returns true if n more bytes are available. Otherwise it fails the cursor and sets is_short.
 static inline bool cursor_has(struct cursor *c, size_t n)
 {
     if (c->failed)

@@ -7,14 +7,14 @@
 static_assert(SHA256_BYTES == crypto_hash_sha256_BYTES, "SHA-256 has 32 bytes");
 static_assert(SHA256_BYTES == crypto_auth_hmacsha256_BYTES, "and so has its HMAC");
 
-static const uint8_t *bytes_of(str s) // libsodium wants a pointer even to nothing
+static const uint8_t *bytes_of(str s) // libsodium rejects NULL, even for 0 bytes
 {
     return (const uint8_t *)(s.p ? s.p : "");
 }
 
 void sha256(str bytes, uint8_t ret[SHA256_BYTES])
 {
-    // GnuTLS has the processor's instructions for it, but a policy of the system may refuse.
+    // GnuTLS uses the CPU's SHA instructions, but a system policy may make it fail.
     if (gnutls_hash_fast(GNUTLS_DIG_SHA256, bytes_of(bytes), bytes.n, ret) != 0)
         crypto_hash_sha256(ret, bytes_of(bytes), bytes.n);
 }

@@ -6,8 +6,8 @@
 
 #include "base/core/alloc.h"
 
-#define WITH_GZIP_HEADER 16 // added to the window's bits
-#define MEMORY_LEVEL     8  // zlib's usual one
+#define WITH_GZIP_HEADER 16 // added to windowBits to select the gzip format
+#define MEMORY_LEVEL     8  // zlib's default
 
 struct gzip {
     z_stream z;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Both directions follow the numbered steps of the published algorithm: the encoder's table resets
-// when code 4095 would be assigned, the decoder's table freezes when all 4096 codes are.
+// The encoder clears its table when code 4095 would be assigned. The decoder stops adding to its
+// table when all 4096 codes are assigned.
 #include "base/text/codec/lzw.h"
 
 enum {
@@ -10,7 +10,7 @@ enum {
     WIDTH_MAX = 12,
     CODES = 1 << WIDTH_MAX,
     NO_CODE = CODES, // no previous code
-    // Hash table of the encoder: at most 3837 of these are used.
+    // The size of the encoder's hash table, in bits. At most 3837 slots are used.
     PAIRS_BITS_MAX = 13,
 };
 
@@ -18,12 +18,13 @@ enum {
 
 struct encoder {
     struct buf *out;
-    uint32_t bits; // not written yet
+    uint32_t bits; // bits that are not written yet
     unsigned bit_count;
     unsigned hi;       // last code assigned
-    unsigned width;    // of the next code
+    unsigned width;    // the width of the next code, in bits
     unsigned overflow; // value of hi at which width grows
-    // pair (20 bits: code, byte) and the code it has (12 bits); 0: free, since codes are > 257
+    // A hash table. Each slot has a pair (20 bits: prefix code, byte) and the pair's code (12
+    // bits). 0 marks a free slot, since assigned codes are above 257.
     uint32_t *pairs; // [1 << pairs_bits]
     unsigned pairs_bits;
 };
@@ -54,7 +55,8 @@ static uint32_t *encoder_slot(struct encoder *e, uint32_t pair)
     return &e->pairs[at];
 }
 
-// Accounts for the code that the decoder assigns now. False: the table was cleared instead.
+// Counts the code that the decoder assigns at this point. Returns false if the table was full and
+// has been cleared instead.
 static bool encoder_count_code(struct encoder *e)
 {
     e->hi++;
@@ -71,7 +73,8 @@ static bool encoder_count_code(struct encoder *e)
 
 void lzw_encode(str data, struct buf *out)
 {
-    // A byte adds one pair at most. For a ping, clearing the whole table would be most of the work.
+    // Each byte adds at most one pair, so a short input uses a smaller table. For a ping, clearing
+    // the full table would be most of the work.
     uint32_t pairs[1 << PAIRS_BITS_MAX];
     struct encoder e = {.out = out, .pairs = pairs, .pairs_bits = PAIRS_BITS_MAX};
     while (e.pairs_bits > 4 && data.n <= (size_t)1 << (e.pairs_bits - 4))
@@ -112,7 +115,8 @@ struct decoder {
     unsigned width;
     unsigned overflow;
     unsigned last; // previous code, or NO_CODE
-    // What code c > END stands for: the text of prefix[c], then suffix[c]. length 0: not assigned.
+    // A code c > END stands for the text of prefix[c] followed by suffix[c]. A length of 0 marks an
+    // unassigned code.
     uint16_t prefix[CODES];
     uint8_t suffix[CODES];
     uint16_t length[CODES];
@@ -150,7 +154,7 @@ static uint8_t decoder_expand(const struct decoder *d, unsigned code, char *end)
     return (uint8_t)code;
 }
 
-// One code that is neither CLEAR nor END. False: invalid, or the output is full.
+// Decodes a code other than CLEAR and END. Returns false if it is invalid or the output is full.
 static bool decoder_output(struct decoder *d, unsigned code, struct buf *out)
 {
     bool is_next = code == d->hi && d->last != NO_CODE; // the code that this step assigns

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// lzw.h: LZW as in GIF: 8-bit literals, codes of 9 to 12 bits packed from the low bit up, 256
-// clears the table, 257 ends. Byte for byte what Go's compress/lzw writes (with its leading clear
-// code); reads streams with and without that code.
+// lzw.h: LZW as in GIF: 8-bit literals, and codes of 9 to 12 bits packed from the low bit up. Code
+// 256 clears the table and 257 ends the stream. The output is identical to Go's compress/lzw,
+// including its leading clear code, which the decoder does not require.
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/err.h"
 
-// At most 12 bits per input byte, plus clear codes and the end.
+// The output has at most 12 bits per input byte, plus the clear and end codes.
 void lzw_encode(str data, struct buf *out);
 
-// Appends the decoded bytes; out->max bounds them, so that a small input cannot fill the memory.
-// Bytes behind the end code are ignored. Errors: ERR_SYNTAX ("lzw: invalid code", "unexpected
-// EOF"), ERR_LIMIT (out->max).
+// Appends the decoded bytes, limited by out->max so that a small input cannot exhaust memory. Bytes
+// after the end code are ignored. Errors: ERR_SYNTAX ("lzw: invalid code", "unexpected EOF"),
+// ERR_LIMIT (out->max).
 bool lzw_decode(str lzw, struct buf *out, struct err *err);

@@ -63,7 +63,7 @@ static uint64_t field_number(const struct msgpack_field *f, const void *member)
     case MSGPACK_U32:
         return *(const uint32_t *)member;
     case MSGPACK_INT:
-        assert(*(const int64_t *)member >= 0); // no message has a negative one
+        assert(*(const int64_t *)member >= 0); // no message has negative values
         return (uint64_t) * (const int64_t *)member;
     case MSGPACK_BOOL:
         return *(const bool *)member;
@@ -119,7 +119,8 @@ void msgpack_put_struct(struct buf *out, const struct msgpack_struct *type, cons
 
 // ---- reading -------------------------------------------------------------------------------
 
-// Reads the head of an array, or of a map when is_map; false and nothing read if it is neither.
+// Reads the header of a map (if is_map) or an array. Returns false, consuming nothing, if the next
+// value is of another kind.
 static bool read_count(struct cursor *c, bool is_map, uint32_t *ret)
 {
     if (!cursor_has(c, 1))
@@ -137,7 +138,8 @@ static bool read_count(struct cursor *c, bool is_map, uint32_t *ret)
     return !c->failed;
 }
 
-// An integer of any width. Negative ones come as their two's complement with *ret_negative.
+// Reads an integer of any width. A negative one is returned in two's complement and sets
+// *ret_negative.
 static uint64_t read_integer(struct cursor *c, bool *ret_negative)
 {
     uint8_t head = cursor_u8(c);
@@ -177,7 +179,7 @@ static int64_t read_int(struct cursor *c)
 {
     bool is_negative;
     uint64_t x = read_integer(c, &is_negative);
-    return c->failed ? 0 : (int64_t)x; // a uint64 of 2^63 and more wraps, as in either generation
+    return c->failed ? 0 : (int64_t)x; // 2^63 and above wrap, as in upstream's codec
 }
 
 static bool read_bool(struct cursor *c)
@@ -190,7 +192,7 @@ static bool read_bool(struct cursor *c)
     return false;
 }
 
-// An array of small integers. The count is there already.
+// Reads the elements of an array of small integers, whose header has been read.
 static str read_byte_array(struct cursor *c, uint32_t count, struct arena *mem)
 {
     if (!cursor_has(c, count)) // each element takes one byte at least
@@ -201,7 +203,7 @@ static str read_byte_array(struct cursor *c, uint32_t count, struct arena *mem)
     return str_from(bytes, count);
 }
 
-// raw, str8, bin, an array of small integers or nil (p NULL).
+// Reads raw, str8, bin or an array of small integers. For nil, the result's pointer is NULL.
 static str read_text(struct cursor *c, struct arena *mem)
 {
     uint32_t count;
@@ -304,7 +306,7 @@ void msgpack_read_struct(struct cursor *c, const struct msgpack_struct *type, vo
 
 // ---- skipping ------------------------------------------------------------------------------
 
-// Bytes behind the head of a value without parts, its length bytes included.
+// Reads the length bytes of a scalar value, if it has any, and returns the size of its payload.
 static size_t read_flat_bytes(struct cursor *c, uint8_t head)
 {
     if (head < 0x80 || head >= FIXNEG || (head >= NIL && head <= TRUE_))
@@ -326,7 +328,7 @@ static size_t read_flat_bytes(struct cursor *c, uint8_t head)
     return cursor_be(c, (size_t)1 << (head - STR8)); // str8 raw16 raw32
 }
 
-// A stack of how many values are left on each level, instead of recursion.
+// Avoids recursion with a stack of the number of values left at each level.
 void msgpack_skip(struct cursor *c)
 {
     uint64_t left[MSGPACK_DEPTH_MAX] = {1};

@@ -3,13 +3,14 @@
 
 #include "base/text/codec/pb_wire.h"
 
-// ---- what protobuf-c reads otherwise ------------------------------------------------------------
+// ---- normalizing input for protobuf-c -----------------------------------------------------------
 
-// protobuf-c refuses groups, known fields of another wire type and long forms of tags and lengths,
-// which all others skip or read; it forgets numbers of a message that is given in two pieces; and
-// it takes numbers of more than 64 bits, which all others refuse: what we forwarded of those would
-// cost us the whole exchange. So a message is walked through first, and what protobuf-c would
-// stumble over is left out, shortened or joined.
+// protobuf-c differs from other protobuf libraries in three ways:
+// - It rejects groups, known fields with the wrong wire type, and overlong tags and lengths.
+// - It loses numeric fields when a nested message is split into several pieces.
+// - It accepts varints of more than 64 bits. A peer would reject a whole exchange that forwards
+//   one.
+// So each message is checked first, and rewritten if protobuf-c would mishandle it.
 
 static enum pb_wire_type wire_type_of(ProtobufCType type)
 {
@@ -39,7 +40,7 @@ static enum pb_wire_type wire_type_of(ProtobufCType type)
     return PB_VARINT;
 }
 
-// Repeated numbers come one by one or packed.
+// Returns true if the wire type is valid for the field. Repeated numbers may also be packed.
 static bool field_takes(const ProtobufCFieldDescriptor *f, uint64_t wire_type)
 {
     return wire_type == wire_type_of(f->type) ||
@@ -57,14 +58,14 @@ static bool is_well_packed(const ProtobufCFieldDescriptor *f, str contents)
     return !packed.failed;
 }
 
-// Is it a message that is there once, in whatever number of pieces? Pieces one after another are
-// the whole.
+// Returns true for a non-repeated message field. If it occurs several times, the concatenation of
+// its pieces is the value.
 static bool is_single_message(const ProtobufCFieldDescriptor *f)
 {
     return f && f->type == PROTOBUF_C_TYPE_MESSAGE && f->label != PROTOBUF_C_LABEL_REPEATED;
 }
 
-// Appends what further pieces come in the rest of the message that holds them.
+// Appends the values of all later occurrences of the tag `wanted` in the enclosing message.
 static void join_pieces(struct cursor rest, uint64_t wanted, struct buf *out)
 {
     while (cursor_left(&rest) > 0) {
@@ -75,7 +76,8 @@ static void join_pieces(struct cursor rest, uint64_t wanted, struct buf *out)
     }
 }
 
-// A field that is a message, as protobuf-c can read it. `rest` is what follows it.
+// Writes a nested message in a form that protobuf-c reads correctly. `rest` is the remainder of the
+// enclosing message.
 static bool rewrite_message(const ProtobufCFieldDescriptor *f, str value, struct cursor rest,
                             struct buf *out)
 {
@@ -90,12 +92,13 @@ static bool rewrite_message(const ProtobufCFieldDescriptor *f, str value, struct
     return true;
 }
 
-// False: malformed. *ret_odd: there is something that protobuf-c does not read. Appends the rest to
-// `out`, which may be NULL. As deep as the schema is; ours do not contain themselves.
+// Checks a message, and returns false if it is malformed. Sets *ret_odd if it needs rewriting, and
+// appends the rewritten form to `out` unless that is NULL. The recursion is bounded, because no
+// schema here is recursive.
 static bool walk(const ProtobufCMessageDescriptor *type, str bytes, struct buf *out, bool *ret_odd)
 {
     struct cursor c = cursor_from(bytes);
-    uint64_t seen = 0; // single messages, by place in the schema
+    uint64_t seen = 0; // the non-repeated message fields seen, by index in the schema
     while (cursor_left(&c) > 0) {
         const uint8_t *start = c.p;
         uint64_t tag = pb_read_tag(&c), wire_type = tag & 7;
@@ -140,7 +143,7 @@ static void *arena_allocate(void *arena, size_t bytes)
     return arena_alloc_raw(arena, bytes);
 }
 
-static void arena_release(void *arena, void *p) // the arena is freed whole
+static void arena_release(void *arena, void *p) // a no-op: the arena is freed as a whole
 {
     (void)arena;
     (void)p;
@@ -179,7 +182,7 @@ void pb_pack(const void *message, struct buf *out)
 
 ProtobufCBinaryData pb_bytes(str s)
 {
-    union { // protobuf-c has one type for reading and writing; packing doesn't write
+    union { // casts away const; packing does not write to the data
         const char *from;
         uint8_t *to;
     } p = {.from = s.n ? s.p : NULL};
@@ -224,7 +227,7 @@ time_ns pb_time(int64_t seconds, int32_t nanos)
     if (seconds == PB_ZERO_TIME_SECONDS && nanos == 0)
         return TIME_UNSET;
     __int128 t = (__int128)seconds * NS_PER_S + nanos;
-    return (time_ns)CLAMP(t, TIME_MIN, TIME_MAX); // TIME_UNSET stands for the zero time alone
+    return (time_ns)CLAMP(t, TIME_MIN, TIME_MAX); // a real time must not become TIME_UNSET
 }
 
 void pb_time_split(time_ns t, int64_t *ret_seconds, int32_t *ret_nanos)

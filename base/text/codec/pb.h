@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // pb.h: glue over protobuf-c: messages in arenas, streams of records, timestamps.
 //
-// A stream of records is varint(length) + message, one after another: snapshot files and what peers
-// gossip. Nothing is allocated from a length that the input merely declares.
+// Snapshot files and gossiped states are streams of records, each varint(length) + message. Nothing
+// is allocated based on a length that the input merely declares.
 #pragma once
 #include <protobuf-c/protobuf-c.h>
 
@@ -11,15 +11,15 @@
 #include "base/core/err.h"
 #include "base/core/time.h"
 
-// Decodes into `mem`: the message and all it points to live there (never free it otherwise).
-// NULL: malformed, ERR_SYNTAX. Unknown fields are kept and written again, but for groups and fields
-// whose number is known with another wire type: those are left out.
+// Decodes a message into `mem`; do not free it in any other way. Returns NULL with ERR_SYNTAX if it
+// is malformed. Unknown fields are kept for re-encoding. Groups, and known fields with the wrong
+// wire type, are dropped.
 void *pb_unpack(const ProtobufCMessageDescriptor *type, str bytes, struct arena *mem,
                 struct err *err);
 void pb_pack(const void *message, struct buf *out);
 size_t pb_packed_bytes(const void *message);
 
-// The two views of bytes. pb_bytes borrows.
+// Conversions between str and protobuf-c's bytes. Neither copies.
 static inline str pb_str(ProtobufCBinaryData d)
 {
     return str_from(d.data, d.len);
@@ -44,6 +44,6 @@ enum pb_record pb_take_record(str *stream, size_t bytes_max, str *ret, struct er
 
 #define PB_ZERO_TIME_SECONDS (-62135596800) // Go's zero time, 0001-01-01T00:00:00Z
 
-// The zero time is TIME_UNSET; what time_ns can't hold is cut to TIME_MIN or TIME_MAX.
+// Go's zero time becomes TIME_UNSET. Other times are clamped to [TIME_MIN, TIME_MAX].
 time_ns pb_time(int64_t seconds, int32_t nanos);
 void pb_time_split(time_ns t, int64_t *ret_seconds, int32_t *ret_nanos); // nanos 0 … 999,999,999

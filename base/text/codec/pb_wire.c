@@ -44,7 +44,7 @@ static void skip_flat(struct cursor *c, uint64_t tag)
     }
 }
 
-// Every group ends with the number that it began with.
+// Skips a group. Each end tag must have the field number of its start tag.
 static void skip_group(struct cursor *c, uint64_t number)
 {
     uint64_t open[PB_GROUP_DEPTH_MAX] = {number};

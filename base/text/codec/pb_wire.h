@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// pb_wire.h: protobuf's fields as they stand in bytes, without a schema, for readers by hand and
-// for what generated code does not understand.
+// pb_wire.h: protobuf's wire format without a schema, for hand-written decoders and for input that
+// generated code cannot handle.
 //
 //   field  = tag value        tag = varint(number << 3 | wire type)
 //   value  = varint | 8 bytes | varint(n) + n bytes | 4 bytes | fields + tag of its end (a group)
@@ -20,19 +20,19 @@ enum pb_wire_type {
 
 #define PB_TAG(number, type) ((uint64_t)(number) << 3 | (type))
 
-size_t pb_uvarint_bytes(uint64_t x); // how many buf_put_uvarint writes
+size_t pb_uvarint_bytes(uint64_t x); // the length of x as a varint
 
-// The next field's tag; a field number that cannot be makes the cursor fail.
+// Reads the next field's tag. An invalid field number fails the cursor.
 uint64_t pb_read_tag(struct cursor *c);
 
 // The value of a PB_BYTES field.
 str pb_read_bytes(struct cursor *c);
 
-// The value behind that tag as it stands: that of PB_BYTES without its length, a group with its
-// end. Errors as pb_skip_value.
+// Reads the raw value of a field whose tag was just read. A PB_BYTES value excludes its length, and
+// a group includes its end tag. It fails like pb_skip_value.
 str pb_read_value(struct cursor *c, uint64_t tag);
-void pb_put_value(struct buf *out, uint64_t tag, str value); // such a field
+void pb_put_value(struct buf *out, uint64_t tag, str value); // the inverse of pb_read_value
 
-// Leaves out the value behind that tag. The cursor fails for wire types that do not exist, for the
-// end of a group that never began, and beyond PB_GROUP_DEPTH_MAX.
+// Skips the value of a field whose tag was just read. The cursor fails on an unknown wire type, an
+// unmatched group end, or groups nested deeper than PB_GROUP_DEPTH_MAX.
 void pb_skip_value(struct cursor *c, uint64_t tag);

@@ -5,7 +5,7 @@
 #pragma once
 #include "base/core/str.h"
 
-#define SLOW_HASH_MEMORY_BYTES ((size_t)2 << 20) // during the call
+#define SLOW_HASH_MEMORY_BYTES ((size_t)2 << 20) // allocated during the call
 #define SLOW_HASH_PASSES       3
 
-bool slow_hash(str secret, uint64_t salt, uint64_t *ret); // false: the system refused the memory
+bool slow_hash(str secret, uint64_t salt, uint64_t *ret); // false if memory is unavailable

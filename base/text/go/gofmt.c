@@ -42,7 +42,7 @@ void gofmt_int(struct buf *b, const struct gofmt *f, uint64_t u, bool is_signed,
     int digits_min = 0;
     if (f->has_prec) {
         digits_min = f->prec;
-        if (f->prec == 0 && u == 0) { // nothing but padding
+        if (f->prec == 0 && u == 0) { // Go prints only the padding for %.0d of 0
             pad_with_spaces(b, f, S(""));
             return;
         }
@@ -102,7 +102,7 @@ void gofmt_char_quoted(struct buf *b, const struct gofmt *f, uint64_t c)
         buf_put(&text, S("'\"'"));
     } else if (rune == '\'') {
         buf_put(&text, S("'\\''"));
-    } else { // the same escapes as in a string, between other quotes
+    } else { // use the string escapes, then replace the quotes
         if (f->plus)
             buf_put_quoted_ascii(&text, buf_str(&one));
         else
@@ -129,7 +129,7 @@ void gofmt_unicode(struct buf *b, const struct gofmt *f, uint64_t c)
     pad_with_spaces(b, f, buf_str(&text));
 }
 
-// The first `prec` characters.
+// Truncates s to `prec` characters, if a precision is given.
 static str cut_to_prec(const struct gofmt *f, str s)
 {
     if (!f->has_prec)
@@ -207,7 +207,7 @@ void gofmt_quoted(struct buf *b, const struct gofmt *f, str s)
     gofmt_pad(b, f, buf_str(&text));
 }
 
-// The # flag: a decimal point always, and for %g all `prec` significant digits.
+// Applies the # flag: always writes a decimal point, and for %g keeps trailing zeros.
 static void force_point(struct buf *number, char verb, int prec)
 {
     int digits = 0;

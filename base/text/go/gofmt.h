@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// gofmt.h: numbers and strings as Go's strconv and fmt print them: one verb with its flags at a
-// time. Walking a format string and composite values is gotpl_print.c's business.
+// gofmt.h: formats numbers and strings like Go's strconv and fmt, one verb at a time. gotpl_print.c
+// handles format strings and composite values.
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/err.h"
@@ -18,14 +18,14 @@ bool gofmt_parse_u64(str s, uint64_t *ret);
 
 // The flags of one verb.
 struct gofmt {
-    int width, prec; // characters; valid where has_… is set
+    int width, prec; // in characters; valid if has_width or has_prec is set
     bool has_width, has_prec;
     bool minus, plus, sharp, space, zero;
-    bool plus_v, sharp_v; // %+v and %#v: then plus and sharp are off
+    bool plus_v, sharp_v; // %+v and %#v, for which plus and sharp are false
 };
 
-void gofmt_pad(struct buf *b, const struct gofmt *f, str s); // to the width, in characters
-// %b %o %O %d %x %X: base, and verb for the prefix. `u` holds the two's complement of a signed one.
+void gofmt_pad(struct buf *b, const struct gofmt *f, str s); // writes s, padded to the width
+// %b %o %O %d %x %X. `verb` selects the prefix and the case. If is_signed, u is two's complement.
 void gofmt_int(struct buf *b, const struct gofmt *f, uint64_t u, bool is_signed, unsigned base,
                char verb);
 void gofmt_char(struct buf *b, const struct gofmt *f, uint64_t c);              // %c

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Numbers to text and back, as Go's package strconv.
+// Conversions between numbers and text, like Go's strconv package.
 #include <math.h>
 
 #include "base/core/f64_chars.h"
@@ -8,7 +8,7 @@
 
 // ---- floats to text ---------------------------------------------------------------------------
 
-#define F64_FRACTION_DIGITS_MAX 1074 // digits behind the point of the longest exact float64
+#define F64_FRACTION_DIGITS_MAX 1074 // the most fraction digits of an exact float64
 #define F64_TEXT_BYTES          1408 // sign, 309 digits, point, 1074 digits
 
 // Decimal digits of a finite number: 0.d1d2d3… × 10^point.
@@ -55,7 +55,7 @@ static void put_exponent(struct buf *b, char letter, int exponent)
     buf_put_u64(b, magnitude);
 }
 
-// d.ddde±dd with `prec` digits behind the point.
+// Writes d.ddde±dd with `prec` digits after the point.
 static void put_scientific(struct buf *b, const struct decimal *d, int prec, char letter)
 {
     bool is_zero = d->count == 0 || d->digits[0] == '0';
@@ -93,7 +93,7 @@ static void put_positional(struct buf *b, const struct decimal *d, int prec)
 static void put_general(struct buf *b, double v, int prec, char letter)
 {
     struct decimal d;
-    int threshold = 6; // what shortest means here, as in %e for large exponents
+    int threshold = 6; // with the shortest digits, exponents from 6 on use %e
     if (prec < 0) {
         decimal_shortest(&d, v);
     } else {
@@ -132,7 +132,7 @@ static void put_exponential(struct buf *b, double v, int prec, char letter)
     put_scientific(b, &d, prec < 0 ? MAX(d.count - 1, 0) : prec, letter);
 }
 
-// |v| = mantissa × 2^exponent with the mantissa's 53 bits as an integer.
+// Returns the integer mantissa, such that |v| = mantissa × 2^exponent.
 static uint64_t f64_split(double v, int *ret_exponent)
 {
     uint64_t bits;
@@ -157,7 +157,7 @@ static void put_binary(struct buf *b, double v)
     buf_put_i64(b, exponent);
 }
 
-#define HEX_ONE ((uint64_t)1 << 60) // where the leading 1 of a hexadecimal mantissa stands
+#define HEX_ONE ((uint64_t)1 << 60) // the position of a hexadecimal mantissa's leading 1
 
 static void put_hexadecimal(struct buf *b, double v, int prec, bool is_upper)
 {
@@ -234,7 +234,7 @@ static bool underscores_are_placed_well(str s)
 {
     if (s.n && (s.p[0] == '+' || s.p[0] == '-'))
         s = str_skip(s, 1);
-    char before = '^'; // start; '0' digit, '_', '!' anything else
+    char before = '^'; // the previous class: '^' start, '0' digit, '_', or '!' for any other
     bool is_hex = false;
     if (s.n >= 2 && s.p[0] == '0' && strchr("bBoOxX", s.p[1])) {
         is_hex = (s.p[1] | 0x20) == 'x';

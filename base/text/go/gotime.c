@@ -80,7 +80,7 @@ dur_ns gotime_sub(const struct gotime *a, const struct gotime *b)
     return (dur_ns)CLAMP(d, (i128)INT64_MIN, (i128)INT64_MAX);
 }
 
-// The same zone, another instant.
+// Returns another instant in the zone of t.
 static struct gotime at_instant(struct gotime t, int64_t unix_s, int32_t nanos)
 {
     t.unix_s = CLAMP(unix_s, -UNIX_S_MAX, UNIX_S_MAX);
@@ -114,7 +114,7 @@ struct civil gotime_civil(const struct gotime *t)
     return c;
 }
 
-// Seconds of a date and clock as if in UTC; month may be any number.
+// Returns the Unix seconds of a date and time read as UTC. The month may be out of range.
 static int64_t civil_seconds(int64_t year, int64_t month, int64_t day, int64_t hour, int64_t minute,
                              int64_t second)
 {
@@ -125,8 +125,8 @@ static int64_t civil_seconds(int64_t year, int64_t month, int64_t day, int64_t h
     return (int64_t)CLAMP(s, (i128)-UNIX_S_MAX, (i128)UNIX_S_MAX);
 }
 
-// Finds the instant whose local reading is local_s, as Go's time.Date does: where the clock was
-// set forward or back it picks one of the two candidates.
+// Converts local seconds to Unix seconds like Go's time.Date. At a daylight saving change it picks
+// one of the two candidates.
 static int64_t instant_of_local(int64_t local_s, const struct tzone *tzone)
 {
     int64_t guess = local_s - tzone_at(tzone, local_s).offset_s;

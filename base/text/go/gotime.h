@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// gotime.h: instants with a zone, and layouts made of a reference time, as Go's package time has
-// them: what templates print, compute with and parse.
+// gotime.h: Go's time.Time for templates: instants with a zone, arithmetic, and formatting and
+// parsing by reference-time layouts.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/buf.h"
@@ -15,10 +15,10 @@ struct gotime {
     int32_t nanos;             // 0…999999999
     int32_t offset_s;          // east of UTC
     str zone;                  // abbreviation; empty: only the offset is known
-    const struct tzone *tzone; // rules for other instants; NULL: fixed offset
+    const struct tzone *tzone; // the zone's rules; NULL for a fixed offset
     bool is_dst;
     bool is_local;   // prints as location "Local"
-    bool has_mono;   // read from the running clock
+    bool has_mono;   // has a monotonic reading, like the result of time.Now
     int64_t mono_ns; // since process start
 };
 
@@ -26,7 +26,7 @@ struct gotime gotime_zero(void); // year 1, UTC
 struct gotime gotime_utc(int64_t unix_s, int32_t nanos);
 struct gotime gotime_from_ns(time_ns t);              // UTC; TIME_UNSET is the zero time
 struct gotime gotime_from_zoned(struct zoned_time z); // offset 0: UTC, else an unnamed zone
-// The same instant in another zone; tzone NULL: UTC.
+// Returns the same instant in another zone, or in UTC if tzone is NULL.
 struct gotime gotime_in(struct gotime t, const struct tzone *tzone);
 
 bool gotime_is_zero(const struct gotime *t);
@@ -39,18 +39,19 @@ struct gotime gotime_round(struct gotime t, dur_ns d);
 struct civil gotime_civil(const struct gotime *t); // in its zone
 time_ns gotime_unix_ns(const struct gotime *t);    // wraps outside 1678…2262, as UnixNano does
 
-// The instant that shows this date and clock in the zone (tzone NULL: UTC); fields may overflow.
+// time.Date: out-of-range fields carry over, and a NULL tzone means UTC.
 struct gotime gotime_from_date(int64_t year, int64_t month, int64_t day, int64_t hour,
                                int64_t minute, int64_t second, int64_t nanos,
                                const struct tzone *tzone);
 
 void buf_put_gotime(struct buf *b, const struct gotime *t, str layout); // Time.Format
 void buf_put_gotime_string(struct buf *b, const struct gotime *t);      // Time.String
-// RFC 3339 with up to nine digits, without quotes. False (nothing written): year outside 0…9999.
+// Writes RFC 3339 with up to nine fraction digits, without quotes. Returns false and writes nothing
+// if the year is outside 0…9999.
 bool buf_put_gotime_rfc3339(struct buf *b, const struct gotime *t);
 
-// time.Parse: what the layout leaves out is year 0, January 1, 00:00, UTC. Zone abbreviations are
-// copied into mem. Errors: ERR_SYNTAX, ERR_INVALID with Go's texts.
+// time.Parse. Fields that the layout lacks default to year 0, January 1, 00:00 UTC. Zone
+// abbreviations are copied into `mem`. Errors: ERR_SYNTAX, ERR_INVALID with Go's texts.
 bool gotime_parse(str layout, str value, struct arena *mem, struct gotime *ret, struct err *err);
 
 const char *month_name(int month); // 1…12: "January"

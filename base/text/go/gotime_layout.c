@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Layouts: Mon Jan 2 15:04:05 MST 2006 in any arrangement. Their elements, and Format.
+// Splits Go time layouts ("Mon Jan 2 15:04:05 MST 2006") into elements, and implements Format.
 #include "base/text/go/gotime_layout.h"
 
 const char *const LAYOUT_MONTHS[] = {"January",   "February", "March",    "April",
@@ -28,7 +28,7 @@ static bool is_lower_at(str s, size_t i)
     return i < s.n && s.p[i] >= 'a' && s.p[i] <= 'z';
 }
 
-// The element at the front of s and its length.
+// Recognizes a zone offset element at the start of s, and sets *ret_n to its length.
 static enum element offset_at(str s, struct chunk *c, size_t *ret_n)
 {
     static const struct {
@@ -81,7 +81,7 @@ static enum element element_at(str s, struct chunk *c, size_t *ret_n)
         const char *text;
         enum element element;
     } PLAIN[] = {
-        // a longer one in front of what it begins with
+        // An element must precede any other that is a prefix of it.
         {"January", EL_LONG_MONTH}, {"Jan", EL_MONTH},          {"Monday", EL_LONG_WEEKDAY},
         {"Mon", EL_WEEKDAY},        {"MST", EL_ZONE},           {"15", EL_HOUR},
         {"1", EL_NUM_MONTH},        {"2006", EL_LONG_YEAR},     {"2", EL_DAY},
@@ -308,7 +308,7 @@ void buf_put_gotime_string(struct buf *b, const struct gotime *t)
 
 bool buf_put_gotime_rfc3339(struct buf *b, const struct gotime *t)
 {
-    // The times of alerts need no layout.
+    // Fast paths for the usual times of alerts, which avoid interpreting a layout.
     if (t->unix_s == GOTIME_ZERO_S && t->nanos == 0 && t->offset_s == 0) {
         buf_put(b, S("0001-01-01T00:00:00Z"));
         return true;

@@ -30,19 +30,19 @@ enum element {
     EL_ZONE,
     EL_OFFSET,     // -07 and its longer forms
     EL_ISO_OFFSET, // Z07 and its longer forms
-    EL_FRACTION_0, // exactly so many digits
-    EL_FRACTION_9, // without trailing zeros
+    EL_FRACTION_0, // .000: a fixed number of digits
+    EL_FRACTION_9, // .999: without trailing zeros
 };
 
 struct chunk {
-    str prefix; // literal text in front
+    str prefix; // the literal text before the element
     enum element element;
-    str text; // of the element, in the layout
+    str text; // the element as written in the layout
     str rest;
-    bool has_minutes, has_seconds, has_colons; // of an offset
+    bool has_minutes, has_seconds, has_colons; // for EL_OFFSET and EL_ISO_OFFSET
 };
 
-// Literal text and the element behind it; EL_NONE at the end.
+// Returns the next element with the literal text before it. The element is EL_NONE at the end.
 struct chunk layout_next(str layout);
 
 extern const char *const LAYOUT_MONTHS[12];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Texts into instants by a layout (upstream: time/format.go).
+// Parses a time according to a layout (upstream: time/format.go).
 #include "base/text/go/gotime_layout.h"
 
 static bool is_digit_at(str s, size_t i)
@@ -14,7 +14,7 @@ struct parsed {
     bool is_pm, is_am, is_utc, has_offset;
     int32_t offset_s;
     str zone;
-    const char *out_of_range; // what is
+    const char *out_of_range; // the name of a field that is out of range, or NULL
 };
 
 static bool take_digits(str *s, size_t min, size_t max, int *ret)
@@ -64,7 +64,7 @@ static bool take_fraction(str *s, size_t bytes, int *ret_nanos)
     return true;
 }
 
-static size_t fraction_bytes(str s) // "." and digits at the front of s, or 0
+static size_t fraction_bytes(str s) // the length of a leading ".123" or ",123", or 0
 {
     if (s.n < 2 || (s.p[0] != '.' && s.p[0] != ',') || !is_digit_at(s, 1))
         return 0;
@@ -281,7 +281,7 @@ static bool take_element(str *s, const struct chunk *c, struct parsed *p)
     return false;
 }
 
-// Literal text; a space stands for any run of spaces.
+// Consumes literal text. A space in it matches any run of spaces.
 static bool take_literal(str *s, str literal)
 {
     while (literal.n) {
@@ -300,7 +300,7 @@ static bool take_literal(str *s, str literal)
     return true;
 }
 
-static void put_time_quoted(struct buf *b, str s) // package time quotes bytes, not characters
+static void put_time_quoted(struct buf *b, str s) // Go's time package escapes byte by byte
 {
     buf_put_c(b, '"');
     for (size_t i = 0; i < s.n; i++) {

@@ -65,11 +65,12 @@ void buf_put_humanized_percentage(struct buf *b, double v)
     buf_put_c(b, '%');
 }
 
-// Whole seconds, split from days down.
+// Writes a duration of at least one second, starting with its largest nonzero unit.
 static void put_long_duration(struct buf *b, double v)
 {
     double magnitude = fabs(v);
-    int64_t s = magnitude < 0x1p63 ? (int64_t)magnitude : INT64_MIN; // as amd64 converts
+    // Overflows as Go does on amd64.
+    int64_t s = magnitude < 0x1p63 ? (int64_t)magnitude : INT64_MIN;
     long long days = s / 86400, hours = s / 3600 % 24, minutes = s / 60 % 60, seconds = s % 60;
     if (v < 0)
         buf_put_c(b, '-');

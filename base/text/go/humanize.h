@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// humanize.h: numbers for people, as Prometheus' template functions write them.
+// humanize.h: human-readable numbers, as written by Prometheus' humanize template functions.
 #pragma once
 #include "base/core/buf.h"
 

@@ -41,7 +41,7 @@ void buf_put_title_letters(struct buf *b, str s)
 
 // ---- words ------------------------------------------------------------------------------------
 
-#define MAPPED_RUNES_MAX 4 // longest full case mapping, with room
+#define MAPPED_RUNES_MAX 4 // more than the longest full case mapping
 
 typedef uint32_t *map_fn(const uint32_t *, size_t, const char *, uninorm_t, uint32_t *, size_t *);
 
@@ -65,7 +65,7 @@ static bool is_cased(uint32_t c)
     return c < 0x80 ? (c | 0x20) >= 'a' && (c | 0x20) <= 'z' : uc_is_property_cased(c);
 }
 
-// What may stand once between two characters of a word.
+// Returns true for punctuation that may appear singly inside a word, such as an apostrophe.
 static bool is_middle(uint32_t c)
 {
     if (c == '\'' || c == '.' || c == ':')

@@ -3,14 +3,14 @@
 #pragma once
 #include "base/core/buf.h"
 
-// Words by Unicode's word breaks: first letter in full title case, the others lowered; a final
-// Greek sigma takes its final form. Alertmanager's.
+// Alertmanager's `title`. It splits at Unicode word breaks, puts each word's first letter in full
+// title case and lowers the rest. A Greek sigma at the end of a word takes its final form.
 void buf_put_title_words(struct buf *b, str s);
 
-// Go's deprecated strings.Title: letters behind a separator get their title form, nothing is
-// lowered. vmalert's.
+// vmalert's `title`, which is Go's deprecated strings.Title. A letter after a separator gets its
+// title case, and nothing is lowered.
 void buf_put_title_letters(struct buf *b, str s);
 
-// strings.ToUpper and ToLower: one character for one; invalid bytes become U+FFFD.
+// strings.ToUpper and ToLower, which map single characters. Invalid bytes become U+FFFD.
 void buf_put_upper_unicode(struct buf *b, str s);
 void buf_put_lower_unicode(struct buf *b, str s);

@@ -13,19 +13,19 @@ struct local_type {
 struct change_rule {
     char kind; // 'J': day 1…365 without leap day, 'D': day 0…365, 'M': month.week.weekday
     int day, week, month;
-    int32_t second; // of the day, in the local time before the change
+    int32_t second; // the time of day of the change, in the local time before it
 };
 
 struct tail_rule {
     bool is_set, has_dst;
     struct tzone_offset standard, daylight;
-    struct change_rule start, end; // of daylight time
+    struct change_rule start, end; // the start and end of daylight saving time
 };
 
 struct tzone {
     str name;
     size_t transition_count;
-    int64_t *transitions; // Unix seconds, rising
+    int64_t *transitions; // ascending Unix seconds
     uint8_t *transition_type;
     size_t type_count;
     struct local_type *types;
@@ -81,7 +81,7 @@ static bool take_number(str *s, int max, int *ret)
     return true;
 }
 
-// [+-]hh[:mm[:ss]] in seconds.
+// Parses [+-]hh[:mm[:ss]] into seconds.
 static bool take_clock(str *s, int32_t *ret)
 {
     int sign = 1;
@@ -145,7 +145,7 @@ static void parse_tail(str s, struct arena *mem, struct tail_rule *ret)
                    take_rule(&s, &ret->end) && s.n == 0;
 }
 
-// The second of the year (from January 1, 00:00 local) at which the rule strikes.
+// Returns when the rule takes effect, in local seconds since January 1, 00:00.
 static int64_t rule_second(const struct change_rule *r, int64_t year, int64_t year_start_s)
 {
     bool is_leap = days_in_month(year, 2) == 29;
@@ -156,7 +156,7 @@ static int64_t rule_second(const struct change_rule *r, int64_t year, int64_t ye
         day = 0;
         for (int month = 1; month < r->month; month++)
             day += days_in_month(year, month);
-        int64_t days_1970 = year_start_s / 86400 + day; // exact: a multiple of a day
+        int64_t days_1970 = year_start_s / 86400 + day; // year_start_s is a whole number of days
         int weekday = (int)(((days_1970 + 4) % 7 + 7) % 7);
         int first = (r->day - weekday + 7) % 7;
         int offset = first + 7 * (r->week - 1);
@@ -286,7 +286,7 @@ static struct tzone_offset offset_of(const struct tzone *z, size_t type)
     return (struct tzone_offset){t->offset_s, t->is_dst, str_slice(name, 0, end)};
 }
 
-// Before the first transition: the first standard time.
+// Returns the type that applies before the first transition: the first without daylight saving.
 static size_t first_type(const struct tzone *z)
 {
     for (size_t i = 0; i < z->type_count; i++) {
@@ -298,7 +298,7 @@ static size_t first_type(const struct tzone *z)
 
 struct tzone_offset tzone_at(const struct tzone *z, int64_t unix_s)
 {
-    size_t low = 0, high = z->transition_count; // the first transition after unix_s
+    size_t low = 0, high = z->transition_count; // search for the first transition after unix_s
     while (low < high) {
         size_t middle = low + (high - low) / 2;
         if (z->transitions[middle] <= unix_s)

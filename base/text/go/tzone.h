@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // tzone.h: time zone rules from TZif files (RFC 8536), the format of /usr/share/zoneinfo.
 //
-// Reading the file is the caller's business. Immutable once parsed; lives in the arena given.
+// The caller reads the file. A parsed zone is immutable and lives in the given arena.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/err.h"
@@ -10,8 +10,8 @@
 
 struct tzone;
 
-// `name` is what the zone was asked for by ("Europe/Paris"). Errors: ERR_SYNTAX
-// ("malformed time zone information").
+// `name` is the zone's name, such as "Europe/Paris". Errors: ERR_SYNTAX ("malformed time zone
+// information").
 const struct tzone *tzone_parse(str name, str file, struct arena *mem, struct err *err);
 
 str tzone_name(const struct tzone *z);
@@ -24,5 +24,5 @@ struct tzone_offset {
 
 struct tzone_offset tzone_at(const struct tzone *z, int64_t unix_s);
 
-// Could this name a file of the zone database? Refuses "..", a leading '/' or '\'.
+// Returns true if the name is a safe path in the zone database: no "..", leading '/' or backslash.
 bool tzone_name_is_valid(str name);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which templates does one call, and are they there?
+// Finds the calls of undefined templates (tpl_check_calls).
 #include "base/text/gotpl/gotpl_internal.h"
 #include "base/text/unicode.h"
 
@@ -22,7 +22,7 @@ static bool has_name(const void *item, const void *name)
     return str_eq(((const struct called *)item)->name, *(const str *)name);
 }
 
-// `from` is the call; NULL: the template that everything begins with.
+// Records a called template. `from` is the calling node, or NULL for the starting template.
 static void note_called(struct calls *c, str name, const struct node *from)
 {
     uint64_t hash = tpl_name_hash(name);

@@ -63,7 +63,7 @@ static bool times_are_same(const struct gotime *a, const struct gotime *b)
             a->mono_ns == b->mono_ns);
 }
 
-// Structs field by field; *ret_is_comparable is false if one holds a list or map.
+// Compares structs field by field. Clears *ret_is_comparable if a field is a list or map.
 static bool structs_equal(const struct tpl_value *a, const struct tpl_value *b,
                           bool *ret_is_comparable)
 {
@@ -89,7 +89,7 @@ static bool structs_equal(const struct tpl_value *a, const struct tpl_value *b,
     return is_equal;
 }
 
-// Neither has a basic kind.
+// Compares two values of which neither has a basic kind.
 static bool equal_composites(struct tpl_call *call, const struct tpl_value *a,
                              const struct tpl_value *b, bool *ret, struct err *err)
 {
@@ -212,7 +212,7 @@ bool tpl_fn_le(TPL_ARGS)
     return is_good;
 }
 
-bool tpl_fn_gt(TPL_ARGS) // not le: with NaN this is true, as upstream
+bool tpl_fn_gt(TPL_ARGS) // the negation of le, so it is true for NaN, as in Go
 {
     bool is_true = false;
     bool is_good = is_less_or_equal(call, args, &is_true, err);

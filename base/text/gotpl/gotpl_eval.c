@@ -12,7 +12,7 @@ static bool fail_quoted(struct tpl_exec *e, const char *before, str name)
     return exec_fail(e, ERR_INVALID, "%s%.*s", before, STR(buf_str(&quoted)));
 }
 
-// As reflection names it: a value in an `any` slot is of that type.
+// Returns the static type as Go's reflection names it: "interface {}" for a value in an `any`.
 static str static_type_name(struct tpl_exec *e, const struct tpl_value *v)
 {
     if (v->is_slot)
@@ -29,7 +29,7 @@ static str node_text(struct tpl_exec *e, const struct node *n)
 
 // ---- literals ---------------------------------------------------------------------------------
 
-// A number that no type is imposed on.
+// Evaluates an untyped numeric constant. Its spelling decides the type.
 static bool ideal_constant(struct tpl_exec *e, const struct node *n, struct tpl_value *ret)
 {
     const struct number *x = n->number.value;
@@ -90,7 +90,7 @@ static struct tpl_value nil_of(const struct tpl_type *type)
     return nil;
 }
 
-// Makes a computed value fit a parameter.
+// Checks an evaluated argument against its parameter type, converting it as Go does.
 static bool check_type(struct tpl_exec *e, struct tpl_value *v, const struct tpl_type *type)
 {
     if (!v->type && !v->is_slot) {
@@ -109,7 +109,7 @@ static bool check_type(struct tpl_exec *e, struct tpl_value *v, const struct tpl
         v->is_slot = false;
         return true;
     }
-    if (v->type && v->is_pointer && !v->is_nil && v->type == type) { // one indirection
+    if (v->type && v->is_pointer && !v->is_nil && v->type == type) { // dereference
         v->is_slot = v->is_pointer = false;
         return true;
     }
@@ -124,7 +124,7 @@ static bool literal_for_any(struct tpl_exec *e, const struct node *n, struct tpl
     return exec_literal(e, n, ret);
 }
 
-// A literal where a parameter of that type is expected.
+// Evaluates a literal as an argument of the given type.
 static bool literal_for(struct tpl_exec *e, const struct node *n, const struct tpl_type *type,
                         struct tpl_value *ret)
 {
@@ -228,7 +228,7 @@ static bool eval_arg(struct tpl_exec *e, const struct node *n, const struct tpl_
 
 // ---- calls ------------------------------------------------------------------------------------
 
-// and, or: evaluated left to right until one decides; that value is returned as it is.
+// Evaluates `and` or `or` from left to right, and returns the operand that decides the result.
 static bool eval_short_circuit(struct tpl_exec *e, bool is_or, const struct exec_args *args,
                                struct tpl_value *ret)
 {
@@ -243,7 +243,7 @@ static bool eval_short_circuit(struct tpl_exec *e, bool is_or, const struct exec
     return true;
 }
 
-// No data of these programs holds a function, so that call always fails; what matters is the text.
+// The `call` built-in. No template data contains a function, so it only has to fail with Go's text.
 static bool eval_call(struct tpl_exec *e, const struct node *at, const struct exec_args *args)
 {
     struct tpl_value callee = args->final ? *args->final : tpl_nothing();
@@ -297,7 +297,7 @@ static bool eval_call_args(struct tpl_exec *e, const struct tpl_func *func, size
                       args->count < fixed ? func->params[args->count] : func->variadic);
 }
 
-// Apart from its caller, whose frame should stay small: calls nest.
+// Kept out of line so that the large `why` is not in the caller's stack frame, which is recursive.
 static __attribute__((noinline)) bool invoke(struct tpl_exec *e, const struct tpl_func *func,
                                              const struct tpl_value *self, const struct node *at,
                                              const struct tpl_value *argv, size_t count,
@@ -308,7 +308,7 @@ static __attribute__((noinline)) bool invoke(struct tpl_exec *e, const struct tp
                             .self = self,
                             .exec = e,
                             .result_bytes_max = e->budget->output_bytes_max};
-    struct err why; // its text is large: not cleared
+    struct err why; // not zeroed, because its text buffer is large
     why.code = ERR_NONE;
     why.n = 0;
     *ret = tpl_nothing();
@@ -364,7 +364,7 @@ static const struct tpl_func *find_method(const struct tpl_type *type, str name)
     return NULL;
 }
 
-// A field of the struct or of one embedded in it; *ret_obj is the struct that has it.
+// Finds a field of the struct or of an embedded struct. *ret_obj is the struct that contains it.
 static const struct tpl_field *find_field(const struct tpl_type *type, const void *obj, str name,
                                           const void **ret_obj)
 {
@@ -425,7 +425,7 @@ static bool map_entry(struct tpl_exec *e, const struct tpl_value *v, str name, b
     return fail_quoted(e, "map has no entry for key ", name);
 }
 
-// v.name, with arguments if it is the last of a chain.
+// Evaluates v.name. Only the last name of a chain gets arguments.
 static bool eval_field(struct tpl_exec *e, const struct node *n, str name,
                        const struct exec_args *args, const struct tpl_value *v,
                        struct tpl_value *ret)

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Walking the tree (upstream: text/template/exec.go). The comments "as upstream" mark behaviour
-// that templates or error texts depend on.
+// Executes a template by walking its tree (upstream: text/template/exec.go).
 #include <stdarg.h>
 
 #include "base/text/gotpl/gotpl_exec.h"
@@ -37,7 +36,7 @@ bool exec_fail(struct tpl_exec *e, enum err_code code, const char *fmt, ...)
                    STR(buf_str(&shown)), message);
 }
 
-// One more step; false when a limit of the run is reached.
+// Counts one step. Fails if the run has exceeded its step, memory or output limit.
 bool exec_step(struct tpl_exec *e)
 {
     struct exec_budget *b = e->budget;
@@ -51,7 +50,7 @@ bool exec_step(struct tpl_exec *e)
     return true;
 }
 
-// Depth of the C stack: templates, branches and parentheses together.
+// Limits the depth of the C stack, counting templates, branches and parentheses together.
 static bool enter(struct tpl_exec *e)
 {
     if (e->budget->nesting_left == 0)
@@ -165,14 +164,14 @@ bool exec_pipeline(struct tpl_exec *e, const struct node *pipe, struct tpl_value
     if (!enter(e))
         return false;
     e->node = pipe;
-    *ret = tpl_nothing(); // built in place: the copy of a value just written stalls the processor
+    *ret = tpl_nothing(); // built in place, because copying a fresh value stalls the CPU
     bool is_good = exec_step(e);
     for (uint32_t i = 0; is_good && i < pipe->pipe.command_count; i++) {
         struct tpl_value final;
         if (i > 0)
             final = *ret;
         is_good = eval_command(e, pipe->pipe.commands[i], i ? &final : NULL, ret);
-        ret->is_slot = false; // dig one level down into an `any`
+        ret->is_slot = false; // unwrap an `any`, as Go does after each command
     }
     leave(e);
     if (!is_good)
@@ -200,7 +199,7 @@ static enum walk walk_in(struct tpl_exec *e, struct tpl_value dot, const struct 
     return result;
 }
 
-// By way of the arena: printing needs buffers between, which grow where the text does.
+// Formats in the arena first, so that the printer's temporary buffers are in the arena too.
 static void put_value(struct tpl_exec *e, const struct tpl_value *v)
 {
     if (v->type == &TPL_STRING) {
@@ -245,8 +244,8 @@ static enum walk walk_if_or_with(struct tpl_exec *e, const struct node *n)
     return result;
 }
 
-// Binds the loop variables and runs the body. With two variables the key comes first; one gets the
-// element. A loop without keys (over an integer) has key NULL.
+// Binds the loop variables and runs the body. Two variables get the key and the element; a single
+// variable gets the element. `key` is NULL in a range over an integer.
 static enum walk walk_iteration(struct tpl_exec *e, const struct node *n, size_t scope,
                                 const struct tpl_value *key, const struct tpl_value *element)
 {
@@ -276,7 +275,7 @@ static enum walk walk_each(struct tpl_exec *e, const struct node *n, const struc
     for (uint64_t i = 0; i < count; i++) {
         struct tpl_pair pair = {tpl_int((int64_t)i), *over};
         bool has_key = true;
-        if (!exec_step(e)) // the body may be empty
+        if (!exec_step(e)) // count a step even if the body is empty
             return WALK_FAILED;
         if (kind == TPL_KIND_MAP) {
             tpl_map_at(over, i, &pair);
@@ -302,7 +301,7 @@ static str shown_value(struct tpl_exec *e, const struct tpl_value *v)
     return buf_str(&text);
 }
 
-// How many iterations; false if one cannot range over that.
+// Gets the number of iterations. Fails if the value does not support range.
 static bool range_count(struct tpl_exec *e, const struct node *n, const struct tpl_value *over,
                         uint64_t *ret)
 {
@@ -351,7 +350,7 @@ static const struct tpl_tree *find_tree(const struct tpl_exec *e, str name)
     return map_find(e->escaped, tpl_name_hash(name), tpl_tree_has_name, &name);
 }
 
-// With what stands in front of it.
+// Runs a template, after its prelude (see tpl_set_head).
 static enum walk walk_tree(struct tpl_exec *e, const struct tpl_tree *tree)
 {
     if (tree->head && walk_list(e, tree->head) == WALK_FAILED)
@@ -359,7 +358,7 @@ static enum walk walk_tree(struct tpl_exec *e, const struct tpl_tree *tree)
     return walk_list(e, tree->root);
 }
 
-// {{template}}: fresh variables, `$` and dot are the argument.
+// Runs {{template}} in a new variable scope, with `$` and dot set to the argument.
 static enum walk walk_template(struct tpl_exec *e, const struct node *n)
 {
     e->node = n;
@@ -390,7 +389,7 @@ static enum walk walk_template(struct tpl_exec *e, const struct node *n)
     enum walk result = walk_tree(e, tree);
     e->dot = outer;
     if (result == WALK_FAILED)
-        return result; // the failed template stays the current one
+        return result; // e->tree still names the failed template
     e->budget->depth_left++;
     e->var_count = scope;
     e->var_base = base;
@@ -454,7 +453,7 @@ static enum walk walk_list(struct tpl_exec *e, const struct node *list)
 // ---- entry points -----------------------------------------------------------------------------
 
 #define NESTING_MAX        3000 // frames of the executor on the C stack
-#define VARIABLES_ON_STACK 6    // more are rare, and come from the arena
+#define VARIABLES_ON_STACK 6    // a larger variable stack moves to the arena
 
 static struct exec_budget budget_of(const struct tpl_run *run)
 {

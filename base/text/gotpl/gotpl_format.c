@@ -8,8 +8,8 @@ struct format {
     size_t at;
     const struct tpl_value *args;
     size_t count;
-    size_t arg;        // the next one
-    bool is_reordered; // an index was used
+    size_t arg;        // the index of the next argument
+    bool is_reordered; // the format has an explicit [n] index
     bool is_good_index;
     bool is_after_index;
 };
@@ -19,7 +19,7 @@ static bool is_too_large(int64_t n)
     return n > TPL_FIELD_WIDTH_MAX || n < -TPL_FIELD_WIDTH_MAX;
 }
 
-// A decimal number in s at [*at, end). Past the maximum: no number, and *at = end.
+// Parses a decimal number in s[*at, end). If it is too large, returns false with *at = end.
 static bool take_number(str s, size_t *at, size_t end, int *ret)
 {
     int n = 0;
@@ -67,7 +67,7 @@ static void take_index(struct format *t)
         t->is_good_index = false;
 }
 
-// An operand as a width or precision.
+// Consumes an argument as the width or precision for '*'.
 static bool take_int_operand(struct format *t, int *ret)
 {
     *ret = 0;
@@ -155,7 +155,7 @@ static void put_complaint(struct buf *b, uint32_t verb, str what)
     buf_put(b, what);
 }
 
-// One directive, behind its '%'. False: the format has ended inside it.
+// Prints one directive, starting after its '%'. Returns false if the format ends inside it.
 static bool print_directive(struct printer *p, struct format *t)
 {
     p->f = (struct gofmt){0};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The language's own functions (upstream: text/template/funcs.go).
+// The built-in template functions (upstream: text/template/funcs.go).
 #include "base/core/utf8.h"
 #include "base/text/gotpl/gotpl_internal.h"
 #include "base/text/unicode.h"
@@ -10,7 +10,6 @@ static bool invalid(struct err *err, const char *what)
     return err_set(err, ERR_INVALID, "%s", what);
 }
 
-// Text made in a buffer becomes the result, unless it grew too long.
 // ---- len, index, slice ------------------------------------------------------------------------
 
 static bool fn_len(TPL_ARGS)
@@ -40,7 +39,7 @@ static bool fn_len(TPL_ARGS)
     return err_set(err, ERR_INVALID, "len of type %.*s", STR(tpl_type_name(call->mem, v)));
 }
 
-// An index into something with `max` elements; max itself is let through, as upstream does.
+// Validates an index into `max` elements. As in Go, `max` itself is accepted here.
 static bool take_index(struct tpl_call *call, const struct tpl_value *v, size_t max, size_t *ret,
                        struct err *err)
 {
@@ -274,7 +273,7 @@ static bool fn_urlquery(TPL_ARGS)
 
 #define NAME(text) .name = {text, sizeof(text) - 1}
 
-// The executor evaluates the arguments of these itself.
+// These have no callback: the executor evaluates their arguments itself.
 const struct tpl_func TPL_AND = {NAME("and"), .params = {&TPL_RAW}, .variadic = &TPL_RAW};
 const struct tpl_func TPL_OR = {NAME("or"), .params = {&TPL_RAW}, .variadic = &TPL_RAW};
 const struct tpl_func TPL_CALL = {NAME("call"), .params = {&TPL_RAW}, .variadic = &TPL_RAW};

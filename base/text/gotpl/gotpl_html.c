@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// The analysis of HTML templates: which context does each action stand in, and what must escape it
-// (upstream: html/template/escape.go). Works on copies: parsed trees are shared and stay as they
-// are, since the same template may be escaped differently per context and per overlay.
+// The escaping analysis of HTML templates: finds each action's context and its escapers (upstream:
+// html/template/escape.go). It works on copies of the nodes, because parsed trees are shared and
+// one template may need different escaping in each context and each clone.
 #include "base/text/gotpl/gotpl_html.h"
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
 #include "base/core/vec.h"
 #include "base/text/unicode.h"
 
-#define ANALYSIS_STEPS_MAX  500000 // nodes and text; what is in nested ranges counts repeatedly
+#define ANALYSIS_STEPS_MAX  500000 // nodes and text; nested range bodies count repeatedly
 #define TEXT_BYTES_PER_STEP 64
-#define ANALYSIS_DEPTH_MAX  1000 // lists inside lists, across templates
+#define ANALYSIS_DEPTH_MAX  1000 // nested node lists, across template calls
 
-// A template escaped for one start context; its name says which.
+// A template escaped for one start context, which is encoded in its name.
 struct derived {
     struct tpl_tree tree; // name, and the escaped root once known
     struct html_context end;
@@ -25,7 +25,7 @@ struct loop_exit {
 };
 
 struct loop_exits {
-    struct loop_exit *first, *last; // in mem, in the order of the text
+    struct loop_exit *first, *last; // in source order
 };
 
 struct loop {
@@ -36,9 +36,9 @@ struct loop {
 struct escaper {
     const struct tpl_set *set;
     struct arena *mem;
-    VEC(struct derived *) derived; // heap; those of a discarded attempt are cut off again
+    VEC(struct derived *) derived; // truncated again when an attempt is discarded
     struct loop *loop;
-    VEC(str) called; // heap; templates called since an attempt began
+    VEC(str) called; // the names of called templates, in order; truncated likewise
     uint32_t steps_left, depth_left;
 };
 
@@ -87,7 +87,7 @@ static struct html_context join(struct escaper *e, struct html_context a, struct
                          keyword, STR(buf_str(&text)));
 }
 
-// The same error with words in front.
+// Returns the error context with `words` prepended to its message.
 static struct html_context prefixed(struct escaper *e, struct html_context c, uint32_t line,
                                     const char *words)
 {
@@ -152,8 +152,8 @@ static bool was_called(const struct escaper *e, size_t since, str name)
     return false;
 }
 
-// Escapes the body assuming that it ends as it starts, which is what recursive calls see. What was
-// derived on the way is kept only if that came true (or was never used).
+// Escapes a body on the assumption that it ends in its start context, which recursive calls rely
+// on. Templates derived meanwhile are kept only if the assumption held or was never used.
 static bool try_body(struct escaper *e, struct derived *d, const struct node *root,
                      struct html_context start, struct html_context *ret)
 {
@@ -186,7 +186,8 @@ static struct derived *derived_new(struct escaper *e, str name, const struct tpl
     return d;
 }
 
-// The context behind a call of the template; *ret_name is what the call must name.
+// Returns the context after a call of the template. *ret_name is the name of the escaped variant,
+// which the call must use.
 static struct html_context escape_tree(struct escaper *e, struct html_context c,
                                        const struct node *node, str name, uint32_t line,
                                        str *ret_name)
@@ -207,7 +208,7 @@ static struct html_context escape_tree(struct escaper *e, struct html_context c,
     struct derived *d = derived_new(e, *ret_name, tree);
     struct html_context end, again;
     bool is_good = try_body(e, d, tree->root, c, &end);
-    if (!is_good && try_body(e, d, tree->root, end, &again)) { // perhaps it settles there
+    if (!is_good && try_body(e, d, tree->root, end, &again)) { // retry from the end context
         end = again;
         is_good = true;
     }
@@ -220,7 +221,8 @@ static struct html_context escape_tree(struct escaper *e, struct html_context c,
 
 // ---- branches ---------------------------------------------------------------------------------
 
-// The body of a loop may run any number of times: it must be stable when run twice.
+// A loop body may run any number of times, so it is escaped twice to check that its context is
+// stable.
 static struct html_context escape_loop_body(struct escaper *e, struct html_context c,
                                             struct node *n)
 {
@@ -265,7 +267,7 @@ static struct html_context escape_branch(struct escaper *e, struct html_context 
     return join(e, c0, c1, n, keyword);
 }
 
-// Escapes a node in place: it is a copy already.
+// Escapes a node in place. The node must be a copy.
 static struct html_context escape_node(struct escaper *e, struct html_context c, struct node *n)
 {
     str name;
@@ -305,8 +307,8 @@ static struct html_context escape_node(struct escaper *e, struct html_context c,
     return c;
 }
 
-// Copies the list and escapes the copy. Behind an error the rest is looked at, too: of several
-// errors, those of later calls replace the earlier ones, as upstream.
+// Copies the list and escapes the copy. As in Go, it continues after an error, so the error of a
+// later template call replaces an earlier one.
 static struct html_context escape_list(struct escaper *e, struct html_context c,
                                        const struct node *list, struct node **ret)
 {
@@ -334,7 +336,7 @@ static struct html_context escape_list(struct escaper *e, struct html_context c,
         copy->list.last = one;
         if (c.state != ST_DEAD)
             c = escape_node(e, c, one);
-        if (c.state == ST_DEAD) // behind a break nothing runs
+        if (c.state == ST_DEAD) // nothing after a break or continue can run
             break;
     }
     e->depth_left++;

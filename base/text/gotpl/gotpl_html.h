@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// gotpl_html.h: the contexts of HTML, CSS and JavaScript that the HTML engine tells apart, shared
-// by the gotpl_html_*.c files (upstream: html/template).
+// gotpl_html.h: the HTML, CSS and JavaScript contexts of the escaping analysis, shared by the
+// gotpl_html_*.c files (upstream: html/template).
 #pragma once
 #include "base/text/gotpl/gotpl_internal.h"
 
@@ -35,7 +35,7 @@ enum html_state {
     ST_ERROR,
     ST_META_CONTENT,
     ST_META_CONTENT_URL,
-    ST_DEAD, // behind break or continue
+    ST_DEAD, // unreachable, after break or continue
 };
 
 enum html_delim { DELIM_NONE, DELIM_DOUBLE_QUOTE, DELIM_SINGLE_QUOTE, DELIM_SPACE_OR_TAG_END };
@@ -52,12 +52,12 @@ enum html_attr {
 };
 enum html_element { EL_NONE, EL_SCRIPT, EL_STYLE, EL_TEXTAREA, EL_TITLE, EL_META };
 
-#define JS_BRACE_DEPTH_MAX 16 // ${…} inside each other
+#define JS_BRACE_DEPTH_MAX 16 // nested ${…}
 
 struct html_error {
-    const struct node *node; // where, or NULL
+    const struct node *node; // the node at fault, or NULL
     uint32_t line;           // 0: unknown
-    str name;                // of the template
+    str name;                // the template's name
     str text;                // in the arena
 };
 
@@ -77,10 +77,11 @@ struct html_context {
 bool html_context_eq(const struct html_context *a, const struct html_context *b);
 void html_context_put(struct buf *b, const struct html_context *c); // {stateText delimNone …}
 void html_context_mangle(struct buf *b, const struct html_context *c, str name);
-struct html_context html_nudge(struct html_context c); // the context in which a value is printed
+// Returns the context in which an action at `c` prints its value.
+struct html_context html_nudge(struct html_context c);
 struct html_context html_error_at(struct arena *mem, const struct node *node, uint32_t line,
                                   const char *fmt, ...) PRINTF(4, 5);
-// At the first byte of an attribute value.
+// Returns the context at the first byte of an attribute value.
 struct html_context html_begin_value(struct html_context c, enum html_delim delim);
 bool html_is_comment(enum html_state s);
 bool html_is_in_tag(enum html_state s);
@@ -96,30 +97,32 @@ enum content_type {
     CONTENT_SRCSET,
     CONTENT_UNSAFE,
 };
-enum content_type html_attr_type(str name); // lower case
+enum content_type html_attr_type(str name); // the name must be in lower case
 
-// One step of the state machine over static text: the context behind *ret_n bytes of s.
+// One step of the state machine over static text. Consumes *ret_n bytes of s and returns the new
+// context.
 struct html_context html_transition(struct html_context c, str s, size_t *ret_n, struct arena *mem);
 struct html_context html_transition_js(struct html_context c, str s, size_t *ret_n,
                                        struct arena *mem);
 struct html_context html_transition_css(struct html_context c, str s, size_t *ret_n,
                                         struct arena *mem);
 struct html_context html_transition_url(struct html_context c, str s, size_t *ret_n);
-// The same with the ends of attribute values and raw elements taken into account.
+// Like html_transition, but also detects the end of an attribute value or a raw-text element.
 struct html_context html_context_after(struct html_context c, str s, size_t *ret_n,
                                        struct arena *mem);
 enum js_place html_js_place_after(str s, enum js_place before);
 void html_css_decode(str s, struct buf *out);
 void html_put_entities_decoded(struct buf *b, str s);
-size_t html_tag_name_end(str s, size_t from, enum html_element *ret); // == from: no name
-void html_strip_tags(struct buf *b, str s, struct arena *mem);        // mem: scratch
+// Returns the end of the tag name at `from`, or `from` if there is none.
+size_t html_tag_name_end(str s, size_t from, enum html_element *ret);
+void html_strip_tags(struct buf *b, str s, struct arena *mem); // `mem` is scratch space
 
-// Gives the action (a copy) the escapers for its context; the context behind it.
+// Adds the escapers for context c to an action, which must be a copy. Returns the context after it.
 struct html_context html_escape_action(struct html_context c, struct node *n, struct arena *mem);
-// Rewrites the text node (a copy) where needed; the context behind it.
+// Rewrites a text node, which must be a copy, where needed. Returns the context after it.
 struct html_context html_escape_text(struct html_context c, struct node *n, struct arena *mem);
 
-// The functions that the analysis adds to pipelines; same order as their names upstream.
+// The functions that the analysis adds to pipelines, in the order of their upstream names.
 enum html_escaper {
     ESC_ATTR,
     ESC_COMMENT,
@@ -137,7 +140,7 @@ enum html_escaper {
     ESC_URL,
     ESC_URL_FILTER,
     ESC_URL_NORMALIZE,
-    ESC_JOIN, // fmt.Sprint, in front of a predefined escaper with arguments
+    ESC_JOIN, // fmt.Sprint, to join the arguments of a predefined escaper
     ESC_COUNT,
 };
 extern const struct tpl_func HTML_ESCAPERS[ESC_COUNT];

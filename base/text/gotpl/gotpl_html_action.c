@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Actions: which escapers a context asks for, and how they join a pipeline.
+// Chooses the escapers for an action's context, and adds them to its pipeline.
 #include "base/text/gotpl/gotpl_html.h"
 
 static bool is_predefined(str name)
@@ -13,7 +13,7 @@ static const struct node *function_of(const struct node *command)
     return first->kind == NODE_IDENT ? first : NULL;
 }
 
-// Escapers that do the same job as a predefined one count as that.
+// Maps an internal escaper to the equivalent predefined one, html or urlquery.
 static str normal_name(str name)
 {
     if (str_eq(name, HTML_ESCAPERS[ESC_ATTR].name) || str_eq(name, HTML_ESCAPERS[ESC_HTML].name) ||
@@ -90,7 +90,7 @@ static void split_predefined(struct arena *mem, struct node *pipe)
     pipe->pipe.command_count = 2;
 }
 
-// A copy of the pipeline that ends with the escapers.
+// Returns a copy of the pipeline with the escapers appended.
 static struct node *escaped_pipe(struct arena *mem, const struct node *pipe,
                                  const struct tpl_func **escapers, size_t count)
 {
@@ -128,7 +128,7 @@ static struct node *escaped_pipe(struct arena *mem, const struct node *pipe,
     return copy;
 }
 
-// What the context of an action asks for; *c becomes the context behind it.
+// Chooses the escapers for an action in context *c, and updates *c to the context after the action.
 static bool choose_escapers(struct arena *mem, const struct node *n, struct html_context *c,
                             const struct tpl_func **ret, size_t *ret_count)
 {
@@ -162,7 +162,7 @@ static bool choose_escapers(struct arena *mem, const struct node *n, struct html
         break;
     case ST_JS:
         USE(ESC_JS_VALUE);
-        c->js = JS_DIV_OP; // a slash behind a value divides
+        c->js = JS_DIV_OP; // a slash after a value is a division
         break;
     case ST_JS_DQ:
     case ST_JS_SQ:
@@ -229,7 +229,7 @@ struct html_context html_escape_action(struct html_context c, struct node *n, st
             continue;
         bool is_last = i + 1 == pipe->pipe.command_count;
         bool is_weak = c.state == ST_ATTR && c.delim == DELIM_SPACE_OR_TAG_END &&
-                       str_eq(f->ident.name, S("html")); // does not escape white space
+                       str_eq(f->ident.name, S("html")); // html does not escape white space
         if (!is_last || is_weak)
             return html_error_at(mem, n, n->line,
                                  "predefined escaper \"%.*s\" disallowed in template",

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Contexts: names, comparison, nudging; what kind of value an attribute takes.
+// Operations on contexts, and the content types of attributes.
 #include <stdarg.h>
 
 #include "base/text/gotpl/gotpl_html.h"

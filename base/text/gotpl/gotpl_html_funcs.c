@@ -6,9 +6,9 @@
 #include "base/text/gotpl/gotpl_html.h"
 #include "base/text/unicode.h"
 
-#define FAILSAFE S("ZgotmplZ") // what stands for a value that cannot be made safe
+#define FAILSAFE S("ZgotmplZ") // replaces a value that cannot be made safe
 
-// The text of the arguments, and how it is marked (TPL_STRING: not at all).
+// Returns the arguments as text. *ret_mark is its safe-string type, or TPL_STRING if it has none.
 static str stringify(struct tpl_call *call, const struct tpl_value *args, size_t count,
                      const struct tpl_type **ret_mark)
 {
@@ -40,7 +40,7 @@ static bool return_str(str s, struct tpl_value *ret)
 // ---- HTML -------------------------------------------------------------------------------------
 
 #define HTML_NORM     1 // leave & alone: the value is HTML already
-#define HTML_UNQUOTED 2 // also what would end an unquoted attribute
+#define HTML_UNQUOTED 2 // also escape what would end an unquoted attribute
 
 static void put_html(struct buf *b, str s, unsigned flags)
 {
@@ -155,7 +155,7 @@ static bool is_alnum(char c)
     return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
 }
 
-// Percent-encoding; normalising keeps what has a meaning in URLs.
+// Percent-encodes s. Normalizing keeps reserved characters and existing escapes.
 static void put_url(struct buf *b, str s, bool is_normalizing)
 {
     for (size_t i = 0; i < s.n; i++) {
@@ -209,7 +209,7 @@ static bool is_html_space(char c)
     return c == ' ' || c == '\t' || c == '\n' || c == '\f' || c == '\r';
 }
 
-// One candidate of a srcset: white space, URL, size.
+// Writes one candidate of a srcset: white space, a URL and a size.
 static void put_srcset_part(struct buf *b, str s)
 {
     size_t start = 0;
@@ -282,7 +282,7 @@ static void put_js_control(struct buf *b, uint32_t c)
     }
 }
 
-// `as_unicode` become \u00xx, `with_backslash` get one in front.
+// Escapes the characters in `as_unicode` as \u00xx, and those in `with_backslash` with a backslash.
 static void put_js(struct buf *b, str s, const char *as_unicode, const char *with_backslash)
 {
     for (size_t width; s.n; s = str_skip(s, width)) {
@@ -334,7 +334,7 @@ static bool is_js_identifier(str s, bool at_end)
     return is_alnum(c) || c == '_' || c == '$';
 }
 
-// An error in place of a value must neither end the comment nor the script it stands in.
+// Writes an error as a JavaScript comment, escaping whatever would end the comment or the script.
 static void put_js_error(struct buf *b, str message)
 {
     buf_put(b, S(" /* "));
@@ -413,7 +413,8 @@ static bool esc_css(TPL_ARGS)
             continue;
         }
         buf_printf(&text, "\\%x", (uint8_t)c);
-        if (i + 1 == s.n || is_hex(s, i + 1) || is_html_space(s.p[i + 1])) // end the escape
+        // A space ends the escape.
+        if (i + 1 == s.n || is_hex(s, i + 1) || is_html_space(s.p[i + 1]))
             buf_put_c(&text, ' ');
     }
     return tpl_return(&text, ret, err);

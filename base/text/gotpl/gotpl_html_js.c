@@ -61,7 +61,7 @@ enum js_place html_js_place_after(str s, enum js_place before)
     if (s.n == 0)
         return before;
     char last = s.p[s.n - 1];
-    if (last == '+' || last == '-') { // x++ is a value, x + is not
+    if (last == '+' || last == '-') { // "x++" ends a value, but "x +" expects one
         size_t start = s.n - 1;
         while (start > 0 && s.p[start - 1] == last)
             start--;
@@ -188,7 +188,7 @@ static struct html_context js_template(struct html_context c, str s, size_t *ret
     return c;
 }
 
-// Strings and regular expressions.
+// The transition inside a JavaScript string or regular expression.
 static struct html_context js_quoted(struct html_context c, str s, size_t *ret_n, struct arena *mem)
 {
     const char *specials = c.state == ST_JS_DQ ? "\\\"" : c.state == ST_JS_SQ ? "\\'" : "\\/[]";
@@ -203,7 +203,7 @@ static struct html_context js_quoted(struct html_context c, str s, size_t *ret_n
             is_in_set = at == '[';
         } else if (at == '/' && i > 0 && i + 7 <= s.n &&
                    str_eq_nocase(str_slice(s, i - 1, i + 7), S("</script"))) {
-            i++; // escaped later
+            i++; // this slash does not end the regex; "</script" is escaped later
         } else if (!is_in_set) {
             c.state = ST_JS;
             c.js = JS_DIV_OP;
@@ -225,7 +225,7 @@ static struct html_context block_comment(struct html_context c, str s, size_t *r
     return c;
 }
 
-// The line's end stays outside.
+// The line terminator is not part of the comment.
 static struct html_context line_comment(struct html_context c, str s, size_t *ret_n)
 {
     bool is_css = c.state == ST_CSS_LINE_CMT;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The state machine over static HTML text; scripts and styles are in gotpl_html_{js,css}.c.
+// The state machine over static HTML text. Scripts and styles are in gotpl_html_js.c.
 #include "base/core/utf8.h"
 #include "base/text/gotpl/gotpl_html.h"
 #include "base/text/unicode.h"
@@ -113,7 +113,7 @@ static struct html_context text(struct html_context c, str s, size_t *ret_n)
     }
 }
 
-// End of the attribute name at `from`; STR_NONE: *ret_error.
+// Returns the end of the attribute name at `from`, or STR_NONE with *ret_error set.
 static size_t attr_name_end(str s, size_t from, struct arena *mem, struct html_context *ret_error)
 {
     for (size_t i = from; i < s.n; i++) {
@@ -217,7 +217,7 @@ static struct html_context before_value(struct html_context c, str s, size_t *re
 
 // ---- contents ---------------------------------------------------------------------------------
 
-// Offset of "</name" with something behind that ends the name, or STR_NONE.
+// Returns the offset of the element's end tag ("</name" and a delimiter), or STR_NONE.
 static size_t end_tag(str s, enum html_element element)
 {
     str name = str_c(ELEMENT_NAMES[element]);
@@ -237,14 +237,14 @@ static size_t end_tag(str s, enum html_element element)
     return STR_NONE;
 }
 
-// To the end tag of a script, style, textarea or title.
+// Scans to the end tag of a script, style, textarea or title element.
 static struct html_context raw_element(struct html_context c, str s, size_t *ret_n)
 {
     *ret_n = s.n;
     if (c.element == EL_NONE || c.element == EL_META)
         return c;
     if (c.element == EL_SCRIPT && (html_is_in_script(c.state) || html_is_comment(c.state)))
-        return c; // escaped there instead
+        return c; // an end tag in a literal or comment is escaped instead
     size_t i = end_tag(s, c.element);
     if (i == STR_NONE)
         return c;
@@ -373,7 +373,7 @@ struct html_context html_context_after(struct html_context c, str s, size_t *ret
         if (bad != STR_NONE)
             return fail_char(mem, s.p[bad], "unquoted attr", str_slice(s, 0, end), s.n);
     }
-    if (end == s.n) { // still inside: entities stand for what they name
+    if (end == s.n) { // the value continues: scan it with its entities decoded
         struct buf decoded = {0};
         html_put_entities_decoded(&decoded, s);
         str value = buf_str(&decoded);
@@ -390,8 +390,8 @@ struct html_context html_context_after(struct html_context c, str s, size_t *ret
     return (struct html_context){.state = ST_TAG, .element = element};
 }
 
-// Entities that can matter to URLs, styles and scripts in attribute values; what is decoded here is
-// only looked at, never printed.
+// The entities that can affect URLs, styles and scripts in attribute values. The decoded text is
+// only scanned, never printed.
 static const struct {
     const char *name;
     char value;
@@ -406,7 +406,7 @@ static const struct {
     {"Tab", '\t'},   {"NewLine", '\n'},
 };
 
-// "&#38;", "&#x26;", "&amp;" at the front of s: its length, or 0.
+// Decodes a leading "&#38;", "&#x26;" or "&amp;". Returns its length, or 0 if there is none.
 static size_t entity_at(str s, uint32_t *ret)
 {
     size_t semicolon = str_find(str_slice(s, 0, 16), ';');
@@ -482,7 +482,7 @@ void html_strip_tags(struct buf *b, str s, struct arena *mem)
             as_text.state = ST_RCDATA;
         struct html_context after = html_transition(as_text, str_skip(s, i), &n, mem);
         if (as_text.state == ST_RCDATA && html_context_eq(&after, &as_text))
-            after = c; // the element goes on
+            after = c; // still inside the element
         if (c.state == ST_TEXT || c.state == ST_RCDATA)
             buf_put(&kept,
                     str_slice(s, i, after.state != c.state ? last_angle(s, i, i + n) : i + n));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Static text: walked through the state machine, and rewritten where it could be misread.
+// Runs static text through the state machine, and rewrites the parts that a browser could misread.
 #include "base/text/gotpl/gotpl_html.h"
 
 static bool has_line_end(str s)
@@ -11,7 +11,7 @@ static bool has_line_end(str s)
     return str_find_str(s, S("\u2028")) != STR_NONE || str_find_str(s, S("\u2029")) != STR_NONE;
 }
 
-// "<script", "</script", "<!--" at i: inside scripts the angle must not show.
+// Returns true for "<script", "</script" or "<!--" at i. Inside a script, that '<' must be escaped.
 static bool is_special_tag(str s, size_t i)
 {
     str rest = str_skip(s, i + 1);
@@ -32,7 +32,7 @@ static bool has_special_tag(str s)
 struct rewriter {
     struct buf out;
     str text;
-    size_t written; // how much of text is in out, or dropped
+    size_t written; // the bytes of `text` already copied to `out` or dropped
 };
 
 static void keep_until(struct rewriter *r, size_t end)
@@ -53,7 +53,7 @@ static void escape_angles(struct rewriter *r, size_t from, size_t end)
     }
 }
 
-// One transition over text[from, to), c to c1.
+// Rewrites text[from, to), over which the context changed from c to c1.
 static void rewrite_piece(struct rewriter *r, const struct html_context *c,
                           const struct html_context *c1, size_t from, size_t to)
 {
@@ -101,7 +101,7 @@ struct html_context html_escape_text(struct html_context c, struct node *n, stru
         size_t read;
         struct html_context c1 = html_context_after(c, str_skip(r.text, i), &read, mem);
         rewrite_piece(&r, &c, &c1, i, i + read);
-        assert(read > 0 || c1.state != c.state); // else it would never end
+        assert(read > 0 || c1.state != c.state); // otherwise the loop would never end
         c = c1;
         i += read;
     }

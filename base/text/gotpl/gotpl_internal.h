@@ -6,34 +6,34 @@
 
 // ---- sets ------------------------------------------------------------------------------------
 
-// What tpl_set_head has parsed.
+// A parsed prelude (see tpl_set_head).
 struct tpl_head {
     const struct node *root;
-    str *names; // of the variables that it declares
+    str *names; // the variables that it declares
     size_t name_count;
     uint32_t bytes;
 };
 
 struct tpl_set {
-    struct tpl_options options;  // its tables live in the first set of a row of clones
+    struct tpl_options options;  // a clone borrows the tables of the original set
     const struct tpl_set *base;  // or NULL
     const struct tpl_head *head; // or NULL
     struct arena mem;
-    struct tpl_tree *unnamed; // the template S(""): most sets have no other
-    struct map trees;         // the others, by name
-    struct map prepared;      // HTML: escaped trees of tpl_prepare by name
-    struct map shared;        // struct tpl_shared: what is compiled beside this set, by text
+    struct tpl_tree *unnamed; // the template named "", usually the only one
+    struct map trees;         // the named templates
+    struct map prepared;      // HTML: the escaped trees from tpl_prepare, by name
+    struct map shared;        // struct tpl_shared compiled from this set, by text
 };
 
-struct tpl_tree *tpl_find_own(const struct tpl_set *set, str name); // not in its bases
-// As tpl_parse; has_head: the set's head stands in front of the text.
+struct tpl_tree *tpl_find_own(const struct tpl_set *set, str name); // ignores the base sets
+// Like tpl_parse. If has_head, the set's prelude precedes the text.
 bool tpl_parse_after(struct tpl_set *set, str name, str text, bool has_head, struct err *err);
 const struct tpl_func *tpl_func_find(const struct tpl_set *set, str name);
 void tpl_set_put(struct tpl_set *set, struct tpl_tree *tree);
 uint64_t tpl_name_hash(str name);
 bool tpl_tree_has_name(const void *tree, const void *name);
 
-// The source form of a node, as error texts show it.
+// Writes a node in source form, for error messages.
 void node_put(struct buf *b, const struct node *n);
 // Line and column of a node; the column is a byte offset from 0, as upstream.
 void node_locate(const struct node *n, uint32_t *ret_line, uint32_t *ret_column);
@@ -41,7 +41,7 @@ void node_locate(const struct node *n, uint32_t *ret_line, uint32_t *ret_column)
 // ---- lexer -----------------------------------------------------------------------------------
 
 enum token_kind {
-    TOK_ERROR, // text is the message
+    TOK_ERROR, // the token's text is the error message
     TOK_BOOL,
     TOK_CHAR, // printable ASCII, such as ','
     TOK_CHAR_CONSTANT,
@@ -62,7 +62,7 @@ enum token_kind {
     TOK_STRING,
     TOK_TEXT,
     TOK_VARIABLE,
-    TOK_KEYWORD, // all below are shown as <word>
+    TOK_KEYWORD, // the remaining kinds are keywords, shown as <word> in errors
     TOK_BLOCK,
     TOK_BREAK,
     TOK_CONTINUE,
@@ -96,7 +96,8 @@ struct lexer {
 void lexer_init(struct lexer *l, str input, struct arena *mem);
 struct token lexer_next(struct lexer *l);
 
-// A number token in every representation it has. False: *ret_why is the message.
+// Parses a number token into every representation that fits it. On failure, ret_why has the
+// message.
 bool number_parse(enum token_kind kind, str text, struct number *ret, struct buf *ret_why);
 
 // ---- printing --------------------------------------------------------------------------------
@@ -107,22 +108,23 @@ void tpl_put_args_line(struct buf *b, const struct tpl_value *args, size_t count
 void tpl_put_format(struct buf *b, str format, const struct tpl_value *args, size_t count);
 void tpl_put_verb(struct buf *b, const struct tpl_value *v, char verb); // %s and %v of one value
 
-// fmt.Sprint for the escapers: nothing prints <no value>, one plain string stands for itself.
+// fmt.Sprint for the escapers. A missing value prints as <no value>.
 str tpl_joined(struct arena *mem, const struct tpl_value *args, size_t count);
 
 // ---- execution -------------------------------------------------------------------------------
 
-str tpl_type_name(struct arena *mem, const struct tpl_value *v); // what tpl_put_type_name puts
+str tpl_type_name(struct arena *mem, const struct tpl_value *v); // tpl_put_type_name's text
 bool tpl_assignable(const struct tpl_value *v, const struct tpl_type *type);
-struct tpl_value tpl_unwrapped(struct tpl_value v); // out of its slot
+struct tpl_value tpl_unwrapped(struct tpl_value v); // clears is_slot
 struct tpl_value tpl_zero_of(const struct tpl_type *type);
 
 extern const struct tpl_funcs TPL_BUILTINS;
 tpl_call_fn tpl_fn_eq, tpl_fn_ne, tpl_fn_lt, tpl_fn_le, tpl_fn_gt, tpl_fn_ge;
-extern const struct tpl_func TPL_AND, TPL_OR, TPL_CALL; // the executor treats these itself
+extern const struct tpl_func TPL_AND, TPL_OR, TPL_CALL; // evaluated by the executor itself
 
 // ---- HTML ------------------------------------------------------------------------------------
 
-// The escaped form of the template, built in mem, with those it calls, all by name. NULL: err.
+// Returns the escaped form of a template, built in `mem`, or NULL on error. ret_escaped receives it
+// and all templates that it calls, by name.
 const struct tpl_tree *tpl_escape(const struct tpl_set *set, str name, struct arena *mem,
                                   struct map *ret_escaped, struct err *err);

@@ -62,7 +62,7 @@ static bool put_map(struct buf *b, const struct tpl_value *v, int depth, struct 
     return true;
 }
 
-// Fields of an embedded struct stand among those of the outer one.
+// The fields of an embedded struct are written inline with those of the outer struct.
 static bool put_fields(struct buf *b, const struct tpl_type *type, const void *obj, bool *is_first,
                        int depth, struct err *err)
 {

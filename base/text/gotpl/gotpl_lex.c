@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Texts into tokens (upstream: text/template/parse/lex.go).
+// The template lexer (upstream: text/template/parse/lex.go).
 #include "base/core/utf8.h"
 #include "base/text/gotpl/gotpl_internal.h"
 #include "base/text/unicode.h"
@@ -72,13 +72,13 @@ static struct token emit(struct lexer *l, enum token_kind kind)
 static struct token fail(struct lexer *l, str message)
 {
     struct token t = {TOK_ERROR, (uint32_t)l->start, l->start_line, message};
-    l->input = S(""); // nothing comes after an error
+    l->input = S(""); // no token follows an error
     l->pos = l->start = 0;
     l->is_in_action = false;
     return t;
 }
 
-// "U+002B '+'"; the character is shown only if it is printable.
+// Fails with a message that names a rune, such as "U+002B '+'". Only a printable rune is quoted.
 static struct token fail_rune(struct lexer *l, const char *what, uint32_t c)
 {
     if (c == END_OF_INPUT)
@@ -106,7 +106,7 @@ static void accept_run(struct lexer *l, const char *set)
     while (accept(l, set)) {}
 }
 
-// Behind white space: "-}}".
+// Returns true if s starts with a white space character and "-}}".
 static bool is_trimmed_end(str s)
 {
     return s.n >= 4 && is_space((uint8_t)s.p[0]) && str_starts(str_skip(s, 1), S("-}}"));
@@ -134,12 +134,13 @@ static size_t leading_space(str s)
 
 // ---- text mode --------------------------------------------------------------------------------
 
-static bool has_left_trim(str s) // behind "{{"
+static bool has_left_trim(str s) // s starts after "{{"
 {
     return s.n >= 2 && s.p[0] == '-' && is_space((uint8_t)s.p[1]);
 }
 
-// At "{{/*" or "{{- /*". Returns false and an error token if it does not end well.
+// Skips a comment, starting at its "/*". Returns false with an error token if it is not closed
+// properly.
 static bool skip_comment(struct lexer *l, struct token *ret)
 {
     size_t end = str_find_str(str_skip(rest(l), 2), S("*/"));
@@ -224,7 +225,7 @@ static struct token lex_right_delim(struct lexer *l)
 static struct token lex_space(struct lexer *l)
 {
     size_t n = leading_space(rest(l));
-    if (is_trimmed_end(str_skip(rest(l), n - 1))) { // the last one belongs to the delimiter
+    if (is_trimmed_end(str_skip(rest(l), n - 1))) { // the last space belongs to " -}}"
         if (n == 1)
             return lex_right_delim(l);
         n--;
@@ -259,7 +260,7 @@ static struct token lex_raw(struct lexer *l)
     return emit(l, TOK_RAW_STRING);
 }
 
-// Behind '.' or '$'.
+// Lexes the rest of a field or variable, after its '.' or '$'.
 static struct token lex_field_or_variable(struct lexer *l, enum token_kind kind)
 {
     if (is_at_terminator(l))
@@ -293,7 +294,7 @@ static bool scan_number(struct lexer *l)
     accept(l, "i");
     if (!is_word(peek_rune(l)))
         return true;
-    advance(l); // so that the message shows what is wrong
+    advance(l); // include the bad character in the message
     return false;
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Number literals, and nodes back into text (upstream: text/template/parse/node.go).
+// Parses number literals, and converts nodes back to text (upstream: text/template/parse/node.go).
 #include <math.h>
 
 #include "base/core/utf8.h"
@@ -16,7 +16,7 @@ static bool why(struct buf *ret_why, const char *what, str literal)
     return false;
 }
 
-// 'a': one character or escape; between these quotes \' is allowed and \" is not.
+// Parses a character constant such as 'a'. The escape \' is allowed, and \" is not.
 static bool parse_char(str literal, struct number *ret, struct buf *ret_why)
 {
     str body = str_slice(literal, 1, literal.n - 1);
@@ -89,7 +89,7 @@ static bool number_from_complex(struct number *n, double re, double im)
     return true;
 }
 
-// 1+2i, 1e-3-2i: the sign of the imaginary part is the last one that is no exponent's.
+// Parses 1+2i or 1e-3-2i. The imaginary part starts at the last sign that is not an exponent's.
 static bool parse_complex(str s, struct number *ret, struct buf *ret_why)
 {
     size_t at = 0;
@@ -301,7 +301,7 @@ void node_locate(const struct node *n, uint32_t *ret_line, uint32_t *ret_column)
     *ret_column = n->pos - (uint32_t)line_start + (*ret_line == 1 ? source->column : 0);
 }
 
-// As in Go, the position of a chain is that of its second part.
+// As in Go, a chain's `pos` is that of its second part, so its start has to be computed.
 uint32_t node_begin(const struct node *n)
 {
     if (n->kind == NODE_CHAIN)
@@ -316,7 +316,7 @@ static uint32_t end_of_names(const struct node *n)
     uint32_t end = n->kind == NODE_CHAIN ? n->pos : node_begin(n);
     for (uint32_t i = 0; i < n->chain.name_count; i++)
         end += 1 + (uint32_t)n->chain.names[i].n;
-    return end - (n->kind == NODE_VARIABLE); // no dot stands in front of "$x"
+    return end - (n->kind == NODE_VARIABLE); // "$x" has no leading dot
 }
 
 uint32_t node_end(const struct node *n)

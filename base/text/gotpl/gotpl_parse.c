@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lists, actions and definitions (upstream: text/template/parse/parse.go), and into the set.
+// Parses lists, actions and definitions (upstream: text/template/parse/parse.go), and adds the
+// templates to the set.
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
 #include "base/text/gotpl/gotpl_parser.h"
@@ -25,7 +26,7 @@ static bool is_empty_list(const struct node *list)
     return true;
 }
 
-// Adds a tree of this text; of two with one name the one that is not empty wins.
+// Adds a template of the current text. Of two with the same name, the non-empty one wins.
 static bool add_tree(struct parser *p, str name, struct node *root)
 {
     struct tpl_tree tree = {
@@ -51,7 +52,7 @@ static const char *end_text(const struct node *end)
     return end->kind == NODE_END ? "{{end}}" : "{{else}}";
 }
 
-// The body of a define or block: a template of its own, with its own variables.
+// Parses the body of a define or block, which is a separate template with its own variables.
 static bool parse_body(struct parser *p, str name, const char *context)
 {
     typeof(p->vars) outer = p->vars;
@@ -111,7 +112,8 @@ static void list_add(struct node *list, struct node *n)
 
 static struct node *parse_branch(struct parser *p, enum node_kind kind);
 
-// Behind {{else}}: "else if" and "else with" are a branch in the else part, sharing its end.
+// Parses the part after {{else}}. "else if" and "else with" become a nested branch that shares the
+// outer {{end}}.
 static struct node *parse_otherwise(struct parser *p, enum node_kind kind, struct node *at)
 {
     enum token_kind next_kind = parser_peek(p).kind;
@@ -139,7 +141,7 @@ static struct node *parse_otherwise(struct parser *p, enum node_kind kind, struc
     return list;
 }
 
-// if, with, range: behind the keyword.
+// Parses an if, with or range, starting after the keyword.
 static struct node *parse_branch(struct parser *p, enum node_kind kind)
 {
     const char *context = kind == NODE_IF ? "if" : kind == NODE_WITH ? "with" : "range";
@@ -249,7 +251,7 @@ static struct node *parse_text_or_action(struct parser *p)
     return n;
 }
 
-// Nodes up to {{end}} or {{else}}, which goes to *ret_end.
+// Parses nodes up to an {{end}} or {{else}}, which is returned in *ret_end.
 static struct node *parse_list(struct parser *p, struct node **ret_end)
 {
     struct node *list = parser_node(p, NODE_LIST, parser_peek_nonspace(p));
@@ -270,7 +272,7 @@ static struct node *parse_list(struct parser *p, struct node **ret_end)
     return parser_fail(p, "unexpected EOF");
 }
 
-// The whole text.
+// Parses the whole text.
 static bool parse_top(struct parser *p, str name)
 {
     struct node *root = p->root = parser_node(p, NODE_LIST, parser_peek(p));
@@ -294,10 +296,10 @@ static bool parse_top(struct parser *p, str name)
     return add_tree(p, name, root);
 }
 
-// ---- into the set -----------------------------------------------------------------------------
+// ---- adding to the set --------------------------------------------------------------------------
 
-// The head's declarations whose variable the text mentions: the others would cost each execution
-// more than most texts do.
+// Returns the prelude's declarations whose variable the text mentions. Running the others would
+// cost more than most texts do.
 static const struct node *head_in_use(struct parser *p)
 {
     struct node *list = arena_new(p->mem, struct node);
@@ -315,9 +317,9 @@ static const struct node *head_in_use(struct parser *p)
     return list;
 }
 
-// A later definition replaces an earlier one unless it is empty. The text engine always takes a
-// text itself for the first one of its name in a clone, even when it is empty; the HTML engine then
-// keeps what the base has.
+// Adds the parsed templates to the set. A later definition replaces an earlier one unless it is
+// empty. One exception follows Go: in a text set, an empty top-level text still hides the base
+// set's template of that name. In an HTML set it does not.
 static void publish(struct parser *p, str name)
 {
     for (size_t i = 0; i < p->trees.count; i++) {
@@ -334,7 +336,7 @@ static void publish(struct parser *p, str name)
     }
 }
 
-// Names that the head declares are there from the start.
+// Declares the prelude's variables, and shifts the first line's columns by the prelude's length.
 static void use_head(struct parser *p, const struct tpl_head *head, struct tpl_source *source)
 {
     p->head = head;

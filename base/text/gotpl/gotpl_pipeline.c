@@ -23,7 +23,7 @@ void parser_backup(struct parser *p)
     p->peek_count++;
 }
 
-void parser_backup2(struct parser *p, struct token t1) // token[0] was read last already
+void parser_backup2(struct parser *p, struct token t1) // token[0] already has the last token
 {
     p->token[1] = t1;
     p->peek_count = 2;
@@ -139,7 +139,7 @@ static bool parser_is_declared(const struct parser *p, str name)
 
 // ---- operands ---------------------------------------------------------------------------------
 
-static void **grow(struct parser *p, void *items, size_t count) // full at 0, 2, 4, 8 …
+static void **grow(struct parser *p, void *items, size_t count) // doubles at counts 0, 2, 4 …
 {
     if (count == 1 || (count & (count - 1)) != 0)
         return items;
@@ -153,7 +153,7 @@ static str *grow_names(struct parser *p, str *names, uint32_t count)
 {
     if ((count & (count - 1)) != 0)
         return names;
-    str *more = arena_array(p->mem, str, count ? 2 * count : 1); // most have one
+    str *more = arena_array(p->mem, str, count ? 2 * count : 1); // most chains have one name
     if (count)
         memcpy(more, names, count * sizeof(str));
     return more;
@@ -204,7 +204,7 @@ static struct node *parse_identifier(struct parser *p, struct token t)
     return n->ident.func ? n : parser_fail_quoted(p, "function ", t.text, " not defined");
 }
 
-// One term, or NULL: with *ret_is_none no term stands here, else a failure.
+// Parses one term. Returns NULL on failure, or with *ret_is_none set if no term starts here.
 static struct node *parse_term(struct parser *p, bool *ret_is_none)
 {
     struct token t = parser_next_nonspace(p);
@@ -251,7 +251,8 @@ static struct node *parse_term(struct parser *p, bool *ret_is_none)
     return NULL;
 }
 
-// term { .field }: fields directly behind a field or variable join it, else they form a chain.
+// Parses `term { .field }`. Fields extend a FIELD or VARIABLE node; after any other term they form
+// a CHAIN.
 static struct node *parse_operand(struct parser *p, bool *ret_is_none)
 {
     struct node *n = parse_term(p, ret_is_none);

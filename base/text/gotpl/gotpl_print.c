@@ -3,7 +3,7 @@
 #include "base/core/utf8.h"
 #include "base/text/gotpl/gotpl_printer.h"
 
-#define PRINT_DEPTH_MAX 500 // lists in lists; deeper ones fill the output
+#define PRINT_DEPTH_MAX 500 // deeper nesting marks the output as full
 
 static void print_bad_verb(struct printer *p, const struct tpl_value *v, uint32_t verb)
 {
@@ -196,7 +196,7 @@ static void print_pointer(struct printer *p, const struct tpl_value *v, uint32_t
     } else if (verb == 'v' && v->is_nil) {
         gofmt_pad(p->b, &p->f, S("<nil>"));
     } else if (verb < 0x80 && str_find(S("vbodxX"), (char)verb) != STR_NONE) {
-        print_int(p, 0, false, verb); // an address upstream; 0 for nil there too
+        print_int(p, 0, false, verb); // Go prints the address, which is 0 for nil
     } else {
         print_bad_verb(p, v, verb);
     }

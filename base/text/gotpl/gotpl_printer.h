@@ -7,8 +7,8 @@
 struct printer {
     struct buf *b;
     struct gofmt f;
-    bool is_erroring; // inside %!v(…): String methods are not asked
+    bool is_erroring; // inside %!v(…), where String methods are not called
 };
 
-// depth 0: an argument itself, deeper: a part of one.
+// `depth` is 0 for an argument, and greater for its elements and fields.
 void print_value(struct printer *p, const struct tpl_value *v, uint32_t verb, int depth);

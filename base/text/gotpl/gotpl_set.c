@@ -118,7 +118,8 @@ bool tpl_check(const struct tpl_set *base, str text, struct err *err)
     return set != NULL;
 }
 
-// Twice: the first time says how much memory it takes, and there may be very many texts.
+// Compiles twice: the first pass measures the memory, so the second can use an exactly sized block.
+// That matters because a configuration may have very many texts.
 struct tpl_set *tpl_compile(const struct tpl_set *base, str text, struct err *err)
 {
     defer(tpl_set_free_p) struct tpl_set *set = compile(base, text, 0, err);
@@ -137,7 +138,7 @@ static bool has_text(const void *shared, const void *text)
 
 struct tpl_shared *tpl_shared_get(struct tpl_set *base, str text, struct err *err)
 {
-    assert(!base->options.is_html); // whose empty texts leave no tree
+    assert(!base->options.is_html); // an HTML set keeps no tree for an empty text
     uint64_t hash = tpl_name_hash(text);
     struct tpl_shared *s = map_find(&base->shared, hash, has_text, &text);
     if (!s) {

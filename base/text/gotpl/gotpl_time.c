@@ -174,7 +174,7 @@ static bool time_utc(TPL_ARGS)
 }
 
 static bool
-time_local(TPL_ARGS) // the functions of the program may know a zone; plain data does not
+time_local(TPL_ARGS) // plain template data has no local zone, so this is UTC named "Local"
 {
     struct gotime t = gotime_in(*self_time(call), NULL);
     t.is_local = true;
@@ -316,7 +316,8 @@ static const struct tpl_func TIME_METHODS[] = {
                                     "value should be error; is time.Time"},
 };
 
-// What verbs other than %s and %v see of a time: its inside, seconds counted from year 1.
+// The internal fields of time.Time, which verbs other than %s and %v print. `ext` counts seconds
+// from year 1.
 static void time_get_wall(const void *obj, struct tpl_value *ret)
 {
     *ret = tpl_uint_of(&TPL_UINT64, (uint64_t)((const struct gotime *)obj)->nanos);
@@ -378,7 +379,7 @@ const struct tpl_type TPL_LOCATION = {
 
 // ---- time.Duration ----------------------------------------------------------------------------
 
-// Whole units and the rest apart, as Go does: rounds less.
+// Converts the whole units and the remainder separately, as Go does, to reduce rounding error.
 static double in_units(dur_ns d, dur_ns unit)
 {
     dur_ns whole = d / unit, rest = d % unit;
@@ -428,7 +429,7 @@ static bool dur_truncate(TPL_ARGS)
     return true;
 }
 
-static bool dur_round(TPL_ARGS) // halves away from zero
+static bool dur_round(TPL_ARGS) // rounds halfway values away from zero
 {
     dur_ns d = call->self->i, unit = args[0].i;
     if (unit > 0) {

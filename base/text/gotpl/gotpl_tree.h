@@ -6,9 +6,9 @@
 
 // A parsed text: nodes point to it so that errors can name file, line and column.
 struct tpl_source {
-    str name; // of the text
+    str name; // the name given to tpl_parse
     str text;
-    uint32_t column; // of its first byte: behind what the set puts in front
+    uint32_t column; // the column of its first byte, after the set's prelude
 };
 
 enum node_kind {
@@ -33,7 +33,7 @@ enum node_kind {
     NODE_IDENT,
     NODE_CHAIN,
     NODE_END,  // exists only while parsing
-    NODE_ELSE, // likewise
+    NODE_ELSE, // exists only while parsing
 };
 
 struct node_list {
@@ -50,9 +50,9 @@ struct number {
 struct node {
     enum node_kind kind;
     uint32_t pos;  // byte offset in source->text
-    uint32_t line; // 1-based; 0 where nobody asks
+    uint32_t line; // 1-based; 0 for a generated node
     const struct tpl_source *source;
-    struct node *next; // in its list
+    struct node *next; // the next node in the enclosing list
     union {
         str text; // TEXT; IDENT: the name; STRING and NUMBER: as written
         struct {
@@ -97,12 +97,12 @@ struct node {
     };
 };
 
-// There may be as many as there are texts in a configuration.
+// Keep nodes small: a configuration may have very many templated fields.
 _Static_assert(sizeof(struct node) == 64, "a node grew");
 
 struct tpl_tree {
     str name;
-    const struct node *head; // LIST that runs in front of the root; NULL: none
+    const struct node *head; // the prelude, a LIST that runs before the root; may be NULL
     struct node *root;
     const struct tpl_source *source;
     bool is_empty; // white space, comments and definitions only
@@ -110,6 +110,6 @@ struct tpl_tree {
 
 struct tpl_tree *tpl_find(const struct tpl_set *set, str name); // NULL: unknown
 
-// The bytes of source->text that an operand, a command or a pipeline takes.
+// The range of source->text that an operand, a command or a pipeline covers.
 uint32_t node_begin(const struct node *n);
 uint32_t node_end(const struct node *n);

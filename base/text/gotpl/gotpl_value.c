@@ -120,7 +120,7 @@ bool tpl_map_find(const struct tpl_value *map, str key, struct tpl_value *ret)
     return false;
 }
 
-// Keys of one map have one type: strings bytewise, numbers by value with NaN first.
+// Orders map keys, which all have the same type: strings bytewise, numbers by value with NaN first.
 static int key_cmp(const struct tpl_value *a, const struct tpl_value *b)
 {
     switch (tpl_kind_of(a)) {
@@ -148,7 +148,7 @@ static int key_cmp(const struct tpl_value *a, const struct tpl_value *b)
     return 0;
 }
 
-// Merge sort by hand: stable, so that the last of equal keys is known.
+// A stable merge sort, so that the last of duplicate keys can be kept.
 static void pairs_merge_sort(struct tpl_pair *pairs, size_t count, struct tpl_pair *space)
 {
     if (count < 2)
@@ -185,7 +185,7 @@ size_t tpl_pairs_sort(struct tpl_pair *pairs, size_t count)
     return kept;
 }
 
-// ---- questions --------------------------------------------------------------------------------
+// ---- predicates and helpers ---------------------------------------------------------------------
 
 bool tpl_is_true(const struct tpl_value *v)
 {

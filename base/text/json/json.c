@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// cJSON builds the tree; json_scan.c has looked at the text before, because cJSON is laxer than
-// Go's decoder in some places and stricter in others. Its allocations go to the arena of the parse
-// that this thread is in.
+// json_scan.c validates the text first, because cJSON is laxer than Go's decoder in some places and
+// stricter in others. cJSON then builds the tree, allocating from the calling thread's current
+// arena.
 #include "base/text/json/json.h"
 
 #include <cjson/cJSON.h>
@@ -11,7 +11,8 @@
 
 // ---- cJSON's memory -----------------------------------------------------------------------------
 
-static _Thread_local struct arena *arena_of_parse; // NULL outside json_parse: the heap
+// NULL outside json_parse, which selects the heap.
+static _Thread_local struct arena *arena_of_parse;
 
 static void *json_alloc(size_t bytes)
 {
@@ -32,8 +33,8 @@ __attribute__((constructor)) static void json_set_hooks(void)
 
 // ---- texts with NUL bytes -----------------------------------------------------------------------
 
-// cJSON's texts end at a NUL. The scan writes \u0000 as JSON_NUL, and such texts are kept with
-// their length in front; bits of `type` that cJSON leaves alone tell which they are.
+// cJSON's strings end at a NUL. json_rewrite therefore encodes \u0000 as JSON_NUL, and such a
+// string is then stored with a length prefix. Two unused bits of `type` mark those strings.
 #define TEXT_IS_COUNTED (1 << 16)
 #define KEY_IS_COUNTED  (1 << 17)
 
@@ -62,7 +63,7 @@ static str text_or_counted(const char *text, bool is_counted)
     return str_from(text, n);
 }
 
-static void json_count_texts(json *v, struct arena *mem) // recursion: JSON_DEPTH_MAX
+static void json_count_texts(json *v, struct arena *mem) // recurses at most JSON_DEPTH_MAX deep
 {
     for (; v; v = v->next) {
         if (v->string && strstr(v->string, JSON_NUL.p)) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // json.h: reads JSON with cJSON into an arena; typed getters with Go's leniency.
 //
-// The tree dies with the arena; nothing is freed one by one. Invalid UTF-8 and
-// lone surrogates become U+FFFD; texts and keys may hold NUL bytes.
+// The tree is freed with the arena. Invalid UTF-8 and lone surrogates become U+FFFD. Strings and
+// keys may contain NUL bytes.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/err.h"
@@ -12,11 +12,11 @@ typedef struct cJSON json; // walk with ->child and ->next, never by index
 
 #define JSON_DEPTH_MAX 100
 
-// The first value of the text; what follows it is ignored if `rest_is_fine`, else refused.
-// Errors: ERR_SYNTAX with the byte offset ("invalid character '}' at byte 12", "unexpected end of
-// JSON input"), ERR_LIMIT (nesting).
+// Parses the first value of the text. Trailing data is an error unless rest_is_fine. Errors:
+// ERR_SYNTAX with the byte offset ("invalid character '}' at byte 12", "unexpected end of JSON
+// input"), ERR_LIMIT (nesting).
 json *json_parse(str text, bool rest_is_fine, struct arena *mem, struct err *err);
-// The first value of *text, which then begins behind it: for values that stand in a row.
+// Parses the first value of *text and advances past it, for a sequence of values.
 json *json_parse_next(str *text, struct arena *mem, struct err *err);
 
 bool json_is_object(const json *v);
@@ -24,7 +24,7 @@ bool json_is_array(const json *v);
 bool json_is_string(const json *v);
 bool json_is_number(const json *v);
 bool json_is_bool(const json *v);
-bool json_is_null(const json *v); // NULL is null too
+bool json_is_null(const json *v); // also true for a NULL pointer
 
 str json_str(const json *v); // a string's bytes; otherwise empty
 str json_key(const json *v); // the name of an object's member
@@ -34,9 +34,9 @@ size_t json_count(const json *v); // members or items
 
 const json *json_get(const json *object, str key); // exact; the last of equal keys, or NULL
 const json *json_get_nocase(const json *object,
-                            str key); // Go's decoder: exact first, then any case
+                            str key); // like Go's decoder: an exact match first, then any case
 
 #define json_each(var, container)                                                                  \
     for (const json *var = json_first(container); var; var = json_next(var))
-const json *json_first(const json *container); // NULL for anything that is no container
+const json *json_first(const json *container); // NULL unless it is a non-empty array or object
 const json *json_next(const json *v);

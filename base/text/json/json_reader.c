@@ -94,7 +94,7 @@ bool json_read_item(struct json_reader *r)
 
 // ---- strings ------------------------------------------------------------------------------------
 
-// Up to the next byte that is a quote, a backslash, a control character or not ASCII.
+// Reads up to the next quote, backslash, control character or non-ASCII byte.
 static inline str read_plain(struct json_reader *r)
 {
     const char *from = r->p, *p = from;
@@ -112,7 +112,7 @@ static inline str read_plain(struct json_reader *r)
     return str_from(from, (size_t)(p - from));
 }
 
-static int32_t utf16_unit(str s) // of a \uXXXX at its front, or -1
+static int32_t utf16_unit(str s) // the value of a leading \uXXXX, or -1
 {
     int32_t unit = s.n >= 6 && str_starts(s, S("\\u")) ? 0 : -1;
     for (size_t i = 2; i < 6 && unit >= 0; i++)
@@ -120,7 +120,7 @@ static int32_t utf16_unit(str s) // of a \uXXXX at its front, or -1
     return unit;
 }
 
-// What the escape at the front of s stands for. Width 0: it is none.
+// Decodes the escape at the start of s. *ret_width is 0 if it is invalid.
 static uint32_t decode_escape(str s, size_t *ret_width)
 {
     int32_t unit = utf16_unit(s), low = utf16_unit(str_skip(s, 6));
@@ -137,7 +137,7 @@ static uint32_t decode_escape(str s, size_t *ret_width)
     return at == STR_NONE ? 0 : (uint8_t) "\"\\/\b\f\n\r\t"[at];
 }
 
-// What comes behind the plain beginning of a string.
+// The slow path: decodes the rest of a string that has escapes or non-ASCII bytes.
 static __attribute__((noinline)) str read_unusual(struct json_reader *r, str beginning)
 {
     struct buf out = {.mem = r->mem};

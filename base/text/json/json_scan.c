@@ -13,7 +13,7 @@ struct walk {
     struct err *err;
 };
 
-// Go: "invalid character 'x' looking for beginning of value"; the byte offset is ours.
+// Fails with Go's text ("invalid character 'x' looking for beginning of value") plus a byte offset.
 static bool walk_fail(const struct walk *w, const char *where)
 {
     if (w->p == w->end)
@@ -45,7 +45,7 @@ static bool is_hex(char c)
     return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'f');
 }
 
-// A \uXXXX: surrogates are for json_rewrite to look at in pairs.
+// Checks the digits of a \uXXXX. Possible surrogates are left for json_rewrite to pair up.
 static bool walk_unicode_escape(struct walk *w)
 {
     const char *digits = w->p;
@@ -67,7 +67,7 @@ static bool walk_escape(struct walk *w)
     return *w->p++ == 'u' ? walk_unicode_escape(w) : true;
 }
 
-enum { END_OF_RUN = 1 }; // bytes of a string that need a look
+enum { END_OF_RUN = 1 }; // marks the bytes that end a string's fast scan
 
 static const uint8_t RUN[256] = {
     [0 ... 0x1f] = END_OF_RUN,
@@ -76,7 +76,7 @@ static const uint8_t RUN[256] = {
     [0x80 ... 0xff] = END_OF_RUN,
 };
 
-static bool walk_string(struct walk *w) // behind the opening quote
+static bool walk_string(struct walk *w) // starts after the opening quote
 {
     for (;;) {
         while (w->p < w->end && !RUN[(uint8_t)*w->p])
@@ -165,7 +165,7 @@ static bool walk_member(struct walk *w, size_t depth)
     return walk_value(w, depth);
 }
 
-// The items of an array or the members of an object, behind the opening bracket.
+// Checks an array's items or an object's members, starting after the opening bracket.
 static bool walk_items(struct walk *w, size_t depth, bool is_object)
 {
     char close = is_object ? '}' : ']';
@@ -242,7 +242,7 @@ static bool is_surrogate(uint32_t x, uint32_t first)
     return x >= first && x < first + 0x400;
 }
 
-// A \uXXXX at the front of s, which is well-formed: writes it and returns its width.
+// Rewrites the well-formed \uXXXX at the start of s. Returns the number of bytes consumed.
 static size_t rewrite_unicode_escape(str s, struct buf *out)
 {
     uint32_t x = hex4(s.p + 2);
@@ -251,7 +251,7 @@ static size_t rewrite_unicode_escape(str s, struct buf *out)
         return 6;
     }
     if (x < 0xd800 || x >= 0xe000) {
-        buf_put(out, str_slice(s, 0, 6)); // may be a quote or control character
+        buf_put(out, str_slice(s, 0, 6)); // keep it escaped: it may be a quote or a control
         return 6;
     }
     bool has_pair = is_surrogate(x, 0xd800) && str_starts(str_skip(s, 6), S("\\u")) &&
@@ -260,7 +260,7 @@ static size_t rewrite_unicode_escape(str s, struct buf *out)
     return has_pair ? 12 : 6;
 }
 
-// What stands at the front of s inside a string: writes it and returns its width.
+// Rewrites the next character or escape inside a string. Returns the number of bytes consumed.
 static size_t rewrite_in_string(str s, struct buf *out)
 {
     size_t width;

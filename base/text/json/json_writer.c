@@ -9,7 +9,7 @@
 
 // ---- strings ------------------------------------------------------------------------------------
 
-// What a byte needs: a bit per escape profile, so that one look into the table decides.
+// One bit per escape profile, so that a single table lookup decides whether a byte is special.
 enum {
     SPECIAL_HTML = 1 << JSON_ESCAPE_HTML,
     SPECIAL_GO = 1 << JSON_ESCAPE_GO,
@@ -17,7 +17,7 @@ enum {
     SPECIAL_ALL = SPECIAL_HTML | SPECIAL_GO | SPECIAL_VM
 };
 
-// Bytes of 0x80 and more are special to Go's profiles: they are validated on the way.
+// Non-ASCII bytes are special in Go's profiles, which validate UTF-8.
 static const uint8_t SPECIAL[256] = {
     [0 ... 0x1f] = SPECIAL_ALL, ['"'] = SPECIAL_ALL,
     ['\\'] = SPECIAL_ALL,       ['<'] = SPECIAL_HTML | SPECIAL_VM,
@@ -25,7 +25,7 @@ static const uint8_t SPECIAL[256] = {
     ['\''] = SPECIAL_VM,        [0x80 ... 0xff] = SPECIAL_HTML | SPECIAL_GO,
 };
 
-// Writes a byte below 0x80 that may not stand as it is.
+// Writes the escape for an ASCII byte.
 static void put_escape(struct buf *b, char c)
 {
     static const char ESCAPED[] = "\"\\\b\f\n\r\t";
@@ -46,20 +46,20 @@ static void put_special_rune(struct buf *b, uint32_t rune)
 {
     if (rune == RUNE_ERROR)
         buf_put(b, S("\\ufffd"));
-    else // ends a line in JavaScript
+    else // U+2028 and U+2029 end a line in JavaScript
         buf_put(b, rune == 0x2028 ? S("\\u2028") : S("\\u2029"));
 }
 
-static inline bool has_special(bytes16 b) // to any profile
+static inline bool has_special(bytes16 b) // special in any escape profile
 {
     bytes16 hits = (b < ' ') | (b == '"') | (b == '\\') | ((b | 2) == '>') | ((b | 1) == '\'');
-    return bytes16_first(hits) < sizeof(b); // the last two take '<' and '&' along
+    return bytes16_first(hits) < sizeof(b); // the last two tests also match '<' and '&'
 }
 
 static __attribute__((noinline)) void put_escaped(struct buf *b, enum json_escape escape, str s)
 {
     uint8_t mask = (uint8_t)(1u << escape);
-    size_t from = 0, i = 0; // from … i: a run that needs no escape
+    size_t from = 0, i = 0; // [from, i) is a run that needs no escape
     buf_put_c(b, '"');
     for (;;) {
         while (s.n - i >= sizeof(bytes16) && !has_special(bytes16_at(s.p + i, s.p + i + 8)))
@@ -87,7 +87,8 @@ static __attribute__((noinline)) void put_escaped(struct buf *b, enum json_escap
     buf_put_c(b, '"');
 }
 
-// Copies while it looks. False: some profile escapes a byte, and the copy is worthless.
+// Copies s while scanning it. Returns false, with an incomplete copy, if any profile escapes a
+// byte.
 static inline bool copy_plain(char *to, str s)
 {
     if (s.n < 8) {
@@ -208,7 +209,7 @@ void json_put_raw(struct json_writer *w, str text)
 
 #define EXACT_INTEGER_MAX 9007199254740992.0 // 2^53
 
-// Go: an exponent from 1e21 and below 1e-6, without a leading zero; otherwise plain digits.
+// As in Go, values from 1e21 and below 1e-6 get an exponent, which has no leading zero.
 void json_put_f64(struct json_writer *w, double x)
 {
     if (!isfinite(x)) {
@@ -227,7 +228,7 @@ void json_put_f64(struct json_writer *w, double x)
         return;
     }
     buf_put_f64(b, x, 'e', -1);
-    if (str_ends(str_slice(buf_str(b), 0, b->n - 1), S("e-0"))) { // e-07: e-7
+    if (str_ends(str_slice(buf_str(b), 0, b->n - 1), S("e-0"))) { // e-07 becomes e-7
         b->p[b->n - 2] = b->p[b->n - 1];
         b->n--;
     }

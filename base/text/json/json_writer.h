@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// json_writer.h: JSON straight into a buffer: commas are kept track of, nothing is built first.
+// json_writer.h: writes JSON directly into a buffer, and inserts the commas.
 //
 //   struct json_writer w = {.out = &body};
 //   json_object_begin(&w);
@@ -33,7 +33,7 @@ void json_put_u64(struct json_writer *w, uint64_t x);
 void json_put_f64(struct json_writer *w, double x); // as Go's encoding/json; NaN and Inf: null
 void json_put_time(struct json_writer *w, time_ns t, int32_t offset_s); // RFC 3339, in milliseconds
 void json_put_null(struct json_writer *w);
-void json_put_raw(struct json_writer *w, str text); // one value, ready made
+void json_put_raw(struct json_writer *w, str text); // an already encoded value
 
 // A key with its value.
 void json_member_str(struct json_writer *w, const char *key, str value);
@@ -43,10 +43,11 @@ void json_member_u64(struct json_writer *w, const char *key, uint64_t value);
 void json_member_f64(struct json_writer *w, const char *key, double value);
 void json_member_time(struct json_writer *w, const char *key, time_ns t, int32_t offset_s);
 void json_member_raw(struct json_writer *w, const char *key, str text);
-void json_member_nonempty(struct json_writer *w, const char *key, str value); // or nothing
-// A key with the beginning of its value, which the caller fills and ends.
+// Omits the member if the value is empty.
+void json_member_nonempty(struct json_writer *w, const char *key, str value);
+// Write a key and open its object or array, which the caller fills and closes.
 void json_member_object(struct json_writer *w, const char *key);
 void json_member_array(struct json_writer *w, const char *key);
 
-// "…" with the quotes, without a writer.
+// Writes a quoted JSON string without a json_writer.
 void buf_put_json_str(struct buf *b, enum json_escape escape, str s);

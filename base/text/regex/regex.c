@@ -13,13 +13,13 @@ static_assert(RE2_FIND_GROUPS_MAX == REGEX_GROUPS_MAX + 1, "group 0 is the match
 
 // ---- Go's syntax for libre2 ---------------------------------------------------------------------
 
-// What a walk over a pattern finds that libre2 sees differently from Go.
+// The result of translating a pattern from Go's syntax to libre2's.
 struct syntax {
     struct buf out; // the pattern for libre2
     str names[REGEX_GROUPS_MAX];
     size_t name_count;
-    size_t nesting;     // deepest parentheses
-    bool uses_any_byte; // \C, which Go does not know
+    size_t nesting;     // the deepest nesting of parentheses
+    bool uses_any_byte; // the pattern has \C, which Go rejects
 };
 
 static void syntax_done(struct syntax *s)
@@ -27,7 +27,8 @@ static void syntax_done(struct syntax *s)
     buf_done(&s->out);
 }
 
-static size_t class_end(str p, size_t at) // behind the ']' of a class that begins at `at`
+// Returns the index after the ']' of the class that begins at `at`.
+static size_t class_end(str p, size_t at)
 {
     at++;
     at += at < p.n && p.p[at] == '^';
@@ -43,7 +44,8 @@ static size_t class_end(str p, size_t at) // behind the ']' of a class that begi
     return MIN(at + 1, p.n);
 }
 
-static size_t escape_end(str p, size_t at) // behind an escape, or a \Q…\E
+// Returns the index after the escape or \Q…\E that begins at `at`.
+static size_t escape_end(str p, size_t at)
 {
     if (!str_starts(str_skip(p, at), S("\\Q")))
         return MIN(at + 2, p.n);
@@ -51,7 +53,7 @@ static size_t escape_end(str p, size_t at) // behind an escape, or a \Q…\E
     return end == STR_NONE ? p.n : at + end + 2;
 }
 
-static bool syntax_add_name(struct syntax *s, str name) // false: it is there already
+static bool syntax_add_name(struct syntax *s, str name) // false for a duplicate
 {
     for (size_t i = 0; i < s->name_count; i++) {
         if (str_eq(s->names[i], name))
@@ -62,8 +64,8 @@ static bool syntax_add_name(struct syntax *s, str name) // false: it is there al
     return true;
 }
 
-// A named group at `at`: (?<name> is written as (?P<name>; a name that comes again, which Go
-// allows, is left away. Returns where copying goes on.
+// Rewrites a named group at `at`: (?<name> becomes (?P<name>, and a duplicate name, which only Go
+// allows, is dropped. Returns the index from which to continue copying.
 static size_t syntax_rewrite_group(struct syntax *s, str p, size_t from, size_t at)
 {
     str rest = str_skip(p, at), name, after;
@@ -72,7 +74,7 @@ static size_t syntax_rewrite_group(struct syntax *s, str p, size_t from, size_t 
         return from;
     size_t name_at = is_short ? 3 : 4;
     if (!str_cut(str_skip(rest, name_at), '>', &name, &after))
-        return from; // malformed: libre2 says so
+        return from; // malformed; libre2 will report it
     bool is_first = name.n == 0 || syntax_add_name(s, name);
     if (is_first && !is_short)
         return from;
@@ -120,14 +122,15 @@ static void syntax_walk(struct syntax *s, str p)
     buf_put(&s->out, str_skip(p, from));
 }
 
-static str with_bytes(str s) // libre2 tells groups that took no part by their NULL pointer
+// Avoids a NULL pointer, which is how libre2 marks a group that did not match.
+static str with_bytes(str s)
 {
     return s.p ? s : S("");
 }
 
 // ---- errors -------------------------------------------------------------------------------------
 
-static const char *error_text(enum re2_error error) // as Go words it
+static const char *error_text(enum re2_error error) // in Go's wording
 {
     switch (error) {
     case RE2_OK:
@@ -185,7 +188,7 @@ static str from_first_invalid_rune(str s)
     return s;
 }
 
-// `written`: the pattern as error texts show it.
+// `written` is the pattern as error messages show it, including any anchors.
 static bool regex_compile(struct regex *r, str written, struct err *err)
 {
     defer(syntax_done) struct syntax s = {0};
@@ -196,7 +199,7 @@ static bool regex_compile(struct regex *r, str written, struct err *err)
     r->program = re2_program_new(translated.p, translated.n,
                                  MAX(REGEX_PROGRAM_BYTES_MAX, 512 * translated.n));
     if (r->fast.count > 0)
-        return true; // valid by its form, and libre2 is not needed yet
+        return true; // fast-path patterns are always valid; libre2 compiles on demand
     if (written.n > REGEX_RE2_BYTES_MAX)
         return fail_size(err, written.n, REGEX_RE2_BYTES_MAX);
 
@@ -268,7 +271,7 @@ bool regex_matches(const struct regex *r, str text)
     text = with_bytes(text);
     if (utf8_is_valid(text))
         return re2_program_find(r->program, text.p, text.n, 0, NULL, 0);
-    // To Go an invalid byte is one U+FFFD; libre2 matches it with nothing.
+    // Go treats an invalid byte as U+FFFD, while libre2 never matches it.
     defer(buf_done) struct buf repaired = {0};
     buf_put_repaired(&repaired, text);
     return re2_program_find(r->program, repaired.p, repaired.n, 0, NULL, 0);
@@ -294,7 +297,7 @@ bool regex_find(const struct regex *r, str text, size_t start, struct regex_span
 
 // ---- replacing ----------------------------------------------------------------------------------
 
-// Where the search goes on after a match: behind it, and by one rune at least.
+// Returns where to search next: after the match, and at least one rune further on.
 static size_t next_start(str text, size_t start, size_t match_end)
 {
     size_t width;
@@ -302,12 +305,13 @@ static size_t next_start(str text, size_t start, size_t match_end)
     return MAX(start + MAX(width, 1), match_end);
 }
 
-// A place in a text, and in what is searched instead: there an invalid byte is a U+FFFD, as to Go.
+// Corresponding offsets in the original text and in the searched copy, in which each invalid byte
+// is U+FFFD.
 struct place {
     size_t in_text, in_searched;
 };
 
-// The place further on.
+// Advances p to the offset `in_searched` of the searched copy.
 static struct place place_at(str text, str searched, struct place p, size_t in_searched)
 {
     if (searched.p == text.p)
@@ -331,7 +335,7 @@ void regex_replace_all(const struct regex *r, str text, str replacement, struct 
         buf_put_repaired(&repaired, text);
         searched = buf_str(&repaired);
     }
-    struct place copied = {0, 0}; // what is behind us; the end of the last match
+    struct place copied = {0, 0}; // the end of the last match
     for (size_t start = 0; regex_find(r, searched, start, groups, count);) {
         struct regex_span match = groups[0];
         struct place from = place_at(text, searched, copied, match.from);
@@ -342,7 +346,7 @@ void regex_replace_all(const struct regex *r, str text, str replacement, struct 
             groups[i].to = place_at(text, searched, from, groups[i].to).in_text;
         }
         buf_put(out, str_slice(text, copied.in_text, from.in_text));
-        // Not: an empty match right behind another one.
+        // As in Go, an empty match directly after another match is not replaced.
         if (match.to > copied.in_searched || match.from == 0)
             regex_expand(r, replacement, text, groups, count, out);
         copied = place_at(text, searched, from, match.to);
@@ -351,7 +355,7 @@ void regex_replace_all(const struct regex *r, str text, str replacement, struct 
     buf_put(out, str_skip(text, copied.in_text));
 }
 
-// Reads a group's name behind a '$': name or {name}. False: it is none.
+// Consumes `name` or `{name}` after a '$'. Returns false if neither follows.
 static bool take_group_name(str *s, str *ret_name)
 {
     str rest = *s;
@@ -371,7 +375,7 @@ static bool take_group_name(str *s, str *ret_name)
     return true;
 }
 
-// The group that a name or number means, or SIZE_MAX.
+// Returns the index of the group with that name or number, or SIZE_MAX.
 static size_t group_from_name(const struct regex *r, str name)
 {
     uint64_t number;

@@ -5,7 +5,7 @@
 #include "base/core/utf8.h"
 
 #define LINEAR_SEARCH_MAX 8
-#define ANY_RUNE          '\xff' // a lone dot in a literal; no UTF-8 has this byte
+#define ANY_RUNE          '\xff' // stands for '.' in a literal; UTF-8 never has this byte
 
 // ---- recognising --------------------------------------------------------------------------------
 
@@ -19,7 +19,7 @@ static bool is_quantifier(char c)
     return c && strchr("*+?{", c);
 }
 
-static bool is_escapable(char c) // a backslash in front of it makes it literal
+static bool is_escapable(char c) // true if a backslash makes c a literal
 {
     return c > ' ' && c < 0x7f && c != '_' && !(c >= '0' && c <= '9') &&
            !((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
@@ -30,7 +30,7 @@ static char front(str s)
     return (char)(s.n ? s.p[0] : '\0');
 }
 
-// Reads ".*" or ".+" if it is there. False: some other use of the dot.
+// Consumes a ".*" or ".+" if there is one. Returns false for a quantified dot of any other form.
 static bool take_dots(str *s, bool *ret_has, uint8_t *ret_min)
 {
     char quantifier = front(str_skip(*s, 1));
@@ -44,7 +44,7 @@ static bool take_dots(str *s, bool *ret_has, uint8_t *ret_min)
     return !is_quantifier(front(*s));
 }
 
-// Reads literal bytes, unescaped, to *to, and lone dots.
+// Copies a literal to *to, removing escapes and replacing each single dot with ANY_RUNE.
 static bool take_literal(str *s, char **to, bool *ret_has_dot)
 {
     while (s->n) {
@@ -71,7 +71,7 @@ static bool take_branch(str *s, enum regex_anchor anchor, char **to, struct rege
 {
     *ret = (struct regex_branch){0};
     if (front(*s) == '^' && anchor == REGEX_WHOLE)
-        *s = str_skip(*s, 1); // says what is so already
+        *s = str_skip(*s, 1); // a redundant anchor
     char *from = *to;
     if (!take_dots(s, &ret->dots_before, &ret->before_bytes_min) ||
         !take_literal(s, to, &ret->has_dot))
@@ -84,11 +84,11 @@ static bool take_branch(str *s, enum regex_anchor anchor, char **to, struct rege
     bool has_dots = ret->dots_before || ret->dots_after;
     if (has_dots &&
         (anchor == REGEX_SEARCH || ret->has_dot || str_find(ret->literal, '\n') != STR_NONE))
-        return false; // a dot does not match a newline: see branch_matches
+        return false; // branch_matches cannot handle these cases
     return s->n == 0 || s->p[0] == '|';
 }
 
-// A group around the whole pattern changes nothing for the question whether it matches.
+// Removes a group around the whole pattern, which does not affect whether it matches.
 static str without_group(str pattern)
 {
     if (!str_starts(pattern, S("(")) || !str_ends(pattern, S(")")) || str_ends(pattern, S("\\)")))
@@ -116,7 +116,7 @@ static size_t branch_count_max(str pattern)
 void regex_fast_init(struct regex_fast *f, str pattern, enum regex_anchor anchor)
 {
     *f = (struct regex_fast){.is_literals = true};
-    // A U+FFFD in a pattern also stands for an invalid byte of the text: more than its own bytes.
+    // U+FFFD in a pattern also matches an invalid byte, so it cannot be compared bytewise.
     if (!utf8_is_valid(pattern) || str_find_str(pattern, S("\uFFFD")) != STR_NONE)
         return;
     str rest = without_group(pattern);
@@ -150,7 +150,8 @@ void regex_fast_done(struct regex_fast *f)
 
 // ---- matching -----------------------------------------------------------------------------------
 
-// The bytes of the text that a literal with dots takes at its front, or STR_NONE.
+// Matches a literal with wildcards at the start of the text. Returns the bytes matched, or
+// STR_NONE.
 static size_t match_dotted(str literal, str text)
 {
     size_t at = 0, width;
@@ -175,7 +176,7 @@ static bool branch_is_in(const struct regex_branch *b, str text)
     return false;
 }
 
-// The whole text against one branch; a text with a newline matches none that has dots.
+// Matches the whole text against one branch. ".*" and ".+" never match a newline.
 static bool branch_matches(const struct regex_branch *b, str text)
 {
     size_t dots_min = (size_t)b->before_bytes_min + b->after_bytes_min;

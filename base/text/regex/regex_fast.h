@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// regex_fast.h: patterns that need no automaton: alternatives of literals, each with ".*" or ".+"
-// in front or behind, or with lone dots in it, as in the names of hosts. Nearly all matchers of
-// configurations and silences are of this kind.
+// regex_fast.h: matches simple patterns without an automaton. They are alternations of literals,
+// each optionally with a leading or trailing ".*" or ".+", or with single dots as in host names.
+// Nearly all matchers in configurations and silences have this form.
 #pragma once
 #include "base/text/regex/regex.h"
 
-// [dots] literal [dots]
+// One alternative: an optional ".*" or ".+", a literal, and another optional ".*" or ".+".
 struct regex_branch {
-    str literal; // in the bytes of its regex_fast
+    str literal; // points into regex_fast.bytes
     bool dots_before, dots_after;
-    bool has_dot;                              // a lone one, in the literal
+    bool has_dot;                              // the literal contains a single-character wildcard
     uint8_t before_bytes_min, after_bytes_min; // 1 for ".+"
 };
 
 struct regex_fast {
-    struct regex_branch *branches; // count of them; literals only: sorted
+    struct regex_branch *branches; // sorted if is_literals
     size_t count;                  // 0: the pattern needs libre2
     bool is_literals;
     char *bytes;

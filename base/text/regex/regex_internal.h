@@ -4,7 +4,7 @@
 #include "base/text/regex/regex_fast.h"
 #include "base/text/regex/regex_re2.h"
 
-// What stands around the pattern of a program with REGEX_WHOLE.
+// The wrapper around the pattern of a REGEX_WHOLE program.
 #define REGEX_WHOLE_OPEN  S("^(?:")
 #define REGEX_WHOLE_CLOSE S(")$")
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The only C++ file: libre2 behind C functions.
+// C wrappers around libre2.
 #include "base/text/regex/regex_re2.h"
 
 #include <re2/re2.h>
@@ -165,7 +165,7 @@ bool re2_set_match(struct re2_set *s, const char *text, size_t n, const int **re
 {
     RE2::Set::ErrorInfo error{RE2::Set::kNoError};
     re2::StringPiece piece(text, n);
-    // Mostly none does, and only the question which ones costs allocations.
+    // Usually nothing matches, so first run the test that does not allocate.
     bool has_any = s->set.Match(piece, nullptr, &error) && s->set.Match(piece, &s->found, &error);
     *ret = s->found.data();
     *ret_count = has_any ? s->found.size() : 0;

@@ -5,11 +5,11 @@
 #include "base/core/utf8.h"
 #include "base/text/regex/regex_internal.h"
 
-#define BLOCK_MEMBERS_MIN 4 // fewer are tried sooner one by one
+#define BLOCK_MEMBERS_MIN 4 // a smaller block is faster to match one by one
 #define BLOCK_MEMBERS_MAX 256
-#define BLOCK_SIZE_MAX    8192              // instructions, about
-#define BLOCK_BYTES_MAX   ((size_t)4 << 20) // with the states that texts have led to
-#define TRIES_PER_COMPILE 32 // compiling an expression costs as much as so many tries
+#define BLOCK_SIZE_MAX    8192              // the approximate number of instructions
+#define BLOCK_BYTES_MAX   ((size_t)4 << 20) // includes the automaton's state cache
+#define TRIES_PER_COMPILE 32                // compiling an expression costs about this many matches
 
 struct regex_member {
     struct block *block;
@@ -21,11 +21,11 @@ struct regex_member {
 
 struct block {
     struct list node;
-    struct regex_member **members; // NULL: removed
+    struct regex_member **members; // NULL for a removed member
     size_t count, live_count, size;
-    struct re2_set *automaton; // NULL: none yet, or libre2 has refused
-    size_t compiled_count;     // the first so many members are in it
-    size_t tries;              // of the others, since then
+    struct re2_set *automaton; // NULL if not compiled yet, or too large for libre2
+    size_t compiled_count;     // the automaton covers this many leading members
+    size_t tries;              // individual matches of the other members since the last compilation
 };
 
 void regex_set_init(struct regex_set *s)
@@ -33,7 +33,7 @@ void regex_set_init(struct regex_set *s)
     list_init(&s->blocks);
 }
 
-// Without the anchors, which would keep libre2 from seeing what beginnings have in common.
+// Returns the pattern without its anchors, which would keep libre2 from merging common prefixes.
 static str pattern_of(const struct regex *r)
 {
     str whole;
@@ -60,7 +60,7 @@ static void block_compile(struct block *b)
     b->automaton = re2_set_new(BLOCK_BYTES_MAX);
     for (size_t i = 0; i < b->count; i++) {
         const struct regex_member *m = b->members[i];
-        // "a)|(b" is a pattern only between the anchors' parentheses.
+        // A pattern such as "a)|(b" is valid only when wrapped, so it is always a candidate.
         if (!re2_set_add(b->automaton, m ? m->pattern : "", m ? m->pattern_bytes : 0))
             re2_set_add(b->automaton, anything.p, anything.n);
     }
@@ -99,8 +99,8 @@ struct regex_member *regex_set_add(struct regex_set *s, const struct regex *r, v
     return m;
 }
 
-// A block of which three quarters have gone is given up: the rest join anew. Nothing is compiled
-// for that, since thousands may go at once.
+// A block that is three quarters empty is dissolved, and its members join the last block. Nothing
+// is compiled here, because thousands of members may be removed at once.
 void regex_set_remove(struct regex_set *s, struct regex_member *m)
 {
     struct block *b = m->block;
@@ -118,7 +118,7 @@ void regex_set_remove(struct regex_set *s, struct regex_member *m)
     mem_free(b);
 }
 
-// ---- questions ----------------------------------------------------------------------------------
+// ---- lookups ------------------------------------------------------------------------------------
 
 static void offer(const struct block *b, size_t at, regex_candidate_fn *on_candidate, void *owner)
 {
@@ -129,8 +129,9 @@ static void offer(const struct block *b, size_t at, regex_candidate_fn *on_candi
 void regex_set_candidates(struct regex_set *s, str text, regex_candidate_fn *on_candidate,
                           void *owner)
 {
-    bool is_plain = text.n > 0 && utf8_is_valid(text); // others are for regex_matches to judge
-    bool may_compile = true;                           // one block per question
+    // Otherwise all members are candidates, for regex_matches to decide.
+    bool is_plain = text.n > 0 && utf8_is_valid(text);
+    bool may_compile = true; // compile at most one block per lookup
     list_each (node, &s->blocks) {
         struct block *b = list_item(node, struct block, node);
         b->tries += b->count - b->compiled_count;

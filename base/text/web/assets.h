@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// assets.h: the files of a web interface, which are part of the program.
+// assets.h: the files of a web UI, embedded in the program.
 //
-// base/text/embed.cmake turns a folder into an array of these, compressed when the program is
-// built. Files are served below assets/<version>/, so that browsers may keep them for ever: another
-// content has another address.
+// base/text/embed.cmake turns a directory into an array of assets, compressed at build time. Files
+// are served under assets/<version>/, so browsers may cache them forever: new content has a new
+// URL.
 #pragma once
 #include "base/core/str.h"
 
@@ -14,13 +14,13 @@ struct asset {
     str gzip; // empty: not compressed
 };
 
-extern const struct asset MANUAL[]; // docs/, by base/manual/embed.cmake; not compressed
+extern const struct asset MANUAL[]; // the pages of docs/, uncompressed; see base/manual/embed.cmake
 #define MANUAL_INDEX S("README.md")
 
 const struct asset *asset_find(const struct asset *assets, str path); // or NULL
 
-// May an answer come in this coding ("gzip"), by the request's Accept-Encoding? Names are compared
-// exactly, the last mention counts, a weight of 0 refuses, "*" stands for what is not mentioned.
+// Returns true if an Accept-Encoding header allows a coding such as "gzip". Names are compared
+// exactly, the last mention wins, a weight of 0 forbids, and "*" covers unmentioned codings.
 bool accept_encoding_allows(str header, str coding);
-// What the parameters of an item of such a header give it: "level=9;q=0.5". Without a number: 1.
+// Returns the q weight in an item's parameters, such as "level=9;q=0.5". The default is 1.
 double accept_weight(str params);

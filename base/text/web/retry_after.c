@@ -3,7 +3,7 @@
 
 #include "base/text/go/gotime.h"
 
-// RFC 9110 §5.6.7: the first of these is sent today, the others are to be understood.
+// RFC 9110 §5.6.7: senders use the first format, but recipients must also accept the obsolete two.
 static bool parse_http_date(str text, time_ns *ret)
 {
     static const char *const layouts[] = {"Mon, 02 Jan 2006 15:04:05 GMT",

@@ -4,5 +4,6 @@
 #include "base/core/str.h"
 #include "base/core/time.h"
 
-// How long to wait from `now`, at most `max`. 0: it is empty, malformed or in the past.
+// Returns the delay from `now`, at most `max`, or 0 if the value is empty, malformed or in the
+// past.
 dur_ns retry_after_parse(str value, time_ns now, dur_ns max);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What was added becomes a list of patterns. The text is searched for them, then unescaped and
-// searched again; each unescaped byte remembers where it came from.
+// The added secrets become a list of patterns. The text is searched for them, then unescaped and
+// searched again. Each unescaped byte is mapped back to its offset in the original.
 #include "base/text/web/secrets.h"
 
 #include "base/core/utf8.h"
@@ -10,7 +10,7 @@
 
 #define SECRET_BYTES_MIN 4
 #define WORD_BYTES_MAX   7  // a secret up to this length may be a part of an ordinary word
-#define PREFIX_BYTES     16 // of a longer secret, which are enough to recognise it
+#define PREFIX_BYTES     16 // a prefix of this length is enough to recognise a secret
 #define LAYERS_MAX       3
 
 enum item_kind { ITEM_SECRET, ITEM_CREDENTIALS, ITEM_FORM, ITEM_HEADER };
@@ -28,7 +28,7 @@ struct pattern {
 // A text after some rounds of unescaping.
 struct layer {
     str text;
-    const uint32_t *origin; // [text.n + 1]: each byte's offset in the original; NULL: the same
+    const uint32_t *origin; // each byte's offset in the original, and the end; NULL: identity
 };
 
 // ---- adding ------------------------------------------------------------------------------------
@@ -116,7 +116,7 @@ static size_t unescape_entity(str s, struct buf *out)
     return end + 1;
 }
 
-// Appends what the escape at the start of `s` stands for, and returns its length; 0: there is none.
+// Decodes the escape at the start of `s` into `out`. Returns its length, or 0 if there is none.
 static size_t unescape_one(str s, struct buf *out)
 {
     uint32_t value;
@@ -141,7 +141,7 @@ static size_t origin_of(const struct layer *l, size_t at)
     return l->origin ? l->origin[at] : at;
 }
 
-// False: the text has no escapes. Each escape is longer than what it stands for.
+// Removes one layer of escaping. Returns false if the text had no escapes; any escape shortens it.
 static bool unescape(struct layer *l, struct arena *mem)
 {
     str text = l->text;
@@ -171,7 +171,7 @@ static void put_pattern(struct buf *patterns, str text, bool is_base64)
         buf_put(patterns, str_from(&(struct pattern){text, is_base64}, sizeof(struct pattern)));
 }
 
-// The encoding of a secret depends on its offset in what was encoded, modulo 3.
+// A secret's base64 form depends on its offset in the encoded data, modulo 3, so add all three.
 static void put_base64_patterns(struct buf *patterns, str secret)
 {
     struct buf whole = {.mem = patterns->mem};
@@ -191,7 +191,7 @@ static void put_secret(struct buf *patterns, str secret)
         return;
     put_pattern(patterns, secret, false);
     put_base64_patterns(patterns, secret);
-    struct layer unescaped = {.text = secret}; // as it reads once the text around it is unescaped
+    struct layer unescaped = {.text = secret}; // the secret as it appears in unescaped text
     if (unescape(&unescaped, patterns->mem))
         put_pattern(patterns, unescaped.text, false);
     if (str_find(secret, ' ') != STR_NONE) {
@@ -202,7 +202,7 @@ static void put_secret(struct buf *patterns, str secret)
     }
 }
 
-// Unlike a word such as "services" or "Authentication".
+// Returns true if the text looks like a token, and not like a word such as "Authentication".
 static bool looks_random(str text)
 {
     bool is_word = text.n < PREFIX_BYTES;
@@ -211,7 +211,7 @@ static bool looks_random(str text)
     return text.n > WORD_BYTES_MAX && !is_word;
 }
 
-// Errors show the host, so a part of it is no secret elsewhere in the URL.
+// Returns true if a part of a URL may be a key. Text that is also in the host is public.
 static bool may_be_key(str text, str host)
 {
     return looks_random(text) && str_find_str(host, text) == STR_NONE;
@@ -293,7 +293,7 @@ static void put_item(struct buf *patterns, const struct item *item)
 
 // ---- masking -----------------------------------------------------------------------------------
 
-// For an index outside the text, also (size_t)-1, both are false.
+// These two return false for an index outside the text, including (size_t)-1.
 static bool is_alphanumeric_at(str text, size_t at)
 {
     return at < text.n && (char_is_digit(text.p[at]) ||
@@ -311,8 +311,8 @@ static void mark(const struct layer *l, size_t from, size_t to, bool *is_secret)
     memset(is_secret + origin_of(l, from), true, origin_of(l, to) - origin_of(l, from));
 }
 
-// A match by prefix takes the rest of its token along. Otherwise the end of the mask would tell a
-// sender, whose alert the server repeats, whether the next byte of a guess is right.
+// A prefix match masks the rest of its token too. Otherwise a sender whose alert the server echoes
+// could guess the secret byte by byte, from where the mask ends.
 static void mark_pattern(const struct layer *l, const struct pattern *p, bool *is_secret)
 {
     str text = l->text, prefix = str_slice(p->text, 0, PREFIX_BYTES);
@@ -347,7 +347,7 @@ static void mark_after_scheme(const struct layer *l, str scheme, bool *is_secret
     }
 }
 
-// One flag for each byte of the text.
+// Returns one flag per byte of the text, set for the bytes to mask.
 static const bool *find_secrets(const struct secrets *s, str text, struct arena *mem)
 {
     struct buf patterns = {.mem = mem};

@@ -13,19 +13,19 @@
 #include "base/core/err.h"
 
 #define SECRETS_MASK           "<secret>"
-#define SECRETS_SCAN_BYTES_MAX ((size_t)64 << 10) // of a text; no error shows more
+#define SECRETS_SCAN_BYTES_MAX ((size_t)64 << 10) // only this much is scanned; no error shows more
 
-// Starts as {.items.mem = mem}. Everything lives in that arena; added texts are borrowed.
+// Initialise as {.items.mem = mem}. All memory comes from that arena; added strings are borrowed.
 struct secrets {
     struct buf items;
 };
 
-// A password, token or key. Of an http or https URL, everything but the host is secret.
+// Adds a password, token or key. For an http or https URL, everything but the host is secret.
 void secrets_add(struct secrets *s, str text);
-// A URL that may be shown: its user info, and its parameters with names such as "token".
+// Adds the secrets of an otherwise public URL: its user info, and parameters named like "token".
 void secrets_add_credentials(struct secrets *s, str url);
-void secrets_add_form(struct secrets *s, str form); // the same parameters of "a=1&b=2"
-// Any header of a request; standard ones such as Content-Type are ignored.
+void secrets_add_form(struct secrets *s, str form); // such parameters of a form body
+// Adds the value of a request header. Standard headers such as Content-Type are ignored.
 void secrets_add_header(struct secrets *s, str name, str value);
 
 bool secrets_has(const struct secrets *s, str text); // exactly this text was added

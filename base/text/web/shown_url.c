@@ -16,7 +16,8 @@ bool is_secret_name(str name)
     return is_secret;
 }
 
-// The rest stays as it is written. False: there is nothing to hide.
+// Copies a query string, replacing the values of secret parameters. Returns false if there are
+// none.
 static bool hide_params(str query, struct buf *out)
 {
     bool has_secret = false;

@@ -6,7 +6,7 @@
 
 // ---- parsing ------------------------------------------------------------------------------------
 
-// The text itself where nothing needed decoding, else a copy in mem.
+// Decodes s. *ret is s itself if nothing changed, or else a copy in `mem`.
 static bool decoded(str s, enum url_part part, struct arena *mem, str *ret, struct err *err)
 {
     defer(buf_done) struct buf out = {0};
@@ -25,7 +25,7 @@ bool url_has_control_byte(str s)
     return false;
 }
 
-// Cuts the scheme off; a text without one is left as it is.
+// Removes the scheme from *s. A text without a scheme is unchanged, and *ret is empty.
 static bool take_scheme(str *s, str *ret, struct err *err)
 {
     *ret = S("");
@@ -46,7 +46,7 @@ static bool take_scheme(str *s, str *ret, struct err *err)
     return true;
 }
 
-static bool port_is_valid(str s) // ":" and digits, or nothing
+static bool port_is_valid(str s) // empty, or ":" followed by digits
 {
     if (s.n == 0)
         return true;
@@ -64,7 +64,7 @@ static bool port_fail(str port, struct err *err)
     return err_set(err, ERR_SYNTAX, "invalid port %.*s after host", STR(buf_str(&quoted)));
 }
 
-// [address%25zone]:port: the zone has rules of its own (RFC 6874).
+// Parses [address%25zone]:port. The zone has its own escaping rules (RFC 6874).
 static bool parse_bracketed_host(str host, struct arena *mem, str *ret, struct err *err)
 {
     size_t close = str_find_last(host, ']');
@@ -121,7 +121,7 @@ static bool parse_authority(str s, struct arena *mem, struct url *u, struct err 
            decoded(password, URL_PART_USER, mem, &u->password, err);
 }
 
-// Decodes a path or fragment; keeps what was written if encoding the result gives something else.
+// Decodes a path or fragment. *ret_raw keeps the original if it differs from the default encoding.
 static bool decode_part(str s, enum url_part part, struct arena *mem, str *ret, str *ret_raw,
                         struct err *err)
 {
@@ -133,7 +133,7 @@ static bool decode_part(str s, enum url_part part, struct arena *mem, str *ret, 
     return true;
 }
 
-// `rest`: behind the scheme, without query and fragment.
+// `rest` is the URL without its scheme, query and fragment.
 static bool parse_hierarchy(str rest, struct arena *mem, struct url *u, struct err *err)
 {
     if (!str_starts(rest, S("/"))) {
@@ -183,9 +183,9 @@ static bool parse_without_fragment(str s, struct arena *mem, struct url *u, stru
     return parse_hierarchy(before, mem, u, err);
 }
 
-// Go: parse "text": why
-// A password with an unescaped '/', '#' or '%' is a common reason, and the cause would quote it. So
-// everything between the user's name and the last '@' is left out, and then the cause as well.
+// Wraps the error in Go's form, `parse "text": cause`. A common cause is a password with an
+// unescaped '/', '#' or '%', which the cause would quote. So the text between the user name and the
+// last '@' is hidden, and the cause is derived again from the redacted URL.
 static bool parse_fail(str whole, str shown, struct arena *mem, struct err *err)
 {
     size_t scheme = str_find_str(whole, S("://"));
@@ -222,8 +222,7 @@ bool url_parse(str text, struct arena *mem, struct url *ret, struct err *err)
 
 // ---- printing -----------------------------------------------------------------------------------
 
-// What was written if it means the decoded text (which may have been changed since), else the
-// default encoding.
+// Writes the original spelling if it still decodes to `text`, or else the default encoding.
 static void put_part(struct buf *b, str raw, str text, enum url_part part)
 {
     if (raw.n && url_is_encoded(raw, part)) {
@@ -272,7 +271,7 @@ static void put_hierarchy(struct buf *b, const struct url *u, bool redact)
     str_cut(p, '/', &segment, &others);
     bool is_first = b->n == before && u->scheme.n == 0;
     if (is_first && str_find(segment, ':') != STR_NONE)
-        buf_put(b, S("./")); // or it would read as a scheme (RFC 3986 §4.2)
+        buf_put(b, S("./")); // otherwise the segment would look like a scheme (RFC 3986 §4.2)
     buf_put(b, p);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// url.h: URLs as Go's net/url sees them: parse, print, escape, join; query strings.
+// url.h: URLs and query strings, parsed, printed and escaped like Go's net/url.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/buf.h"
@@ -11,11 +11,11 @@ struct url {
     str scheme;         // lower case
     str user, password; // decoded
     bool has_user, has_password;
-    str host;     // host or host:port, IPv6 in brackets; as written
+    str host;     // host or host:port, with an IPv6 address in brackets
     str path;     // decoded
     str raw_path; // as written where that differs from the default encoding, else empty
     str raw_query;
-    bool force_query; // a '?' with nothing behind it
+    bool force_query; // the URL has a '?' but an empty query
     str fragment;     // decoded
     str raw_fragment; // like raw_path
     str opaque;
@@ -45,7 +45,7 @@ struct url_param {
 };
 
 struct url_params {
-    struct url_param *items; // in the order written
+    struct url_param *items; // in the order of the query string
     size_t count;
 };
 
@@ -63,12 +63,12 @@ void buf_put_params(struct buf *b, const struct url_params *p);
 struct url_pieces {
     str scheme;    // with "://"; empty: there is none
     str user_info; // with "@"
-    str host;      // with the port
+    str host;      // includes the port
     str rest;
 };
 struct url_pieces url_cut(str url);
 
-bool url_has_control_byte(str url); // which makes it invalid
+bool url_has_control_byte(str url); // such a URL is invalid
 
-// As Go's client shows a URL: user:***@host. In mem.
+// Returns the URL as Go's client shows it, with user:***@host. The result is in `mem`.
 str url_without_password(str url, struct arena *mem);

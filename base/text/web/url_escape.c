@@ -11,7 +11,7 @@ static bool is_one_of(char c, const char *set)
     return c && strchr(set, c);
 }
 
-// RFC 3986 §2.2 and §2.3 with Go's choices where it leaves one.
+// RFC 3986 §2.2 and §2.3, following Go where the RFC allows a choice.
 static bool must_escape(char c, enum url_part part)
 {
     if (is_alnum(c) || is_one_of(c, "-_.~"))
@@ -51,7 +51,7 @@ void buf_put_url_escaped(struct buf *b, str s, enum url_part part)
     }
 }
 
-// The byte that the escape at the front of s means, or -1.
+// Returns the byte that the leading %XX of s encodes, or -1.
 static int escaped_byte(str s)
 {
     if (s.n < 3)
@@ -60,7 +60,8 @@ static int escaped_byte(str s)
     return high < 0 || low < 0 ? -1 : high << 4 | low;
 }
 
-// Hosts may only hold escapes of bytes that are not ASCII; zones those and what hosts may hold.
+// A host may escape only non-ASCII bytes and '%'. A zone may escape only '%', a space, and bytes
+// that are valid in a host.
 static bool escape_is_allowed(str escape, int byte, enum url_part part)
 {
     if (part == URL_PART_HOST)

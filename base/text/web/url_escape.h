@@ -19,5 +19,5 @@ void buf_put_url_escaped(struct buf *b, str s, enum url_part part);
 // Errors: `invalid URL escape "%zz"`, `invalid character " " in host name`.
 bool url_unescape(str s, enum url_part part, struct buf *out, struct err *err);
 
-// Could the text stand in that part as it is?
+// Returns true if the text is a valid encoding for that part of a URL.
 bool url_is_encoded(str s, enum url_part part);

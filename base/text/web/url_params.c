@@ -68,7 +68,7 @@ struct param_ref {
     const struct url_param *param;
 };
 
-// By name, then by place.
+// Orders by name, then by original position.
 static int param_ref_cmp(const void *a, const void *b)
 {
     const struct url_param *x = ((const struct param_ref *)a)->param;

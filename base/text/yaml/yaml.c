@@ -18,16 +18,16 @@
 // An anchor of the current document. It becomes usable when its node is complete.
 struct anchor {
     str name;
-    struct yaml_node *node; // NULL: still being built, an alias to it would contain itself
-    size_t weight;          // nodes below and including it, aliases expanded
-    size_t height;          // levels below and including it
+    struct yaml_node *node; // NULL while the node is open, so that it cannot alias itself
+    size_t weight;          // the nodes in its subtree, with aliases expanded
+    size_t height;          // the depth of its subtree
 };
 
 // A container that has been opened but not closed.
 struct frame {
     struct yaml_node *node;
     struct anchor *anchor;
-    size_t first_pending; // its children so far: pending[first_pending …)
+    size_t first_pending; // its children start at this index of builder.pending
     size_t weight, height;
 };
 
@@ -40,10 +40,10 @@ struct builder {
     VEC(struct yaml_node *) pending;
     struct frame frames[YAML_DEPTH_MAX];
     size_t depth;
-    yaml_mark_t end;         // of the latest event that has characters
-    size_t spent, spent_max; // nodes of all documents, aliases and merges expanded
-    // The first scalar whose text contradicts its tag: an error of the document, but only if its
-    // syntax holds to the end.
+    yaml_mark_t end;         // the end of the last non-empty event
+    size_t spent, spent_max; // nodes so far in all documents, with aliases and merges expanded
+    // The first scalar whose text contradicts its tag. It is reported only if the document has no
+    // syntax error.
     struct err tag_error;
 };
 
@@ -61,8 +61,8 @@ static void event_done(yaml_event_t *event)
 
 // ---- errors --------------------------------------------------------------------------------
 
-// Go's port reports the 0-based line of the problem, counts the scanner's up by one, and leaves
-// line 0 out.
+// Sets the error with yaml.v2's line number: 0-based for parser errors, 1-based for scanner errors,
+// and omitted if it is 0.
 static bool parser_failed(struct builder *b)
 {
     const yaml_parser_t *p = &b->parser;
@@ -115,7 +115,7 @@ static struct anchor *anchor_find(struct builder *b, str name)
     return map_find(&b->anchors, hash_seeded(TABLE_SEED, name), anchor_has_name, &name);
 }
 
-// The anchor of that name, made or taken over from an earlier node; NULL without a name.
+// Declares an anchor, replacing an earlier one of that name. Returns NULL if `text` is NULL.
 static struct anchor *anchor_declare(struct builder *b, const yaml_char_t *text)
 {
     if (!text)
@@ -274,7 +274,7 @@ static void close_container(struct builder *b)
     struct frame *f = &b->frames[--b->depth];
     b->pending.count = f->first_pending;
     node_end(b, f->node);
-    // An inner node may have taken the name over: then this one is out of reach already.
+    // If an inner node has redefined the anchor, that definition stays.
     if (f->anchor && !f->anchor->node)
         *f->anchor = (struct anchor){f->anchor->name, f->node, f->weight, f->height};
     node_completed(b, f->node, f->weight, f->height);
@@ -295,12 +295,12 @@ static bool close_sequence(struct builder *b)
 
 // ---- mappings ------------------------------------------------------------------------------
 
-// Members being collected: each remembers whether a merge key brought it.
+// The members of a mapping under construction. is_merged marks those that came from a merge key.
 struct draft {
     struct yaml_member *members;
     bool *is_merged;
     size_t count;
-    struct map by_key; // of members that count, used above LINEAR_SEARCH_KEYS
+    struct map by_key; // the effective members; used above LINEAR_SEARCH_KEYS
 };
 
 static void draft_done(struct draft *d)
@@ -387,7 +387,7 @@ static void draft_merge(struct builder *b, struct draft *d, const struct yaml_no
             draft_add(b, d, from->members[i], true);
 }
 
-// How many members the value of a merge key brings; false if it is not a mapping or a list of them.
+// Counts the members that a merge key adds. Fails unless its value is a mapping or a list of them.
 static bool merge_size(const struct yaml_node *value, size_t *ret)
 {
     *ret = 0;
@@ -435,7 +435,7 @@ static bool close_mapping(struct builder *b)
         else if (value->kind == YAML_MAPPING)
             draft_merge(b, &d, value);
         else
-            for (size_t k = value->count; k-- > 0;) // the first of a list takes precedence
+            for (size_t k = value->count; k-- > 0;) // the first mapping of a list takes precedence
                 draft_merge(b, &d, value->items[k]);
     }
     f->node->members = d.members;
@@ -475,7 +475,7 @@ static bool handle_event(struct builder *b, const yaml_event_t *event)
     return true;
 }
 
-// *ret is NULL behind the last document.
+// Parses the next document. *ret is NULL after the last one.
 static bool next_document(struct builder *b, struct yaml_node **ret)
 {
     *ret = NULL;

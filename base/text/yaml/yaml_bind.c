@@ -42,7 +42,7 @@ bool yaml_problem_type(struct yaml_binder *b, const struct yaml_node *node, cons
 bool yaml_fail(struct yaml_binder *b, const char *fmt, ...)
 {
     if (is_stopped(b))
-        return false; // the first one counts
+        return false; // keep the first error
     char text[ERR_TEXT_BYTES];
     va_list args;
     va_start(args, fmt);
@@ -61,7 +61,7 @@ static const char *go_type_of(const struct yaml_field *f)
     case YAML_T_STR:
         return "string";
     case YAML_T_SECRET:
-        return "config.plain"; // the local type of Secret's own reader
+        return "config.plain"; // the type that upstream's Secret reader names in errors
     case YAML_T_BOOL:
         return "bool";
     case YAML_T_INT:
@@ -104,7 +104,7 @@ static bool bind_strs(struct yaml_binder *b, const struct yaml_node *node, const
     return true;
 }
 
-// A key that stands in a mapping for the second time.
+// Reports a duplicate key of a mapping.
 static void report_repeated(struct yaml_binder *b, const struct yaml_member *m)
 {
     defer(buf_done) struct buf quoted = {.max = ERR_TEXT_BYTES};
@@ -152,7 +152,7 @@ struct yaml_str_map yaml_str_map_merge(struct yaml_str_map under, struct yaml_st
     return merged;
 }
 
-// What the map held already, for a key that stands in the file twice, goes in beside the new pairs.
+// Merges the pairs that the map already held into *to. This is needed if its key occurs twice.
 static void add_pairs(struct yaml_binder *b, const struct yaml_str_map *held,
                       struct yaml_str_map *to)
 {
@@ -284,7 +284,8 @@ static bool bind_value(struct yaml_binder *b, const struct yaml_node *node,
     return false;
 }
 
-// The field of that name, looking through inline structs; *to becomes the struct it is in.
+// Finds a field by name, also in inline structs. *to is moved to the struct that contains the
+// field.
 static const struct yaml_field *find_field(const struct yaml_struct *type, str name, char **to)
 {
     for (const struct yaml_field *f = type->fields; f->name; f++) {
@@ -380,7 +381,7 @@ bool yaml_bind(struct yaml_binder *b, const struct yaml_node *node, const struct
     b->problems = (struct buf){.max = YAML_PROBLEMS_BYTES_MAX};
     b->problem_count = 0;
     err_clear(&b->error);
-    if (node->kind != YAML_NULL) // an empty file says nothing: the struct keeps what it holds
+    if (node->kind != YAML_NULL) // an empty file leaves the struct unchanged
         yaml_bind_struct(b, node, type, to);
     defer(buf_done) struct buf problems = b->problems;
     b->problems = (struct buf){0};

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// yaml_bind.h: a YAML tree into C structs by tables of fields.
+// yaml_bind.h: fills C structs from a YAML tree, driven by tables of fields.
 //
-// A table describes a struct once: name in the file, type, where it goes, what is inherited or
-// secret. Binding collects every problem ("line 3: field foo not found in type config.plain") in
-// yaml.v2's format. Defaults are what the struct holds before binding, or what set_defaults puts
-// there. A null resets its field to zero (as Go does): readers and checks are not called for it.
-// A document that is empty as a whole changes nothing.
-// Printing back (yaml_print.h) walks the same tables.
+// A table lists each field's key, type and offset; yaml_print.h uses the same tables. Binding
+// collects all problems in yaml.v2's format ("line 3: field foo not found in type config.plain").
+// Defaults are the struct's content before binding, or come from set_defaults. As in Go, a null
+// resets its field to zero, without calling a reader or check. An empty document changes nothing.
 #pragma once
 #include "base/core/buf.h"
 #include "base/text/yaml/yaml.h"
@@ -26,12 +24,12 @@ enum yaml_type {
     YAML_T_FLOAT,    // double
     YAML_T_STRS,     // struct str_list
     YAML_T_STR_MAP,  // struct yaml_str_map: mapping of strings, sorted by key
-    YAML_T_STRUCT,   // a struct inside the struct (table in `fields`)
+    YAML_T_STRUCT,   // an embedded struct, described by `sub`
     YAML_T_PTR,      // pointer to a struct, allocated when present
-    YAML_T_LIST,     // struct yaml_list of structs; a null item is one of zeros
+    YAML_T_LIST,     // struct yaml_list of structs; a null item is zeroed
     YAML_T_PTR_LIST, // struct yaml_list of pointers to structs; a null item is NULL
-    YAML_T_CUSTOM,   // bind() does it
-    YAML_T_NODE,     // const struct yaml_node *: kept as it is
+    YAML_T_CUSTOM,   // read by yaml_field.bind
+    YAML_T_NODE,     // const struct yaml_node *: the unconverted node
 };
 
 struct str_list {
@@ -48,34 +46,34 @@ struct yaml_str_map {
     size_t count;
 };
 
-void yaml_str_map_sort(struct yaml_str_map *map); // for those that fill one themselves
+void yaml_str_map_sort(struct yaml_str_map *map); // for callers that fill a map themselves
 // The value, or NULL. A linear search, so the map need not be sorted yet.
 const str *yaml_str_map_find(const struct yaml_str_map *map, str key);
-// Both are sorted, and `over` wins. The result may share its items with either.
+// Merges two sorted maps, in which `over` wins. The result may share its items with either.
 struct yaml_str_map yaml_str_map_merge(struct yaml_str_map under, struct yaml_str_map over,
                                        struct arena *mem);
 
 struct yaml_list {
-    void *items; // count structs (LIST) or pointers to structs (PTR_LIST) of sub->bytes
+    void *items; // an array of structs (LIST), or of pointers to them (PTR_LIST)
     size_t count;
 };
 
 #define YAML_LIST_AT(list, type, i)     (&((type *)(list)->items)[i])
 #define YAML_PTR_LIST_AT(list, type, i) (((type **)(list)->items)[i])
 
-// Reads one value. Problems go to yaml_problem(); false stops this value only.
+// Reads one value, and reports problems with yaml_problem(). Returning false skips only this value.
 typedef bool yaml_bind_fn(struct yaml_binder *b, const struct yaml_node *node, void *to);
-// Called before a struct is bound (sets defaults) or after (checks it). to: the struct.
+// Hooks that set a struct's defaults before binding, and check it afterwards. `to` is the struct.
 typedef void yaml_default_fn(struct yaml_binder *b, void *to);
 typedef bool yaml_check_fn(struct yaml_binder *b, const struct yaml_node *node, void *to);
 
 struct yaml_struct {
     const char *type_name; // as upstream's errors name it: "config.plain", "config.WebhookConfig"
     size_t bytes;
-    const struct yaml_field *fields; // ended by one without a name; in the order of printing
-    yaml_default_fn *set_defaults;   // NULL: what the struct holds already
-    // NULL: none. Not called after problems inside the struct. Its error (yaml_fail) stops the
-    // whole binding, as Go's does.
+    const struct yaml_field *fields; // in printing order, ended by a field without a name
+    yaml_default_fn *set_defaults;   // may be NULL
+    // Optional. It is skipped if the struct had problems. As in Go, its error (yaml_fail) stops the
+    // whole binding.
     yaml_check_fn *check;
 };
 
@@ -83,20 +81,22 @@ struct yaml_field {
     const char *name;
     enum yaml_type type;
     size_t offset, bytes;
-    const struct yaml_struct *sub; // STRUCT, PTR, LIST, PTR_LIST
-    yaml_bind_fn *bind;            // CUSTOM
-    const char *go_type;           // for errors, where it is not the type's usual one
-    const char *item_type;         // the same for a value of a STR_MAP
-    size_t seen_end; // YAML_SEEN: a bool that records "was in the file, and not null"; 0: none
-    unsigned mark;   // the application's own word about the field; 0: none
+    const struct yaml_struct *sub; // the nested table of a STRUCT, PTR, LIST or PTR_LIST
+    yaml_bind_fn *bind;            // the reader of a CUSTOM field
+    const char *go_type;           // overrides the Go type named in errors
+    const char *item_type;         // overrides the Go type named for a STR_MAP's values
+    size_t seen_end; // set by YAML_SEEN: locates a bool that is set for a non-null value
+    unsigned mark;   // free for the application's use; 0 by default
     bool is_inline;  // STRUCT whose fields stand in the parent's mapping
     bool is_hidden;  // read, but never printed back
 
     // For printing back.
     bool is_omitted_when_empty;
-    bool is_flow;                                           // [a, b] instead of lines
-    void (*print)(struct yaml_printer *, const void *from); // CUSTOM, STR: puts exactly one value
-    bool (*is_empty)(const void *from);                     // CUSTOM: NULL: all bytes are zero
+    bool is_flow; // [a, b] instead of lines
+    // For CUSTOM or STR; writes exactly one value.
+    void (*print)(struct yaml_printer *, const void *from);
+    // For CUSTOM; by default a value is empty if all its bytes are zero.
+    bool (*is_empty)(const void *from);
 };
 
 #define YAML_FIELD(struct_, member, name_, type_, ...)                                             \
@@ -110,12 +110,12 @@ struct yaml_binder {
     struct arena *mem;
     void *user;                 // for custom readers and checks
     bool unknown_keys_are_fine; // otherwise "field x not found in type y"
-    // Collects unknown keys instead (rule files report them in their own words); NULL: not.
+    // If set, it handles unknown keys. Rule files use it to report them in their own wording.
     void (*on_unknown)(struct yaml_binder *, const struct yaml_struct *,
                        const struct yaml_node *key, void *to);
     struct buf problems; // lines "  line N: …"; emptied by yaml_bind
     size_t problem_count;
-    struct err error; // of a check function: reported alone, as upstream does
+    struct err error; // set by yaml_fail; reported without the problems, as upstream
 };
 
 // Error text: "yaml: unmarshal errors:\n  line 2: …", or the error of a check function alone.
@@ -124,9 +124,9 @@ bool yaml_bind(struct yaml_binder *b, const struct yaml_node *node, const struct
 // For custom readers: binds a part with the same binder.
 bool yaml_bind_struct(struct yaml_binder *b, const struct yaml_node *node,
                       const struct yaml_struct *type, void *to);
-// "line N: cannot unmarshal !!str `abc` into int"
+// Records a type mismatch, such as "line N: cannot unmarshal !!str `abc` into int".
 bool yaml_problem_type(struct yaml_binder *b, const struct yaml_node *node, const char *go_type);
 bool yaml_problem(struct yaml_binder *b, const struct yaml_node *node, const char *fmt, ...)
     PRINTF(3, 4);
-// For checks: sets the binding's error. Always false.
+// Sets the error that stops the binding, for use in checks. Always returns false.
 bool yaml_fail(struct yaml_binder *b, const char *fmt, ...) PRINTF(2, 3);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The writer below yaml_print.c: where lines break, and how a scalar is quoted. The decisions are
-// those of libyaml's emitter as yaml.v2 drives it.
+// The low-level YAML writer: line breaks and the quoting of scalars. It makes the same decisions as
+// libyaml's emitter under yaml.v2.
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
 #include "base/text/encode.h"
@@ -8,7 +8,7 @@
 
 #define INDENT_STEP       2
 #define WIDTH_BEST        80
-#define SIMPLE_KEY_MAX    128 // bytes; a longer key is written behind "? "
+#define SIMPLE_KEY_MAX    128 // bytes; a longer key is written after "? "
 #define BASE64_LINE_BYTES 70
 
 // ---- characters ----------------------------------------------------------------------------
@@ -58,7 +58,7 @@ static bool is_break(uint32_t rune)
     return rune == '\n' || rune == '\r' || rune == 0x85 || rune == 0x2028 || rune == 0x2029;
 }
 
-// The emitter's own idea of printable: no tab, nothing beyond the basic plane.
+// libyaml's definition of printable, which excludes tabs and characters beyond U+FFFF.
 static bool is_printable(uint32_t rune)
 {
     return rune == '\n' || (rune >= 0x20 && rune <= 0x7e) || (rune >= 0xa0 && rune < 0xd800) ||
@@ -71,7 +71,7 @@ enum style { STYLE_PLAIN, STYLE_SINGLE, STYLE_DOUBLE, STYLE_LITERAL };
 
 struct analysis {
     bool is_multiline;
-    bool flow_plain, block_plain, single, block; // allowed
+    bool flow_plain, block_plain, single, block; // the styles that are allowed
 };
 
 static bool is_blank_at(str s, size_t at) // the end counts as blank
@@ -167,7 +167,7 @@ static enum style choose_style(const struct yaml_printer *p, str s, enum style w
 
 // ---- scalars -------------------------------------------------------------------------------
 
-// Does a line end at this single space? Only behind the best width, and only between two words.
+// Returns true if the line should be folded at this space: past WIDTH_BEST, and between two words.
 static bool folds_at(const struct yaml_printer *p, str s, size_t at, bool may_fold, bool was_space)
 {
     return may_fold && !was_space && p->column > WIDTH_BEST &&
@@ -184,7 +184,7 @@ static void put_rune_break(struct yaml_printer *p, str rune)
     p->column = 0;
 }
 
-// Plain and single-quoted text differ in the quotes and in where a fold may stand.
+// Writes plain or single-quoted text, folding long lines.
 static void put_folded(struct yaml_printer *p, str s, bool is_quoted, bool may_fold)
 {
     bool was_space = false, was_break = false;
@@ -283,7 +283,7 @@ static void put_double_quoted(struct yaml_printer *p, str s, bool may_fold)
     put_indicator(p, S("\""), false, false, false);
 }
 
-// "-" when the text does not end in a newline, "+" when it ends in several.
+// Returns the chomping indicator: "-" without a final newline, "+" with several.
 static str chomping(str s)
 {
     if (!str_ends(s, S("\n")))
@@ -342,9 +342,9 @@ static void put_scalar(struct yaml_printer *p, str s, str tag, enum style wanted
     p->indent = outer;
 }
 
-// ---- places --------------------------------------------------------------------------------
+// ---- separators ---------------------------------------------------------------------------------
 
-// What comes in front of a value: "- ", ", ", an indent, ": ". Returns whether it is a simple key.
+// Writes what precedes a value: "- ", ", ", an indent or ": ". Returns true for a simple key.
 static bool begin_node(struct yaml_printer *p, bool may_be_simple_key)
 {
     if (p->depth == 0)

@@ -56,7 +56,7 @@ void yaml_put_secret(struct yaml_printer *p, str s)
 
 // ---- maps ----------------------------------------------------------------------------------
 
-// The number at the front of s, and how many digits it has.
+// Parses the leading digits of s, continuing from the value `start`, and counts them.
 static int64_t leading_number(str s, int64_t start, size_t *ret_digits)
 {
     uint64_t x = (uint64_t)start; // overflow wraps, as in Go
@@ -67,7 +67,7 @@ static int64_t leading_number(str s, int64_t start, size_t *ret_digits)
     return (int64_t)x;
 }
 
-// Are there non-zero digits directly in front of `at`?
+// Returns true if the digits directly before `at` include one that is not zero.
 static bool follows_number(str s, size_t at)
 {
     while (at-- > 0 && s.p[at] >= '0' && s.p[at] <= '9')
@@ -76,7 +76,7 @@ static bool follows_number(str s, size_t at)
     return false;
 }
 
-// Both keys are equal up to `at`, and differ there.
+// Compares two keys that first differ at `at`.
 static int compare_at(str a, str b, size_t at)
 {
     size_t width;
@@ -198,7 +198,7 @@ static bool is_all_zero(const char *bytes, size_t n)
 
 static bool struct_is_empty(const struct yaml_struct *type, const void *from);
 
-// Go's "omitempty": false, 0, no text, no items, no pointer, a struct of such fields.
+// Go's "omitempty": false, 0, an empty string, list or map, NULL, or a struct of such fields.
 static bool field_is_empty(const struct yaml_field *f, const void *from)
 {
     switch (f->type) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// yaml_print.h: structs back into YAML text by the tables of yaml_bind.h, byte for byte as
-// yaml.v2's Marshal writes it: two spaces of indent, sequences not indented below their key, plain
-// scalars where they read back as strings, lines folded at a space behind column 80.
+// yaml_print.h: prints structs as YAML using the tables of yaml_bind.h, byte for byte like
+// yaml.v2's Marshal. It indents by two spaces, does not indent a sequence under its key, quotes
+// only where needed, and folds lines at the first space after column 80.
 #pragma once
 #include "base/core/buf.h"
 #include "base/text/yaml/yaml_bind.h"
@@ -13,29 +13,29 @@ void yaml_print(struct buf *out, const struct yaml_struct *type, const void *fro
 
 // ---- for the print functions of custom fields, and for printing without a table -----------------
 
-// What the writer knows about its place; between yaml_printer_init and _done nothing else may
-// touch the buffer.
+// The writer's state. Nothing else may write to the buffer between yaml_printer_init and _done.
 #define YAML_PRINT_DEPTH_MAX 64
 
 struct yaml_printer {
     struct buf *out;
     struct {
         bool is_map, is_flow, is_empty, is_value_next;
-        bool is_complex_key; // the key was written behind "? "
-        int indent;          // of the container around this one
+        bool is_complex_key; // the key was written after "? "
+        int indent;          // the indent of the enclosing container
     } levels[YAML_PRINT_DEPTH_MAX];
     int depth;
     int flow_depth;
-    int indent, column; // indent -1: nothing has been opened
+    int indent, column; // indent is -1 at the top level
     bool at_whitespace; // the last thing written was white space or an indicator like "- "
-    bool at_indention;  // only indention so far on this line
+    bool at_indention;  // the current line has only indentation so far
     bool is_flow_next;  // the next container is written in one line
 };
 
 void yaml_printer_init(struct yaml_printer *p, struct buf *out);
 void yaml_printer_done(struct yaml_printer *p); // ends the document's last line
 
-// Each puts one value: where a key is due, the key.
+// Each of these writes one scalar or container. In a mapping, calls alternate between key and
+// value.
 void yaml_put_str(struct yaml_printer *p, str s);   // quoted as far as needed
 void yaml_put_plain(struct yaml_printer *p, str s); // a number, true, false: never quoted
 void yaml_put_null(struct yaml_printer *p);
@@ -46,7 +46,7 @@ void yaml_put_f64(struct yaml_printer *p, double x);
 void yaml_put_secret(struct yaml_printer *p, str s); // <secret>; null when empty
 void yaml_put_strs(struct yaml_printer *p, const struct str_list *list);
 void yaml_put_str_map(struct yaml_printer *p, const struct yaml_str_map *map);
-void yaml_put_node(struct yaml_printer *p, const struct yaml_node *node); // its keys sorted
+void yaml_put_node(struct yaml_printer *p, const struct yaml_node *node); // sorts mapping keys
 void yaml_put_struct(struct yaml_printer *p, const struct yaml_struct *type, const void *from);
 
 // Containers. count: how many items or members follow; an empty one is written [] or {}.
@@ -55,5 +55,5 @@ void yaml_put_seq_end(struct yaml_printer *p);
 void yaml_put_map_begin(struct yaml_printer *p, size_t count);
 void yaml_put_map_end(struct yaml_printer *p);
 
-// yaml.v2's order of map keys: runs of digits count as numbers, letters come after other signs.
+// yaml.v2's order of map keys: digit runs compare as numbers, and letters sort after other runes.
 int yaml_key_compare(str a, str b);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The types of scalars: YAML 1.1 as yaml.v2 resolves it, which knows y and n as booleans and
-// leading zeros as octal, but no numbers of base 60.
+// Resolves the types of scalars like yaml.v2: YAML 1.1, with y and n as booleans and leading zeros
+// as octal, but without base 60 numbers.
 #include <math.h>
 
 #include "base/text/yaml/yaml.h"
@@ -74,7 +74,7 @@ static const struct word WORDS[] = {
 // clang-format on
 
 #define WORD_BYTES_MAX   5
-#define NUMBER_BYTES_MAX 512 // longer texts are no numbers that fit anywhere
+#define NUMBER_BYTES_MAX 512 // a longer text is never treated as a number
 
 // ---- numbers -------------------------------------------------------------------------------
 
@@ -89,7 +89,7 @@ static int digit_value(char c)
     return 99;
 }
 
-// Digits of a base; false on junk, overflow, or none at all.
+// Parses digits in a base. Fails on an empty text, another character or an overflow.
 static bool parse_digits(str s, unsigned base, uint64_t *ret)
 {
     uint64_t x = 0;
@@ -180,7 +180,7 @@ static bool resolve_float(str s, struct scalar *ret)
 
 // ---- timestamps ----------------------------------------------------------------------------
 
-// One or two digits at *at, from 0 or 1 up to max.
+// Consumes a number of one or two digits at *at, which must be in [min, max].
 static bool short_number(str s, size_t *at, unsigned min, unsigned max)
 {
     size_t n = count_digits(s, *at);
@@ -210,7 +210,8 @@ static bool zone_ends(str s, size_t at)
     return count_digits(s, at + 1) == 2 && count_digits(s, at + 4) == 2;
 }
 
-// Dates, and times after T, t (with a zone) or a space (without): numbers may lack a leading zero.
+// Accepts a date, optionally followed by a time: after T or t with a zone, or after a space without
+// one. Numbers may lack a leading zero.
 static bool looks_like_timestamp(str s)
 {
     if (count_digits(s, 0) != 4)
@@ -316,8 +317,7 @@ bool yaml_to_bool(const struct yaml_node *n, bool *ret)
     return true;
 }
 
-// A float becomes an integer by cutting its fraction off, as in yaml.v2; what does not fit is
-// refused.
+// As in yaml.v2, a float is truncated to an integer, and rejected if it is out of range.
 bool yaml_to_i64(const struct yaml_node *n, int64_t *ret)
 {
     if (!is_scalar(n))
@@ -406,7 +406,8 @@ str yaml_short_tag(const struct yaml_node *n)
     return S("!!str");
 }
 
-// [-+]?[0-9][0-9_]*(:[0-5]?[0-9])+(\.[0-9_]*)?: read as a string here, but as a number elsewhere.
+// Matches [-+]?[0-9][0-9_]*(:[0-5]?[0-9])+(\.[0-9_]*)?. Other YAML parsers read this as a number,
+// so it must be quoted.
 static bool is_base60(str s)
 {
     size_t at = s.n > 0 && (s.p[0] == '-' || s.p[0] == '+');

@@ -24,15 +24,15 @@ yaml_bind_fn yaml_bind_dur_vm;
 
 // An http or https URL with a host.
 struct yaml_url {
-    str text;    // in canonical form; empty for a secret one read back from its placeholder
+    str text;    // in canonical form; empty if a secret URL was given as "<secret>"
     bool is_set; // was given
 };
 
 yaml_bind_fn yaml_bind_url;
-yaml_bind_fn yaml_bind_url_any_scheme; // proxy_url: only the syntax counts
-yaml_bind_fn yaml_bind_secret_url;     // "<secret>" is an empty URL: a printed config reads back
-void yaml_print_url(struct yaml_printer *p, const void *from);      // as in shown_url.h
-void yaml_print_url_text(struct yaml_printer *p, const void *from); // the same for a YAML_T_STR
+yaml_bind_fn yaml_bind_url_any_scheme; // for proxy_url: checks only the syntax
+yaml_bind_fn yaml_bind_secret_url;     // also accepts "<secret>", so a printed config parses
+void yaml_print_url(struct yaml_printer *p, const void *from); // hides credentials; see shown_url.h
+void yaml_print_url_text(struct yaml_printer *p, const void *from); // for a YAML_T_STR
 void yaml_print_secret_url(struct yaml_printer *p, const void *from);
 bool yaml_url_is_empty(const void *from);
 #define YAML_URL .bind = yaml_bind_url, .print = yaml_print_url, .is_empty = yaml_url_is_empty
