@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 
 #define INSERTION_MAX 24
-#define BITS_MAX      10 // bits per pass, limited so that the buckets being written fit in the cache
+#define BITS_MAX      10 // per pass, so that the buckets being written fit in the cache
 #define PASSES_MAX    3
 
 // Items are rows of `width` words.

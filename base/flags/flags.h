@@ -16,7 +16,7 @@ enum flags_style { FLAGS_KINGPIN, FLAGS_GO };
 
 enum flag_type {
     FLAG_STR, // str
-    // Struct flag_strs; repeatable. Go style also splits at commas outside quotes and brackets.
+    // A repeatable struct flag_strs. Go style also splits at commas outside quotes and brackets.
     FLAG_STRS,
     FLAG_BOOL,   // bool
     FLAG_INT,    // int64_t

@@ -50,7 +50,7 @@ struct number {
 struct node {
     enum node_kind kind;
     uint32_t pos;  // byte offset in source->text
-    uint32_t line; // 1-based; 0 for a generated node
+    uint32_t line; // 1-based; 0 if the node has no position
     const struct tpl_source *source;
     struct node *next; // the next node in the enclosing list
     union {

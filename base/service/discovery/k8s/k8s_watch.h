@@ -15,8 +15,8 @@
 #include "base/service/discovery/sd_client.h"
 
 #define K8S_PAGE_OBJECTS      100
-#define K8S_SILENCE_MAX       DUR_SECONDS(90) // the idle timeout of a watch; bookmarks come once a minute
-#define K8S_PAUSE_MIN         DUR_MS(100) // the pause between requests, doubled for each quick retry
+#define K8S_SILENCE_MAX       DUR_SECONDS(90) // ends a silent watch; bookmarks come every minute
+#define K8S_PAUSE_MIN         DUR_MS(100)     // between requests; doubles with each quick retry
 #define K8S_PAUSE_MAX         DUR_SECONDS(15)
 #define K8S_LIST_INTERVAL_MIN DUR_MINUTES(2) // limits relisting if a proxy interrupts every watch
 #define K8S_RETRY_AFTER_MAX   DUR_MINUTES(5)
