@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// kingpin's command lines: tokens first, then all values, so that an unknown flag is reported
-// before a bad value in front of it.
+// The kingpin syntax. All tokens are read before any value is parsed, so an unknown flag is
+// reported ahead of an earlier bad value.
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
+#include "base/core/vec.h"
 #include "base/flags/flags_internal.h"
 
-// A switch: the line is not to be run but to be completed.
+// With this switch, the command line is completed for a shell and not run.
 #define COMPLETION S("completion-bash")
 
 enum token_kind { TOKEN_END, TOKEN_LONG, TOKEN_SHORT, TOKEN_ARG };
@@ -15,7 +16,7 @@ struct token {
     str text; // without dashes
 };
 
-// What the command line says, in its order. Exactly one of flag and arg is set.
+// A flag or positional argument on the command line. Exactly one of `flag` and `arg` is set.
 struct element {
     const struct flag *flag;
     const struct flags_arg *arg;
@@ -29,14 +30,13 @@ struct parser {
     struct flags_chosen *chosen;
     struct flag_strs stack; // arguments still to be read, the next one last
     size_t arg_count;       // read so far, those of files included
-    bool only_args;         // behind "--"
+    bool only_args;         // "--" was seen
     bool has_peeked;
     struct token peeked;
-    str joined;              // switches behind the one that was read last: -abc
-    struct flag_strs pushed; // a value that was written behind '=' or a short flag; at most one
-    struct element *elements;
-    size_t element_count, element_cap;
-    size_t next_arg; // of the innermost command
+    str joined;              // the unread letters of joined short switches, as in -abc
+    struct flag_strs pushed; // a value attached by '=' or to a short flag; at most one
+    VEC(struct element) elements;
+    size_t next_arg; // the index of the innermost command's next positional argument
     bool has_file_error;
 };
 
@@ -89,7 +89,7 @@ static const struct flag *find_flag(const struct parser *p, str name, bool is_sh
     return found ? found : find_in(p->f->items, p->f->count, name, is_short);
 }
 
-// x, xVALUE, or joined switches: what is behind the first letter is kept for the next token.
+// Reads -x, -xVALUE or joined switches. The text after the first letter becomes the next token.
 static struct token short_token(struct parser *p, str letters)
 {
     size_t width;
@@ -163,15 +163,6 @@ static void advance(struct parser *p)
 
 // ---- elements ------------------------------------------------------------------------------
 
-static void add_element(struct parser *p, struct element e)
-{
-    if (p->element_count == p->element_cap) {
-        p->element_cap = MAX(16, p->element_cap * 2);
-        p->elements = mem_resize(p->elements, p->element_cap, sizeof(*p->elements));
-    }
-    p->elements[p->element_count++] = e;
-}
-
 static bool unknown_flag(struct parser *p, struct token t)
 {
     if (t.kind == TOKEN_SHORT)
@@ -181,13 +172,13 @@ static bool unknown_flag(struct parser *p, struct token t)
 
 static bool has_switch(const struct parser *p, str name)
 {
-    for (size_t i = 0; i < p->element_count; i++)
-        if (p->elements[i].flag && str_eq(str_c(p->elements[i].flag->name), name))
+    for (size_t i = 0; i < p->elements.count; i++)
+        if (p->elements.items[i].flag && str_eq(str_c(p->elements.items[i].flag->name), name))
             return true;
     return false;
 }
 
-// Switches that have something printed about the program and do nothing else.
+// Returns true for the switches that only print information about the program.
 static bool is_help(str name)
 {
     static const char *const NAMES[] = {"help",
@@ -217,7 +208,7 @@ static bool parse_flag(struct parser *p, struct token t)
     if (!flag_is_switch(flag)) {
         struct token next = peek(p);
         if (next.kind == TOKEN_END && has_switch(p, COMPLETION))
-            return true; // its value is what is to be completed
+            return true; // the missing value is the word to complete
         if (next.kind != TOKEN_ARG)
             return err_set(p->err, ERR_SYNTAX, "expected argument for flag '%s%.*s'",
                            t.kind == TOKEN_SHORT ? "-" : "--", STR(t.text));
@@ -226,7 +217,7 @@ static bool parse_flag(struct parser *p, struct token t)
     }
     if (is_help(str_c(flag->name)))
         p->chosen->wants_help = true;
-    add_element(p, (struct element){.flag = flag, .value = value});
+    vec_push(&p->elements, (struct element){.flag = flag, .value = value});
     return true;
 }
 
@@ -253,7 +244,7 @@ static const struct flags_command *find_command(struct commands c, str name)
     return NULL;
 }
 
-// Help shows what was typed, so it takes no defaults.
+// Returns the default subcommand, or NULL. Help describes only what was typed, so it takes none.
 static const struct flags_command *default_command(const struct parser *p, struct commands c)
 {
     for (size_t i = 0; i < c.count && !p->chosen->wants_help; i++)
@@ -310,7 +301,7 @@ static bool parse_arg(struct parser *p, struct token t, struct flag_strs *ret_ar
     const struct flags_arg *arg = &last->args[p->next_arg];
     if (!arg->is_repeated)
         p->next_arg++;
-    add_element(p, (struct element){.arg = arg, .value = t.text});
+    vec_push(&p->elements, (struct element){.arg = arg, .value = t.text});
     advance(p);
     return true;
 }
@@ -332,8 +323,8 @@ static bool parse_tokens(struct parser *p, struct flag_strs *ret_args)
         case TOKEN_SHORT: {
             if (parse_flag(p, t))
                 break;
-            // An unknown flag may belong to the default command. Not after its value was looked
-            // for.
+            // An unknown flag may belong to the default command, so retry with that. Do not retry
+            // if the flag was known and its value was missing.
             const struct flags_command *c = default_command(p, current_commands(p));
             if (!c || !p->has_peeked || peek(p).kind != t.kind || !str_eq(peek(p).text, t.text))
                 return false;
@@ -350,15 +341,15 @@ static bool parse_tokens(struct parser *p, struct flag_strs *ret_args)
 static bool is_given(const struct parser *p, const struct flag *flag, size_t before)
 {
     for (size_t i = 0; i < before; i++)
-        if (p->elements[i].flag == flag)
+        if (p->elements.items[i].flag == flag)
             return true;
     return false;
 }
 
 static bool set_values(struct parser *p)
 {
-    for (size_t i = 0; i < p->element_count; i++) {
-        const struct element *e = &p->elements[i];
+    for (size_t i = 0; i < p->elements.count; i++) {
+        const struct element *e = &p->elements.items[i];
         if (e->arg) {
             flag_strs_add(e->arg->to, e->value, p->mem);
             continue;
@@ -373,15 +364,15 @@ static bool set_values(struct parser *p)
     return true;
 }
 
-// is_inner: the table is that of the innermost command or of the program, which are the ones that
-// a configuration file's defaults reach.
+// is_inner is true for the flags of the program and of the innermost command. Only these take
+// defaults from a configuration file.
 static bool set_defaults(struct parser *p, const struct flag *items, size_t count, bool is_inner)
 {
     struct flags f = *p->f;
     if (!is_inner)
         f.default_find = NULL;
     for (size_t i = 0; i < count; i++)
-        if (!is_given(p, &items[i], p->element_count) &&
+        if (!is_given(p, &items[i], p->elements.count) &&
             !flag_set_default(&f, &items[i], p->mem, p->err))
             return false;
     return true;
@@ -393,7 +384,7 @@ static void note_missing(const struct parser *p, const struct flag *items, size_
     for (size_t i = 0; i < count; i++) {
         const struct flag *flag = &items[i];
         str value;
-        if (!flag->is_required || is_given(p, flag, p->element_count) ||
+        if (!flag->is_required || is_given(p, flag, p->elements.count) ||
             (p->f->default_find && p->f->default_find(p->f->env_owner, flag, &value)))
             continue;
         buf_printf(names, "%s'--%s'", names->n ? ", " : "", flag->name);
@@ -419,9 +410,8 @@ static bool check_required(struct parser *p)
     return true;
 }
 
-// The version is asked for, or how the line may go on: nothing is run, so nothing needs to be
-// complete.
-static bool only_asks(const struct parser *p)
+// Returns true for --version and shell completion, which need no command or required flags.
+static bool is_info_request(const struct parser *p)
 {
     return has_switch(p, S("version")) || has_switch(p, COMPLETION);
 }
@@ -436,22 +426,22 @@ static bool set_all(struct parser *p)
             return false;
     if (!set_values(p))
         return false;
-    if (depth && p->chosen->path[depth - 1]->command_count && !only_asks(p))
+    if (depth && p->chosen->path[depth - 1]->command_count && !is_info_request(p))
         return err_set(p->err, ERR_SYNTAX, "must select a subcommand of '%s'",
                        p->chosen->path[depth - 1]->name);
-    return only_asks(p) || check_required(p);
+    return is_info_request(p) || check_required(p);
 }
 
-// Nothing is to be run: the switches that are on the line are set, and nothing is an error.
+// For help and completion: stores only the switches and positional arguments, and ignores errors.
 static void set_switches(struct parser *p)
 {
     err_clear(p->err);
-    for (size_t i = 0; i < p->element_count; i++) {
-        const struct flag *flag = p->elements[i].flag;
+    for (size_t i = 0; i < p->elements.count; i++) {
+        const struct flag *flag = p->elements.items[i].flag;
         if (flag && flag->type == FLAG_BOOL)
-            flag_set(FLAGS_KINGPIN, flag, p->elements[i].value, p->mem, NULL);
-        if (p->elements[i].arg)
-            flag_strs_add(p->elements[i].arg->to, p->elements[i].value, p->mem);
+            flag_set(FLAGS_KINGPIN, flag, p->elements.items[i].value, p->mem, NULL);
+        if (p->elements.items[i].arg)
+            flag_strs_add(p->elements.items[i].arg->to, p->elements.items[i].value, p->mem);
     }
 }
 
@@ -471,13 +461,13 @@ bool flags_parse_kingpin(const struct flags *f, int argc, char *const *argv, str
     if (ret_chosen->wants_help) {
         set_switches(&p);
         ok = true;
-    } else if (has_switch(&p, COMPLETION)) { // half a line may be a bad one
+    } else if (has_switch(&p, COMPLETION)) { // an incomplete line need not be valid
         if (!ok || !set_all(&p))
             set_switches(&p);
         ok = true;
     } else if (ok) {
         ok = set_all(&p);
     }
-    mem_free(p.elements);
+    vec_done(&p.elements);
     return ok;
 }

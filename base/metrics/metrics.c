@@ -8,8 +8,8 @@
 #include "base/core/map.h"
 #include "base/metrics/metrics_internal.h"
 
-// Label values may come from clients, but a family holds few children and is bounded: a fixed seed
-// keeps the exposition deterministic.
+// A fixed seed keeps the exposition deterministic. Label values may come from clients, but
+// METRIC_CHILDREN_MAX limits the effect of collisions.
 #define TABLE_SEED 0x5bd1e9955bd1e995ULL
 
 const double METRIC_BUCKETS_DEFAULT[11] = {.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10};
@@ -31,16 +31,16 @@ void metrics_free(struct metrics *m)
 {
     if (!m)
         return;
-    for (size_t i = 0; i < m->family_count; i++)
-        family_free(m->families[i]);
-    mem_free(m->families);
-    mem_free(m->collectors);
+    for (size_t i = 0; i < m->families.count; i++)
+        family_free(m->families.items[i]);
+    vec_done(&m->families);
+    vec_done(&m->collectors);
     mem_free(m);
 }
 
 // ---- families ------------------------------------------------------------------------------
 
-// "status,version=v2": names, of which those with a value are constant.
+// Parses label names such as "status,version=v2". A name with a value is a constant label.
 static void family_set_labels(struct metric_family *f, const char *label_names)
 {
     f->label_text = mem_dup(str_c(label_names));
@@ -55,7 +55,7 @@ static void family_set_labels(struct metric_family *f, const char *label_names)
         f->by_name[f->label_count] = f->label_count;
         f->label_count++;
     }
-    for (size_t i = 1; i < f->label_count; i++) // sorted by name, for client_golang's form
+    for (size_t i = 1; i < f->label_count; i++) // client_golang's format sorts labels by name
         for (size_t k = i;
              k > 0 && str_cmp(f->labels[f->by_name[k - 1]].name, f->labels[f->by_name[k]].name) > 0;
              k--) {
@@ -67,15 +67,15 @@ static void family_set_labels(struct metric_family *f, const char *label_names)
 
 size_t metrics_position(const struct metrics *m, const char *name, bool *ret_is_there)
 {
-    size_t lo = 0, hi = m->family_count;
+    size_t lo = 0, hi = m->families.count;
     while (lo < hi) {
         size_t mid = (lo + hi) / 2;
-        if (strcmp(m->families[mid]->name, name) < 0)
+        if (strcmp(m->families.items[mid]->name, name) < 0)
             lo = mid + 1;
         else
             hi = mid;
     }
-    *ret_is_there = lo < m->family_count && strcmp(m->families[lo]->name, name) == 0;
+    *ret_is_there = lo < m->families.count && strcmp(m->families.items[lo]->name, name) == 0;
     return lo;
 }
 
@@ -86,7 +86,7 @@ struct metric_family *metrics_family(struct metrics *m, enum metric_kind kind, c
     bool is_there;
     size_t at = metrics_position(m, name, &is_there);
     if (is_there) {
-        struct metric_family *known = m->families[at];
+        struct metric_family *known = m->families.items[at];
         if (known->kind != kind || strcmp(known->label_text, label_names) != 0)
             panic("metric %s registered twice", name);
         return known;
@@ -100,14 +100,11 @@ struct metric_family *metrics_family(struct metrics *m, enum metric_kind kind, c
     f->bound_count = bound_count;
     family_set_labels(f, label_names);
 
-    if (m->family_count == m->family_cap) {
-        m->family_cap = MAX(32, m->family_cap * 2);
-        m->families = mem_resize(m->families, m->family_cap, sizeof(struct metric_family *));
-    }
-    memmove(&m->families[at + 1], &m->families[at],
-            (m->family_count - at) * sizeof(struct metric_family *));
-    m->families[at] = f;
-    m->family_count++;
+    vec_reserve(&m->families, m->families.count + 1);
+    memmove(&m->families.items[at + 1], &m->families.items[at],
+            (m->families.count - at) * sizeof(struct metric_family *));
+    m->families.items[at] = f;
+    m->families.count++;
     return f;
 }
 
@@ -154,7 +151,7 @@ static size_t value_bytes(const struct metric_family *f)
     return 0;
 }
 
-// One block: the child with its values' slices, their text, and the number.
+// Allocates the child together with its label values and their text. The number is separate.
 static struct metric_child *child_new(const struct metric_family *f, const struct child_key *key)
 {
     size_t text_bytes = 0;
@@ -262,8 +259,7 @@ void metric_read_rows(struct metric_family *f, metric_rows_fn *fn, void *owner, 
 
 void metrics_on_collect(struct metrics *m, void (*fn)(void *owner), void *owner)
 {
-    m->collectors = mem_resize(m->collectors, m->collector_count + 1, sizeof(*m->collectors));
-    m->collectors[m->collector_count++] = (struct metric_collector){fn, owner};
+    vec_push(&m->collectors, (struct metric_collector){fn, owner});
 }
 
 struct metric *metrics_counter(struct metrics *m, const char *name, const char *help)
@@ -310,14 +306,14 @@ void vmrange_observe(struct vmrange *h, double x)
             h->above++;
     } else {
         size_t bucket = (size_t)at;
-        if (bucket > 0 && at == trunc(at)) // upper bounds belong to the bucket below
+        if (bucket > 0 && at == trunc(at)) // an upper bound is inclusive
             bucket--;
         h->counts[bucket]++;
     }
 }
 
-// Above the maximum the sample walks through the window with a stride that is coprime to its size:
-// every slot is replaced in turn, and no chance is needed.
+// Once the window is full, new samples overwrite slots with a stride that is coprime to its size.
+// That replaces every slot in turn without needing random numbers.
 void quantile_summary_observe(struct quantile_summary *s, double x)
 {
     struct quantile_window *w = &s->current;

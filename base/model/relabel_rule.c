@@ -60,7 +60,7 @@ static bool require_sources(const struct relabel_conf *c, const char *action, st
            err_set(err, ERR_INVALID, "missing `source_labels` for `action=%s`", action);
 }
 
-static bool refuse_regex(const struct relabel_conf *c, const char *action, struct err *err)
+static bool reject_regex(const struct relabel_conf *c, const char *action, struct err *err)
 {
     return !c->regex.is_given ||
            err_set(err, ERR_INVALID, "`regex` cannot be used for `action=%s`", action);
@@ -87,7 +87,7 @@ static bool check_contains(const struct relabel_conf *c, const char *action, str
         return err_set(err, ERR_INVALID,
                        "`source_labels` must contain at least a single entry for `action=%s`",
                        action);
-    return refuse_regex(c, action, err);
+    return reject_regex(c, action, err);
 }
 
 static bool check_equal(const struct relabel_conf *c, const char *action, struct err *err)
@@ -96,7 +96,7 @@ static bool check_equal(const struct relabel_conf *c, const char *action, struct
         return fail_with_sources(c, action, "contain at least two entries", err);
     if (c->target_label.n)
         return err_set(err, ERR_INVALID, "`target_label` cannot be used for `action=%s`", action);
-    return refuse_regex(c, action, err);
+    return reject_regex(c, action, err);
 }
 
 static bool check_metrics(const struct relabel_conf *c, const char *action, struct err *err)
@@ -154,7 +154,7 @@ static bool check_action(const struct relabel_conf *c, enum relabel_action actio
         return check_equal(c, name, err);
     case RELABEL_KEEPEQUAL:
     case RELABEL_DROPEQUAL:
-        return require_target(c, name, err) && refuse_regex(c, name, err);
+        return require_target(c, name, err) && reject_regex(c, name, err);
     case RELABEL_KEEP:
     case RELABEL_DROP:
         return c->when.is_given || require_sources(c, name, err);
@@ -194,7 +194,7 @@ static str without_anchors(str expr)
     return expr;
 }
 
-// What begins a group that changes nothing for ".*": "(", "(?:", "(?P<name>", "(?s:".
+// Removes an enclosing group that makes no difference to ".*": "(", "(?:", "(?P<name>", "(?s:".
 static str without_group(str expr)
 {
     if (!str_starts(expr, S("(")) || !str_ends(expr, S(")")))
@@ -203,14 +203,14 @@ static str without_group(str expr)
     if (!str_starts(inner, S("?")))
         return inner;
     char end = (char)(str_starts(inner, S("?P<")) || str_starts(inner, S("?<")) ? '>' : ':');
-    str flags, behind;
-    if (!str_cut(inner, end, &flags, &behind))
+    str flags, after;
+    if (!str_cut(inner, end, &flags, &after))
         return expr;
     for (size_t i = 1; end == ':' && i < flags.n; i++) {
         if (flags.p[i] != 's' && flags.p[i] != 'i')
             return expr;
     }
-    return behind;
+    return after;
 }
 
 bool relabel_regex_is_default(str expr)
@@ -230,7 +230,7 @@ bool relabel_regex_is_default(str expr)
 static bool is_literal(str s)
 {
     for (size_t i = 0; i < s.n; i++) {
-        if (strchr("\\.+*?()|[]{}^$", s.p[i])) // NUL as well
+        if (strchr("\\.+*?()|[]{}^$", s.p[i])) // strchr also matches a NUL byte
             return false;
     }
     return utf8_is_valid(s);
@@ -254,7 +254,8 @@ static bool fail_regex(str expr, struct err *err)
     return err_wrap(err, "cannot parse `regex` %.*s", STR(buf_str(&quoted)));
 }
 
-// The anchors are cut, except for the two actions that look for parts, spelled like this.
+// Strips the expression's anchors, unless the action is replace_all or labelmap_all in lower case.
+// Those search within the value.
 static bool compile_regex(struct relabel_rule *r, const struct relabel_conf *c, struct arena *mem,
                           struct err *err)
 {
@@ -339,7 +340,7 @@ static bool compile(struct relabel_rule *r, const struct relabel_conf *c, struct
     r->target_expands = str_find(r->target, '$') != STR_NONE;
     r->replacement_expands = str_find(r->replacement, '$') != STR_NONE;
     r->replacement_reads = str_find_str(r->replacement, S("{{")) != STR_NONE;
-    if (!compile_regex(r, c, mem, err)) // an error here comes before all others, as upstream's
+    if (!compile_regex(r, c, mem, err)) // as upstream, a regex error is reported first
         return false;
     if (!is_known)
         return err_set(err, no_action.code, "%.*s", STR(err_str(&no_action)));
@@ -360,7 +361,7 @@ bool relabel_new(const struct yaml_list *confs, struct relabel **ret, struct err
     struct relabel *r = mem_new(struct relabel);
     r->rules = arena_array(&r->mem, struct relabel_rule, confs->count);
     for (size_t i = 0; i < confs->count; i++) {
-        r->count++; // also the one that fails: what it has is freed
+        r->count++; // count it first, so that relabel_free also frees a rule that fails
         if (!compile(&r->rules[i], YAML_LIST_AT(confs, struct relabel_conf, i), &r->mem, err)) {
             relabel_free(r);
             return err_wrap(err, "error when parsing `relabel_config` #%zu", i + 1);

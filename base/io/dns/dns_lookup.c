@@ -6,7 +6,7 @@
 
 #include "base/core/alloc.h"
 
-// One record type of the current candidate.
+// The query for one record type of the current candidate.
 struct question {
     struct dns_lookup *lookup;
     enum dns_kind kind;
@@ -28,21 +28,21 @@ struct dns_lookup {
     size_t first_server;
     str *candidates;
     size_t candidate_count, candidate_index;
-    struct question questions[2]; // A and AAAA, or one
+    struct question questions[2]; // A and AAAA, or a single type
     size_t question_count, open_count;
     struct dns_response verdict; // the result if no candidate has records
-    bool is_verdict_final;       // it is the one for known_fqdn
+    bool is_verdict_final;       // `verdict` is the response for known_fqdn
     uv_getaddrinfo_t libc_request;
 };
 
-static void ask_next_candidate(struct dns_lookup *l);
+static void query_next_candidate(struct dns_lookup *l);
 
 static bool wants_addresses(const struct dns_lookup *l)
 {
     return l->kind != DNS_SRV && l->kind != DNS_MX;
 }
 
-static uint8_t ip_bytes_of(enum dns_kind kind) // 0: not one family
+static uint8_t ip_bytes_of(enum dns_kind kind) // 0 unless DNS_A or DNS_AAAA
 {
     return kind == DNS_A ? 4 : kind == DNS_AAAA ? 16 : 0;
 }
@@ -58,7 +58,7 @@ static void finish(struct dns_lookup *l, struct dns_result result)
 
 enum rank { RANK_GLOBAL_IPV6, RANK_IPV4, RANK_LOCAL_IPV6, RANK_NO_ROUTE, RANK_COUNT };
 
-static bool is_global_ipv6(const struct addr *a) // or ::1, which ranks as high
+static bool is_global_ipv6(const struct addr *a) // ::1 counts as global too
 {
     return a->ip_bytes == 16 && ((a->ip[0] & 0xe0) == 0x20 || addr_is_loopback(a));
 }
@@ -68,7 +68,7 @@ static enum rank rank_of(struct addr to)
 {
     struct sockaddr_storage sa;
     struct addr source;
-    to.port = 9; // discard
+    to.port = 9; // the discard port
     socklen_t bytes = addr_to_os(&to, &sa);
     int fd = socket(sa.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
@@ -131,8 +131,9 @@ static void on_libc_done(uv_getaddrinfo_t *request, UNUSED int status, struct ad
     finish(l, (struct dns_result){.response = r.count ? r : l->verdict});
 }
 
-// Not for a name that is known to be in DNS: libc would only wait for the same servers.
-static bool ask_libc(struct dns_lookup *l)
+// Falls back to getaddrinfo, and returns true if it started. It is not used for a name known to be
+// in DNS, because libc would only wait for the same servers.
+static bool query_libc(struct dns_lookup *l)
 {
     struct dns_resolver *r = l->resolver;
     if (!l->config.needs_libc || !dns_is_failure(l->verdict.outcome) || l->known_fqdn.n ||
@@ -155,13 +156,13 @@ static void after_last_candidate(struct dns_lookup *l)
 {
     if (wants_addresses(l) && l->config.order == DNS_HOSTS_LAST && finish_from_hosts(l))
         return;
-    if (!wants_addresses(l) || !ask_libc(l))
+    if (!wants_addresses(l) || !query_libc(l))
         finish(l, (struct dns_result){.response = l->verdict});
 }
 
 // ---- candidates ----------------------------------------------------------------------------
 
-// `first` has records.
+// Merges the A and AAAA responses. `first` must have records.
 static struct dns_result join_families(struct dns_lookup *l, const struct question *first)
 {
     struct dns_result result = {first->response, l->candidates[l->candidate_index], 0};
@@ -199,12 +200,12 @@ static void after_candidate(struct dns_lookup *l)
     if (is_known || (is_name_itself && !l->is_verdict_final))
         l->verdict = decisive->response;
     l->is_verdict_final |= is_known;
-    ask_next_candidate(l);
+    query_next_candidate(l);
 }
 
 static void on_response(void *owner, const struct dns_response *response);
 
-static void ask_server(struct question *q)
+static void query_server(struct question *q)
 {
     struct dns_lookup *l = q->lookup;
     const struct dns_config *c = &l->config;
@@ -227,14 +228,14 @@ static void on_response(void *owner, const struct dns_response *response)
     q->response = *response;
     if (dns_is_failure(response->outcome) &&
         ++q->failure_count < l->config.attempts * l->config.server_count)
-        ask_server(q);
+        query_server(q);
     else if (--l->open_count == 0)
         after_candidate(l);
     else if (l->config.is_sequential)
-        ask_server(q + 1);
+        query_server(q + 1);
 }
 
-static void ask_next_candidate(struct dns_lookup *l)
+static void query_next_candidate(struct dns_lookup *l)
 {
     if (l->candidate_index == l->candidate_count) {
         after_last_candidate(l);
@@ -244,11 +245,11 @@ static void ask_next_candidate(struct dns_lookup *l)
     for (size_t i = 0; i < l->question_count; i++) {
         l->questions[i].failure_count = 0;
         if (i == 0 || !l->config.is_sequential)
-            ask_server(&l->questions[i]);
+            query_server(&l->questions[i]);
     }
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void on_start(void *owner)
 {
@@ -260,7 +261,7 @@ static void on_start(void *owner)
     if (order != DNS_HOSTS_ONLY)
         l->candidates = dns_config_candidates(&l->config, l->name, &l->mem, &l->candidate_count);
     l->first_server = l->config.rotates ? l->resolver->rotation++ : 0;
-    ask_next_candidate(l);
+    query_next_candidate(l);
 }
 
 struct dns_lookup *dns_lookup_start(struct dns_resolver *r, str name, enum dns_kind kind,

@@ -1,40 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-// Go's filepath.Glob. It differs from glob(3): '*' also matches names that begin with a dot, '['
-// needs no '!', a bad pattern is an error even where nothing could match, and results of
-// directories that hold a pattern themselves come directory by directory. Unreadable directories
-// are skipped.
+// Go's filepath.Glob. Unlike in glob(3), '*' also matches names that begin with a dot, a class is
+// negated by '^' and not '!', and a bad pattern is an error even if nothing could match. Results
+// are sorted per directory. Unreadable directories are skipped.
 #include <dirent.h>
 #include <errno.h>
 #include <sys/stat.h>
 
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
+#include "base/core/vec.h"
 #include "base/io/files/files.h"
 
 struct names {
     struct arena *mem;
-    str *list; // mem_array
-    size_t count;
-    size_t cap;
+    VEC_MEMBERS(str); // on the heap; the strings are in mem
 };
-
-static void names_add(struct names *n, str name)
-{
-    if (n->count == n->cap) {
-        n->cap = MAX(16, n->cap * 2);
-        n->list = mem_resize(n->list, n->cap, sizeof(str));
-    }
-    n->list[n->count++] = name;
-}
 
 static void names_done(struct names *n)
 {
-    mem_free(n->list);
+    vec_done(n);
 }
 
 // ---- matching ------------------------------------------------------------------------------
 
-// One rune of a class, with its escape. False: the pattern ends too early or holds junk.
+// Reads one possibly escaped rune of a character class. Returns false for a bad pattern.
 static bool class_rune(str *pattern, uint32_t *ret)
 {
     if (pattern->n == 0 || pattern->p[0] == '-' || pattern->p[0] == ']')
@@ -52,7 +41,7 @@ static bool class_rune(str *pattern, uint32_t *ret)
     return pattern->n > 0;
 }
 
-// Behind '['. Moves *pattern behind the ']'.
+// Matches a character class. *pattern starts after the '[' and is advanced past the ']'.
 static bool class_match(str *pattern, uint32_t rune, bool *ret_matches)
 {
     bool is_negated = str_starts(*pattern, S("^"));
@@ -78,7 +67,8 @@ static bool class_match(str *pattern, uint32_t rune, bool *ret_matches)
     return true;
 }
 
-// One element that is not a star against the beginning of *name. False: bad pattern.
+// Matches one pattern element other than a star at the start of *name. Returns false for a bad
+// pattern.
 static bool element_match(str *pattern, str *name, bool *ret_matches)
 {
     size_t width = 1;
@@ -107,8 +97,8 @@ static bool element_match(str *pattern, str *name, bool *ret_matches)
     return true;
 }
 
-// Elements up to the next star. False: bad pattern. Always reads the whole chunk, so that a bad
-// pattern shows whatever the name is.
+// Matches the elements up to the next star. Returns false for a bad pattern. It always reads the
+// whole chunk, so that a syntax error is found whatever the name is.
 static bool chunk_match(str *pattern, str *name, bool *ret_matches)
 {
     bool all = true;
@@ -125,7 +115,7 @@ static bool chunk_match(str *pattern, str *name, bool *ret_matches)
     return true;
 }
 
-// Only the last star may need to take more: an earlier one gains nothing by it. Quadratic at worst.
+// Matches a whole name. Only the latest star needs to backtrack, so the worst case is quadratic.
 static bool name_match(str pattern, str name, bool *ret_matches)
 {
     bool has_star = false;
@@ -145,7 +135,7 @@ static bool name_match(str pattern, str name, bool *ret_matches)
                 return false;
         }
         if (!matches || (is_end && from.n)) {
-            // No match; the rest is still checked for its form.
+            // No match, but the rest of the pattern is still checked for syntax errors.
             for (str nothing = S(""); chunk.n; chunk = str_skip(chunk, chunk.p[0] == '*')) {
                 if (!chunk_match(&chunk, &nothing, &matches))
                     return false;
@@ -175,13 +165,13 @@ static bool has_meta(str s)
     return false;
 }
 
-// Go's filepath.Clean for what Join needs: "." elements and doubled slashes go, ".." eats what
-// stands before it.
+// The part of Go's filepath.Clean that Join needs: removes "." elements and repeated slashes, and
+// resolves "..".
 static str path_clean(struct arena *mem, str path)
 {
     struct buf out = {0};
     bool is_rooted = str_starts(path, S("/"));
-    size_t floor = 0; // nothing before it can be eaten
+    size_t floor = 0; // ".." cannot remove anything before this offset
     while (path.n) {
         str element, rest;
         str_cut(path, '/', &element, &rest);
@@ -204,7 +194,7 @@ static str path_clean(struct arena *mem, str path)
     return clean;
 }
 
-// The entries of one directory that match, sorted.
+// Appends the matching entries of one directory, sorted. Returns false for a bad pattern.
 static bool glob_dir(struct names *found, str dir, str pattern)
 {
     DIR *d = opendir(dir.n ? arena_c(found->mem, dir) : ".");
@@ -219,16 +209,16 @@ static bool glob_dir(struct names *found, str dir, str pattern)
             continue;
         is_fine = name_match(pattern, name, &matches);
         if (is_fine && matches && found->count < GLOB_MATCHES_MAX)
-            names_add(found, arena_str(found->mem, name));
+            vec_push(found, arena_str(found->mem, name));
     }
     closedir(d);
     if (found->count == first)
         return is_fine;
-    qsort(found->list + first, found->count - first, sizeof(str), str_cmp_items);
+    qsort(found->items + first, found->count - first, sizeof(str), str_cmp_items);
     for (size_t i = first; i < found->count; i++)
-        found->list[i] =
+        found->items[i] =
             path_clean(found->mem, arena_printf(found->mem, "%.*s%s%.*s", STR(dir),
-                                                dir.n ? "/" : "", STR(found->list[i])));
+                                                dir.n ? "/" : "", STR(found->items[i])));
     return is_fine;
 }
 
@@ -240,7 +230,7 @@ static bool glob_into(struct names *found, str pattern)
     struct stat st;
     if (!has_meta(pattern)) {
         if (str_find(pattern, '\0') == STR_NONE && lstat(arena_c(found->mem, pattern), &st) == 0)
-            names_add(found, arena_str(found->mem, pattern));
+            vec_push(found, arena_str(found->mem, pattern));
         return true;
     }
     size_t slash = str_find_last(pattern, '/');
@@ -249,10 +239,10 @@ static bool glob_into(struct names *found, str pattern)
     if (!has_meta(dir))
         return glob_dir(found, dir, last);
     defer(names_done) struct names dirs = {.mem = found->mem};
-    if (!glob_into(&dirs, dir)) // each level is one element shorter
+    if (!glob_into(&dirs, dir)) // the recursion ends because `dir` is shorter
         return false;
     for (size_t i = 0; i < dirs.count; i++) {
-        if (!glob_dir(found, dirs.list[i], last))
+        if (!glob_dir(found, dirs.items[i], last))
             return false;
     }
     return true;
@@ -268,7 +258,7 @@ bool files_glob(UNUSED struct env *env, str pattern, struct arena *mem, str **re
         return err_set(err, ERR_SYNTAX, "syntax error in pattern");
     *ret = arena_array(mem, str, MAX(found.count, 1));
     if (found.count)
-        memcpy(*ret, found.list, found.count * sizeof(str));
+        memcpy(*ret, found.items, found.count * sizeof(str));
     *ret_count = found.count;
     return true;
 }

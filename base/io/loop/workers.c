@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each class of work (base/env/env.h) has threads of its own, so that no class waits for another.
-// The first thread of each is there from the start: later, nothing fails for want of one. More come
-// when none is free for a job, up to the class' maximum, and stay.
+// The worker thread pools, one per work class (base/env/work.h). Each pool's first thread is
+// created at start-up, so a job can always run. More threads are added, up to the class's maximum,
+// when all are busy. Threads never exit while the environment lives.
 #include <pthread.h>
 
 #include "base/core/alloc.h"
 #include "base/io/loop/crash.h"
 #include "base/io/loop/io.h"
 
-#define THREADS_MAX WORK_DISK_THREADS_MAX // the largest of them
+#define THREADS_MAX WORK_DISK_THREADS_MAX // the largest maximum of any class
 
 static const struct {
     const char *thread_name; // for ps and gdb; at most 15 bytes
@@ -32,13 +32,13 @@ struct pool {
     struct workers *workers;
     struct list waiting; // struct job
     size_t waiting_count;
-    uv_cond_t has_news;
+    uv_cond_t has_work;
     uv_thread_t threads[THREADS_MAX];
     unsigned thread_count, busy_count;
 };
 
 struct workers {
-    uv_mutex_t lock; // of all that follows
+    uv_mutex_t lock; // guards the members below
     struct pool pools[WORK_CLASSES];
     bool is_stopping;
 };
@@ -58,7 +58,7 @@ static void take_jobs(void *owner)
         if (!node && w->is_stopping)
             break;
         if (!node) {
-            uv_cond_wait(&p->has_news, &w->lock);
+            uv_cond_wait(&p->has_work, &w->lock);
             continue;
         }
         struct job *j = list_item(node, struct job, link);
@@ -110,9 +110,9 @@ void io_work(struct env *env, enum work_class class, void (*run)(void *job),
     p->waiting_count++;
     if (p->waiting_count > p->thread_count - p->busy_count &&
         p->thread_count < CLASSES[class].threads_max)
-        thread_add(p); // if there can't be one more, the job waits for those that are
+        thread_add(p); // on failure, the job waits for an existing thread
     uv_mutex_unlock(&w->lock);
-    uv_cond_signal(&p->has_news);
+    uv_cond_signal(&p->has_work);
 }
 
 static void on_job_done(void *owner)
@@ -123,7 +123,7 @@ static void on_job_done(void *owner)
     j.on_done(j.job);
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void check(int rc)
 {
@@ -139,7 +139,7 @@ struct workers *workers_new(void)
         struct pool *p = &w->pools[i];
         p->workers = w;
         list_init(&p->waiting);
-        check(uv_cond_init(&p->has_news));
+        check(uv_cond_init(&p->has_work));
         check(thread_add(p));
     }
     return w;
@@ -150,13 +150,13 @@ void workers_free(struct workers *w)
     uv_mutex_lock(&w->lock);
     w->is_stopping = true;
     for (size_t i = 0; i < WORK_CLASSES; i++)
-        uv_cond_broadcast(&w->pools[i].has_news);
+        uv_cond_broadcast(&w->pools[i].has_work);
     uv_mutex_unlock(&w->lock);
     for (size_t i = 0; i < WORK_CLASSES; i++) {
         struct pool *p = &w->pools[i];
         for (unsigned t = 0; t < p->thread_count; t++)
             uv_thread_join(&p->threads[t]);
-        uv_cond_destroy(&p->has_news);
+        uv_cond_destroy(&p->has_work);
     }
     uv_mutex_destroy(&w->lock);
     mem_free(w);

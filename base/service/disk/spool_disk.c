@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Makes the folder follow the queue: removes, loads and writes, one thing at a time.
+// The spool's disk I/O: removes, loads and writes segment files, one operation at a time.
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/env/files.h"
@@ -8,8 +8,8 @@
 #define RETRY_PAUSE       DUR_MS(500)
 #define SILENCE_MAX       DUR_SECONDS(5)
 #define LOAD_ATTEMPTS_MAX 20
-// Younger segments make no room on a full disk: a reader who keeps up loses nothing because of what
-// somebody else has filled it with.
+// A younger segment is not dropped when the disk is full, so a reader that keeps up loses nothing
+// if another program fills the disk.
 #define DROP_AGE_MIN DUR_SECONDS(5)
 
 static str path_of(const struct spool *s, const struct segment *g, struct buf *path)
@@ -26,7 +26,7 @@ static void warn(const struct spool *s, const struct err *err)
                    STR(err_str(err)));
 }
 
-// Rows at the end of the last file are lost uncounted: nothing says how many there were.
+// Rows lost at the end of the last file are not counted, because their number is unknown.
 static void note_damage(struct spool *s, const struct err *err)
 {
     if (err->code != ERR_NONE)
@@ -55,13 +55,13 @@ static void on_silence(void *owner)
     begin_failing(owner, S("the disk does not respond"));
 }
 
-static void begin_asking(struct spool *s, struct segment *g)
+static void begin_request(struct spool *s, struct segment *g)
 {
     s->subject = g;
     env_timer_after(s->env, &s->silence, SILENCE_MAX);
 }
 
-static struct segment *end_asking(struct spool *s)
+static struct segment *end_request(struct spool *s)
 {
     env_timer_cancel(s->env, &s->silence);
     return take(&s->subject);
@@ -77,7 +77,7 @@ static void close_file(struct spool *s)
 static void on_removed(void *owner, const struct err *err)
 {
     struct spool *s = owner;
-    struct segment *g = end_asking(s);
+    struct segment *g = end_request(s);
     warn(s, err);
     list_remove(&g->link);
     mem_free(g);
@@ -89,7 +89,7 @@ static void remove_file(struct spool *s, struct segment *g)
     defer(buf_done) struct buf path = {0};
     if (s->file_first_byte == g->first_byte)
         close_file(s);
-    begin_asking(s, g);
+    begin_request(s, g);
     env_file_remove(s->env, path_of(s, g, &path), on_removed, s);
 }
 
@@ -98,10 +98,10 @@ static void remove_file(struct spool *s, struct segment *g)
 static void on_loaded(void *owner, const struct err *err)
 {
     struct spool *s = owner;
-    struct segment *g = end_asking(s);
+    struct segment *g = end_request(s);
     if (err->code == ERR_IO && ++s->load_failures < LOAD_ATTEMPTS_MAX) {
         env_timer_after(s->env, &s->load_pause, RETRY_PAUSE);
-    } else if (g == spool_front(s)) { // or it was dropped meanwhile
+    } else if (g == spool_front(s)) { // otherwise the segment was dropped during the load
         struct segment_contents contents;
         segment_load(g, &s->loaded, &contents);
         note_damage(s, err->code != ERR_NONE ? err : &contents.damage);
@@ -109,14 +109,14 @@ static void on_loaded(void *owner, const struct err *err)
     }
     buf_done(&s->loaded);
     s->wants_load = false;
-    spool_disk_go_on(s); // a write has its turn before the next load
+    spool_disk_go_on(s); // let a write run before the next load
     s->opt.on_loaded(s->opt.owner);
 }
 
 static void load_file(struct spool *s, struct segment *g)
 {
     defer(buf_done) struct buf path = {0};
-    begin_asking(s, g);
+    begin_request(s, g);
     env_file_load(s->env, path_of(s, g, &path), &s->loaded, on_loaded, s);
 }
 
@@ -138,9 +138,9 @@ static bool can_make_room(const struct spool *s)
 static void on_written(void *owner, const struct err *err)
 {
     struct spool *s = owner;
-    struct segment *g = end_asking(s);
+    struct segment *g = end_request(s);
     if (err->code == ERR_NONE) {
-        size_t bytes = MIN(s->writing_bytes, g->bytes - g->written_bytes); // none, in the trash
+        size_t bytes = MIN(s->writing_bytes, g->bytes - g->written_bytes); // 0 if it was discarded
         g->written_bytes += bytes;
         tally_subtract(s->unwritten_bytes, bytes);
         s->written_row = s->writing_row;
@@ -151,7 +151,8 @@ static void on_written(void *owner, const struct err *err)
         spool_drop_first(s, "the disk is full; the oldest go");
     } else {
         close_file(s);
-        if (err->code == ERR_INVALID && g->is_loaded) { // somebody has cut or removed the file
+        // Another process has truncated or removed the file.
+        if (err->code == ERR_INVALID && g->is_loaded) {
             s->unwritten_bytes += g->written_bytes;
             g->written_bytes = 0;
         }
@@ -169,7 +170,7 @@ static struct segment *first_unwritten(const struct spool *s)
     return g;
 }
 
-// Opening cuts off what a failed write has left.
+// Appends the segment's unwritten bytes. Reopening the file truncates what a failed write left.
 static void write_file(struct spool *s, struct segment *g)
 {
     defer(buf_done) struct buf path = {0}, bytes = {0};
@@ -182,11 +183,11 @@ static void write_file(struct spool *s, struct segment *g)
     buf_put(&bytes, str_skip(buf_str(&g->data), g->written_bytes));
     s->writing_bytes = bytes.n;
     s->writing_row = g->end_row;
-    begin_asking(s, g);
+    begin_request(s, g);
     env_append(s->env, s->file, &bytes, on_written, s);
 }
 
-// ---- what comes next ---------------------------------------------------------------------------
+// ---- scheduling ---------------------------------------------------------------------------------
 
 void spool_disk_go_on(struct spool *s)
 {
@@ -216,7 +217,7 @@ void spool_stop(struct spool *s)
 
 // ---- opening -----------------------------------------------------------------------------------
 
-static bool refuse_newer(str path, struct err *err)
+static bool reject_newer(str path, struct err *err)
 {
     return err_set(err, ERR_UNSUPPORTED,
                    "%.*s was written by a newer version: let that one empty the queue, or move the "
@@ -224,13 +225,13 @@ static bool refuse_newer(str path, struct err *err)
                    STR(path));
 }
 
-// A name says where the segment begins, and so where the one before it ends.
+// Adds the segment of a file. Its name gives its start, and so the end of the previous segment.
 static bool add_file(struct spool *s, str path, struct err *err)
 {
     struct segment *before = list_is_empty(&s->segments) ? NULL : spool_last(s);
     struct segment *g = spool_add_segment(s);
     if (!segment_parse_name(g, str_skip(path, str_find_last(path, '/') + 1)))
-        return refuse_newer(path, err);
+        return reject_newer(path, err);
     g->may_have_file = true;
     g->end_row = SEGMENT_NUMBER_MAX;
     if (!before)
@@ -253,7 +254,7 @@ static bool read_last(struct spool *s, str path, struct err *err)
         return false;
     segment_load(g, &s->loaded, &contents);
     if (contents.is_newer)
-        return refuse_newer(path, err);
+        return reject_newer(path, err);
     note_damage(s, &contents.damage);
     s->written_row = g->end_row = contents.end_row;
     s->taken = s->confirmed = MAX(contents.confirmed, spool_first(s)->first_row);

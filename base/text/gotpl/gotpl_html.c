@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// The analysis of HTML templates: which context does each action stand in, and what must escape it
-// (upstream: html/template/escape.go). Works on copies: parsed trees are shared and stay as they
-// are, since the same template may be escaped differently per context and per overlay.
+// The escaping analysis of HTML templates: finds each action's context and its escapers (upstream:
+// html/template/escape.go). It works on copies of the nodes, because parsed trees are shared and
+// one template may need different escaping in each context and each clone.
 #include "base/text/gotpl/gotpl_html.h"
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
+#include "base/core/vec.h"
 #include "base/text/unicode.h"
 
-#define ANALYSIS_STEPS_MAX  500000 // nodes and text; what is in nested ranges counts repeatedly
+#define ANALYSIS_STEPS_MAX  500000 // nodes and text; nested range bodies count repeatedly
 #define TEXT_BYTES_PER_STEP 64
-#define ANALYSIS_DEPTH_MAX  1000 // lists inside lists, across templates
+#define ANALYSIS_DEPTH_MAX  1000 // nested node lists, across template calls
 
-// A template escaped for one start context; its name says which.
+// A template escaped for one start context, which is encoded in its name.
 struct derived {
     struct tpl_tree tree; // name, and the escaped root once known
     struct html_context end;
@@ -24,7 +25,7 @@ struct loop_exit {
 };
 
 struct loop_exits {
-    struct loop_exit *first, *last; // in mem, in the order of the text
+    struct loop_exit *first, *last; // in source order
 };
 
 struct loop {
@@ -35,11 +36,9 @@ struct loop {
 struct escaper {
     const struct tpl_set *set;
     struct arena *mem;
-    struct derived **derived; // heap; those of a discarded attempt are cut off again
-    size_t derived_count, derived_cap;
+    VEC(struct derived *) derived; // truncated again when an attempt is discarded
     struct loop *loop;
-    str *called; // heap; templates called since an attempt began
-    size_t called_count, called_cap;
+    VEC(str) called; // the names of called templates, in order; truncated likewise
     uint32_t steps_left, depth_left;
 };
 
@@ -88,7 +87,7 @@ static struct html_context join(struct escaper *e, struct html_context a, struct
                          keyword, STR(buf_str(&text)));
 }
 
-// The same error with words in front.
+// Returns the error context with `words` prepended to its message.
 static struct html_context prefixed(struct escaper *e, struct html_context c, uint32_t line,
                                     const char *words)
 {
@@ -137,38 +136,29 @@ static struct html_context leave_loop(struct escaper *e, struct html_context c,
 
 static struct derived *find_derived(struct escaper *e, str name)
 {
-    for (size_t i = 0; i < e->derived_count; i++) {
-        if (str_eq(e->derived[i]->tree.name, name))
-            return e->derived[i];
+    for (size_t i = 0; i < e->derived.count; i++) {
+        if (str_eq(e->derived.items[i]->tree.name, name))
+            return e->derived.items[i];
     }
     return NULL;
 }
 
-static void note_called(struct escaper *e, str name)
-{
-    if (e->called_count == e->called_cap) {
-        e->called_cap = e->called_cap ? 2 * e->called_cap : 16;
-        e->called = mem_resize(e->called, e->called_cap, sizeof(*e->called));
-    }
-    e->called[e->called_count++] = name;
-}
-
 static bool was_called(const struct escaper *e, size_t since, str name)
 {
-    for (size_t i = since; i < e->called_count; i++) {
-        if (str_eq(e->called[i], name))
+    for (size_t i = since; i < e->called.count; i++) {
+        if (str_eq(e->called.items[i], name))
             return true;
     }
     return false;
 }
 
-// Escapes the body assuming that it ends as it starts, which is what recursive calls see. What was
-// derived on the way is kept only if that came true (or was never used).
+// Escapes a body on the assumption that it ends in its start context, which recursive calls rely
+// on. Templates derived meanwhile are kept only if the assumption held or was never used.
 static bool try_body(struct escaper *e, struct derived *d, const struct node *root,
                      struct html_context start, struct html_context *ret)
 {
-    size_t derived_count = e->derived_count;
-    size_t called_count = e->called_count;
+    size_t derived_count = e->derived.count;
+    size_t called_count = e->called.count;
     struct loop *loop = e->loop;
     struct node *copy = NULL;
     d->end = start;
@@ -180,27 +170,24 @@ static bool try_body(struct escaper *e, struct derived *d, const struct node *ro
     if (is_good) {
         d->tree.root = copy;
     } else {
-        e->derived_count = derived_count;
-        e->called_count = called_count;
+        e->derived.count = derived_count;
+        e->called.count = called_count;
     }
     return is_good;
 }
 
 static struct derived *derived_new(struct escaper *e, str name, const struct tpl_tree *from)
 {
-    if (e->derived_count == e->derived_cap) {
-        e->derived_cap = e->derived_cap ? 2 * e->derived_cap : 16;
-        e->derived = mem_resize(e->derived, e->derived_cap, sizeof(struct derived *));
-    }
     struct derived *d = arena_new(e->mem, struct derived);
     d->tree = *from;
     d->tree.name = name;
     d->tree.root = NULL;
-    e->derived[e->derived_count++] = d;
+    vec_push(&e->derived, d);
     return d;
 }
 
-// The context behind a call of the template; *ret_name is what the call must name.
+// Returns the context after a call of the template. *ret_name is the name of the escaped variant,
+// which the call must use.
 static struct html_context escape_tree(struct escaper *e, struct html_context c,
                                        const struct node *node, str name, uint32_t line,
                                        str *ret_name)
@@ -209,7 +196,7 @@ static struct html_context escape_tree(struct escaper *e, struct html_context c,
     html_context_mangle(&mangled, &c, name);
     *ret_name = arena_str(e->mem, buf_str(&mangled));
     buf_done(&mangled);
-    note_called(e, *ret_name);
+    vec_push(&e->called, *ret_name);
     struct derived *known = find_derived(e, *ret_name);
     if (known)
         return known->end;
@@ -221,7 +208,7 @@ static struct html_context escape_tree(struct escaper *e, struct html_context c,
     struct derived *d = derived_new(e, *ret_name, tree);
     struct html_context end, again;
     bool is_good = try_body(e, d, tree->root, c, &end);
-    if (!is_good && try_body(e, d, tree->root, end, &again)) { // perhaps it settles there
+    if (!is_good && try_body(e, d, tree->root, end, &again)) { // retry from the end context
         end = again;
         is_good = true;
     }
@@ -234,7 +221,8 @@ static struct html_context escape_tree(struct escaper *e, struct html_context c,
 
 // ---- branches ---------------------------------------------------------------------------------
 
-// The body of a loop may run any number of times: it must be stable when run twice.
+// A loop body may run any number of times, so it is escaped twice to check that its context is
+// stable.
 static struct html_context escape_loop_body(struct escaper *e, struct html_context c,
                                             struct node *n)
 {
@@ -249,12 +237,12 @@ static struct html_context escape_loop_body(struct escaper *e, struct html_conte
         return c0;
 
     struct loop second = {.outer = e->loop};
-    size_t derived_count = e->derived_count, called_count = e->called_count;
+    size_t derived_count = e->derived.count, called_count = e->called.count;
     struct node *discarded = NULL;
     e->loop = &second;
     struct html_context c1 = escape_list(e, c0, n->branch.list, &discarded);
-    e->derived_count = derived_count;
-    e->called_count = called_count;
+    e->derived.count = derived_count;
+    e->called.count = called_count;
     c0 = join(e, c0, c1, n, "range");
     e->loop = second.outer;
     if (c0.state == ST_ERROR)
@@ -279,7 +267,7 @@ static struct html_context escape_branch(struct escaper *e, struct html_context 
     return join(e, c0, c1, n, keyword);
 }
 
-// Escapes a node in place: it is a copy already.
+// Escapes a node in place. The node must be a copy.
 static struct html_context escape_node(struct escaper *e, struct html_context c, struct node *n)
 {
     str name;
@@ -319,8 +307,8 @@ static struct html_context escape_node(struct escaper *e, struct html_context c,
     return c;
 }
 
-// Copies the list and escapes the copy. Behind an error the rest is looked at, too: of several
-// errors, those of later calls replace the earlier ones, as upstream.
+// Copies the list and escapes the copy. As in Go, it continues after an error, so the error of a
+// later template call replaces an earlier one.
 static struct html_context escape_list(struct escaper *e, struct html_context c,
                                        const struct node *list, struct node **ret)
 {
@@ -348,7 +336,7 @@ static struct html_context escape_list(struct escaper *e, struct html_context c,
         copy->list.last = one;
         if (c.state != ST_DEAD)
             c = escape_node(e, c, one);
-        if (c.state == ST_DEAD) // behind a break nothing runs
+        if (c.state == ST_DEAD) // nothing after a break or continue can run
             break;
     }
     e->depth_left++;
@@ -395,8 +383,8 @@ const struct tpl_tree *tpl_escape(const struct tpl_set *set, str name, struct ar
     if (c.state == ST_ERROR) {
         fail_with(c.error, name, err);
     } else {
-        for (size_t i = 0; i < e.derived_count; i++) {
-            struct tpl_tree *tree = &e.derived[i]->tree;
+        for (size_t i = 0; i < e.derived.count; i++) {
+            struct tpl_tree *tree = &e.derived.items[i]->tree;
             uint64_t hash = tpl_name_hash(tree->name);
             if (!map_find(ret_escaped, hash, tpl_tree_has_name, &tree->name))
                 map_insert(ret_escaped, hash, tree);
@@ -404,8 +392,8 @@ const struct tpl_tree *tpl_escape(const struct tpl_set *set, str name, struct ar
                 root = tree;
         }
     }
-    mem_free(e.derived);
-    mem_free(e.called);
+    vec_done(&e.derived);
+    vec_done(&e.called);
     return root;
 }
 

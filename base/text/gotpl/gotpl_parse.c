@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lists, actions and definitions (upstream: text/template/parse/parse.go), and into the set.
+// Parses lists, actions and definitions (upstream: text/template/parse/parse.go), and adds the
+// templates to the set.
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
 #include "base/text/gotpl/gotpl_parser.h"
@@ -25,26 +26,22 @@ static bool is_empty_list(const struct node *list)
     return true;
 }
 
-// Adds a tree of this text; of two with one name the one that is not empty wins.
+// Adds a template of the current text. Of two with the same name, the non-empty one wins.
 static bool add_tree(struct parser *p, str name, struct node *root)
 {
     struct tpl_tree tree = {
         .name = name, .root = root, .source = p->source, .is_empty = is_empty_list(root)};
-    for (size_t i = 0; i < p->tree_count; i++) {
-        if (!str_eq(p->trees[i].name, name))
+    for (size_t i = 0; i < p->trees.count; i++) {
+        if (!str_eq(p->trees.items[i].name, name))
             continue;
-        if (p->trees[i].is_empty)
-            p->trees[i] = tree;
+        if (p->trees.items[i].is_empty)
+            p->trees.items[i] = tree;
         else if (!tree.is_empty)
             return parser_fail_quoted(p, "template: multiple definition of template ", name, "") !=
                    NULL;
         return true;
     }
-    if (p->tree_count == p->tree_cap) {
-        p->tree_cap = p->tree_cap ? 2 * p->tree_cap : 8;
-        p->trees = mem_resize(p->trees, p->tree_cap, sizeof(*p->trees));
-    }
-    p->trees[p->tree_count++] = tree;
+    vec_push(&p->trees, tree);
     return true;
 }
 
@@ -55,11 +52,11 @@ static const char *end_text(const struct node *end)
     return end->kind == NODE_END ? "{{end}}" : "{{else}}";
 }
 
-// The body of a define or block: a template of its own, with its own variables.
+// Parses the body of a define or block, which is a separate template with its own variables.
 static bool parse_body(struct parser *p, str name, const char *context)
 {
-    struct names outer = p->vars;
-    p->vars = (struct names){0};
+    typeof(p->vars) outer = p->vars;
+    p->vars = (typeof(outer)){0};
     uint32_t range_depth = p->range_depth;
     p->range_depth = 0;
     parser_declare(p, S("$"));
@@ -115,7 +112,8 @@ static void list_add(struct node *list, struct node *n)
 
 static struct node *parse_branch(struct parser *p, enum node_kind kind);
 
-// Behind {{else}}: "else if" and "else with" are a branch in the else part, sharing its end.
+// Parses the part after {{else}}. "else if" and "else with" become a nested branch that shares the
+// outer {{end}}.
 static struct node *parse_otherwise(struct parser *p, enum node_kind kind, struct node *at)
 {
     enum token_kind next_kind = parser_peek(p).kind;
@@ -143,7 +141,7 @@ static struct node *parse_otherwise(struct parser *p, enum node_kind kind, struc
     return list;
 }
 
-// if, with, range: behind the keyword.
+// Parses an if, with or range, starting after the keyword.
 static struct node *parse_branch(struct parser *p, enum node_kind kind)
 {
     const char *context = kind == NODE_IF ? "if" : kind == NODE_WITH ? "with" : "range";
@@ -253,7 +251,7 @@ static struct node *parse_text_or_action(struct parser *p)
     return n;
 }
 
-// Nodes up to {{end}} or {{else}}, which goes to *ret_end.
+// Parses nodes up to an {{end}} or {{else}}, which is returned in *ret_end.
 static struct node *parse_list(struct parser *p, struct node **ret_end)
 {
     struct node *list = parser_node(p, NODE_LIST, parser_peek_nonspace(p));
@@ -274,7 +272,7 @@ static struct node *parse_list(struct parser *p, struct node **ret_end)
     return parser_fail(p, "unexpected EOF");
 }
 
-// The whole text.
+// Parses the whole text.
 static bool parse_top(struct parser *p, str name)
 {
     struct node *root = p->root = parser_node(p, NODE_LIST, parser_peek(p));
@@ -298,10 +296,10 @@ static bool parse_top(struct parser *p, str name)
     return add_tree(p, name, root);
 }
 
-// ---- into the set -----------------------------------------------------------------------------
+// ---- adding to the set --------------------------------------------------------------------------
 
-// The head's declarations whose variable the text mentions: the others would cost each execution
-// more than most texts do.
+// Returns the prelude's declarations whose variable the text mentions. Running the others would
+// cost more than most texts do.
 static const struct node *head_in_use(struct parser *p)
 {
     struct node *list = arena_new(p->mem, struct node);
@@ -319,13 +317,13 @@ static const struct node *head_in_use(struct parser *p)
     return list;
 }
 
-// A later definition replaces an earlier one unless it is empty. The text engine always takes a
-// text itself for the first one of its name in a clone, even when it is empty; the HTML engine then
-// keeps what the base has.
+// Adds the parsed templates to the set. A later definition replaces an earlier one unless it is
+// empty. One exception follows Go: in a text set, an empty top-level text still hides the base
+// set's template of that name. In an HTML set it does not.
 static void publish(struct parser *p, str name)
 {
-    for (size_t i = 0; i < p->tree_count; i++) {
-        const struct tpl_tree *tree = &p->trees[i];
+    for (size_t i = 0; i < p->trees.count; i++) {
+        const struct tpl_tree *tree = &p->trees.items[i];
         bool is_text_itself = !p->set->options.is_html && str_eq(tree->name, name);
         bool is_known = is_text_itself ? tpl_find_own(p->set, name) : tpl_find(p->set, tree->name);
         if (tree->is_empty && is_known)
@@ -338,7 +336,7 @@ static void publish(struct parser *p, str name)
     }
 }
 
-// Names that the head declares are there from the start.
+// Declares the prelude's variables, and shifts the first line's columns by the prelude's length.
 static void use_head(struct parser *p, const struct tpl_head *head, struct tpl_source *source)
 {
     p->head = head;
@@ -347,7 +345,7 @@ static void use_head(struct parser *p, const struct tpl_head *head, struct tpl_s
         parser_declare(p, head->names[i]);
 }
 
-bool tpl_parse_behind(struct tpl_set *set, str name, str text, bool has_head, struct err *err)
+bool tpl_parse_after(struct tpl_set *set, str name, str text, bool has_head, struct err *err)
 {
     if (text.n > TPL_TEXT_BYTES_MAX)
         return err_set(err, ERR_LIMIT, "template: %.*s: text is longer than %zu bytes", STR(name),
@@ -366,14 +364,14 @@ bool tpl_parse_behind(struct tpl_set *set, str name, str text, bool has_head, st
         publish(&p, source->name);
     else
         arena_rewind(&set->mem, mark);
-    mem_free(p.vars.items);
-    mem_free(p.trees);
+    vec_done(&p.vars);
+    vec_done(&p.trees);
     return is_good;
 }
 
 bool tpl_parse(struct tpl_set *set, str name, str text, struct err *err)
 {
-    return tpl_parse_behind(set, name, text, false, err);
+    return tpl_parse_after(set, name, text, false, err);
 }
 
 bool tpl_set_head(struct tpl_set *set, str text, struct err *err)
@@ -393,7 +391,7 @@ bool tpl_set_head(struct tpl_set *set, str text, struct err *err)
         memcpy(head->names, p.vars.items, p.vars.count * sizeof(str));
         set->head = head;
     }
-    mem_free(p.vars.items);
-    mem_free(p.trees);
+    vec_done(&p.vars);
+    vec_done(&p.trees);
     return is_good;
 }

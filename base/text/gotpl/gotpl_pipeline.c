@@ -23,7 +23,7 @@ void parser_backup(struct parser *p)
     p->peek_count++;
 }
 
-void parser_backup2(struct parser *p, struct token t1) // token[0] was read last already
+void parser_backup2(struct parser *p, struct token t1) // token[0] already has the last token
 {
     p->token[1] = t1;
     p->peek_count = 2;
@@ -125,12 +125,7 @@ struct node *parser_node(struct parser *p, enum node_kind kind, struct token at)
 
 void parser_declare(struct parser *p, str name)
 {
-    struct names *v = &p->vars;
-    if (v->count == v->cap) {
-        v->cap = v->cap ? 2 * v->cap : 16;
-        v->items = mem_resize(v->items, v->cap, sizeof(*v->items));
-    }
-    v->items[v->count++] = name;
+    vec_push(&p->vars, name);
 }
 
 static bool parser_is_declared(const struct parser *p, str name)
@@ -144,7 +139,7 @@ static bool parser_is_declared(const struct parser *p, str name)
 
 // ---- operands ---------------------------------------------------------------------------------
 
-static void **grow(struct parser *p, void *items, size_t count) // full at 0, 2, 4, 8 …
+static void **grow(struct parser *p, void *items, size_t count) // doubles at counts 0, 2, 4 …
 {
     if (count == 1 || (count & (count - 1)) != 0)
         return items;
@@ -158,7 +153,7 @@ static str *grow_names(struct parser *p, str *names, uint32_t count)
 {
     if ((count & (count - 1)) != 0)
         return names;
-    str *more = arena_array(p->mem, str, count ? 2 * count : 1); // most have one
+    str *more = arena_array(p->mem, str, count ? 2 * count : 1); // most chains have one name
     if (count)
         memcpy(more, names, count * sizeof(str));
     return more;
@@ -209,7 +204,7 @@ static struct node *parse_identifier(struct parser *p, struct token t)
     return n->ident.func ? n : parser_fail_quoted(p, "function ", t.text, " not defined");
 }
 
-// One term, or NULL: with *ret_is_none no term stands here, else a failure.
+// Parses one term. Returns NULL on failure, or with *ret_is_none set if no term starts here.
 static struct node *parse_term(struct parser *p, bool *ret_is_none)
 {
     struct token t = parser_next_nonspace(p);
@@ -256,7 +251,8 @@ static struct node *parse_term(struct parser *p, bool *ret_is_none)
     return NULL;
 }
 
-// term { .field }: fields directly behind a field or variable join it, else they form a chain.
+// Parses `term { .field }`. Fields extend a FIELD or VARIABLE node; after any other term they form
+// a CHAIN.
 static struct node *parse_operand(struct parser *p, bool *ret_is_none)
 {
     struct node *n = parse_term(p, ret_is_none);
@@ -324,7 +320,7 @@ static bool parse_declarations(struct parser *p, struct node *pipe, const char *
 {
     while (parser_peek_nonspace(p).kind == TOK_VARIABLE) {
         struct token variable = parser_next(p);
-        struct token behind = parser_peek(p);
+        struct token adjacent = parser_peek(p);
         struct token after = parser_peek_nonspace(p);
         if (after.kind == TOK_ASSIGN || after.kind == TOK_DECLARE) {
             pipe->pipe.is_assign = after.kind == TOK_ASSIGN;
@@ -345,8 +341,8 @@ static bool parse_declarations(struct parser *p, struct node *pipe, const char *
             parser_fail(p, "range can only initialize variables");
             return false;
         }
-        if (behind.kind == TOK_SPACE)
-            parser_backup3(p, variable, behind);
+        if (adjacent.kind == TOK_SPACE)
+            parser_backup3(p, variable, adjacent);
         else
             parser_backup2(p, variable);
         return true;

@@ -6,6 +6,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/map.h"
+#include "base/core/vec.h"
 #include "base/text/encode.h"
 
 // Keys and anchors come from the operator's own files: a fixed seed keeps parsing deterministic.
@@ -17,16 +18,16 @@
 // An anchor of the current document. It becomes usable when its node is complete.
 struct anchor {
     str name;
-    struct yaml_node *node; // NULL: still being built, an alias to it would contain itself
-    size_t weight;          // nodes below and including it, aliases expanded
-    size_t height;          // levels below and including it
+    struct yaml_node *node; // NULL while the node is open, so that it cannot alias itself
+    size_t weight;          // the nodes in its subtree, with aliases expanded
+    size_t height;          // the depth of its subtree
 };
 
 // A container that has been opened but not closed.
 struct frame {
     struct yaml_node *node;
     struct anchor *anchor;
-    size_t first_pending; // its children so far: pending[first_pending …)
+    size_t first_pending; // its children start at this index of builder.pending
     size_t weight, height;
 };
 
@@ -36,14 +37,13 @@ struct builder {
     struct arena *mem;
     struct err *err;
     struct map anchors; // of the current document, by name
-    struct yaml_node **pending;
-    size_t pending_count, pending_cap;
+    VEC(struct yaml_node *) pending;
     struct frame frames[YAML_DEPTH_MAX];
     size_t depth;
-    yaml_mark_t end;         // of the latest event that has characters
-    size_t spent, spent_max; // nodes of all documents, aliases and merges expanded
-    // The first scalar whose text contradicts its tag: an error of the document, but only if its
-    // syntax holds to the end.
+    yaml_mark_t end;         // the end of the last non-empty event
+    size_t spent, spent_max; // nodes so far in all documents, with aliases and merges expanded
+    // The first scalar whose text contradicts its tag. It is reported only if the document has no
+    // syntax error.
     struct err tag_error;
 };
 
@@ -51,7 +51,7 @@ static void builder_done(struct builder *b)
 {
     yaml_parser_delete(&b->parser);
     map_done(&b->anchors);
-    mem_free(b->pending);
+    vec_done(&b->pending);
 }
 
 static void event_done(yaml_event_t *event)
@@ -61,8 +61,8 @@ static void event_done(yaml_event_t *event)
 
 // ---- errors --------------------------------------------------------------------------------
 
-// Go's port reports the 0-based line of the problem, counts the scanner's up by one, and leaves
-// line 0 out.
+// Sets the error with yaml.v2's line number: 0-based for parser errors, 1-based for scanner errors,
+// and omitted if it is 0.
 static bool parser_failed(struct builder *b)
 {
     const yaml_parser_t *p = &b->parser;
@@ -115,7 +115,7 @@ static struct anchor *anchor_find(struct builder *b, str name)
     return map_find(&b->anchors, hash_seeded(TABLE_SEED, name), anchor_has_name, &name);
 }
 
-// The anchor of that name, made or taken over from an earlier node; NULL without a name.
+// Declares an anchor, replacing an earlier one of that name. Returns NULL if `text` is NULL.
 static struct anchor *anchor_declare(struct builder *b, const yaml_char_t *text)
 {
     if (!text)
@@ -133,19 +133,10 @@ static struct anchor *anchor_declare(struct builder *b, const yaml_char_t *text)
 
 // ---- the tree ------------------------------------------------------------------------------
 
-static void pending_push(struct builder *b, struct yaml_node *node)
-{
-    if (b->pending_count == b->pending_cap) {
-        b->pending_cap *= 2;
-        b->pending = mem_resize(b->pending, b->pending_cap, sizeof(struct yaml_node *));
-    }
-    b->pending[b->pending_count++] = node;
-}
-
 // A complete node becomes a child of the innermost open container, or the document's root.
 static void node_completed(struct builder *b, struct yaml_node *node, size_t weight, size_t height)
 {
-    pending_push(b, node);
+    vec_push(&b->pending, node);
     if (b->depth == 0)
         return;
     struct frame *parent = &b->frames[b->depth - 1];
@@ -271,7 +262,7 @@ static bool open_container(struct builder *b, enum yaml_kind kind, const yaml_ev
     b->frames[b->depth++] = (struct frame){
         .node = node,
         .anchor = anchor_declare(b, anchor),
-        .first_pending = b->pending_count,
+        .first_pending = b->pending.count,
         .weight = 1,
         .height = 1,
     };
@@ -281,9 +272,9 @@ static bool open_container(struct builder *b, enum yaml_kind kind, const yaml_ev
 static void close_container(struct builder *b)
 {
     struct frame *f = &b->frames[--b->depth];
-    b->pending_count = f->first_pending;
+    b->pending.count = f->first_pending;
     node_end(b, f->node);
-    // An inner node may have taken the name over: then this one is out of reach already.
+    // If an inner node has redefined the anchor, that definition stays.
     if (f->anchor && !f->anchor->node)
         *f->anchor = (struct anchor){f->anchor->name, f->node, f->weight, f->height};
     node_completed(b, f->node, f->weight, f->height);
@@ -292,23 +283,24 @@ static void close_container(struct builder *b)
 static bool close_sequence(struct builder *b)
 {
     const struct frame *f = &b->frames[b->depth - 1];
-    size_t count = b->pending_count - f->first_pending;
+    size_t count = b->pending.count - f->first_pending;
     f->node->count = count;
     f->node->items = arena_array(b->mem, struct yaml_node *, count);
     if (count)
-        memcpy(f->node->items, &b->pending[f->first_pending], count * sizeof(struct yaml_node *));
+        memcpy(f->node->items, &b->pending.items[f->first_pending],
+               count * sizeof(struct yaml_node *));
     close_container(b);
     return true;
 }
 
 // ---- mappings ------------------------------------------------------------------------------
 
-// Members being collected: each remembers whether a merge key brought it.
+// The members of a mapping under construction. is_merged marks those that came from a merge key.
 struct draft {
     struct yaml_member *members;
     bool *is_merged;
     size_t count;
-    struct map by_key; // of members that count, used above LINEAR_SEARCH_KEYS
+    struct map by_key; // the effective members; used above LINEAR_SEARCH_KEYS
 };
 
 static void draft_done(struct draft *d)
@@ -395,7 +387,7 @@ static void draft_merge(struct builder *b, struct draft *d, const struct yaml_no
             draft_add(b, d, from->members[i], true);
 }
 
-// How many members the value of a merge key brings; false if it is not a mapping or a list of them.
+// Counts the members that a merge key adds. Fails unless its value is a mapping or a list of them.
 static bool merge_size(const struct yaml_node *value, size_t *ret)
 {
     *ret = 0;
@@ -416,8 +408,8 @@ static bool merge_size(const struct yaml_node *value, size_t *ret)
 static bool close_mapping(struct builder *b)
 {
     struct frame *f = &b->frames[b->depth - 1];
-    struct yaml_node **children = &b->pending[f->first_pending];
-    size_t child_count = b->pending_count - f->first_pending;
+    struct yaml_node **children = &b->pending.items[f->first_pending];
+    size_t child_count = b->pending.count - f->first_pending;
     size_t room = 0;
     for (size_t i = 0; i + 1 < child_count; i += 2) {
         size_t merged = 1;
@@ -443,7 +435,7 @@ static bool close_mapping(struct builder *b)
         else if (value->kind == YAML_MAPPING)
             draft_merge(b, &d, value);
         else
-            for (size_t k = value->count; k-- > 0;) // the first of a list takes precedence
+            for (size_t k = value->count; k-- > 0;) // the first mapping of a list takes precedence
                 draft_merge(b, &d, value->items[k]);
     }
     f->node->members = d.members;
@@ -483,11 +475,11 @@ static bool handle_event(struct builder *b, const yaml_event_t *event)
     return true;
 }
 
-// *ret is NULL behind the last document.
+// Parses the next document. *ret is NULL after the last one.
 static bool next_document(struct builder *b, struct yaml_node **ret)
 {
     *ret = NULL;
-    b->pending_count = 0;
+    b->pending.count = 0;
     map_clear(&b->anchors);
     for (;;) {
         defer(event_done) yaml_event_t event;
@@ -496,7 +488,7 @@ static bool next_document(struct builder *b, struct yaml_node **ret)
         if (event.type == YAML_DOCUMENT_END_EVENT && b->tag_error.code != ERR_NONE)
             return err_set(b->err, ERR_SYNTAX, "%.*s", STR(err_str(&b->tag_error)));
         if (event.type == YAML_DOCUMENT_END_EVENT) {
-            *ret = b->pending[0];
+            *ret = b->pending.items[0];
             return true;
         }
         if (event.type == YAML_STREAM_END_EVENT)
@@ -510,8 +502,7 @@ static void builder_init(struct builder *b, str text, const struct yaml_options 
     static const struct yaml_options strict = {0};
     *b = (struct builder){
         .opt = opt ? opt : &strict, .mem = mem, .err = err, .spent_max = YAML_NODES_MAX + text.n};
-    b->pending_cap = PENDING_CAP_FIRST;
-    b->pending = mem_array(struct yaml_node *, PENDING_CAP_FIRST);
+    vec_reserve(&b->pending, PENDING_CAP_FIRST);
     if (!yaml_parser_initialize(&b->parser))
         panic("out of memory");
     yaml_parser_set_input_string(&b->parser, (const unsigned char *)(text.n ? text.p : "\n"),
@@ -523,25 +514,17 @@ bool yaml_parse_all(str text, const struct yaml_options *opt, struct arena *mem,
 {
     defer(builder_done) struct builder b;
     builder_init(&b, text, opt, mem, err);
-    struct yaml_node **docs = NULL;
-    size_t count = 0, cap = 0;
+    VEC(struct yaml_node *) docs = {0};
     for (;;) {
         struct yaml_node *doc;
         if (!next_document(&b, &doc))
             return false;
         if (!doc)
             break;
-        if (count == cap) {
-            struct yaml_node **grown = arena_array(mem, struct yaml_node *, cap * 2 + 4);
-            if (count)
-                memcpy(grown, docs, count * sizeof(struct yaml_node *));
-            docs = grown;
-            cap = cap * 2 + 4;
-        }
-        docs[count++] = doc;
+        vec_push_in(&docs, mem, doc);
     }
-    *ret_docs = docs;
-    *ret_count = count;
+    *ret_docs = docs.items;
+    *ret_count = docs.count;
     return true;
 }
 
