@@ -9,7 +9,7 @@
 #include "alertmanager/wiring/version.h"
 #include "base/core/invariant.h"
 #include "base/env/files.h"
-#include "base/io/files/folder_lock.h"
+#include "base/io/files/dir_lock.h"
 #include "base/io/loop/crash.h"
 #include "base/io/loop/env_uv.h"
 #include "base/io/net/interfaces.h"
@@ -72,7 +72,7 @@ static int read_flags(struct am_options *opt, int argc, char **argv, struct aren
     defer(buf_done) struct buf answer = {0};
     if (opt->asked.version && !chosen.wants_help)
         am_version_put(&answer, "alertmanager");
-    else if (!flags_answer(&flags, &chosen, &opt->asked, AM_VERSION, argc, argv, &answer))
+    else if (!flags_put_info(&flags, &chosen, &opt->asked, AM_VERSION, argc, argv, &answer))
         return -1;
     fwrite(answer.p, 1, answer.n, stdout);
     return 0;
@@ -122,7 +122,7 @@ static size_t passed_sockets(void)
 static bool lock_storage(struct env *env, str path, struct err *err)
 {
     struct err why = ERR_INIT;
-    if (folder_lock(path, &why))
+    if (dir_lock(path, &why))
         return true;
     if (why.code != ERR_UNSUPPORTED)
         return err_set(err, why.code, "%.*s", STR(err_str(&why)));
@@ -170,7 +170,7 @@ static void on_signal(void *owner, int signum)
     }
 }
 
-static void on_turn(void *owner, dur_ns busy)
+static void on_iteration(void *owner, dur_ns busy)
 {
     struct program *p = owner;
     invariants_log(&p->env->log);
@@ -266,9 +266,10 @@ int main(int argc, char **argv)
     if (!opt.storage_fold)
         service_catch_signals();
     read_interfaces(&opt, &mem);
-    p.env = env_uv_new(
-        &(struct env_uv_options){.http_loops = (uint32_t)opt.cpus, .on_turn = on_turn, .owner = &p},
-        &err);
+    p.env = env_uv_new(&(struct env_uv_options){.http_loops = (uint32_t)opt.cpus,
+                                                .on_iteration = on_iteration,
+                                                .owner = &p},
+                       &err);
     if (!p.env) {
         fprintf(stderr, "alertmanager: %.*s\n", STR(err_str(&err)));
         arena_done(&mem);

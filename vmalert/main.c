@@ -11,7 +11,7 @@
 #include "base/core/version.h"
 #include "base/env/files.h"
 #include "base/flags/flags_extra.h"
-#include "base/io/files/folder_lock.h"
+#include "base/io/files/dir_lock.h"
 #include "base/io/loop/crash.h"
 #include "base/io/loop/env_uv.h"
 #include "base/io/process/console.h"
@@ -102,7 +102,7 @@ static void write_stdout(UNUSED void *owner, UNUSED enum log_level level, str li
     fflush(stdout);
 }
 
-static void on_turn(void *owner, dur_ns busy)
+static void on_iteration(void *owner, dur_ns busy)
 {
     struct program *p = owner;
     invariants_log(&p->env->log);
@@ -160,7 +160,7 @@ static struct memory_flags memory_flags_of(const struct vmalert_options *opt)
 static bool hold_directory(struct env *env, str directory, struct err *err)
 {
     struct err why = ERR_INIT;
-    if (directory.n == 0 || (env_dir_make(env, directory, &why) && folder_lock(directory, &why)) ||
+    if (directory.n == 0 || (env_dir_make(env, directory, &why) && dir_lock(directory, &why)) ||
         why.code == ERR_UNSUPPORTED)
         return true;
     *err = why;
@@ -182,7 +182,7 @@ static bool lock_storage(struct env *env, const struct vmalert_options *opt, str
     str path = opt->storage_data_path;
     struct err why = ERR_INIT;
     if (path.n == 0 || opt->replay_from.n || !env_dir_make(env, path, NULL) ||
-        is_same_directory(path, opt->remote_write_tmp_data_path) || folder_lock(path, &why) ||
+        is_same_directory(path, opt->remote_write_tmp_data_path) || dir_lock(path, &why) ||
         why.code != ERR_LIMIT)
         return true;
     *err = why;
@@ -297,7 +297,7 @@ static int read_flags(struct vmalert_options *opt, struct flags *flags, int argc
         str arg = str_c(argv[i]);
         if (str_eq(arg, S("-h")) || str_eq(arg, S("-help")) || str_eq(arg, S("--help")))
             vmalert_help(flags, console_has_colours(STDOUT_FILENO), &text);
-        if (text.n || flags_answer_go(flags, arg, VMALERT_VERSION, &text)) {
+        if (text.n || flags_put_info_go(flags, arg, VMALERT_VERSION, &text)) {
             fwrite(text.p, 1, text.n, stdout);
             return 0;
         }
@@ -343,9 +343,10 @@ int main(int argc, char **argv)
         crash_catch("vmalert");
         if (!opt.dry_run && opt.replay_from.n == 0)
             service_catch_signals();
-        p.env = env_uv_new(
-            &(struct env_uv_options){.http_loops = env_uv_cpus(), .on_turn = on_turn, .owner = &p},
-            &err);
+        p.env = env_uv_new(&(struct env_uv_options){.http_loops = env_uv_cpus(),
+                                                    .on_iteration = on_iteration,
+                                                    .owner = &p},
+                           &err);
         if (!p.env) {
             fprintf(stderr, "%.*s\n", STR(err_str(&err)));
             status = EXIT_FATAL;

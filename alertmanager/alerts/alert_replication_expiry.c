@@ -90,7 +90,7 @@ static bool scan(struct alert_replication *r)
     uint32_t now_s = seconds_of(x->began_at);
     struct slice slice = slice_begin(r->opt.env, SCAN_STEPS_MAX);
     while (x->cursor < x->count && x->query.n < QUERY_BYTES) {
-        if (!slice_goes_on(&slice))
+        if (!slice_has_time(&slice))
             return false;
         size_t at = x->cursor, end = MIN(at + SCAN_STEP_ITEMS, x->count);
         while (at < end && x->check_at_s[at] > now_s)

@@ -148,7 +148,7 @@ bool amtool_run(struct amtool *t, int argc, char *const *argv, struct err *err)
     if (chosen.depth && strcmp(chosen.path[0]->name, "help") == 0 && !t->asked.complete &&
         !choose_topic(&flags, &t->args, &chosen, err))
         return propose(t, &flags, &chosen, argc, argv, err);
-    if (flags_answer(&flags, &chosen, &t->asked, AM_VERSION, argc, argv, &t->out))
+    if (flags_put_info(&flags, &chosen, &t->asked, AM_VERSION, argc, argv, &t->out))
         return true;
     if (t->asked.version) {
         am_version_put(&t->out, flags.program);

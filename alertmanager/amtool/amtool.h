@@ -63,7 +63,7 @@ struct amtool {
     bool has_plain_error; // no empty line behind it: upstream has one behind most
 
     // Global flags.
-    struct flags_asked asked;
+    struct flags_info asked;
     bool verbose, version_check;
     struct url url;
     bool has_url;

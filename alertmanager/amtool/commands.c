@@ -212,7 +212,7 @@ static struct flags_command template_command(struct amtool *t, struct arena *mem
 static const struct flag *global_flags(struct amtool *t, struct arena *mem, size_t *ret_count)
 {
     const struct flag items[] = {
-        FLAGS_ASKED_SWITCHES(&t->asked),
+        FLAGS_INFO_SWITCHES(&t->asked),
         F("date.format", FLAG_STR, date_format, "2006-01-02 15:04:05 MST",
           "How times are printed, as a Go time layout."),
         F("verbose", FLAG_BOOL, verbose, "false", "Log details.", .short_name = 'v'),
@@ -231,7 +231,7 @@ static const struct flag *global_flags(struct amtool *t, struct arena *mem, size
         F("enable-feature", FLAG_STR, enable_feature, "",
           "Comma separated features, as the server has them: classic-mode, utf8-strict-mode.",
           .choices = "classic-mode, utf8-strict-mode"),
-        FLAGS_ASKED_VERSION(&t->asked),
+        FLAGS_INFO_VERSION(&t->asked),
     };
     *ret_count = ARRAY_LEN(items);
     return copy_flags(items, ARRAY_LEN(items), mem);

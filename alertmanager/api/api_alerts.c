@@ -108,7 +108,7 @@ static bool put_alerts(void *owner, struct json_writer *w, size_t full)
     struct alert_list *l = owner;
     struct slice slice = slice_begin(l->am->env, API_LIST_SLICE);
     l->now = env_now(l->am->env);
-    while (l->next < l->count && w->out->n < full && slice_goes_on(&slice)) {
+    while (l->next < l->count && w->out->n < full && slice_has_time(&slice)) {
         alert_prefetch(l->alerts, l->count, l->next);
         struct alert *a = l->alerts[l->next++];
         put_alert(l, w, a);
@@ -176,7 +176,7 @@ static void collect_slice(void *owner)
     bool is_plain = api_query_is_plain(&l->query);
     struct slice slice = slice_begin(l->am->env, API_LIST_SLICE);
     l->now = env_now(l->am->env);
-    while (slice_goes_on(&slice)) {
+    while (slice_has_time(&slice)) {
         struct alert *a = alerts_next_with(l->am->alerts, l->value_bits, &l->cursor);
         if (!a) {
             on_collected(l);

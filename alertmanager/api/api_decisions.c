@@ -193,7 +193,7 @@ static bool put_subjects(void *owner, struct json_writer *w, size_t full)
 {
     struct decision_list *l = owner;
     struct slice slice = slice_begin(l->am->env, API_LIST_SLICE);
-    while (w->out->n < full && slice_goes_on(&slice)) {
+    while (w->out->n < full && slice_has_time(&slice)) {
         const struct decided *d = map_walk_next(&l->am->delivery.decisions.subjects, &l->walk);
         if (!d)
             return false;

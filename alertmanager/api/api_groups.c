@@ -140,7 +140,7 @@ static bool put_groups(void *owner, struct json_writer *w, size_t full)
             l->is_in_group = true;
         }
         while (l->alert_at < g->kept) {
-            if (w->out->n >= full || !slice_goes_on(&slice))
+            if (w->out->n >= full || !slice_has_time(&slice))
                 return true;
             put_alert(l, w, g, g->alerts[l->alert_at++]);
         }
@@ -211,7 +211,7 @@ static void filter_slice(void *owner)
     struct group_list *l = owner;
     time_ns now = env_now(l->am->env);
     struct slice slice = slice_begin(l->am->env, API_LIST_SLICE);
-    while (l->group_at < l->count && slice_goes_on(&slice)) {
+    while (l->group_at < l->count && slice_has_time(&slice)) {
         struct listed_group *g = &l->groups[l->group_at];
         if (l->alert_at == g->count) {
             l->group_at++;
@@ -354,7 +354,7 @@ static void collect_slice(void *owner)
         }
         if (is_wanted(l, g))
             collect_group(l, g, &l->groups[l->count++]);
-        if (!slice_goes_on(&slice)) {
+        if (!slice_has_time(&slice)) {
             env_timer_after(l->am->env, &l->timer, 0);
             return;
         }

@@ -169,7 +169,7 @@ static void store_slice(void *owner)
     struct post *p = owner;
     struct slice slice = slice_begin(p->am->env, API_PUT_SLICE / ROW);
     am_traces_put_begin(p->am->traces, p->r->spans[1], p->batch.drafts.count);
-    while (p->next < p->batch.drafts.count && slice_goes_on(&slice))
+    while (p->next < p->batch.drafts.count && slice_has_time(&slice))
         store_row(p);
     am_traces_put_end(p->am->traces);
     if (p->next < p->batch.drafts.count) {

@@ -228,7 +228,7 @@ static bool empty_groups(struct dispatcher *d, struct slice *slice)
     for (size_t next = d->forgotten; (g = map_next(&d->groups, &next)) != NULL;
          d->forgotten = next) {
         while (g->entry_count > 0) {
-            if (slice && !slice_goes_on(slice))
+            if (slice && !slice_has_time(slice))
                 return false;
             group_leave(g, g->entries[g->entry_count - 1]);
         }
@@ -314,7 +314,7 @@ bool dispatcher_count_alerts(const struct dispatcher *d, struct slice *slice, st
     time_ns now = env_now(d->opt.env);
     if (c->of != d)
         *c = (struct alert_count){.of = d};
-    while (!slice || slice_goes_on(slice)) {
+    while (!slice || slice_has_time(slice)) {
         size_t count = 0;
         while (count < ARRAY_LEN(row) &&
                (row[count] = labels_map_next(&d->placements, &c->next)) != NULL)

@@ -243,7 +243,7 @@ static bool index_episodes(struct dispatcher *d)
 {
     if (d->opt.is_safe_mode)
         return true; // no episode is indexed, so no rerouted incident is found
-    for (struct slice slice = slice_begin(d->opt.env, SEARCH_SLICE); slice_goes_on(&slice);) {
+    for (struct slice slice = slice_begin(d->opt.env, SEARCH_SLICE); slice_has_time(&slice);) {
         struct ledger_record *r = map_walk_next(&d->opt.ledger->records, &d->rerouted.records);
         if (!r)
             return true;

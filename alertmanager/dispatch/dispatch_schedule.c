@@ -201,7 +201,7 @@ static void on_silences_slice(void *owner)
     struct dispatcher *d = owner;
     if (!d->silences_walk.map)
         d->has_muting_changed = false;
-    for (struct slice slice = slice_begin(d->opt.env, SILENCES_SLICE); slice_goes_on(&slice);) {
+    for (struct slice slice = slice_begin(d->opt.env, SILENCES_SLICE); slice_has_time(&slice);) {
         struct group *g = map_walk_next(&d->groups, &d->silences_walk);
         if (!g) {
             if (d->has_muting_changed)

@@ -73,7 +73,7 @@ static void on_answer(void *owner, const struct http_response *response, const s
         struct err refusal = ERR_INIT;
         if (response)
             err_set(&refusal, ERR_INVALID, "unexpected status code %d", response->status);
-        w->owner.on_trouble(w->owner.owner, is_last ? p->count : 0, response ? &refusal : why);
+        w->owner.on_outlet_error(w->owner.owner, is_last ? p->count : 0, response ? &refusal : why);
         if (!is_last) {
             env_timer_after(w->env, &p->timer, pause);
             return;

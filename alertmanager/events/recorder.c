@@ -46,7 +46,7 @@ static void complain(struct output *o, str why)
               LOG_STR("output", o->conf->id), LOG_STR("err", why));
 }
 
-static void on_trouble(void *owner, size_t lost, const struct err *why)
+static void on_outlet_error(void *owner, size_t lost, const struct err *why)
 {
     struct output *o = owner;
     complain(o, err_str(why));
@@ -124,7 +124,7 @@ static struct outlet *open_kafka(struct output *o, struct outlet_owner owner, st
 static struct outlet *open_outlet(struct output *o, struct err *err)
 {
     struct recorder *r = o->recorder;
-    const struct outlet_owner owner = {on_trouble, o};
+    const struct outlet_owner owner = {on_outlet_error, o};
     if (!r->outlets && o->conf->kind != EVENT_OUTPUT_WEBHOOK) {
         err_set(err, ERR_UNSUPPORTED, "there are only webhooks here");
         return NULL;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // history_query.h: a page of events, or a summary of a time range.
 //
-// // A query runs in slices, so that writes and other queries do not wait for its end.
+// A query runs in slices, so that writes and other queries do not wait for its end.
+// Thread: core, except that a started query belongs to the worker until on_done.
 #pragma once
 #include "alertmanager/history/history.h"
 
@@ -9,24 +10,19 @@
 #define HISTORY_PAGE_BYTES_MAX  ((size_t)2 << 20) // a page ends early after this much
 #define HISTORY_MEMBERS_SHOWN   10
 #define HISTORY_BUCKETS_MAX     1440
-// #define HISTORY_NAMES_MAX 10000 // a summary omits further alert names or receivers.
-#define HISTORY_NAMES_MAX 10000
+#define HISTORY_NAMES_MAX       10000 // a summary omits further alert names or receivers
 
 struct history_item {
     struct history_event event;
-    // time_ns delivered_at; // HISTORY_FAILED: when a later attempt succeeded; 0: none did.
-    time_ns delivered_at;
-    // Str member_labels[HISTORY_MEMBERS_SHOWN]; // the first members' labels; empty: unknown.
-    str member_labels[HISTORY_MEMBERS_SHOWN];
+    time_ns delivered_at; // HISTORY_FAILED: when a later attempt succeeded; 0: none did
+    str member_labels[HISTORY_MEMBERS_SHOWN]; // the first members' labels; empty: unknown
 };
 
 struct history_counts {
-    uint64_t episodes; // uint64_t episodes; // the episodes that began
+    uint64_t episodes; // the episodes that began
     uint64_t delivered, failed;
-    // dur_ns firing_ns; // per name: how long its resolved episodes fired within the range.
-    dur_ns firing_ns;
-    // int64_t resolved; // per bucket: the episodes that fired in it and have resolved.
-    int64_t resolved;
+    dur_ns firing_ns; // per name: how long its resolved episodes fired within the range
+    int64_t resolved; // per bucket: the episodes that fired in it and have resolved
 };
 
 struct history_name {
@@ -35,16 +31,15 @@ struct history_name {
 };
 
 struct history_query {
-    struct arena mem; // struct arena mem; // holds the filter's strings and the results
+    struct arena mem; // holds the filter's strings and the results
     struct history_scan scan;
 
-    // // The query reads a page if limit > 0. After SCAN_STOPPED, the next page starts at
-    // scan.position.
+    // The query reads a page if limit > 0. After SCAN_STOPPED, the next starts at scan.position.
     size_t limit;
     struct history_item *items;
     size_t count, page_bytes;
 
-    // // Otherwise it computes a summary, with the range divided into buckets.
+    // Otherwise it computes a summary, with the range divided into buckets.
     size_t bucket_count;
     struct history_counts *buckets;
     struct map alert_names, receivers; // struct history_name
@@ -52,14 +47,13 @@ struct history_query {
 
     void (*on_done)(void *owner, const struct err *err);
     void *owner;
-    struct history *history; // struct history *history; // NULL: the query is not running
+    struct history *history; // NULL: the query is not running
     struct history_task task;
     uint64_t seed;
 };
 
 struct history_query *history_query_new(uint64_t seed);
 // The caller has set scan.filter, perhaps scan.position, limit or bucket_count, on_done and owner.
-// // Returns false if the history is closing.
+// Returns false if the history is closing.
 bool history_query_start(struct history_query *q, struct history *h);
-// Void history_query_free(struct history_query *q); // cancels a running query, without on_done.
-void history_query_free(struct history_query *q);
+void history_query_free(struct history_query *q); // cancels a running query, without on_done

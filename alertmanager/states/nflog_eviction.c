@@ -78,7 +78,7 @@ static void on_timer(void *owner)
     struct nflog_eviction *v = owner;
     if (!v->walk.map)
         v->bytes_max = budget_available(v->env->budget, BUDGET_STATE) / FREE_SHARE;
-    for (struct slice slice = slice_begin(v->env, SLICE_ENTRIES); slice_goes_on(&slice);) {
+    for (struct slice slice = slice_begin(v->env, SLICE_ENTRIES); slice_has_time(&slice);) {
         struct nflog_entry *e = is_log_large(v) ? map_walk_next(&v->store->items, &v->walk) : NULL;
         if (!e) {
             map_walk_end(&v->walk);

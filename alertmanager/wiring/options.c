@@ -38,7 +38,7 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
      .default_text = (default_),                                                                   \
      .help = (help_),                                                                              \
      __VA_ARGS__}
-        FLAGS_ASKED_SWITCHES(&o->asked),
+        FLAGS_INFO_SWITCHES(&o->asked),
         F("config.file", FLAG_STR, config_file,
           is_debian ? "/etc/prometheus/alertmanager.yml" : "alertmanager.yml",
           "Configuration file. Relative paths in it start at its directory."),
@@ -159,7 +159,7 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
         F("log.format", FLAG_CUSTOM, log_format, "logfmt",
           "Format of log messages: logfmt or json.", .parse = parse_log_format,
           .choices = "logfmt, json"),
-        FLAGS_ASKED_VERSION(&o->asked),
+        FLAGS_INFO_VERSION(&o->asked),
 #undef F
     };
     struct flag *copy = arena_array(mem, struct flag, ARRAY_LEN(items));

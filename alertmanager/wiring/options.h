@@ -50,7 +50,7 @@ struct am_options {
     bool cluster_replicate_alerts, is_replicate_alerts_given;
 
     str enable_feature, log_level, log_format;
-    struct flags_asked asked;
+    struct flags_info asked;
 
     // Not flags.
     const char *program;         // the name that this one was started by; NULL: alertmanager

@@ -3,7 +3,7 @@
 
 #include "base/core/invariant.h"
 
-#define RESERVATION_BYTES_MAX ((uint64_t)1 << 48) // more comes from a subtraction that wrapped
+#define RESERVATION_BYTES_MAX ((uint64_t)1 << 48) // a larger size means an unsigned underflow
 
 static uint64_t share_of(const struct budget *b, enum budget_class class)
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// budget.h: the memory budget of the process. Whatever grows with outside input asks it first.
+// budget.h: the process's memory budget. Code checks it before allocating for outside input.
 //
 // The budget is compared with the memory that the process really uses, so allocator overhead and
 // libraries count too. A measurement costs a system call. It is repeated after BUDGET_STEP_BYTES
-// have been taken, and before each refusal. Freed memory needs no call: a measurement finds it.
+// have been taken, and before each rejection. Freed memory needs no call: a measurement finds it.
 //
 // Thread: any. A NULL budget has room for everything.
 #pragma once
@@ -13,30 +13,30 @@
 
 #define BUDGET_STEP_BYTES ((uint64_t)256 << 10)
 
-// Each class may fill the budget up to its share, so the later ones find room when the earlier ones
-// have none.
+// Each class may fill the budget up to its share, so a class with a larger share still finds room
+// when the others have none.
 enum budget_class {
     BUDGET_LOAD,      // 85 % of load_bytes: stored state, while the process starts
-    BUDGET_STATE,     // 85 %: what stays, such as alerts, series and queues
-    BUDGET_WORK,      // 95 %: what ends soon, such as request bodies, responses and notifications
-    BUDGET_ESSENTIAL, // 100 %: what is small and must work in a storm, such as a silence
+    BUDGET_STATE,     // 85 %: long-lived data, such as alerts, series and queues
+    BUDGET_WORK,      // 95 %: short-lived data, such as request bodies and notifications
+    BUDGET_ESSENTIAL, // 100 %: small data that must fit during an alert storm, such as a silence
 };
 
 struct budget {
     _Atomic uint64_t bytes;
-    uint64_t load_bytes; // at most `bytes`
+    uint64_t load_bytes; // the budget while stored state is loaded; at most `bytes`
 
     uint64_t (*measure)(void *owner); // the bytes in use
     void (*reclaim)(void *owner);     // returns freed memory to the system; may be NULL
     void *owner;
 
-    _Atomic uint64_t estimate; // the last measurement, and what was taken since
+    _Atomic uint64_t estimate; // the last measurement plus the bytes taken since
     _Atomic uint64_t unmeasured;
     _Atomic uint64_t reserved;
 };
 
-// Is there room for `bytes`, and for `margin` beyond them? If so, the bytes count as used until the
-// next measurement: the caller allocates them now.
+// Returns whether there is room for `bytes` plus `margin`. If so, the bytes count as used until the
+// next measurement, and the caller must allocate them now.
 bool budget_take_leaving(struct budget *b, enum budget_class class, uint64_t bytes,
                          uint64_t margin);
 
@@ -46,10 +46,10 @@ static inline bool budget_take(struct budget *b, enum budget_class class, uint64
 }
 
 // Changes a reservation of *held bytes, 0 at first, to `bytes`. It is for memory that is certain to
-// be allocated later, and counts as used until it is set to 0. BUDGET_ESSENTIAL ignores it: a
-// reservation must not keep out what it was made for.
+// be allocated later, and counts as used until it is set to 0. BUDGET_ESSENTIAL ignores
+// reservations, so that they do not block the allocations that they were made for.
 void budget_set_reserved(struct budget *b, uint64_t *held, uint64_t bytes);
 
 uint64_t budget_measure(struct budget *b); // the bytes in use or reserved; 0 for NULL
 uint64_t budget_share(const struct budget *b, enum budget_class class); // UINT64_MAX for NULL
-uint64_t budget_available(struct budget *b, enum budget_class class);   // of that share; measures
+uint64_t budget_available(struct budget *b, enum budget_class class);   // the share's free bytes

@@ -19,7 +19,7 @@ struct outlet {
 struct outlet_owner {
     // Reports a failure that dropped `lost` records, possibly 0. Unlike other callbacks, it may be
     // called from within put().
-    void (*on_trouble)(void *owner, size_t lost, const struct err *why);
+    void (*on_outlet_error)(void *owner, size_t lost, const struct err *why);
     void *owner;
 };
 

@@ -7,7 +7,7 @@
 // polls the sockets between them:
 //
 //   struct slice slice = slice_begin(env, STEPS_MAX);
-//   while (at < count && slice_goes_on(&slice))
+//   while (at < count && slice_has_time(&slice))
 //       …(items[at++]);
 //   if (at < count)
 //       env_timer_after(env, &timer, 0); // which comes back here
@@ -31,7 +31,7 @@ static inline struct slice slice_begin(struct env *e, size_t steps_max)
     return (struct slice){e, e->slices_end, steps_max};
 }
 
-static inline bool slice_goes_on(struct slice *s)
+static inline bool slice_has_time(struct slice *s)
 {
     if (s->steps_left == 0)
         return false;

@@ -226,9 +226,9 @@ void flags_script_fish(const struct flags *f, struct buf *out)
 
 // ---- handling the switches ----------------------------------------------------------------------
 
-bool flags_answer(const struct flags *f, const struct flags_chosen *chosen,
-                  const struct flags_asked *asked, const char *version, int argc, char *const *argv,
-                  struct buf *out)
+bool flags_put_info(const struct flags *f, const struct flags_chosen *chosen,
+                    const struct flags_info *asked, const char *version, int argc,
+                    char *const *argv, struct buf *out)
 {
     if (asked->complete)
         flags_complete(f, chosen, argc, argv, out);
@@ -249,7 +249,7 @@ bool flags_answer(const struct flags *f, const struct flags_chosen *chosen,
     return true;
 }
 
-bool flags_answer_go(const struct flags *f, str arg, const char *version, struct buf *out)
+bool flags_put_info_go(const struct flags *f, str arg, const char *version, struct buf *out)
 {
     str name = str_skip(arg, str_starts(arg, S("--")) ? 2 : 1);
     if (!str_starts(arg, S("-")))

@@ -8,34 +8,34 @@
 #pragma once
 #include "base/flags/flags.h"
 
-struct flags_asked {
+struct flags_info {
     bool help, help_long, help_man, complete, script_bash, script_zsh, script_fish, version;
 };
 
-// Entries for a flag table; `to` is a struct flags_asked *.
-#define FLAGS_ASKED_SWITCHES(to)                                                                   \
-    FLAGS_ASKED_SWITCH("help", &(to)->help, "Show help; see also --help-long and --help-man.",     \
-                       .short_name = 'h'),                                                         \
-        FLAGS_ASKED_HIDDEN("help-long", &(to)->help_long),                                         \
-        FLAGS_ASKED_HIDDEN("help-man", &(to)->help_man),                                           \
-        FLAGS_ASKED_HIDDEN("completion-bash", &(to)->complete),                                    \
-        FLAGS_ASKED_HIDDEN("completion-script-bash", &(to)->script_bash),                          \
-        FLAGS_ASKED_HIDDEN("completion-script-zsh", &(to)->script_zsh),                            \
-        FLAGS_ASKED_HIDDEN("completion-script-fish", &(to)->script_fish)
-#define FLAGS_ASKED_VERSION(to)        FLAGS_ASKED_SWITCH("version", &(to)->version, "Show the version.")
-#define FLAGS_ASKED_HIDDEN(name_, to_) FLAGS_ASKED_SWITCH(name_, to_, NULL, .is_hidden = true)
-#define FLAGS_ASKED_SWITCH(name_, to_, help_, ...)                                                 \
+// Entries for a flag table; `to` is a struct flags_info *.
+#define FLAGS_INFO_SWITCHES(to)                                                                    \
+    FLAGS_INFO_SWITCH("help", &(to)->help, "Show help; see also --help-long and --help-man.",      \
+                      .short_name = 'h'),                                                          \
+        FLAGS_INFO_HIDDEN("help-long", &(to)->help_long),                                          \
+        FLAGS_INFO_HIDDEN("help-man", &(to)->help_man),                                            \
+        FLAGS_INFO_HIDDEN("completion-bash", &(to)->complete),                                     \
+        FLAGS_INFO_HIDDEN("completion-script-bash", &(to)->script_bash),                           \
+        FLAGS_INFO_HIDDEN("completion-script-zsh", &(to)->script_zsh),                             \
+        FLAGS_INFO_HIDDEN("completion-script-fish", &(to)->script_fish)
+#define FLAGS_INFO_VERSION(to)        FLAGS_INFO_SWITCH("version", &(to)->version, "Show the version.")
+#define FLAGS_INFO_HIDDEN(name_, to_) FLAGS_INFO_SWITCH(name_, to_, NULL, .is_hidden = true)
+#define FLAGS_INFO_SWITCH(name_, to_, help_, ...)                                                  \
     {                                                                                              \
         .name = (name_), .type = FLAG_BOOL, .to = (to_), .help = (help_), __VA_ARGS__              \
     }
 
 // Writes the output of the informational switch that was given, except --version. Returns false if
 // there was none, so the program should run. argv is the command line that produced `chosen`.
-bool flags_answer(const struct flags *f, const struct flags_chosen *chosen,
-                  const struct flags_asked *asked, const char *version, int argc, char *const *argv,
-                  struct buf *out);
-// Like flags_answer, for one argument of a Go-style program. It also handles --help.
-bool flags_answer_go(const struct flags *f, str arg, const char *version, struct buf *out);
+bool flags_put_info(const struct flags *f, const struct flags_chosen *chosen,
+                    const struct flags_info *asked, const char *version, int argc,
+                    char *const *argv, struct buf *out);
+// Like flags_put_info, for one argument of a Go-style program. It also handles --help.
+bool flags_put_info_go(const struct flags *f, str arg, const char *version, struct buf *out);
 
 void flags_help_long(const struct flags *f, struct buf *out); // with the flags of all commands
 // In man(7) format.

@@ -114,18 +114,18 @@ static void report_iteration(struct env_uv *e)
     dur_ns busy = now - e->iteration_began - (dur_ns)(idle - e->idle_ns_seen);
     e->iteration_began = now;
     e->idle_ns_seen = idle;
-    e->options.on_turn(e->options.owner, MAX(busy, 0));
+    e->options.on_iteration(e->options.owner, MAX(busy, 0));
 }
 
 static void on_prepare(uv_prepare_t *prepare)
 {
     struct env_uv *e = prepare->data;
-    list_each_safe (node, &e->turn_hooks) {
-        struct turn_hook *hook = list_item(node, struct turn_hook, link);
+    list_each_safe (node, &e->iteration_hooks) {
+        struct iteration_hook *hook = list_item(node, struct iteration_hook, link);
         hook->fn(hook->owner);
     }
     loop_queue_flush(&e->queue);
-    if (e->options.on_turn && !e->is_closing)
+    if (e->options.on_iteration && !e->is_closing)
         report_iteration(e);
     e->env.slices_end = 0;
     arm_timer(e);
@@ -301,12 +301,12 @@ struct env_uv *env_uv_new_bare(const struct env_uv_options *options)
     e->env.ops = &OPS;
     e->env.has_slices = true;
     e->options = *options;
-    struct list *const lists[] = {&e->turn_hooks, &e->signals,   &e->udps,    &e->listeners,
-                                  &e->streams,    &e->servers,   &e->orphans, &e->replaces,
-                                  &e->acceptors,  &e->idle_slots};
+    struct list *const lists[] = {&e->iteration_hooks, &e->signals,   &e->udps,      &e->listeners,
+                                  &e->streams,         &e->servers,   &e->abandoned, &e->replaces,
+                                  &e->acceptors,       &e->idle_slots};
     for (size_t i = 0; i < ARRAY_LEN(lists); i++)
         list_init(lists[i]);
-    if (options->on_turn)
+    if (options->on_iteration)
         uv_loop_configure(&e->loop, UV_METRICS_IDLE_TIME);
     loop_queue_init(&e->queue, &e->loop);
     uv_prepare_init(&e->loop, &e->prepare);
@@ -318,7 +318,7 @@ struct env_uv *env_uv_new_bare(const struct env_uv_options *options)
 
 void env_uv_free_bare(struct env_uv *e)
 {
-    http_orphans_drop(e);
+    http_abandoned_drop(e);
     loop_queue_close(&e->queue);
     poll_done(e);
     uv_close((uv_handle_t *)&e->prepare, NULL);

@@ -41,7 +41,7 @@ static bool drop_muted(const struct pipeline *p, muted_fn *is_muted, struct noti
     if (!at->span)
         at->span = pipeline_span(at->parent, "notify.MuteStage.Exec", alerts->count);
     for (; at->next < alerts->count; at->next++) {
-        if (!slice_goes_on(slice))
+        if (!slice_has_time(slice))
             return false;
         struct notify_alert *a = &alerts->items[at->next];
         if (is_muted(p->opt.muters.owner, group, a->labels)) {
@@ -82,7 +82,7 @@ static bool find_silenced_resolved(const struct notify_muters *m, struct notify_
         struct notify_alert *a = &alerts->muted[at->next];
         if (!a->is_resolved)
             continue;
-        if (!slice_goes_on(slice))
+        if (!slice_has_time(slice))
             return false;
         if (m->is_silenced(m->owner, group, a->labels))
             a->mute = MUTE_SILENCED;

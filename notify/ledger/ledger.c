@@ -272,7 +272,7 @@ static void on_save(void *owner)
 {
     struct ledger *l = owner;
     struct slice slice = slice_begin(l->opt.env, SLICE_RECORDS);
-    while (!list_is_empty(&l->unsaved) && slice_goes_on(&slice))
+    while (!list_is_empty(&l->unsaved) && slice_has_time(&slice))
         record_save(list_item(l->unsaved.next, struct ledger_record, unsaved));
     if (!list_is_empty(&l->unsaved))
         env_timer_after(l->opt.env, &l->save_timer, 0);
@@ -330,7 +330,7 @@ static void on_gc(void *owner)
 {
     struct ledger *l = owner;
     time_ns now = env_now(l->opt.env);
-    for (struct slice slice = slice_begin(l->opt.env, SLICE_RECORDS); slice_goes_on(&slice);) {
+    for (struct slice slice = slice_begin(l->opt.env, SLICE_RECORDS); slice_has_time(&slice);) {
         struct ledger_record *r = map_walk_next(&l->records, &l->gc_walk);
         if (!r)
             return;

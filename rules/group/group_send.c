@@ -33,7 +33,7 @@ bool group_send(const struct group *g, struct alerting_rule *r, struct alert_rou
     struct slice slice = slice_begin(g->shared->env, SENDS_PER_SLICE);
     struct alert_due due[ALERTS_PER_SEND];
     while (!round->is_over) {
-        if (!slice_goes_on(&slice))
+        if (!slice_has_time(&slice))
             return false;
         size_t place = round->next, count = alerting_collect(r, round, ALERTS_PER_SEND, due);
         if (count)

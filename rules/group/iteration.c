@@ -147,7 +147,7 @@ static bool push_series(struct slot *s)
     const struct group_hooks *hooks = it->group->hooks;
     defer(arena_done) struct arena mem = {0};
     while (s->has_series) {
-        if (!slice_goes_on(&slice))
+        if (!slice_has_time(&slice))
             return false;
         struct series_list series = {.mem = &mem};
         struct err err = ERR_INIT;

@@ -485,7 +485,7 @@ bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *re
                           struct alert_moves *m, struct stale_list *stale, struct err *err)
 {
     struct rule_alert *a;
-    while (!slice || slice_goes_on(slice)) {
+    while (!slice || slice_has_time(slice)) {
         switch (m->step) {
         case ALERT_STEP_FORGET:
             a = map_next(&r->alerts, &m->next);

@@ -216,7 +216,7 @@ bool alerting_prepare(struct alerting_rule *r, const struct query_result *result
     };
     if (!inputs->items)
         inputs->items = arena_alloc_raw(mem, (result->count + 1) * sizeof(*inputs->items));
-    while (inputs->count < result->count && (!slice || slice_goes_on(slice))) {
+    while (inputs->count < result->count && (!slice || slice_has_time(slice))) {
         size_t used_before = mem->used_bytes;
         if (!prepare_series(&p, &result->series[inputs->count], &inputs->items[inputs->count], err))
             inputs->is_pending = true;

@@ -177,7 +177,7 @@ bool recording_apply_slice(struct recording_rule *r, const struct query_result *
     struct labels *l;
     if (!check_is_recordable(result, err))
         return true;
-    while (!slice || slice_goes_on(slice)) {
+    while (!slice || slice_has_time(slice)) {
         switch (m->step) {
         case RECORDING_STEP_COLLECT:
             if (m->next == result->count)

@@ -305,7 +305,7 @@ void sim_node_restart(struct sim_node *n)
 // ---- machines ------------------------------------------------------------------------------
 
 // Takes one event out of the inbox and keeps the program busy with it.
-static void on_turn(struct sim_event *turn)
+static void on_iteration(struct sim_event *turn)
 {
     struct sim_node *n = container_of(turn, struct sim_node, turn);
     if (n->is_frozen)
@@ -399,7 +399,7 @@ struct sim_node *sim_node_new(struct sim_world *w, const char *name, const char 
     list_init(&n->inbox);
     list_init(&n->sockets);
     sim_disk_init(&n->disk);
-    sim_event_init(&n->turn, w, SIM_EV_TURN, NULL, on_turn);
+    sim_event_init(&n->turn, w, SIM_EV_TURN, NULL, on_iteration);
     w->nodes = mem_resize(w->nodes, w->node_count + 1, sizeof(struct sim_node *));
     w->nodes[w->node_count++] = n;
     map_insert(&w->nodes_by_ip, ip_hash(&n->ip), n);

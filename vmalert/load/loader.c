@@ -203,7 +203,7 @@ static bool read_next(struct rule_reader *r, struct err *err)
 
 bool rule_reader_read(struct rule_reader *r, struct slice *slice, struct err *err)
 {
-    while (r->source_at < r->opt->rule.count && (!slice || slice_goes_on(slice))) {
+    while (r->source_at < r->opt->rule.count && (!slice || slice_has_time(slice))) {
         if (!read_next(r, err))
             return err_wrap(err, "failed to read from the config");
     }

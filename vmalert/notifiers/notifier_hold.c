@@ -222,7 +222,7 @@ static void decide_slice(void *owner)
     struct slice slice = slice_begin(h->env, DECISIONS_PER_SLICE);
     time_ns now = env_now(h->env);
     bool is_over = false;
-    while (!is_over && slice_goes_on(&slice)) {
+    while (!is_over && slice_has_time(&slice)) {
         struct held *held = map_walk_next(&h->held, &h->deciding);
         is_over = !held;
         if (held)

@@ -116,7 +116,7 @@ static void encode_entry(struct state_encoder *e, const struct entry *entry)
 
 enum state_progress state_encoder_run(struct state_encoder *e, struct slice *slice)
 {
-    while (!slice || slice_goes_on(slice)) {
+    while (!slice || slice_has_time(slice)) {
         if (e->piece.n >= STATE_PIECE_BYTES)
             return STATE_PIECE_FULL;
         const struct entry *entry = next_entry(e);

@@ -337,7 +337,7 @@ static bool describe(str arg)
                    ".TH vmalert-tool 1 \"%s\"\n.SH \"NAME\"\nvmalert-tool \\- test and lint "
                    "rules\n.SH \"DESCRIPTION\"\n.nf\n%s\n%s\n%.*s.fi\n",
                    TOOL_VERSION, HELP, UNITTEST_HELP, STR(buf_str(&lint_help)));
-    bool is_known = is_manual || flags_answer_go(&flags, arg, TOOL_VERSION, &out);
+    bool is_known = is_manual || flags_put_info_go(&flags, arg, TOOL_VERSION, &out);
     fwrite(out.p, 1, out.n, stdout);
     arena_done(&p.mem);
     return is_known;

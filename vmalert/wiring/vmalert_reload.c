@@ -252,7 +252,7 @@ static void update_groups(void *owner)
     struct vmalert *v = owner;
     struct rule_files *files = v->reload.apply.files;
     struct slice slice = slice_begin(v->env, GROUPS_PER_SLICE);
-    while (v->reload.apply.next_group < files->group_count && slice_goes_on(&slice)) {
+    while (v->reload.apply.next_group < files->group_count && slice_has_time(&slice)) {
         const struct group_conf *conf = &files->groups[v->reload.apply.next_group++];
         struct group *g = map_find(&v->reload.apply.running, conf->id, has_id, &conf->id);
         if (g && g->conf->checksum != conf->checksum)

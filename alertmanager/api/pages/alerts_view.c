@@ -299,7 +299,7 @@ bool alerts_view_continue(struct alerts_view *s)
         s->config = config_ref(am->runtime->config);
         s->quiet_since = MAX(am->started_at, alerts_stats(am->alerts).dropped_end);
     }
-    while (slice_goes_on(&slice)) {
+    while (slice_has_time(&slice)) {
         switch (s->step) {
         case VIEW_READS:
             read_next(s);

@@ -66,7 +66,7 @@ static bool count_some(struct state_digest *c)
     struct env *env = c->am->env;
     struct slice slice = slice_begin(env, SLICE_STEPS_MAX);
     time_ns now = env_now(env);
-    while (slice_goes_on(&slice)) {
+    while (slice_has_time(&slice)) {
         if (c->is_at_silences ? count_silence(c, now) : count_alert(c, now))
             continue;
         c->cursor = 0;

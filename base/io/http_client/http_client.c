@@ -329,7 +329,7 @@ static void client_act(struct http_client *c, int fd, int flags)
     client_drain(c);
 }
 
-static void on_turn(void *owner)
+static void on_iteration(void *owner)
 {
     struct http_client *c = owner;
     c->sockets_end = 0;
@@ -483,8 +483,8 @@ static struct http_client *client_new(struct env_uv *e)
     list_init(&c->finished);
     timer_init(&c->curl_timer, on_curl_timer_fired, c);
     timer_init(&c->pump_timer, on_pump_timer, c);
-    c->hook = (struct turn_hook){.fn = on_turn, .owner = c};
-    list_append(&e->turn_hooks, &c->hook.link);
+    c->hook = (struct iteration_hook){.fn = on_iteration, .owner = c};
+    list_append(&e->iteration_hooks, &c->hook.link);
     c->auth = http_auth_new(e);
     c->multi = curl_multi_init();
     if (!c->multi)

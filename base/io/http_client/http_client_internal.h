@@ -28,7 +28,7 @@ struct http_client {
     bool is_closing;
 
     // Limits on the work done in one loop iteration.
-    struct turn_hook hook;
+    struct iteration_hook hook;
     struct timer pump_timer; // starts more calls in the next iteration
     uint32_t started_count;  // calls started since pump_timer fired
     mono_ns sockets_end;     // the end of this iteration's slice for responses; 0: not begun

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// microhttpd on a loop, without a thread of its own. http_exchange.c has what happens to one
-// request.
+// Runs microhttpd on an event loop, without a thread of its own. http_exchange.c handles the
+// individual requests.
 //
-// microhttpd registers its sockets edge-triggered and keeps data it has not yet looked at: the
-// epoll descriptor alone would miss work. So before each wait MHD_get_timeout is asked when it
-// wants to be run again; that is not optional.
+// microhttpd registers its sockets edge-triggered and buffers data that it has not processed yet,
+// so its epoll descriptor alone would miss work. Before each wait, the daemon must therefore get
+// the time of the next run from MHD_get_timeout.
 #include <gnutls/abstract.h>
 
 #include "base/core/alloc.h"
@@ -22,8 +22,8 @@ static void on_epoll_ready(void *owner, UNUSED int fd, UNUSED int events)
     run(owner);
 }
 
-// Once per turn, before the loop waits.
-static void on_turn(void *owner)
+// Runs once per loop iteration, before the loop waits.
+static void on_iteration(void *owner)
 {
     struct http_daemon *d = owner;
     MHD_UNSIGNED_LONG_LONG wait_ms = 0;
@@ -36,7 +36,7 @@ static void on_turn(void *owner)
 
 // ---- connections ---------------------------------------------------------------------------
 
-// When the turn ends, microhttpd has closed the socket and had its last look at the TLS session.
+// By the end of this loop iteration, microhttpd has closed the socket and released the TLS session.
 static void connection_give_back(struct connection *c)
 {
     struct env_uv *core = c->daemon->server->env;
@@ -46,7 +46,7 @@ static void connection_give_back(struct connection *c)
                           c);
 }
 
-// microhttpd 0.9 speaks of a connection while it is added, 1.0 in its next run.
+// microhttpd 0.9 reports a connection while it is being added, 1.0 in its next run.
 static struct connection *connection_find(struct http_daemon *d, struct MHD_Connection *connection)
 {
     int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
@@ -85,7 +85,7 @@ static void add(void *owner)
     d->needs_run = true;
     if (MHD_add_connection(d->mhd, c->slot.fd, (struct sockaddr *)&sa, sa_bytes) != MHD_YES &&
         list_is_linked(&c->link))
-        connection_give_back(c); // it closes what it refuses
+        connection_give_back(c); // microhttpd closes the socket of a connection that it rejects
 }
 
 void http_daemon_add(struct connection *c)
@@ -96,15 +96,15 @@ void http_daemon_add(struct connection *c)
         loop_queue_send(&c->daemon->env->queue, &c->message, add, c);
 }
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- start and stop ------------------------------------------------------------------------
 
 static void call_on_its_loop(struct http_daemon *d, void (*fn)(void *owner))
 {
     loop_queue_call(&d->server->env->queue, &d->env->queue, fn, d);
 }
 
-// The certificate is the session's by the time anybody asks (web_tls_apply); microhttpd only wants
-// to know that there is a way to one.
+// microhttpd requires a certificate callback. It is never used, because web_tls_apply has given the
+// session its certificate before the handshake.
 static int no_certificate(UNUSED gnutls_session_t session, UNUSED const gnutls_datum_t *names,
                           UNUSED int name_count, UNUSED const gnutls_pk_algorithm_t *algorithms,
                           UNUSED int algorithm_count, UNUSED gnutls_pcert_st **certs,
@@ -118,7 +118,7 @@ static void start(void *owner)
     struct http_daemon *d = owner;
     dur_ns idle_timeout = d->server->opt.idle_timeout;
     unsigned flags = MHD_USE_EPOLL | MHD_USE_TURBO | MHD_ALLOW_SUSPEND_RESUME |
-                     MHD_USE_NO_LISTEN_SOCKET; // http_accept.c has it
+                     MHD_USE_NO_LISTEN_SOCKET; // http_accept.c owns the listening socket
     const struct MHD_OptionItem tls[] = {
         {MHD_OPTION_HTTPS_CERT_CALLBACK, 0, (void *)(uintptr_t)no_certificate},
         {MHD_OPTION_END, 0, NULL},
@@ -143,14 +143,14 @@ static void start(void *owner)
     if (!d->mhd)
         return;
     d->epoll_fd = MHD_get_daemon_info(d->mhd, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
-    list_append(&d->env->turn_hooks, &d->hook.link);
+    list_append(&d->env->iteration_hooks, &d->hook.link);
     poll_set(d->env, d->epoll_fd, POLL_READ, on_epoll_ready, d);
 }
 
 struct http_daemon *http_daemon_new(struct http_server *s, struct env_uv *loop)
 {
     struct http_daemon *d = mem_new(struct http_daemon);
-    *d = (struct http_daemon){.env = loop, .server = s, .hook = {.fn = on_turn, .owner = d}};
+    *d = (struct http_daemon){.env = loop, .server = s, .hook = {.fn = on_iteration, .owner = d}};
     list_init(&d->arriving);
     timer_init(&d->run_timer, run, d);
     exchanges_init(d);

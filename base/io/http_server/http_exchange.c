@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// One request on its way through microhttpd: URI seen, headers seen, body collected, handed over
-// (suspended until the reply), sent, completed.
+// The steps of one request in microhttpd: the URI, the headers, the body, the handler on the core
+// thread (the connection is suspended until it replies), the response, and completion.
 #include "base/io/http_server/http_exchange.h"
 
 #include "base/core/alloc.h"
@@ -10,7 +10,7 @@
 #define FIRST_REQUEST_WITHIN DUR_SECONDS(2)
 #define KERNEL_TICK_MAX      DUR_MS(10) // the resolution of the times in TCP_INFO
 
-// ---- life ----------------------------------------------------------------------------------
+// ---- allocation ----------------------------------------------------------------------------
 
 static struct exchange *exchange_get(struct http_daemon *d)
 {
@@ -51,7 +51,7 @@ static void buf_recycle(struct buf *b)
         buf_clear(b);
 }
 
-// Makes it as good as new.
+// Resets the exchange and keeps it for a later request.
 static void exchange_recycle(struct http_daemon *d, struct exchange *x)
 {
     if (d->kept_count >= HTTP_SERVER_KEPT_EXCHANGES_MAX) {
@@ -75,10 +75,10 @@ static void count_body(struct exchange *x, size_t bytes)
     x->body_counted = bytes;
 }
 
-// On the core thread: the reply's owner may use the exchange until it is told.
+// Runs on the core thread, because the reply's owner may use the exchange until reply.done.
 static void on_last_visit(void *exchange)
 {
-    exchange_tell_done(exchange);
+    exchange_call_done(exchange);
     exchange_free(exchange);
 }
 
@@ -97,8 +97,8 @@ void exchange_on_completed(void *cls, UNUSED struct MHD_Connection *connection, 
     x->connection = NULL;
     slot_mark_idle(x->core, x->slot);
     if (x->state == EXCHANGE_AWAY) {
-        x->state = EXCHANGE_ORPHAN;
-        list_append(&x->env->orphans, &x->link);
+        x->state = EXCHANGE_ABANDONED;
+        list_append(&x->env->abandoned, &x->link);
         return;
     }
     if (x->response)
@@ -107,20 +107,20 @@ void exchange_on_completed(void *cls, UNUSED struct MHD_Connection *connection, 
         loop_queue_send(&x->core->queue, &x->message, on_last_visit, x);
         return;
     }
-    exchange_tell_done(x);
+    exchange_call_done(x);
     exchange_recycle(d, x);
 }
 
 void exchanges_abort(struct http_daemon *d)
 {
-    d->is_ending = true; // from now on microhttpd's question is answered with "close"
+    d->is_ending = true; // exchange_on_request now makes microhttpd close each connection
     list_each (node, &d->active) {
         struct exchange *x = list_item(node, struct exchange, link);
         if (x->is_suspended)
             MHD_resume_connection(x->connection);
         x->is_suspended = false;
     }
-    MHD_run(d->mhd); // stopping with suspended connections is forbidden
+    MHD_run(d->mhd); // microhttpd forbids stopping with suspended connections
 }
 
 void exchanges_free(struct http_daemon *d)
@@ -131,13 +131,13 @@ void exchanges_free(struct http_daemon *d)
         exchange_free(list_item(d->kept.next, struct exchange, link));
 }
 
-void http_orphans_drop(struct env_uv *e)
+void http_abandoned_drop(struct env_uv *e)
 {
-    for (struct list *node; (node = list_take_first(&e->orphans)) != NULL;)
+    for (struct list *node; (node = list_take_first(&e->abandoned)) != NULL;)
         on_last_visit(list_item(node, struct exchange, link));
 }
 
-// ---- deadlines of what is being received ---------------------------------------------------
+// ---- timeouts of incomplete requests -------------------------------------------------------
 
 static void wait_for_oldest(struct http_daemon *d)
 {
@@ -162,7 +162,7 @@ static int connection_fd(const struct exchange *x)
     return MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 }
 
-// The sockets are microhttpd's to close: it sees their end and cleans up.
+// Only shuts the sockets down: microhttpd notices that, and closes them itself.
 static void on_receive_timer(void *owner)
 {
     struct http_daemon *d = owner;
@@ -187,18 +187,18 @@ void exchanges_init(struct http_daemon *d)
 
 // ---- receiving -----------------------------------------------------------------------------
 
-// "/a?b" of "http://host/a?b": what a client sends to a proxy.
+// Returns "/a?b" for "http://host/a?b", the form that a client sends to a proxy.
 static str origin_form(str target)
 {
     size_t scheme = str_find_str(target, S("://"));
     if (target.n == 0 || target.p[0] == '/' || scheme == STR_NONE)
         return target;
-    str behind = str_skip(target, scheme + 3);
-    size_t slash = str_find(behind, '/');
-    return slash == STR_NONE ? S("/") : str_skip(behind, slash);
+    str rest = str_skip(target, scheme + 3);
+    size_t slash = str_find(rest, '/');
+    return slash == STR_NONE ? S("/") : str_skip(rest, slash);
 }
 
-// Runs before microhttpd takes the URI apart, so this is the raw one.
+// Runs before microhttpd parses the URI, so `uri` is still the raw text.
 void *exchange_on_uri(void *cls, const char *uri, struct MHD_Connection *connection)
 {
     struct exchange *x = exchange_get(cls);
@@ -222,7 +222,7 @@ void *exchange_on_uri(void *cls, const char *uri, struct MHD_Connection *connect
 
 size_t exchange_on_unescape(UNUSED void *cls, UNUSED struct MHD_Connection *connection, char *s)
 {
-    return strlen(s); // nobody reads microhttpd's view of the query
+    return strlen(s); // no unescaping: microhttpd's parsed query is never used
 }
 
 struct header_copy {
@@ -243,7 +243,7 @@ static enum MHD_Result copy_header(void *cls, UNUSED enum MHD_ValueKind kind, co
     return MHD_YES;
 }
 
-// Copies, since an orphan outlives its connection.
+// Copies the headers, because an abandoned exchange outlives its connection.
 static void take_headers(struct exchange *x, const char *method)
 {
     struct http_exchange *p = &x->public;
@@ -256,20 +256,20 @@ static void take_headers(struct exchange *x, const char *method)
     p->method = arena_str(&x->mem, str_c(method));
 }
 
-struct refusal {
+struct rejection {
     int status;
     const char *reason, *text;
 };
 
-static const struct refusal TOO_LARGE = {MHD_HTTP_CONTENT_TOO_LARGE, "Request Entity Too Large",
-                                         "http: request body too large\n"};
-static const struct refusal TOO_BUSY = {MHD_HTTP_SERVICE_UNAVAILABLE, "Service Unavailable",
-                                        "too many request bodies at once\n"};
-static const struct refusal NO_MEMORY = {
+static const struct rejection TOO_LARGE = {MHD_HTTP_CONTENT_TOO_LARGE, "Request Entity Too Large",
+                                           "http: request body too large\n"};
+static const struct rejection TOO_BUSY = {MHD_HTTP_SERVICE_UNAVAILABLE, "Service Unavailable",
+                                          "too many request bodies at once\n"};
+static const struct rejection NO_MEMORY = {
     MHD_HTTP_SERVICE_UNAVAILABLE, "Service Unavailable",
     "the memory budget has no room for a request body of this size\n"};
 
-// x->response refuses a request whose body is unread. microhttpd closes the connection behind such
+// x->response rejects a request whose body is unread. microhttpd closes the connection after such
 // a response, and a client that is still writing may then see only the reset. So a body of moderate
 // length is read and discarded first.
 static enum MHD_Result respond_before_body(struct exchange *x)
@@ -287,36 +287,36 @@ static enum MHD_Result respond_before_body(struct exchange *x)
     return exchange_queue_response(x);
 }
 
-static enum MHD_Result refuse(struct exchange *x, struct refusal refusal)
+static enum MHD_Result reject(struct exchange *x, struct rejection rejection)
 {
-    x->reply.status = refusal.status;
+    x->reply.status = rejection.status;
     x->response = MHD_create_response_from_buffer(
-        strlen(refusal.text), (void *)(uintptr_t)refusal.text, MHD_RESPMEM_PERSISTENT);
+        strlen(rejection.text), (void *)(uintptr_t)rejection.text, MHD_RESPMEM_PERSISTENT);
     MHD_add_response_header(x->response, "Content-Type", "text/plain; charset=utf-8");
     MHD_add_response_header(x->response, "X-Content-Type-Options", "nosniff");
-    if (refusal.status == MHD_HTTP_SERVICE_UNAVAILABLE)
+    if (rejection.status == MHD_HTTP_SERVICE_UNAVAILABLE)
         MHD_add_response_header(x->response, "Retry-After", "5");
     return respond_before_body(x);
 }
 
-// In the middle of a body of unknown length microhttpd takes no response: the answer goes straight
-// to the socket, as far as it will have it, and the connection is closed.
-static enum MHD_Result refuse_late(struct exchange *x, struct refusal refusal)
+// microhttpd accepts no response in the middle of a body of unknown length. So this writes the
+// response straight to the socket, as far as it fits, and has the connection closed.
+static enum MHD_Result reject_late(struct exchange *x, struct rejection rejection)
 {
-    char answer[512];
+    char response[512];
     if (x->server->has_tls)
-        return MHD_NO; // nothing can be said past the records
-    int n = snprintf(answer, sizeof(answer),
+        return MHD_NO; // plain text cannot be written into a TLS stream
+    int n = snprintf(response, sizeof(response),
                      "HTTP/1.1 %d %s\r\nContent-Type: text/plain; charset=utf-8\r\n"
                      "Connection: close\r\nContent-Length: %zu\r\n\r\n%s",
-                     refusal.status, refusal.reason, strlen(refusal.text), refusal.text);
-    ssize_t sent = send(connection_fd(x), answer, (size_t)n, MSG_DONTWAIT | MSG_NOSIGNAL);
-    (void)sent; // the client is told if it can be told
+                     rejection.status, rejection.reason, strlen(rejection.text), rejection.text);
+    ssize_t sent = send(connection_fd(x), response, (size_t)n, MSG_DONTWAIT | MSG_NOSIGNAL);
+    (void)sent; // best effort: the connection is closed anyway
     return MHD_NO;
 }
 
-// Headers that a proxy in front of us may read otherwise, so that one request of its could be two
-// of ours, are refused (RFC 9112 §6.3, §3.2). NULL: there are none.
+// Returns an error text if a reverse proxy could interpret the headers differently, which allows
+// request smuggling (RFC 9112 §6.3, §3.2). Otherwise returns NULL.
 static const char *ambiguity(const struct http_exchange *p)
 {
     size_t hosts = 0, lengths = 0, encodings = 0;
@@ -336,7 +336,7 @@ static const char *ambiguity(const struct http_exchange *p)
     return hosts > 1 ? "400 Bad Request: too many Host headers" : NULL;
 }
 
-// May a body that will have `total` bytes take `more` now?
+// Returns whether a body that will have `total` bytes may allocate `more` bytes now.
 static bool has_memory(const struct exchange *x, uint64_t total, uint64_t more)
 {
     return total <= HTTP_SERVER_SMALL_BODY_BYTES ||
@@ -348,9 +348,9 @@ static enum MHD_Result begin_body(struct exchange *x)
 {
     if (x->body_length > 0) {
         if (x->server->bodies_bytes + x->body_length > x->server->bodies_bytes_max)
-            return refuse(x, TOO_BUSY);
+            return reject(x, TOO_BUSY);
         if (!has_memory(x, x->body_length, x->body_length))
-            return refuse(x, NO_MEMORY);
+            return reject(x, NO_MEMORY);
         buf_reserve(&x->body, MIN((size_t)x->body_length, HTTP_SERVER_CONNECTION_BYTES));
         x->public.has_body = true;
     }
@@ -365,17 +365,17 @@ static enum MHD_Result on_checked(struct exchange *x)
     return x->response ? respond_before_body(x) : begin_body(x);
 }
 
-// A small body is read first, which saves its request a visit to the core thread.
+// A small body is read before the access check, which saves one message to the core thread.
 static enum MHD_Result on_headers(struct exchange *x, const char *method)
 {
     const struct http_exchange *p = &x->public;
     take_headers(x, method);
     const char *problem = ambiguity(p);
     if (problem)
-        return refuse(x, (struct refusal){.status = MHD_HTTP_BAD_REQUEST, .text = problem});
+        return reject(x, (struct rejection){.status = MHD_HTTP_BAD_REQUEST, .text = problem});
     str_to_u64(http_header_find(p->headers, p->header_count, S("Content-Length")), &x->body_length);
     if (x->body_length > x->server->opt.body_bytes_max)
-        return refuse(x, TOO_LARGE);
+        return reject(x, TOO_LARGE);
     if (!x->server->access ||
         (x->body_length <= HTTP_SERVER_SMALL_BODY_BYTES &&
          http_header_find(p->headers, p->header_count, S("Transfer-Encoding")).n == 0))
@@ -390,13 +390,13 @@ static enum MHD_Result on_body(struct exchange *x, str data)
     struct http_server *s = x->server;
     x->public.has_body = true;
     if (x->body.n + data.n > s->opt.body_bytes_max)
-        return refuse_late(x, TOO_LARGE);
+        return reject_late(x, TOO_LARGE);
     if (!has_memory(x, x->body.n + data.n, data.n))
-        return refuse_late(x, NO_MEMORY);
+        return reject_late(x, NO_MEMORY);
     buf_put(&x->body, data);
     count_body(x, x->body.cap);
     if (s->bodies_bytes > s->bodies_bytes_max)
-        return refuse_late(x, TOO_BUSY);
+        return reject_late(x, TOO_BUSY);
     note_progress(x);
     return MHD_YES;
 }
@@ -412,7 +412,7 @@ static enum MHD_Result on_discarded(struct exchange *x, size_t *bytes)
     return MHD_YES;
 }
 
-// ---- handing over ---------------------------------------------------------------------------
+// ---- passing an exchange to the core thread ----------------------------------------------
 
 bool exchange_visit_core(struct exchange *x, void (*fn)(void *exchange))
 {
@@ -431,7 +431,7 @@ bool exchange_visit_core(struct exchange *x, void (*fn)(void *exchange))
 static void on_return(void *exchange)
 {
     struct exchange *x = exchange;
-    if (x->state == EXCHANGE_ORPHAN) {
+    if (x->state == EXCHANGE_ABANDONED) {
         list_remove(&x->link);
         loop_queue_send(&x->core->queue, &x->message, on_last_visit, x);
         return;
@@ -441,7 +441,7 @@ static void on_return(void *exchange)
         x->state = EXCHANGE_CHECKED;
     else
         x->state = x->response ? EXCHANGE_REPLIED : EXCHANGE_SENDING;
-    slot_mark_idle(x->core, x->slot); // to take it
+    slot_mark_idle(x->core, x->slot); // the server now waits for the client to read
     if (!x->is_suspended)
         return;
     x->is_suspended = false;
@@ -457,7 +457,7 @@ void exchange_return(struct exchange *x)
         loop_queue_send_later(&x->core->queue, &x->env->queue, &x->message, on_return, x);
 }
 
-// The kernel also receives while the process is paused.
+// The kernel's time is used because the kernel also receives while the process is paused.
 mono_ns socket_received_at(int fd)
 {
     struct tcp_info info;
@@ -515,7 +515,7 @@ enum MHD_Result exchange_on_request(void *cls, UNUSED struct MHD_Connection *con
     case EXCHANGE_AWAY:
     case EXCHANGE_SENDING:
         return MHD_YES;
-    case EXCHANGE_ORPHAN:
+    case EXCHANGE_ABANDONED:
         break;
     }
     return MHD_NO;

@@ -8,55 +8,55 @@
 #include "base/io/http_server/web_config.h"
 #include "base/io/net/accept.h"
 
-// The core thread's. Daemons read what does not change, and count in what is atomic.
+// Owned by the core thread. Daemons only read its constant members and update its atomic ones.
 struct http_server {
     struct env_uv *env;
     struct list link;               // env_uv.servers
-    struct http_server_options opt; // `listen` and `web_config` are gone; `counts` is never NULL
-    struct http_server_counts own_counts; // where the options have none, and in the end
-    struct web_access *access;            // NULL: no checks and no TLS
+    struct http_server_options opt; // `listen` and `web_config` are cleared; `counts` is never NULL
+    struct http_server_counts own_counts; // used if the options have no counts, and after the stop
+    struct web_access *access;            // NULL: no access checks and no TLS
     bool has_tls;
     dur_ns receive_idle;     // HTTP_SERVER_RECEIVE_IDLE
     size_t bodies_bytes_max; // HTTP_SERVER_BODIES_BYTES_MAX
 
     struct acceptor acceptor;
-    struct list pending;                         // struct pending_connection
-    mono_ns logged_at;                           // a rejected one; 0: never
-    struct http_daemon *daemons[HTTP_LOOPS_MAX]; // by loop; NULL: none yet
+    struct list pending; // struct pending_connection
+    mono_ns logged_at;   // when a rejected connection was last logged; 0: never
+    struct http_daemon *daemons[HTTP_LOOPS_MAX]; // indexed by loop; NULL until it is needed
     size_t connection_counts[HTTP_LOOPS_MAX];
 
     atomic_size_t active_count; // exchanges with a connection
-    atomic_size_t bodies_bytes; // memory of all request bodies
+    atomic_size_t bodies_bytes; // the memory of all request bodies
 
-    bool is_ending; // no request is handled any more
+    bool is_ending; // the server handles no more requests
     mono_ns grace_end;
     struct timer stop_timer;
     void (*on_stopped)(void *);
     void *stop_owner;
 };
 
-// A server's microhttpd on one loop; that loop's.
+// A server's microhttpd instance on one event loop. Owned by that loop's thread.
 struct http_daemon {
     struct env_uv *env;
     struct http_server *server;
     struct MHD_Daemon *mhd;
     int epoll_fd;
-    struct turn_hook hook;
-    struct timer run_timer; // microhttpd wants to be run
+    struct iteration_hook hook;
+    struct timer run_timer; // fires at microhttpd's next timeout
     bool needs_run;         // a connection has been added or resumed
 
-    struct list arriving;  // struct connection: microhttpd has not spoken of them yet; newest first
-    struct list active;    // struct exchange: every one with a connection
-    struct list receiving; // those whose request is still coming, by last progress
-    struct list kept;      // for reuse
+    struct list arriving;  // struct connection that microhttpd has not reported yet; newest first
+    struct list active;    // struct exchange that has a connection
+    struct list receiving; // exchanges with an incomplete request, ordered by last progress
+    struct list kept;      // finished exchanges, kept for reuse
     size_t kept_count;
     struct timer receive_timer;
 
     bool is_stopping;
-    bool is_ending; // no request is taken or answered any more
+    bool is_ending; // the daemon accepts no more requests and sends no more responses
 };
 
-// Made and freed by the core thread, its daemon's in between.
+// The core thread creates and frees a connection. In between, its daemon's thread owns it.
 struct connection {
     struct loop_message message;
     struct list link; // http_daemon.arriving
@@ -65,62 +65,63 @@ struct connection {
     struct client_slot slot;
     struct addr peer;
     mono_ns opened_at;
-    mono_ns waiting_since; // socket_received_at, when it was accepted; 0: it had not waited
+    mono_ns waiting_since; // socket_received_at at accept time; 0: the client had not waited
     uint64_t request_count;
-    struct web_tls *tls; // NULL: plain
+    struct web_tls *tls; // NULL: plain HTTP
 };
 
-// When the kernel last received data, or else the connection; at most 10 ms late. 0: not TCP.
+// Returns when the kernel last received data on the socket or, without data, the connection. The
+// result is at most 10 ms late. Returns 0 if the socket is not TCP.
 mono_ns socket_received_at(int fd);
 
 enum exchange_state {
     EXCHANGE_NEW,        // only the request line is known
-    EXCHANGE_CHECKED,    // back from the access check before its body, with a response if refused
-    EXCHANGE_RECEIVING,  // headers are known, the body comes
-    EXCHANGE_DISCARDING, // the same, and a refusal waits for its end
-    EXCHANGE_AWAY,       // at the core thread, for its reply or the next piece of that
-    EXCHANGE_REPLIED,    // the response waits for microhttpd to ask again
-    EXCHANGE_SENDING,    // in microhttpd's hands
-    EXCHANGE_ORPHAN,     // away, and the connection is gone
+    EXCHANGE_CHECKED,    // the early access check is done; `response` is set if it failed
+    EXCHANGE_RECEIVING,  // the headers are known, and the body is being received
+    EXCHANGE_DISCARDING, // the body is being discarded; an error response waits for its end
+    EXCHANGE_AWAY,       // the core thread has the exchange, to produce the reply or its next piece
+    EXCHANGE_REPLIED,    // the response waits for microhttpd's next callback
+    EXCHANGE_SENDING,    // microhttpd is sending the response
+    EXCHANGE_ABANDONED,  // the connection closed while the core thread had the exchange
 };
 
 enum exchange_access { ACCESS_UNCHECKED, ACCESS_CHECKING, ACCESS_CHECKED };
 
 struct exchange {
-    struct env_uv *env, *core;  // its daemon's loop, and the core thread's: perhaps the same
+    struct env_uv *env, *core;  // the daemon's loop and the core loop, which may be the same
     struct http_server *server; // lives until all its daemons' messages have run
 
-    // The core thread's while it is away.
+    // The core thread owns these members in the state EXCHANGE_AWAY.
     struct loop_message message;
     struct http_exchange public;
     struct arena mem;
     struct buf body;
     struct http_header *access_headers; // added to the reply
     size_t access_header_count;
-    struct http_reply reply; // status, next, done, owner
+    struct http_reply reply; // only status, next, done and owner are kept
     struct MHD_Response *response;
-    struct buf reply_body; // the whole one, or the current piece of a stream
-    size_t reply_sent;     // of the current piece
+    struct buf reply_body; // the whole body, or the current piece of a streamed one
+    size_t reply_sent;     // the bytes of reply_body that have been sent
     bool is_last_piece, is_cut_off;
 
-    // Always its loop's.
+    // The daemon's thread always owns these members.
     enum exchange_state state;
-    enum exchange_access access; // the core thread reads it while the exchange is away
-    uint64_t body_length;        // announced; 0: none, or chunked
+    enum exchange_access access; // the core thread reads it in the state EXCHANGE_AWAY
+    uint64_t body_length;        // Content-Length; 0: no body, or a chunked one
     struct http_daemon *daemon;
     struct MHD_Connection *connection;
-    struct client_slot *slot; // the connection's
-    struct list link;         // http_daemon.active, .kept or env_uv.orphans
+    struct client_slot *slot; // points into struct connection
+    struct list link;         // http_daemon.active, .kept or env_uv.abandoned
     struct list receive_link; // http_daemon.receiving
     mono_ns last_progress;
-    size_t body_counted; // its part of http_server.bodies_bytes
+    size_t body_counted; // the bytes that it has added to http_server.bodies_bytes
     bool is_suspended;
 };
 
 // ---- http_server.c: on the core thread -----------------------------------------------------
 
 void http_server_add_connection(struct http_server *s, int fd /* takes */, const struct addr *peer);
-void http_server_on_headers(void *exchange); // the access check alone
+void http_server_on_headers(void *exchange); // only checks access, before a large body is read
 void http_server_on_request(void *exchange);
 void http_server_on_closed(void *connection);
 
@@ -128,8 +129,8 @@ void http_server_on_closed(void *connection);
 
 struct http_daemon *http_daemon_new(struct http_server *s, struct env_uv *loop); // NULL: failed
 void http_daemon_add(struct connection *c);
-void http_daemon_stop(struct http_daemon *d); // replies close their connections; none is prepared
-// Closes every connection; what is away becomes an orphan. Free it when its messages have run.
+void http_daemon_stop(struct http_daemon *d); // from now on, each reply closes its connection
+// Closes every connection. Free the daemon only after its queued messages have run.
 void http_daemon_end(struct http_daemon *d);
 
 // ---- http_exchange.c: on the daemon's loop -------------------------------------------------
@@ -138,8 +139,8 @@ void exchanges_init(struct http_daemon *d);
 void exchanges_abort(struct http_daemon *d);
 void exchanges_free(struct http_daemon *d); // after microhttpd has stopped
 
-// fn(x) on the core thread, where exchange_return sends it back, at once or later. True: it is back
-// already. False: its connection is suspended until then.
+// Runs fn(x) on the core thread, which calls exchange_return at once or later. Returns true if that
+// has already happened. Otherwise the connection is suspended until it does.
 bool exchange_visit_core(struct exchange *x, void (*fn)(void *exchange));
 void exchange_return(struct exchange *x);
 
@@ -156,10 +157,10 @@ void exchange_on_completed(void *cls, struct MHD_Connection *connection, void **
 // ---- http_accept.c -------------------------------------------------------------------------
 
 void http_accept_start(struct http_server *s, int listen_fd /* takes */);
-void http_accept_stop(struct http_server *s); // closes the listening socket; again: nothing
+void http_accept_stop(struct http_server *s); // closes the listening socket; idempotent
 
 // ---- http_reply.c --------------------------------------------------------------------------
 
 void exchange_reply(struct http_exchange *public, const struct http_reply *reply);
-void exchange_tell_done(struct exchange *x); // on the core thread, as the reply; again: nothing
-enum MHD_Result exchange_queue_response(struct exchange *x); // microhttpd has asked
+void exchange_call_done(struct exchange *x); // calls reply.done once; core thread only
+enum MHD_Result exchange_queue_response(struct exchange *x); // only in a microhttpd callback

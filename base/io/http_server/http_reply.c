@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/io/http_server/http_exchange.h"
 
-void exchange_tell_done(struct exchange *x)
+void exchange_call_done(struct exchange *x)
 {
     void (*done)(void *) = x->reply.done;
     x->reply.done = NULL;
@@ -20,7 +20,7 @@ static void make_piece(void *exchange)
     x->reply_sent = 0;
     x->is_cut_off = x->server->is_ending;
     if (x->is_cut_off)
-        exchange_tell_done(x);
+        exchange_call_done(x);
     else
         x->is_last_piece = !x->reply.next(x->reply.owner, &x->reply_body);
     exchange_return(x);

@@ -40,8 +40,8 @@ struct http_server *http_server_new(struct env *env, const struct http_server_op
                                     struct addr *ret_bound, struct err *err);
 void http_server_stop(struct http_server *server, dur_ns grace, void (*on_stopped)(void *),
                       void *owner);
-void http_servers_drop(struct env_uv *e); // frees all servers at once, without callbacks
-void http_orphans_drop(struct env_uv *e); // frees the exchanges that never got a reply
+void http_servers_drop(struct env_uv *e);   // frees all servers at once, without callbacks
+void http_abandoned_drop(struct env_uv *e); // frees the exchanges that never got a reply
 
 // Listens on "host:port" or ":port", where the port is a number or a service name. Returns the
 // socket, or -1 with Go's error text.

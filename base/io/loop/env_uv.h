@@ -27,7 +27,7 @@ struct env_uv_options {
     const char *resolv_conf;
     uint16_t dns_port; // the port of the name servers; 0: 53
     // Called once per loop iteration with the time that the loop was busy. May be NULL.
-    void (*on_turn)(void *owner, dur_ns busy);
+    void (*on_iteration)(void *owner, dur_ns busy);
     void *owner;
 };
 

@@ -22,8 +22,8 @@ struct tls_trusts;
 struct workers;
 
 // A callback that runs once per loop iteration, just before the loop polls.
-struct turn_hook {
-    struct list link; // env_uv.turn_hooks
+struct iteration_hook {
+    struct list link; // env_uv.iteration_hooks
     void (*fn)(void *owner);
     void *owner;
 };
@@ -47,13 +47,13 @@ struct env_uv {
     bool is_stopping;
     bool is_closing; // inside env_uv_free
 
-    struct list turn_hooks;
+    struct list iteration_hooks;
     struct list signals;        // struct signal_handler
     struct list udps;           // struct udp
     struct list listeners;      // struct listener
     struct list streams;        // struct stream
     struct list servers;        // struct http_server
-    struct list orphans;        // exchanges that outlived their server
+    struct list abandoned;      // exchanges that outlived their server
     struct list replaces;       // struct replacement: those with a piece to write, one at a time
     struct list acceptors;      // struct acceptor
     struct list idle_slots;     // struct client_slot, longest idle first
@@ -73,7 +73,7 @@ struct env_uv {
     struct tls_trusts *trusts; // NULL until first used
     struct env_uv_counts counts;
 
-    uint64_t idle_ns_seen; // for on_turn
+    uint64_t idle_ns_seen; // for on_iteration
     mono_ns iteration_began;
     char *read_buffer; // READ_BUFFER_BYTES; used by one callback at a time
 };

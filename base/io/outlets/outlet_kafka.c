@@ -62,7 +62,7 @@ static void report(struct kafka *k, size_t lost, rd_kafka_resp_err_t code, const
     bool is_late = code == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT || code == RD_KAFKA_RESP_ERR__TIMED_OUT;
     bool is_brokers = code > RD_KAFKA_RESP_ERR__END;
     err_set(&why, is_late ? ERR_TIMEOUT : is_brokers ? ERR_INVALID : ERR_NETWORK, "%s", text);
-    k->owner.on_trouble(k->owner.owner, lost, &why);
+    k->owner.on_outlet_error(k->owner.owner, lost, &why);
 }
 
 static void on_error(UNUSED rd_kafka_t *producer, int code, const char *text, void *owner)
@@ -124,7 +124,7 @@ static int on_connect(int fd, const struct sockaddr *to, UNUSED int to_bytes, co
 static void on_tunnel_error(void *owner, const struct err *why)
 {
     struct kafka *k = owner;
-    k->owner.on_trouble(k->owner.owner, 0, why);
+    k->owner.on_outlet_error(k->owner.owner, 0, why);
 }
 
 static bool open_tunnel(struct kafka *k, const struct httpconf_tls *tls, struct err *err)

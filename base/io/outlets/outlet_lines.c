@@ -108,7 +108,7 @@ static void report(const struct lines *l)
         lost++;
     err_os(&why, ERR_IO, l->errnum, "%s %s", l->fd < 0 ? "open" : "write",
            l->path ? l->path : "/dev/stdout");
-    l->owner.on_trouble(l->owner.owner, lost, &why);
+    l->owner.on_outlet_error(l->owner.owner, lost, &why);
 }
 
 static void on_written(void *job);

@@ -190,6 +190,6 @@ str sd_url_at(const struct sd_url *url, str address, struct arena *mem)
     struct buf text = {.mem = mem};
     buf_put(&text, url->before);
     buf_put(&text, address);
-    buf_put(&text, url->behind);
+    buf_put(&text, url->after);
     return buf_str(&text);
 }

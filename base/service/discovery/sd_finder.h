@@ -35,7 +35,7 @@ void sd_finder_free(struct sd_finder *f); // NULL is fine
 // A URL split around its srv+ host, which each discovered address replaces: "https://u:p@" "name"
 // "/prefix".
 struct sd_url {
-    str before, srv_name, behind;
+    str before, srv_name, after;
 };
 
 // Returns false unless the host begins with srv+. A port is dropped, because SRV records have one.

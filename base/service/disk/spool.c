@@ -13,7 +13,7 @@ struct spool *spool_open(struct env *env, const struct spool_options *opt, struc
     struct spool *s = mem_new(struct spool);
     s->env = env;
     s->opt = *opt;
-    s->opt.folder = arena_str(&s->mem, opt->folder);
+    s->opt.directory = arena_str(&s->mem, opt->directory);
     list_init(&s->segments);
     list_init(&s->trash);
     if (spool_disk_open(s, err))
@@ -89,7 +89,7 @@ static void count_dropped(struct spool *s, uint64_t rows, const char *why)
         return;
     s->complain_at = env_mono(s->env) + COMPLAINT_INTERVAL;
     log_printf(&s->env->log, LOG_ERROR, LOG_WHERE, "queue \"%.*s\" drops rows, %llu so far: %s",
-               STR(s->opt.folder), (unsigned long long)s->dropped_rows, why);
+               STR(s->opt.directory), (unsigned long long)s->dropped_rows, why);
 }
 
 static void skip_to(struct spool *s, uint64_t row, const char *why)

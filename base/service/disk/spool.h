@@ -26,7 +26,7 @@
 struct spool;
 
 struct spool_options {
-    str folder;                     // created if missing
+    str directory;                  // created if missing
     uint64_t bytes_max;             // the total file size, from SPOOL_BYTES_MIN to SPOOL_BYTES_MAX
     void (*on_loaded)(void *owner); // a segment was loaded, so spool_take may succeed again
     void *owner;
@@ -69,4 +69,4 @@ void spool_confirm(struct spool *s, uint64_t row);
 struct spool_stats spool_stats(const struct spool *s);
 
 // Returns an env_glob pattern for `names` in the directory, whose own name is escaped.
-str spool_pattern(str folder, const char *names, struct arena *mem);
+str spool_pattern(str directory, const char *names, struct arena *mem);

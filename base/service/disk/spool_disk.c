@@ -14,7 +14,7 @@
 
 static str path_of(const struct spool *s, const struct segment *g, struct buf *path)
 {
-    buf_printf(path, "%.*s/", STR(s->opt.folder));
+    buf_printf(path, "%.*s/", STR(s->opt.directory));
     buf_put_segment_name(path, g);
     return buf_str(path);
 }
@@ -22,7 +22,7 @@ static str path_of(const struct spool *s, const struct segment *g, struct buf *p
 static void warn(const struct spool *s, const struct err *err)
 {
     if (err->code != ERR_NONE)
-        log_printf(&s->env->log, LOG_WARN, LOG_WHERE, "queue \"%.*s\": %.*s", STR(s->opt.folder),
+        log_printf(&s->env->log, LOG_WARN, LOG_WHERE, "queue \"%.*s\": %.*s", STR(s->opt.directory),
                    STR(err_str(err)));
 }
 
@@ -38,7 +38,7 @@ static void begin_failing(struct spool *s, str why)
 {
     if (!s->is_failing)
         log_printf(&s->env->log, LOG_ERROR, LOG_WHERE, "queue \"%.*s\" continues in memory: %.*s",
-                   STR(s->opt.folder), STR(why));
+                   STR(s->opt.directory), STR(why));
     s->is_failing = true;
 }
 
@@ -46,7 +46,7 @@ static void end_failing(struct spool *s)
 {
     if (s->is_failing)
         log_printf(&s->env->log, LOG_INFO, LOG_WHERE, "queue \"%.*s\" is on the disk again",
-                   STR(s->opt.folder));
+                   STR(s->opt.directory));
     s->is_failing = false;
 }
 
@@ -272,8 +272,8 @@ bool spool_disk_open(struct spool *s, struct err *err)
     timer_init(&s->silence, on_silence, s);
     timer_init(&s->write_pause, on_pause_over, s);
     timer_init(&s->load_pause, on_pause_over, s);
-    str pattern = spool_pattern(s->opt.folder, "*" SEGMENT_SUFFIX, &mem);
-    if (!env_dir_make(s->env, s->opt.folder, err) ||
+    str pattern = spool_pattern(s->opt.directory, "*" SEGMENT_SUFFIX, &mem);
+    if (!env_dir_make(s->env, s->opt.directory, err) ||
         !env_glob(s->env, pattern, &mem, &paths, &count, err))
         return false;
     for (size_t i = 0; i < count; i++) {
@@ -285,13 +285,13 @@ bool spool_disk_open(struct spool *s, struct err *err)
     return count == 0 || read_last(s, paths[count - 1], err);
 }
 
-str spool_pattern(str folder, const char *names, struct arena *mem)
+str spool_pattern(str directory, const char *names, struct arena *mem)
 {
     struct buf pattern = {.mem = mem};
-    for (size_t i = 0; i < folder.n; i++) {
-        if (strchr("*?[\\", folder.p[i]))
+    for (size_t i = 0; i < directory.n; i++) {
+        if (strchr("*?[\\", directory.p[i]))
             buf_put_c(&pattern, '\\');
-        buf_put_c(&pattern, folder.p[i]);
+        buf_put_c(&pattern, directory.p[i]);
     }
     buf_printf(&pattern, "/%s", names);
     return buf_str(&pattern);

@@ -11,7 +11,7 @@
 
 struct loop {
     struct env *env;
-    struct turn_hook hook;
+    struct iteration_hook hook;
     struct timer deadline;
     const int *counter; // waited for
     int wanted;
@@ -50,8 +50,8 @@ static inline void loop_init_with(struct loop *l, const struct env_uv_options *o
         env_uv_of(l->env)->options.http_loops = 4;
         env_uv_of(l->env)->core_connections_max = 0;
     }
-    l->hook = (struct turn_hook){.fn = loop_on_turn, .owner = l};
-    list_append(&env_uv_of(l->env)->turn_hooks, &l->hook.link);
+    l->hook = (struct iteration_hook){.fn = loop_on_turn, .owner = l};
+    list_append(&env_uv_of(l->env)->iteration_hooks, &l->hook.link);
     timer_init(&l->deadline, loop_on_deadline, l);
 }
 

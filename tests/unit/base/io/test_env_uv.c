@@ -63,7 +63,7 @@ static void timers_fire_in_order_of_deadline_then_of_setting(void **state)
 }
 
 struct toil { // of timers that take long
-    struct turn_hook hook;
+    struct iteration_hook hook;
     struct env *env;
     int done, turns;
 };
@@ -89,7 +89,7 @@ static void timers_leave_time_for_sockets(void **state)
     loop_init(&l);
     struct toil all = {.env = l.env, .hook = {.fn = on_toil_turn, .owner = &all}};
     struct timer timers[12];
-    list_append(&env_uv_of(l.env)->turn_hooks, &all.hook.link);
+    list_append(&env_uv_of(l.env)->iteration_hooks, &all.hook.link);
     for (size_t i = 0; i < ARRAY_LEN(timers); i++) {
         timer_init(&timers[i], on_toil, &all);
         env_timer_set(l.env, &timers[i], env_mono(l.env));
@@ -109,7 +109,7 @@ static int slice_steps(struct env *env)
 {
     struct slice slice = slice_begin(env, 1 << 20);
     int steps = 0;
-    while (slice_goes_on(&slice))
+    while (slice_has_time(&slice))
         steps++;
     return steps;
 }
@@ -312,7 +312,7 @@ struct turns {
     dur_ns busy_max;
 };
 
-static void on_turn(void *owner, dur_ns busy)
+static void on_iteration(void *owner, dur_ns busy)
 {
     struct turns *t = owner;
     t->count++;
@@ -331,7 +331,7 @@ static void busy_turns_are_reported_and_waiting_is_not(void **state)
     (void)state;
     struct turns turns = {0};
     struct loop l;
-    loop_init_with(&l, &(struct env_uv_options){.on_turn = on_turn, .owner = &turns});
+    loop_init_with(&l, &(struct env_uv_options){.on_iteration = on_iteration, .owner = &turns});
     struct timer timer;
     timer_init(&timer, burn, l.env);
     env_timer_after(l.env, &timer, DUR_MS(1));

@@ -765,7 +765,7 @@ static void waiting_costs_no_turns(void **state)
     (void)state;
     int turns = 0;
     struct loop l;
-    loop_init_with(&l, &(struct env_uv_options){.on_turn = count_turn, .owner = &turns});
+    loop_init_with(&l, &(struct env_uv_options){.on_iteration = count_turn, .owner = &turns});
     struct web w;
     web_init(&w, &l);
     struct answer idle = {0};

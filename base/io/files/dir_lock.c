@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/io/files/folder_lock.h"
+#include "base/io/files/dir_lock.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +9,7 @@
 #include "base/core/arena.h"
 #include "base/io/loop/io.h"
 
-bool folder_lock(str path, struct err *err)
+bool dir_lock(str path, struct err *err)
 {
     defer(arena_done) struct arena mem = {0};
     int fd = open(arena_c(&mem, path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
