@@ -10,30 +10,6 @@ static const double SIZE_BUCKETS[] = {100, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8};
 
 // ---- tables ------------------------------------------------------------------------------------
 
-void am_metrics_set(struct metrics *r, const struct am_metric *rows, size_t count,
-                    const char *label_names, const str *label_values)
-{
-    for (const struct am_metric *row = rows; row < rows + count; row++) {
-        struct metric_family *f =
-            metrics_family(r, row->kind, row->name, row->help, label_names, NULL, 0);
-        if (row->kind == METRIC_SUMMARY) {
-            struct histogram *summary = histogram_get(f, label_values);
-            summary->count = row->count;
-            summary->sum = row->value;
-        } else {
-            metric_set(metric_get(f, label_values), row->value);
-        }
-    }
-}
-
-struct metric_family *am_metrics_emptied(struct metrics *r, enum metric_kind kind, const char *name,
-                                         const char *label_names, const char *help)
-{
-    struct metric_family *f = metrics_family(r, kind, name, help, label_names, NULL, 0);
-    metric_remove_all(f);
-    return f;
-}
-
 // ---- HTTP --------------------------------------------------------------------------------------
 
 static str method_label(str method, char room[8])
@@ -79,21 +55,21 @@ static void register_http(struct am_metrics *m)
 
 static void collect_http(struct metrics *r, const struct am_web *web)
 {
-    const struct am_metric gets[] = {
+    const struct metric_value gets[] = {
         GAUGE("alertmanager_http_requests_in_flight", web->counts.gets_open,
               "GET requests in flight."),
         COUNTER("alertmanager_http_concurrency_limit_exceeded_total", web->counts.gets_refused,
                 "GET requests rejected because too many were in flight."),
     };
-    am_metrics_set(r, gets, ARRAY_LEN(gets), "method=get", NULL);
-    const struct am_metric rows[] = {
+    metrics_set(r, gets, ARRAY_LEN(gets), "method=get", NULL);
+    const struct metric_value rows[] = {
         GAUGE("tocsin_http_connections", web->connections.open, "Open connections of clients."),
         COUNTER("tocsin_http_connections_displaced_total", web->connections.displaced,
                 "Idle connections closed to make room for new ones."),
         COUNTER("tocsin_http_accept_errors_total", web->connections.accept_errors,
                 "Failures to accept a connection; accepting is retried."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
 }
 
 // ---- alerts ------------------------------------------------------------------------------------
@@ -129,27 +105,27 @@ void am_metrics_unwatch_alerts(struct am *am)
 static void collect_received(struct metrics *r, const struct am_api_counts *counts)
 {
     struct metric_family *received =
-        am_metrics_emptied(r, METRIC_COUNTER, "alertmanager_alerts_received_total",
-                           "status,version=v2", "Alerts received, valid or not, by status.");
+        metrics_emptied(r, METRIC_COUNTER, "alertmanager_alerts_received_total",
+                        "status,version=v2", "Alerts received, valid or not, by status.");
     metric_set(metric_get(received, &S("firing")), (double)counts->received_firing);
     metric_set(metric_get(received, &S("resolved")), (double)counts->received_resolved);
-    am_metrics_set(r,
-                   &COUNTER("alertmanager_alerts_invalid_total", counts->invalid,
-                            "Alerts received that were invalid."),
-                   1, "version=v2", NULL);
+    metrics_set(r,
+                &COUNTER("alertmanager_alerts_invalid_total", counts->invalid,
+                         "Alerts received that were invalid."),
+                1, "version=v2", NULL);
 }
 
 static void collect_shedding(struct metrics *r, const struct alert_shedding *s)
 {
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         COUNTER("tocsin_alerts_shed_total", s->rejected_count,
                 "New alerts that were rejected because memory was short."),
         COUNTER("tocsin_alert_annotations_shed_total", s->ignored_text_count,
                 "Resent alerts that kept their annotations because memory was short."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
 
-    struct metric_family *names = am_metrics_emptied(
+    struct metric_family *names = metrics_emptied(
         r, METRIC_GAUGE, "tocsin_shed_name_alerts", "name",
         "Stored alerts of each name whose new alerts were rejected in the last 5 minutes.");
     const struct shed_name *name;
@@ -160,21 +136,21 @@ static void collect_shedding(struct metrics *r, const struct alert_shedding *s)
 static void collect_store(struct metrics *r, const struct am *am)
 {
     struct alerts_stats s = alerts_stats(am->alerts);
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         GAUGE("alertmanager_alerts_per_alert_limit", MAX(am->opt.alerts_per_name_limit, 0),
               "Maximum number of alerts with one name; 0: unlimited."),
         GAUGE("tocsin_alerts_stored", s.count, "Alerts held, resolved ones included."),
         COUNTER("tocsin_alerts_refused_total", s.refused_full,
                 "Alerts rejected because the store was full."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
     if (!am->opt.features.alert_names_in_metrics && s.limited)
         metric_set(metric_get(am->metrics->limited, NULL), (double)s.limited);
 
     // Every version that is stored goes to each subscriber.
     struct metric_family *writes =
-        am_metrics_emptied(r, METRIC_COUNTER, "alertmanager_alerts_subscriber_channel_writes_total",
-                           "subscriber", "Alert updates passed to each internal subscriber.");
+        metrics_emptied(r, METRIC_COUNTER, "alertmanager_alerts_subscriber_channel_writes_total",
+                        "subscriber", "Alert updates passed to each internal subscriber.");
     double count = (double)(s.created + s.merged);
     if (count > 0) {
         metric_set(metric_get(writes, &S("dispatcher")), count);
@@ -197,9 +173,9 @@ static void collect_alerts(struct am *am)
     struct am_metrics *m = am->metrics;
     const struct dispatcher *d = am->runtime ? am->runtime->dispatcher : NULL;
     size_t counts[ALERT_STATE_COUNT] = {0};
-    struct metric_family *f = am_metrics_emptied(m->registry, METRIC_GAUGE, "alertmanager_alerts",
-                                                 m->has_group_keys ? "group_key,state" : "state",
-                                                 "Unresolved alerts in groups, by state.");
+    struct metric_family *f = metrics_emptied(m->registry, METRIC_GAUGE, "alertmanager_alerts",
+                                              m->has_group_keys ? "group_key,state" : "state",
+                                              "Unresolved alerts in groups, by state.");
     if (!d || !dispatcher_is_running(d))
         return;
     if (!m->has_group_keys) {
@@ -223,7 +199,7 @@ static void collect_alerts(struct am *am)
 static void collect_dispatcher(struct metrics *r, const struct am *am)
 {
     const struct dispatch_stats *s = &am->delivery.dispatch_stats;
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         GAUGE("alertmanager_dispatcher_aggregation_groups",
               am->runtime ? dispatcher_group_count(am->runtime->dispatcher) : 0,
               "Aggregation groups."),
@@ -236,14 +212,14 @@ static void collect_dispatcher(struct metrics *r, const struct am *am)
         SUMMARY("alertmanager_dispatcher_alert_processing_duration_seconds", s->alerts,
                 s->alert_seconds, "Time to put an alert into its groups, in seconds."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
 }
 
 static void collect_config(struct metrics *r, const struct am *am)
 {
     static const struct config NONE;
     const struct config *config = am->runtime ? am->runtime->config : &NONE;
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         GAUGE("alertmanager_cluster_enabled", am->cluster != NULL,
               "Whether clustering is enabled."),
         GAUGE("alertmanager_receivers", config->routed_receivers,
@@ -258,15 +234,15 @@ static void collect_config(struct metrics *r, const struct am *am)
               (double)am->reload.succeeded_at / 1e9,
               "When the active configuration was loaded, in Unix seconds."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
 }
 
 static void collect_build(struct metrics *r)
 {
     const str labels[] = {S(AM_BRANCH),         S(AM_ARCH),   S("linux"),   S(AM_TOOLCHAIN),
                           str_c(TOCSIN_COMMIT), S("unknown"), S(AM_VERSION)};
-    am_metrics_set(r, &GAUGE("alertmanager_build_info", 1, "The build, with the value 1."), 1,
-                   "branch,goarch,goos,goversion,revision,tags,version", labels);
+    metrics_set(r, &GAUGE("alertmanager_build_info", 1, "The build, with the value 1."), 1,
+                "branch,goarch,goos,goversion,revision,tags,version", labels);
 }
 
 // ---- health problems ---------------------------------------------------------------------------
@@ -276,13 +252,13 @@ static void collect_health(struct metrics *r, struct am *am)
     defer(arena_done) struct arena mem = {0};
     struct health_problems now = health_problems_now(am, &mem);
     for (enum health_problem_kind kind = 0; kind < PROBLEM_KIND_COUNT; kind++)
-        am_metrics_set(
+        metrics_set(
             r, &GAUGE("tocsin_troubles", now.by_kind[kind], "Current health problems, by kind."), 1,
             "kind", (str[]){health_problem_kind_str(kind)});
 
     struct metric_family *since =
-        am_metrics_emptied(r, METRIC_GAUGE, "tocsin_trouble_since_timestamp_seconds", "kind,name",
-                           "When a current health problem began, in Unix seconds.");
+        metrics_emptied(r, METRIC_GAUGE, "tocsin_trouble_since_timestamp_seconds", "kind,name",
+                        "When a current health problem began, in Unix seconds.");
     for (size_t i = 0; i < now.count; i++) {
         const struct health_problem *t = &now.items[i];
         const str labels[] = {health_problem_kind_str(t->kind), t->name};

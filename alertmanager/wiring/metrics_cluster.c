@@ -9,7 +9,7 @@
 
 static void collect_totals(struct metrics *r, const struct cluster_stats *s)
 {
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         GAUGE(CLUSTER "_members", s->members, "Peers in the cluster, this one included."),
         GAUGE(CLUSTER "_failed_peers", s->failed_peers, "Peers that can't be reached."),
         GAUGE(CLUSTER "_health_score", s->health_score, "Health score of this peer; 0 is healthy."),
@@ -52,13 +52,13 @@ static void collect_totals(struct metrics *r, const struct cluster_stats *s)
         COUNTER(REPLICATION "_frames_refused_total", s->frames_rejected,
                 "Messages on connections between Tocsin peers that were malformed or too large."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
 }
 
 static void collect_messages(struct metrics *r, const struct cluster_stats *s,
                              enum cluster_msg type, str name)
 {
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         COUNTER(CLUSTER "_messages_received_total", s->messages_received[type],
                 "Gossip messages received."),
         COUNTER(CLUSTER "_messages_received_size_total", s->messages_received_bytes[type],
@@ -67,12 +67,12 @@ static void collect_messages(struct metrics *r, const struct cluster_stats *s,
         COUNTER(CLUSTER "_messages_sent_size_total", s->messages_sent_bytes[type],
                 "Bytes of gossip messages sent."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "msg_type", &name);
+    metrics_set(r, rows, ARRAY_LEN(rows), "msg_type", &name);
 }
 
 static void collect_tls(struct metrics *r, const struct cluster_stats *s)
 {
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         COUNTER(TLS "_packet_bytes_sent_total", s->tls.packet_bytes_sent,
                 "Bytes of packets sent over TLS."),
         COUNTER(TLS "_packet_bytes_received_total", s->tls.packet_bytes_received,
@@ -86,11 +86,11 @@ static void collect_tls(struct metrics *r, const struct cluster_stats *s)
         COUNTER("tocsin_cluster_tls_packets_dropped_total", s->tls.packets_dropped,
                 "Packets whose receiver could not be reached or was too slow."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
 
     struct metric_family *errors =
-        am_metrics_emptied(r, METRIC_COUNTER, TLS "_write_errors_total", "connection_type",
-                           "Connections that could not be made or broke.");
+        metrics_emptied(r, METRIC_COUNTER, TLS "_write_errors_total", "connection_type",
+                        "Connections that could not be made or broke.");
     metric_set(metric_get(errors, &S("packet")), (double)s->tls.write_errors[TRANSPORT_PACKET]);
     metric_set(metric_get(errors, &S("stream")), (double)s->tls.write_errors[TRANSPORT_STREAM]);
 }
@@ -107,7 +107,7 @@ static void set_histogram(struct histogram *h, const uint64_t *counts, size_t co
 
 static void collect_channel(struct metrics *r, const struct cluster_channel_stats *s)
 {
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         COUNTER(OVERSIZED "_failure_total", s->oversize_failed,
                 "Deliveries of messages too large for a packet that failed."),
         COUNTER(OVERSIZED "_sent_total", s->oversize_sent,
@@ -124,7 +124,7 @@ static void collect_channel(struct metrics *r, const struct cluster_channel_stat
         COUNTER(REPLICATION "_queries_incomplete_total", s->queries_incomplete,
                 "Queries to which a peer did not respond in time."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "key", &s->key);
+    metrics_set(r, rows, ARRAY_LEN(rows), "key", &s->key);
     struct metric_family *durations =
         metrics_family(r, METRIC_HISTOGRAM, "alertmanager_oversize_gossip_message_duration_seconds",
                        "Duration of delivering messages too large for a packet, in seconds.", "key",
@@ -136,8 +136,8 @@ static void collect_channel(struct metrics *r, const struct cluster_channel_stat
 static void collect_probes(struct metrics *r, const struct cluster_stats *s)
 {
     struct metric_family *alive =
-        am_metrics_emptied(r, METRIC_COUNTER, CLUSTER "_alive_messages_total", "peer",
-                           "Alive messages received from peers.");
+        metrics_emptied(r, METRIC_COUNTER, CLUSTER "_alive_messages_total", "peer",
+                        "Alive messages received from peers.");
     struct metric_family *pings = metrics_family(r, METRIC_HISTOGRAM, CLUSTER "_pings_seconds",
                                                  "Round trips of probes, in seconds.", "peer",
                                                  cluster_ping_bounds_s, CLUSTER_PING_BUCKETS);
@@ -155,12 +155,12 @@ static void collect_probes(struct metrics *r, const struct cluster_stats *s)
 static void collect_lags(struct metrics *r, const struct cluster_stats *s)
 {
     struct metric_family *bytes =
-        am_metrics_emptied(r, METRIC_GAUGE, REPLICATION "_lag_bytes", "key,peer",
-                           "Bytes of updates that a peer has not acknowledged.");
+        metrics_emptied(r, METRIC_GAUGE, REPLICATION "_lag_bytes", "key,peer",
+                        "Bytes of updates that a peer has not acknowledged.");
     struct metric_family *seconds =
-        am_metrics_emptied(r, METRIC_GAUGE, REPLICATION "_lag_seconds", "key,peer",
-                           "Age of the oldest update that a peer has not acknowledged.");
-    struct metric_family *sending = am_metrics_emptied(
+        metrics_emptied(r, METRIC_GAUGE, REPLICATION "_lag_seconds", "key,peer",
+                        "Age of the oldest update that a peer has not acknowledged.");
+    struct metric_family *sending = metrics_emptied(
         r, METRIC_GAUGE, REPLICATION "_full_state_in_progress", "key,peer",
         "1 while a full state is due or being sent to a peer, apart from push/pull.");
     for (size_t i = 0; i < s->peer_count; i++) {
@@ -177,8 +177,8 @@ static void collect_lags(struct metrics *r, const struct cluster_stats *s)
 void am_metrics_collect_cluster(struct metrics *r, struct cluster *cluster, bool has_tls)
 {
     const struct cluster_stats *s = cluster_stats(cluster);
-    am_metrics_set(r, &GAUGE(CLUSTER "_peer_info", 1, "This peer's name, with the value 1."), 1,
-                   "peer", (str[]){cluster_self_name(cluster)});
+    metrics_set(r, &GAUGE(CLUSTER "_peer_info", 1, "This peer's name, with the value 1."), 1,
+                "peer", (str[]){cluster_self_name(cluster)});
     collect_totals(r, s);
     collect_messages(r, s, CLUSTER_FULL_STATE, S("full_state"));
     collect_messages(r, s, CLUSTER_UPDATE, S("update"));

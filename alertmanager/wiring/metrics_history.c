@@ -7,7 +7,7 @@ void am_metrics_collect_history(struct metrics *r, const struct history *history
 {
     static const struct history_stats DISABLED;
     const struct history_stats *s = history ? history_stats(history) : &DISABLED;
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         COUNTER("tocsin_history_events_written_total", s->written,
                 "Events of this peer that were written to the history."),
         COUNTER("tocsin_history_events_dropped_total", s->dropped,
@@ -24,5 +24,5 @@ void am_metrics_collect_history(struct metrics *r, const struct history *history
         GAUGE("tocsin_history_pruned_until_timestamp_seconds", dur_to_seconds(s->db.complete_since),
               "Events before this time were removed because of their age or the size limit."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
 }

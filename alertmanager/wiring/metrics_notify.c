@@ -128,15 +128,15 @@ void am_metrics_collect_notifications(struct am *am)
         collect_integration(m, c);
 
     const struct am_delivery *d = &am->delivery;
-    struct metric_family *suppressed = am_metrics_emptied(
-        m->registry, METRIC_COUNTER, "alertmanager_notifications_suppressed_total", "reason",
-        "Alerts left out of a flush because they were muted, by reason.");
+    struct metric_family *suppressed =
+        metrics_emptied(m->registry, METRIC_COUNTER, "alertmanager_notifications_suppressed_total",
+                        "reason", "Alerts left out of a flush because they were muted, by reason.");
     for (size_t i = 0; i < NOTIFY_SUPPRESSION_COUNT; i++) {
         if (d->suppressed[i])
             metric_set(metric_get(suppressed, &reasons[i]), (double)d->suppressed[i]);
     }
 
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         GAUGE("tocsin_claims_held", d->claims.ours.count,
               "Notifications that this peer has claimed and is sending."),
         COUNTER("tocsin_claims_waited_for_total", d->claims.stats.waits,
@@ -156,7 +156,7 @@ void am_metrics_collect_notifications(struct am *am)
         COUNTER("tocsin_notifications_suspected_duplicates_total", am->gossip.suspected_duplicates,
                 "Notifications of this peer that another peer appears to have duplicated."),
     };
-    am_metrics_set(m->registry, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(m->registry, rows, ARRAY_LEN(rows), "", NULL);
 }
 
 void am_metrics_register_notifications(struct am_metrics *m)

@@ -11,7 +11,7 @@ void am_metrics_collect_replication(struct metrics *r, const struct alerts *aler
                                     const struct alert_replication *replication)
 {
     struct alerts_stats stored = alerts_stats(alerts);
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         COUNTER("tocsin_alerts_ignored_total", stored.ignored,
                 "Posted alerts that a newer or observed report overruled."),
         COUNTER("tocsin_alerts_contested_total", stored.contested,
@@ -22,15 +22,15 @@ void am_metrics_collect_replication(struct metrics *r, const struct alerts *aler
         COUNTER("tocsin_alert_tombstones_evicted_total", stored.tombstones_evicted,
                 "Tombstones dropped early because of their number."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
 
     struct metric_family *sent =
-        am_metrics_emptied(r, METRIC_COUNTER, "tocsin_alert_replicas_sent_total", "kind",
-                           "Alerts sent to the peers as a change or in a query before their "
-                           "expiry, or too large to be sent.");
+        metrics_emptied(r, METRIC_COUNTER, "tocsin_alert_replicas_sent_total", "kind",
+                        "Alerts sent to the peers as a change or in a query before their "
+                        "expiry, or too large to be sent.");
     struct metric_family *received =
-        am_metrics_emptied(r, METRIC_COUNTER, "tocsin_alert_replicas_received_total", "outcome",
-                           "Alerts received from peers, by outcome.");
+        metrics_emptied(r, METRIC_COUNTER, "tocsin_alert_replicas_received_total", "outcome",
+                        "Alerts received from peers, by outcome.");
     if (!replication)
         return;
     const struct alert_replication_stats *s = alert_replication_stats(replication);

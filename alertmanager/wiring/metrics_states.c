@@ -48,13 +48,13 @@ static void collect_nflog(struct metrics *r, const struct nflog *nflog)
 {
     const struct nflog_stats *s = nflog_stats(nflog);
     const struct journal_stats *journal = nflog_journal_stats(nflog);
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         COUNTER("tocsin_nflog_entries_evicted_total", s->evicted,
                 "Notification log entries of long resolved groups that gave way because memory was "
                 "short."),
         UPSTREAM_STORE_ROWS(NFLOG, s->store, journal, s->queries, s->query_misses),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
     set_query_durations(r, NFLOG "_query_duration_seconds", s->queries);
     set_rejected(r, AM_STORE_NFLOG, &s->store);
 }
@@ -63,7 +63,7 @@ static void collect_silences(struct metrics *r, struct silences *silences)
 {
     const struct silences_stats *s = silences_stats(silences);
     const struct journal_stats *journal = silences_journal_stats(silences);
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         COUNTER(SILENCES "_gc_errors_total", s->gc_errors,
                 "Silences that could not be garbage collected."),
         COUNTER(SILENCES "_query_silences_scanned_total", s->evaluated,
@@ -75,41 +75,41 @@ static void collect_silences(struct metrics *r, struct silences *silences)
         GAUGE(SILENCES "_version_index_size", s->store.count, "Silences in the index by version."),
         UPSTREAM_STORE_ROWS(SILENCES, s->store, journal, s->queries, s->query_errors),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
     set_query_durations(r, SILENCES "_query_duration_seconds", s->queries);
     set_rejected(r, AM_STORE_SILENCES, &s->store);
 
     struct metric_family *errors =
-        am_metrics_emptied(r, METRIC_COUNTER, SILENCES "_matcher_compile_errors_total", "stage",
-                           "Silences whose matchers did not compile.");
+        metrics_emptied(r, METRIC_COUNTER, SILENCES "_matcher_compile_errors_total", "stage",
+                        "Silences whose matchers did not compile.");
     metric_set(metric_get(errors, &S("index")), (double)s->compile_errors_index);
     metric_set(metric_get(errors, &S("load_snapshot")), (double)s->compile_errors_load);
 
     size_t counts[3];
     silences_count(silences, counts);
     for (size_t i = 0; i < ARRAY_LEN(counts); i++)
-        am_metrics_set(r, &GAUGE(SILENCES, counts[i], "Silences held, by state."), 1, "state",
-                       (str[]){silence_state_str((enum silence_state)i)});
+        metrics_set(r, &GAUGE(SILENCES, counts[i], "Silences held, by state."), 1, "state",
+                    (str[]){silence_state_str((enum silence_state)i)});
 }
 
 // Both values are 0 if alerts are kept in memory only.
 static void collect_alert_log(struct metrics *r, const struct alert_log *log,
                               const struct alerts *alerts)
 {
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         GAUGE("tocsin_alerts_unconfirmed", log ? alerts_stats(alerts).unconfirmed : 0,
               "Restored alerts that no sender or peer has confirmed since the start."),
         COUNTER("tocsin_alerts_not_durable_total", log ? alert_log_stats(log)->too_large : 0,
                 "Alerts too large to be kept over a restart."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
 }
 
 static void collect_journal(struct metrics *r, const struct am_stores *stores, enum am_store_id id)
 {
     static const struct journal_stats NOT_OPEN;
     const struct journal_stats *s = stores->journals[id] ? stores->journals[id] : &NOT_OPEN;
-    const struct am_metric rows[] = {
+    const struct metric_value rows[] = {
         GAUGE("tocsin_journal_size_bytes", s->journal_bytes,
               "Bytes in the journals beside a snapshot."),
         COUNTER("tocsin_journal_append_errors_total", s->append_errors,
@@ -121,7 +121,7 @@ static void collect_journal(struct metrics *r, const struct am_stores *stores, e
         GAUGE("tocsin_state_copies_set_aside", s->set_aside,
               "Copies of state files with records that are not loaded, as of the start."),
     };
-    am_metrics_set(r, rows, ARRAY_LEN(rows), "state", (str[]){str_c(AM_STORES[id].name)});
+    metrics_set(r, rows, ARRAY_LEN(rows), "state", (str[]){str_c(AM_STORES[id].name)});
 }
 
 void am_metrics_collect_states(struct am *am)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // vmalert's general metrics. Those that upstream also has keep upstream's names.
 #include "base/core/alloc.h"
+#include "base/metrics/metric_table.h"
 #include "rules/group/detached_alerts.h"
-#include "vmalert/wiring/figures.h"
 #include "vmalert/wiring/vmalert.h"
 
 // The families that are updated as events happen. All others are read at each scrape.
@@ -141,35 +141,33 @@ static void collect_notifiers(struct vmalert *v)
 
 static void collect_discovery(struct metrics *m, const struct sd_stats *s)
 {
-    const struct figure figures[] = {
-        {METRIC_COUNTER, "vm_promscrape_discovery_requests_total", "Requests to discovery servers",
-         (double)s->requests},
-        {METRIC_COUNTER, "vm_promscrape_discovery_retries_total",
-         "Requests to discovery servers that were repeated at once", (double)s->retries},
-        {METRIC_GAUGE, "vm_promscrape_discovery_consul_service_watchers",
-         "Services of Consul that are watched",
-         (double)(s->watchers_created - s->watchers_stopped)},
-        {METRIC_COUNTER, "vm_promscrape_discovery_consul_service_watchers_created_total",
-         "Services of Consul that began to be watched", (double)s->watchers_created},
-        {METRIC_COUNTER, "vm_promscrape_discovery_consul_service_watchers_stopped_total",
-         "Services of Consul that are watched no longer", (double)s->watchers_stopped},
+    const struct metric_value rows[] = {
+        COUNTER("vm_promscrape_discovery_requests_total", s->requests,
+                "Requests to discovery servers"),
+        COUNTER("vm_promscrape_discovery_retries_total", s->retries,
+                "Requests to discovery servers that were repeated at once"),
+        GAUGE("vm_promscrape_discovery_consul_service_watchers",
+              s->watchers_created - s->watchers_stopped, "Services of Consul that are watched"),
+        COUNTER("vm_promscrape_discovery_consul_service_watchers_created_total",
+                s->watchers_created, "Services of Consul that began to be watched"),
+        COUNTER("vm_promscrape_discovery_consul_service_watchers_stopped_total",
+                s->watchers_stopped, "Services of Consul that are watched no longer"),
     };
-    figures_set(m, figures, ARRAY_LEN(figures), "", NULL);
+    metrics_set(m, rows, ARRAY_LEN(rows), "", NULL);
 }
 
 static void collect_listener(struct metrics *m, const struct web_listener *l)
 {
     const str labels[] = {l->has_tls ? S("https") : S("http"), l->address};
-    const struct figure figures[] = {
-        {METRIC_COUNTER, "vm_tcplistener_accepts_total", "Accepted connections",
-         (double)l->counts.accepted},
-        {METRIC_GAUGE, "vm_tcplistener_conns", "Open connections", (double)l->counts.open},
+    const struct metric_value rows[] = {
+        COUNTER("vm_tcplistener_accepts_total", l->counts.accepted, "Accepted connections"),
+        GAUGE("vm_tcplistener_conns", l->counts.open, "Open connections"),
     };
-    const struct figure errors = {METRIC_COUNTER, "vm_tcplistener_errors_total",
-                                  "Failures to accept a connection; accepting is retried",
-                                  (double)l->counts.accept_errors};
-    figures_set(m, figures, ARRAY_LEN(figures), "name,addr", labels);
-    figures_set(m, &errors, 1, "name,addr,type=accept", labels);
+    const struct metric_value errors =
+        COUNTER("vm_tcplistener_errors_total", l->counts.accept_errors,
+                "Failures to accept a connection; accepting is retried");
+    metrics_set(m, rows, ARRAY_LEN(rows), "name,addr", labels);
+    metrics_set(m, &errors, 1, "name,addr,type=accept", labels);
 }
 
 static void collect_web(struct vmalert *v)
@@ -202,34 +200,30 @@ static void collect(void *owner)
     struct vmalert *v = owner;
     int64_t up_s = (env_mono(v->env) - v->families->started_at) / DUR_SECONDS(1);
     int64_t reloaded_s = v->reload.succeeded_at / DUR_SECONDS(1);
-    const struct figure figures[] = {
-        {METRIC_COUNTER, "vmalert_execution_total", "Evaluations of rules",
-         (double)v->counters.executions},
-        {METRIC_COUNTER, "vmalert_execution_errors_total", "Failed evaluations of rules",
-         (double)v->counters.execution_errors},
-        {METRIC_COUNTER, "tocsin_rule_memory_errors_total",
-         "Evaluations of rules that failed for lack of memory", (double)v->counters.memory_errors},
-        {METRIC_COUNTER, "vmalert_alerts_fired_total", "Alerts that became firing",
-         (double)v->counters.alerts_fired},
-        {METRIC_GAUGE, "tocsin_alerts_orphaned",
-         "Pending and firing alerts that match no loaded rule",
-         v->detached ? (double)detached_alerts_count(v->detached) : 0},
-        {METRIC_GAUGE, "vmalert_config_last_reload_successful",
-         "Whether the last reload was successful",
-         !v->reload.error && v->config.skipped_files.count == 0},
-        {METRIC_GAUGE, "vmalert_config_last_reload_success_timestamp_seconds",
-         "When rules were last loaded", (double)reloaded_s},
-        {METRIC_COUNTER, "vmalert_config_last_reload_total", "Requested reloads",
-         (double)v->reload.request_count},
-        {METRIC_COUNTER, "vmalert_config_last_reload_errors_total", "Reloads that failed",
-         (double)v->reload.error_count},
-        {METRIC_COUNTER, "vm_http_requests_all_total", "Requests", (double)v->web.stats.requests},
-        {METRIC_COUNTER, "vm_http_conn_timeout_closed_conns_total",
-         "Connections that were closed because they were old",
-         (double)v->web.stats.old_connections},
-        {METRIC_GAUGE, "vm_app_uptime_seconds", "Whole seconds since the start", (double)up_s},
+    const struct metric_value rows[] = {
+        COUNTER("vmalert_execution_total", v->counters.executions, "Evaluations of rules"),
+        COUNTER("vmalert_execution_errors_total", v->counters.execution_errors,
+                "Failed evaluations of rules"),
+        COUNTER("tocsin_rule_memory_errors_total", v->counters.memory_errors,
+                "Evaluations of rules that failed for lack of memory"),
+        COUNTER("vmalert_alerts_fired_total", v->counters.alerts_fired,
+                "Alerts that became firing"),
+        GAUGE("tocsin_alerts_orphaned", v->detached ? detached_alerts_count(v->detached) : 0,
+              "Pending and firing alerts that match no loaded rule"),
+        GAUGE("vmalert_config_last_reload_successful",
+              !v->reload.error && v->config.skipped_files.count == 0,
+              "Whether the last reload was successful"),
+        GAUGE("vmalert_config_last_reload_success_timestamp_seconds", reloaded_s,
+              "When rules were last loaded"),
+        COUNTER("vmalert_config_last_reload_total", v->reload.request_count, "Requested reloads"),
+        COUNTER("vmalert_config_last_reload_errors_total", v->reload.error_count,
+                "Reloads that failed"),
+        COUNTER("vm_http_requests_all_total", v->web.stats.requests, "Requests"),
+        COUNTER("vm_http_conn_timeout_closed_conns_total", v->web.stats.old_connections,
+                "Connections that were closed because they were old"),
+        GAUGE("vm_app_uptime_seconds", up_s, "Whole seconds since the start"),
     };
-    figures_set(v->metrics, figures, ARRAY_LEN(figures), "", NULL);
+    metrics_set(v->metrics, rows, ARRAY_LEN(rows), "", NULL);
     collect_notifiers(v);
     collect_web(v);
     if (v->notifier_discovery.watch)

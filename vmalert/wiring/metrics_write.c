@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Remote write metrics: upstream's vmalert_* totals over all targets, and tocsin_* for each target.
-#include "vmalert/wiring/figures.h"
+#include "base/metrics/metric_table.h"
 #include "vmalert/wiring/vmalert.h"
 
 static struct vmrange *histogram_of(struct metrics *m, const char *name, const char *help)
@@ -21,34 +21,31 @@ void vmalert_metrics_write_histograms(struct metrics *m, struct remote_write_opt
 static void put_target(struct metrics *m, const struct write_target *t)
 {
     struct remote_write_stats s = remote_write_stats(t->writer);
-    const struct figure always[] = {
-        {METRIC_COUNTER, "tocsin_remotewrite_sent_rows_total", "Samples that the target accepted",
-         (double)s.sent_series},
-        {METRIC_COUNTER, "tocsin_remotewrite_dropped_rows_total",
-         "Samples that the target will never get", (double)s.dropped_samples},
-        {METRIC_GAUGE, "tocsin_remotewrite_pending_rows",
-         "Samples that the target has not accepted yet", (double)s.pending},
-        {METRIC_GAUGE, "tocsin_remotewrite_failing",
-         "Whether the last request to the target failed", s.is_failing},
+    const struct metric_value always[] = {
+        COUNTER("tocsin_remotewrite_sent_rows_total", s.sent_series,
+                "Samples that the target accepted"),
+        COUNTER("tocsin_remotewrite_dropped_rows_total", s.dropped_samples,
+                "Samples that the target will never get"),
+        GAUGE("tocsin_remotewrite_pending_rows", s.pending,
+              "Samples that the target has not accepted yet"),
+        GAUGE("tocsin_remotewrite_failing", s.is_failing,
+              "Whether the last request to the target failed"),
     };
-    const struct figure with_directory[] = {
-        {METRIC_GAUGE, "tocsin_remotewrite_disk_bytes", "Size of the target's queue",
-         (double)s.disk_bytes},
-        {METRIC_GAUGE, "tocsin_remotewrite_disk_limit_bytes",
-         "Size of the target's queue at which its oldest samples are dropped",
-         (double)t->opt.disk_bytes_max},
-        {METRIC_GAUGE, "tocsin_remotewrite_disk_failing",
-         "Whether the queue continues in memory because its disk fails", s.is_disk_failing},
-        {METRIC_GAUGE, "tocsin_remotewrite_disk_damage_timestamp_seconds",
-         "When a file of the queue was last found damaged or unreadable, in Unix seconds; "
-         "otherwise 0",
-         dur_to_seconds(s.disk_damaged_at)},
-        {METRIC_GAUGE, "tocsin_remotewrite_unsaved_rows",
-         "Pending samples that are not on the disk yet", (double)s.at_risk},
+    const struct metric_value with_directory[] = {
+        GAUGE("tocsin_remotewrite_disk_bytes", s.disk_bytes, "Size of the target's queue"),
+        GAUGE("tocsin_remotewrite_disk_limit_bytes", t->opt.disk_bytes_max,
+              "Size of the target's queue at which its oldest samples are dropped"),
+        GAUGE("tocsin_remotewrite_disk_failing", s.is_disk_failing,
+              "Whether the queue continues in memory because its disk fails"),
+        GAUGE("tocsin_remotewrite_disk_damage_timestamp_seconds", dur_to_seconds(s.disk_damaged_at),
+              "When a file of the queue was last found damaged or unreadable, in Unix seconds; "
+              "otherwise 0"),
+        GAUGE("tocsin_remotewrite_unsaved_rows", s.at_risk,
+              "Pending samples that are not on the disk yet"),
     };
-    figures_set(m, always, ARRAY_LEN(always), "url", &t->name);
+    metrics_set(m, always, ARRAY_LEN(always), "url", &t->name);
     if (t->opt.directory.n)
-        figures_set(m, with_directory, ARRAY_LEN(with_directory), "url", &t->name);
+        metrics_set(m, with_directory, ARRAY_LEN(with_directory), "url", &t->name);
 }
 
 void vmalert_metrics_write(void *owner)
@@ -61,27 +58,24 @@ void vmalert_metrics_write(void *owner)
         capacity = MIN(capacity, v->write.items[i].opt.queue_max);
         concurrency += v->write.items[i].opt.concurrency;
     }
-    const struct figure figures[] = {
-        {METRIC_COUNTER, "vmalert_remotewrite_total", "Series handed to remote write",
-         (double)s.pushed},
-        {METRIC_COUNTER, "vmalert_remotewrite_errors_total",
-         "Failed requests and rejected series of remote write", (double)s.errors},
-        {METRIC_COUNTER, "vmalert_remotewrite_dropped_rows_total",
-         "Samples that could not be written", (double)s.dropped_samples},
-        {METRIC_COUNTER, "vmalert_remotewrite_sent_rows_total", "Series that were written",
-         (double)s.sent_series},
-        {METRIC_COUNTER, "vmalert_remotewrite_sent_bytes_total",
-         "Compressed bytes that were written", (double)s.sent_bytes},
-        {METRIC_COUNTER, "vmalert_remotewrite_send_duration_seconds_total",
-         "Time spent on writing, retries included", dur_to_seconds(s.send_ns)},
-        {METRIC_COUNTER, "vmalert_remotewrite_conn_bytes_written_total",
-         "Bytes of requests, failed ones included", (double)v->env->metered.bytes_written},
-        {METRIC_GAUGE, "vmalert_remotewrite_conns",
-         "Open connections that have carried remote write", (double)v->env->metered.connections},
-        {METRIC_GAUGE, "vmalert_remotewrite_queue_capacity", "Maximum number of queued series",
-         (double)capacity},
-        {METRIC_GAUGE, "vmalert_remotewrite_concurrency", "Maximum number of concurrent requests",
-         (double)concurrency},
+    const struct metric_value rows[] = {
+        COUNTER("vmalert_remotewrite_total", s.pushed, "Series handed to remote write"),
+        COUNTER("vmalert_remotewrite_errors_total", s.errors,
+                "Failed requests and rejected series of remote write"),
+        COUNTER("vmalert_remotewrite_dropped_rows_total", s.dropped_samples,
+                "Samples that could not be written"),
+        COUNTER("vmalert_remotewrite_sent_rows_total", s.sent_series, "Series that were written"),
+        COUNTER("vmalert_remotewrite_sent_bytes_total", s.sent_bytes,
+                "Compressed bytes that were written"),
+        COUNTER("vmalert_remotewrite_send_duration_seconds_total", dur_to_seconds(s.send_ns),
+                "Time spent on writing, retries included"),
+        COUNTER("vmalert_remotewrite_conn_bytes_written_total", v->env->metered.bytes_written,
+                "Bytes of requests, failed ones included"),
+        GAUGE("vmalert_remotewrite_conns", v->env->metered.connections,
+              "Open connections that have carried remote write"),
+        GAUGE("vmalert_remotewrite_queue_capacity", capacity, "Maximum number of queued series"),
+        GAUGE("vmalert_remotewrite_concurrency", concurrency,
+              "Maximum number of concurrent requests"),
     };
-    figures_set(v->metrics, figures, ARRAY_LEN(figures), "", NULL);
+    metrics_set(v->metrics, rows, ARRAY_LEN(rows), "", NULL);
 }

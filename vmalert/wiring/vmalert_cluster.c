@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The -cluster.* flags, which make this vmalert one of several members that shard the groups
 // (cluster/shares.h).
+#include "base/metrics/metric_table.h"
 #include "vmalert/cluster/shares.h"
 #include "vmalert/notifiers/notifier_probe.h"
-#include "vmalert/wiring/figures.h"
 #include "vmalert/wiring/vmalert.h"
 
 #define PORT_DEFAULT 8880
@@ -24,32 +24,29 @@ static void collect(void *owner)
         away += !(present >> i & 1);
     for (size_t i = 0; i < roster->count; i++)
         conflicts += roster->peers[i]->conflict != NULL;
-    const struct figure figures[] = {
-        {METRIC_GAUGE, "tocsin_shard_members", "Reachable shard members, this one included",
-         (double)__builtin_popcountll(present)},
-        {METRIC_GAUGE, "tocsin_shard_members_away", "Expected shard members that are unreachable",
-         (double)away},
-        {METRIC_GAUGE, "tocsin_shard_members_conflicting",
-         "Members with this one's number, or another count, factor, external labels or rule files",
-         (double)conflicts},
-        {METRIC_GAUGE, "tocsin_shard_groups_owned",
-         "Groups that belong here and are evaluated here", (double)stats.groups.owned},
-        {METRIC_GAUGE, "tocsin_shard_groups_moving",
-         "Groups that wait to be taken over, by this member or from it",
-         (double)(stats.groups.offered + stats.groups.awaited)},
-        {METRIC_COUNTER, "tocsin_shard_states_fetched_total",
-         "Groups whose alerts were fetched from another member", (double)stats.fetched.states},
-        {METRIC_COUNTER, "tocsin_shard_fetch_errors_total",
-         "Requests for the alerts of groups that failed", (double)stats.fetched.errors},
-        {METRIC_GAUGE, "tocsin_shard_groups_failed_over",
-         "Groups that this member has given up because its datasource or notifiers fail",
-         (double)stats.groups.failed_over},
-        {METRIC_GAUGE, "tocsin_shard_notifiers_unreachable",
-         "1 if no notifier accepts this member's probes", (double)stats.has_lost_notifiers},
-        {METRIC_COUNTER, "tocsin_shard_datasource_probes_total",
-         "Queries that tested whether this member could evaluate a group", (double)stats.probes},
+    const struct metric_value rows[] = {
+        GAUGE("tocsin_shard_members", __builtin_popcountll(present),
+              "Reachable shard members, this one included"),
+        GAUGE("tocsin_shard_members_away", away, "Expected shard members that are unreachable"),
+        GAUGE("tocsin_shard_members_conflicting", conflicts,
+              "Members with this one's number, or another count, factor, external labels or rule "
+              "files"),
+        GAUGE("tocsin_shard_groups_owned", stats.groups.owned,
+              "Groups that belong here and are evaluated here"),
+        GAUGE("tocsin_shard_groups_moving", stats.groups.offered + stats.groups.awaited,
+              "Groups that wait to be taken over, by this member or from it"),
+        COUNTER("tocsin_shard_states_fetched_total", stats.fetched.states,
+                "Groups whose alerts were fetched from another member"),
+        COUNTER("tocsin_shard_fetch_errors_total", stats.fetched.errors,
+                "Requests for the alerts of groups that failed"),
+        GAUGE("tocsin_shard_groups_failed_over", stats.groups.failed_over,
+              "Groups that this member has given up because its datasource or notifiers fail"),
+        GAUGE("tocsin_shard_notifiers_unreachable", stats.has_lost_notifiers,
+              "1 if no notifier accepts this member's probes"),
+        COUNTER("tocsin_shard_datasource_probes_total", stats.probes,
+                "Queries that tested whether this member could evaluate a group"),
     };
-    figures_set(v->metrics, figures, ARRAY_LEN(figures), "", NULL);
+    metrics_set(v->metrics, rows, ARRAY_LEN(rows), "", NULL);
 }
 
 // ---- notifier probes ----------------------------------------------------------------------------
@@ -146,9 +143,9 @@ static bool add_selector(struct vmalert *v, struct roster *roster, struct err *e
                                              .port_name = S("http"),
                                              .port = tcp ? tcp->bound.port : PORT_DEFAULT};
     struct sd_url url = {.before = tcp && tcp->has_tls ? S("https://") : S("http://"),
-                         .behind = server->path_prefix};
-    if (url.behind.n && !str_starts(url.behind, S("/")))
-        url.behind = arena_printf(&v->mem, "/%.*s", STR(url.behind));
+                         .after = server->path_prefix};
+    if (url.after.n && !str_starts(url.after, S("/")))
+        url.after = arena_printf(&v->mem, "/%.*s", STR(url.after));
     return roster_add_search(roster, finder, url, err) || err_wrap(err, "-cluster.selector");
 }
 
