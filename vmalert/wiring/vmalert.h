@@ -191,7 +191,7 @@ struct group *vmalert_find_group(const struct vmalert *v, uint64_t id); // NULL 
 // and /-/reload, and false for the periodic check.
 void vmalert_reload(struct vmalert *v, bool is_requested);
 void vmalert_check_regularly(struct vmalert *v); // starts the -configCheckInterval timer
-// Cancels a reload that is fetching or reading. One that is being applied continues.
+// Cancels a reload that is queued, fetching or reading. One that is being applied continues.
 void vmalert_reload_cancel_read(struct vmalert_reload *r);
 void vmalert_reload_done(struct vmalert_reload *r, struct env *env);
 

@@ -478,6 +478,7 @@ void vmalert_check_regularly(struct vmalert *v)
 
 void vmalert_reload_cancel_read(struct vmalert_reload *r)
 {
+    r->is_queued = false;
     reread_cancel(take(&r->reread));
     rule_urls_free(take(&r->urls));
     if (r->phase != RELOAD_APPLYING)

@@ -334,6 +334,27 @@ static void metrics_go_with_their_group(void **state)
     scene_done(&s);
 }
 
+static bool is_applying(void *app)
+{
+    return ((struct vmalert *)app)->reload.phase == RELOAD_APPLYING;
+}
+
+static void a_shutdown_cancels_a_queued_reload(void **state)
+{
+    (void)state;
+    struct scene s;
+    start(&s, (struct files){.a = GROUP("", HOT("temp"))}, "-http.shutdownDelay=1s");
+    put_files(&s, (struct files){.a = GROUP("", HOT("in_ab"))});
+    vmalert_reload(s.app, true);
+    assert_true(sim_run_until(s.world, is_applying, s.app, DUR_SECONDS(1)));
+    put_files(&s, (struct files){.b = GROUP("", HOT("temp"))});
+    vmalert_reload(s.app, true);
+    scene_stop(&s);
+    assert_int_equal(scene_logged(&s, "Rules reloaded successfully"), 1);
+    scene_start(&s, NULL);
+    scene_done(&s);
+}
+
 int test_edits(void)
 {
     const struct CMUnitTest tests[] = {
@@ -353,6 +374,7 @@ int test_edits(void)
         cmocka_unit_test(an_alert_that_another_replica_refreshes_is_not_resolved),
         cmocka_unit_test(a_group_keeps_no_other_in_memory),
         cmocka_unit_test(metrics_go_with_their_group),
+        cmocka_unit_test(a_shutdown_cancels_a_queued_reload),
     };
     return run_group("edits", tests);
 }
