@@ -6,9 +6,10 @@
 #include "base/core/invariant.h"
 #include "base/text/codec/pb.h"
 
-#define ACK_BYTES 200 // beside the record
+#define ACK_BYTES 200 // memory per acknowledgement, without its record
 
-// A record in ACK_RESOLVED has the next version on every peer. A person's change skips that one.
+// Every peer gives an ACK_RESOLVED record the previous version plus 1. A user's change adds at
+// least 2, so that it wins against that record.
 #define VERSION_STEP 2
 
 struct acks {
@@ -16,13 +17,13 @@ struct acks {
     struct store store;
     struct store_stats stats;
     uint64_t seed;
-    struct buf resolutions; // records that wait for `timer`, so that a storm makes one commit
+    struct buf resolutions; // ACK_RESOLVED records that wait for `timer`, to share one commit
     struct timer timer;
 };
 
 struct change {
     struct store_change pending;
-    struct buf records; // each with its length in front
+    struct buf records; // length-prefixed records
 };
 
 static void change_apply(struct store_change *pending);
@@ -101,7 +102,7 @@ static void add_to_journal(struct acks *acks, str records)
         journal_add(acks->store.journal, record);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void commit_resolutions(void *owner)
 {
@@ -173,9 +174,9 @@ void acks_free(struct acks *acks)
     mem_free(acks);
 }
 
-// ---- a person's changes ------------------------------------------------------------------------
+// ---- changes by users ---------------------------------------------------------------------------
 
-// A peer's record may have overtaken the change while it was written.
+// Stores the record, unless a newer one has arrived from a peer while it was being written.
 static void apply(struct acks *acks, str record)
 {
     struct ack *ack = ack_decode(record, acks->opt.labels, NULL);
@@ -217,7 +218,8 @@ static struct store_change *commit(struct acks *acks, struct buf *records /* tak
     return &c->pending;
 }
 
-// Gives `ack` a version that wins against the stored one, and appends it with its length.
+// Gives `ack` a version that wins against the stored one, and appends it as a length-prefixed
+// record. Returns the size of the record.
 static size_t put_successor(const struct acks *acks, struct ack ack, struct buf *records)
 {
     const struct ack *old = find(acks, ack.labels);
@@ -232,8 +234,8 @@ static size_t put_successor(const struct acks *acks, struct ack ack, struct buf 
     return record.n;
 }
 
-// The sender has evaluated the alert as firing shortly before its last post, so a later episode
-// starts after that.
+// Returns the latest startsAt that can belong to this episode. The sender evaluated the alert as
+// firing shortly before its last post, so a later episode starts after that time.
 static time_ns latest_start(const struct alert *a)
 {
     if (a->is_remembered || a->is_restored)

@@ -6,17 +6,17 @@
 //        └───────────────────────────► ACK_UNDONE
 //
 // There is one record per label set, and the highest version wins, so replicas merge to the same
-// state in any order. A record that ends an acknowledgement is kept until that would have expired.
-// When it is in doubt whether an alert is still the episode that was acknowledged, it is not.
+// state in any order. A record that ends an acknowledgement is kept until the acknowledgement would
+// have expired. In doubt, an alert counts as a new episode that is not acknowledged.
 //
 // Thread: core. Memory: about 200 bytes per alert, beside its record. Wire: docs/wire/acks.md.
 #pragma once
 #include "alertmanager/states/alert.h"
 #include "alertmanager/states/journal/store.h"
 
-#define ACKS_STORED_MAX    200000 // alerts
-#define ACK_ALERTS_MAX     2000   // in one request
-#define ACK_TEXT_BYTES_MAX 1024   // of a name or a comment
+#define ACKS_STORED_MAX    200000 // acknowledged alerts
+#define ACK_ALERTS_MAX     2000   // alerts in one request
+#define ACK_TEXT_BYTES_MAX 1024   // the limit for a name or a comment
 #define ACK_DURATION_MAX   DUR_DAYS(30)
 
 enum ack_state { ACK_ACTIVE, ACK_UNDONE, ACK_RESOLVED }; // the numbers are stored and gossiped
@@ -30,22 +30,22 @@ struct ack {
     struct labels *labels;
     str id; // shared by the alerts of one request
     enum ack_state state;
-    time_ns version;    // when it was made or undone, unless an earlier record had a later time
-    time_ns ends_at;    // when its time is up
+    time_ns version; // the time of the change, or just after the previous version if that is later
+    time_ns ends_at; // when the acknowledgement expires
     time_ns expires_at; // when the record is dropped
-    // By the sender's clock: the episode's startsAt, and the latest one that another replica of the
-    // sender can have given it.
+    // The episode's startsAt, and the latest startsAt that another replica of the sender can have
+    // given the same episode. Both are by the sender's clock.
     time_ns starts_at, started_by;
-    struct ack_author author; // of this version: ACK_UNDONE names who undid it
+    struct ack_author author; // who made this version; for ACK_UNDONE, who undid it
     str comment;
     str record;
 };
 
 struct acks;
 
-struct acks_out { // both may be NULL
+struct acks_out { // both callbacks may be NULL
     void (*broadcast)(void *owner, str records);
-    // A record was stored, here or by a peer. The callback may call acks_resolve.
+    // Called after a local or a peer's record was stored. The callback may call acks_resolve.
     void (*on_change)(void *owner, const struct ack *ack);
     void *owner;
 };
@@ -57,7 +57,7 @@ struct acks_options {
     struct acks_out out;
 };
 
-// Loads what was kept; report may be NULL. Error: ERR_IO.
+// Loads the stored records. `report` may be NULL. Error: ERR_IO.
 struct acks *acks_new(const struct acks_options *opt, struct journal_report *report,
                       struct err *err);
 void acks_maintain(struct acks *acks); // drops expired records, and compacts the journal
@@ -75,28 +75,29 @@ struct ack_request {
     str comment;
 };
 
-// on_done comes once: when the change is on the disk, active and broadcast; or with the error, and
-// then nothing has changed. A change that shortens an acknowledgement takes effect at once: its
-// on_done also waits for the disk, but never has an error.
-// False: no callback comes. Errors: ERR_LIMIT, ERR_BUDGET.
+// Acknowledges the alerts. on_done is called once: when the change is durable, active and
+// broadcast, or with an error, in which case nothing has changed. A change that shortens an
+// acknowledgement takes effect at once; its on_done also waits for the disk, but never gets an
+// error.
+// If this returns false, on_done is not called. Errors: ERR_LIMIT, ERR_BUDGET.
 bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn *on_done,
               void *owner, struct err *err);
-// Undoes what is active of `id`; only for one alert if fingerprint is not NULL. That shortens it,
-// as above. Error: ERR_NOT_FOUND.
+// Undoes the active acknowledgements with this ID, or only that of one alert if `fingerprint` is
+// not NULL. Takes effect at once, like a shortening in acks_add. Error: ERR_NOT_FOUND.
 bool acks_undo(struct acks *acks, str id, const uint64_t *fingerprint, struct ack_author author,
                file_done_fn *on_done, void *owner, struct err *err);
-void acks_cancel(struct acks *acks, const void *owner); // the change is made without a callback
+// Drops the callbacks to `owner`. Its changes are still made.
+void acks_cancel(struct acks *acks, const void *owner);
 
-// An episode of the alert has resolved. Ends its acknowledgement at once, unless that is about a
-// later episode.
+// Ends the acknowledgement of a resolved alert at once, unless it belongs to a later episode.
 void acks_resolve(struct acks *acks, const struct alert *resolved);
 
-// A peer's records. Malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
+// Merges a peer's records. Malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
 bool acks_merge(struct acks *acks, str records, size_t *ret_changed, struct err *err);
 
 // ---- reading: results are borrowed until the next change ---------------------------------------
 
-// The acknowledgement that covers a firing alert now, or NULL. `acks` may be NULL.
+// Returns the acknowledgement that covers a firing alert now, or NULL. `acks` may be NULL.
 const struct ack *acks_covering(const struct acks *acks, const struct alert *firing, time_ns now);
 // Returns the record of a label set in any state, or NULL. `acks` may be NULL.
 const struct ack *acks_find(const struct acks *acks, const struct labels *labels);
@@ -104,14 +105,14 @@ const struct ack *acks_find(const struct acks *acks, const struct labels *labels
 // whether it acknowledged an earlier one.
 bool ack_covers(const struct ack *ack, const struct alert *firing, time_ns now);
 bool ack_precedes(const struct ack *ack, const struct alert *firing);
-const struct ack *acks_walk(struct acks *acks,
-                            struct map_walk *walk); // in any state; NULL: no more
+// Returns the next record in any state, or NULL after the last.
+const struct ack *acks_walk(struct acks *acks, struct map_walk *walk);
 
 const struct journal_stats *acks_journal_stats(const struct acks *acks);
 
 // ---- ack_wire.c --------------------------------------------------------------------------------
 
 void ack_encode(const struct ack *ack, struct buf *out);
-// One heap block with a copy of the record. Errors: ERR_UNSUPPORTED, ERR_SYNTAX.
+// Returns one heap block that includes a copy of the record. Errors: ERR_UNSUPPORTED, ERR_SYNTAX.
 struct ack *ack_decode(str record, struct label_store *labels, struct err *err);
 void ack_free(struct ack *ack);

@@ -33,7 +33,7 @@ static inline __attribute__((always_inline)) void prefetch_values(const struct l
         prefetch_line_pair(l->values[i]);
 }
 
-// Three pointers deep, so in three stages.
+// The label values are three pointers away, so they are prefetched in three stages.
 void alert_prefetch(struct alert *const *alerts, size_t count, size_t at)
 {
     const size_t stage = 3;
@@ -46,7 +46,7 @@ void alert_prefetch(struct alert *const *alerts, size_t count, size_t at)
     prefetch_line_pair(middle->generator_url);
     prefetch_values(near->labels);
     prefetch_values(near->annotations);
-    __asm__ volatile(""); // or GCC takes the function for one without effect, and never calls it
+    __asm__ volatile(""); // otherwise GCC sees no side effect and removes the calls
 }
 
 // ---- drafts ------------------------------------------------------------------------------------
@@ -201,8 +201,8 @@ bool alert_overlaps(const struct alert *known, const struct alert *news)
            (news->starts_at.t > start && news->starts_at.t < end);
 }
 
-// Senders that name no start get the moment of the post. A start from before the last report is
-// that of another replica.
+// A post without startsAt gets its arrival time, which says nothing about the episode. A startsAt
+// from before the last report comes from another replica of the sender.
 bool alert_continues(const struct alert *known, const struct alert *news)
 {
     bool names_later_start = news->starts_at.t > MAX(known->starts_at.t, known->updated_at) &&
@@ -238,7 +238,7 @@ void alert_merge(const struct alert *known, struct alert *news, time_ns now)
     news->ends_at = end;
 }
 
-// ---- order and texts ---------------------------------------------------------------------------
+// ---- sorting ------------------------------------------------------------------------------------
 
 struct alert_rank alert_rank(const struct labels *labels)
 {
@@ -256,7 +256,7 @@ int alert_rank_cmp(const struct alert_rank *a, const struct alert_rank *b)
 {
     for (size_t i = 0; i < ARRAY_LEN(a->first); i++) {
         str x = a->first[i], y = b->first[i];
-        if (x.p != y.p) // equal values are one pointer
+        if (x.p != y.p) // equal values are interned, and so share a pointer
             return !x.p ? 1 : !y.p ? -1 : str_cmp(x, y);
     }
     return labels_cmp(a->labels, b->labels);

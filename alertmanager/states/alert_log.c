@@ -5,7 +5,7 @@
 #include "base/core/alloc.h"
 #include "base/service/disk/frames.h"
 
-#define SNAPSHOT_PART_ALERTS 1024 // alerts in one part of the snapshot, at most
+#define SNAPSHOT_PART_ALERTS 1024 // the maximum number of alerts in one part of the snapshot
 
 void alert_log_put(struct alert_log *log, const struct alert *a)
 {
@@ -27,7 +27,7 @@ bool alert_log_is_durable(struct alert_log *log, struct waiter *w)
     return journal_batch_is_durable(&log->batch, w);
 }
 
-// ---- folding -----------------------------------------------------------------------------------
+// ---- compaction ---------------------------------------------------------------------------------
 
 static void marshal_alert(struct alert_log *log, const struct alert *a, struct buf *out)
 {
@@ -39,9 +39,9 @@ static void marshal_alert(struct alert_log *log, const struct alert *a, struct b
         frames_put(out, buf_str(&log->record));
 }
 
-// Repetitions replace versions and are not journalled, so the newest version is written, and not
-// the one that was there when the fold began. A record's number says which records of the journal
-// are in it.
+// Resends replace versions without a journal record, so this writes each alert's newest version,
+// not the one from when the compaction began. A record gets the number of the newest journal
+// record, and so supersedes all records up to that one.
 static bool marshal(void *owner, bool is_first, struct buf *out)
 {
     struct alert_log *log = owner;
@@ -61,7 +61,7 @@ void alert_log_compact(struct alert_log *log)
     journal_compact(log->journal, NULL, NULL);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct alert_log *alert_log_open(const struct alert_log_options *opt, struct journal_report *report,
                                  struct err *err)

@@ -7,12 +7,12 @@
 #include "alertmanager/states/journal/journal_batch.h"
 #include "base/model/labels_map.h"
 
-// What was read; only between open and restore.
+// The alerts that were read from the disk, between alert_log_open and alert_log_restore.
 struct alerts_loaded {
     struct labels_map by_labels; // struct alert_loaded
     struct alert_quota quota;
-    bool is_counted;     // in the quota; that begins when memory gets short
-    uint8_t *full_names; // a bit for each hash of a name; NULL: no record was left out
+    bool is_counted;     // the quota tracks the alerts; set once memory gets short
+    uint8_t *full_names; // a bit set of alert name hashes; NULL while no record was left out
     struct arena mem;
 };
 
@@ -22,19 +22,19 @@ struct alert_log {
     struct alert_holder holder; // zero before alert_log_restore
     struct alert_log_stats stats;
     struct log log;
-    uint64_t number; // of the newest record
+    uint64_t number; // the sequence number of the newest record
 
     struct alerts_loaded loaded;
     struct arena scratch;
 
-    struct buf record; // being encoded
+    struct buf record; // the record being encoded
     struct journal_batch batch;
 
-    size_t snapshot_cursor; // among the holder's alerts
+    size_t snapshot_cursor; // the position of the compaction, for holder.next
 
     bool is_closing;
 };
 
-// Keeps the newest record of each label set: the journal's load hook.
+// The journal's load hook. Keeps the newest record of each label set.
 bool alert_log_load(void *owner, struct journal_loading *loading, str record, struct err *err);
 void alert_log_forget_loaded(struct alert_log *log);

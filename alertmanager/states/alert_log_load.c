@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// Start-up: the newest record of each label set, and what becomes of it.
+// Startup: finds the newest record of each label set, and restores its alert.
 #include "alertmanager/states/alert_log_internal.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
 #define FULL_NAMES_BITS (1U << 20)
-// A Prometheus that has restarted too may keep the alert pending for ten more minutes. By default a
-// lifetime is four.
+// A restored alert is extended by this many lifetimes. A Prometheus that has also restarted may
+// keep the alert pending for ten more minutes, and its default lifetime is four minutes.
 #define HOLD_LIFETIMES 4
 
 #define HOLDER_BYTES 8192 // a generous estimate of what the groups of an alert need
-#define LABEL_BYTES  64   // an estimate of what a label needs beside its text
+#define LABEL_BYTES  64   // an estimate of a label's memory, without its text
 
 struct alert_loaded {
     struct labels *labels;
-    struct alert_restored *version; // NULL: it was over, or did not fit
+    struct alert_restored *version; // NULL if the alert was removed or did not fit
     uint64_t number;
 };
 
@@ -47,8 +47,8 @@ static str draft_name(const struct alert_draft *d)
     return S("");
 }
 
-// A name is full once one of its records was left out, and then gets no new label set: a record
-// that is read later might be an older version of that one.
+// Once a record was left out, its alert name counts as full and gets no new label sets. A record
+// that is read later might be an older version of the one that was left out.
 static size_t name_bit(const struct alerts_loaded *all, const struct alert_draft *d)
 {
     return hash_seeded(all->quota.seed, draft_name(d)) % FULL_NAMES_BITS;
@@ -82,7 +82,7 @@ static void begin_counting(struct alerts_loaded *all)
     }
 }
 
-// While a quarter of the budget is free, no name is too large.
+// While a quarter of the budget is free, records are loaded without consulting the quota.
 static bool is_memory_ample(struct alerts_loaded *all, const struct alert_record *r, size_t bytes)
 {
     struct budget *budget = all->quota.budget;
@@ -126,7 +126,7 @@ static struct alert_loaded *loaded_add(struct alerts_loaded *all, struct labels 
     return l;
 }
 
-// False: the record does not fit. The version before it is dropped all the same.
+// Returns false if the record does not fit. The previous version is dropped in that case too.
 static bool load_record(struct alert_log *log, const struct alert_record *r, size_t bytes)
 {
     struct alerts_loaded *all = &log->loaded;
@@ -177,30 +177,31 @@ void alert_log_forget_loaded(struct alert_log *log)
     arena_done(&all->mem);
 }
 
-// ---- what becomes of them ----------------------------------------------------------------------
+// ---- restoring ----------------------------------------------------------------------------------
 
-// Whoever told us of an alert repeats it several times within the lifetime that he promises:
-// Prometheus and vmalert four times. A third of it tells the living from the dead.
+// Returns the time within which a live sender resends an alert. Prometheus and vmalert resend four
+// times per lifetime, so a third of the lifetime is enough.
 static dur_ns confirm_within(dur_ns lifetime)
 {
     return MIN(lifetime / 3, ALERT_CONFIRM_MAX);
 }
 
-// False: too old, nobody is owed anything any more.
+// Sets the deadlines of a restored alert. Returns false if it ended more than `retention` ago.
 static bool extend_after_restart(const struct alert_log *log, struct alert_restored *v, time_ns now)
 {
     struct alert *a = &v->alert;
-    bool has_ended = a->ends_at.t <= a->updated_at; // by its sender, or a flush saw it expire
+    bool has_ended = a->ends_at.t <= a->updated_at; // resolved by its sender, or seen to expire
     if (a->ends_at.t < sub_saturated(now, log->opt.retention))
         return false;
-    alert_set_changed_at(a, has_ended ? a->ends_at.t : a->starts_at.t); // the arrival is not stored
+    // The arrival time is not stored.
+    alert_set_changed_at(a, has_ended ? a->ends_at.t : a->starts_at.t);
     if (has_ended) {
         a->has_expired = a->ends_at.t == a->updated_at;
         v->confirm_by = add_saturated(now, confirm_within(log->opt.resolve_timeout));
         return true;
     }
     dur_ns lifetime = MIN(sub_saturated(a->ends_at.t, a->updated_at), ALERT_HOLD_MAX);
-    if (a->is_timeout && a->updated_at > now) // our own clock was ahead, and so is the end it made
+    if (a->is_timeout && a->updated_at > now) // endsAt came from a local clock that was ahead
         a->ends_at.t = v->promised_end = add_saturated(now, lifetime);
     dur_ns hold = a->is_timeout || log->opt.safe_mode ? lifetime : HOLD_LIFETIMES * lifetime;
     a->ends_at.t = MAX(a->ends_at.t, add_saturated(now, MIN(hold, ALERT_HOLD_MAX)));
@@ -209,7 +210,8 @@ static bool extend_after_restart(const struct alert_log *log, struct alert_resto
     return true;
 }
 
-// NULL: it does not fire. The extended endsAt stays, since the stored one lacks the latest resends.
+// Turns a restored alert into one that was just posted, for safe mode. Returns NULL if it is not
+// firing. The extended endsAt stays, since the stored one lacks the latest resends.
 static struct alert *as_plain_post(struct alert_restored *takes, time_ns now)
 {
     defer(alert_unref_p) struct alert *stored = &takes->alert;
@@ -222,7 +224,7 @@ static struct alert *as_plain_post(struct alert_restored *takes, time_ns now)
     return a;
 }
 
-// False: the holder has no room for it.
+// Returns false if the holder has no room for the alert.
 static bool restore(struct alert_log *log, struct alert_restored *takes, time_ns now)
 {
     if (!extend_after_restart(log, takes, now)) {
@@ -237,7 +239,8 @@ static bool restore(struct alert_log *log, struct alert_restored *takes, time_ns
     return is_taken;
 }
 
-// The remaining alerts of names that hold at most so many bytes. Returns how many were refused.
+// Restores the remaining alerts of names that hold at most name_bytes_max. Returns how many the
+// holder rejected.
 static size_t restore_names(struct alert_log *log, uint64_t name_bytes_max, time_ns now)
 {
     struct alerts_loaded *all = &log->loaded;
@@ -251,8 +254,8 @@ static size_t restore_names(struct alert_log *log, uint64_t name_bytes_max, time
     return refused;
 }
 
-// The holder needs more memory per alert than loading did. Where that may not fit, small names
-// come first.
+// The holder needs more memory per alert than loading did. If memory may run out, the alert names
+// that use little of it are restored first.
 void alert_log_restore(struct alert_log *log, const struct alert_holder *holder)
 {
     time_ns now = env_now(log->opt.env);

@@ -4,12 +4,12 @@
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 
-#define ALERT_BYTES 256 // the version, and its places in the store and in a group
-#define LABEL_BYTES 24  // beside its value
+#define ALERT_BYTES 256 // struct alert, and its entries in the store and in a group
+#define LABEL_BYTES 24  // overhead per label, without its text
 
-#define ESSENTIAL_ALERTS_MAX  16   // of a name
-#define ESSENTIAL_ALERT_BYTES 4096 // with an aggregation group of its own
-#define ESSENTIAL_DIVISOR     8    // of the budget, for the essential alerts of all names
+#define ESSENTIAL_ALERTS_MAX  16   // per alert name
+#define ESSENTIAL_ALERT_BYTES 4096 // an alert with an aggregation group of its own
+#define ESSENTIAL_DIVISOR     8    // the essential alerts of all names may use 1/8 of the budget
 
 struct name {
     struct alert_usage usage;

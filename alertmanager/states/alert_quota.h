@@ -21,13 +21,14 @@
 
 #define ALERT_QUOTA_SMALL_BYTES ((uint64_t)64 << 10)
 
-// An alert that a peer or an earlier process has admitted needs only a sixteenth to stay free, so
-// that peers keep the same alerts, and a restart keeps them all.
+// Where an alert comes from. One that a peer or an earlier process has admitted needs only a
+// sixteenth of its name's memory to stay free, not a quarter. Peers therefore keep the same alerts,
+// and a restart keeps them all.
 enum alert_origin { ORIGIN_SENDER, ORIGIN_PEER, ORIGIN_DISK };
 
 struct alert_quota {
     struct budget *budget;
-    uint64_t seed; // of the table; senders choose the names
+    uint64_t seed; // the hash seed, needed because senders choose the names
     struct map names;
 };
 
@@ -38,11 +39,11 @@ struct alert_usage {
 
 void alert_quota_done(struct alert_quota *q);
 
-// An estimate, in which shared texts count for each alert.
+// Estimates an alert's memory. Shared strings are counted for each alert that uses them.
 uint64_t alert_quota_bytes(const struct alert *a);
 
-// Returns whether a name whose alert_quota_usage is `held` may grow by so many bytes. If so, the
-// caller adds the alert.
+// Returns whether a name whose alert_quota_usage is `held` may grow by `bytes`. If so, the caller
+// adds the alert.
 bool alert_quota_admits(struct alert_quota *q, enum alert_origin origin, struct alert_usage held,
                         uint64_t bytes);
 void alert_quota_add(struct alert_quota *q, const struct alert *a);

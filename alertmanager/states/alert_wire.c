@@ -11,7 +11,7 @@ enum { FLAG_TIMEOUT = 1, FLAG_OVER = 2, FLAG_NOTED = 4, FLAG_END_NOTED = 8, FLAG
 
 // ---- encoding ----------------------------------------------------------------------------------
 
-// Room is made once for a whole record: these write without looking.
+// These functions do not check bounds: the caller reserves space for the whole record.
 
 static char *put_be(char *p, uint64_t x, unsigned width)
 {
@@ -74,7 +74,8 @@ void alert_record_encode(const struct alert *a, uint64_t number, struct buf *out
     *p++ = a->is_timeout ? FLAG_TIMEOUT : 0;
     p = put_varint(p, number);
     p = put_labels(p, a->labels);
-    time_ns end = alert_promised_end(a); // a replica's is by our clock, and may precede its start
+    // A replicated alert's end is by the local clock, and may precede its start.
+    time_ns end = alert_promised_end(a);
     p = put_time(p, (struct zoned_time){MIN(a->starts_at.t, end), a->starts_at.offset_s});
     p = put_time(p, (struct zoned_time){end, a->ends_at.offset_s});
     p = put_be(p, (uint64_t)a->updated_at, 8);
@@ -96,7 +97,7 @@ static struct zoned_time take_time(struct cursor *c)
     return (struct zoned_time){t, (int32_t)cursor_u32be(c)};
 }
 
-// Sorted, as they were written; anything else is no record of ours.
+// Labels are written in sorted order, so any other order is malformed.
 size_t alert_wire_take_labels(struct cursor *c, struct arena *mem, struct label **ret)
 {
     uint64_t count = cursor_uvarint(c);

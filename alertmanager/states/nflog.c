@@ -6,15 +6,15 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
-#define ENTRY_BYTES 128 // its head, and its place in the table
+#define ENTRY_BYTES 128 // struct nflog_entry and its slot in the table
 
 struct nflog {
     struct env *env;
     struct nflog_options opt;
     uint64_t seed;
-    struct store store; // of struct nflog_entry
+    struct store store; // holds struct nflog_entry
     struct nflog_eviction eviction;
-    struct arena scratch; // of one decode or encode
+    struct arena scratch; // cleared before each decode or encode
     struct buf encoded;   // the record being written
     struct nflog_stats stats;
 };
@@ -103,7 +103,7 @@ static void remove_entry(UNUSED void *owner, void *item)
     mem_free(item);
 }
 
-// ---- life ---------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct nflog *nflog_new(struct env *env, const struct nflog_options *opt,
                         struct journal_report *report, struct err *err)
@@ -204,7 +204,8 @@ void nflog_count_query(struct nflog *log, bool has_entry)
 
 // ---- local writes -------------------------------------------------------------------------------
 
-// The step is random, so that two peers that do the same differ.
+// Returns a timestamp later than `after`. The step is random, so that two peers that replace the
+// same entry get different timestamps.
 static time_ns next_timestamp(struct nflog *log, const struct nflog_write *w, time_ns after)
 {
     time_ns now = env_now(log->env);

@@ -25,7 +25,7 @@ static bool is_long_resolved(const struct nflog_eviction *v, const struct nflog_
     return v->finished_at && v->finished_at(e) < env_now(v->env) - NFLOG_RESOLVED_KEPT_MIN;
 }
 
-// ---- what was evicted ---------------------------------------------------------------------------
+// ---- the filter of evicted keys -----------------------------------------------------------------
 
 static uint64_t key_hash(const struct nflog_eviction *v, const struct nflog_entry *e,
                          enum store_source from)
@@ -72,7 +72,7 @@ bool nflog_eviction_declines(struct nflog_eviction *v, const struct nflog_entry 
 
 // ---- evicting -----------------------------------------------------------------------------------
 
-// The store is in the order of addition, so the oldest groups go first.
+// The store iterates in insertion order, so the oldest groups are evicted first.
 static void on_timer(void *owner)
 {
     struct nflog_eviction *v = owner;

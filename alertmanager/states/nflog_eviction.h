@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// nflog_eviction.h: log entries of groups that resolved long ago give way to firing alerts.
+// nflog_eviction.h: evicts log entries of long resolved groups, to make room for firing alerts.
 //
-// Such an entry only corrects a peer that was down when the group resolved. The log keeps them
-// while it is smaller than an eighth of the free memory, and than half of its limit on entries.
-// That is checked before an alert is rejected, since freed entries may leave no whole page free.
+// Such an entry is needed only to update a peer that was down when the group resolved. The log
+// keeps them while it is smaller than an eighth of the free memory and than half of its entry
+// limit. Eviction runs ahead of need, not when an alert is rejected, because freeing entries may
+// not free a whole page.
 //
 // An evicted entry must not return, and neither must an older one with its key: that would say
-// "firing", and suppress the alert's next episode. A Bloom filter has the evicted keys. Its errors
-// decline a peer's entry, and so cause a duplicate notification at worst.
+// "firing", and suppress the alert's next episode. A Bloom filter holds the evicted keys. A false
+// positive drops a peer's entry, which causes a duplicate notification at worst.
 //
 // Thread: core. Memory: 512 KiB from the first eviction on.
 #pragma once
@@ -17,24 +18,25 @@
 
 struct nflog_eviction {
     struct env *env;
-    struct store *store; // of struct nflog_entry
+    struct store *store; // holds struct nflog_entry
     struct nflog_stats *stats;
     nflog_finished_fn *finished_at;
-    uint64_t bytes_max; // of a log that keeps long resolved entries; follows the free memory
+    uint64_t bytes_max; // the log size at which eviction starts; follows the free memory
     struct timer timer;
     struct map_walk walk;
-    uint8_t *keys; // the filter; NULL: nothing was evicted
-    // The newest timestamp among the entries evicted while loading, merging and running. One for
-    // all would decline a group that was evicted at the start and fired again during the downtime.
+    uint8_t *keys; // the Bloom filter; NULL until the first eviction
+    // The newest evicted timestamp, separately for loading, merging and the periodic check. A
+    // single value would drop the entry of a group that was evicted at startup but had fired again
+    // while this peer was down.
     time_ns newest[STORE_FROM_OWNER + 1];
 };
 
-// Before the store is opened.
+// Call it before the store is opened.
 void nflog_eviction_init(struct nflog_eviction *v, struct env *env, struct store *store,
                          struct nflog_stats *stats, nflog_finished_fn *finished_at);
 void nflog_eviction_stop(struct nflog_eviction *v);
 void nflog_eviction_done(struct nflog_eviction *v);
 
-// store_ops.declines
+// Implements store_ops.declines: returns true if the entry should not be stored.
 bool nflog_eviction_declines(struct nflog_eviction *v, const struct nflog_entry *e,
                              enum store_source from);

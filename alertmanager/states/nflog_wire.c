@@ -10,24 +10,25 @@
 
 // ---- reading ------------------------------------------------------------------------------------
 
-// By hand, in one pass and without copies: a restart reads all entries, and a storm brings them by
-// the ten thousand. The numbers are nflog.proto's; the fuzzer holds this against protobuf-c.
+// This decoder works in one pass and without copies, because a restart reads all entries and an
+// alert storm brings tens of thousands. The field numbers are those of nflog.proto. A fuzzer
+// compares the results with protobuf-c's.
 
-struct timestamp { // absent: 1970, as upstream reads it
+struct timestamp { // an absent timestamp means 1970, as in upstream
     int64_t seconds;
     int32_t nanos;
 };
 
 struct fields {
     struct arena *mem;
-    str group_key, name, integration, ledger; // in the record
+    str group_key, name, integration, ledger; // point into the record
     uint32_t idx;
     struct timestamp timestamp, expires_at;
-    struct buf firing, resolved, muted; // uint64_t
+    struct buf firing, resolved, muted; // arrays of uint64_t
     bool has_receiver, has_data, has_bad_text;
 };
 
-// Reads the value behind a tag. False: it is none of this message's.
+// Reads the value that follows a tag. Returns false if the message has no such field.
 typedef bool field_fn(struct cursor *c, uint64_t tag, void *to);
 
 static inline bool read_fields(str message, field_fn *read, void *to)
@@ -73,7 +74,7 @@ static bool receiver_field(struct cursor *c, uint64_t tag, void *to)
     return true;
 }
 
-// One, or many that are packed.
+// Reads a single hash or a packed list of hashes.
 static void read_hashes(struct cursor *c, uint64_t tag, struct buf *out)
 {
     struct cursor packed = cursor_from(pb_read_value(c, tag));
@@ -334,7 +335,7 @@ size_t nflog_entry_data(const struct nflog_entry *e, struct arena *mem, struct n
         return 0;
     const Nflogpb__MeshEntry *m =
         pb_unpack(&nflogpb__mesh_entry__descriptor, nflog_entry_record(e), mem, NULL);
-    assert(m && m->entry); // it was decoded once
+    assert(m && m->entry); // the record was validated when the entry was made
     size_t given = m->entry->n_receiver_data;
     struct data_at *sorted = arena_array(mem, struct data_at, given);
     for (size_t i = 0; i < given; i++)
@@ -342,7 +343,7 @@ size_t nflog_entry_data(const struct nflog_entry *e, struct arena *mem, struct n
     qsort(sorted, given, sizeof(*sorted), data_cmp);
     struct nflog_data *data = arena_array(mem, struct nflog_data, given);
     size_t count = 0;
-    for (size_t i = 0; i < given; i++) { // of equal keys the last one counts
+    for (size_t i = 0; i < given; i++) { // if a key repeats, the last value wins
         if (i + 1 == given || !str_eq(sorted[i].data.key, sorted[i + 1].data.key))
             data[count++] = sorted[i].data;
     }

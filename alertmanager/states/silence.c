@@ -6,7 +6,7 @@
 #include "base/core/hash.h"
 #include "base/core/invariant.h"
 
-#define SILENCE_BYTES 4096 // with a compiled regular expression
+#define SILENCE_BYTES 4096 // estimated memory per silence, including a compiled regex
 
 // ---- slots --------------------------------------------------------------------------------------
 
@@ -74,7 +74,7 @@ static bool has_same_id(const void *item, const void *other)
     return slot_has_id(item, &silence_of(other)->id);
 }
 
-// An id keeps its first slot, to which the index refers.
+// An update reuses the ID's existing slot, because the index points to it.
 static void *put(void *owner, void *old, void *item, enum store_source from)
 {
     struct silences *s = owner;
@@ -114,7 +114,7 @@ static void remove_slot(void *owner, void *item)
     slot_free(item);
 }
 
-// ---- life ---------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct silences *silences_new(struct env *env, const struct silences_options *opt,
                               struct journal_report *report, struct err *err)

@@ -8,11 +8,11 @@
 struct silence_change {
     struct store_change pending;
     struct silences *silences;
-    struct silence_stored *versions[2]; // what is replaced ends, and what replaces it
-    size_t count;                       // 0: they have taken effect already
+    struct silence_stored *versions[2]; // the expired predecessor, if any, and then the new version
+    size_t count; // versions not yet applied; 0 once the change has taken effect
 };
 
-// ---- on the way ---------------------------------------------------------------------------------
+// ---- changes that wait for the disk -------------------------------------------------------------
 
 static struct silence_change *change_new(struct silences *s)
 {
@@ -38,11 +38,11 @@ void silence_change_free(struct store_change *pending)
     mem_free(c);
 }
 
-// The record in silences.encoded.
+// Adds the record in silences.encoded to the change and to the journal.
 static const struct silence *change_add(struct silence_change *c)
 {
     struct silence_stored *v = silences_decode(c->silences, buf_str(&c->silences->encoded), NULL);
-    assert(v); // we encoded it
+    assert(v); // the record was just encoded here
     c->versions[c->count++] = v;
     journal_add(c->silences->store.journal, v->record);
     return &v->pub;
@@ -54,9 +54,9 @@ void silences_cancel(struct silences *s, const void *owner)
     journal_cancel(s->store.journal, owner);
 }
 
-// ---- what is changed ----------------------------------------------------------------------------
+// ---- creating, updating and expiring ------------------------------------------------------------
 
-// The newest version, in force or on its way. NULL: none.
+// Returns the newest version of a silence, whether stored or still waiting for the disk, or NULL.
 static const struct silence_stored *newest(const struct silences *s, str id)
 {
     const struct silence_slot *slot = silences_slot(s, id);
@@ -82,8 +82,8 @@ static size_t count_with_new(const struct silences *s)
     return count;
 }
 
-// Later than what it replaces, so that it wins everywhere, whatever the clocks say; by chance, so
-// that two peers that do the same differ.
+// Returns a time later than the old version's, so that the change wins on every peer whatever its
+// clock. The step is random, so that two peers that edit the same version get different times.
 static time_ns next_updated_at(struct silences *s, const struct silence *old, time_ns now)
 {
     if (old->updated_at < now)
@@ -117,7 +117,7 @@ bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *ow
     struct silence_change *c = change_new(s);
     const struct silence_slot *slot = silences_slot(s, id);
     bool is_over = slot && slot->stored == old && silence_state(&old->pub, now) == SILENCE_EXPIRED;
-    if (is_over) // once more: what the answer promises may not be on the disk yet
+    if (is_over) // write it again: the expiry may not be on the disk yet
         journal_add(s->store.journal, old->record);
     else
         expire(c, old, now);
@@ -152,14 +152,14 @@ static bool encode_own(struct silences *s, const struct silence_input *in, str i
     return true;
 }
 
-// For the record in s->encoded.
+// Checks whether the store has room for the record in s->encoded.
 static bool has_room(struct silences *s, str id, struct err *err)
 {
     return store_admits(&s->store, silences_slot(s, id), s->encoded.n, err) ||
            err_wrap(err, "no room for the silence");
 }
 
-// A new silence; what it replaces, if anything, ends.
+// Creates a silence with a new ID, and expires `previous` (may be NULL).
 static const struct silence *make_new(struct silence_change *c,
                                       const struct silence_stored *previous,
                                       struct silence_input *in, time_ns now, struct err *err)
@@ -180,9 +180,9 @@ static const struct silence *make_new(struct silence_change *c,
     if (!encode_own(s, in, id, now, err) || !has_room(s, id, err))
         return NULL;
     if (previous && silence_state(&previous->pub, now) != SILENCE_EXPIRED) {
-        expire(c, previous, now); // uses s->encoded
+        expire(c, previous, now); // overwrites s->encoded
         bool is_encoded = encode_own(s, in, id, now, err);
-        assert(is_encoded); // as just before; another record would be stored otherwise
+        assert(is_encoded); // the same call succeeded above
     }
     return change_add(c);
 }

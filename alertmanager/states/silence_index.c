@@ -3,7 +3,7 @@
 
 #include "base/core/alloc.h"
 
-#define CHANGES_TRIED_MAX 8 // after more of them the index is asked
+#define CHANGES_TRIED_MAX 8 // after more changes than this, an index lookup is cheaper
 
 struct silence_ref { // a matcher set in the index
     struct matcher_entry entry;
@@ -11,9 +11,9 @@ struct silence_ref { // a matcher set in the index
     const struct matchers *set;
 };
 
-struct silence_memo { // what was found for a label set
+struct silence_memo { // the cached result for a label set
     struct labels *labels;
-    struct silence_slot **slots; // by serial; some may have ended since
+    struct silence_slot **slots; // sorted by serial; some may have expired since
     uint64_t version;
     uint32_t epoch, count;
 };
@@ -89,12 +89,12 @@ void silence_index_remove(struct silence_index *x, struct silence_slot *slot)
 {
     silence_index_forget(x, slot);
     list_remove(&slot->by_version);
-    x->epoch++; // remembered results may point to the slot
+    x->epoch++; // cached results may point to the slot
 }
 
 void silence_index_advance(struct silence_index *x, const struct map *slots, time_ns now)
 {
-    if (now < x->now) { // what was taken out may be active again
+    if (now < x->now) { // the clock went back, so expired silences may be active again
         map_each (struct silence_slot, slot, slots) {
             silence_index_forget(x, slot);
             slot_index(x, slot, now);
@@ -108,7 +108,7 @@ void silence_index_advance(struct silence_index *x, const struct map *slots, tim
 
 // ---- matching -----------------------------------------------------------------------------------
 
-// Where the serial stands in the memo, or would.
+// Returns the index at which the serial is in the memo, or would be inserted.
 static uint32_t memo_position(const struct silence_memo *m, uint64_t serial)
 {
     uint32_t low = 0, high = m->count;
@@ -138,7 +138,7 @@ static void memo_set(struct silence_memo *m, struct silence_slot *slot, bool is_
         memmove(m->slots + at, m->slots + at + 1, (m->count - at) * sizeof(struct silence_slot *));
         return;
     }
-    if ((m->count & (m->count - 1)) == 0) // room doubles
+    if ((m->count & (m->count - 1)) == 0) // the capacity doubles at each power of two
         m->slots = mem_resize(m->slots, MAX(1, 2 * m->count), sizeof(struct silence_slot *));
     memmove(m->slots + at + 1, m->slots + at, (m->count - at) * sizeof(struct silence_slot *));
     m->slots[at] = slot;
@@ -153,7 +153,8 @@ static void try_set(void *owner, struct matcher_entry *entry)
         memo_set(m, ref->slot, true);
 }
 
-static size_t memo_fill(struct silence_index *x, struct silence_memo *m) // how many were tried
+// Returns the number of sets tried.
+static size_t memo_fill(struct silence_index *x, struct silence_memo *m)
 {
     m->count = 0;
     return matcher_index_candidates(&x->sets, m->labels, try_set, m);
@@ -165,7 +166,7 @@ static bool is_far_behind(const struct silence_index *x, const struct silence_me
     return x->version - m->version > x->sets.rest_count + CHANGES_TRIED_MAX;
 }
 
-// Only the silences changed since, newest first.
+// Tries only the silences that have changed since the memo's version. Returns their number.
 static size_t memo_update(struct silence_index *x, struct silence_memo *m)
 {
     size_t tried = 0;
@@ -194,7 +195,7 @@ static struct silence_memo *memo_get(struct silence_index *x, struct labels *l)
     struct silence_memo *m = labels_map_find(&x->cache, l);
     if (m)
         return m;
-    if (x->cache.count >= SILENCES_CACHE_MAX) { // not remembered
+    if (x->cache.count >= SILENCES_CACHE_MAX) { // the cache is full
         m = x->spare;
         m->labels = l;
         m->epoch = x->epoch - 1;
@@ -202,7 +203,8 @@ static struct silence_memo *memo_get(struct silence_index *x, struct labels *l)
         return m;
     }
     m = slab_alloc(&x->memos, sizeof(*m));
-    *m = (struct silence_memo){.labels = labels_ref(l), .epoch = x->epoch - 1}; // void
+    // The stale epoch forces a first lookup.
+    *m = (struct silence_memo){.labels = labels_ref(l), .epoch = x->epoch - 1};
     labels_map_set(&x->cache, l, m);
     x->stats->cached = x->cache.count;
     return m;
@@ -215,7 +217,8 @@ struct silence_slot *const *silence_index_match(struct silence_index *x, struct 
     if (x->version == 0) // there has never been a silence
         return NULL;
     struct silence_memo *m = memo_get(x, l);
-    x->stats->queries += (m->count > 0) + (m->version != x->version); // as upstream asks its store
+    // Count the store queries that upstream would make.
+    x->stats->queries += (m->count > 0) + (m->version != x->version);
     size_t tried =
         m->epoch != x->epoch || is_far_behind(x, m) ? memo_fill(x, m) : memo_update(x, m);
     x->stats->evaluated += tried;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Questions to the store of silences.
+// Queries on the silence store.
 #include "alertmanager/states/silence_internal.h"
 #include "base/core/alloc.h"
 
@@ -46,7 +46,7 @@ static int slot_cmp(const void *a, const void *b)
     return (x->serial > y->serial) - (x->serial < y->serial);
 }
 
-// The slots to look at, in order of addition.
+// Returns the candidate slots for a query, in insertion order.
 static struct silence_slot **query_slots(const struct silences *s, const struct silences_query *q,
                                          struct arena *mem, size_t *ret_count)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decisions about one silence, without the store.
+// The state, matching and validation of a single silence. Nothing here uses the store.
 #include "alertmanager/states/silence.h"
 #include "base/core/utf8.h"
 #include "base/text/codec/pb.h"
@@ -61,7 +61,7 @@ bool silence_has_matchers(const struct silence *s, const struct matchers *filter
 struct listed {
     const struct silence *silence;
     enum silence_state state;
-    size_t at; // place before: sorting is stable
+    size_t at; // the original index, which makes the sort stable
 };
 
 static int time_cmp(time_ns a, time_ns b)
@@ -136,7 +136,7 @@ bool silence_can_update(const struct silence *s, const struct silence_input *in,
 {
     if (!sets_are_equal(s, in))
         return false;
-    // One that ends this instant can be prolonged without a gap.
+    // A silence that ends at this instant can still be extended without a gap.
     switch (now == s->ends_at ? SILENCE_ACTIVE : silence_state(s, now)) {
     case SILENCE_ACTIVE:
         return is_same_second(s->starts_at, in->starts_at) && in->ends_at >= now;
@@ -171,10 +171,12 @@ static bool set_invalid(struct err *err)
     return false;
 }
 
-// ret_matches_empty: = with the empty value and =~ that matches it. Negative ones never count.
+// ret_matches_empty is set if the matcher is =~ and matches the empty string. A negative matcher
+// never counts as matching it.
 static bool check_regex(const struct silence_matcher *m, bool *ret_matches_empty, struct err *err)
 {
-    struct regex *regex = regex_new(m->value, REGEX_SEARCH, err); // texts show it without anchors
+    // Compile it unanchored first, so that an error message shows the pattern as it was written.
+    struct regex *regex = regex_new(m->value, REGEX_SEARCH, err);
     if (!regex) {
         err_wrap(err, "invalid regular expression \"%.*s\"", STR(m->value));
         return set_invalid(err);

@@ -74,8 +74,9 @@ static bool silence_is_utf8(const Silencepb__Silence *s)
 
 // ---- reading ------------------------------------------------------------------------------------
 
-// Brings old forms into today's: one list of matchers becomes the only set, the list of comments
-// becomes comment and author. The first set is written once more for peers that know no sets.
+// Converts upstream's older forms: a plain list of matchers becomes the only set, and the list of
+// comments becomes comment and author. The first set is also copied to `matchers`, for peers that
+// do not support sets.
 static void modernise(Silencepb__Silence *s, struct arena *mem)
 {
     if (s->n_matcher_sets == 0 && s->n_matchers > 0) {
@@ -123,7 +124,7 @@ static void make_inert(struct silence *s, const char *why)
     s->inert_why = s->inert_why ? s->inert_why : why;
 }
 
-// A matcher that doesn't compile keeps its texts, without a regular expression.
+// A matcher that does not compile keeps its name and value, but has no regular expression.
 static void matcher_read(struct silence_stored *s, const Silencepb__Matcher *in,
                          struct matcher *ret)
 {
@@ -161,8 +162,8 @@ static void sets_read(struct silence_stored *s, const Silencepb__Silence *in)
     }
 }
 
-// The text where it stands in our record: protobuf-c's copies go with the scratch arena. The search
-// for a long text is slow to set up, and the first place with its beginning is usually right.
+// Returns an equal string inside the stored record, since protobuf-c's copy is freed with the
+// scratch arena. A search for a long string is slow to set up, so its prefix is tried first.
 static str text_in_record(const struct silence_stored *s, str text)
 {
     size_t at = str_find_str(s->record, str_slice(text, 0, MIN(text.n, TEXT_PREFIX_BYTES)));
@@ -198,7 +199,7 @@ static void annotations_read(struct silence_stored *s, const Silencepb__Silence 
     }
     qsort(sorted, given, sizeof(*sorted), annotation_cmp);
     struct silence_annotation *out = arena_array(&s->mem, struct silence_annotation, given);
-    for (size_t i = 0; i < given; i++) { // of equal keys the last one counts
+    for (size_t i = 0; i < given; i++) { // if a key repeats, the last value wins
         if (i + 1 < given && str_eq(sorted[i].pair.key, sorted[i + 1].pair.key))
             continue;
         out[count++] = (struct silence_annotation){text_in_record(s, sorted[i].pair.key),
@@ -208,7 +209,7 @@ static void annotations_read(struct silence_stored *s, const Silencepb__Silence 
     s->pub.annotation_count = count;
 }
 
-// Absent: 1970, as upstream reads it.
+// An absent timestamp means 1970, as in upstream.
 static time_ns timestamp_read(const Silencepb__Timestamp *t)
 {
     return t ? pb_time(t->seconds, t->nanos) : 0;
@@ -334,7 +335,7 @@ static void times_write(Silencepb__MeshSilence *m, const struct silence_times *t
     m->expires_at = timestamp_write(times->expires_at, mem);
 }
 
-// Without the copy of the first set.
+// Builds the message without `user` and without the copy of the first set.
 static Silencepb__MeshSilence *message_make(const struct silence_input *in, str id,
                                             const struct silence_times *times, struct arena *mem)
 {
@@ -377,7 +378,7 @@ void silence_encode_times(const struct silence_stored *s, const struct silence_t
 {
     Silencepb__MeshSilence *m =
         pb_unpack(&silencepb__mesh_silence__descriptor, s->record, scratch, NULL);
-    assert(m && m->silence); // it was decoded once
+    assert(m && m->silence); // the record was validated when it was stored
     times_write(m, times, scratch);
     pb_pack(m, out);
 }

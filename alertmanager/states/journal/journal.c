@@ -8,12 +8,13 @@
 #include "base/env/files.h"
 #include "base/service/disk/frames.h"
 
-// A disk counts as silent when look after look finds no answer. One look is not enough: after a
-// pause of the whole process the clock says that it is late, and the answers come in the same turn.
+// The disk counts as hung only after several checks in a row find an append unfinished. A single
+// deadline would also pass during a pause of the whole process, when the completions are about to
+// be delivered in the same event loop iteration.
 #define LOOK_INTERVAL DUR_MS(500)
 #define LOOKS_MAX     (JOURNAL_ANSWER_MAX / LOOK_INTERVAL)
 
-#define WAITING_SHARE 16 // this part of the memory budget may wait for the disk
+#define WAITING_SHARE 16 // 1/16 of the memory budget may wait for the disk
 
 // ---- waits --------------------------------------------------------------------------------------
 
@@ -38,7 +39,7 @@ static void wait_answer(struct journal_wait *w, const struct err *err)
 
 void journal_answer(struct journal *j, struct list *waits, const struct err *err)
 {
-    struct err why = *err; // callbacks may meet other trouble
+    struct err why = *err; // a copy, since a callback may overwrite *err
     for (struct list *node; (node = list_take_first(waits)) != NULL;)
         list_append(&j->answering, node);
     while (!list_is_empty(&j->answering))
@@ -58,7 +59,7 @@ void journal_cancel(struct journal *j, const void *owner)
     }
 }
 
-// ---- trouble ------------------------------------------------------------------------------------
+// ---- disk failures ------------------------------------------------------------------------------
 
 void journal_check_health(struct journal *j)
 {
@@ -93,7 +94,7 @@ uint64_t journal_bytes(const struct journal *j)
 
 static void on_file_closed(void *owner, const struct err *err)
 {
-    (void)err; // every append had an answer of its own
+    (void)err; // each append has already reported its own result
     journal_file_closed(owner);
 }
 
@@ -105,7 +106,7 @@ void journal_close_file(struct journal *j, struct journal_file *f)
     env_append_close(j->env, take(&f->appender), on_file_closed, j);
 }
 
-// If that fails its records are merged once more at the next start, which changes nothing.
+// If truncating fails, the file's records are merged again at the next start, which is harmless.
 void journal_empty_file(struct journal *j, struct journal_file *f)
 {
     f->appender = env_append_open(j->env, str_c(f->path), 0);
@@ -125,14 +126,14 @@ static void append_done(void *owner, const struct err *err)
     if (err->code != ERR_NONE) {
         j->stats.append_errors++;
         if (w->generation == f->generation)
-            journal_close_file(j, f); // what follows an error fails as well
+            journal_close_file(j, f); // later appends to this file would fail too
         journal_note_gap(j, err);
     }
     wait_answer(w, err);
 }
 
-// Everybody who waits hears of it. The file is closed, and the end of that, whenever it comes, says
-// that the disk is back.
+// Fails all waiting commits and closes the file. The completion of the close, whenever it comes,
+// shows that the disk responds again.
 static void disk_is_silent(struct journal *j)
 {
     struct err err = ERR_INIT;
@@ -188,7 +189,7 @@ void journal_begin_file(struct journal *j, unsigned which, uint64_t bytes_kept)
         f->generation = MAX(j->files[0].generation, j->files[1].generation) + 1;
         frames_put_header(&header, str_c(j->kind), f->generation);
     }
-    journal_append(j, &header, NULL, NULL); // an empty one tells whether the file could be opened
+    journal_append(j, &header, NULL, NULL); // even an empty append shows whether the file opened
 }
 
 void journal_add(struct journal *j, str record)
@@ -216,7 +217,8 @@ static bool is_disk_behind(const struct journal *j)
                                     JOURNAL_WAITING_BYTES_MAX);
 }
 
-// The commit waits for the fold that has its records, which slows their senders down.
+// The commit's callback waits for the compaction that includes its records, which slows down the
+// senders.
 static void leave_to_compaction(struct journal *j, file_done_fn *on_done, void *owner)
 {
     struct err err = ERR_INIT;
@@ -238,7 +240,7 @@ void journal_commit(struct journal *j, file_done_fn *on_done, void *owner)
     j->pending_records = 0;
     if (!f->appender) {
         buf_done(&j->pending);
-        j->has_gap = j->path != NULL; // the next fold will have them
+        j->has_gap = j->path != NULL; // the next compaction saves the records
         journal_wait_add(j, &j->refused, on_done, owner);
         env_timer_after(j->env, &j->refuse, 0);
         return;
@@ -253,7 +255,7 @@ void journal_commit(struct journal *j, file_done_fn *on_done, void *owner)
     journal_schedule_compaction(j);
 }
 
-// ---- life ---------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static char *path_with(str path, const char *suffix)
 {

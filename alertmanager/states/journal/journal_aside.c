@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copies of state files: of one that is damaged, and of all three when their records did not fit
-// into memory or safe mode does not use them. The next fold makes them before it replaces anything,
-// so a crash loses nothing.
+// into memory or safe mode does not use them. The next compaction makes the copies before it
+// replaces anything, so a crash loses nothing.
 //
 //   <path>.set-aside.<n>, ….journal, ….journal.1   the copies
 //   <path>.set-aside.<n>.until                     a Unix time; a start before it merges the copies
 //
-// The last file is written last and removed last: a copy without it does not count.
+// The .until file is written last and removed last. Copies without it are ignored.
 #include "alertmanager/states/journal/journal_internal.h"
 #include "base/core/invariant.h"
 #include "base/env/files.h"
@@ -134,7 +134,7 @@ void journal_set_aside(struct journal *j)
     journal_schedule_compaction(j);
 }
 
-// ---- taking the steps ---------------------------------------------------------------------------
+// ---- running the steps --------------------------------------------------------------------------
 
 static struct list *steps_due(struct journal *j)
 {
@@ -142,7 +142,7 @@ static struct list *steps_due(struct journal *j)
     return j->step == COMPACTION_SETTING_ASIDE ? &j->asides.before : &j->asides.after;
 }
 
-// A step that failed stays for the next fold. A file that is not there needs no copy.
+// A failed step stays queued for the next compaction. A missing file needs no copy.
 static void on_step_done(void *owner, const struct err *err)
 {
     struct journal *j = owner;

@@ -1,23 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-// Folding: the journals become a new snapshot. That is also what helps after any trouble, because
-// the owner's state has everything.
+// Compaction replaces the journals by a new snapshot. It is also the recovery from any disk error,
+// because the owner's state holds every record.
 #include "alertmanager/states/journal/journal_internal.h"
 #include "base/env/files.h"
 #include "base/service/disk/frames.h"
 
-#define BYTES_MAX ((uint64_t)256 << 20) // of journals, however large the snapshot is
+// Journals of this size are compacted, however large the snapshot is.
+#define BYTES_MAX ((uint64_t)256 << 20)
 
-// ---- when ---------------------------------------------------------------------------------------
+// ---- scheduling ---------------------------------------------------------------------------------
 
-// Journals that would take longer to load than the snapshot are folded early. What counts is what
-// is in them, whoever wrote it: many short lives make them long as well.
+// Journals are compacted early once they are much larger than the snapshot. Their size includes the
+// records of earlier processes, since frequent restarts also make them long.
 static bool is_long(const struct journal *j)
 {
     return journal_bytes(j) >=
            CLAMP(4 * j->stats.snapshot_bytes, JOURNAL_COMPACT_BYTES_MIN, BYTES_MAX);
 }
 
-// Upstream reads the snapshot alone, and whoever tries us out may go back within minutes.
+// Upstream reads only the snapshot, and a user who tries Tocsin may switch back within minutes.
 static bool lacks_first_snapshot(const struct journal *j)
 {
     return !j->is_framed && j->stats.compactions == 0 &&
@@ -32,7 +33,7 @@ static bool has_aside_steps(const struct journal *j)
 void journal_schedule_compaction(struct journal *j)
 {
     if (j->step != COMPACTION_NONE || j->closing > 0 || j->is_closing)
-        return; // whoever ends that comes here again
+        return; // this is called again when the running step ends
     mono_ns at = env_mono(j->env);
     if (list_is_empty(&j->next_compaction)) {
         bool is_urgent = j->has_gap || has_aside_steps(j) || is_long(j);
@@ -50,16 +51,16 @@ void journal_compact(struct journal *j, file_done_fn *on_done, void *owner)
     journal_schedule_compaction(j);
 }
 
-// ---- the end ------------------------------------------------------------------------------------
+// ---- finishing ----------------------------------------------------------------------------------
 
-static void close_end(struct journal *j) // the last thing that is done with j in a turn
+static void close_end(struct journal *j) // the callback may free j
 {
     if (j->closing == 0 && j->on_closed)
         j->on_closed(j->close_owner, &j->close_err);
 }
 
-// The snapshot has what was in the files when it was encoded, so they begin anew. One that has
-// failed in between holds more, and is left to the next fold.
+// Empties the journals whose records are all in the new snapshot. A journal that failed after the
+// encoding began may hold more, and is left to the next compaction.
 static void empty_files(struct journal *j)
 {
     for (unsigned i = 0; i < JOURNAL_FILES; i++) {
@@ -78,7 +79,7 @@ static void compaction_succeeded(struct journal *j)
     j->stats.compactions++;
     j->stats.compaction_ns += env_mono(j->env) - j->compaction_start;
     j->stats.snapshot_bytes = j->compaction_bytes;
-    // A gap that came meanwhile is filled at once, unless it is the journals that can't be written.
+    // A gap that opened meanwhile is compacted at once, unless the journals cannot be written.
     j->retry_at = env_mono(j->env) + (j->files[j->current].appender ? 0 : JOURNAL_RETRY);
     journal_check_health(j);
 }
@@ -167,10 +168,11 @@ static void write_snapshot(struct journal *j)
     write_part(j, true);
 }
 
-// ---- the beginning ------------------------------------------------------------------------------
+// ---- starting -----------------------------------------------------------------------------------
 
-// Appends go to a file that the snapshot need not have. Without one, because a fold has failed
-// before, they stay where they are; if that file has failed, too, there are none until the end.
+// Switches appends to the other journal. If that still has records because an earlier compaction
+// failed, appends stay in the current one. If the current one has failed too, nothing is appended
+// until this compaction ends.
 static void leave_file(struct journal *j)
 {
     struct journal_file *now = &j->files[j->current], *other = &j->files[1 - j->current];
@@ -205,7 +207,7 @@ static void on_kick(void *owner)
 {
     struct journal *j = owner;
     if (j->closing > 0)
-        return; // the disk has not answered: its answer comes back here
+        return; // the disk has not responded; journal_file_closed schedules this again
     for (struct list *node; (node = list_take_first(&j->next_compaction)) != NULL;)
         list_append(&j->compacting, node);
     j->compaction_err = (struct err)ERR_INIT;
@@ -240,11 +242,11 @@ void journal_file_closed(struct journal *j)
     case COMPACTION_SETTING_ASIDE:
     case COMPACTION_WRITING:
     case COMPACTION_REMOVING:
-        return; // these go on by themselves
+        return; // these steps continue from their own callbacks
     }
 }
 
-// ---- life ---------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void on_last_compaction(void *owner, const struct err *err)
 {
@@ -258,8 +260,9 @@ void journal_close(struct journal *j, file_done_fn *on_done, void *owner)
 {
     j->on_closed = on_done;
     j->close_owner = owner;
+    // An empty append, to detect a hanging disk.
     if (j->files[j->current].appender)
-        journal_append(j, &(struct buf){0}, NULL, NULL); // whoever stops us wants to know
+        journal_append(j, &(struct buf){0}, NULL, NULL);
     journal_compact(j, on_last_compaction, j);
 }
 

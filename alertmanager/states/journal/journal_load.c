@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Start-up: the snapshot, both journals, and then what an earlier start has set aside. The order of
-// the journals doesn't matter: each record is merged.
+// Startup: loads the snapshot, both journals, and then the copies that an earlier start has set
+// aside. The order of the journals does not matter, since each record is merged.
 #include "alertmanager/states/journal/journal_internal.h"
 #include "alertmanager/states/journal/snapshot.h"
 #include "base/core/budget.h"
 #include "base/env/files.h"
 
-// This part of the budget is left for the states that load later. Files that were cut to fit once
-// may use half of it, so that the next start does not set them aside again.
+// 1/8 of the budget is left for the states that load later. Files that were already cut to fit may
+// use half of that margin, so that the next start does not set them aside again.
 #define MARGIN_SHARE 8
 
 struct unreadable {
@@ -23,7 +23,7 @@ struct loader {
     struct journal_loading loading;
     struct journal_report *report;
     struct unreadable *unreadable; // in journal->asides.mem
-    uint64_t cut[JOURNAL_FILES];   // where a journal can be appended to; 0: it must begin anew
+    uint64_t cut[JOURNAL_FILES];   // the offset at which appends continue; 0: truncate the journal
     size_t own_left_out;
 };
 
@@ -135,8 +135,8 @@ static void load_journal(struct loader *l, unsigned which)
         note_damage(l, f->path, &scan.damage);
 }
 
-// Appends go on in the younger journal; where that is damaged, in the other one if it is empty.
-// Neither: there are none before the fold that follows at once has made both superfluous.
+// Appends continue in the newer journal or, if that is damaged, in the other one if it is empty.
+// Otherwise nothing is appended until the compaction that follows at once has replaced both.
 static void choose_file(struct journal *j, const uint64_t cut[JOURNAL_FILES],
                         const struct err *damage)
 {
@@ -181,7 +181,8 @@ static void load_files(void *job)
     }
 }
 
-// What was read of such a file before the error is in memory only, so a fold follows.
+// The records that were read from such a file before the error are in memory only, so a compaction
+// follows.
 static bool rename_unreadable(struct loader *l, struct err *err)
 {
     struct journal *j = l->journal;

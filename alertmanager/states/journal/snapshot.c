@@ -6,14 +6,14 @@
 
 #define VARINT_BYTES_MAX 10
 
-// The first damage is the one worth telling; what follows may be its consequence.
+// Only the first damage is reported, since later errors may be its consequence.
 static void snapshot_note_damage(struct snapshot_report *r, const struct err *err)
 {
     if (!snapshot_is_damaged(r))
         r->damage = *err;
 }
 
-// At least the next record with its length, if the file has that.
+// Returns at least the next record with its length prefix, unless the file ends before that.
 static str peek_record(struct file_reader *file)
 {
     struct cursor c = cursor_from(file_reader_peek(file, VARINT_BYTES_MAX));

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // snapshot.h: reading upstream's state files, damaged ones too.
 //
-// Upstream refuses to start on a damaged file. Here every record whose frame still holds is used;
-// what can't be framed any more is skipped up to the end, and the caller sets a copy aside.
+// Upstream does not start with a damaged file. This reader uses every record up to the first
+// invalid length prefix and skips the rest of the file. The caller sets a copy aside.
 #pragma once
 #include "base/service/disk/frames.h"
 
 #define SNAPSHOT_RECORD_BYTES_MAX ((size_t)4 << 20) // upstream's limit since 0.32
 
 struct snapshot_report {
-    size_t records;         // taken
-    size_t bad_records;     // framed, but refused by on_record()
-    uint64_t skipped_bytes; // behind the last frame that held
-    struct err damage;      // the first damage; code ERR_NONE: none
+    size_t records;         // accepted by on_record
+    size_t bad_records;     // correctly framed, but rejected by on_record
+    uint64_t skipped_bytes; // bad records, and everything after the last valid frame
+    struct err damage;      // the first damage found; its code is ERR_NONE if there is none
 };
 
 static inline bool snapshot_is_damaged(const struct snapshot_report *r)

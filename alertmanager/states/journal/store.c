@@ -5,10 +5,10 @@
 #include "base/core/invariant.h"
 #include "base/text/codec/pb.h"
 
-#define MARGIN_SHARE 4  // a store leaves this part of its records' size free in the budget
-#define GROWTH_FREE  32 // bytes by which other times may lengthen a record
+#define MARGIN_SHARE 4  // a store leaves 1/4 of its records' total size free in the budget
+#define GROWTH_FREE  32 // bytes by which changed timestamps may lengthen a record
 
-struct place { // of an item's key in a map
+struct place { // the result of looking up an item's key in a map
     uint64_t hash;
     void *old; // NULL: the key is new
 };
@@ -91,9 +91,10 @@ bool store_admits(struct store *s, const void *old, size_t record_bytes, struct 
     return fits;
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
-// Expired records are loaded too: one of a journal may have ended what the snapshot still has.
+// Expired records are loaded too, since one from a journal may end an item that is still active in
+// the snapshot.
 static bool load(void *owner, struct journal_loading *l, str record, struct err *err)
 {
     struct store *s = owner;
@@ -108,7 +109,7 @@ static bool load(void *owner, struct journal_loading *l, str record, struct err 
             put(s, at, item, STORE_FROM_DISK);
             return true;
         }
-        if (at.old) // it is outdated
+        if (at.old) // the newer version did not fit, and the old one is outdated
             store_remove(s, at.old);
     }
     s->opt.ops->discard(item);
@@ -210,7 +211,7 @@ void store_cancel(struct store *s, const void *owner)
     }
 }
 
-// Of two records with one key the later one is kept, whatever their versions (upstream:
+// If two records have the same key, the later one is kept whatever their versions (upstream:
 // decodeState).
 static bool decode_all(struct store *s, str records, struct map *batch, struct err *err)
 {

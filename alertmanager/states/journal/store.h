@@ -5,12 +5,13 @@
 //   peers ─ merge ─►├─► items ───┤
 //   owner ─ write ─►┘            └──► peers: broadcast, or the full state by a walk
 //
-// Of two records with one key the higher version counts, so replicas merge to the same state in any
-// order. The owner decodes records into items of its own type, and keeps its indexes in `put` and
-// `remove`. Snapshots have upstream's format: each record with its length in front.
+// Of two records with one key the higher version wins, so replicas merge to the same state in any
+// order. The owner decodes records into items of its own type, and maintains its indexes in `put`
+// and `remove`. Snapshots have upstream's format of length-prefixed records.
 //
-// New items are essential to the memory budget, but a large store leaves room for what else is. A
-// record that is at most edit_bytes_free larger than the one it replaces always fits.
+// New items use the essential class of the memory budget, but a large store leaves a margin for
+// other essential data. A record that is at most edit_bytes_free larger than the one it replaces
+// always fits.
 //
 // Thread: core. Memory: 24 bytes per item beside the item.
 #pragma once
@@ -18,11 +19,12 @@
 #include "base/core/list.h"
 #include "base/core/map.h"
 
-#define STORE_RECORD_BYTES_MAX ((size_t)4 << 20) // from a peer; a longer one is rejected, never cut
-// A later version is rejected: nothing could ever replace it.
+#define STORE_RECORD_BYTES_MAX ((size_t)4 << 20) // a longer record is rejected, never truncated
+// A peer's record with a later version is rejected, since nothing could ever replace it.
 #define STORE_VERSION_MAX (TIME_MAX - DUR_DAYS(366))
 
-// The record that ends a silence or an acknowledgement may have other texts, or another encoding.
+// An edit may grow a record by this much regardless of the budget. The record that ends a silence
+// or an acknowledgement may have other texts or another encoding, and must always fit.
 #define STORE_EDIT_BYTES_FREE ((size_t)16 << 10)
 
 struct store_record {
@@ -44,17 +46,18 @@ struct store_change {
 
 struct store_ops {
     void *(*decode)(void *owner, str record, struct err *err); // NULL: malformed
-    void (*discard)(void *item);                               // one that was never stored
+    void (*discard)(void *item); // frees an item that was never stored
     struct store_record (*record)(const void *item);
-    uint64_t (*hash)(const void *owner, const void *item); // of its key
-    map_eq_fn *has_same_key;                               // of two items
-    // Optional: the owner does not want this item, which has a new key and comes from the disk or a
-    // peer. That counts neither as left out nor as over a limit.
+    uint64_t (*hash)(const void *owner, const void *item); // the hash of the item's key
+    map_eq_fn *has_same_key;                               // compares two items
+    // Optional. Returns true to drop an item with a new key that comes from the disk or a peer.
+    // Such an item counts neither as left out nor as over a limit.
     bool (*declines)(void *owner, const void *item, enum store_source from);
-    // Takes `item` in place of `old` (NULL: none). Returns what stands for the key from now on.
+    // Takes ownership of `item`, which replaces `old` (NULL for a new key). Returns the item that
+    // the store is to keep under the key.
     void *(*put)(void *owner, void *old, void *item, enum store_source from);
-    void (*on_merged)(void *owner, const void *item); // a peer's record is stored
-    void (*remove)(void *owner, void *item);          // frees a stored one
+    void (*on_merged)(void *owner, const void *item); // called after a peer's record is stored
+    void (*remove)(void *owner, void *item);          // frees a stored item
     // Only for owners that call store_commit.
     void (*apply_change)(struct store_change *); // stores and broadcasts its records; called once
     void (*free_change)(struct store_change *);
@@ -67,18 +70,18 @@ struct store_options {
     const char *meanwhile;
     bool must_be_readable;
     size_t count_max;  // loading ignores it
-    size_t item_bytes; // an estimate of an item's memory, beside twice its record
+    size_t item_bytes; // estimated memory per item, to which twice its record size is added
     size_t edit_bytes_free;
-    dur_ns retention; // the least time for which the record that ends an item is kept
+    dur_ns retention; // the minimum time for which the record that ends an item is kept
 };
 
 struct store_stats {
     size_t count, record_bytes;
     uint64_t merged;           // peers' records that changed the store
     uint64_t merge_errors;     // malformed merges
-    uint64_t merge_refused;    // by STORE_VERSION_MAX
-    uint64_t merge_over_limit; // by count_max or the memory budget
-    uint64_t write_over_limit; // the same for the owner's records
+    uint64_t merge_refused;    // peers' records with a version after STORE_VERSION_MAX
+    uint64_t merge_over_limit; // peers' records dropped for count_max or the memory budget
+    uint64_t write_over_limit; // the owner's records rejected for the same reasons
     uint64_t gc_runs, gc_removed;
     dur_ns gc_ns;
 };
@@ -86,26 +89,26 @@ struct store_stats {
 struct store {
     struct env *env;
     struct store_options opt;
-    struct store_stats *stats; // the owner's
-    struct map items;          // in order of addition
+    struct store_stats *stats; // borrowed from the owner
+    struct map items;          // in insertion order
     struct list changes;       // struct store_change, oldest first
     struct journal *journal;
     struct map_walk compaction;
     struct buf framed;
 };
 
-// Loads what was kept (report: see journal.h; may be NULL). Error: ERR_IO; store_done
-// follows then too.
+// Loads the stored records. `report` (see journal.h) may be NULL. Error: ERR_IO; store_done must be
+// called in that case too.
 bool store_open(struct store *s, struct env *env, const struct store_options *opt,
                 struct store_stats *stats, struct journal_report *report, struct err *err);
-void store_done(struct store *s); // when journal_free may be called
+void store_done(struct store *s); // has the same precondition as journal_free
 
-// May the owner write a record of that size in place of `old` (NULL: its key is new)?
+// Returns whether the owner may write a record of this size in place of `old` (NULL for a new key).
 // Errors: ERR_LIMIT (count_max), ERR_BUDGET.
 bool store_admits(struct store *s, const void *old, size_t record_bytes, struct err *err);
 
-// Stores the owner's own item, which the owner adds to the journal. Returns the record with its
-// length, for the peers; it is valid until the next call.
+// Stores a local item; the owner adds it to the journal itself. Returns the length-prefixed record
+// for the peers, which is valid until the next call.
 str store_write(struct store *s, void *item /* takes */);
 
 // Commits the records that the owner has added to the journal for this change. Once they are
@@ -119,8 +122,9 @@ void store_apply_now(struct store_change *c);
 // Drops the callbacks to `owner`. Its changes are still made.
 void store_cancel(struct store *s, const void *owner);
 
-// All or nothing: malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
+// Merges a peer's records. Malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
 bool store_merge(struct store *s, str records, size_t *ret_changed, struct err *err);
 
-void store_remove(struct store *s, void *item); // the disk has it until the next snapshot
-size_t store_gc(struct store *s);               // removes the expired items; how many
+// The item stays on the disk until the next snapshot.
+void store_remove(struct store *s, void *item);
+size_t store_gc(struct store *s); // removes the expired items and returns their number
