@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which alert goes to which groups; loading, starting and draining.
+// Routes alerts to their groups, and loads, starts and drains the dispatcher.
 #include "alertmanager/dispatch/dispatch.h"
 
 #include "alertmanager/dispatch/dispatch_internal.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 
-#define FORGET_SLICE 1024 // alerts that a replaced dispatcher gives back per loop turn
-#define TIMED_ONE_IN 61   // looking at the clock costs more than a heartbeat; prime, unlike batches
+#define FORGET_SLICE 1024 // alerts that a replaced dispatcher releases per iteration
+// Only one alert in 61 is timed, since reading the clock costs more than dispatching a resend. A
+// prime does not coincide with batch sizes.
+#define TIMED_ONE_IN 61
 
 // ---- placements --------------------------------------------------------------------------------
 
@@ -119,7 +121,7 @@ void dispatcher_matched(struct dispatcher *d)
 
 static void load(void *owner, struct alert *a)
 {
-    if (!placement_find(owner, a->labels)) // else it has come again meanwhile
+    if (!placement_find(owner, a->labels)) // otherwise an update has placed it meanwhile
         on_alert(owner, a, false);
 }
 
@@ -158,7 +160,7 @@ void dispatcher_move_waiters(struct dispatcher *from, struct dispatcher *to)
         dispatcher_wait_loaded(to, list_item(node, struct dispatch_waiter, node));
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct dispatcher *dispatcher_new(const struct dispatcher_options *opt)
 {
@@ -221,7 +223,8 @@ static void stop_listening(struct dispatcher *d)
     alerts_walk_cancel(&d->loading);
 }
 
-// No group is made any more, so the cursor holds. False: the slice is over. NULL: it never is.
+// Removes all alerts from their groups. Returns false if the time slice (NULL: unlimited) ends
+// first. The cursor stays valid between calls, since no groups are created any more.
 static bool empty_groups(struct dispatcher *d, struct slice *slice)
 {
     struct group *g;
@@ -307,7 +310,7 @@ static void count_alert(struct group_entry *placement, time_ns now, size_t ret[A
         ret[highest]++;
 }
 
-// In rows, so that memory is fetched ahead: placements and alerts are all over the place.
+// Works in batches to prefetch placements and alerts, which are scattered in memory.
 bool dispatcher_count_alerts(const struct dispatcher *d, struct slice *slice, struct alert_count *c)
 {
     struct group_entry *row[32];

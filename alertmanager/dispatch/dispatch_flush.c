@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A group's flushes, and which resolved alerts leave the group after one.
+// Runs a group's flushes, and removes resolved alerts from the group afterwards.
 #include "alertmanager/dispatch/dispatch_internal.h"
 #include "base/core/alloc.h"
 #include "notify/ledger/ledger_log.h"
@@ -24,8 +24,8 @@ static bool is_needed(const struct group *g, const struct alert *a)
     return false;
 }
 
-// An upstream peer sends what it read before its position wait, so its "firing" may follow our
-// "resolved". The alert stays until the flush that would correct that.
+// An upstream peer sends what it read before its position wait, so its "firing" may follow this
+// peer's "resolved". The alert stays in the group until the flush that would correct that.
 static dur_ns time_to_keep(const struct group *g)
 {
     dur_ns window = pipeline_stale_send_window(g->dispatcher->opt.pipeline);
@@ -92,7 +92,7 @@ void group_flush(struct group *g)
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     if (!list_is_empty(&g->flushes) &&
         pipeline_flush_is_muting(list_item(g->flushes.prev, struct group_flush, node)->flush))
-        return; // muting takes longer than group_interval
+        return; // the previous flush is still muting its alerts
     struct group_flush *f = mem_new(struct group_flush);
     *f = (struct group_flush){.group = g, .began_at = env_now(opt->env)};
     list_append(&g->flushes, &f->node);
@@ -125,7 +125,8 @@ void group_cancel_flushes(struct group *g)
 
 // ---- alerts stored by a release without a ledger -----------------------------------------------
 
-// The marks do not name a destination, so they count for each one whose group_wait had passed.
+// Imports may_have_sent_* into the ledger. These flags name no destination, so they apply to all of
+// the group's destinations if group_wait had passed.
 void group_import_marks(struct group *g, const struct alert_restored *restored)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// An aggregation group's life and its entries.
+// Creates and removes aggregation groups, and maintains their entries.
 #include "alertmanager/dispatch/dispatch_internal.h"
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
-// ---- a group's life ----------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct group_id {
     const struct route *route;
@@ -184,13 +184,14 @@ static int compare_entries(const void *a, const void *b)
     return alert_rank_cmp(&x->rank, &y->rank);
 }
 
-// Labels of entries differ, so their order is the same however they came.
+// No two entries have the same labels, so the result does not depend on the order of arrival.
 void group_sort(struct group *g)
 {
     if (g->is_sorted)
         return;
     struct ranked_entry *all = mem_array(struct ranked_entry, g->entry_count);
-    for (size_t i = 0; i < g->entry_count; i++) // apart: short steps wait for memory together
+    // A separate short loop lets the cache misses overlap.
+    for (size_t i = 0; i < g->entry_count; i++)
         all[i] = (struct ranked_entry){{.labels = g->entries[i]->alert->labels}, g->entries[i]};
     for (size_t i = 0; i < g->entry_count; i++) {
         __builtin_prefetch(all[MIN(i + 8, g->entry_count - 1)].rank.labels->values);

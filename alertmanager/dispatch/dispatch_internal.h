@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // dispatch_internal.h: how alerts, routes and groups are connected inside the dispatcher.
 //
-// A placement is what the dispatcher knows of one label set: an array with an entry per route,
-// which holds the alert's newest version in a group. A resend finds the placement and replaces
-// versions; routes are matched, and groups looked up, only for alerts that are in no group.
+// A placement is the dispatcher's state for one label set: an array with one entry per matching
+// route, which holds the alert's newest version in that route's group. A resend only finds the
+// placement and replaces the versions. Routes are matched, and groups looked up, only for alerts
+// that are in no group.
 //
 // dispatch.c routes and loads, dispatch_group.c has a group's entries, dispatch_schedule.c decides
-// when it is flushed, dispatch_flush.c flushes it, dispatch_view.c shows it to others,
-// dispatch_peers.c takes the peers' log entries, dispatch_memory.h reserves memory, and
+// when it is flushed, dispatch_flush.c flushes it, dispatch_view.c lets other modules read it,
+// dispatch_peers.c merges the peers' log entries, dispatch_memory.h reserves memory, and
 // dispatch_rerouted.h follows open incidents through edits of the configuration.
 #pragma once
 #include "alertmanager/dispatch/dispatch.h"
@@ -17,14 +18,14 @@
 struct rerouted_incident;
 
 struct group_entry {     // an alert in one group
-    struct alert *alert; // newest version; NULL: it is not in the group now
+    struct alert *alert; // the newest version; NULL while the alert is not in the group
     union {
-        struct group *group;       // while it is
-        const struct route *route; // while it is not
+        struct group *group;       // if `alert` is set
+        const struct route *route; // if `alert` is NULL
     };
-    uint32_t at; // in group->entries
+    uint32_t at; // the index in group->entries
     struct alert_mark mark;
-    bool is_last; // of its placement
+    bool is_last; // the last entry of its placement
 };
 
 static inline struct group_entry *entry_next(struct group_entry *m)
@@ -38,21 +39,23 @@ enum group_state {
     GROUP_ACTIVE,  // is flushed every group_interval
 };
 
-// The reasons for a flush. Each has a time of its own, and the earliest runs: none delays another.
+// The reasons for a flush. Each has its own due time and the earliest one runs, so none delays
+// another.
 enum group_tick {
-    TICK_REGULAR,    // group_wait, then group_interval
-    TICK_PEER_PHASE, // the regular tick of the peer that notified last; ours continue from it
-    TICK_CONFIRM,    // an unconfirmed alert is confirmed, or senders and peers have had their time
-    TICK_UNMUTE,     // a silence or time interval may have ended; flushes only if one has
+    TICK_REGULAR, // group_wait, then group_interval
+    // The regular tick of the peer that notified last; local ticks continue from it.
+    TICK_PEER_PHASE,
+    TICK_CONFIRM, // an unconfirmed alert was confirmed, or the wait for senders and peers is over
+    TICK_UNMUTE,  // a silence or time interval may have ended; flushes only if one has
     TICK_COUNT
 };
 
 struct group_schedule {
     enum group_state state;
-    bool was_time_muted;     // at the last flush
+    bool was_time_muted;     // a time interval muted the last flush
     mono_ns due[TICK_COUNT]; // MONO_NEVER: none
-    struct timer timer;      // the earliest of them
-    struct list ready_node;  // in dispatcher->ready: a tick is due
+    struct timer timer;      // set to the earliest due time
+    struct list ready_node;  // in dispatcher->ready while a tick is due
 };
 
 struct group {
@@ -60,15 +63,16 @@ struct group {
     struct dispatcher *dispatcher;
     const struct route *route;
     struct rerouted_incident
-        *rerouted;     // not NULL: the group has no entries, and only closes this incident
-    uint64_t key_hash; // in dispatcher->keys
+        *rerouted; // If not NULL, the group has no entries and exists only to close this incident.
+    uint64_t key_hash; // its hash in dispatcher->keys
 
     struct group_entry **entries;
     uint32_t entry_count, entry_cap;
-    uint32_t marked_next; // muting goes through the entries in order
+    uint32_t marked_next; // the entry that group_alert_mark tries first, since muting goes in order
     bool is_sorted;
-    bool has_merged_entry; // a peer's, which may list alerts that we route elsewhere
-    uint64_t *hashes;      // of the sorted entries, kept during a flush; NULL: not known
+    // A peer's log entry was merged, which may list alerts routed elsewhere here.
+    bool has_merged_entry;
+    uint64_t *hashes; // label hashes of the sorted entries, cached during a flush; may be NULL
 
     struct group_schedule schedule;
     struct group_reservation reservation;
@@ -79,23 +83,23 @@ struct group {
 
 struct rerouted_incidents {
     struct map all;       // struct rerouted_incident, by group labels and destination
-    struct map by_record; // the same, by the address of the record
-    struct map by_alert;  // the same, once for each of their alerts, by its labels
+    struct map by_record; // the same incidents, by the address of their record
+    struct map by_alert;  // the same incidents, once for each of their alerts, by its labels
     struct map unmatched; // ledger records, once for each open episode that no alert has matched
-    struct map routes;    // by key; filled at its first use
+    struct map routes;    // the routes by their key; filled at first use
 
     // A search walks the ledger to fill `unmatched`, then the alerts to empty it.
     struct timer timer;
     struct map_walk records;
     struct alerts_walk alerts;
-    mono_ns started_at, next_at; // of the last search; the earliest start of another
-    bool is_wanted;              // another one, after the one under way
+    mono_ns started_at, next_at; // when the last search began, and when the next one may begin
+    bool is_wanted;              // another search has been requested
 };
 
 enum dispatcher_state {
     DISPATCHER_LOADING,  // the store's alerts are put into groups
-    DISPATCHER_MATCHING, // the first search for rerouted incidents
-    DISPATCHER_DELAYED,  // until start_at
+    DISPATCHER_MATCHING, // the first search for rerouted incidents is running
+    DISPATCHER_DELAYED,  // waiting for start_at
     DISPATCHER_RUNNING,
     DISPATCHER_DRAINING, // no flush begins
 };
@@ -107,31 +111,32 @@ struct dispatcher {
     struct labels_map placements;
     struct map groups; // by route and group labels
     struct map keys;   // the same groups by notify.group_key
-    uint64_t seed;     // of the hashes of keys
+    uint64_t seed;     // the hash seed for group keys
     struct route_list scratch;
     struct rerouted_incidents rerouted;
 
     struct timer start_timer;
     struct list ready; // groups with a tick that is due, oldest first
     struct timer flush_timer;
-    struct timer silences_timer; // for silences_walk
+    struct timer silences_timer; // runs the next slice of silences_walk
     struct map_walk silences_walk;
-    bool has_muting_changed; // since that walk began
+    bool has_muting_changed; // muting has changed again since silences_walk began
 
     size_t flushes_open;
-    struct timer drained_timer; // to report that these have ended
+    struct timer drained_timer; // calls on_drained once flushes_open is 0
     size_t forgotten;           // the groups before this cursor are empty
     struct timer forget_timer;
 
-    struct alerts_walk loading; // of what the store held
+    struct alerts_walk loading; // walks the alerts that the store held at creation
     struct list waiters;
-    struct timer wait_timer; // to call them
+    struct timer wait_timer; // calls the waiters
 };
 
 // ---- dispatch.c, dispatch_peers.c --------------------------------------------------------------
 
 struct group_entry *placement_find(const struct dispatcher *d, const struct labels *labels);
-void placement_free_if_unused(struct dispatcher *d, struct labels *labels); // in no group any more
+// Frees the placement if its alert is in no group any more.
+void placement_free_if_unused(struct dispatcher *d, struct labels *labels);
 struct group *dispatcher_find_by_key(const struct dispatcher *d, const struct notify_log_key *key);
 void dispatcher_matched(struct dispatcher *d); // a search for rerouted incidents has ended
 void dispatcher_flush_ended(struct dispatcher *d);
@@ -141,14 +146,15 @@ void dispatcher_flush_ended(struct dispatcher *d);
 struct group *group_create(struct dispatcher *d, const struct route *route,
                            struct labels *group_labels /* takes */,
                            str group_key /* empty: its own */);
-void group_dissolve(struct group *g); // without entries; cancels its flushes
+void group_dissolve(struct group *g); // the group must have no entries; cancels its flushes
 
 void group_join(struct group *g, struct group_entry *m, struct alert *a);
-void group_renew(struct group *g, struct group_entry *m, struct alert *a); // a newer version
-void group_leave(struct group *g, struct group_entry *m); // and frees a placement that is unused
-void group_sort(struct group *g);                         // as a notification shows the alerts
+// Replaces the entry's alert by a newer version.
+void group_renew(struct group *g, struct group_entry *m, struct alert *a);
+void group_leave(struct group *g, struct group_entry *m); // also frees an unused placement
+void group_sort(struct group *g); // sorts the entries into the order of a notification
 struct group_entry *group_find_entry(const struct group *g, const struct labels *labels);
-// The ledger record under the group's own key for its i-th integration, or NULL.
+// Returns the ledger record under the group's own key for its i-th integration, or NULL.
 struct ledger_record *group_own_record(const struct group *g, size_t i);
 
 // ---- dispatch_schedule.c -----------------------------------------------------------------------
@@ -156,13 +162,15 @@ struct ledger_record *group_own_record(const struct group *g, size_t i);
 void schedule_init(struct group *g);
 void schedule_cancel(struct group *g);
 void schedule_alert(struct group *g,
-                    const struct alert *a);              // before the first flush, or while idle
-void schedule_confirmed(struct group *g);                // a sender posted a restored alert
+                    const struct alert *a); // call it before the first flush, or while idle
+void schedule_confirmed(struct group *g);   // a sender has resent a restored alert
 void schedule_await_peers(struct group *g, dur_ns wait); // see alerts_awaits_peers
-// The group continues an incident from before a reload or restart, or one that a peer opened.
+// Schedules a group that continues an incident from before a reload or restart, or one that a peer
+// opened.
 void schedule_resume(struct group *g, const struct ledger_record *r,
                      const struct ledger_episode *e);
-void schedule_rerouted(struct group *g, const struct ledger_record *r); // its group is new
+// Schedules the first flush of a rerouted incident's new group.
+void schedule_rerouted(struct group *g, const struct ledger_record *r);
 void schedule_follow_peer(struct group *g, const struct ledger_record *r);
 void schedule_start(struct dispatcher *d); // sets up the dispatcher's timers
 void schedule_stop(struct dispatcher *d);
@@ -185,25 +193,27 @@ struct labels *group_render(struct notify_group *n, const struct notify_alerts *
 void rerouted_init(struct dispatcher *d);
 void rerouted_search(struct dispatcher *d);
 void rerouted_stop(struct dispatcher *d);
-void rerouted_done(struct dispatcher *d);                   // after all groups were dissolved
-void rerouted_match(struct dispatcher *d, struct alert *a); // an alert that was just placed
+void rerouted_done(struct dispatcher *d); // after all groups were dissolved
+// Adds a newly placed alert to the rerouted incidents that list it.
+void rerouted_match(struct dispatcher *d, struct alert *a);
 bool rerouted_need(const struct dispatcher *d, const struct labels *labels);
-// A peer has changed a record that has no group under its key. Returns the group that inherited it.
+// Call it when a peer has changed a record that has no group under its key. Returns the group that
+// inherited the record, or NULL.
 struct group *rerouted_record_changed(struct dispatcher *d, const struct ledger_record *r);
-// Searches if a peer has opened an episode whose alert the flush did not have.
+// Requests a search if a peer has opened an episode whose alert the flush did not have.
 void rerouted_group_flushed(struct group *g, time_ns began_at);
 
 struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_record *own);
 
-struct rerouted_alert { // an alert that is not in a group, but is open in one of the group's
-                        // records
+struct rerouted_alert { // an alert that is not in the group, but is open in one of its records
     struct alert *alert;
     uint64_t hash;
     const struct ledger_record *record;
 };
 
-size_t group_put_rerouted_alerts(const struct group *g, struct buf *out); // how many
-// At a tick of the rerouted incident's group. False: no flush is needed; the group may be
-// dissolved.
+// Appends a struct rerouted_alert to `out` for each such alert, and returns their number.
+size_t group_put_rerouted_alerts(const struct group *g, struct buf *out);
+// Called at each tick of the incident's own group. Returns false if no flush is needed, in which
+// case the group may have been freed.
 bool rerouted_tick(struct rerouted_incident *o);
-void rerouted_free(struct rerouted_incident *o); // by group_dissolve; NULL is fine
+void rerouted_free(struct rerouted_incident *o); // called by group_dissolve; NULL is fine

@@ -4,12 +4,13 @@
 #include "alertmanager/dispatch/dispatch_internal.h"
 #include "notify/delivery/delivery.h"
 
-#define GROUP_BYTES       750
-#define ENTRY_BYTES       48
-#define GROWTH_FACTOR_MAX 64                  // from alerts to their groups and deliveries
-#define RELOAD_BYTES_FREE ((uint64_t)1 << 20) // always fit
+#define GROUP_BYTES 750
+#define ENTRY_BYTES 48
+// Groups and deliveries need at most this many times the alerts' memory.
+#define GROWTH_FACTOR_MAX 64
+#define RELOAD_BYTES_FREE ((uint64_t)1 << 20) // a reload may always add this much
 
-// For each alert and integration.
+// These two are needed per alert and integration.
 #define EPISODE_BYTES        sizeof(struct ledger_episode)
 #define LOGGED_EPISODE_BYTES 48
 
@@ -85,7 +86,8 @@ static void forecast_done(struct group_forecast *f)
     route_list_done(&f->routes);
 }
 
-// A forecast matches all alerts against the routes, which is not worth it far below the budget.
+// A forecast matches all alerts against the routes, which is not worth its cost while memory use is
+// far below the budget.
 static bool needs_forecast(struct budget *budget)
 {
     return budget_measure(budget) > budget_share(budget, BUDGET_LOAD) / GROWTH_FACTOR_MAX;

@@ -17,38 +17,42 @@ struct group_reservation {
     uint64_t bytes;
     // These are as of the last group_reserve_recount.
     uint32_t unlogged_count; // integrations without an entry in the notification log
-    uint32_t episode_count, logged_episode_count; // in the ledger, and also in that log
+    // Episodes in the ledger; those also in the notification log.
+    uint32_t episode_count, logged_episode_count;
 };
 
-void group_reserve(struct group *g);         // its entries or flushes have changed
-void group_reserve_recount(struct group *g); // so may its integrations or ledger records
+// Updates the reservation after the group's entries or flushes have changed.
+void group_reserve(struct group *g);
+// Like group_reserve, but also recounts the group's ledger records.
+void group_reserve_recount(struct group *g);
 void group_reserve_end(struct group *g);
 
-// What alerts would need under a routing tree.
+// An estimate of the memory that alerts would need under a routing tree.
 struct group_forecast {
     struct label_store *labels;
     const struct route *root;
-    const struct group_forecast *before; // its groups have their records; NULL: none has
+    // Groups in this forecast already have records; may be NULL.
+    const struct group_forecast *before;
 
-    struct map groups; // their hashes only
+    struct map groups; // a set of group hashes
     struct route_list routes;
-    uint64_t bytes;        // without the records
-    uint64_t record_count; // in the ledger, each with its log entry
+    uint64_t bytes;        // the estimate, without the records
+    uint64_t record_count; // new ledger records, each with its log entry
 };
 
 // The reservation for restored alerts, which are admitted before there is a dispatcher.
 struct dispatch_restore {
     struct budget *budget;
     struct alerts *alerts;
-    size_t log_entry_count; // that were loaded, and so count as used
+    size_t log_entry_count; // entries loaded from the disk, whose memory is already in use
     struct group_forecast forecast;
 
     struct alerts_subscriber subscriber;
     uint64_t reserved_bytes;
 };
 
-void dispatch_restore_begin(struct dispatch_restore *r); // the first four fields are set
+void dispatch_restore_begin(struct dispatch_restore *r); // the caller sets the first four fields
 void dispatch_restore_end(struct dispatch_restore *r);
 
-// Is there room for the stored alerts under other routes? Error: ERR_BUDGET.
+// Returns whether the budget has room for the stored alerts under new routes. Error: ERR_BUDGET.
 bool dispatch_reload_fits(const struct dispatcher *d, const struct route *root, struct err *err);

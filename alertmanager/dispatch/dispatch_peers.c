@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Peers' log entries: which record and which group an entry is about.
+// Finds the ledger record and the group to which a peer's log entry belongs.
 #include "alertmanager/dispatch/dispatch_internal.h"
 #include "base/core/hash.h"
 #include "notify/delivery/delivery.h"
@@ -79,7 +79,8 @@ static struct group *merge_entry(struct dispatcher *d, const struct notify_log_k
     return g;
 }
 
-// The record is opened here: the entry may arrive before our first flush, and be replaced by then.
+// The record is opened here, because the entry may arrive before this peer's first flush and be
+// replaced by then.
 struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_log_key *key,
                                      const struct notify_log_entry *entry)
 {
@@ -91,7 +92,7 @@ struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_l
     renamed.receiver = in->receiver;
     if (!str_eq(renamed.receiver, key->receiver)) {
         const struct ledger_record *former = ledger_find(d->opt.ledger, key, in->destination);
-        if (former && ledger_is_open(former)) // it has not moved to the new name
+        if (former && ledger_is_open(former)) // the incident is still under the old name
             return merge_entry(d, key, entry);
     }
     ledger_open(d->opt.ledger, key->group_key, in);

@@ -14,7 +14,7 @@ static bool is_same(const void *item, const void *other)
 
 struct inheritance {
     const struct group *heir;
-    struct rerouted_incident **best; // the one with the lowest key, so that all peers choose alike
+    struct rerouted_incident **best; // the incident with the lowest key, so that all peers agree
 };
 
 static bool consider(const void *item, const void *inheritance)
@@ -39,8 +39,8 @@ bool group_prefers_own(const struct group *g, const struct ledger_record *own,
            (ledger_is_open(own) || own->last.version > o->record->last.version);
 }
 
-// The rerouted incident whose record the group flushes for a destination, or NULL. `own` may be
-// NULL.
+// Returns the rerouted incident whose record the group flushes for a destination, or NULL. `own`
+// may be NULL.
 static struct rerouted_incident *rerouted_of(const struct group *g, uint64_t destination,
                                              const struct ledger_record *own)
 {
@@ -110,15 +110,16 @@ bool rerouted_need(const struct dispatcher *d, const struct labels *labels)
     return map_find(&d->rerouted.by_alert, labels_hash(labels), map_eq_any, NULL) != NULL;
 }
 
-// A peer may open an incident under the heir's own key. The rerouted incident is then left with all
-// alerts that the heir has notified under the old one.
+// Implements notify_group.choose_record. All of the heir's alerts are added to the rerouted
+// incident, so that it can still close them under the old key if a peer later opens an incident
+// under the heir's own key.
 struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_record *own)
 {
     struct group *g = group_from_notify(n);
     struct rerouted_incident *o = rerouted_of(g, own->destination, own);
     if (!o || g->rerouted)
         return o ? o->record : own;
-    group_drain(o->group); // its notifications would lack this group's alerts
+    group_drain(o->group); // that group's notifications would lack this group's alerts
     if (o->record == own)
         return own;
     bool is_renamed = has_key_of(g, o);
@@ -158,8 +159,9 @@ size_t group_put_rerouted_alerts(const struct group *g, struct buf *out)
     return out->n / sizeof(struct rerouted_alert);
 }
 
-// Without a destination nothing can be sent, but an edit may bring it back: a later episode must
-// not look notified then.
+// Removes the alerts that the incident no longer needs. If its destination was removed, resolved
+// episodes are closed without a notification: an edit may bring the destination back, and a later
+// episode must not look notified then.
 static void drop_finished(struct rerouted_incident *o)
 {
     const struct dispatcher_options *opt = &o->group->dispatcher->opt;
@@ -180,8 +182,8 @@ static void drop_finished(struct rerouted_incident *o)
     ledger_edit_end(&edit);
 }
 
-// A peer that does not know the rerouted incident notifies the same alerts under the heir's own
-// key.
+// Cancels an owed "firing" that was already sent under the heir's own key, by a peer that does not
+// know the rerouted incident.
 static void cancel_sent_by_heir(struct rerouted_incident *o)
 {
     const struct group *g =

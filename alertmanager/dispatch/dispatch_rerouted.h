@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// dispatch_rerouted.h: open incidents through edits of the configuration.
+// dispatch_rerouted.h: follows open incidents through edits of the configuration.
 //
-// A rerouted incident is a ledger record with open episodes whose alerts the routes no longer lead
-// to it. Its destination is still owed their resolutions, under the key that it knows. One group at
-// a time flushes the record, together with those rerouted alerts:
+// A rerouted incident is a ledger record with open episodes whose alerts are no longer routed to
+// it. Its destination is still owed their resolutions, under the group key that it knows. One group
+// at a time flushes the record, together with those rerouted alerts:
 //
 //   1. the group with the record's key, where the route still exists and has other alerts;
 //   2. the heir, where the route is gone: a group with the same labels and destination that now has
@@ -21,18 +21,18 @@ struct rerouted_incident {
     const struct integration *integration; // NULL: the destination left the configuration
     const struct route *home;              // the record's route; NULL: it is gone
     const struct route *heir;              // NULL: none
-    struct group *group;                   // its own; owns the rerouted incident
-    struct map alerts;                     // struct labels, references
+    struct group *group;                   // the incident's own group, which owns this struct
+    struct map alerts;                     // references to the alerts' struct labels
 };
 
-// Does the group stay with its own record, which may be NULL, rather than inherit the rerouted
-// incident's?
+// Returns whether the group keeps its own record (may be NULL) rather than inherit that of the
+// rerouted incident.
 bool group_prefers_own(const struct group *g, const struct ledger_record *own,
                        const struct rerouted_incident *o);
-// The record under the group's own key for the rerouted incident's destination, or NULL.
+// Returns the record under the group's own key for the rerouted incident's destination, or NULL.
 const struct ledger_record *group_own_record_beside(const struct group *g,
                                                     const struct rerouted_incident *o);
-// The group with alerts of its own that flushes the rerouted incident, or NULL.
+// Returns the regular group that flushes the rerouted incident (case 1 or 2 above), or NULL.
 struct group *rerouted_find_host(const struct rerouted_incident *o);
 void rerouted_add_alert(struct rerouted_incident *o, struct labels *labels);
 void rerouted_search_soon(struct dispatcher *d);

@@ -7,10 +7,10 @@
 #include "notify/ledger/ledger_log.h"
 
 #define SEARCH_SLICE   1024           // records per iteration of the event loop
-#define SEARCH_SPACING DUR_SECONDS(1) // at least, between two searches
-#define SEARCH_SHARE   20             // and so many times the duration of the last one
+#define SEARCH_SPACING DUR_SECONDS(1) // the minimum pause between two searches
+#define SEARCH_SHARE   20 // the pause is also at least this many times the last search's duration
 
-// ---- what the configuration has of a record ----------------------------------------------------
+// ---- finding a record's route and integration ---------------------------------------------------
 
 static const struct integration *integration_in(const struct config_receiver *receiver,
                                                 const struct ledger_record *r)
@@ -63,8 +63,8 @@ static const struct route *find_home(struct dispatcher *d, const struct ledger_r
 
 // ---- matching ----------------------------------------------------------------------------------
 
-// The integration that an edit has put in the record's place, with a destination that is new to the
-// group.
+// Returns the integration that an edit has put at the record's position, if its destination is new
+// to the group.
 static const struct integration *find_replacement(const struct config *c,
                                                   const struct ledger_record *r)
 {
@@ -82,7 +82,8 @@ static const struct integration *find_replacement(const struct config *c,
 static void pass_to_replacement(struct dispatcher *d, const struct rerouted_incident *o)
 {
     const struct integration *in = find_replacement(d->opt.config, o->record);
-    o->record->key.idx = LEDGER_IDX_NONE; // what a later edit adds there replaces nothing
+    // So that an integration added here later inherits nothing.
+    o->record->key.idx = LEDGER_IDX_NONE;
     ledger_changed(o->record);
     if (!in)
         return;
@@ -126,7 +127,7 @@ static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledge
     return o;
 }
 
-// Services route on the receiver's name, so another receiver inherits only after a rename.
+// Services may route by the receiver's name, so another receiver inherits only after a rename.
 static bool may_inherit(const struct group *g, const struct rerouted_incident *o)
 {
     const struct ledger_record *r = o->record;
@@ -195,8 +196,8 @@ static void on_alert(void *owner, struct alert *a)
     rerouted_match(owner, a);
 }
 
-// The URL in the record's place has another token, and the former URL has left the receiver. While
-// both are there, the token is what selects the recipient.
+// Moves the record if the URL at its position differs only in a secret, and the former URL has left
+// the receiver. While both URLs are configured, the token is taken to select the recipient.
 static void follow_rotation(struct dispatcher *d, struct ledger_record *r)
 {
     if (integration_in(config_find_receiver(d->opt.config, r->key.receiver), r))
@@ -222,7 +223,8 @@ static void follow_rename(struct dispatcher *d, struct ledger_record *r)
         delivery_move_record(ledger_open(r->ledger, key.group_key, in), r);
 }
 
-// Closed episodes help to find the heir, so that it does not depend on when a peer looks for it.
+// Closed episodes are indexed too if the record needs an heir, so that the choice does not depend
+// on when a peer searches.
 static void index_record(struct dispatcher *d, struct ledger_record *r)
 {
     size_t shown = 0;
@@ -238,7 +240,7 @@ static void index_record(struct dispatcher *d, struct ledger_record *r)
     }
 }
 
-// False: the slice is over.
+// Returns false if the time slice ends before all records are indexed.
 static bool index_episodes(struct dispatcher *d)
 {
     if (d->opt.is_safe_mode)
@@ -311,7 +313,7 @@ void rerouted_group_flushed(struct group *g, time_ns began_at)
                 continue;
             if (e->seen_s < ledger_seconds(began_at))
                 rerouted_search_soon(g->dispatcher);
-            else if (e->at >= began_at - DUR_SECONDS(1)) // too recent to tell
+            else if (e->at >= began_at - DUR_SECONDS(1)) // too recent to judge; check again
                 g->has_merged_entry = true;
         }
     }

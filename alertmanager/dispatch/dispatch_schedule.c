@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// When a group is flushed.
+// Decides when a group is flushed.
 #include "alertmanager/dispatch/dispatch_internal.h"
 
 #define PHASE_TOLERANCE DUR_SECONDS(1)
@@ -24,7 +24,7 @@ static void arm(struct group *g)
     env_timer_set(env_of(g), &s->timer, earliest);
 }
 
-// Brings a tick forward, and never puts it off.
+// Makes a tick due after `wait`, unless it is already due earlier.
 static void tick_within(struct group *g, enum group_tick tick, dur_ns wait)
 {
     mono_ns at = add_saturated(env_mono(env_of(g)), MAX(wait, 0));
@@ -76,7 +76,8 @@ static dur_ns time_to_phase(const struct group *g, const struct ledger_record *r
     return since < 0 ? interval : interval - since % interval;
 }
 
-// Two peers whose ticks lie a multiple of the peer timeout apart would send at the same moment.
+// Aligns the group's ticks with those of the peer that notified last. Otherwise two peers whose
+// ticks are a multiple of the peer timeout apart would send at the same moment.
 void schedule_follow_peer(struct group *g, const struct ledger_record *r)
 {
     struct group_schedule *s = &g->schedule;
@@ -108,7 +109,7 @@ void schedule_rerouted(struct group *g, const struct ledger_record *r)
     schedule_follow_peer(g, r);
 }
 
-// group_wait counts from the arrival, not from startsAt, which vmalert dates back.
+// group_wait counts from the alert's arrival, not from startsAt, which vmalert backdates.
 void schedule_alert(struct group *g, const struct alert *a)
 {
     struct group_schedule *s = &g->schedule;
@@ -178,7 +179,7 @@ static bool is_still_acknowledged(struct group *g, const struct alert *a, time_n
     return ack || alert_is_resolved(a, now);
 }
 
-// The muters set the next TICK_UNMUTE for what they still mute.
+// As a side effect, the muters schedule the next TICK_UNMUTE for whatever is still muted.
 static bool has_been_unmuted(struct group *g)
 {
     const struct notify_muters *m = pipeline_muters(g->dispatcher->opt.pipeline);

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// A group as others see it: the pipeline, the API, markers and metrics.
+// Read access to a group, for the pipeline, the API, markers and metrics.
 #include "alertmanager/dispatch/dispatch_internal.h"
 
 #include "base/core/alloc.h"
 
-// ---- what the pipeline asks --------------------------------------------------------------------
+// ---- the functions of notify_group --------------------------------------------------------------
 
 struct group *group_from_notify(struct notify_group *n)
 {
     return container_of(n, struct group, notify);
 }
 
-struct alert_refs { // that a list of alerts lives on
+struct alert_refs { // the references that keep a notify_alerts list valid
     size_t count;
     struct alert *alerts[];
 };
 
-// A restored firing alert counts while its endsAt holds, once senders have had time to correct it.
-// A restored resolution waits for that time only where a peer may know a later episode.
+// A restored firing alert counts as evidence once senders have had time to correct it, and until
+// its endsAt. A restored resolution waits for that time only if a peer may know a later episode.
 // Until the cluster has settled, peers may still appear.
 static bool may_have_peers(const struct group *g)
 {
@@ -97,7 +97,8 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
 {
     struct group *g = group_from_notify(n);
     alerts_follow_clock(g->dispatcher->opt.alerts);
-    if (g->entry_count >= RECOUNTED_ENTRIES_MIN) // the notification needs the room
+    // Free surplus reservations for a large notification.
+    if (g->entry_count >= RECOUNTED_ENTRIES_MIN)
         group_reserve_recount(g);
     defer(buf_done) struct buf list = {0};
     size_t count = g->entry_count + group_put_rerouted_alerts(g, &list);

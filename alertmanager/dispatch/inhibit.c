@@ -6,24 +6,24 @@
 #include "base/core/invariant.h"
 #include "base/model/matcher_index.h"
 
-// The sources of one rule that agree in the equal labels.
+// The sources of one rule that have the same values for its `equal` labels.
 struct source_set {
     uint32_t rule;
-    struct labels *values; // of the equal labels, absent ones empty
-    // struct source: those that fire, and those that nobody has seen since they ended.
+    struct labels *values; // the `equal` labels; absent ones have an empty value
+    // Both lists hold struct source: firing ones, and resolved ones that no query has removed yet.
     struct list only_source;
-    struct list both_sides; // those that are targets of the rule as well
-    size_t count;           // of its sources, in a list or not
+    struct list both_sides; // sources that are also targets of the rule
+    size_t count;           // all sources of the set, including those in neither list
 };
 
-struct source { // an alert in its role for one rule
+struct source { // an alert as a source of one rule
     struct list node;
-    struct list *firing; // the list of its set where it belongs while it fires
+    struct list *firing; // the list of its set that holds it while it fires
     struct source_set *set;
     struct known *known;
 };
 
-// An alert of the store that is a source of some rules.
+// A stored alert that is a source of at least one rule.
 struct known {
     struct labels *labels;
     struct alert *alert; // newest version
@@ -34,10 +34,10 @@ struct known {
 struct inhibitor {
     struct inhibitor_options opt;
     struct alerts_subscriber subscriber;
-    struct alerts_walk loading;                  // of what the store held
-    struct matcher_table *by_source, *by_target; // the rules
-    struct map known;                            // by labels
-    struct map sets;                             // of all rules, by rule and values
+    struct alerts_walk loading;                  // walks the alerts that the store held at creation
+    struct matcher_table *by_source, *by_target; // indexes of the rules by their matchers
+    struct map known;                            // struct known, by labels
+    struct map sets;                             // struct source_set, by rule and values
     uint32_t *matching;                          // scratch: rules that an alert is a source of
     struct label *equal; // scratch: as long as the longest list of equal labels
 };
@@ -89,7 +89,7 @@ static bool is_set(const void *item, const void *key)
     return set->rule == k->rule && set->values == k->values;
 }
 
-// The values of the rule's equal labels, in in->equal.
+// Copies the alert's values of the rule's `equal` labels to in->equal, and returns their number.
 static size_t project(struct inhibitor *in, const struct inhibit_rule *rule,
                       const struct labels *labels)
 {
@@ -133,14 +133,14 @@ static void source_remove(struct inhibitor *in, struct source *source)
     mem_free(set);
 }
 
-// ---- what the store tells ----------------------------------------------------------------------
+// ---- callbacks of the alert store ---------------------------------------------------------------
 
 static bool has_labels(const void *item, const void *key)
 {
     return ((const struct known *)item)->labels == key;
 }
 
-// NULL: it is a source of nothing, like most.
+// Returns NULL if the alert is a source of no rule, as most are.
 static struct known *known_new(struct inhibitor *in, struct labels *labels)
 {
     uint32_t count = 0;
@@ -183,7 +183,7 @@ static void on_alert(void *owner, struct alert *a, bool is_created)
     if (in->opt.rule_count == 0)
         return;
     struct known *k = map_find(&in->known, labels_hash(a->labels), has_labels, a->labels);
-    if (!k && is_created) // of an older one the walk tells, or has told
+    if (!k && is_created) // older alerts come through the loading walk
         k = known_new(in, a->labels);
     if (!k)
         return;
@@ -229,9 +229,9 @@ void inhibitor_free(struct inhibitor *in)
     mem_free(in);
 }
 
-// ---- questions ---------------------------------------------------------------------------------
+// ---- queries ------------------------------------------------------------------------------------
 
-// Those that have ended leave the list: each is looked at once, and the next question ends at once.
+// Resolved sources are removed from the list, so that later queries do not visit them again.
 static const struct alert *first_firing(const struct inhibitor *in, struct list *sources,
                                         time_ns now)
 {
@@ -244,7 +244,7 @@ static const struct alert *first_firing(const struct inhibitor *in, struct list 
     return NULL;
 }
 
-// An alert that is on both sides of a rule is not held back by others that are, nor by itself.
+// An alert that matches both sides of a rule is not inhibited by other such alerts, nor by itself.
 static const struct alert *find_source(struct inhibitor *in, uint32_t rule,
                                        const struct labels *labels, time_ns now)
 {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// inhibit.h: alerts that hold back others: while the data centre is down nobody hears of its hosts.
+// inhibit.h: inhibition rules, by which a firing source alert mutes target alerts.
 //
-// A rule has sources, targets and labels that must be equal in both (a label that both lack is
-// equal). Each rule keeps its firing sources, by the values of the equal labels; all of them, so
-// that another one takes over when a source ends (upstream keeps one and loses the others).
+// A rule has source matchers, target matchers, and labels that must be equal in both alerts (a
+// label that both lack is equal). Each rule keeps all of its firing sources, by the values of the
+// equal labels, so that another one takes over when a source resolves. Upstream keeps only one.
 //
-// What a label set means to the rules is worked out once per alert, not at every heartbeat, and
-// rules are found by their matchers (matcher_index.h), not tried one by one. A
-// source that has ended is met by one question at most, and is back when it fires again: a question
-// costs a lookup per rule that the alert is a target of, however many sources there are or were.
+// The rules for which an alert is a source are found once, not at every resend, and through an
+// index (matcher_index.h). A resolved source is unlinked by the first query that finds it, and
+// linked again when it fires. A query therefore costs one lookup per rule that targets the alert,
+// however many sources there are.
 //
 // Thread: core. Memory: about 60 bytes per source, and 40 for each rule that it is one of.
 #pragma once
@@ -20,10 +20,11 @@ struct inhibitor;
 struct inhibitor_options {
     struct env *env;
     struct label_store *labels;
-    // Subscribed to until the inhibitor is freed. What it holds is read in slices; a question that
-    // comes before the end reads the rest.
+    // The inhibitor subscribes to the store until it is freed. It reads the existing alerts in
+    // slices; a query that comes before the last slice reads all the rest.
     struct alerts *alerts;
-    const struct inhibit_rule *rules; // borrowed; with their matchers they outlive the inhibitor
+    // borrowed; they and their matchers must outlive the inhibitor.
+    const struct inhibit_rule *rules;
     size_t rule_count;
 };
 
@@ -32,16 +33,16 @@ void inhibitor_free(struct inhibitor *i); // NULL is fine
 
 struct inhibit_hit {
     const struct inhibit_rule *rule;
-    const struct alert *source; // borrowed until the loop's next turn
+    const struct alert *source; // valid until the next event loop iteration
 };
 
-// Is an alert with these labels held back now, and by whom? ret may be NULL. The first rule
-// decides.
+// Returns whether an alert with these labels is inhibited now. `ret` (may be NULL) gets the first
+// rule that applies, and its source.
 bool inhibitor_mutes(struct inhibitor *i, const struct labels *labels, time_ns now,
                      struct inhibit_hit *ret);
 
 struct inhibitor_stats {
     size_t rules;
-    size_t sources; // over all rules, those included that have ended and are still stored
+    size_t sources; // summed over all rules, including resolved alerts that are still stored
 };
 struct inhibitor_stats inhibitor_stats(const struct inhibitor *i);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// marker.h: what the last flush found out about an alert, for the metric
-// alertmanager_alerts{state}. The API asks the muters itself.
+// marker.h: an alert's state at the last flush, for the metric alertmanager_alerts{state}. The API
+// does not use it, but queries the muters directly.
 #pragma once
 #include "base/core/str.h"
 
 enum alert_state { ALERT_UNPROCESSED, ALERT_ACTIVE, ALERT_SUPPRESSED, ALERT_STATE_COUNT };
 str alert_state_str(enum alert_state s); // "unprocessed", "active", "suppressed"
 
-// What the pipeline last found out about one alert in one group.
+// The latest muting result for one alert in one group.
 struct alert_mark {
     bool is_seen : 1, is_inhibited : 1, is_silenced : 1;
     bool is_time_muted : 1;

@@ -94,7 +94,7 @@ static void mark_time_muted(const struct muting *m, struct group *g, bool is_mut
     }
 }
 
-// If the group is active, is_time_muted is asked next.
+// The marks of an active group are updated by is_time_muted, which the pipeline calls next.
 static bool is_inactive(void *owner, struct notify_group *group, time_ns now)
 {
     const struct muting *m = owner;
