@@ -4,7 +4,7 @@
 #include "base/core/hash.h"
 #include "notify/truncate.h"
 
-#define RESPONSE_RUNES_MAX 300 // of a service, for people
+#define RESPONSE_RUNES_MAX 300 // how much of a service's response a receiver test shows
 
 str notify_reason_str(enum notify_reason reason)
 {

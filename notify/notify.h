@@ -2,9 +2,9 @@
 // notify.h: the types between an aggregation group and a delivered notification.
 //
 // The dispatcher owns groups and asks the pipeline (pipeline.h) to flush one. The pipeline mutes
-// the group's alerts, compares them with the ledger (ledger/ledger.h) and hands what is due to the
-// receiver's integrations. What belongs to alertmanager (silences, inhibition, time intervals, the
-// notification log, the cluster) is reached through the small interfaces declared here.
+// the group's alerts, compares them with the ledger (ledger/ledger.h) and passes what is due to the
+// receiver's integrations. It reaches alertmanager's parts (silences, inhibition, time intervals,
+// the notification log, the cluster) through the small interfaces declared here.
 #pragma once
 #include "base/core/waiter.h"
 #include "base/env/env.h"
@@ -22,31 +22,32 @@ struct tzone;
 // ---- alerts ------------------------------------------------------------------------------------
 
 enum notify_evidence {
-    EVIDENCE_OBSERVED,    // a sender posted this version, here or to a peer
-    EVIDENCE_RESTORED,    // from the disk; senders have had time to correct it
-    EVIDENCE_UNCONFIRMED, // no reason for a notification until senders or peers have had time
-    EVIDENCE_LOCAL, // it has expired here, and the peers cannot be asked; "resolved" is not sent
+    EVIDENCE_OBSERVED, // a sender posted this version, here or to a peer
+    EVIDENCE_RESTORED, // loaded from the disk, and senders have had time to correct it
+    // Causes no notification until senders or peers have had time to update it.
+    EVIDENCE_UNCONFIRMED,
+    EVIDENCE_LOCAL, // expired here, and the peers cannot be queried; "resolved" is not sent
 };
 
 enum notify_mute { MUTE_NONE, MUTE_BY_CONFIG /* inhibition, time interval */, MUTE_SILENCED };
 
-// An alert's part in the notification to one destination. A shortened notification keeps the
-// alerts in this order.
+// An alert's role in the notification to one destination. A shortened notification prefers the
+// roles in this order.
 enum notify_role {
     ROLE_NEW_FIRING,
     ROLE_LATE_FIRING, // resolved while "firing" was owed; shown as firing
     ROLE_NEW_RESOLVED,
-    ROLE_FIRING,   // the destination has it already
-    ROLE_RESOLVED, // the destination never had it; goes along, but causes no notification
-    // Not shown:
+    ROLE_FIRING,   // the destination already knows that it fires
+    ROLE_RESOLVED, // the destination never had it; listed, but causes no notification
+    // The remaining roles do not appear in the notification.
     ROLE_UNWANTED, // resolved, and send_resolved is off
     ROLE_MUTED,
-    ROLE_DEFERRED, // news that did not fit, and follows in another notification
+    ROLE_DEFERRED, // a change that did not fit, and follows in another notification
     ROLE_OMITTED,
 };
 #define NOTIFY_ROLE_COUNT (ROLE_OMITTED + 1)
 
-// One alert as a notification shows it. Everything is borrowed from the list it is in.
+// One alert as a notification shows it. Its pointers are borrowed from its notify_alerts list.
 struct notify_alert {
     const struct labels *labels;
     const struct labels *annotations;
@@ -56,10 +57,10 @@ struct notify_alert {
     uint64_t hash;      // labels_xxh64
     time_ns updated_at; // when this version arrived
     time_ns changed_at; // when the alert began to fire, or resolved, by this peer's clock
-    // Not NULL: an edit has routed the alert elsewhere, and only this record still needs it.
+    // If not NULL, an edit has routed the alert elsewhere, and only this record still needs it.
     const struct ledger_record *only_for;
     bool is_resolved;
-    bool has_expired;          // no sender has resolved it
+    bool has_expired;          // its endsAt passed without a resolution from a sender
     bool is_overdue;           // restored, past its endsAt, and no sender has resent it in time
     bool is_acknowledged;      // it fires, and a person has acknowledged this episode
     bool follows_acknowledged; // it fires, and a person had acknowledged an earlier episode
@@ -76,16 +77,16 @@ enum notify_suppression {
     NOTIFY_SUPPRESSION_COUNT
 };
 
-// The alerts of a group at one moment, in the order of a message: job, instance, labels.
+// The alerts of a group at one moment, sorted by job, instance and labels.
 struct notify_alerts {
     struct notify_alert *items; // [total], in mem; never NULL once collected
     size_t total;
-    size_t count;               // of the unmuted ones, which come first
-    struct notify_alert *muted; // follow them
+    size_t count;               // the number of unmuted alerts, which come first
+    struct notify_alert *muted; // points into items, after the unmuted alerts
     size_t muted_count;
     uint32_t muted_by[NOTIFY_SUPPRESSION_COUNT];
-    struct arena mem; // the list, and what it borrows of a group's own making
-    void *refs;       // references that the group takes and gives back
+    struct arena mem; // holds the list and `refs`
+    void *refs;       // private to the group: the references that keep the alerts alive
 };
 
 static inline void notify_alerts_swap(struct notify_alerts *alerts, size_t i, size_t k)
@@ -110,7 +111,7 @@ str notify_reason_str(enum notify_reason reason); // "first notification", …; 
 
 // ---- the group being flushed (implemented by the dispatcher) -----------------------------------
 
-// Texts and sets are borrowed and live until the flush has ended.
+// The strings and label sets are borrowed, and stay valid until the flush has ended.
 struct notify_group {
     str receiver;
     str group_key;
@@ -125,24 +126,25 @@ struct notify_group {
     uint64_t flush_id;   // 1 for the group's first flush
     const char *uuid;
 
-    // The group's alerts as they are now. Called once at the start of a flush and again before
-    // every attempt, so that no stale copy is ever sent.
+    // Returns the group's current alerts. Called at the start of a flush and again before every
+    // attempt, so that no stale copy is ever sent.
     void (*collect)(struct notify_group *, time_ns now, struct notify_alerts *ret);
-    void (*release)(struct notify_group *, struct notify_alerts *); // gives back `refs`, frees mem
-    // The route's labels for these alerts, rendered (NULL: none); the caller unrefs.
+    void (*release)(struct notify_group *, struct notify_alerts *); // releases `refs`, frees mem
+    // Renders the route's labels for these alerts. Returns a reference that the caller releases, or
+    // NULL.
     struct labels *(*route_labels)(struct notify_group *, const struct notify_alerts *);
-    // The record that a flush uses in place of the group's own one for a destination: after an edit
-    // of the route, that of an incident which is still open. NULL: always the own one.
+    // Returns the record that a flush uses for a destination: `own` or, after an edit of the route,
+    // the record of an incident that is still open. If this is NULL, `own` is always used.
     struct ledger_record *(*choose_record)(struct notify_group *, struct ledger_record *own);
 };
 
 // ---- muting (implemented by inhibition and silences) -------------------------------------------
 
-struct notify_muters { // any function may be NULL: mutes nothing
+struct notify_muters { // a NULL function mutes nothing
     void *owner;
     bool (*is_inhibited)(void *owner, struct notify_group *, const struct labels *);
     bool (*is_silenced)(void *owner, struct notify_group *, const struct labels *);
-    // Whole group, by its active or mute intervals.
+    // These two mute the whole group, by its route's active or mute intervals.
     bool (*is_inactive)(void *owner, struct notify_group *, time_ns now);
     bool (*is_time_muted)(void *owner, struct notify_group *, time_ns now);
 };
@@ -152,17 +154,17 @@ struct notify_muters { // any function may be NULL: mutes nothing
 struct notify_cluster { // without a cluster: all functions NULL, position 0, settled
     void *owner;
     bool (*is_settled)(void *owner);
-    void (*wait_settled)(void *owner, struct waiter *w); // woken once, when it is
-    uint32_t (*position)(void *owner);                   // when it changes: delivery_peers_changed
+    void (*wait_settled)(void *owner, struct waiter *w); // wakes w once the cluster has settled
+    uint32_t (*position)(void *owner); // call delivery_peers_changed when it changes
     dur_ns peer_timeout;
     // The longest position wait of an upstream peer, which then sends what it read before the wait.
-    // 0: the cluster has no such peer.
+    // It is 0 if the cluster has no such peer.
     dur_ns (*stale_send_window)(void *owner);
-    // How much longer to wait because our own probes fail, so that we may be missing gossip.
+    // The additional wait while this peer's probes fail, since it may then be missing gossip.
     dur_ns (*health_delay)(void *owner);
     bool (*has_peers)(void *owner);
-    // Asks the peers ahead for their notification log. False: w is woken when their responses are
-    // merged, or are late. True: no peer is ahead.
+    // Requests the notification log from the peers with lower positions. Returns true if there are
+    // none. Otherwise `w` is woken when their responses are merged or have timed out.
     bool (*is_caught_up)(void *owner, struct waiter *w);
     // When this process last continued after a pause; 0: never.
     mono_ns (*woke_at)(void *owner);
@@ -176,15 +178,14 @@ struct notify_memo {
 };
 
 struct notify_log_key {
-    str group_key, group_key_alt; // the second is looked up where the first is unknown
+    str group_key, group_key_alt; // the alternative key is tried as well, unless it is empty
     str receiver, integration;
     uint32_t idx;
 };
 
 struct notify_log_entry {
-    time_ns timestamp; // of the last notification, by our clock
-    time_ns version;   // which entry of this key it is: the same on all peers, and a later one's is
-                       // higher
+    time_ns timestamp; // the time of the last notification, by the local clock
+    time_ns version;   // identifies the entry on all peers; a later entry has a higher version
     const uint64_t *firing, *resolved;
     size_t firing_count, resolved_count;
     const struct notify_memo *memos;
@@ -195,10 +196,10 @@ struct notify_log_entry {
 typedef void notify_logged_fn(void *owner, const struct err *err);
 
 struct notify_log_update {
-    struct notify_log_entry entry; // without times
+    struct notify_log_entry entry; // its timestamp and version are ignored
     dur_ns expiry;
     bool is_amendment;           // stamped just after the entry that it replaces, instead of now
-    notify_logged_fn *on_logged; // when the entry is on the disk
+    notify_logged_fn *on_logged; // called when the entry is on the disk
     void *owner;
 };
 
@@ -206,13 +207,14 @@ struct notify_log_write;
 
 struct notify_log {
     void *owner;
-    // Borrowed until the loop's next turn or the next write. False: no entry.
+    // Returns false if there is no entry. *ret is valid until the next write or event loop
+    // iteration.
     bool (*find)(void *owner, const struct notify_log_key *, struct notify_log_entry *ret);
     // Stores and gossips the entry, with a version above *version, which it updates.
     struct notify_log_write *(*write)(void *owner, const struct notify_log_key *,
                                       const struct notify_log_update *, time_ns *version);
-    void (*forget)(struct notify_log_write *); // no callback; the write goes on
-    // A flush has asked for an integration's entry: once, for statistics. NULL: not wanted.
+    void (*forget)(struct notify_log_write *); // drops the callback; the write continues
+    // Counts one query for the metrics, per flush and integration. May be NULL.
     void (*count)(void *owner, bool has_entry);
 };
 
@@ -235,74 +237,74 @@ enum notify_failure {
 
 str notify_failure_str(enum notify_failure f); // "other", "clientError", …
 
-// What somebody who tries out a receiver wants to know of an attempt; notifications do without.
+// Details of an attempt that are collected only for receiver tests.
 struct notify_witness {
     struct arena *mem;
-    str response;        // the service's last one: "200 ok"
-    struct buf left_out; // texts whose templates failed, with the reasons: "footer: …; color: …"
+    str response;        // the service's last response, e.g. "200 ok"
+    struct buf left_out; // fields whose templates failed, with the reasons: "footer: …; color: …"
 };
 
 void notify_witness_response(struct notify_witness *w, unsigned code, str text); // NULL is fine
 
-// What one attempt is asked to deliver. Borrowed until the attempt has ended.
+// The notification that one attempt delivers. It is borrowed until the attempt has ended.
 struct notify_message {
     struct notify_group *group;
     const struct notify_alert *alerts; // without the resolved ones where send_resolved is off
     size_t alert_count;
     size_t truncated_count;    // alerts that notify_message_shorten has left out
-    bool has_truncated_firing; // so the status is "firing", whatever is left
+    bool has_truncated_firing; // a firing alert was left out, so the status is "firing" regardless
     enum notify_reason reason;
-    // The same for each attempt to tell this, by whichever peer, and another one for whatever comes
-    // after it: what a receiver recognizes a repetition by. 32 hexadecimal digits.
+    // The idempotency key, 32 hexadecimal digits. Every attempt to send this notification has the
+    // same key on every peer, and later notifications have other keys.
     str key;
     const struct labels *route_labels; // may be NULL
-    mono_ns deadline;                  // of this attempt
+    mono_ns deadline;                  // when this attempt is cancelled
     struct arena *mem;                 // lives as long as the attempt
-    const struct notify_memo *memos;   // of the last notification
+    const struct notify_memo *memos;   // saved by the previous notification
     size_t memo_count;
-    struct notify_witness *witness; // NULL: nobody asks
-    const struct span *span;        // of the attempt
-    // Asked just before the first byte leaves. False: the log says something else by now; the
-    // attempt fails, however. NULL: it is wanted.
+    struct notify_witness *witness; // NULL except in receiver tests
+    const struct span *span;        // the attempt's tracing span
+    // Called just before the first byte is sent. If it returns false, the notification is obsolete,
+    // and the attempt must fail without sending it. May be NULL.
     bool (*is_wanted)(void *owner);
     void *wanted_owner;
 };
 
-// Leaves at most alerts_max alerts (0: all), chosen by role, in their order.
+// Keeps at most alerts_max alerts (0: all), chosen by role. Their order does not change.
 void notify_message_shorten(struct notify_message *m, size_t alerts_max);
 
 struct notify_result {
     bool is_delivered;
-    bool may_retry;     // of a failure: another attempt may succeed
-    bool is_unanswered; // of a failure: the message may have arrived
-    bool is_rejected;   // of a failure: the response may be due to the message's content
-    bool is_too_large;  // of a failure: fewer alerts may be accepted
-    dur_ns retry_after; // not before; 0: as soon as we like
+    bool may_retry;     // failed, but another attempt may succeed
+    bool is_unanswered; // failed without a response, so the notification may have arrived
+    bool is_rejected;   // failed, possibly because of the notification's content
+    bool is_too_large;  // failed, but fewer alerts may be accepted
+    dur_ns retry_after; // the minimum delay before a retry; 0: none
     enum notify_failure failure;
     struct err err;
-    const struct notify_memo *memos; // to remember; borrowed until the callback returns
+    const struct notify_memo *memos; // to save in the log entry; valid until the callback returns
     size_t memo_count;
 };
 
 typedef void notify_done_fn(void *owner, const struct notify_result *result);
 
-// What integrations stand on; one per configuration.
+// The dependencies of the integrations; one per configuration.
 struct notify_context {
     struct env *env;
     const struct tpl_set *templates, *html_templates;
-    // Compiled over the two sets; NULL: each text is parsed where it is used.
+    // Caches of fields compiled against those two sets. If NULL, a field is parsed at each use.
     struct tplcache *texts, *html_texts;
-    // Counts by receiver, integration, field and template the texts that could not be rendered and
-    // that a message went without (texts.h); NULL: not wanted.
+    // Counts the fields that could not be rendered (texts.h), by receiver, integration, field and
+    // template. May be NULL.
     struct metric_family *failed_texts;
     str external_url;
     str user_agent;                    // "Alertmanager/0.35.0"
-    const struct aws_environment *aws; // what the environment says about AWS; NULL: nothing
+    const struct aws_environment *aws; // the AWS environment variables; may be NULL
 
     // For the template functions about time.
-    mono_ns started_at;                                      // of the process
+    mono_ns started_at;                                      // when the process started
     const struct tzone *local;                               // the process' zone; NULL: UTC
-    const struct tzone *(*find_zone)(void *owner, str name); // NULL: all are unknown
+    const struct tzone *(*find_zone)(void *owner, str name); // if NULL, no zone is known
     void *zones;
 };
 
@@ -313,11 +315,12 @@ struct integration_ops {
     // Starts delivering; never calls back before it returns.
     struct notify_attempt *(*start)(const struct integration *, const struct notify_message *,
                                     notify_done_fn *, void *owner);
-    void (*cancel)(struct notify_attempt *); // no callback comes any more
-    // Of those that leave start and cancel to integrations/attempt.h: makes the first request.
+    void (*cancel)(struct notify_attempt *); // no callback follows
+    // Makes the first request. Only for integrations that use attempt_start and attempt_cancel.
     void (*begin)(struct notify_attempt *);
-    // For how many alerts at once it needs template data; begin then calls attempt_make_data.
-    // NULL: for all, and the data is made before begin.
+    // Returns the most alerts for which the integration needs template data at once; `begin` then
+    // calls attempt_make_data itself. If this is NULL, the data of all alerts is made before
+    // `begin`.
     size_t (*data_alerts_max)(const struct integration *);
 };
 
@@ -326,21 +329,22 @@ struct integration {
     const struct integration_ops *ops;
     const struct notify_context *context;
     str receiver;
-    uint32_t idx;        // among those of its kind in the receiver
-    uint32_t kind_count; // how many those are
+    uint32_t idx;        // its index among the receiver's integrations of this kind
+    uint32_t kind_count; // the number of the receiver's integrations of this kind
     // A hash of where it delivers; unique in the receiver, and independent of its position.
     uint64_t destination;
     bool send_resolved, send_resolved_when_muted;
-    dur_ns timeout;   // of one request, as configured; 0: as long as the attempt may take
-    const void *conf; // its own
+    dur_ns timeout;   // the configured limit for one request; 0: only the attempt's deadline
+    const void *conf; // the kind's own struct, e.g. struct webhook_conf
 };
 
-// What the log knows a group's messages to an integration as; texts are theirs.
+// Returns the notification log's key for a group and integration. It borrows their strings.
 struct notify_log_key notify_log_key_of(const struct notify_group *group,
                                         const struct integration *in);
 uint64_t notify_log_key_hash(uint64_t seed, const struct notify_log_key *key);
 bool notify_log_key_eq(const struct notify_log_key *a, const struct notify_log_key *b);
-uint64_t notify_log_key_id(const struct notify_log_key *key); // the same on every peer
-// A copy without group_key_alt, with its texts in texts[notify_log_key_bytes(key)].
+uint64_t notify_log_key_id(const struct notify_log_key *key); // a hash that all peers agree on
+// notify_log_key_copy returns a copy without group_key_alt, and writes its strings to `texts`,
+// which must have notify_log_key_bytes(key) bytes.
 size_t notify_log_key_bytes(const struct notify_log_key *key);
 struct notify_log_key notify_log_key_copy(const struct notify_log_key *key, char *texts);

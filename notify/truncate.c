@@ -5,7 +5,7 @@
 
 #define MARK S("…")
 
-// The first `count` code points, repaired, as far as they fit in `bytes_max`.
+// Appends up to `count` code points within `bytes_max`. Invalid bytes become U+FFFD.
 static void put_runes(struct buf *out, str s, size_t count, size_t bytes_max)
 {
     size_t width;

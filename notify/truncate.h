@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// truncate.h: texts cut to what a service takes, marked with a "…" (spec: receivers §1.6), or put
-// on one line.
+// truncate.h: cuts strings to a service's length limit, ending them with "…", or to one line.
 #pragma once
 #include "base/core/arena.h"
 
-// To at most `max` code points. The text itself where it is short enough; an invalid byte counts as
-// one code point and becomes U+FFFD in a text that is cut. Up to 3: without the mark.
+// Cuts to at most `max` code points. A string that fits is returned as it is. An invalid byte
+// counts as one code point, and becomes U+FFFD if the string is cut. If max <= 3, no "…" is added.
 str truncate_runes(str s, size_t max, bool *ret_is_cut, struct arena *mem);
 
-// To at most `max` bytes, between code points. Up to 3: the mark, or that many dots.
+// Cuts to at most `max` bytes, between code points. If max < 3, a cut string becomes that many
+// dots.
 str truncate_bytes(str s, size_t max, bool *ret_is_cut, struct arena *mem);
 
-// Line ends and other control characters become spaces, or go with all white space at both ends. A
-// text without any stays as it is.
+// Replaces line breaks and other control characters by spaces, and then trims white space at both
+// ends. A string without control characters is returned as it is.
 str truncate_to_line(str s, struct arena *mem);
