@@ -3,9 +3,10 @@
 
 #include "base/text/codec/pb_wire.h"
 
-enum { KEY = 1, STATE = 2, FAILURES = 3, FILTER = 5 }; // fields
+enum { KEY = 1, STATE = 2, FAILURES = 3, FILTER = 5 }; // protobuf field numbers
 
-// Peers without a ledger wait only for a claim whose Bloom filter has their alerts.
+// Peers without a ledger wait only for a claim whose Bloom filter has their alerts, so a filter
+// that matches everything is sent.
 #define FILTER_OF_ALL S("\xff\xff\xff\xff\xff\xff\xff\xff")
 
 static void put_number(struct buf *out, unsigned field, uint64_t value)

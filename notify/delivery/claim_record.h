@@ -3,7 +3,7 @@
 #pragma once
 #include "base/core/buf.h"
 
-enum claim_state { CLAIM_RELEASED, CLAIM_WANTED, CLAIM_HELD }; // numbers of the wire
+enum claim_state { CLAIM_RELEASED, CLAIM_WANTED, CLAIM_HELD }; // the numbers are sent on the wire
 
 struct claim_record {
     uint64_t key;

@@ -4,22 +4,22 @@
 #include "base/core/alloc.h"
 #include "base/text/codec/pb_wire.h"
 
-// A peer's claim. Of several for the same key the one that goes first is kept.
+// A peer's claim. If several peers claim one key, the claim that goes first is kept.
 struct peer_claim {
     uint64_t key;
-    str owner; // its name; heap
+    str owner; // the peer's name; owned
     enum claim_state state;
     uint32_t failures;
-    mono_ns since, until; // since: this owner has it
+    mono_ns since, until; // when this owner first claimed the key, and when its lease ends
     struct list waiters;
 };
 
 static void on_timer(void *owner);
 static void on_spread(void *owner);
 
-// ---- out ---------------------------------------------------------------------------------------
+// ---- sending ------------------------------------------------------------------------------------
 
-enum { OWNER = 1, CLAIM = 2 }; // fields of a message
+enum { OWNER = 1, CLAIM = 2 }; // protobuf field numbers of a message
 
 static void flush(struct claims *all)
 {
@@ -58,7 +58,7 @@ static void on_spread(void *owner)
     flush(owner);
 }
 
-// ---- others' -----------------------------------------------------------------------------------
+// ---- the peers' claims --------------------------------------------------------------------------
 
 static bool others_has_key(const void *item, const void *key)
 {
@@ -106,7 +106,8 @@ static void others_take(struct claims *all, struct peer_claim *o, str owner,
     }
     o->state = h->state;
     o->failures = h->failures;
-    o->until = env_mono(all->env) + CLAIM_LEASE; // also if wanted: "held" is one packet only
+    // A wanted claim gets a full lease too, since the one packet that says "held" may be lost.
+    o->until = env_mono(all->env) + CLAIM_LEASE;
     wake_at(all, o->until);
 }
 
@@ -128,7 +129,7 @@ static void receive_one(struct claims *all, str owner, const struct claim_record
     }
     struct claim *ours = map_find(&all->ours, h->key, ours_has_key, &h->key);
     if (ours && ours->state == CLAIM_HELD && h->state == CLAIM_WANTED)
-        announce(all, ours); // it has not heard of us
+        announce(all, ours); // the peer has missed this claim
     if (o && !is_theirs && !is_better(h, owner, o))
         return;
     if (!o) {
@@ -209,7 +210,7 @@ static void on_timer(void *owner)
     }
 }
 
-// ---- ours --------------------------------------------------------------------------------------
+// ---- local claims -------------------------------------------------------------------------------
 
 static size_t listeners(const struct claims *all, size_t *ret_ahead)
 {
@@ -217,7 +218,7 @@ static size_t listeners(const struct claims *all, size_t *ret_ahead)
     return all && all->out.count ? all->out.count(all->out.owner, ret_ahead) : 0;
 }
 
-// The later claim waits. Two claims of the same moment are ordered alike by both peers.
+// The later claim waits. Both peers order two simultaneous claims in the same way.
 static bool stands_in_our_way(const struct claim *c, const struct peer_claim *o)
 {
     if (o->until <= env_mono(c->all->env) || o->state < c->state)
@@ -226,8 +227,8 @@ static bool stands_in_our_way(const struct claim *c, const struct peer_claim *o)
            goes_before(o->failures, o->owner, c->failures, c->all->name);
 }
 
-// A delivery makes at least one attempt before its deadline. After that it waits for each peer
-// anew: the turns of several peers may add up to more than CLAIM_PATIENCE.
+// A delivery makes at least one attempt before its deadline. After that, the wait starts again for
+// each peer, since the attempts of several peers may together take more than CLAIM_PATIENCE.
 static mono_ns patience(const struct claim *c, const struct peer_claim *o, struct claim_wait wait)
 {
     if (c->failures > 0)
@@ -235,7 +236,7 @@ static mono_ns patience(const struct claim *c, const struct peer_claim *o, struc
     return MIN(add_saturated(wait.ready_at, CLAIM_PATIENCE), wait.deadline - CLAIM_LAST_CALL);
 }
 
-// The claim to wait behind, or NULL.
+// Returns the peer's claim that `c` has to wait for, or NULL.
 static struct peer_claim *in_our_way(const struct claim *c, struct claim_wait wait)
 {
     const struct claims *all = c->all;
@@ -284,7 +285,7 @@ dur_ns claim_take(struct claim *c)
             return 0;
         }
         map_insert(&c->all->ours, c->key, c);
-        bool is_first = ahead == 0 && c->failures == 0; // nobody could object
+        bool is_first = ahead == 0 && c->failures == 0; // no peer could object
         become(c, is_first ? CLAIM_HELD : CLAIM_WANTED);
         return is_first ? 0 : CLAIM_WINDOW;
     }
@@ -330,7 +331,7 @@ void claim_end(struct claim *c)
     announce(c->all, c);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 void claims_init(struct claims *all, struct env *env)
 {

@@ -70,7 +70,7 @@ static bool has_room(const struct decisions *all)
     return all->subjects.count < CLAMP(bytes / SUBJECT_BYTES, 1, DECISION_SUBJECTS_MAX);
 }
 
-// NULL: there is no place for one of which there is no news.
+// Returns NULL if the table is full and the decision is only DECISION_NOTHING_NEW.
 static struct decided *find_or_add(struct decisions *all, const struct notify_log_key *key,
                                    const struct labels *labels, enum decision_kind kind)
 {
@@ -104,12 +104,13 @@ static struct decision *last_of(struct decided *d)
     return d->count ? &d->items[d->count - 1] : NULL;
 }
 
-static bool is_counted(enum decision_kind kind) // where there are several in a row
+static bool is_counted(enum decision_kind kind) // consecutive ones are merged
 {
     return kind != DECISION_NOTIFIED && kind != DECISION_NOTIFIED_BY_PEER;
 }
 
-// Is its news what the flush that ends now was about?
+// Returns whether `last` is a notification that was sent during the flush that now finds nothing
+// new.
 static bool is_outcome(const struct decision *last, const struct decision *what)
 {
     return last && !is_counted(last->kind) && what->kind == DECISION_NOTHING_NEW &&
@@ -120,7 +121,7 @@ static void append(struct decided *d, const struct decision *what)
 {
     if (d->count == DECISIONS_KEPT)
         drop(d, 0);
-    if ((d->count & (d->count - 1)) == 0) // a power of two is full
+    if ((d->count & (d->count - 1)) == 0) // the capacity doubles at each power of two
         d->items = mem_resize(d->items, d->count ? 2 * d->count : 1, sizeof(*d->items));
     d->items[d->count++] = *what;
 }

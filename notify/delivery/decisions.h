@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// decisions.h: what was decided about each group and integration, and why: for somebody who was
-// told, or was not, and asks.
+// decisions.h: recent decisions about each group and integration, which explain to a user why a
+// notification was or was not sent.
 //
-// The last DECISIONS_KEPT are kept, beyond configurations but not beyond the process. Equal ones in
-// a row (nothing new, muted, failed) are one, with a count; one that only waits for something gives
-// way to what comes of it. A flush that ends because somebody has told its news meanwhile has that
-// for its outcome.
+// The last DECISIONS_KEPT are kept across reloads, but not across restarts. Consecutive decisions
+// of one kind (nothing new, muted, failed) are merged and counted. A wait is replaced by its
+// outcome. If a flush finds nothing new because its notification was sent meanwhile, that
+// notification stands as its outcome.
 //
 // Thread: core. Memory: about 450 bytes for a group and integration, at most 2 KB and its key; so
 // usually 9 MB for DECISION_SUBJECTS_MAX of them, and 40 MB at the worst. A small budget keeps
@@ -16,43 +16,42 @@
 
 #define DECISIONS_KEPT           8
 #define DECISION_SUBJECTS_MAX    20000
-#define DECISION_ERROR_BYTES_MAX 256 // of a text; the rest is cut off
+#define DECISION_ERROR_BYTES_MAX 256 // a longer error text is truncated
 
 enum decision_kind {
     DECISION_NOTIFIED,
     DECISION_NOTIFIED_BY_PEER,
     DECISION_NOTHING_NEW,
-    DECISION_END_UNWANTED, // only ends, and send_resolved is off
-    DECISION_MUTED,        // all of it
-    DECISION_FAILED,       // an attempt; there will be others
-    // What is waited for:
-    DECISION_WAITS_FOR_CLUSTER, // that it settles
+    DECISION_END_UNWANTED, // there are only resolutions, and send_resolved is off
+    DECISION_MUTED,        // all alerts are muted
+    DECISION_FAILED,       // an attempt has failed
+    // The remaining kinds are waits.
+    DECISION_WAITS_FOR_CLUSTER, // the cluster has not settled
     DECISION_WAITS_FOR_TURN,
-    DECISION_WAITS_FOR_MEMBER,   // that claims to be telling it
-    DECISION_WAITS_FOR_RESPONSE, // to an earlier message
+    DECISION_WAITS_FOR_MEMBER,   // a peer has a claim (claims.h)
+    DECISION_WAITS_FOR_RESPONSE, // an earlier notification has no response yet
     DECISION_KIND_COUNT
 };
 
-str decision_kind_str(enum decision_kind kind); // "told", "told by another member", …
+str decision_kind_str(enum decision_kind kind); // the value that the API shows
 
 struct decision {
     enum decision_kind kind;
-    enum notify_reason reason; // TOLD, FAILED
-    uint32_t firing, resolved; // alerts: TOLD, FAILED; of a peer only the firing ones are known
-    uint32_t attempts;         // TOLD: how many it took
-    uint32_t turn;             // WAITS_FOR_TURN: members that go first
-    uint32_t times;            // in a row
-    uint32_t acknowledged;     // alerts
-    // Alerts that were left out of it.
+    enum notify_reason reason; // for NOTIFIED and FAILED
+    uint32_t firing, resolved; // alert counts; of a peer's notification only `firing` is known
+    uint32_t attempts;         // NOTIFIED: the number of attempts
+    uint32_t turn;             // WAITS_FOR_TURN: this peer's position
+    uint32_t times;            // the number of consecutive decisions merged into this one
+    uint32_t acknowledged;     // acknowledged alerts
+    // The number of alerts that were left out, by reason.
     uint32_t muted[NOTIFY_SUPPRESSION_COUNT];
-    time_ns since; // when the flush that it is about began; of several the first one
-    time_ns at;    // of several the last one
-    time_ns
-        notified_at; // NOTHING_NEW: when, as the log says; TIME_UNSET: there was nothing to tell
-    char *error;     // FAILED: without secrets; NULL: none
+    time_ns since;       // when the flush began; of merged decisions, the first flush
+    time_ns at;          // when it was decided; of merged decisions, the latest time
+    time_ns notified_at; // NOTHING_NEW: the time of the last notification, or TIME_UNSET
+    char *error;         // FAILED: the error, without secrets; otherwise NULL
 };
 
-struct decided { // about one group, for one integration
+struct decided { // the decisions about one group and integration
     struct list node;
     uint64_t hash;
     struct notify_log_key key;   // without group_key_alt; its texts are in `texts`
@@ -66,14 +65,15 @@ struct decisions {
     struct env *env;
     uint64_t seed;
     struct map subjects; // struct decided
-    struct list by_news; // the same, the latest last
+    struct list by_news; // struct decided, the most recently changed last
 };
 
-void decisions_init(struct decisions *all, struct env *env, uint64_t seed); // of its map's hashes
+// The seed is for hashing.
+void decisions_init(struct decisions *all, struct env *env, uint64_t seed);
 void decisions_done(struct decisions *all);
 
-// Told by the pipeline and, of peers, by the notification log. `all` may be NULL: nobody wants to
-// know. `at` and `times` are set here, `since` where it is 0; the error is copied.
+// Records a decision of the pipeline, or a peer's notification from the log. `all` may be NULL.
+// This sets `at` and `times`, and `since` if it is 0. The error is copied.
 void decisions_record(struct decisions *all, const struct notify_log_key *key,
                       const struct labels *group_labels, const struct decision *what,
                       const struct err *why);

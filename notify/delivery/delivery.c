@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A delivery's life, and what it waits for before a request.
+// The lifecycle of a delivery, and its waits before a request.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/invariant.h"
@@ -8,8 +8,8 @@
 
 #define INTENT_WAIT_MAX   DUR_SECONDS(1) // a slow disk must not hold back a notification
 #define INTENT_WAITS_MAX  2              // the alerts may have changed during the first
-#define PEER_REQUESTS_MAX 2 // of a peer in a row that are waited for: a backlog takes two
-#define PAUSES_MAX        2 // a process short of CPU pauses all the time
+#define PEER_REQUESTS_MAX 2 // consecutive requests of a peer to wait for; a backlog takes two
+#define PAUSES_MAX        2 // pauses that make it query the peers again; a starved process always pauses
 
 #define NEW_FIRING_ROLES   (ROLE_BIT(ROLE_NEW_FIRING) | ROLE_BIT(ROLE_LATE_FIRING))
 #define FIRING_ROLES       (NEW_FIRING_ROLES | ROLE_BIT(ROLE_FIRING))
@@ -32,8 +32,8 @@ static bool is_waiting(enum delivery_state state)
     return state < CONNECTING && state != MUTING;
 }
 
-// The time in a queue of this process counts neither towards the deadline nor as patience with a
-// peer, so that a delivery keeps its place however long the queue is.
+// Time in a local queue counts neither towards the deadline nor towards CLAIM_PATIENCE, so that a
+// delivery keeps its place however long the queue is.
 static bool is_queued(enum delivery_state state)
 {
     return state == AWAIT_SLOT || state == AWAIT_MEMORY;
@@ -62,7 +62,8 @@ static void stop_being_sender(struct delivery *d);
 void delivery_enter(struct delivery *d, enum delivery_state state, mono_ns until)
 {
     assert((state == LOGGING) == (d->write != NULL));
-    assert(state >= CONNECTING || !d->is_draining); // the runtime's inhibitor is freed
+    // Waits need the runtime's inhibitor, which is freed.
+    assert(state >= CONNECTING || !d->is_draining);
     bool is_sender = d->opt.record->sender == d;
     invariant(state < AWAIT_RETRY || is_sender); // the worst result is a duplicate
     if (!invariant(state >= AWAIT_RETRY || (!is_sender && d->claim.state == CLAIM_RELEASED)))
@@ -101,7 +102,7 @@ static void stop_being_sender(struct delivery *d)
     }
 }
 
-// ---- what the delivery is about ----------------------------------------------------------------
+// ---- the delivery's scope -----------------------------------------------------------------------
 
 static size_t select_hashes(const struct notify_alerts *alerts, unsigned roles, uint64_t *ret)
 {
@@ -151,7 +152,8 @@ static bool is_due(const struct delivery *d)
     return is_firing_due(d) || (d->scope.is_repeat && plan_is_repeat_due(&in));
 }
 
-// An entry under the group key of an old upstream version does not find its record by itself.
+// A log entry under the group key of an old upstream version is not merged on arrival, so the log
+// is read again here.
 static bool is_still_due(struct delivery *d)
 {
     if (d->opt.group->group_key_alt.n > 0)
@@ -172,18 +174,19 @@ static struct claim_wait claim_wait_of(const struct delivery *d)
     return (struct claim_wait){MAX(d->position.ready_at, d->retries.next_at), d->opt.deadline};
 }
 
-// Until when to wait for a peer that is sending; 0: no peer is.
+// Returns until when to wait for a peer that is sending, or 0 if none is.
 static mono_ns peer_claim_end(struct delivery *d)
 {
     mono_ns until = claim_must_wait(&d->claim, claim_wait_of(d));
-    if (d->claim.has_lapsed) { // its owner may have logged the notification at other peers only
+    // The claim's owner may have logged the notification at other peers only.
+    if (d->claim.has_lapsed) {
         d->claim.has_lapsed = false;
         d->position.asked_at = 0;
     }
     return until;
 }
 
-// Until the cluster has settled, the deadline cannot allow for the position.
+// Sets the position wait and the deadline. The position is not known until the cluster has settled.
 static void take_position(struct delivery *d, mono_ns now)
 {
     struct delivery_position *p = &d->position;
@@ -193,7 +196,7 @@ static void take_position(struct delivery *d, mono_ns now)
     d->opt.deadline = pipeline_deadline(d->opt.pipeline, d->opt.group);
 }
 
-// Peers need not wait for a delivery that is queued here: theirs may get through sooner.
+// Releases the claim while the delivery is queued, since a peer may be able to send sooner.
 static struct step step_into_queue(struct delivery *d, struct step step, mono_ns now)
 {
     claim_end(&d->claim);
@@ -216,7 +219,7 @@ static bool has_slot(struct delivery *d)
     return slot_take(&d->opt.pipeline->slots, &d->slot, d->opt.integration);
 }
 
-// The first wait that is needed before the alerts are collected; MUTING: none.
+// Returns the next wait that is needed before the alerts are collected, or MUTING if there is none.
 static struct step step_before_plan(struct delivery *d, mono_ns now)
 {
     struct ledger_record *r = d->opt.record;
@@ -231,7 +234,7 @@ static struct step step_before_plan(struct delivery *d, mono_ns now)
     if (r->sender && r->sender != d)
         return (struct step){AWAIT_EARLIER, MONO_NEVER};
     r->sender = d;
-    if (d->state == AWAIT_EARLIER) { // the time in the queue does not count
+    if (d->state == AWAIT_EARLIER) { // the wait for the earlier delivery does not count
         d->position.ready_at = d->position.latest_at = now;
         d->opt.deadline = pipeline_deadline(d->opt.pipeline, d->opt.group);
     }
@@ -241,7 +244,7 @@ static struct step step_before_plan(struct delivery *d, mono_ns now)
     mono_ns until = peer_claim_end(d);
     if (until)
         return (struct step){AWAIT_PEER_CLAIM, until};
-    // After these waits the slot is next, and a plan that is made before it would be in vain.
+    // Only the slot is missing after these two waits. A plan made without it would be discarded.
     if ((d->state == AWAIT_INTENT || d->state == AWAIT_SLOT) && !has_slot(d))
         return step_into_queue(d, (struct step){AWAIT_SLOT, MONO_NEVER}, now);
     until = delivery_memory_wait(d, now);
@@ -269,14 +272,16 @@ static bool has_durable_intent(struct delivery *d)
     return false;
 }
 
-// The first wait that is needed once a notification is planned; CONNECTING: none.
+// Returns the next wait that is needed once a notification is planned, or CONNECTING if there is
+// none.
 static struct step step_after_plan(struct delivery *d, mono_ns now)
 {
-    mono_ns until = peer_claim_end(d); // one may have come between two slices of muting
+    mono_ns until = peer_claim_end(d); // a claim may have arrived between two slices of muting
     if (until)
         return (struct step){AWAIT_PEER_CLAIM, until};
     if (!has_peer_state(d, now)) {
-        // An upstream peer knows no claims: our entry must be logged before its own wait ends.
+        // An upstream peer ignores claims, so this peer's entry must be logged before that peer's
+        // wait ends.
         bool is_urgent = pipeline_stale_send_window(d->opt.pipeline) > 0;
         return (struct step){AWAIT_PEER_STATE,
                              is_urgent ? now + cluster_of(d)->peer_timeout / 4 : MONO_NEVER};
@@ -380,7 +385,7 @@ static void on_timer(void *owner)
         delivery_attempt_on_timer(d);
 }
 
-// The peer gets through, so its next request is waited for as long as its first one.
+// The peer's request has succeeded, so the wait for its next request starts from the beginning.
 static void await_next_request(struct delivery *d)
 {
     mono_ns now = env_mono(delivery_env(d));
@@ -391,7 +396,8 @@ static void await_next_request(struct delivery *d)
     delivery_wake(d);
 }
 
-// Beside an upstream peer a delivery keeps its position, to correct that peer's outdated entry.
+// In a cluster with an upstream peer, a delivery completes its position wait, so that it can
+// correct that peer's outdated entry.
 void delivery_record_changed(struct ledger_record *r)
 {
     list_each (node, &r->deliveries) {
@@ -405,7 +411,7 @@ void delivery_record_changed(struct ledger_record *r)
     }
 }
 
-// Each peer that is still ahead gets a whole peer timeout from now on.
+// Each peer that still has a lower position gets a whole peer timeout from now on.
 static void change_position(struct delivery *d, uint32_t position)
 {
     struct delivery_position *p = &d->position;
@@ -431,9 +437,9 @@ void delivery_peers_changed(struct pipeline *p)
         change_position(list_item(node, struct delivery, in_pipeline), position);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
-// Will a delivery of this group still be trying at the next flush?
+// Returns whether a delivery of this group will still be trying at the next flush.
 static bool is_under_way(const struct delivery_options *opt)
 {
     mono_ns next_flush =
@@ -454,7 +460,8 @@ static bool may_be_contradicted(const struct delivery_options *opt)
     return window > 0 && sub_saturated(opt->tick, opt->record->last.sent_at) < window;
 }
 
-// The route, and the name of the alert that a shortened notification would keep.
+// Returns a hash of the route and an alert name (slots.h). The name is that of the alert which a
+// shortened notification would keep first.
 static uint64_t flow_key(const struct delivery_options *opt, const struct notify_alerts *alerts)
 {
     const struct notify_alert *first = alerts->items;
@@ -487,7 +494,8 @@ struct delivery *delivery_start(const struct delivery_options *opt, struct notif
     const struct plan_input in = delivery_plan_input(opt);
     struct plan plan = plan_make(&in, alerts);
     delivery_report_plan(opt, &plan, alerts);
-    // Peers would take an incident under a former key for closed, and notify under the new one too.
+    // If the record is under a former key and a notification is due, no amendment is logged. Peers
+    // would consider that incident closed, and also notify under the new key.
     if (plan.reason == NOTIFY_NONE || str_eq(opt->record->key.group_key, opt->group->group_key))
         ledger_log_amendment(opt->record, opt->group);
     if (plan.reason == NOTIFY_NONE ? !may_be_contradicted(opt)

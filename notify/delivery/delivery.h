@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// delivery.h: one integration's part of a flush: from "a notification is due" until the ledger owes
-// nothing that this flush saw, or the flush's deadline has passed.
+// delivery.h: one integration's part of a flush. It begins when a notification is due, and ends
+// when the ledger owes nothing that this flush saw, or at the flush's deadline.
 //
-// A delivery only tries. What is owed stays in the ledger, so the next flush, configuration or
-// process continues where a delivery gave up.
+// What is owed is kept in the ledger, not in the delivery. If a delivery gives up, the next flush,
+// configuration or process continues from there.
 #pragma once
 #include "base/env/backoff.h"
 #include "notify/delivery/pipeline.h"
@@ -30,24 +30,27 @@ struct delivery_options {
     struct ledger_record *record;
     time_ns tick;
     mono_ns deadline;
-    const struct span *span; // of the flush, which outlives the delivery
+    const struct span *span; // the flush's span, which outlives the delivery
     flush_done_fn *on_done;  // never called inside delivery_start
     void *owner;
 };
 
-// Records the flush's alerts, after muting, in the ledger; the list is not kept. NULL: no
-// notification is due, or an earlier delivery is seeing to it; on_done is not called.
+// Records the flush's alerts, after muting, in the ledger; the list is not kept. Returns NULL if no
+// notification is due, or an earlier delivery will send it. on_done is not called then.
 struct delivery *delivery_start(const struct delivery_options *opt, struct notify_alerts *alerts);
 void delivery_cancel(struct delivery *d); // on_done is not called; NULL is fine
 
-// Ends the delivery after the request under way. False: there is none; the caller cancels.
+// Makes the delivery end after its current request. Returns false if there is none; the caller then
+// cancels it.
 bool delivery_drain(struct delivery *d);
 
-void delivery_wake(void *delivery); // what it waits for may have come
+void delivery_wake(void *delivery); // makes a waiting delivery check its condition again
 
-// ledger_move, together with the deliveries under way. At most one of the records has a sender.
+// Like ledger_move, but also moves the deliveries under way. At most one of the records may have a
+// sender.
 void delivery_move_record(struct ledger_record *to, struct ledger_record *from);
-// A peer's log entry has changed the record: deliveries with nothing left to send end.
+// Call it when a log entry has changed the record. Deliveries with nothing left to send then end.
 void delivery_record_changed(struct ledger_record *r);
-// Peers joined or left. A wait for the position becomes shorter, never longer than at its start.
+// Call it when peers have joined or left. Position waits are recomputed, but never end later than
+// first planned.
 void delivery_peers_changed(struct pipeline *p);

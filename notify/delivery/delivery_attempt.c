@@ -14,7 +14,8 @@ const struct backoff DELIVERY_BACKOFF = {.first = DUR_MS(500),
                                          .below_percent = 50,
                                          .above_percent = 50};
 
-// The jitter does not shorten the pause for a receiver whose attempt `took` that long.
+// Returns the backoff delay. Jitter does not shorten it below `took`, the duration of the failed
+// attempt.
 static dur_ns retry_pause(struct env *env, uint32_t retry_count, dur_ns took)
 {
     dur_ns delay = backoff_delay(&DELIVERY_BACKOFF, retry_count, env);
@@ -34,7 +35,7 @@ static void try_again(struct delivery *d, mono_ns at)
 
 // ---- success -----------------------------------------------------------------------------------
 
-// The resolutions of a backlog, and deferred news, follow at once.
+// The resolutions of a backlog, and changes that did not fit, are sent next without a pause.
 static void on_logged(void *owner, const struct err *err)
 {
     struct delivery *d = owner;
@@ -81,8 +82,8 @@ static void record_unanswered(struct delivery *d)
     plan_unanswered(&in, &d->attempt.plan, &d->attempt.alerts);
 }
 
-// A backlog that the destination rejects must not hold back current alerts, so retries take turns
-// with and without it. False: the next attempt is no smaller than this one.
+// A backlog that the destination rejects must not hold back current alerts, so retries alternate
+// between including and omitting it. Returns false if the next attempt is no smaller than this one.
 static bool shrink(struct delivery *d, const struct notify_result *result)
 {
     const struct plan_input in = delivery_plan_input(&d->opt);
@@ -123,7 +124,8 @@ static void on_failed(struct delivery *d, const struct notify_result *result)
     try_again(d, claim_failed(&d->claim, add_saturated(now, MAX(pause, result->retry_after))));
 }
 
-// The integration could not make the message. Nothing was sent, so this is no failed attempt.
+// Halves the number of alerts if the integration could not build a notification that large. Nothing
+// was sent, so this does not count as a failed attempt.
 static bool halve_unsent(struct delivery *d, const struct notify_result *result)
 {
     size_t count = d->attempt.alert_count;
@@ -158,10 +160,10 @@ static void on_result(void *owner, const struct notify_result *result)
 
 // ---- requests that hang ------------------------------------------------------------------------
 
-// When the peers stop waiting for this request. A peer that has not connected hands over after one
-// peer timeout, which runs beside the next peer's position wait; but a request keeps its claim
-// while others to the destination do connect. A stalled peer claims only so that two do not start
-// at once.
+// Returns when to release the claim, so that the peers stop waiting for this request. A request
+// that has not connected gets one peer timeout, which overlaps the next peer's position wait, but
+// it keeps its claim while other requests to the destination do connect. A stalled peer claims only
+// briefly, so that two peers do not start at once.
 static mono_ns hand_over_at(const struct delivery *d, enum delivery_state state)
 {
     if (d->claim.state == CLAIM_RELEASED)
@@ -199,7 +201,7 @@ static void cut_off(struct delivery *d)
                                    .is_unanswered = d->state == SENDING,
                                    .failure = FAILURE_DEADLINE,
                                    .err = ERR_INIT};
-    // An earlier error says more than that the time is up.
+    // An earlier attempt's error is more useful than a timeout.
     err_set(&result.err, ERR_TIMEOUT, "%s",
             d->retries.error ? d->retries.error : "context deadline exceeded");
     if (d->retries.error)
@@ -239,7 +241,7 @@ static bool on_connected(void *owner)
         return false;
     }
     claim_resume(&d->claim);
-    delivery_memory_reserve(d, 0); // the template data is made by now, or in this call
+    delivery_memory_reserve(d, 0); // the template data exists by now, or is made right after this
     delivery_egress(d)->connected_at = env_mono(delivery_env(d));
     d->attempt.plan.sent_at = env_now(delivery_env(d));
     d->position.pauses = 0;
@@ -317,7 +319,8 @@ void delivery_attempt_cancel(struct delivery *d)
         d->opt.record->ledger->opt.log.forget(take(&d->write));
 }
 
-// The next configuration waits for this response, so the request gets no more time than it needs.
+// The next configuration waits for this response, so the flush's deadline no longer extends the
+// request's time limit.
 bool delivery_drain(struct delivery *d)
 {
     if (d->state < CONNECTING)

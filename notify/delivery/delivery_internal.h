@@ -13,7 +13,7 @@
 #include "notify/delivery/pipeline_internal.h"
 
 enum delivery_state {
-    AWAIT_CLUSTER,  // to settle after the start
+    AWAIT_CLUSTER,  // the cluster has not settled since startup
     AWAIT_POSITION, // peers with a lower position go first
     AWAIT_EARLIER,  // another delivery of this process is the record's sender
 
@@ -22,10 +22,10 @@ enum delivery_state {
     AWAIT_PEER_CLAIM, // a peer is sending
     AWAIT_MEMORY,     // other large notifications have to end first
     MUTING,           // the current alerts, in slices; then the plan is made
-    AWAIT_PEER_STATE, // the peers ahead are asked for their notification log
+    AWAIT_PEER_STATE, // the log is being fetched from peers with lower positions
     AWAIT_INTENT,     // the record is written to the disk
-    AWAIT_SLOT,       // the integration has enough requests under way
-    AWAIT_OWN_CLAIM,  // peers may object to our claim
+    AWAIT_SLOT,       // the integration has its maximum of requests under way
+    AWAIT_OWN_CLAIM,  // peers may still object to this delivery's claim
 
     // From here on the deadline does not end the delivery.
     CONNECTING, // the attempt has written nothing yet
@@ -34,7 +34,8 @@ enum delivery_state {
     LOGGING,    // the destination has accepted it; the log entry is written to the disk
 };
 
-// The alerts that the delivery is about. Later changes go along, but do not keep it running.
+// The alerts that the delivery has to notify. Later changes are included in its notifications, but
+// do not keep it running.
 struct delivery_scope {
     uint64_t *firing, *resolved; // hashes, in one heap block
     size_t firing_count, resolved_count;
@@ -43,10 +44,10 @@ struct delivery_scope {
 
 struct delivery_position {
     uint32_t position;
-    mono_ns ready_at, latest_at; // `latest_at` is `ready_at` by the position at the start
-    mono_ns asked_at;            // when the peers ahead were asked for their log; 0: not yet
-    uint32_t pauses;             // of this process, after which they were asked again
-    uint32_t peer_requests; // that peers have completed while the delivery waited for their claims
+    mono_ns ready_at, latest_at; // the end of the position wait: now, and as first planned
+    mono_ns asked_at;            // when the peers' logs were requested; 0: not yet
+    uint32_t pauses;        // pauses of this process, after which the logs were requested again
+    uint32_t peer_requests; // requests that peers completed while this delivery waited for them
 };
 
 struct delivery_attempt { // zeroed between two attempts
@@ -57,33 +58,33 @@ struct delivery_attempt { // zeroed between two attempts
     struct arena mem;
     struct notify_attempt *request;
     str key;            // notify_message.key
-    size_t alert_count; // of the request
+    size_t alert_count; // the number of alerts in the request
     mono_ns started_at, respond_by;
 };
 
 struct delivery_retries {
     uint32_t count;        // attempts that have ended
-    uint32_t intent_waits; // since the last of them
+    uint32_t intent_waits; // waits for the disk since the last attempt
     mono_ns next_at;
-    size_t alerts_max;  // after a response "too large"; 0: no limit
+    size_t alerts_max;  // set by a "too large" response; 0: no limit
     uint32_t parts;     // notifications that were delivered
-    bool omits_backlog; // the next attempt does: the last one had a backlog and was rejected
+    bool omits_backlog; // the last attempt was rejected with a backlog, so the next one omits it
     enum notify_failure failure;
-    char *error; // of the last attempt; heap. NULL: none has failed
+    char *error; // the last attempt's error; owned. NULL if none has failed
 };
 
 struct delivery_memory {
-    size_t alert_count;   // of the group, when it was last collected
-    size_t alerts_max;    // since a message could not be rendered with more; 0: no limit
-    uint64_t reserved;    // in the budget, for template data that is yet to be made
-    mono_ns shortens_at;  // from then on a part of the memory will do; 0: it has not waited
-    struct list in_large; // pipeline.large
+    size_t alert_count;   // the group's size when it was last collected
+    size_t alerts_max;    // set when a larger notification could not be rendered; 0: no limit
+    uint64_t reserved;    // bytes reserved in the budget for template data that is not made yet
+    mono_ns shortens_at;  // when to stop waiting and send fewer alerts; 0: it has not waited
+    struct list in_large; // in pipeline.large
 };
 
 struct delivery_report {
-    bool is_counted;      // in notifications_total
-    struct span *retries; // over all attempts
-    struct span *step;    // of the attempt or the logging under way
+    bool is_counted;      // already counted in notifications_total
+    struct span *retries; // spans all attempts
+    struct span *step;    // spans the current attempt or log write
 };
 
 struct delivery {
@@ -128,34 +129,36 @@ static inline struct egress *delivery_egress(const struct delivery *d)
 
 // The only function that assigns the state and arms the timer.
 void delivery_enter(struct delivery *d, enum delivery_state state, mono_ns until);
-void delivery_end(struct delivery *d, const struct err *err); // NULL: nothing failed
-void delivery_fail(struct delivery *d, const char *how);      // with retries.error
+void delivery_end(struct delivery *d, const struct err *err); // err is NULL on success
+void delivery_fail(struct delivery *d, const char *how);      // ends with retries.error
 
 #define ROLE_BIT(role) (1U << (role))
 void delivery_set_scope(struct delivery *d, const struct notify_alerts *alerts,
                         unsigned firing_roles, unsigned resolved_roles);
-// Asked before the first byte: has a peer sent the notification, or may it have?
+// Returns whether a peer has sent, or may have sent, the notification. Called before the first
+// byte.
 bool delivery_is_overtaken(struct delivery *d);
 
 // ---- delivery_memory.c -------------------------------------------------------------------------
 
-// Before the alerts are collected: when to ask again; 0: they may be collected now.
+// Returns 0 if there is memory to collect the alerts now, and otherwise when to call again.
 mono_ns delivery_memory_wait(struct delivery *d, mono_ns now);
-// How many of the message's alerts the budget has room for; at least one. Reserves that room.
+// Returns how many of the message's alerts the budget has room for, at least one, and reserves that
+// room.
 size_t delivery_memory_alerts_max(struct delivery *d, const struct notify_message *message);
-void delivery_memory_reserve(struct delivery *d, size_t bytes); // in place of what it had reserved
-void delivery_memory_release(struct delivery *d);               // the alerts are released
+void delivery_memory_reserve(struct delivery *d, size_t bytes); // replaces the earlier reservation
+void delivery_memory_release(struct delivery *d); // call it when the alerts are released
 
 // ---- delivery_attempt.c ------------------------------------------------------------------------
 
-void delivery_attempt_start(struct delivery *d); // the plan is made
+void delivery_attempt_start(struct delivery *d); // the plan must have been made
 void delivery_attempt_on_timer(struct delivery *d);
 void delivery_attempt_cancel(struct delivery *d);
 
 // ---- delivery_report.c -------------------------------------------------------------------------
 
 void delivery_report_plan(const struct delivery_options *opt, const struct plan *plan,
-                          const struct notify_alerts *alerts); // of the flush
+                          const struct notify_alerts *alerts); // the alerts of the flush
 void delivery_report_nothing_due(const struct delivery_options *opt, const struct plan *plan,
                                  const struct notify_alerts *alerts);
 void delivery_report_wait(const struct delivery *d);

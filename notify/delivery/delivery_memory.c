@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// The memory of a large notification: its list of alerts and its template data. Rendered texts ask
-// the budget by themselves (notify_data.h).
+// Budgets the memory of a large notification: its list of alerts and its template data. Rendered
+// texts are budgeted separately (notify_data.h).
 //
 // A delivery that finds too little room waits for other large ones to end. After WAIT_MAX it takes
 // what there is, and sends its alerts in several notifications.
 #include "notify/delivery/delivery_internal.h"
 #include "notify/templates/notify_data.h"
 
-#define SMALL_BYTES       ((size_t)128 << 10) // never waits, and is never shortened
-#define USUAL_LABEL_COUNT 10 // with annotations; the real number is known after the wait
+// A notification up to this size never waits or is shortened.
+#define SMALL_BYTES       ((size_t)128 << 10)
+#define USUAL_LABEL_COUNT 10 // labels and annotations per alert, assumed until they are collected
 #define WAIT_MAX          DUR_SECONDS(3)
 #define LOOK_AGAIN_AFTER  DUR_MS(50)
 
@@ -17,7 +18,7 @@ static struct budget *budget_of(const struct delivery *d)
     return delivery_env(d)->budget;
 }
 
-// Half as much again stays free for the rendered texts.
+// Another 50 % must stay free for the rendered texts.
 static bool has_room(const struct delivery *d, size_t bytes)
 {
     return bytes <= SMALL_BYTES ||

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a delivery shows of itself: metrics, spans, log lines, decisions and receiver outages.
+// Reports a delivery's progress: metrics, spans, log lines, decisions and receiver outages.
 #include "base/core/hash.h"
 #include "notify/delivery/delivery_internal.h"
 
-// Looked up each time: a reload may make new ones.
+// The counters are looked up each time, since a reload may replace them.
 static struct notify_counters *counters_of(const struct delivery_options *opt)
 {
     const struct pipeline_options *p = &opt->pipeline->opt;
@@ -179,7 +179,7 @@ void delivery_report_result(struct delivery *d, const struct notify_result *resu
     report_outcome(d, result);
     if (result->is_delivered) {
         report_delivered(d);
-    } else if (!d->is_draining) { // else the next configuration reports its own attempt
+    } else if (!d->is_draining) { // after a reload, the new runtime reports its own attempt
         outages_failed(d->opt.pipeline->opt.outages, d->opt.integration, d->opt.group->group_key,
                        d->attempt.plan.made_at, &result->err);
         record_decision(&d->opt, decision_of(d, DECISION_FAILED), &result->err);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // egress.h: whether this peer's requests get through to a destination, over all groups.
 //
-// Peers wait behind a claim (claims.h), so a peer whose requests hang has to release its claims.
-// One slow request does not show that: others may succeed meanwhile.
+// Peers wait for a claim (claims.h), so a peer whose requests hang has to release its claims. One
+// slow request is not enough to show that, since others may succeed meanwhile.
 //
 // Thread: core. Memory: 32 bytes per destination; egress_gc drops those unused for a day.
 #pragma once
@@ -11,11 +11,12 @@
 
 struct egress {
     uint64_t destination;
-    mono_ns connected_at, responded_at; // the latest of any request; 0: never
+    mono_ns connected_at, responded_at; // the latest times among all requests; 0: never
     bool is_stalled;                    // a request hung, and none has succeeded since
 };
 
-// `all` belongs to the process. The result is borrowed until egress_gc.
+// Finds or creates a destination's state in `all`, which is shared by the whole process. The result
+// is valid until egress_gc.
 struct egress *egress_of(struct map *all, uint64_t destination);
 void egress_gc(struct map *all, mono_ns now);
 void egress_done(struct map *all);

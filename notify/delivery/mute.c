@@ -31,7 +31,8 @@ static void end_span(struct span *s, size_t muted, enum notify_suppression reaso
     span_end(s);
 }
 
-// Looks at the alerts that are left. False: the slice is over.
+// Applies one muter to the alerts that are still unmuted. Returns false if the time slice ends
+// first.
 static bool drop_muted(const struct pipeline *p, muted_fn *is_muted, struct notify_group *group,
                        struct notify_alerts *alerts, struct mute_progress *at, struct slice *slice,
                        enum notify_suppression reason, uint64_t *suppressed)
@@ -72,8 +73,9 @@ static void drop_all_if(const struct pipeline *p, gate_fn *is_closed, struct not
         count_dropped(alerts, muted, reason, suppressed);
 }
 
-// A silence cancels what is owed about a resolved alert, which other muting only postpones. False:
-// the slice is over.
+// A silence cancels what is owed about a resolved alert, whereas other muting only postpones it. So
+// resolved alerts that are already muted are checked for silences too. Returns false if the time
+// slice ends first.
 static bool find_silenced_resolved(const struct notify_muters *m, struct notify_group *group,
                                    struct notify_alerts *alerts, struct mute_progress *at,
                                    struct slice *slice)

@@ -4,17 +4,18 @@
 #pragma once
 #include "notify/delivery/pipeline.h"
 
-#define MUTE_SLICE 1024 // look-ups in one iteration of the event loop, at most
+#define MUTE_SLICE 1024 // the maximum number of lookups in one event loop iteration
 
-// How far muting has come; zeroed before the first slice.
+// The progress of mute_alerts. Zero it before the first call.
 struct mute_progress {
-    size_t next, kept; // of the alerts, in the pass under way
+    size_t next, kept; // in the current pass: the next alert's index, and the unmuted ones so far
     bool is_inhibition_done, are_resolved_done;
-    const struct span *parent; // of the spans of the stages
-    struct span *span;         // of the pass under way; a caller that gives up ends it
+    const struct span *parent; // the parent of the stages' spans
+    struct span *span;         // the current pass's span; a caller that gives up must end it
 };
 
-// Sets `mute` of the muted alerts and moves them behind the others. Counts and reports them unless
-// `suppressed` is NULL. False: the slice is over; call again with the same list.
+// Sets `mute` in the muted alerts and moves them to the end of the list. Counts and reports them
+// unless `suppressed` is NULL. Returns false if the time slice ends first; call again with the same
+// list.
 bool mute_alerts(const struct pipeline *p, struct notify_group *group, time_ns now,
                  struct notify_alerts *alerts, struct mute_progress *at, uint64_t *suppressed);

@@ -35,7 +35,7 @@ void outages_done(struct outages *o)
 
 // ---- finding -----------------------------------------------------------------------------------
 
-#define NAME_BYTES 64 // "mattermost[4294967295]" and more
+#define NAME_BYTES 64 // enough for "mattermost[4294967295]"
 
 static str put_name(const struct integration *in, char room[NAME_BYTES])
 {
@@ -69,7 +69,7 @@ static uint64_t hash_of_integration(const struct outages *o, const struct integr
 
 static struct outage *find(const struct outages *o, const struct integration *in)
 {
-    if (!o || o->items.count == 0) // as nearly always
+    if (!o || o->items.count == 0) // the usual case
         return NULL;
     return map_find(&o->items, hash_of_integration(o, in), is_of, in);
 }

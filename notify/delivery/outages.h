@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// outages.h: integrations that do not take what they are sent: since when, why, who waits for them.
+// outages.h: tracks failing integrations: since when they fail, why, and which groups are affected.
 //
-// An outage begins with a failed attempt. It is over when an attempt has succeeded since the last
-// failure and no group waits any more: a receiver that refuses one group's messages is in trouble,
-// however many others it takes. The log has a line for the begin and one for the end; attempts have
-// lines of their own.
+// An outage begins with a failed attempt. It ends when an attempt has succeeded since the last
+// failure and no group is waiting any more. A receiver that rejects one group's notifications is
+// therefore failing, however many others it accepts. The beginning and the end are logged.
 //
-// Integrations are known by their names: a reload changes nothing about a receiver that is down.
+// Integrations are identified by name, so an outage continues across a reload.
 //
-// Thread: core. Memory: nothing while all is well; in an outage the keys of the groups that wait.
+// Thread: core. Memory: only during an outage, for the keys of the waiting groups.
 #pragma once
 #include "base/core/map.h"
 #include "notify/notify.h"
@@ -16,9 +15,9 @@
 struct outage {
     char *receiver, *integration; // "team-x", "webhook[0]"
     time_ns since;                // when the first attempt that failed began
-    char *error;                  // the last one
-    bool is_taking;               // the last attempt, of whichever group, succeeded
-    struct map waiting;           // keys of groups (char *) with a failed attempt and news to tell
+    char *error;                  // the latest error
+    bool is_taking;               // the latest attempt of any group succeeded
+    struct map waiting;           // keys (char *) of groups whose failed notification is still owed
 };
 
 struct outages {
@@ -30,17 +29,17 @@ struct outages {
 void outages_init(struct outages *o, struct env *env);
 void outages_done(struct outages *o);
 
-// Told by the pipeline. `o` may be NULL: nobody wants to know.
+// The pipeline reports each attempt with these. `o` may be NULL.
 void outages_failed(struct outages *o, const struct integration *in, str group_key,
                     time_ns started_at, const struct err *why);
 void outages_delivered(struct outages *o, const struct integration *in, str group_key);
-// Nothing is left to tell the group: a peer did, or it is over, or muted.
+// Reports that the group owes nothing any more: a peer has sent it, or its alerts resolved or are
+// muted.
 void outages_settled(struct outages *o, const struct integration *in, str group_key);
 
-// After a reload: groups are new, and say anew what they wait for. Outages of integrations that
-// `is_there` does not know are forgotten.
+// Call it after a reload. Forgets the waiting groups, since the new ones report for themselves, and
+// drops the outages for which `is_there` returns false.
 void outages_reloaded(struct outages *o, bool (*is_there)(void *owner, const struct outage *),
                       void *owner);
 
-// Is it this integration's?
 bool outage_is_of(const struct outage *x, const struct integration *in);

@@ -11,7 +11,7 @@
 struct flush_part {
     struct flush *flush;
     struct ledger_record *record; // only while the deliveries are started
-    struct delivery *delivery;    // NULL: none, or ended
+    struct delivery *delivery;    // NULL if none was started, or it has ended
 };
 
 struct flush {
@@ -21,11 +21,11 @@ struct flush {
     flush_done_fn *on_done;
     void *owner;
 
-    struct timer timer;          // for each slice of muting
-    struct notify_alerts alerts; // being muted
+    struct timer timer;          // runs the next slice of muting
+    struct notify_alerts alerts; // held only until the deliveries are started
     struct mute_progress muting;
     struct buf errors;          // one line per failed integration
-    struct span *span, *stages; // the second is below the first
+    struct span *span, *stages; // `stages` is a child of `span`
     size_t part_count, parts_open;
     struct flush_part parts[]; // one per integration
 };
@@ -85,7 +85,7 @@ uint32_t pipeline_position(const struct pipeline *p)
     return c->position ? c->position(c->owner) : 0;
 }
 
-// The health delay is at most half a peer timeout, so the order of the peers holds.
+// The health delay is at most half a peer timeout, so it does not change the order of the peers.
 dur_ns pipeline_position_wait(const struct pipeline *p, uint32_t position)
 {
     const struct notify_cluster *c = &p->opt.cluster;
@@ -146,7 +146,8 @@ static void on_delivery_done(void *owner, const struct err *err)
         flush_end(f);
 }
 
-// All records take their positions before any reads the log, which knows them by position.
+// The log identifies an integration by its position, so all records are opened, which updates their
+// positions, before any of them reads the log.
 static void open_records(struct flush *f)
 {
     struct notify_group *group = f->group;

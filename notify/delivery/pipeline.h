@@ -20,7 +20,7 @@ struct notify_counters {
     uint64_t notifications;
     uint64_t failed[NOTIFY_FAILURE_COUNT];
     uint64_t requests, requests_failed;
-    void (*on_latency)(void *owner, double seconds); // NULL: not wanted
+    void (*on_latency)(void *owner, double seconds); // may be NULL
     void *owner;
 };
 
@@ -31,7 +31,7 @@ struct attempt_report {
     const struct notify_alerts *alerts; // with their roles
     enum notify_reason reason;
     str key;                  // notify_message.key
-    uint64_t notification_id; // the same on all peers, until the destination accepts a notification
+    uint64_t notification_id; // identifies the notification on all peers, until it is delivered
     uint32_t number;          // among the attempts of this delivery, from 1
     const struct notify_result *result;
 };
@@ -52,15 +52,15 @@ struct pipeline_options {
     struct env *env;
     struct notify_muters muters;
     struct notify_cluster cluster;
-    struct ledger *ledger; // of the whole process
-    struct map *egress;    // the same; see egress.h
-    // Where to count for this integration; never NULL.
+    struct ledger *ledger; // shared by the whole process
+    struct map *egress;    // shared by the whole process; see egress.h
+    // Returns the counters for this integration; never NULL.
     struct notify_counters *(*counters)(void *owner, const struct integration *);
     void *counters_owner;
     uint64_t *suppressed;        // [NOTIFY_SUPPRESSION_COUNT]
-    struct outages *outages;     // hears what becomes of attempts; NULL: not wanted
-    struct decisions *decisions; // and what is decided; NULL: not wanted
-    struct claims *claims;       // of the whole process; NULL: there are no peers
+    struct outages *outages;     // gets the result of each attempt; may be NULL
+    struct decisions *decisions; // gets each decision; may be NULL
+    struct claims *claims;       // shared by the whole process; NULL without a cluster
     struct delivery_observer observer;
 };
 
@@ -74,19 +74,21 @@ void pipeline_free(struct pipeline *p); // all flushes have ended or were cancel
 // "<receiver>/<integration>[0]: notify retry canceled after 3 attempts: …".
 typedef void flush_done_fn(void *owner, const struct err *err);
 
-// The group must outlive the flush. `tick` decides about repeats and time intervals. Waiting and
-// retrying end pipeline_flush_time after the position wait.
+// Starts a flush, which the group must outlive. Repeats and time intervals are judged at the time
+// `tick`. Waiting and retrying end pipeline_flush_time after the position wait.
 struct flush *pipeline_flush_start(struct pipeline *p, struct notify_group *group, time_ns tick,
                                    flush_done_fn *on_done, void *owner);
-bool pipeline_flush_is_muting(const struct flush *f); // the ledger does not have its alerts yet
+// Returns true while the flush has not yet recorded its alerts in the ledger.
+bool pipeline_flush_is_muting(const struct flush *f);
 // Ends a flush at once, without on_done. A request that was written may still arrive.
 void pipeline_flush_cancel(struct flush *f);
-// Begins nothing new, but waits for the responses to requests under way, and logs them. False:
-// there are none; the caller cancels the flush.
+// Makes the flush start nothing new, but wait for the responses to its current requests and log
+// them. Returns false if there are none; the caller then cancels the flush.
 bool pipeline_flush_drain(struct flush *f);
 
 #define FLUSH_TIME_MIN DUR_SECONDS(10)
-dur_ns pipeline_flush_time(const struct notify_group *group); // group_interval, or that minimum
+// Returns group_interval, but at least FLUSH_TIME_MIN.
+dur_ns pipeline_flush_time(const struct notify_group *group);
 
 size_t pipeline_queued_count(const struct pipeline *p); // deliveries that wait for a slot
 

@@ -7,14 +7,14 @@
 
 struct pipeline {
     struct pipeline_options opt;
-    struct list deliveries; // under way
+    struct list deliveries; // all deliveries under way
     struct slots slots;
     struct list large; // deliveries that hold the memory of a large notification
 };
 
 uint32_t pipeline_position(const struct pipeline *p); // how many peers go first
 dur_ns pipeline_position_wait(const struct pipeline *p, uint32_t position);
-// From now: the position wait and pipeline_flush_time.
+// Returns now, plus the position wait, plus pipeline_flush_time.
 mono_ns pipeline_deadline(const struct pipeline *p, const struct notify_group *group);
 
 static inline struct span *pipeline_span(const struct span *parent, const char *name, size_t alerts)

@@ -6,13 +6,13 @@
 #include "base/core/invariant.h"
 #include "base/env/http_client.h"
 
-#define ATTEMPT_BYTES ((uint64_t)32 << 10) // allocated at once; the connection follows later
+#define ATTEMPT_BYTES ((uint64_t)32 << 10) // what an attempt allocates before it has a connection
 
-struct slot_queue { // of an integration
+struct slot_queue { // the flows of one integration
     const void *integration;
     size_t held, flow_count;
-    struct list flows[SLOT_KINDS];    // that wait, by the kind of their next slot
-    struct list in_ready[SLOT_KINDS]; // slots.ready
+    struct list flows[SLOT_KINDS];    // waiting flows, by the kind of their next slot
+    struct list in_ready[SLOT_KINDS]; // in slots.ready
     bool is_newest_next;
 };
 
@@ -38,7 +38,7 @@ void slots_done(struct slots *all)
     map_done(&all->flows);
 }
 
-// ---- queues and flows: they exist while they have a slot ---------------------------------------
+// ---- queues and flows, which exist while a slot is held or waited for ---------------------------
 
 static uint64_t queue_hash(const void *integration)
 {
@@ -94,7 +94,7 @@ static void flow_free(struct slots *all, struct slot_flow *f)
     mem_free(q);
 }
 
-// ---- turns -------------------------------------------------------------------------------------
+// ---- granting slots -----------------------------------------------------------------------------
 
 static void set_linked(struct list *head, struct list *node, bool is_wanted)
 {
@@ -104,7 +104,8 @@ static void set_linked(struct list *head, struct list *node, bool is_wanted)
         list_append(head, node);
 }
 
-// Lists the flow and its queue where they belong now. Those that are listed keep their places.
+// Adds the flow and its queue to the lists where they belong, or removes them. Those that are
+// already listed keep their places.
 static void relist(struct slots *all, struct slot_flow *f)
 {
     struct slot_queue *q = f->queue;
@@ -156,7 +157,7 @@ static void grant_next(struct slots *all, enum slot_kind kind)
         all->on_granted(slot->owner);
 }
 
-// Whatever this leaves waiting, a slot is held, and its release comes back here.
+// If a slot stays waiting, another one is held, and its release calls this again.
 static void grant(struct slots *all)
 {
     for (enum slot_kind kind = 0; kind < SLOT_KINDS; kind++) {
@@ -189,7 +190,7 @@ void slot_release(struct slots *all, struct slot *slot)
         tally_subtract(all->held[slot->kind], 1);
         tally_subtract(f->queue->held, 1);
         if (--f->held == 0)
-            list_remove(&f->in_queue); // its next slot is a first one
+            list_remove(&f->in_queue); // its next slot has the kind SLOT_FIRST
     } else {
         tally_subtract(all->waiting, 1);
         list_remove(&slot->node);
