@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The two schemas differ in this: v1 has labels as lists of pairs and knows the alerts of a group
-// by the notification log's hashes; v2 has maps and fingerprints, and the details of muted alerts,
-// too.
+// The two schemas differ as follows. v1 has labels as lists of pairs, and identifies a group's
+// alerts by the notification log's hashes. v2 has maps and fingerprints, and also the details of
+// muted alerts.
 #include "alertmanager/events/event.h"
 
 #include "alertmanager/events/message.h"
@@ -172,7 +172,7 @@ static void put_members(struct writer *w)
 static void put_notification(struct writer *w)
 {
     static const char *const REASONS[] = {
-        // their numbers are ours
+        // The schema numbers the reasons as enum notify_reason does.
         [NOTIFY_FIRST] = "NOTIFY_REASON_FIRST_NOTIFICATION",
         [NOTIFY_NEW_ALERTS] = "NOTIFY_REASON_NEW_ALERTS_IN_GROUP",
         [NOTIFY_SOME_RESOLVED] = "NOTIFY_REASON_NEW_RESOLVED_ALERTS",
@@ -238,7 +238,7 @@ static void put_inhibited(struct writer *w)
 
 static const struct {
     const char *name, *json_name;
-    void (*put)(struct writer *); // NULL: there is no more to say
+    void (*put)(struct writer *); // NULL if the event has no fields
 } KINDS[] = {
     [EVENT_STARTUP] = {"alertmanager_startup_event", "alertmanagerStartupEvent", put_startup},
     [EVENT_SHUTDOWN] = {"alertmanager_shutdown_event", "alertmanagerShutdownEvent", NULL},

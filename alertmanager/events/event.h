@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// event.h: something that has happened, and how it is written: upstream's Event of
-// eventrecorder.proto (up to 0.34) or of events/v2/events.proto, as protobuf or as its JSON.
+// event.h: an event for the event recorder, and its encoding as protobuf or JSON. The schema is
+// upstream's Event of eventrecorder.proto (v1, up to 0.34) or of events/v2/events.proto.
 #pragma once
 #include "alertmanager/config/config.h"
 #include "alertmanager/states/alert.h"
@@ -10,23 +10,23 @@ enum event_kind { // the numbers of EventData's fields
     EVENT_STARTUP = 1,
     EVENT_SHUTDOWN,
     EVENT_ALERT_CREATED,
-    EVENT_ALERT_RESOLVED, // has left a group
-    EVENT_ALERT_GROUPED,  // each time that it is sent
+    EVENT_ALERT_RESOLVED, // a resolved alert has left a group
+    EVENT_ALERT_GROUPED,  // at each post of the alert
     EVENT_NOTIFICATION,
     EVENT_SILENCE_CREATED,
     EVENT_SILENCE_UPDATED,
-    EVENT_SILENCED,  // at each flush
-    EVENT_INHIBITED, // the same
+    EVENT_SILENCED,  // at each flush that mutes the alert
+    EVENT_INHIBITED, // at each flush that mutes the alert
 };
 
-str event_kind_str(enum event_kind kind); // as metrics have it: "alert_created"
+str event_kind_str(enum event_kind kind); // the metric label, e.g. "alert_created"
 
-// Everything is borrowed. What a kind has no use for is not looked at.
+// Everything is borrowed. The comments name the kinds that use a member; others ignore it.
 struct event {
     enum event_kind kind;
     time_ns at;
     str instance;
-    uint32_t position; // in the cluster
+    uint32_t position; // this peer's position in the cluster
 
     str version, build;               // STARTUP
     const struct alert *alert;        // ALERT_*; INHIBITED: the source
@@ -42,11 +42,11 @@ struct event {
     enum notify_reason reason;
 };
 
-enum {                     // a form is any of these together
+enum {                     // a form is a combination of these flags
     EVENT_AS_V1 = 1,       // otherwise v2
     EVENT_AS_PROTOBUF = 2, // otherwise JSON, in one line
     EVENT_FORMS = 4,
 };
 
-// Stops early where the buffer is full.
+// Appends the encoded event. Stops early if the buffer becomes full.
 void buf_put_event(struct buf *out, const struct event *e, unsigned form);

@@ -12,7 +12,7 @@ static void close_open(struct message *m)
     l->open = 0;
 }
 
-// What JSON has in front of a value.
+// Writes the JSON key of a field, and opens its array or map, unless that is already open.
 static struct json_writer *name(struct message *m, struct message_field f, bool is_map)
 {
     if (m->levels[m->depth].open == f.number)
@@ -65,7 +65,8 @@ void message_put_text(struct message *m, struct message_field f, str text)
         json_put_str(name(m, f, false), text);
 }
 
-// Bytes have all numbers alike. True: nothing is left to do.
+// Writes the number if the output is protobuf, where all number types are varints. Returns false if
+// the caller still has to write it as JSON.
 static bool put_number(struct message *m, struct message_field f, uint64_t x)
 {
     if (!m->is_json)
@@ -100,7 +101,7 @@ void message_put_enum(struct message *m, struct message_field f, unsigned x, con
         message_put_text(m, f, str_c(word));
 }
 
-// google.protobuf.Timestamp and Duration
+// Writes a google.protobuf.Timestamp or Duration, which have the same fields.
 static void put_seconds(struct message *m, struct message_field f, int64_t ns)
 {
     int64_t seconds;
@@ -112,7 +113,8 @@ static void put_seconds(struct message *m, struct message_field f, int64_t ns)
     message_end(m);
 }
 
-// 0, 3, 6 or 9; what they do not show is divided out of *ns.
+// Returns the number of fractional digits to show (0, 3, 6 or 9), and divides the omitted zeros out
+// of *ns.
 static int fraction_digits(int64_t *ns)
 {
     int digits = 9;

@@ -9,8 +9,8 @@
 
 struct message_field {
     unsigned number;
-    const char *name; // in JSON
-    bool is_repeated; // its items are put one after another
+    const char *name; // the field's name in JSON
+    bool is_repeated; // its items must be written consecutively
 };
 
 #define ONE(number, name)  ((struct message_field){(number), (name), false})
@@ -22,15 +22,15 @@ struct message {
     struct json_writer writer;
     size_t depth;
     struct message_level {
-        size_t begun;  // bytes: where the value begins
+        size_t begun;  // protobuf: the offset at which the nested message begins
         unsigned open; // JSON: the field whose list or map is not closed yet; 0: none
         bool is_map;
     } levels[MESSAGE_DEPTH_MAX];
 };
 
 struct message message_start(struct buf *out, bool is_json);
-void message_begin(struct message *m, struct message_field f); // one inside of it
-void message_end(struct message *m);                           // of either
+void message_begin(struct message *m, struct message_field f); // begins a nested message
+void message_end(struct message *m); // ends the innermost message, or the whole one
 
 void message_put_text(struct message *m, struct message_field f, str text);
 void message_put_u32(struct message *m, struct message_field f, uint32_t x);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//   records ─► the parcel being filled ─► queued ─► posted (`workers` at most; attempts and pauses)
+//   records ─► the parcel being filled ─► queued ─► posted (at most `workers`, with retries)
 #include "alertmanager/events/outlet_webhook.h"
 
 #include "alertmanager/config/config_httpconf.h"
@@ -14,7 +14,7 @@ struct parcel { // the body of one request
     struct list node;
     struct webhook *webhook;
     struct buf body;
-    size_t count, bytes; // of its records
+    size_t count, bytes; // the number and total size of its records
     int64_t attempts;
     struct http_call *call;
     struct timer timer; // the next attempt
@@ -25,14 +25,14 @@ struct webhook {
     struct env *env;
     struct outlet_owner owner;
     const struct event_webhook_conf *conf;
-    const struct httpconf *http; // in mem
+    const struct httpconf *http; // allocated in mem
     struct arena mem;
     size_t batch_count_max, batch_bytes_max;
 
     struct parcel *filling; // NULL: none
-    struct timer timer;     // when it leaves at the latest
+    struct timer timer;     // the deadline for sending `filling`
     struct list queued, posted;
-    size_t count, bytes; // of all records
+    size_t count, bytes; // the number and total size of all undelivered records
 };
 
 static void parcel_free(struct parcel *p)
@@ -150,7 +150,7 @@ static bool webhook_put(struct outlet *o, str record)
     return true;
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static size_t webhook_waiting(const struct outlet *o)
 {

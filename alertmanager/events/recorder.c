@@ -6,19 +6,19 @@
 #include "base/core/alloc.h"
 
 #define RETIRED_LOOK         DUR_MS(10)
-#define KAFKA_CLIENT_RECORDS 10000 // what upstream's client holds beyond buffer_size
+#define KAFKA_CLIENT_RECORDS 10000 // records that upstream's client holds beyond buffer_size
 #define KAFKA_RECORDS_MAX    1000000
 
 struct output {
     struct list node;
     struct recorder *recorder;
-    struct config *config; // a reference: conf lives in it
+    struct config *config; // a reference, which keeps conf alive
     const struct event_output_conf *conf;
     unsigned form;
-    struct outlet *outlet; // NULL: it could not be opened
+    struct outlet *outlet; // NULL if the output could not be opened
     struct metric *drops;
     mono_ns quiet_until;
-    mono_ns close_at; // once it is retired
+    mono_ns close_at; // the deadline for draining a retired output
 };
 
 struct recorder {
@@ -27,7 +27,7 @@ struct recorder {
     const struct outlets *outlets;
     str instance;
     struct list outputs, retired;
-    struct timer timer; // looks after the retired ones
+    struct timer timer; // closes retired outputs once they are drained
     void (*on_drained)(void *owner);
     void *owner;
     struct metric_family *recorded, *bytes, *too_large, *drops, *kafka_errors;
@@ -96,7 +96,7 @@ void recorder_put(struct recorder *r, struct event *e)
         buf_done(&texts[i]);
 }
 
-// ---- outputs come ------------------------------------------------------------------------------
+// ---- opening outputs ----------------------------------------------------------------------------
 
 static struct outlet *open_kafka(struct output *o, struct outlet_owner owner, struct err *err)
 {
@@ -161,7 +161,7 @@ static struct output *output_new(struct recorder *r, struct config *config,
     return o;
 }
 
-// ---- and go ------------------------------------------------------------------------------------
+// ---- retiring outputs ---------------------------------------------------------------------------
 
 static size_t output_waiting(const struct output *o)
 {
@@ -243,7 +243,7 @@ void recorder_drain(struct recorder *r, void (*on_drained)(void *owner), void *o
     retire_all(r, RECORDER_DRAIN_MAX);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void collect(void *owner)
 {

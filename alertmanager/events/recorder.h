@@ -1,29 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-// recorder.h: hands each event to all outputs of the section `event_recorder`.
+// recorder.h: passes each event to all outputs of the `event_recorder` section.
 //
-// An event is written once for each form that is wanted, and nobody waits for it to arrive. What an
-// output has no room for (outlet.h) or gives up is counted, and logged now and then. An output that
-// cannot be opened is logged, and keeps no configuration from coming into force.
+// An event is encoded once for each form that an output uses, and the caller does not wait for its
+// delivery. Events that an output drops (outlet.h) are counted, and logged at a limited rate. An
+// output that cannot be opened is logged, but does not make the configuration fail.
+//
 // Thread: core.
 #pragma once
 #include "alertmanager/events/event.h"
 #include "base/env/outlet.h"
 #include "base/metrics/metrics.h"
 
-#define RECORDER_EVENT_BYTES_MAX    ((size_t)8 << 20) // a larger one is left out
-#define RECORDER_RETIRE_MAX         DUR_SECONDS(30) // for what waits in an output that a reload ends
-#define RECORDER_DRAIN_MAX          DUR_SECONDS(2)  // the same at the end of the program
-#define RECORDER_COMPLAINT_INTERVAL DUR_MINUTES(1)  // between lines of the log about one output
+#define RECORDER_EVENT_BYTES_MAX    ((size_t)8 << 20) // a larger event is dropped
+#define RECORDER_RETIRE_MAX         DUR_SECONDS(30) // time to drain an output that a reload removes
+#define RECORDER_DRAIN_MAX          DUR_SECONDS(2)  // time to drain the outputs at shutdown
+#define RECORDER_COMPLAINT_INTERVAL DUR_MINUTES(1)  // between error messages about one output
 
 struct recorder;
 
-// outlets: NULL in a world that has none; then only webhooks work. All is borrowed.
+// `outlets` may be NULL, in which case only webhooks work. All arguments are borrowed.
 struct recorder *recorder_new(struct env *env, const struct outlets *outlets,
                               struct metrics *metrics, str instance);
-void recorder_free(struct recorder *r); // NULL is fine; the metrics may not be exposed any more
+void recorder_free(struct recorder *r); // NULL is fine; the metrics must not be scraped afterwards
 
-// Outputs that are written as before go on, with what waits in them. Takes references.
+// Applies a configuration, and keeps references to it. Outputs whose settings are unchanged
+// continue with their queued events.
 void recorder_configure(struct recorder *r, struct config *config);
-void recorder_put(struct recorder *r, struct event *e); // sets its time and instance
-// Ends all outputs, then calls back once; never inside this call.
+void recorder_put(struct recorder *r, struct event *e); // sets the event's time and instance
+// Drains and closes all outputs, then calls on_drained once, never inside this call.
 void recorder_drain(struct recorder *r, void (*on_drained)(void *owner), void *owner);
