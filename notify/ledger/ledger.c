@@ -168,7 +168,8 @@ struct ledger_episode *ledger_edit(struct ledger_edit *edit, uint64_t hash)
     return e;
 }
 
-// Also drops the second of two neighbours with one hash: a hostile log entry may list it twice.
+// Removes the episodes in EPISODE_NONE, and adjacent duplicates: a hostile log entry may list a
+// hash twice.
 static uint32_t compact(struct ledger_episode *episodes, size_t count)
 {
     uint32_t kept = 0;
@@ -195,7 +196,8 @@ void ledger_edit_end(struct ledger_edit *edit)
     buf_done(&edit->added);
 }
 
-// A peer whose clock is behind logs another peer's notification with too early a time.
+// Versions are compared first, since a peer whose clock is behind records too early a time for
+// another peer's notification.
 static bool is_later(const struct ledger_notification *a, const struct ledger_notification *b)
 {
     return a->version != b->version ? a->version > b->version : a->sent_at > b->sent_at;

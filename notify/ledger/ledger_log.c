@@ -7,7 +7,8 @@
 #define MUTED_MEMO  S("tocsin_muted")
 #define HASH_DIGITS 16
 
-#define PLAN_TO_REQUEST_MAX DUR_SECONDS(1) // of one notification, unless it waits for a connection
+// The longest time from a notification's plan to its request, unless it waits for a connection.
+#define PLAN_TO_REQUEST_MAX DUR_SECONDS(1)
 
 struct incoming {
     const struct notify_log_entry *entry;
@@ -50,7 +51,7 @@ time_ns ledger_entry_finished_at(const struct notify_log_entry *entry)
     return at;
 }
 
-// ---- whose entry it is -------------------------------------------------------------------------
+// ---- finding an entry's record ------------------------------------------------------------------
 
 static bool has_tag(const struct ledger_record *r, const void *incoming)
 {
@@ -64,7 +65,8 @@ static bool has_position(const struct ledger_record *r, const void *incoming)
     return r->key.idx == in->idx && (!in->has_summary || in->summary.kind_count == r->kind_count);
 }
 
-// Did the record merge the entry while it had that position, before an edit of the receiver?
+// Returns whether the record merged the entry while it had that position, before an edit of the
+// receiver.
 static bool had_position(const struct ledger_record *r, const void *incoming)
 {
     const struct incoming *in = incoming;
@@ -72,7 +74,8 @@ static bool had_position(const struct ledger_record *r, const void *incoming)
            r->log_version >= in->entry->version;
 }
 
-// Has a rotated token moved the episodes of `from` to `to`? A peer may still have the former one.
+// Returns whether a rotated token has moved the episodes of `from` to `to`. A peer may still use
+// the former token.
 static bool is_rotated(const struct ledger_record *from, const struct ledger_record *to)
 {
     return to && ledger_differ_only_in_secrets(from->destination, to->destination) &&
@@ -96,8 +99,8 @@ static struct ledger_record *find_owner(struct ledger *l, const struct notify_lo
 struct merge {
     struct ledger_edit edit;
     time_ns now, sent_at;
-    bool knows_ours;    // the writer had the record's last notification
-    bool *is_mentioned; // for each episode that the record had
+    bool knows_ours;    // the writer knew the record's last notification
+    bool *is_mentioned; // one flag for each episode that the record had
 };
 
 // Across a partition, this peer may have sent "firing" after the writer's "resolved". The writer's
@@ -111,7 +114,8 @@ static bool is_closed_too_early(const struct merge *m, const struct ledger_episo
            sub_saturated(m->sent_at, logged->at) > PLAN_TO_REQUEST_MAX;
 }
 
-// The sides of a partition flush at the same moments, so their requests arrive in either order.
+// Returns whether a peer's "resolved" and this peer's "firing" may have arrived in either order.
+// That happens in a partition, whose sides flush at the same moments.
 static bool has_crossed_ours(const struct merge *m, const struct ledger_episode *logged,
                              const struct ledger_episode *e)
 {
@@ -174,7 +178,8 @@ static void merge_memos(struct merge *m, const struct notify_log_entry *entry, s
     ledger_memos_set(m->edit.record, memos, count);
 }
 
-// The writer has forgotten such an episode, or never knew it: either state of the alert is news.
+// Marks sent episodes that the entry does not mention as EPISODE_OPEN. The writer has forgotten
+// them or never knew them, so the alert must be notified whether it fires or has resolved.
 static void doubt_unmentioned(struct merge *m)
 {
     struct ledger_record *r = m->edit.record;
@@ -200,7 +205,8 @@ static void merge_entry(struct ledger_record *r, struct incoming *in)
         merge_episode(&m, logged);
     merge_memos(&m, in->entry, &mem);
     time_ns version = last.version ? last.version : in->entry->version;
-    bool is_new_notification = version > r->last.version; // else an amendment to one that we have
+    // False for an amendment to a known notification.
+    bool is_new_notification = version > r->last.version;
     if (is_new_notification)
         doubt_unmentioned(&m);
     ledger_edit_end(&m.edit);
@@ -245,8 +251,8 @@ bool ledger_sync(struct ledger_record *r, const struct notify_group *group)
 
 // ---- writing -----------------------------------------------------------------------------------
 
-// Finished episodes tell a peer that was down what became of the alerts that it remembers. The
-// entry has those seen since the time that is returned.
+// Returns the time from which finished episodes are included in the entry. They show a peer that
+// was down what became of the alerts that it has stored.
 static uint32_t finished_since_s(const struct ledger_record *r)
 {
     uint32_t sent_s = ledger_seconds(r->last.sent_at);

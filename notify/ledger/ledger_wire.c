@@ -17,7 +17,7 @@ static void put_text(struct buf *out, str text)
     buf_put(out, text);
 }
 
-// Zigzag coded, modulo 2⁶⁴: any two times have a difference.
+// The difference is taken modulo 2⁶⁴, so that it cannot overflow, and is zigzag encoded.
 static void put_difference(struct buf *out, int64_t value, int64_t base)
 {
     uint64_t difference = (uint64_t)value - (uint64_t)base;
@@ -30,7 +30,7 @@ static int64_t read_difference(struct cursor *c, int64_t base)
     return (int64_t)((uint64_t)base + (coded >> 1 ^ (0 - (coded & 1))));
 }
 
-static void put_u64(struct buf *out, uint64_t x) // little-endian, as the machine
+static void put_u64(struct buf *out, uint64_t x) // in the host's byte order, little-endian
 {
     buf_put(out, str_from(&x, sizeof(x)));
 }

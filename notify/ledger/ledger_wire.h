@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// ledger_wire.h: the ledger as bytes: whole records on the disk, and the summary that a log entry
-// carries to the peers. Layouts: docs/wire/ledger.md.
+// ledger_wire.h: the encoding of the ledger: whole records on the disk, and the summary that a log
+// entry carries to the peers. Layouts: docs/wire/ledger.md.
 #pragma once
 #include "base/text/codec/cursor.h"
 #include "notify/ledger/ledger.h"
@@ -9,8 +9,9 @@ void ledger_record_put(struct buf *out, const struct ledger_record *r);
 // Adds a stored record to the ledger, unless a newer copy is there.
 // Errors: ERR_UNSUPPORTED (another version), ERR_SYNTAX.
 bool ledger_record_load(struct ledger *l, str bytes, struct err *err);
-// Before that: the copy that the ledger has (NULL: none), and how many episodes the stored one may
-// have. Records that are saved later get higher numbers, also if this one is not loaded.
+// Inspects a stored record before it is loaded. Returns the ledger's copy or NULL, and in ret_count
+// an upper bound of the stored one's episodes. Records that are saved later get higher numbers,
+// even if this one is not loaded.
 const struct ledger_record *ledger_record_peek(struct ledger *l, str bytes, uint32_t *ret_count);
 
 // The head of notify_log_entry.ledger. Episodes follow it, unless they are too many for an entry.
@@ -19,7 +20,7 @@ struct ledger_summary {
     uint32_t kind_count; // integrations of that kind in the writer's receiver
     // `version` is 0 where the entry itself logs this notification, and set in an amendment.
     struct ledger_notification last;
-    time_ns follows; // the version of the notification that the writer knew before; 0: unknown
+    time_ns follows; // the version of the previous notification that the writer knew; 0: unknown
 };
 
 // The low half of a destination's hash identifies it. The high half leaves out the secret
@@ -35,7 +36,8 @@ static inline bool ledger_differ_only_in_secrets(uint64_t a, uint64_t b)
     return a >> 32 == b >> 32;
 }
 
-// Enough bits to tell a receiver's destinations apart, and too few to confirm a guessed secret.
+// A tag has enough bits to distinguish a receiver's destinations, and too few to confirm a guessed
+// secret.
 static inline uint16_t ledger_tag(uint64_t destination)
 {
     return (uint16_t)destination;
@@ -44,12 +46,13 @@ static inline uint16_t ledger_tag(uint64_t destination)
 void ledger_summary_put(struct buf *out, const struct ledger_summary *s);
 bool ledger_summary_read(struct cursor *c, struct ledger_summary *ret); // false: absent or unknown
 
-// Times are differences from *previous, which both functions update.
+// An episode's times are encoded as differences from *previous, which put and read both update.
+// ledger_episode_first returns its initial value.
 struct ledger_episode ledger_episode_first(const struct ledger_notification *last);
 void ledger_episode_put(struct buf *out, struct ledger_episode *previous,
                         const struct ledger_episode *e);
-bool ledger_episode_read(struct cursor *c, struct ledger_episode *previous); // false: no more
+bool ledger_episode_read(struct cursor *c, struct ledger_episode *previous); // false at the end
 
 void ledger_memos_set(struct ledger_record *r, const struct notify_memo *memos, size_t count);
 size_t ledger_memos(const struct ledger_record *r, struct arena *mem,
-                    const struct notify_memo **ret); // copies, in mem
+                    const struct notify_memo **ret); // allocates copies in mem

@@ -70,7 +70,7 @@ static void report_given_up(const struct plan_input *in, size_t count)
               LOG_STR("aggrGroup", in->group->group_key), LOG_INT("alerts", count));
 }
 
-// To an escalation that does not have it yet, an acknowledged alert is as good as silenced.
+// An escalation treats an acknowledged alert as silenced, unless it has already notified it.
 static const struct notify_alert *as_seen_by(const struct plan_input *in,
                                              const struct ledger_episode *e,
                                              const struct notify_alert *a,
@@ -181,7 +181,7 @@ void plan_defer_truncated(struct notify_alerts *alerts, const struct notify_mess
 
 // ---- the idempotency key -----------------------------------------------------------------------
 
-struct fact { // hashed as it is: no padding
+struct fact { // hashed as raw bytes, so it must have no padding
     uint64_t hash;
     time_ns starts_at;
     uint64_t is_resolved;
@@ -225,9 +225,10 @@ static void record_outcome(struct ledger_record *r, const struct plan *plan,
     ledger_changed(r);
 }
 
-// A firing alert that only a peer knows stays sent, or the two peers would take turns notifying.
-// That ends with its repeat_interval, and with a notification that closes the group's incident.
-// An entry without episodes may list alerts that resolved long ago, so those are not kept.
+// Marks sent episodes that this notification did not list as EPISODE_OPEN. A firing alert that only
+// a peer knows stays sent, or the two peers would notify alternately. That ends after
+// repeat_interval, or with a notification that closes the group's incident. An entry without
+// episodes may list alerts that resolved long ago, so those do not stay sent.
 static void expire_unlisted(const struct plan_input *in, const struct plan *plan)
 {
     time_ns kept_since = sub_saturated(plan->made_at, in->group->repeat_interval);

@@ -9,7 +9,7 @@ struct plan_input {
     struct ledger_record *record;
     const struct notify_group *group;
     const struct integration *integration;
-    time_ns tick;       // of the flush: decides about a repeat
+    time_ns tick;       // the time of the flush, which decides whether a repeat is due
     bool omits_backlog; // resolved alerts that the destination never got are left for later
 };
 
@@ -19,33 +19,34 @@ struct plan {
     time_ns sent_at; // made_at, until the caller knows when the request was written
     uint32_t counts[NOTIFY_ROLE_COUNT];
     uint32_t acknowledged_count; // alerts whose repeat or escalation is withheld
-    bool has_changed;            // the record, by what this plan saw
+    bool has_changed;            // making this plan changed the record
 };
 
-// Records what the alerts, muted ones included, mean for the destination, and sets their roles.
+// Updates the record's episodes from the alerts, muted ones included, and sets the alerts' roles.
 struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts);
 
 size_t plan_firing_count(const struct plan *plan);   // alerts that the notification shows as firing
-size_t plan_resolved_count(const struct plan *plan); // and as resolved
+size_t plan_resolved_count(const struct plan *plan); // alerts that it shows as resolved
 bool plan_is_repeat_due(const struct plan_input *in);
 
-// Has the notification a backlog, and a reason to be sent without it?
+// Returns whether the notification has a backlog, and also a reason to be sent without it.
 bool plan_can_omit_backlog(const struct plan_input *in, const struct plan *plan);
 
-// Moves the alerts of the notification to the front of the list, in their order, and returns how
-// many they are. alerts->count also includes those in ROLE_UNWANTED, which follow them.
+// Moves the alerts of the notification to the front of the list, keeping their order, and returns
+// their number. alerts->count also includes those in ROLE_UNWANTED, which follow them.
 size_t plan_arrange(struct notify_alerts *alerts);
 
-// The arranged notification was shortened to `sent`: the news that it lacks stays owed, and
-// nothing that it lacks is logged as resolved.
+// Call it after the arranged notification was shortened to `sent`. Changes that were left out stay
+// owed, and no alert that was left out is logged as resolved.
 void plan_defer_truncated(struct notify_alerts *alerts, const struct notify_message *sent);
 
-// notify_message.key, in mem, from what all peers know alike: the record's key, its previous
-// notification, the firing alerts with their starts, and the new resolutions.
+// Returns notify_message.key, allocated in `mem`. It is derived from what all peers agree on: the
+// record's key, its previous notification, the firing alerts with their starts, and the new
+// resolutions.
 str plan_idempotency_key(const struct ledger_record *r, const struct notify_alert *alerts,
                          size_t count, struct arena *mem);
 
-// The outcomes of a request that change the record.
+// These record that a request was accepted, or got no response. Other outcomes change nothing.
 void plan_delivered(const struct plan_input *in, const struct plan *plan,
                     const struct notify_alerts *alerts, const struct notify_result *result);
 void plan_unanswered(const struct plan_input *in, const struct plan *plan,
