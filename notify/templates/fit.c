@@ -4,10 +4,10 @@
 #include "base/text/encode.h"
 
 struct draft {
-    struct texts texts;  // of all alerts, the new ones first
-    struct tpldata data; // theirs
+    struct texts texts;  // refers to `data`
+    struct tpldata data; // all alerts; `shorten` puts the new ones first
     str text;
-    bool is_plain; // the template is of no use
+    bool is_plain; // the template failed or rendered nothing, so the fallback text is used
     const struct fit *fit;
 };
 
@@ -47,7 +47,7 @@ static str with_left_out(const struct draft *d, str text, size_t alert_count)
     return buf_str(&out);
 }
 
-// With as many alerts as there is room for, fewer than `most`. False: not even one fits.
+// Renders as many alerts as fit, but fewer than `most`. Returns false if not even one fits.
 static bool leave_out(const struct draft *d, size_t most, str *ret, size_t *ret_count)
 {
     *ret_count = 0;
@@ -64,7 +64,7 @@ static bool leave_out(const struct draft *d, size_t most, str *ret, size_t *ret_
     return *ret_count > 0;
 }
 
-// ---- a text ------------------------------------------------------------------------------------
+// ---- fitting a text -----------------------------------------------------------------------------
 
 static str cut_first(const struct draft *d, str whole)
 {

@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// fit.h: the main text of a message for a service that takes only so much.
+// fit.h: renders the main text of a notification within a service's size limit.
 //
-// Too long a text is rendered again for fewer alerts: whole ones are left out at its end, those
-// that the destination knows first, and their number is said. So markup stays whole, and nobody
-// reads half an alert. Only where a single one is too long the text itself is cut. Costs about as
-// much as rendering the whole text twice.
+// A text that is too long is rendered again with fewer alerts, and ends with the number that were
+// left out. Alerts that the destination already knows are left out first. Markup and alerts thus
+// stay intact; the text itself is cut only if a single alert is too long. This costs about as much
+// as rendering the whole text twice.
 #pragma once
 #include "notify/templates/texts.h"
 
 struct fit {
-    size_t max;                  // of what the service counts:
-    size_t (*size_of)(str text); // characters, bytes
-    // As truncate.h has it, with a mark at the end.
+    size_t max;                  // the limit, in the unit of size_of
+    size_t (*size_of)(str text); // counts characters or bytes, as the service does
+    // Cuts a text and marks its end, like the functions of truncate.h.
     str (*cut)(str text, size_t max, bool *ret_is_cut, struct arena *mem);
-    bool is_html;      // rendered with that engine
-    bool may_be_empty; // something else in the message tells the news
+    bool is_html;      // render with the HTML engine
+    bool may_be_empty; // another field of the message describes the alerts
 };
 
-// text_main for such a service; a text that renders empty is replaced, too, unless it may.
+// Like text_main, within the limit. An empty result is also replaced by the fallback text, unless
+// fit->may_be_empty is set.
 str text_main_fit(const struct texts *t, const char *field, str text, const struct fit *fit);

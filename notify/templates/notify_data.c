@@ -4,9 +4,10 @@
 #include "notify/templates/tplcache.h"
 #include "notify/templates/tplfuncs.h"
 
-// A rendered text grows by copying, and is then parsed, escaped or encoded, and copied for sending.
+// A rendered text needs this many times its size: it grows by copying, and is then parsed, escaped
+// or encoded, and copied for sending.
 #define TEXT_EXPANSION    16
-#define SCRATCH_EXPANSION 8 // of that, during the execution
+#define SCRATCH_EXPANSION 8 // the part of that factor that the template's execution may use
 
 static struct gotime alert_time(struct zoned_time t)
 {
@@ -21,7 +22,7 @@ static str fingerprint_text(uint64_t fingerprint, struct arena *mem)
     return arena_str(mem, buf_str(&b));
 }
 
-// The texts of alerts lie all over the memory. Short steps wait for it together.
+// The alerts' strings are scattered in memory. Short prefetch loops let the cache misses overlap.
 static inline __attribute__((always_inline)) void prefetch(const struct notify_alert *alerts,
                                                            size_t count)
 {
@@ -132,7 +133,7 @@ static size_t affordable_text_bytes(struct budget *budget)
     return bytes;
 }
 
-// Nearly all texts are small, so the budget is asked only when a first try has shown otherwise.
+// Nearly all texts are small, so the budget is consulted only after a first try has hit that limit.
 static bool render(const struct rendering *r, str *ret, struct err *err)
 {
     struct budget *budget = r->context->env->budget;
@@ -168,7 +169,7 @@ bool notify_render_html(const struct integration *integration, const struct noti
 {
     const struct notify_context *c = integration->context;
     *ret = text;
-    if (text.n == 0) // any other is escaped, without a template in it, too
+    if (text.n == 0) // any other text goes through the HTML engine, even without actions
         return true;
     return render(&(struct rendering){c, c->html_texts, c->html_templates, data, m->mem, text}, ret,
                   err);

@@ -4,22 +4,22 @@
 #include "notify/notify.h"
 #include "notify/templates/tpldata.h"
 
-// Built from the first `alert_count` alerts of the message, in its arena; borrowed from the
-// message.
+// Builds the data from the first `alert_count` alerts of the message. It is allocated in the
+// message's arena, and borrows from the message.
 struct tpldata *notify_data(const struct integration *integration, const struct notify_message *m,
                             size_t alert_count);
 
-// What notify_data allocates for an alert with so many labels and annotations.
+// Returns what notify_data allocates for an alert with `label_count` labels and annotations.
 size_t notify_data_alert_bytes(size_t label_count);
-size_t notify_mean_label_count(const struct notify_message *m); // with annotations, rounded up
+size_t notify_mean_label_count(const struct notify_message *m); // counts annotations too; rounds up
 
-// A text that renders longer than this asks the memory budget.
+// A text that renders longer than this needs room in the memory budget.
 #define NOTIFY_TEXT_SMALL_BYTES ((size_t)128 << 10)
 
-// Renders one configured text. Empty text: empty. The result lives in m->mem.
-// Errors: the template's own text; ERR_LIMIT (of templates, or the memory budget).
+// Renders one templated field. The result is in m->mem, or is `text` if that has no template.
+// Errors: those of the template; ERR_LIMIT (a template limit, or the memory budget).
 bool notify_render(const struct integration *integration, const struct notify_message *m,
                    const struct tpldata *data, str text, str *ret, struct err *err);
-// The same with the HTML engine.
+// Like notify_render, with the HTML engine.
 bool notify_render_html(const struct integration *integration, const struct notify_message *m,
                         const struct tpldata *data, str text, str *ret, struct err *err);

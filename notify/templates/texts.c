@@ -5,9 +5,9 @@
 #include "base/text/encode.h"
 #include "notify/truncate.h"
 
-#define SHOWN_TEMPLATE_RUNES_MAX 100 // of a template in the log and the metric
+#define SHOWN_TEMPLATE_RUNES_MAX 100 // how much of a template the log and the metric show
 
-// ---- what failed -------------------------------------------------------------------------------
+// ---- reporting failures -------------------------------------------------------------------------
 
 void text_failed(const struct texts *t, const char *field, str text, const struct err *why)
 {
@@ -28,7 +28,7 @@ void text_failed(const struct texts *t, const char *field, str text, const struc
     }
 }
 
-// ---- what stands in ----------------------------------------------------------------------------
+// ---- fallback texts -----------------------------------------------------------------------------
 
 static str alert_name(const struct texts *t)
 {
@@ -97,7 +97,7 @@ str text_or_plain(const struct texts *t, str text, bool may_be_empty)
     return may_be_empty || str_trim(text).n ? text : text_plain(t);
 }
 
-// ---- the texts ---------------------------------------------------------------------------------
+// ---- rendering ----------------------------------------------------------------------------------
 
 bool text_render(const struct texts *t, const char *field, str text, bool is_html, str *ret)
 {

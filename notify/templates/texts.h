@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// texts.h: the configured texts of one message, rendered so that a slip in a template costs that
-// text and never the page.
+// texts.h: renders the templated fields of a notification, so that a template error loses only that
+// field and never the notification. The functions differ in their fallback:
 //
-//   text_detail    what stands beside the news (a footer, a colour, a link): left out
-//   text_heading   what a reader sees first (a title, a subject): "[FIRING:2] HighLatency"
-//   text_main      the news itself: status, labels and summary of each alert
+//   text_detail    a secondary field (a footer, a colour, a link): left out
+//   text_heading   a title or subject: "[FIRING:2] HighLatency"
+//   text_main      the body: status, labels and summary of each alert
 //
-// Each failure is logged and counted with the name that the field has in the configuration.
-// What says where a message goes (an address, a channel, a key, a project) has nothing that could
-// stand in for it: such texts are rendered with notify_render, and fail the attempt.
-// A service that takes only so much: fit.h.
+// Each failure is logged and counted with the name that the field has in the configuration. Fields
+// that select the destination (an address, a channel, a key, a project) have no fallback: they are
+// rendered with notify_render, and an error fails the attempt. For size limits, see fit.h.
 #pragma once
 #include "notify/templates/notify_data.h"
 
@@ -23,24 +22,25 @@ str text_detail(const struct texts *t, const char *field, str text);
 str text_heading(const struct texts *t, const char *field, str text);
 str text_main(const struct texts *t, const char *field, str text);
 
-// `text` as it is, or the plain form where it is empty: a misspelt name renders so without an
-// error. may_be_empty: something else in the message tells the news.
+// Returns `text`, or the fallback text if it is blank and may_be_empty is false. A misspelt name
+// renders as an empty string without an error. Set may_be_empty if another field describes the
+// alerts.
 str text_or_plain(const struct texts *t, str text, bool may_be_empty);
 
-// What stands in, for a service that needs a text where the configured one is empty.
+// The fallback texts, for a service that requires a field whose template renders empty.
 str text_plain_heading(const struct texts *t);
 str text_plain(const struct texts *t); // a heading and a line for each alert
 
-// ---- for those that render themselves ----------------------------------------------------------
+// ---- for integrations that do their own rendering -----------------------------------------------
 
-#define TEXT_PLAIN_ALERTS_MAX 50 // how many are in the plain form; the others are counted
+#define TEXT_PLAIN_ALERTS_MAX 50 // alerts listed in the fallback text; the others are counted
 
-// Only the first alerts, without a word about others.
+// Returns the fallback text for the first `alert_count` alerts, without mentioning the others.
 str text_plain_some(const struct texts *t, size_t alert_count);
-// "and 3 more alerts", in a paragraph of its own; none: nothing.
+// Appends "… and 3 more alerts" as a separate paragraph, or nothing if the count is 0.
 void text_put_left_out(struct buf *out, size_t alert_count);
 
-// Renders as text or HTML. False: it failed, which is logged and counted.
+// Renders as text or HTML. A failure is logged and counted, and returns false.
 bool text_render(const struct texts *t, const char *field, str text, bool is_html, str *ret);
-// Logs and counts one that failed elsewhere.
+// Logs and counts a field that has failed in another way.
 void text_failed(const struct texts *t, const char *field, str text, const struct err *why);

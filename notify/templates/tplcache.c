@@ -7,8 +7,8 @@
 
 struct compiled {
     str text;
-    struct tpl_set *set; // NULL: it does not parse
-    enum err_code code;  // then
+    struct tpl_set *set; // NULL if the text does not parse
+    enum err_code code;  // the parse error, if `set` is NULL
     str error;
 };
 
@@ -46,10 +46,10 @@ static bool has_text(const void *item, const void *key)
     return str_eq(((const struct compiled *)item)->text, *(const str *)key);
 }
 
-// NULL: no room for more.
+// Returns NULL if the text is new and the cache is full.
 static const struct compiled *find_or_compile(struct tplcache *c, str text)
 {
-    uint64_t hash = fnv1a64(FNV1A64_INIT, text); // nobody outside chooses the texts
+    uint64_t hash = fnv1a64(FNV1A64_INIT, text); // unseeded: only the operator chooses texts
     struct compiled *t = map_find(&c->texts, hash, has_text, &text);
     if (t)
         return t;

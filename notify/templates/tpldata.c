@@ -62,7 +62,7 @@ str tpldata_quote_receiver(str name, struct arena *mem)
     return str_from(text, n);
 }
 
-// What all alerts have alike, starting from what the first one has.
+// Returns the pairs that all alerts share in the tplkv at offset `member`.
 static struct tplkv common_of(const struct tpldata *d, size_t member, struct arena *mem)
 {
 #define KV_OF(alert) ((const struct tplkv *)(const void *)((const char *)(alert) + member))
@@ -75,7 +75,7 @@ static struct tplkv common_of(const struct tpldata *d, size_t member, struct are
         for (size_t a = 1; a < d->alert_count && is_common; a++) {
             const struct tplkv *kv = KV_OF(&d->alerts[a]);
             if (i < kv->count && memcmp(&kv->items[i], &first->items[i], sizeof(*items)) == 0)
-                continue; // mostly they are the very same texts
+                continue; // the usual case: the same interned strings
             const struct label *other = kv_find(kv, first->items[i].name);
             is_common = other && str_eq(other->value, first->items[i].value);
         }
@@ -378,7 +378,7 @@ static void alerts_at(const struct tpl_value *v, size_t i, struct tpl_value *ret
     *ret = tpl_struct(&ALERT, (const struct tpldata_alert *)v->obj + i);
 }
 
-// What Firing and Resolved give: a plain list without methods, of pointers into the whole one.
+// Firing and Resolved return a plain list without methods, which holds pointers into the full list.
 static void alert_ref_at(const struct tpl_value *v, size_t i, struct tpl_value *ret)
 {
     *ret = tpl_struct(&ALERT, ((const struct tpldata_alert *const *)v->obj)[i]);

@@ -9,28 +9,28 @@
 #include "base/text/gotpl/gotpl.h"
 
 struct tplkv {
-    const struct label *items; // sorted by name, no name twice; NULL: nil, null in JSON
+    const struct label *items; // sorted by name, unique; NULL is Go's nil map, null in JSON
     size_t count;
 };
 
 struct tplkv tplkv_from_labels(const struct labels *l, struct arena *mem); // NULL: empty
 str tplkv_get(const struct tplkv *kv, str name);                           // missing: empty
 
-// Pairs as templates order them: alertname first, then by name. ret[kv->count].
+// Writes kv->count pairs to `ret` in the order of SortedPairs: alertname first, then by name.
 void tplkv_sorted_pairs(const struct tplkv *kv, struct label *ret);
 
 struct tpldata_alert {
-    str status; // "firing", "resolved"; of foreign data anything
+    str status; // "firing" or "resolved"; data from a file may have any value
     struct tplkv labels, annotations;
     struct gotime starts_at;
     struct gotime ends_at; // gotime_zero() while it fires
     str generator_url;
     str fingerprint; // 16 hex digits
-    bool is_known;   // to the destination, or of no concern to it; templates do not see this
+    bool is_known;   // not a change for the destination; hidden from templates
 };
 
 struct tpldata {
-    str receiver; // regular expression characters escaped: tpldata_quote_receiver
+    str receiver; // escaped by tpldata_quote_receiver
     str status;   // "firing", "resolved"
     const struct tpldata_alert *alerts;
     size_t alert_count;
@@ -40,20 +40,20 @@ struct tpldata {
     bool are_route_labels_rendered; // else routeLabels renders them on demand
 };
 
-// Receiver names appear with \ before \ . + * ? ( ) | [ ] { } ^ $.
+// Puts a backslash before each of \ . + * ? ( ) | [ ] { } ^ $, as upstream does for .Receiver.
 str tpldata_quote_receiver(str name, struct arena *mem);
 
 // Fills status, common_labels and common_annotations from the alerts.
 void tpldata_summarize(struct tpldata *d, struct arena *mem);
 
-// Orders a copy of the alerts for a text that has no room for all: new ones first, and firing ones
-// before resolved ones.
+// Replaces d->alerts by a sorted copy, for a text that has no room for all: new ones first, and
+// firing ones before resolved ones.
 void tpldata_put_news_first(struct tpldata *d, struct arena *mem);
 
-struct tpl_value tpldata_value(const struct tpldata *d);       // *template.Data: notifications
-struct tpl_value tpldata_plain_value(const struct tpldata *d); // template.Data: amtool
+struct tpl_value tpldata_value(const struct tpldata *d);       // *template.Data, for notifications
+struct tpl_value tpldata_plain_value(const struct tpldata *d); // template.Data, for amtool
 
-const struct tpldata *tpldata_of(const struct tpl_value *v); // NULL: something else
+const struct tpldata *tpldata_of(const struct tpl_value *v); // NULL if v has another type
 
 extern const struct tpl_type TPL_KV;
 struct tpl_value tplkv_value(const struct tplkv *kv);

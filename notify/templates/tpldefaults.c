@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/templates/tpldefaults.h"
 
-// Most templates are rendered with dot = the data, lists of alerts with dot = the list. Names in
-// underscores are building blocks; users may redefine them like any other name.
+// Most templates are rendered with the data as dot, and lists of alerts with the list as dot. Names
+// that begin with "__" are building blocks; users may redefine them like any other name.
 
 #define USE(name) "{{ template \"" name "\" . }}"
 
@@ -13,7 +13,7 @@
 #define ANNOTATIONS "{{ .CommonAnnotations.SortedPairs.Values | join \" \" }}"
 #define COLOR       "{{ if eq .Status \"firing\" }}danger{{ else }}good{{ end }}"
 
-// Present only if there are such alerts.
+// Renders `body` only if the group has Firing or Resolved alerts, as `which` selects.
 #define IF_ANY(which, body) "{{ if gt (len .Alerts." which ") 0 }}" body "{{ end }}"
 #define LIST(which, name)   "{{ template \"" name "\" .Alerts." which " }}"
 
@@ -33,7 +33,7 @@
     "{{ range .Annotations.SortedPairs }}" indent "- {{ .Name }} = {{ .Value }}\n{{ end }}" gap    \
     "Source: {{ .GeneratorURL }}\n{{ end }}"
 
-// Takes the highest severity of the alerts that are firing, or were.
+// Sets $priority from the highest severity among the Firing or Resolved alerts.
 #define PRIORITY_OF(which)                                                                         \
     "{{ range .Alerts." which " }}{{ $severity := index .Labels \"severity\" }}"                   \
     "{{ if eq $severity \"critical\" }}{{ $priority = \"High\" }}"                                 \
@@ -133,8 +133,9 @@ static const struct {
     {"mattermost.default.text", MARKDOWN},
 };
 
-// What upstream's files leave between their definitions: so many line ends. An HTML text without
-// content of its own shows them, since the HTML engine replaces no root by an empty one.
+// The number of line breaks between the definitions in upstream's files. An HTML field without
+// content of its own renders them, since the HTML engine does not replace the root template by an
+// empty one.
 #define ROOT_LINE_ENDS 81
 
 bool tpldefaults_parse(struct tpl_set *set, struct err *err)

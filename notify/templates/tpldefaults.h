@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// tpldefaults.h: the templates that every Alertmanager knows: "slack.default.title",
-// "email.default.html" and so on. Outputs are those of upstream, byte for byte; both engines get
-// the same texts.
+// tpldefaults.h: the built-in templates: "slack.default.title", "email.default.html" and so on.
+// Their output equals upstream's byte for byte. The text and HTML engines use the same definitions.
 #pragma once
 #include "base/text/gotpl/gotpl.h"
 
-// Parses them into the set under the root name, which is empty. They are known to be good: a
-// failure is a defect (ERR_SYNTAX).
+// Parses the templates into the set under the root name, which is empty. A failure (ERR_SYNTAX) is
+// a bug.
 bool tpldefaults_parse(struct tpl_set *set, struct err *err);
 
-void tpldefaults_put_email(struct buf *b); // the text of email.default.{html,subject}
+void tpldefaults_put_email(struct buf *b); // appends the email.default.* definitions

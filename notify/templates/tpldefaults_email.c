@@ -55,9 +55,9 @@
 #define ELSE     "{{ else }}"
 #define END      "{{ end }}"
 
-// Rows of the skeleton; each is followed by a line end.
+// These macros expand to items of ROWS, each of which is one line of the template.
 
-// The coloured banner; its two forms differ in the white space behind a label's value.
+// The coloured banner. Its two forms differ in the white space after a label's value.
 #define BANNER(class, color, space)                                                                \
     BANNER_OPEN(class, color),                                                                     \
         "              {{ .Alerts | len }} alert{{ if gt (len .Alerts) 1 }}s{{ end }} for "        \

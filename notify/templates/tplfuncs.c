@@ -142,7 +142,8 @@ static size_t skip_line_ends(str s, size_t i)
     return i;
 }
 
-// Decodes up to four digits. False: *at is the offending byte. Go's encoding/base64, padded.
+// Decodes up to four digits, like Go's padded encoding/base64. On failure, *at is the offset of the
+// invalid byte.
 static bool decode_quantum(str s, size_t *at, struct buf *out)
 {
     uint32_t bits = 0;
@@ -160,7 +161,7 @@ static bool decode_quantum(str s, size_t *at, struct buf *out)
         bits = bits << 6 | (uint32_t)digit;
         i++;
     }
-    if (digits < 4) { // padding: "==" behind two digits, "=" behind three, then nothing
+    if (digits < 4) { // padding: "==" after two digits or "=" after three, then the end
         *at = i;
         if (s.p[i] != '=' || digits < 2)
             return false;
@@ -219,11 +220,12 @@ static bool fn_list(TPL_ARGS)
     return true;
 }
 
-// What Go's append makes of the capacity when `wanted` elements do not fit: slice shows it.
+// Returns the capacity to which Go's append grows a slice. Templates can observe it with `slice`.
 static size_t grown_cap(size_t old, size_t wanted)
 {
+    // Go's small size classes hold even numbers of 16-byte elements.
     if (wanted > 2 * old)
-        return wanted + (wanted & 1); // 16-byte elements come in even numbers while there are few
+        return wanted + (wanted & 1);
     return old < 256 ? 2 * old : MAX(wanted, old + (old + (size_t)3 * 256) / 4);
 }
 
@@ -287,7 +289,7 @@ static bool fn_since(TPL_ARGS)
     return true;
 }
 
-// In Unix milliseconds, as links to dashboards want it.
+// Returns Unix milliseconds, which links to dashboards use.
 static bool fn_add_duration(TPL_ARGS)
 {
     dur_ns shift;
@@ -371,7 +373,7 @@ static bool fn_humanize_duration(TPL_ARGS)
 
 // ---- route labels -----------------------------------------------------------------------------
 
-// A route label rendered on demand, or being rendered: then asking for it again is a cycle.
+// A route label that is rendered on demand. A reference to it before is_done is a cycle.
 struct tplfuncs_route_label {
     struct tplfuncs_route_label *next; // newest first
     str name, text;
