@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// am.h: the parts of a running alertmanager, for those that connect them (am_*.c), measure them
-// (metrics*.c) and show them (api/).
+// am.h: the parts of a running alertmanager. It is included by the code that connects them
+// (am_*.c), measures them (metrics*.c) and serves them (api/).
 //
 //   cluster ─ notification log, silences (each a channel of it) ─ alert store ─ ledger ─
 //   one `runtime` per loaded configuration: inhibitor, pipeline, dispatcher
 //
-// app.h starts and ends the whole.
+// app.h starts and stops the whole.
 #pragma once
 #include "alertmanager/alerts/alert_replication.h"
 #include "alertmanager/alerts/alerts.h"
@@ -33,8 +33,8 @@ struct am_runtime {
     struct am *am;
     struct config *config;
     struct templates templates;
-    struct tplcache *texts, *html_texts; // templated texts, compiled
-    struct zones zones;                  // that templates asked for
+    struct tplcache *texts, *html_texts; // caches of compiled templated fields
+    struct zones zones;                  // time zones that templates have used
     struct inhibitor *inhibitor;
     struct muting muting;
     struct pipeline *pipeline;
@@ -133,7 +133,7 @@ struct am {
     struct acks *acks; // NULL in safe mode, or if their files cannot be read
     struct nflog *nflog;
     struct ledger ledger;    // initialized together with nflog
-    struct am_stores stores; // the files of those five
+    struct am_stores stores; // the files of the five members above
 
     struct cluster *cluster; // NULL: no cluster
     struct am_gossip gossip;
@@ -164,33 +164,33 @@ static inline bool am_stores_are_closed(const struct am *am)
     return am->stop.state >= AM_CLOSING_STORES;
 }
 
-// am_runtime.c: one configuration in force.
+// am_runtime.c: the objects that belong to one configuration.
 struct am_runtime *am_runtime_new(struct am *am, struct config *config /* takes */,
                                   struct err *err);
-void am_runtime_start(struct am *am, struct am_runtime *r); // its dispatcher begins
+void am_runtime_start(struct am *am, struct am_runtime *r); // starts its dispatcher
 void am_runtime_free(struct am_runtime *r);                 // NULL is fine
-// Another one is in force. What receivers have yet to answer is waited for; then it is freed.
+// Frees a runtime that was replaced, once its requests to receivers have ended.
 void am_runtime_retire(struct am_runtime *r);
 
 // am_reload.c
 struct config *am_config_load(struct am *am, struct err *err);
 void am_log_load_failed(struct am *am, const struct err *why);
-// Puts a configuration in force: the old dispatcher ends, groups are built anew.
+// Makes `fresh` the active runtime. The old dispatcher stops, and the groups are rebuilt.
 void am_runtime_apply(struct am *am, struct am_runtime *fresh /* takes */);
 // am_template_errors.c: logs which templates of the configuration cannot be rendered.
 void am_warn_of_template_errors(const struct log *log, const struct am_runtime *r);
-// Reads the configuration file again. False: it is bad; the one in force stays.
+// Reloads the configuration file. If that fails, the active configuration stays.
 bool am_reload(struct am *am, struct err *err);
 
-// am_cluster.c: the cluster as the pipeline and the states see it. False: cannot start.
+// am_cluster.c: connects the cluster to the pipeline and the states.
 bool am_cluster_start(struct am *am, struct err *err);
 void am_cluster_join(struct am *am);
 void am_cluster_free(struct am *am);
 struct notify_cluster am_notify_cluster(struct am *am);
-// The names of the live peers that do not take part in a channel, which may be NULL.
+// Returns the names of the live peers that do not take part in `channel`, which may be NULL.
 struct str_list am_peers_without(struct am *am, const struct channel *channel, struct arena *mem);
 
-// am_acks.c: acknowledgements, and how they meet the alerts and the peers.
+// am_acks.c: connects acknowledgements to the alerts and the cluster.
 struct acks_out am_acks_out(struct am *am);
 void am_acks_join(struct am *am); // before cluster_join
 
@@ -198,11 +198,11 @@ void am_acks_join(struct am *am); // before cluster_join
 void am_metrics_init(struct am *am);
 void am_metrics_free(struct am *am);
 struct metrics *am_metrics_registry(struct am *am);
-void am_metrics_watch_alerts(struct am *am); // once the store is there
+void am_metrics_watch_alerts(struct am *am); // call it once the alert store exists
 void am_metrics_unwatch_alerts(struct am *am);
 struct notify_counters *am_counters(void *owner, const struct integration *integration);
 void am_metrics_reloaded(struct am *am); // creates the series of the integrations
-// A request was answered: by a route's pattern, in lower-case method.
+// Counts a completed request. `handler` is the route's pattern, and `method` is in lower case.
 void am_metrics_http(struct am_metrics *m, const char *handler, str method, int status,
                      dur_ns took);
 void am_metrics_http_size(struct am_metrics *m, const char *handler, str method, size_t bytes);

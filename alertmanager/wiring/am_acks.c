@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Acknowledgements as the peers, the dispatcher and the history hear of them.
+// Passes changes of acknowledgements to the peers, the dispatcher and the history.
 #include "alertmanager/wiring/am.h"
 #include "alertmanager/wiring/am_history.h"
 
@@ -10,8 +10,8 @@ static void broadcast(void *owner, str records)
         channel_broadcast(am->gossip.ack_channel, records);
 }
 
-// The episode may have resolved here while the record was on its way. A resolution from before the
-// person's click is that of an earlier episode.
+// The episode may have resolved on this peer while the record was in transit. A resolution from
+// before the acknowledgement belongs to an earlier episode.
 static void on_change(void *owner, const struct ack *ack)
 {
     struct am *am = owner;
@@ -38,7 +38,7 @@ static bool next_record(void *owner, struct map_walk *walk, struct channel_recor
     return ack != NULL;
 }
 
-// A peer that cannot reach the author still gets the records.
+// Changes are relayed, so that a peer that cannot reach their author still gets them.
 static bool merge(void *owner, const struct channel_source *from, str records, size_t *ret_changed,
                   struct err *err)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The cluster as the pipeline sees it, and what the cluster carries: the two states, and claims.
+// Connects the cluster to the pipeline, and gossips the notification log, silences and claims.
 #include "alertmanager/wiring/am.h"
 #include "alertmanager/wiring/am_history.h"
 #include "alertmanager/wiring/peer_searches.h"
@@ -19,7 +19,7 @@ static bool next_nflog(void *owner, struct map_walk *walk, struct channel_record
     return true;
 }
 
-// While the cluster is left the states are closed already: what comes then is the others' to keep.
+// The stores are already closed while this peer leaves the cluster, so records are then ignored.
 static bool merge_nflog(void *owner, UNUSED const struct channel_source *from, str data,
                         size_t *ret_changed, struct err *err)
 {
@@ -41,8 +41,9 @@ static bool is_amendment(const struct nflog_entry *e)
     return ledger_entry_is_amendment(&(struct notify_log_entry){.ledger = nflog_entry_ledger(e)});
 }
 
-// Whoever knew what we had told would not tell it again within the time in which all members have
-// their turns. Of two that tell the same, the earlier one finds it out.
+// Counts a suspected duplicate if a peer has logged the same notification within the position waits
+// of all peers. It would not have sent it that soon had it seen the local entry. Only the peer that
+// sent first counts it.
 static void on_own_replaced(void *owner, const struct nflog_entry *own,
                             const struct nflog_entry *by)
 {
@@ -54,7 +55,7 @@ static void on_own_replaced(void *owner, const struct nflog_entry *own,
         am->gossip.suspected_duplicates++;
 }
 
-// Who sent a notification from before this process started is not known.
+// A notification from before this process started is not recorded, since its sender is unknown.
 static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
 {
     struct am *am = owner;
@@ -74,7 +75,7 @@ static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
     am_history_log_entry(am, group_notify(g), &key, &entry);
 }
 
-// Those that still count go before those that have ended, of which the latest go first.
+// `time` ranks the records: pending and active silences first, then the most recently expired.
 static bool next_silence(void *owner, struct map_walk *walk, struct channel_record *ret)
 {
     struct am *am = owner;
@@ -117,7 +118,7 @@ static void on_silence_changed(void *owner, const struct silence *silence)
 static bool receive_claims(void *owner, UNUSED const struct channel_source *from, str message,
                            size_t *ret_changed, struct err *err)
 {
-    *ret_changed = 0; // nobody passes them on
+    *ret_changed = 0; // claims are never relayed
     return claims_receive(&((struct am *)owner)->delivery.claims, message, err);
 }
 
@@ -143,7 +144,7 @@ static void join_claims(struct am *am)
                 cluster_self_name(am->cluster), cluster_peer_timeout(am->cluster));
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 // --cluster.listen-address "[10.0.0.1]:9094", as operators pass it, names an IPv4 address.
 static struct cluster_options cluster_options(const struct am_options *o)
@@ -231,7 +232,7 @@ void am_cluster_join(struct am *am)
                                                           on_silence_changed, am});
     if (!am->cluster)
         return;
-    // Silences first: a peer that lacks one tells what nobody wants to hear.
+    // Silences go first, since a peer that lacks one sends unwanted notifications.
     am->gossip.silence_channel = cluster_channel(
         am->cluster,
         &(struct channel_options){

@@ -47,7 +47,7 @@ static void put_silenced(struct am *am, const struct labels *labels)
     struct silence_ids ids;
     if (!silences_mutes(am->silences, (struct labels *)labels, &ids))
         return;
-    str *kept = mem_array(str, ids.count); // the list lasts only until the next question
+    str *kept = mem_array(str, ids.count); // ids.items is valid only until the next query
     memcpy(kept, ids.items, ids.count * sizeof(str));
     for (size_t i = 0; i < ids.count; i++)
         am_events_put(am, &(struct event){.kind = EVENT_SILENCED,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// am_events.h: the occasions of events (events/recorder.h) in a running alertmanager.
+// am_events.h: creates the events of a running alertmanager for the recorder (events/recorder.h).
 //
 // Without --enable-feature=event-recorder am->events is NULL, and nothing here does anything.
 #pragma once
@@ -18,4 +18,4 @@ void am_events_put(struct am *am, struct event *e);
 void am_events_attempt(struct am *am, const struct attempt_report *report);
 // A delivery_observer's on_muted. The owner is the am, whose events must be enabled.
 void am_events_muted(void *owner, const struct labels *labels, enum notify_suppression how);
-void am_events_free(struct am *am); // before the store
+void am_events_free(struct am *am); // call it before the alert store is freed

@@ -3,10 +3,10 @@
 
 #include "base/core/alloc.h"
 
-#define UNCHANGED_MEMBERS_MAX 100 // of a notification, beside its news
-#define SIGNED_MEMBERS_MAX    32  // the signature of more has nearly every bit
+#define UNCHANGED_MEMBERS_MAX 100 // unchanged alerts are listed until an event has this many
+#define SIGNED_MEMBERS_MAX    32 // with more members, the signature would have nearly every bit set
 
-// ---- life and peers ----------------------------------------------------------------------------
+// ---- lifecycle and peers ------------------------------------------------------------------------
 
 static void on_changed(void *owner)
 {
@@ -86,7 +86,7 @@ void am_history_free(struct am *am)
 
 // ---- events ------------------------------------------------------------------------------------
 
-// The memory for an event of that kind. NULL: the history does not take one.
+// Returns the arena for a new event, or NULL if the history does not accept one of this kind.
 static struct arena *begin_event(struct am *am, enum history_kind kind)
 {
     if (!am->history || !history_admits(am->history->store, kind))
@@ -95,7 +95,8 @@ static struct arena *begin_event(struct am *am, enum history_kind kind)
     return &am->history->scratch;
 }
 
-// The history has the start of a restored alert from before the restart, or gets it with the end.
+// The start of a restored alert is skipped: it was recorded before the restart, or will be with its
+// end.
 void am_history_episode(struct am *am, struct alert *a, struct alert_episode episode)
 {
     if (am->history && !(a->is_restored && episode.outcome == OUTCOME_FIRING))
@@ -122,7 +123,7 @@ void am_history_ack(struct am *am, const struct ack *ack)
                 });
 }
 
-// The full state of a peer has silences that changed long before this process began.
+// Changes from before this process started are skipped, since a peer's full state has many of them.
 void am_history_silence(struct am *am, const struct silence *s, str expired_by)
 {
     struct arena *mem = s->updated_at < am->started_at ? NULL : begin_event(am, HISTORY_SILENCE);
@@ -156,7 +157,7 @@ void am_history_silence(struct am *am, const struct silence *s, str expired_by)
 
 // ---- mutings -----------------------------------------------------------------------------------
 
-// Of several silences all peers name the same one.
+// If several silences match, the lowest ID is used, so that all peers name the same one.
 static void describe_silence(struct am *am, const struct labels *labels, struct history_event *e)
 {
     struct silence_ids ids;
@@ -256,7 +257,8 @@ static uint64_t signature_of(const struct labels *labels)
     return bits;
 }
 
-// Adds the alerts with roles from `first` to `last`, until the event has so many members.
+// Counts the alerts with roles from `first` to `last`, and lists them until the event has count_max
+// members.
 static void add_members(struct history_event *e, struct buf *members,
                         const struct notify_alerts *alerts, enum notify_role first,
                         enum notify_role last, size_t count_max)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// am_history.h: what happens in the program, as events of the history (history/history.h).
+// am_history.h: records what happens in the program as events of the history (history/history.h).
 //
 // Except where a function is a callback of the runtime, it does nothing if the history is disabled.
 #pragma once
@@ -10,8 +10,8 @@ struct am_history {
     struct history *store;
     struct history_sync *sync; // NULL: the history stays on this peer
     struct channel *channel;
-    str peer;             // our name in events
-    struct arena scratch; // of one event
+    str peer;             // this peer's name in events
+    struct arena scratch; // cleared before each event
 };
 
 void am_history_start(struct am *am); // before the alerts are restored
@@ -23,7 +23,7 @@ void am_history_attempt(struct am *am, const struct attempt_report *report);
 void am_history_ack(struct am *am, const struct ack *ack);
 // `expired_by` is the user whose request has expired the silence, or empty.
 void am_history_silence(struct am *am, const struct silence *s, str expired_by);
-// A peer's notification, for peers that do not share their history.
+// Records a peer's notification from its log entry, if that peer does not share its history.
 void am_history_log_entry(struct am *am, const struct notify_group *group,
                           const struct notify_log_key *key, const struct notify_log_entry *entry);
 

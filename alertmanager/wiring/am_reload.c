@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Configurations: how one is read, comes into force and takes the place of another.
+// Loads a configuration, and makes it the active one.
 #include "alertmanager/dispatch/dispatch_memory.h"
 #include "alertmanager/wiring/am.h"
 #include "alertmanager/wiring/am_events.h"

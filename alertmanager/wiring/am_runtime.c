@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One configuration in force: its templates, inhibitor, pipeline and dispatcher.
+// The runtime of one configuration: its templates, inhibitor, pipeline and dispatcher.
 #include "alertmanager/wiring/am.h"
 #include "alertmanager/wiring/am_events.h"
 #include "alertmanager/wiring/am_history.h"
@@ -58,8 +58,8 @@ static void on_flush_failed(void *owner, const struct notify_group *group, size_
               LOG_ERR(err));
 }
 
-// The data that a route's labels are rendered with: the labels themselves are there as written, and
-// the function routeLabels renders one inside another.
+// Returns the data with which a route's labels are rendered. It holds the labels unrendered, so
+// that the function routeLabels can render one inside another.
 static struct tpldata *route_data(const struct integration *integration,
                                   const struct notify_message *m, const struct route *route)
 {
@@ -73,7 +73,8 @@ static struct tpldata *route_data(const struct integration *integration,
     return data;
 }
 
-// Labels of a route are templates over the notification data; one that fails is left out.
+// A route's labels are templates over the notification data. A label whose template fails is left
+// out.
 static struct labels *render_labels(void *owner, const struct route *route,
                                     struct notify_group *group, const struct notify_alerts *alerts)
 {
@@ -103,7 +104,7 @@ static struct labels *render_labels(void *owner, const struct route *route,
     return rendered;
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct am_runtime *am_runtime_new(struct am *am, struct config *config, struct err *err)
 {
@@ -216,7 +217,7 @@ void am_runtime_free(struct am_runtime *r)
     mem_free(r);
 }
 
-#define RETIRED_MAX 8 // more at a time, and the oldest is cut off
+#define RETIRED_MAX 8 // beyond this, the oldest retired runtime's requests are cancelled
 
 static void on_drained(void *owner)
 {

@@ -6,7 +6,8 @@
 #include "base/env/files.h"
 #include "notify/templates/tplfuncs.h"
 
-// Core thread: what is beyond these is left to `amtool check-config`.
+// The check blocks the core thread, so anything beyond these limits is left to `amtool
+// check-config`.
 #define FILE_BYTES_MAX ((size_t)1 << 20)
 #define TEXTS_MAX      2000
 #define LOGGED_MAX     20
@@ -38,7 +39,7 @@ void am_warn_of_template_errors(const struct log *log, const struct am_runtime *
                                            .owner = r->config->context.zones};
     static const struct tpl_limits LIMITS = {.steps = 20000, .memory_bytes = 1 << 20};
     struct text_checker texts = {.clock = &clock, .texts_max = TEXTS_MAX, .limits = &LIMITS};
-    // Read once more, for the lines.
+    // The file is read again to get the line numbers.
     if (!env_file_read(env, r->config->path, FILE_BYTES_MAX, &text, NULL))
         return;
     field_check(buf_str(&text), &r->templates, &texts, on_problem, &s);

@@ -6,7 +6,7 @@
 #include "base/core/alloc.h"
 
 struct wait {
-    const struct notify_group *group; // never followed
+    const struct notify_group *group; // only compared, never dereferenced
     struct span *span;
 };
 
@@ -26,7 +26,7 @@ static void wait_end(struct wait *w)
     mem_free(w);
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 void am_traces_configure(struct am *am, const struct config *config)
 {

@@ -1,24 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// am_traces.h: how a trace gets from a request that posts alerts to the flush that tells them.
+// am_traces.h: carries a trace from a request that posts alerts to the flush that notifies them.
 //
 //   request ─ provider.mem.Put ─ routeAlert ─ groupAlert ─ insert ─ wait ─ flush ─ … (notify/)
 //
-// The names are upstream's, but for `wait`: there a flush begins a trace of its own. Here it goes
-// on with that of the first traced alert that brought its group news; later ones are linked to
-// `wait`. Until a configuration has `tracing`, am->traces is NULL, and nothing here does anything.
+// The span names are upstream's, except for `wait`: in upstream a flush begins a new trace. Here it
+// continues the trace of the first traced alert that changed its group, and later alerts are linked
+// to `wait`. Until a configuration has `tracing`, am->traces is NULL.
 #pragma once
 #include "alertmanager/wiring/am.h"
 #include "base/trace/tracer.h"
 
-#define AM_TRACED_ALERTS_MAX                                                                       \
-    32 // of one slice of a request: further ones have no spans of their own
-#define AM_TRACED_GROUPS_MAX 10000 // that wait; flushes of further ones begin traces
+#define AM_TRACED_ALERTS_MAX 32    // alerts per slice of a request that get their own spans
+#define AM_TRACED_GROUPS_MAX 10000 // groups with a `wait` span; further ones begin new traces
 
 struct am_traces {
     struct tracer *tracer;
-    struct span *put; // NULL: no traced request is storing alerts
-    size_t put_count; // spans of alerts below it
-    struct map waits; // by group
+    struct span *put; // NULL unless a traced request is storing alerts
+    size_t put_count; // alerts stored under `put` so far
+    struct map waits; // struct wait, by group
 };
 
 // Creates am->traces if necessary. Call it before the configuration's dispatcher starts.
@@ -26,7 +25,7 @@ void am_traces_configure(struct am *am, const struct config *config);
 
 // Except for am_traces_flush, the following do nothing if `t` is NULL.
 void am_traces_end_waits(struct am_traces *t);
-void am_traces_free(struct am_traces *t); // after everything that may hold a span
+void am_traces_free(struct am_traces *t); // call it after all spans have ended
 
 // These two enclose each slice in which a request stores alerts. `count` is the request's total.
 void am_traces_put_begin(struct am_traces *t, const struct span *request, size_t count);

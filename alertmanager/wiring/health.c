@@ -31,7 +31,7 @@ str health_problem_kind_str(enum health_problem_kind kind)
     return S("configuration");
 }
 
-// Counts one more. NULL: there are too many to describe it.
+// Counts a problem and returns its item, or NULL if the list is full.
 static struct health_problem *add(struct health_problems *t, enum health_problem_kind kind)
 {
     t->by_kind[kind]++;

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// health.h: what does not work now, and what that means for notifications.
+// health.h: the current health problems, and their effect on notifications.
 //
-// Nothing is watched for this: the parts that fail know it, and are asked when a metric or a page
-// is.
+// Nothing is monitored in the background. Each part keeps its own failure state, which is read when
+// a metric or a page needs it.
 #pragma once
 #include "alertmanager/wiring/am.h"
 
 enum health_problem_kind {
-    PROBLEM_RECEIVER,      // an integration does not take notifications
+    PROBLEM_RECEIVER,      // an integration fails to deliver notifications
     PROBLEM_STATE,         // one of the states, or the history, can't be written to the disk
     PROBLEM_LOSS,          // stored data was damaged, unreadable, left out or dropped
-    PROBLEM_PEER,          // nobody answers where a peer should be
-    PROBLEM_CONFIGURATION, // the last one read was bad
+    PROBLEM_PEER,          // a peer is unreachable
+    PROBLEM_CONFIGURATION, // the last reload failed
     PROBLEM_MEMORY,        // new alerts of a name are rejected
     PROBLEM_INTERNAL,      // an invariant has failed
     PROBLEM_SAFE_MODE,     // the process has started after repeated crashes
@@ -19,24 +19,24 @@ enum health_problem_kind {
 };
 
 str health_problem_kind_str(enum health_problem_kind kind); // "receiver", "state", …
-str safe_mode_meaning(enum safe_mode mode);                 // its effect, and how to leave it
+str safe_mode_meaning(enum safe_mode mode); // explains its effect, and how to leave it
 
 struct health_problem {
     enum health_problem_kind kind;
-    str name;      // "team-x/webhook[0]", "silences", "10.0.0.7:9094", the configuration's path, an
-                   // alert name
+    str name;      // e.g. "team-x/webhook[0]", "silences", "10.0.0.7:9094", a path or an alert name
     time_ns since; // TIME_UNSET: not known
-    str error;     // the last one, without secrets; may be empty
-    str meaning;   // for notifications, in words for people
+    str error;     // the latest error, without secrets; may be empty
+    str meaning;   // the effect on notifications, as text for users
 };
 
-#define HEALTH_PROBLEMS_MAX 1000 // that are described; all are counted
+#define HEALTH_PROBLEMS_MAX 1000 // further problems are only counted
 
 struct health_problems {
-    struct health_problem *items; // in the order of kinds, the oldest of each first
+    struct health_problem *items; // sorted by kind, the oldest of each kind first
     size_t count;
     size_t by_kind[PROBLEM_KIND_COUNT];
 };
 
-// Returns the current health problems. Texts live in mem, or until the loop's next turn.
+// Returns the current health problems. Their strings are in `mem`, or valid until the next event
+// loop iteration.
 struct health_problems health_problems_now(struct am *am, struct arena *mem);

@@ -38,7 +38,7 @@ static bool is_durable(void *owner, struct waiter *w)
 
 static bool admits(struct ledger *ledger, struct journal_loading *l, str record)
 {
-    // Peeking reads the record a second time, so it is skipped while there is room for the worst.
+    // Peeking decodes the record a second time, so it is skipped while the worst case fits.
     uint64_t worst = sizeof(struct ledger_record) + record.n * sizeof(struct ledger_episode);
     if (l->left_out == 0 &&
         budget_take_leaving(l->budget, BUDGET_LOAD, record.n, l->margin_bytes + worst))
@@ -50,7 +50,7 @@ static bool admits(struct ledger *ledger, struct journal_loading *l, str record)
     return journal_admits_growth(l, (count - MIN(count, old->count)) * sizeof(*old->episodes));
 }
 
-// The notification log stands in for a record that is left out.
+// A record that is left out is later rebuilt from the notification log.
 static bool load(void *owner, struct journal_loading *l, str record, struct err *err)
 {
     struct ledger *ledger = ((struct ledger_file *)owner)->ledger;

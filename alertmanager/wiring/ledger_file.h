@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // ledger_file.h: keeps the ledger (notify/ledger/ledger.h) in "<storage.path>/ledger.state" and its
-// journals. A record above FRAMES_RECORD_BYTES_MAX is not kept, with a warning; after a restart the
-// notification log stands in for it.
+// journals. A record above FRAMES_RECORD_BYTES_MAX is not kept, with a warning; after a restart it
+// is rebuilt from the notification log.
 //
 // Thread: core. Layout: docs/wire/ledger.md.
 #pragma once

@@ -110,7 +110,7 @@ static void on_limited(void *owner, const struct alert *a)
     metric_inc(metric_get(am->metrics->limited, &name));
 }
 
-// Only those who want names pay for the calls.
+// The subscription exists only to count by alert name, so it is skipped without that feature.
 void am_metrics_watch_alerts(struct am *am)
 {
     struct alerts_subscriber *sub = &am->metrics->limit_subscriber;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Families of the cluster. They exist only if clustering is enabled.
+// The metrics of the cluster. They exist only if clustering is enabled.
 #include "alertmanager/wiring/metrics.h"
 
 #define CLUSTER     "alertmanager_cluster"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Families of the history.
+// The metrics of the history.
 #include "alertmanager/history/history.h"
 #include "alertmanager/wiring/metrics.h"
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Families of notifications, by integration.
+// The metrics of notifications, by integration.
 #include "alertmanager/wiring/metrics.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
 static const double LATENCY_BUCKETS[] = {1, 5, 10, 15, 20};
 
-// All kinds that upstream knows; their series are there from the start.
+// All of upstream's kinds of integration. Their series exist from the start.
 static const char *const INTEGRATIONS[] = {
     "email",   "pagerduty", "wechat",     "pushover", "slack",      "opsgenie",
     "webhook", "victorops", "sns",        "telegram", "discord",    "webex",
@@ -15,7 +15,7 @@ static const char *const INTEGRATIONS[] = {
 
 // The counters of one kind of integration, or of one kind in one receiver.
 struct counted_integration {
-    str integration, receiver; // on the heap; the receiver is empty unless it is a label
+    str integration, receiver; // owned; `receiver` is empty unless it is a label
     struct notify_counters counters;
 };
 
@@ -79,7 +79,7 @@ static void drop_counted(struct am_metrics *m)
     metric_remove_all(m->notification_latency);
 }
 
-// With receivers' names as a label each load starts anew, with what is configured.
+// If receiver names are a label, each reload replaces all series by those of the new configuration.
 static void count_configured(struct am *am)
 {
     const struct config *config = am->runtime->config;

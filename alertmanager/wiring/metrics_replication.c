@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Families of replicated alerts, and of senders that disagree.
+// The metrics of replicated alerts, and of senders that disagree.
 #include "alertmanager/wiring/metrics.h"
 
 static void set_counter(struct metric_family *family, str label, uint64_t value)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Families of the stores on disk.
+// The metrics of the stores on disk.
 #include "alertmanager/wiring/metrics.h"
 
 #define NFLOG    "alertmanager_nflog"

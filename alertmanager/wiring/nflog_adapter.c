@@ -7,9 +7,9 @@
 struct notify_log_write {
     struct list node;
     struct nflog_adapter *adapter;
-    notify_logged_fn *on_logged; // NULL: forgotten
+    notify_logged_fn *on_logged; // NULL after forget_write
     void *owner;
-    struct timer timer; // of a write that was refused
+    struct timer timer; // reports `err` if the log rejected the write
     struct err err;
 };
 
@@ -18,7 +18,7 @@ static struct nflog_receiver receiver_of(const struct notify_log_key *key)
     return (struct nflog_receiver){key->receiver, key->integration, key->idx};
 }
 
-// Only texts are remembered by integrations.
+// Integrations store only strings, so other kinds of data are skipped.
 static void find_memos(struct nflog_adapter *a, const struct nflog_entry *e,
                        struct notify_log_entry *ret)
 {

@@ -5,7 +5,7 @@
 #include "base/core/alloc.h"
 #include "base/text/regex/regex.h"
 
-// Any case of letters, unlike other enumerations.
+// The log level is case-insensitive, unlike other enumerations.
 static bool parse_log_level(const struct flag *flag, str value, UNUSED struct arena *mem,
                             struct err *err)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// options.h: alertmanager's command line, as values (spec: Alertmanager process §1, §2).
+// options.h: alertmanager's command-line flags, and other settings from its environment.
 #pragma once
 #include "base/core/safe_mode.h"
 #include "base/flags/flags_extra.h"
@@ -52,28 +52,28 @@ struct am_options {
     str enable_feature, log_level, log_format;
     struct flags_asked asked;
 
-    // Not flags.
-    const char *program;         // the name that this one was started by; NULL: alertmanager
-    size_t socket_count;         // those that systemd passed on, AM_SOCKETS_FIRST and up
+    // The remaining members are not flags.
+    const char *program;         // the base name of argv[0]; NULL: "alertmanager"
+    size_t socket_count;         // sockets passed by systemd, from AM_SOCKETS_FIRST up
     struct am_features features; // am_options_check fills it
     enum safe_mode safe_mode;
     str hostname;
     const char *tz;                             // the variable TZ; NULL: not set
-    size_t cpus;                                // usable ones; 0: unknown
-    const struct cluster_interface *interfaces; // of this machine
+    size_t cpus;                                // usable CPUs; 0: unknown
+    const struct cluster_interface *interfaces; // this machine's network interfaces
     size_t interface_count;
-    const struct aws_environment *aws; // what the environment says about AWS; NULL: nothing
-    const char *(*env_find)(void *owner, const char *name); // the environment; NULL: none
+    const struct aws_environment *aws; // the AWS environment variables; may be NULL
+    const char *(*env_find)(void *owner, const char *name); // like getenv; may be NULL
     const struct outlets *outlets; // for events (base/env/outlet.h); NULL: none
     bool has_real_files;           // SQLite needs them for a history on disk
-    bool has_history_in_memory;    // for simulations; without either there is no history
+    bool has_history_in_memory;    // for simulations; without either flag there is no history
 };
 
-// A comma separated list, as --enable-feature takes it. Errors: ERR_INVALID.
+// Parses the comma-separated list of --enable-feature. Error: ERR_INVALID.
 bool am_features_parse(str list, struct am_features *ret, struct err *err);
 
-// The table; what it points at is *opt, its memory comes from mem. Debian's build has defaults of
-// its own, which its unit relies on: they are those of a program of Debian's name.
+// Returns the table of flags, allocated in `mem`, which writes to *opt. If the program is started
+// under Debian's name, it has the defaults of Debian's build, on which Debian's unit relies.
 struct flags am_flags(struct am_options *opt, struct arena *mem);
 
 // The flags' defaults, as if nothing was on the command line; for tests and simulations.

@@ -14,7 +14,7 @@ struct peer_searches {
     struct arena mem;
     struct sd_hub hub;
     str *texts;
-    struct search *items; // beside them
+    struct search *items; // parallel to `texts`
     size_t count;
 };
 

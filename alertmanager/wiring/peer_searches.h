@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// peer_searches.h: the values of --cluster.peer that discovery has to answer.
+// peer_searches.h: resolves the values of --cluster.peer that need service discovery.
 //
 //   srv+NAME              host and port of each SRV record
-//   k8s+SELECTOR[:PORT]   each pod of our namespace with these labels. PORT is a number or a port's
-//                         name, by default mesh-tcp; pods without that name have our own port.
+//   k8s+SELECTOR[:PORT]   each pod in this namespace with these labels. PORT is a number or a name,
+//                         by default mesh-tcp; pods without that name get this peer's port.
 //
-// Pods that are not ready count, or members that start together would never meet.
+// Pods that are not ready are included, or peers that start together would never find each other.
 #pragma once
 #include "base/service/discovery/sd.h"
 #include "gossip/cluster.h"
@@ -14,11 +14,11 @@
 
 struct peer_searches;
 
-// Moves them from options->peers to options->searches; the new arrays are the result's.
+// Moves such values from options->peers to options->searches. The result owns the new arrays.
 struct peer_searches *peer_searches_new(struct cluster_options *options,
                                         const struct sd_environment *from, struct metrics *metrics);
 void peer_searches_free(struct peer_searches *s); // NULL is fine
 
-// For the cluster that was made of these options, which has to join within this turn. Errors: a bad
-// port, those of sd_finder_new.
+// Starts the searches for the cluster that was created from those options. It must join in the same
+// event loop iteration. Errors: an invalid port, and those of sd_finder_new.
 bool peer_searches_start(struct peer_searches *s, struct cluster *cluster, struct err *err);

@@ -15,12 +15,12 @@ struct receiver_hosts {
     struct env *env;
     const struct config *config;
 
-    // One round, which looks up one name after another.
+    // The state of the current round, which looks up one name at a time.
     struct arena mem;
     str names[RECEIVER_HOSTS_MAX];
     size_t count, next;
     struct dns_query *query;
-    struct timer timer; // the next round
+    struct timer timer; // starts the next round
 };
 
 static void add_name(struct receiver_hosts *h, str name)

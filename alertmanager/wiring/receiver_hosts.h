@@ -11,6 +11,6 @@
 
 struct receiver_hosts;
 
-// Borrows the configuration. Hosts that a template or a region decides are left out.
+// Borrows the configuration. Hosts that depend on a template or a region are not looked up.
 struct receiver_hosts *receiver_hosts_new(struct env *env, const struct config *config);
 void receiver_hosts_free(struct receiver_hosts *h); // NULL is fine

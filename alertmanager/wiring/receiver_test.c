@@ -8,7 +8,7 @@
 #define TEST_LABEL_TEXT "test message"
 #define TEST_TEXT       "This is a test message"
 
-// ---- what is sent ------------------------------------------------------------------------------
+// ---- the test notification ----------------------------------------------------------------------
 
 static struct labels *mark_labels(struct receiver_test *t, const struct alert_draft *d)
 {
@@ -18,7 +18,7 @@ static struct labels *mark_labels(struct receiver_test *t, const struct alert_dr
     return labels_get(t->labels, labels, d->label_count + 1);
 }
 
-// Whichever of these a template shows, it says so.
+// Templates usually show one of these annotations, so each of them is marked as a test.
 static bool is_displayed(str annotation)
 {
     return str_eq(annotation, S("summary")) || str_eq(annotation, S("description")) ||
@@ -29,7 +29,8 @@ static struct labels *mark_annotations(struct receiver_test *t, const struct ale
 {
     struct label *marked = arena_array(&t->mem, struct label, d->annotation_count + 1);
     size_t count = 0;
-    marked[count++] = (struct label){S("summary"), S(TEST_TEXT ".")}; // a written one replaces it
+    // The client's own summary, if any, replaces this one.
+    marked[count++] = (struct label){S("summary"), S(TEST_TEXT ".")};
     for (size_t i = 0; i < d->annotation_count; i++) {
         struct label *a = &marked[count++];
         *a = d->annotations[i];
@@ -81,7 +82,7 @@ static str random_key(struct env *env, struct arena *mem)
     return buf_str(&key);
 }
 
-// ---- its end -----------------------------------------------------------------------------------
+// ---- finishing a test ---------------------------------------------------------------------------
 
 static void end_trial(struct receiver_trial *trial)
 {
@@ -106,7 +107,7 @@ static void on_attempted(void *owner, const struct notify_result *result)
 static void cut_off(struct receiver_test *t, const char *why)
 {
     size_t open = t->open_count;
-    for (size_t i = 0; open > 0; i++) { // the last one may free the test
+    for (size_t i = 0; open > 0; i++) { // ending the last open trial may free the test
         struct receiver_trial *trial = &t->trials[i];
         if (!trial->attempt)
             continue;
@@ -150,7 +151,7 @@ void receiver_test_free(struct receiver_test *t)
     mem_free(t);
 }
 
-// ---- its beginning -----------------------------------------------------------------------------
+// ---- starting a test ----------------------------------------------------------------------------
 
 static bool is_wanted(const struct integration *in, str wanted)
 {

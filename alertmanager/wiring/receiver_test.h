@@ -1,30 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 // receiver_test.h: a test message to one receiver, for `amtool receivers test`.
 //
-// Each integration makes one attempt, all of them at the same time, with the code that notifies.
-// But it is no notification: it belongs to no group, nothing mutes it, no other member hears of it,
-// and neither the notification log nor the decisions have it afterwards. A label and the
-// annotations say that it is a test.
-// The same labels make the same incident, so that a test with resolved alerts ends what one with
-// firing ones began; and each test is a message of its own to receivers that drop repeated ones.
-// Thread: core. Memory: about 10 KB per integration while it lasts.
+// Each integration makes one attempt, all in parallel, with the code that sends notifications. But
+// a test belongs to no group, is never muted, is unknown to the peers, and is recorded neither in
+// the notification log nor in the decisions. A label and the annotations mark it as a test.
+//
+// The same labels give the same group key, so a test with resolved alerts closes the incident that
+// one with firing alerts opened. Each test has a new idempotency key.
+//
+// Thread: core. Memory: about 10 KB per integration while the test runs.
 #pragma once
 #include "alertmanager/wiring/am.h"
 
-#define RECEIVER_TEST_TIME DUR_SECONDS(20) // until the last answer
-#define RECEIVER_TESTS_MAX 8               // at the same time
+#define RECEIVER_TEST_TIME DUR_SECONDS(20) // the time limit for all responses
+#define RECEIVER_TESTS_MAX 8               // concurrent tests
 
 struct receiver_test;
 
-struct receiver_trial { // of one integration
+struct receiver_trial { // the test of one integration
     struct receiver_test *test;
     const struct integration *integration;
-    struct notify_attempt *attempt; // NULL: it is over
+    struct notify_attempt *attempt; // NULL once it has ended
     struct notify_witness witness;
     struct arena mem;
     bool is_delivered;
     dur_ns took;
-    struct err err; // of a failure
+    struct err err; // set if it has failed
 };
 
 struct receiver_test {
@@ -34,29 +35,30 @@ struct receiver_test {
     struct notify_group group;
     struct notify_alert *alerts;
     size_t alert_count;
-    bool is_resolved; // all of them
+    bool is_resolved; // all alerts are resolved
     struct receiver_trial *trials;
     size_t trial_count, open_count;
     struct timer timer;
     mono_ns started_at;
     struct arena mem;
-    // Called once, when all trials are over. The test is still there: receiver_test_free.
+    // Called once, when all trials have ended. The owner then calls receiver_test_free.
     void (*on_done)(void *owner);
     void *owner;
 };
 
-// What is to be sent, and where to: "slack[0]", "slack" for all of that kind, or empty for all.
+// What to send, and where. `integration` is "slack[0]", "slack" for all of that kind, or empty for
+// all.
 struct receiver_test_order {
     str receiver, integration;
-    struct alert_draft *alerts; // complete ones; their arrays may be changed
+    struct alert_draft *alerts; // completed drafts; the test may modify their arrays
     size_t alert_count;         // at least one
 };
 
-// NULL: nothing was begun. Errors: ERR_NOT_FOUND, ERR_LIMIT.
+// Starts a test. Errors (NULL): ERR_NOT_FOUND, ERR_LIMIT.
 struct receiver_test *receiver_test_new(struct am_runtime *runtime, struct label_store *labels,
                                         const struct receiver_test_order *order,
                                         void (*on_done)(void *owner), void *owner, struct err *err);
-void receiver_test_free(struct receiver_test *t); // also while it lasts: then on_done is not called
+void receiver_test_free(struct receiver_test *t); // cancels a running test without on_done
 
-// Their configuration goes: what has not been answered fails.
+// Fails all trials that have no response yet, because their configuration is being freed.
 void receiver_tests_end(struct list *tests);

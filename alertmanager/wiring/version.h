@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// version.h: what alertmanager and amtool say about themselves. The revision is TOCSIN_COMMIT.
+// version.h: the build information of alertmanager and amtool. The revision is TOCSIN_COMMIT.
 #pragma once
 #include "base/core/version.h"
 
@@ -22,5 +22,5 @@
     ", tags=unknown)"
 
 struct buf;
-// What --version prints. Scripts read the first line: its third word is the version.
+// Appends the output of --version. Scripts read the version from the third word of the first line.
 void am_version_put(struct buf *out, const char *program);
