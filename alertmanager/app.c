@@ -12,7 +12,7 @@
 #include "base/model/webconf.h"
 #include "base/text/web/url.h"
 
-#define HTTP_BODY_BYTES_MAX ((size_t)64 << 20) // of one request
+#define HTTP_BODY_BYTES_MAX ((size_t)64 << 20) // per request
 
 // ---- addresses ---------------------------------------------------------------------------------
 
@@ -54,7 +54,8 @@ static bool init_external_url(struct am *am, struct err *err)
     return true;
 }
 
-// The server reads the file by itself; here a bad one ends the start, and the log hears of TLS.
+// The server reads the file itself. It is also read here, to fail the start if it is invalid and to
+// log whether TLS is on.
 static bool read_web_config(struct am *am, struct webconf *ret, struct err *err)
 {
     defer(buf_done) struct buf text = {0};
@@ -85,7 +86,7 @@ static void log_listening(const struct am *am, const struct addr *addr, bool has
               LOG_ATTRS(LOG_BOOL("http2", false), LOG_STR("address", buf_str(&text))));
 }
 
-// On the sockets that systemd holds for us, or on those that the flags name.
+// Listens on the sockets that systemd has passed, or on the addresses that the flags name.
 static bool start_servers(struct am *am, struct err *err)
 {
     struct webconf web;
@@ -171,8 +172,8 @@ static void log_start(struct am *am)
     log_info(&am->log, "Build context", LOG_C("build_context", AM_BUILD_CONTEXT));
 }
 
-// All that needs neither states nor the API: the configuration with its templates, and listeners.
-// What can fail comes before anything is written.
+// Sets up what needs neither the stores nor the API: the configuration with its templates, and the
+// listeners. These can fail, so they come before anything is written.
 static struct am_runtime *prepare(struct am *am, struct err *err)
 {
     if (!am_cluster_start(am, err))
@@ -215,7 +216,7 @@ static bool start(struct am *am, struct err *err)
     return true;
 }
 
-// The parts that hold nothing of the world yet.
+// Checks the options, and initializes the parts that need no files or sockets.
 static struct am *am_new_empty(struct env *env, const struct am_options *opt, struct err *err)
 {
     struct am *am = mem_new(struct am);
@@ -282,7 +283,7 @@ static void on_store_closed(void *owner, const struct err *err)
         leave(am);
 }
 
-// A large snapshot may take its time, but a disk that says nothing is not waited for.
+// A large snapshot may take long, but a disk that does not respond is not waited for.
 static void check_disk(void *owner)
 {
     struct am *am = owner;
@@ -309,7 +310,7 @@ static void on_history_closed(void *owner, const struct err *err)
     on_drained(am);
 }
 
-// The last events and spans leave while the states are written.
+// The last events and spans are sent while the stores are being written.
 static void drain(struct am *am)
 {
     if (am->history) {
@@ -330,7 +331,7 @@ static void drain(struct am *am)
 
 static void close_stores(struct am *am)
 {
-    api_abandon_all(am->api); // those that the servers have given up on
+    api_abandon_all(am->api); // requests that the servers have stopped waiting for
     am_runtime_free(am->runtime);
     am->runtime = NULL;
     am->stop.state = AM_CLOSING_STORES;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// alertmanager: reads flags, makes the real world, runs until a signal.
+// alertmanager's main: parses the flags, creates the real env, and runs until a signal.
 #define BANNED_ALLOW_IMPURE
 #include <signal.h>
 #include <sys/stat.h>
@@ -31,7 +31,7 @@ struct program {
     struct process_budget *budget;
     struct am *am;
     struct service service;
-    struct histogram *turns; // NULL until there is an app
+    struct histogram *turns; // the duration of event loop iterations; NULL until `am` exists
 };
 
 // ---- command line ------------------------------------------------------------------------------
@@ -57,7 +57,8 @@ static const char *base_name(const char *path)
     return slash ? slash + 1 : path;
 }
 
-// Shows help or the version, or complains. Returns the exit code, or -1 to go on.
+// Parses the flags, and prints the help, the version or an error. Returns the exit code, or -1 if
+// the program should run.
 static int read_flags(struct am_options *opt, int argc, char **argv, struct arena *mem)
 {
     struct err err = ERR_INIT;
@@ -106,7 +107,7 @@ static void read_interfaces(struct am_options *opt, struct arena *mem)
     opt->interface_count = count;
 }
 
-// Sockets that listen already: LISTEN_FDS of them, if LISTEN_PID is this process
+// Returns the number of listening sockets from systemd: LISTEN_FDS, if LISTEN_PID is this process
 // (sd_listen_fds(3)).
 static size_t passed_sockets(void)
 {
@@ -132,7 +133,8 @@ static bool lock_storage(struct env *env, str path, struct err *err)
     return true;
 }
 
-// False: another process holds the directory. Whatever else is wrong with it, am_new reports.
+// Returns false if another process keeps the directory locked. am_new reports any other problem
+// with it.
 static bool await_storage(struct env *env, str path, struct err *err)
 {
     struct err why = ERR_INIT;
@@ -187,7 +189,7 @@ static void run(struct program *p, struct am_options *opt)
     }
     if (!p->am) {
         log_error(&p->env->log, "alertmanager exited with error", LOG_ERR(&err));
-        exit(1); // what is under way on the disk ends with the process
+        exit(1); // without cleanup: disk operations may still be under way
     }
     struct metrics *registry = am_metrics_registry(p->am);
     struct process_metrics *process = process_metrics_new(registry, PROCESS_METRICS_CLIENT_GOLANG);
@@ -201,10 +203,10 @@ static void run(struct program *p, struct am_options *opt)
     service_ready(&p->service, p->env);
     env_uv_run(p->env);
     if (p->am->stop.is_disk_lost)
-        _exit(1); // what follows would wait for it
+        _exit(1); // any cleanup would wait for the disk
     crash_file_close();
     if (p->am->stop.is_history_stuck)
-        _exit(0); // the same; all states are on the disk
+        _exit(0); // cleanup would hang too, but all stores are on the disk
     p->turns = NULL;
     am_free(p->am);
     process_metrics_free(process);
@@ -212,7 +214,8 @@ static void run(struct program *p, struct am_options *opt)
     log_info(&p->env->log, "Received shutdown signal, exiting gracefully...");
 }
 
-// Files that root leaves in a service's folder are files that the service can't write.
+// Fails if root runs this on another user's directory, since the service could not write the new
+// files.
 static bool check_owner(const char *folder, struct err *err)
 {
     struct stat st;
@@ -234,7 +237,7 @@ static void compact(struct program *p, const struct am_options *opt, struct aren
     }
     env_uv_run(p->env);
     if (p->am->stop.is_disk_lost || p->am->stop.is_snapshot_missing)
-        _exit(1); // it has been logged
+        _exit(1); // the error has been logged
     am_free(p->am);
     log_info(&p->env->log, "The journals are compacted", LOG_STR("path", opt->storage_path));
 }
@@ -277,7 +280,7 @@ int main(int argc, char **argv)
     env_uv_log_sink_init(&sink, p.env);
     sink.format = str_eq(opt.log_format, S("json")) ? LOG_JSON : LOG_LOGFMT;
     log_level_parse(opt.log_level, &sink.level);
-    struct am_features features; // an error has a message of its own
+    struct am_features features; // parsed early, because upstream logs this error differently
     if (!am_features_parse(opt.enable_feature, &features, &err)) {
         log_error(&p.env->log, "error parsing the feature flag list", LOG_ERR(&err));
         exit(1);
