@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which operation a request means, whether it may ask for it, and the forms of the answers.
+// Routes API requests to their operations, handles CORS, and writes responses.
 #include "alertmanager/api/api.h"
 
 #include "alertmanager/api/pages/pages.h"
@@ -7,7 +7,7 @@
 
 struct operation {
     const char *method;
-    const char *path; // ends in a slash: an id follows
+    const char *path; // a trailing slash means that an ID follows
     const char *handler;
     void (*serve)(struct web_request *, str id);
 };
@@ -15,7 +15,7 @@ struct operation {
 #define SILENCE_HANDLER "/api/v2/silence/{silenceID}"
 
 static const struct operation OPERATIONS[] = {
-    // Methods of one path in their order, as the 405 lists them.
+    // A 405 response lists the methods of a path in this order.
     {"GET", "/api/v2/alerts", "/api/v2/alerts", api_get_alerts},
     {"POST", "/api/v2/alerts", "/api/v2/alerts", api_post_alerts},
     {"GET", "/api/v2/alerts/groups", "/api/v2/alerts/groups", api_get_groups},
@@ -44,7 +44,7 @@ static const struct operation OPERATIONS[] = {
     {"POST", PAGES_PATH "preview", PAGES_PATH "preview", pages_post_preview},
 };
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct api *api_new(struct am *am)
 {
@@ -56,7 +56,7 @@ struct api *api_new(struct am *am)
         a->get_slots = MAX(am->opt.cpus, (size_t)8);
     a->log = log_with(&am->log, LOG_STR("component", S("api")));
     a->log = log_with(&a->log, LOG_STR("version", S("v2")));
-    if (am->opt.web_cors_origin.n) // checked with the options
+    if (am->opt.web_cors_origin.n) // am_options_check has validated it
         a->cors_origins = regex_new(am->opt.web_cors_origin, REGEX_WHOLE, NULL);
     list_init(&a->requests);
     a->pages = pages_new(am);
@@ -81,9 +81,9 @@ void api_free(struct api *a)
     mem_free(a);
 }
 
-// ---- answers -----------------------------------------------------------------------------------
+// ---- responses ----------------------------------------------------------------------------------
 
-// The origin of the page that asks, if it may use this method; else empty.
+// Returns the request's Origin if CORS allows it to use this method, or an empty string.
 static str allowed_origin(const struct web_request *r, str method)
 {
     str origin = web_header(r, S("Origin"));
@@ -92,7 +92,7 @@ static str allowed_origin(const struct web_request *r, str method)
     return is_known && regex_matches(r->am->api->cors_origins, origin) ? origin : S("");
 }
 
-#define API_HEADERS_MAX 4 // and one of the caller
+#define API_HEADERS_MAX 4 // the most that put_api_headers and Content-Type add
 
 static size_t put_api_headers(const struct web_request *r, struct http_header *to)
 {
@@ -132,7 +132,7 @@ void api_reply_empty(struct web_request *r, int status)
     reply_as_json(r, &(struct http_reply){.status = status});
 }
 
-// Appends about API_PIECE_BYTES. False: the list is complete.
+// Appends about API_PIECE_BYTES. Returns false if the list is complete.
 static bool list_put_piece(struct api_list *l, struct buf *out)
 {
     struct json_writer w = {.out = out, .escape = JSON_ESCAPE_GO, .needs_comma = l->needs_comma};
@@ -239,7 +239,7 @@ static void reply_code(struct web_request *r, int code, str message,
     bool is_head = str_eq(r->x->method, S("HEAD"));
     if (header)
         headers[count++] = *header;
-    if (is_head) // the type is told all the same
+    if (is_head) // a HEAD response has Content-Type without a body
         headers[count++] = JSON_TYPE;
     reply_as_json(r, &(struct http_reply){.status = code > CODE_STATUS_MAX ? 422 : code,
                                           .body = is_head ? S("") : buf_str(&body),
@@ -274,7 +274,7 @@ static void serve_preflight(struct web_request *r, str method)
 
 // ---- operations --------------------------------------------------------------------------------
 
-// Is this the operation's path? Then *ret_id is the part behind it, decoded.
+// Returns whether the path is the operation's. *ret_id gets the decoded ID at its end, if any.
 static bool has_path(const struct operation *o, const struct web_request *r, str path, str *ret_id)
 {
     str pattern = str_c(o->path);

@@ -18,7 +18,7 @@ bool api_require_acks(struct web_request *r)
     return false;
 }
 
-// The stored alert with these labels if it fires, or NULL.
+// Returns the stored alert with these labels if it is firing, or NULL.
 static const struct alert *find_firing(struct am *am, const struct labels *labels, time_ns now)
 {
     const struct alert *a = labels ? alerts_find(am->alerts, labels) : NULL;
@@ -142,7 +142,7 @@ static bool read_labels(struct web_request *r, const json *object, struct labels
     return true;
 }
 
-// The API shows times in milliseconds.
+// Reads the alerts to acknowledge. startsAt is compared in milliseconds, as the API shows it.
 static bool read_alerts(struct ack_call *c, const json *list, time_ns now, struct err *err)
 {
     size_t count = json_is_array(list) ? json_count(list) : 0, index = 0;

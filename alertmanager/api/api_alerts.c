@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /api/v2/alerts.
 //
-//   collect references to those that fit ─► sort by fingerprint ─► answer in pieces
+//   collect references to the matching alerts ─► sort by fingerprint ─► respond in pieces
 //
-// A long list is collected in slices and sorted by a worker. What an alert is held back by is found
-// out when its piece is made: an alert that does not fit any more by then is left out.
-// Its endsAt is compared with the time of the request: a resend does not extend the collected copy.
+// A long list is collected in slices and sorted by a worker. An alert's status is determined when
+// its piece is encoded, and an alert that no longer matches by then is left out. Its endsAt is
+// compared with the time of the request, since a resend does not extend the collected copy.
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
 #include "base/core/sort.h"
@@ -14,35 +14,35 @@
 
 struct sort_item {
     uint64_t fingerprint;
-    struct alert *alert; // never looked into while sorting
+    struct alert *alert; // not dereferenced while sorting
 };
 
-// Apart from the list, whose references can be given back while a worker sorts.
+// The job is separate from the list, which may be freed while a worker sorts.
 struct sort_job {
-    struct alert_list *list; // NULL: it is gone
+    struct alert_list *list; // NULL if the list has been freed
     struct sort_item *items;
     size_t count;
 };
 
 struct alert_list {
-    struct web_request *r; // NULL: the answer is being taken
+    struct web_request *r; // NULL once the response has begun
     struct am *am;
     struct api_query query;
     struct config *config;   // a reference
-    uint64_t value_bits;     // that the filter demands
-    size_t cursor;           // in the store
-    struct alert **alerts;   // a reference to each from `next` on
-    struct sort_item *items; // the same, until they are sorted
+    uint64_t value_bits;     // the alerts_value_bits that the filter requires
+    size_t cursor;           // the position in the alert store
+    struct alert **alerts;   // holds references from index `next` on
+    struct sort_item *items; // the same alerts, until the sort takes this array
     size_t count, cap, next;
     time_ns requested_at;
-    time_ns now; // of this slice
+    time_ns now; // the time of the current slice
     struct timer timer;
-    struct route_list routes; // scratch: of the alert looked at
+    struct route_list routes; // scratch: the routes of the current alert
     struct api_list answer;
-    struct sort_job *sorting; // NULL: no worker is
+    struct sort_job *sorting; // NULL unless a sort is under way
 };
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void list_free(void *owner)
 {
@@ -60,7 +60,7 @@ static void list_free(void *owner)
     mem_free(l);
 }
 
-// ---- does an alert fit? ------------------------------------------------------------------------
+// ---- filtering ----------------------------------------------------------------------------------
 
 static bool has_receiver(const struct alert_list *l)
 {
@@ -74,7 +74,8 @@ static bool has_receiver(const struct alert_list *l)
     return fits_name && fits_labels;
 }
 
-// Fills l->routes and *ret, which are good until the next call.
+// Returns whether the alert matches the query. Fills l->routes and *ret, which are valid until the
+// next call.
 static bool fits(struct alert_list *l, const struct alert *a, struct api_alert_status *ret)
 {
     if (a->ends_at.t < l->requested_at || !api_query_has_labels(&l->query, a->labels))
@@ -87,9 +88,9 @@ static bool fits(struct alert_list *l, const struct alert *a, struct api_alert_s
     return api_query_has_status(&l->query, ret);
 }
 
-// ---- answer ------------------------------------------------------------------------------------
+// ---- responding ---------------------------------------------------------------------------------
 
-#define RECEIVERS_SHOWN_MAX 256 // of one alert
+#define RECEIVERS_SHOWN_MAX 256 // per alert
 
 static void put_alert(struct alert_list *l, struct json_writer *w, struct alert *a)
 {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /api/v2/decisions: what was decided about groups, and why.
 //
-// A filter is about an alert that somebody asks about: it takes the groups that such an alert can
-// be in. So a label that a group does not have, because nothing is grouped by it, says nothing.
+// The filter describes an alert, and selects the groups that such an alert can be in. A matcher on
+// a label that is not among a group's labels is therefore ignored.
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
 
 struct decision_list {
     struct am *am;
     struct api_query query;
-    struct map_walk walk; // over am->delivery.decisions
+    struct map_walk walk; // walks am->delivery.decisions
     struct api_list answer;
 };
 
@@ -21,7 +21,7 @@ static void list_free(void *owner)
     mem_free(l);
 }
 
-// ---- in words ----------------------------------------------------------------------------------
+// ---- explanations for users ---------------------------------------------------------------------
 
 static void put_count(struct buf *text, const char *before, uint32_t count, const char *what)
 {
@@ -169,7 +169,7 @@ void json_put_decided(struct json_writer *w, struct cluster *cluster, const stru
     json_object_end(w);
 }
 
-// ---- which -------------------------------------------------------------------------------------
+// ---- filtering ----------------------------------------------------------------------------------
 
 static bool can_hold(const struct labels *group, const struct matchers *alert)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Request bodies: JSON by the rules of Go's decoder, then the checks of the API's schema. The first
-// problem is reported, in upstream's words.
+// Decodes request bodies: JSON by the rules of Go's decoder, then the checks of the API's schema.
+// The first problem is reported, with upstream's text.
 #include "alertmanager/api/api.h"
 #include "base/text/unicode.h"
 
@@ -10,8 +10,8 @@ struct decoder {
     struct arena *mem;
     struct api_problem *problem;
     const char *body_name; // "alerts"
-    const char *sender;    // Go's name of the type whose field is looked at, and a point
-    bool is_final;         // the problem ended Go's decoding
+    const char *sender;    // for errors: the Go type of the struct being decoded, and a dot
+    bool is_final;         // Go's decoder would have stopped at the current problem
 };
 
 static bool has_problem(const struct decoder *d)
@@ -19,8 +19,8 @@ static bool has_problem(const struct decoder *d)
     return d->problem->code != 0;
 }
 
-// What the decoder says; a later problem does not replace it, unless it is one of a time: Go ends
-// with that at once, but goes on after all others.
+// Reports a decoding error, unless there already is one. Only decode_time replaces an earlier
+// error: Go stops at an invalid time, but continues after all other errors.
 static void fail_decoding(const struct decoder *d, str why)
 {
     if (has_problem(d))
@@ -118,8 +118,8 @@ static void decode_time(struct decoder *d, const json *v, const char *field, str
         *d->problem = earlier;
 }
 
-// A map of strings; a null value is the empty string. A repeated key of the body adds to what the
-// earlier one gave, unless it is null.
+// Decodes a map of strings, in which null is the empty string. If the field occurs twice in the
+// body, the second adds to the first, or clears it if it is null.
 static void decode_labels(const struct decoder *d, const json *v, const char *field,
                           struct label **ret, size_t *ret_count)
 {
@@ -148,13 +148,13 @@ static void decode_labels(const struct decoder *d, const json *v, const char *fi
 
 // ---- alerts ------------------------------------------------------------------------------------
 
-// Go's name of what the first pass reads into.
+// Go's name for the type that upstream's first pass decodes into.
 #define ALERT_TYPE                                                                                 \
     "struct { Annotations models.LabelSet \"json:\\\"annotations,omitempty\\\"\"; "                \
     "EndsAt strfmt.DateTime \"json:\\\"endsAt,omitempty\\\"\"; "                                   \
     "StartsAt strfmt.DateTime \"json:\\\"startsAt,omitempty\\\"\" }"
 
-struct alert_seen {                         // what a later pass reads
+struct alert_seen {                         // the members that the second pass decodes
     const json *first_labels, *last_labels; // the same unless the key is repeated
     const json *generator_url;
 };
@@ -179,7 +179,7 @@ static void decode_alert(struct decoder *d, const json *v, struct alert_draft *a
             decode_time(d, member, "endsAt", &a->ends_at);
         } else if (str_eq_nocase(key, S("generatorURL"))) {
             seen->generator_url = member;
-        } else if (str_eq(key, S("remembered"))) { // upstream ignores it, so no value is an error
+        } else if (str_eq(key, S("remembered"))) { // upstream ignores it, so any value is valid
             a->is_remembered = json_is_bool(member) && json_bool(member);
         }
     }
@@ -245,8 +245,8 @@ static uint64_t count_of(str text, char c)
     return count;
 }
 
-// Texts take at most their own length. The rest grows with the number of values, of which a dense
-// body has one in two bytes.
+// Strings need at most their own length. The rest grows with the number of values, and a dense body
+// has one value in every two bytes.
 bool api_decoding_begin(struct api_decoding *d, enum api_decoder decoder, str body)
 {
     static const struct {
@@ -305,7 +305,7 @@ static void decode_matcher(struct decoder *d, const json *v, struct matcher_draf
     d->sender = "Silence.";
 }
 
-// Matchers of a repeated key complete those that the earlier one has at the same place.
+// If "matchers" occurs twice, the second list is decoded over the first, item by item, as in Go.
 static void decode_matchers(struct decoder *d, const json *v, struct silence_draft *s)
 {
     const struct matcher_draft *earlier = s->matchers;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /api/v2/alerts/groups.
 //
-//   wait until groups are loaded ─► collect references ─► sort ─► filter ─► answer in pieces
+//   wait until groups are loaded ─► collect references ─► sort ─► filter ─► respond in pieces
 //
-// All is done in slices. Filtering also finds out in which receivers' groups an alert
-// is: each of its entries lists all. An alert's endsAt is compared with the time of the request:
-// a resend does not extend the collected copy.
+// Every step runs in slices. Filtering also collects the receivers of all groups that an alert is
+// in, since each occurrence of the alert lists them all. An alert's endsAt is compared with the
+// time of the request, since a resend does not extend the collected copy.
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
 
@@ -16,44 +16,44 @@ struct listed_group {
     struct labels *labels;       // a reference
     struct labels *route_labels; // a reference; NULL: none
     const struct route *route;
-    const str *muted_by; // names of the configuration
+    const str *muted_by; // names of time intervals, borrowed from the configuration
     size_t muted_by_count;
     struct alert **alerts; // references
     size_t count;
-    size_t kept; // the first ones, which fit
+    size_t kept; // the first `kept` alerts match the query
 };
 
-// All receivers in whose groups an alert is; once for each group.
+// The receivers of all groups that an alert is in, one item per group.
 struct alert_receivers {
     const struct labels *labels;
     const struct config_receiver **items;
     size_t count, cap;
 };
 
-// A merge sort from the bottom up that can stop after any step.
+// A bottom-up merge sort that can pause after any step.
 struct group_sort {
     struct listed_group **from, **to; // runs of `width` are sorted in `from`
     size_t width;
-    size_t out;         // of `to`: the next to be filled
-    size_t left, right; // of `from`: the next of the two runs being merged
+    size_t out;         // the next index to fill in `to`
+    size_t left, right; // the next indexes in `from` of the two runs being merged
 };
 
 struct group_list {
-    struct web_request *r; // NULL: the answer is being taken
+    struct web_request *r; // NULL once the response has begun
     struct am *am;
     struct dispatch_waiter waiter;
     struct api_query query;
     time_ns requested_at;
     struct config *config; // a reference
     struct arena mem;
-    struct map_walk walk; // over the groups of that configuration
+    struct map_walk walk; // walks the groups of `config`
     struct listed_group *groups;
     size_t count;
-    struct group_sort sort;    // `from` is the order of the answer in the end
+    struct group_sort sort;    // when it is done, `from` has the order of the response
     struct map receivers;      // struct alert_receivers by labels
-    size_t group_at, alert_at; // the next to be looked at, then to be shown
+    size_t group_at, alert_at; // the progress of filtering, and later of responding
     struct timer timer;
-    bool is_in_group; // its opening was put
+    bool is_in_group; // the current group's object has been opened
     struct api_list answer;
 };
 
@@ -88,7 +88,7 @@ static void refuse(struct group_list *l)
     list_free(l);
 }
 
-// ---- answer ------------------------------------------------------------------------------------
+// ---- responding ---------------------------------------------------------------------------------
 
 static bool is_of_alert(const void *item, const void *key)
 {
@@ -225,10 +225,10 @@ static void filter_slice(void *owner)
             refuse(l);
             return;
         }
-        note_receiver(l, a->labels, g->route->receiver); // of a muted group, too
+        note_receiver(l, a->labels, g->route->receiver); // also for a muted group
         if (!l->query.muted && g->muted_by_count > 0)
             continue;
-        g->alerts[l->alert_at - 1] = g->alerts[g->kept]; // one that does not fit, or itself
+        g->alerts[l->alert_at - 1] = g->alerts[g->kept]; // swap it to the front
         g->alerts[g->kept++] = a;
     }
     if (l->group_at < l->count)
@@ -239,7 +239,7 @@ static void filter_slice(void *owner)
 
 // ---- sort --------------------------------------------------------------------------------------
 
-// In the order of the file, but children before their parent.
+// Orders routes as in the file, but children before their parent.
 static int compare_routes(const struct route *x, const struct route *y)
 {
     const struct route *later = x->index < y->index ? y : x, *first = x == later ? y : x;
@@ -257,7 +257,7 @@ static int compare_groups(const struct listed_group *x, const struct listed_grou
     return order ? order : compare_routes(x->route, y->route);
 }
 
-// Does up to `steps` steps. True: sorted.
+// Does up to `steps` steps. Returns true when the sort is complete.
 static bool sort_some(struct group_sort *s, size_t count, size_t steps)
 {
     for (; s->width < count; s->width *= 2, s->out = 0) {
@@ -332,7 +332,7 @@ static void begin_sorting(struct group_list *l)
     sort_slice(l);
 }
 
-// After a reload it begins anew.
+// Starts over if the configuration has been reloaded meanwhile.
 static void collect_slice(void *owner)
 {
     struct group_list *l = owner;

@@ -8,7 +8,7 @@
 #include "base/text/codec/cursor.h"
 #include "base/text/encode.h"
 
-#define QUERIES_MAX     32 // under way; further ones are rejected
+#define QUERIES_MAX     32 // concurrent queries; further ones are rejected
 #define QUERY_TIME_MAX  DUR_SECONDS(30)
 #define LIMIT_DEFAULT   100
 #define BUCKETS_DEFAULT 48
@@ -25,7 +25,7 @@ struct history_call {
 
 // ---- parameters --------------------------------------------------------------------------------
 
-// RFC 3339, seconds since 1970, or a duration before now.
+// Accepts RFC 3339, seconds since 1970, or a duration before now.
 static bool read_time(const struct url_params *p, const char *name, time_ns now, time_ns *ret,
                       struct err *err)
 {
@@ -122,7 +122,7 @@ static void put_time(struct json_writer *w, const char *key, time_ns time)
     json_member_time(w, key, time, 0);
 }
 
-// An episode without an end may have lost it in a gap.
+// An episode without a recorded end may have ended during a gap, so the alert store is checked.
 static bool is_still_firing(struct am *am, const struct history_event *e, struct arena *mem)
 {
     struct buf list = {.mem = mem};
@@ -245,7 +245,7 @@ static void put_summary(struct json_writer *w, const struct history_call *c)
     json_member_u64(w, "gaps", q->gap_count);
 }
 
-// Why the response may lack events, beside the gaps that are recorded.
+// Writes the reasons why the response may lack events, apart from the recorded gaps.
 static void put_status(struct json_writer *w, struct web_request *r)
 {
     struct am_history *h = r->am->history;
@@ -304,7 +304,7 @@ static void on_done(void *owner, const struct err *err)
     api_reply_json(r, 200, buf_str(&body));
 }
 
-// NULL: the request has its response.
+// Returns NULL if it has responded with an error.
 static struct history_call *call_new(struct web_request *r, struct url_params *ret_params)
 {
     struct am *am = r->am;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The API's objects, with upstream's order of keys. Inside alerts and silences < > & are escaped,
-// elsewhere not: their upstream types have encoders of their own.
+// Encodes the API's objects, with upstream's order of keys. The characters < > & are escaped only
+// inside alerts and silences, whose upstream types have their own encoders.
 #include "alertmanager/api/api.h"
 #include "base/text/json/json_literal.h"
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Media types of requests: Content-Type as Go's mime.ParseMediaType reads it, with its texts, and
-// the choice by Accept. All that is read and written here is application/json.
+// Checks a request's Content-Type and Accept headers. Media types are parsed as by Go's
+// mime.ParseMediaType, with its error texts. The API only reads and writes application/json.
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
 #include "base/text/unicode.h"
 
-#define PARAMETERS_MAX 64 // of one media type
+#define PARAMETERS_MAX 64 // per media type
 
 struct parameter {
     str name; // lower case
@@ -13,7 +13,7 @@ struct parameter {
 };
 
 struct media_type {
-    str full, type, subtype; // lower case; without a slash: type only
+    str full, type, subtype; // lower case; subtype is empty if there is no slash
     struct parameter parameters[PARAMETERS_MAX];
     size_t parameter_count;
 };
@@ -42,8 +42,8 @@ static str skip_space(str s)
     return s;
 }
 
-// The text behind the opening quote. A backslash stands for itself unless it is before a character
-// that needs one.
+// Reads a quoted string, starting after the opening quote. A backslash is literal unless it
+// precedes a special character.
 static bool take_quoted(str *s, struct arena *mem, str *ret)
 {
     char *to = arena_alloc_raw(mem, s->n + 1);
@@ -71,7 +71,7 @@ static str lower(str s, struct arena *mem)
     return arena_str(mem, buf_str(&text));
 }
 
-// ;name=value. False: that is none.
+// Reads ";name=value". Returns false if the input does not start with a parameter.
 static bool take_parameter(str *s, struct arena *mem, struct parameter *ret)
 {
     str rest = skip_space(*s);
@@ -122,7 +122,7 @@ static const char *read_name(str base, struct media_type *ret)
     return rest.n ? "mime: unexpected content after media subtype" : NULL;
 }
 
-// What is wrong with the text; NULL: nothing.
+// Returns an error text, or NULL on success.
 static const char *media_type_read(str text, struct arena *mem, struct media_type *ret)
 {
     str base, rest;
@@ -147,7 +147,7 @@ static const char *media_type_read(str text, struct arena *mem, struct media_typ
     return error;
 }
 
-// Is it application/json, or does it stand for that as well as for others?
+// Returns whether the type is application/json, or a wildcard that includes it.
 static bool is_json(const struct media_type *m)
 {
     return str_eq(m->type, S("*")) ||
@@ -202,7 +202,7 @@ static bool check_content_type(struct web_request *r)
 
 // ---- Accept ------------------------------------------------------------------------------------
 
-// Cuts at the next comma that is in no quotes. False: that was the last item.
+// Cuts the list at the next comma outside of quotes. Returns false if *ret is the last item.
 static bool next_item(str *list, str *ret)
 {
     bool is_quoted = false;
@@ -237,7 +237,7 @@ static bool accepts_json(str list, struct arena *mem)
     return false;
 }
 
-// Several headers are one list. A request with a body of a good type is never refused.
+// Several Accept headers form one list. They are ignored if the request has a body.
 static bool check_accept(struct web_request *r)
 {
     bool is_there = false;

@@ -1,46 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
-// POST /api/v2/alerts: body → drafts → alert store (spec: Alertmanager dispatch §3).
+// POST /api/v2/alerts: body → drafts → alert store.
 //
-// One `now` counts for the whole request. Valid alerts are stored even if others are not; the
-// answer comes when all are, and when what a restart must not forget of them is on the disk. Short
-// bodies are read, checked and hashed by the loop that has received them, long ones by a worker.
-// The core thread stores the batch, in slices, so that no turn gets long.
+// One `now` applies to the whole request. Valid alerts are stored even if others are invalid. The
+// response is sent when all are stored and their journal records are on the disk. Short bodies are
+// decoded, checked and hashed by the HTTP thread that received them, and long ones by a worker. The
+// core thread stores the batch in slices, so that no event loop iteration gets long.
 #include "alertmanager/api/api.h"
 #include "alertmanager/api/plain_alerts.h"
 #include "alertmanager/wiring/am_traces.h"
 #include "base/core/alloc.h"
 
-#define CODE_NO_MEMORY 503         // of a problem
+#define CODE_NO_MEMORY 503         // the code of an api_problem
 #define WAIT_MIN       DUR_MS(500) // a request that has waited less counts as just arrived
-#define ROW            16 // alerts that are checked, while their places are fetched, and then stored
+#define ROW            16          // alerts that are validated and prefetched together, then stored
 
-// The alerts of a request, as far as any thread can take them.
+// The part of a request's processing that can run on any thread.
 struct batch {
     str body;
     struct arena *mem;
     struct budget *budget;
     enum name_mode names;
-    uint64_t seed; // of the label store
+    uint64_t seed; // the label store's hash seed
     struct api_drafts drafts;
     struct api_problem problem;
 };
 
 struct post {
-    struct web_request *r; // NULL: was answered otherwise, only the worker's end is waited for
+    struct web_request *r; // NULL if the request was cancelled while a worker decodes it
     struct am *am;
-    struct arena mem; // for a worker: the request may end before it does
+    struct arena mem; // for a worker, which may outlive the request
     struct batch batch;
-    size_t next; // of drafts
+    size_t next; // the index of the next draft to store
 
     struct zoned_time now;
-    dur_ns waited; // before `now`; see time_waited
+    dur_ns waited; // how long the request waited before `now`; see time_waited
     dur_ns resolve_timeout;
-    struct timer timer; // the next slice
-    struct buf invalid; // messages, a line each
-    struct err full;    // why the store refused the last one
+    struct timer timer; // runs the next slice
+    struct buf invalid; // validation errors, one per line
+    struct err full;    // the store's reason for its latest rejection
     size_t shed_count;
-    struct err why;   // scratch: of the alert looked at
-    bool is_decoding; // a worker has it
+    struct err why;   // scratch: the error of the current alert
+    bool is_decoding; // a worker is decoding the batch
     struct waiter waiter;
 };
 
@@ -55,7 +55,8 @@ static struct batch batch_of(const struct am *am, str body, struct arena *mem)
                           .seed = am->labels.symbols.seed};
 }
 
-// False: the budget has no room. A short body in the usual form is not worth counting.
+// Returns false if the budget has no room. A short body in the usual form is not worth a
+// reservation.
 static bool batch_decode(struct batch *b)
 {
     defer(api_decoding_end) struct api_decoding decoding = {.budget = b->budget};
@@ -79,7 +80,8 @@ static void batch_read(void *job)
         alert_draft_prepare(&b->drafts.items[i], b->names, b->seed);
 }
 
-// A guess from the path's end: the way to the operation is the core thread's to find.
+// Runs on an HTTP thread. It guesses the operation from the end of the path, since only the core
+// thread does the routing.
 void am_prepare(const void *owner, struct http_exchange *x)
 {
     if (x->body.n == 0 || x->body.n > API_WORKER_BODY_BYTES ||
@@ -160,7 +162,8 @@ static void store_row(struct post *p)
         labels_prefetch(&p->am->labels, d->hash);
         valid[count++] = d;
     }
-    for (size_t i = 0; i < count; i++) // one that is refused is left out: the next may be known
+    // Continue after a rejection: the next alert may be a known one, which needs no room.
+    for (size_t i = 0; i < count; i++)
         p->shed_count += !alerts_put(p->am->alerts, valid[i], 1, p->now.t, &done, &p->full);
 }
 
@@ -202,12 +205,13 @@ static void on_worker_done(void *job)
         on_decoded(p);
         return;
     }
-    arena_done(&p->mem); // the program around it may have ended
+    arena_done(&p->mem); // not post_free: `am` may have been freed
     mem_free(p);
 }
 
-// After a pause, posts are read in any order, and the peers may have had later ones. Without peers
-// a post counts from when it is read, as in upstream.
+// Returns how long the request waited to be read. After a pause, posts are read in any order, and
+// the peers may have had later ones. Without peers a post counts from when it is read, as in
+// upstream.
 static dur_ns time_waited(const struct am *am, const struct http_exchange *x)
 {
     dur_ns waited = x->arrived_at ? env_mono(am->env) - x->arrived_at : 0;
@@ -235,7 +239,7 @@ void api_post_alerts(struct web_request *r, UNUSED str id)
         batch_read(&p->batch);
         on_decoded(p);
     } else if (r->x->body.n > API_DECODING_BYTES_FREE &&
-               !budget_take(am->env->budget, BUDGET_WORK, r->x->body.n)) { // for the worker's copy
+               !budget_take(am->env->budget, BUDGET_WORK, r->x->body.n)) { // the worker's copy
         api_reply_no_memory(r);
         post_free(p);
     } else {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What lists are asked for: parameters, and whether an alert or a receiver fits them.
+// The query parameters of lists, and whether an alert or a receiver matches them.
 #include "alertmanager/api/api.h"
 
-// Any other text than these is false, and never an error.
+// Any value that is not listed here is false, and never an error.
 bool api_param_bool(const struct url_params *p, str name, bool fallback)
 {
     static const char *const yes[] = {"true", "1",        "yes",     "ok", "y",

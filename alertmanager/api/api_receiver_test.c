@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// POST /api/v2/receivers/test?receiver=team&integration=slack[0]: sends alerts, given as to
-// /api/v2/alerts, to one receiver and answers with what came of it.
+// POST /api/v2/receivers/test?receiver=team&integration=slack[0]: sends alerts, given as for
+// /api/v2/alerts, to one receiver and responds with the results.
 #include "alertmanager/api/api.h"
 #include "alertmanager/wiring/receiver_test.h"
 #include "base/core/alloc.h"
@@ -17,7 +17,7 @@ static void request_free(void *owner)
     mem_free(q);
 }
 
-// ---- the answer --------------------------------------------------------------------------------
+// ---- the response -------------------------------------------------------------------------------
 
 static void put_trial(struct json_writer *w, const struct receiver_trial *t)
 {

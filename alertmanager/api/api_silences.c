@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Silences: list, create, look at, expire.
+// Silences: list, create, get, expire.
 #include "alertmanager/api/api.h"
 #include "alertmanager/wiring/am_events.h"
 #include "alertmanager/wiring/am_history.h"
@@ -12,7 +12,7 @@ static void log_failure(struct web_request *r, const char *what, const struct er
               LOG_ATTRS(LOG_STR("path", r->path), LOG_STR("method", r->x->method), LOG_ERR(err)));
 }
 
-// Several matcher sets can't be said in this version of the API. False: err says so.
+// This version of the API cannot represent several matcher sets. Error: ERR_UNSUPPORTED.
 static bool can_show(const struct silence *s, struct err *err)
 {
     if (s->set_count <= 1)
@@ -25,10 +25,10 @@ static bool can_show(const struct silence *s, struct err *err)
 
 // ---- list --------------------------------------------------------------------------------------
 
-// Ids in the order of the answer: what a silence is by then is shown with its piece.
+// The IDs in the order of the response. Each silence is looked up again when its piece is encoded.
 struct silence_list {
     struct am *am;
-    time_ns now; // one for choosing, sorting and showing
+    time_ns now; // the same time is used for selecting, sorting and encoding
     struct arena mem;
     str *ids;
     size_t count, next;
@@ -65,7 +65,7 @@ static unsigned wanted_states(const struct url_params *p)
     return states;
 }
 
-// Fills l->ids. False: err says why not.
+// Fills l->ids with the matching silences.
 static bool find_ids(struct silence_list *l, unsigned states, const struct matchers *filter,
                      struct err *err)
 {
@@ -124,13 +124,13 @@ void api_get_silences(struct web_request *r, UNUSED str id)
     api_reply_text(r, 500, err_str(&err));
 }
 
-// ---- changes: answered once they are on the disk -----------------------------------------------
+// ---- changes: the response follows when they are on the disk ------------------------------------
 
 struct silence_call {
     struct web_request *r;
-    const char *what; // for the log
+    const char *what; // the log message
     bool is_expiry, is_update;
-    str id; // in the exchange's memory
+    str id; // allocated in the exchange's arena
 };
 
 static void cancel_change(void *owner)
@@ -140,7 +140,7 @@ static void cancel_change(void *owner)
     mem_free(c);
 }
 
-// --log.silences. Matchers as name, operator and value, without quotes.
+// Implements --log.silences. Matchers are logged as name, operator and value, without quotes.
 static void log_silence(struct web_request *r, const char *what, const struct silence *s)
 {
     if (!r->am->opt.log_silences || !s)
@@ -252,10 +252,10 @@ void api_post_silences(struct web_request *r, UNUSED str id)
         api_reply_code(r, problem.code, problem.message);
 }
 
-// ---- one ---------------------------------------------------------------------------------------
+// ---- a single silence ---------------------------------------------------------------------------
 
-// RFC 4122 with dashes or without; the former also as a URN, or between any two bytes, which are
-// braces as a rule.
+// Accepts an RFC 4122 UUID with or without dashes. The form with dashes may also be a URN, or be
+// enclosed in any two bytes, usually braces.
 static bool is_uuid(str id)
 {
     if (id.n == 45 && str_eq_nocase(str_slice(id, 0, 9), S("urn:uuid:")))
@@ -275,7 +275,7 @@ static bool is_uuid(str id)
     return true;
 }
 
-// False: answered.
+// Returns false if it has responded with an error.
 static bool check_id(struct web_request *r, str id)
 {
     if (is_uuid(id))

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Times and addresses as the API's schema accepts them.
+// Times and URIs as the API's schema accepts them.
 #include "alertmanager/api/api.h"
 
 #include "alertmanager/api/schema_time.h"
 #include "base/text/bytes16.h"
 
-// What almost every sender uses is read without a detour.
+// RFC 3339, which almost every sender uses, has a fast path.
 bool api_parse_time(str text, struct zoned_time *ret, struct err *err)
 {
     struct gotime t;
@@ -20,7 +20,7 @@ bool api_parse_time(str text, struct zoned_time *ret, struct err *err)
     return true;
 }
 
-static bool has_control(str s) // of eight bytes or more
+static bool has_control(str s) // s must have at least eight bytes
 {
     for (size_t i = 0; i < s.n; i += sizeof(bytes16)) {
         bytes16 b = bytes16_at(s.p + MIN(i, s.n - 8), s.p + MIN(i + 8, s.n - 8));
@@ -30,7 +30,7 @@ static bool has_control(str s) // of eight bytes or more
     return false;
 }
 
-// http(s)://host[:port] at the start of s; empty: there is none.
+// Returns the http(s)://host[:port] at the start of s, or an empty string.
 static str plain_origin(str s)
 {
     size_t i = str_starts(s, S("http://")) ? 7 : str_starts(s, S("https://")) ? 8 : 0, from = i;
@@ -47,7 +47,7 @@ static str plain_origin(str s)
     return str_slice(s, 0, i);
 }
 
-// origin[/path without escapes][?query]: what almost every sender uses, and what any parser
+// Recognizes origin[/path without escapes][?query], which almost every sender uses and any parser
 // accepts.
 static bool is_plain_uri(str s, str origin)
 {
@@ -67,7 +67,7 @@ bool api_uri_is_valid(str text, str *last_origin)
     *last_origin = plain_origin(text);
     if (is_plain_uri(text, *last_origin) || str_eq(text, S("*")))
         return true;
-    // A fragment is not cut off by Go's request parser, but can't make a good URL bad either.
+    // Go's request parser does not cut off a fragment, but a fragment cannot make a URL invalid.
     str before, fragment;
     str_cut(text, '#', &before, &fragment);
     bool ok =

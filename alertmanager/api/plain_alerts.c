@@ -23,14 +23,16 @@ static void read_labels(struct json_reader *r, struct label **ret, size_t *ret_c
     *ret_count = count;
 }
 
-struct last_time { // the alerts of one evaluation end together, and often began together
+// A cache of the last parsed time: the alerts of one evaluation have the same end, and often the
+// same start.
+struct last_time {
     str text;
     struct zoned_time value;
 };
 
 struct last_alert {
     struct last_time start, end;
-    str origin; // of the generator URL
+    str origin; // the origin of its generator URL
 };
 
 static struct zoned_time read_time(struct json_reader *r, struct last_time *last)
@@ -74,7 +76,7 @@ bool plain_alerts_read(str body, struct arena *mem, struct api_drafts *ret)
     struct json_reader r = json_reader_of(body, mem);
     struct last_alert last = {0};
     struct buf drafts = {.mem = mem};
-    buf_reserve(&drafts, body.n / 4); // enough where alerts are of the usual length
+    buf_reserve(&drafts, body.n / 4); // enough for alerts of the usual size
     for (json_read_array(&r); json_read_item(&r);) {
         struct alert_draft a = read_alert(&r, &last);
         buf_put(&drafts, str_from(&a, sizeof(a)));

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// plain_alerts.h: posted alerts as senders write them, read in one pass.
+// plain_alerts.h: a fast one-pass decoder for posted alerts in the form that senders usually write.
 //
-// Whatever is unusual (keys in another case or twice, values of another type, loose times) or wrong
-// is not judged here: api_decode.c, which knows Go's rules and words, reads such a body anew.
+// It gives up on anything invalid or unusual: keys in another case or repeated, values of another
+// type, loose times. api_decode.c then decodes the body again, with Go's rules and error texts.
 #pragma once
 #include "alertmanager/api/api.h"
 
-// As api_decode_alerts, with the same result. False: the body is not plain; mem is as it was.
+// Gives the same result as api_decode_alerts. Returns false, and leaves `mem` unchanged, if the
+// body is not in the usual form.
 bool plain_alerts_read(str body, struct arena *mem, struct api_drafts *ret);

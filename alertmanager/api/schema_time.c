@@ -3,8 +3,8 @@
 
 bool schema_time_parse(str text, struct gotime *ret, struct err *err)
 {
-    // A fraction of any length fits behind the seconds, but an offset without a colon is known only
-    // behind exactly three or six digits.
+    // The seconds may have a fraction of any length, but an offset without a colon is accepted only
+    // after exactly three or six fractional digits.
     static const str layouts[] = {
         S_INIT("2006-01-02T15:04:05Z07:00"),
         S_INIT("2006-01-02T15:04:05.000000Z0700"),
@@ -29,6 +29,6 @@ bool schema_time_parse(str text, struct gotime *ret, struct err *err)
     if (ok && ret->offset_s == 0)
         *ret = gotime_utc(ret->unix_s, ret->nanos);
     else if (ok)
-        ret->zone = S(""); // only the offset is known; an abbreviation would be in `mem`
+        ret->zone = S(""); // an abbreviation would point into the freed `mem`
     return ok;
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// schema_time.h: times as the schema of the API accepts them, for those who serve it and those who
-// read its answers: RFC 3339 and its looser relatives; empty: 1970.
+// schema_time.h: parses times as the API's schema does, for the server and for amtool: RFC 3339 and
+// some looser forms. The empty string is 1970.
 #pragma once
 #include "base/text/go/gotime.h"
 
-// Unlike time_ns they reach to year 9999. Of a zone only the offset is kept. Errors: Go's texts.
+// Unlike time_ns, the result can reach the year 9999. Only the offset of a zone is kept. The error
+// texts are Go's.
 bool schema_time_parse(str text, struct gotime *ret, struct err *err);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The server's common rules: a request's life, clean paths as Go's ServeMux wants them, the limit
-// of GET requests, the time-out, the route prefix.
+// The rules that all routes share: a request's lifecycle, path cleaning as in Go's ServeMux, the
+// limit on GET requests, the timeout and the route prefix.
 #include "alertmanager/api/web.h"
 
 #include "alertmanager/api/pages/pages.h"
@@ -33,7 +33,7 @@ str web_user(const struct web_request *r)
     return truncate_bytes(buf_str(&user), USER_BYTES_MAX, &is_cut, r->x->mem);
 }
 
-// ---- answering ---------------------------------------------------------------------------------
+// ---- responding ---------------------------------------------------------------------------------
 
 static void release_slot(struct web_request *r)
 {
@@ -54,11 +54,11 @@ static bool next_piece(void *owner, struct buf *out)
     return r->stream.next && r->stream.next(r->stream.owner, out);
 }
 
-// The whole reply was taken, or the client is gone.
+// Called when the whole response has been sent, or the client is gone.
 static void on_stream_done(void *owner)
 {
     struct web_request *r = owner;
-    if (r->stream.next) { // otherwise abandoned
+    if (r->stream.next) { // otherwise web_abandon has already cleaned up
         release_slot(r);
         if (r->stream.done)
             r->stream.done(r->stream.owner);
@@ -153,7 +153,7 @@ void web_redirect(struct web_request *r, int status, str path)
 {
     static const str HTML = S_INIT("text/html; charset=utf-8");
     struct buf to = {0}, body = {0};
-    str query = status == 302 ? S("") : r->x->query; // only the way to the prefix forgets it
+    str query = status == 302 ? S("") : r->x->query; // 302 is the redirect to the route prefix
     struct url url = {.path = path, .raw_query = query};
     buf_put_url(&to, &url);
     struct http_header headers[] = {{S("Location"), buf_str(&to)}, {S("Content-Type"), HTML}};
@@ -198,9 +198,9 @@ static str clean_path(str path, struct arena *mem)
     return str_from(to, n);
 }
 
-// ---- the way in --------------------------------------------------------------------------------
+// ---- incoming requests --------------------------------------------------------------------------
 
-// What is below the route prefix goes on; false: answered.
+// Removes the route prefix from *path. If the path is outside of it, responds and returns false.
 static bool strip_prefix(struct web_request *r, str *path)
 {
     str prefix = r->am->web.route_prefix;
@@ -222,7 +222,7 @@ static bool strip_prefix(struct web_request *r, str *path)
     return false;
 }
 
-// Takes one of the slots for GET requests; false: answered, all are taken.
+// Takes a slot for a GET request. If none is free, responds 503 and returns false.
 static bool take_slot(struct web_request *r, str path)
 {
     struct api *api = r->am->api;
@@ -244,7 +244,7 @@ static bool take_slot(struct web_request *r, str path)
     return true;
 }
 
-// Go's URL.EscapedPath: as sent, unless it holds bytes that may not be sent like this.
+// Like Go's URL.EscapedPath: returns the path as sent, unless it has bytes that need escaping.
 static str escaped_path(str raw, str decoded, struct arena *mem)
 {
     bool is_clean = true;
@@ -288,7 +288,8 @@ static void serve(struct web_request *r)
         web_serve_routed(r, path);
         return;
     }
-    // Ids and texts below are the client's own spelling; a prefix or "api" in escapes is not.
+    // The API gets the path in the client's own escaping, unless the prefix or "api" itself was
+    // escaped.
     str below = str_skip(x->path, r->am->web.route_prefix.n);
     if (str_starts(below, S("/api/v2/")))
         r->path = escaped_path(below, path, x->mem);

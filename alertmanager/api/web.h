@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// web.h: one HTTP request on its way through alertmanager, and the server's common rules (spec:
-// Alertmanager HTTP §1–§3, §8, §9).
+// web.h: the state of one HTTP request, and the rules that all of alertmanager's routes share.
 //
 //   exchange ─► clean path ─► GET slot ─► prefix ─┬─► /api/v2/…  api.h
 //                                                 └─► management routes, web_routes.c
 //
-// Every request is answered exactly once, with web_reply. An operation that answers later says how
-// it is cancelled: --web.timeout, and the end of the program, answer in its place.
-// Thread: core. Memory: about 250 bytes per open request; what it works on is its own.
+// Every request gets exactly one response, through web_reply. An operation that responds later
+// registers a cancel function, because --web.timeout or the shutdown may respond in its place.
+//
+// Thread: core. Memory: about 250 bytes per open request, plus what its operation needs.
 #pragma once
 #include "alertmanager/wiring/am.h"
 
@@ -20,35 +20,35 @@ struct web_request {
     struct am *am;
     struct http_exchange *x;
     str path;            // below the route prefix, still percent-encoded; begins with a slash
-    const char *handler; // of metrics: a route's pattern; NULL: not measured
-    bool is_routed;      // its size is measured, too
-    bool has_slot;       // one of --web.get-concurrency
+    const char *handler; // the route's pattern, as a metric label; NULL: not measured
+    bool is_routed;      // served by web_routes.c, so the response size is measured too
+    bool has_slot;       // it counts towards --web.get-concurrency
     mono_ns started_at;
     struct timer timeout;
-    struct span *spans[WEB_SPANS_MAX]; // the request's, its operation's, and one below that
+    struct span *spans[WEB_SPANS_MAX]; // the request's span, its operation's, and a child of that
 
-    // Set by an operation that answers later; NULL again once it has been called or answered.
+    // Set by an operation that responds later. It is reset when it is called, or by web_reply.
     void (*cancel)(void *owner);
     void *cancel_owner;
 
-    struct http_reply stream; // a reply being taken in pieces; next is NULL when there is none
+    struct http_reply stream; // the response being streamed; `next` is NULL if there is none
 };
 
-// Answers and ends the request. A streamed reply's `next` and `done` are called as http_reply says,
-// or `done` early when the program ends first.
+// Sends the response and ends the request. A streamed reply's `next` and `done` are called as
+// http_reply describes; at shutdown, `done` may be called early.
 void web_reply(struct web_request *r, const struct http_reply *reply);
 
-// To a decoded path of this server. The query is kept, but for 302.
+// Redirects to a path of this server, given in decoded form. The query is kept, except for 302.
 void web_redirect(struct web_request *r, int status, str path);
 
-// Content-Type and X-Content-Type-Options of plain texts.
+// The Content-Type and X-Content-Type-Options headers for plain text.
 #define WEB_TEXT_HEADER_COUNT 2
 extern const struct http_header WEB_TEXT_HEADERS[WEB_TEXT_HEADER_COUNT];
 
-// As Go's http.Error: plain text, a line end behind it.
+// Like Go's http.Error: responds with plain text and a final newline.
 void web_reply_error(struct web_request *r, int status, str text);
 
-// 405 with the methods that are allowed; to OPTIONS, 200.
+// Responds with the allowed methods: status 405, or 200 to OPTIONS.
 void web_refuse_method(struct web_request *r, str allowed);
 
 static inline void web_on_cancel(struct web_request *r, void (*cancel)(void *owner), void *owner)
@@ -57,15 +57,15 @@ static inline void web_on_cancel(struct web_request *r, void (*cancel)(void *own
     r->cancel_owner = owner;
 }
 
-str web_header(const struct web_request *r, str name); // empty if it is not there
+str web_header(const struct web_request *r, str name); // empty if it is absent
 
-// Who made the request, by --web.user-header or else by the server's authentication; may be empty.
+// Returns the user from --web.user-header, or else from the server's authentication. May be empty.
 str web_user(const struct web_request *r);
 
-// The program ends first: cancels what is under way and answers with 503, or cuts a streamed reply.
+// For the shutdown: cancels the operation and responds 503, or cuts off a streamed response.
 void web_abandon(struct web_request *r);
 
-// web_trace.c: when it has come, when `handler` is an operation of the API, when it is answered.
+// web_trace.c: called when a request arrives, when its API operation is known, and at its response.
 void web_trace_begin(struct web_request *r);
 void web_trace_operation(struct web_request *r);
 void web_trace_end(struct web_request *r, int status);
@@ -74,5 +74,5 @@ void web_trace_end(struct web_request *r, int status);
 void web_serve_page(struct web_request *r);
 void web_serve_manual(struct web_request *r);
 
-// web_routes.c: everything but the API; the path is decoded, below the route prefix.
+// web_routes.c: serves everything but the API. `path` is decoded, and lacks the route prefix.
 void web_serve_routed(struct web_request *r, str path);

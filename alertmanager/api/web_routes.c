@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is served beside the API. httprouter's rules about trailing slashes, letter case and methods
-// are what clients know; this follows them.
+// The routes outside of the API. Trailing slashes, letter case and methods are handled as by
+// upstream's httprouter, since clients rely on that.
 #include "alertmanager/api/api.h"
 #include "alertmanager/wiring/metrics.h"
 #include "base/core/alloc.h"
@@ -52,7 +52,8 @@ static void reply_metrics(struct web_request *r)
     buf_done(&out);
 }
 
-// Alerts are counted first, which may take more than one turn of the loop.
+// A request for /metrics. The alerts are counted first, which may take several event loop
+// iterations.
 struct metrics_page {
     struct am *am;
     struct web_request *r;
@@ -93,7 +94,7 @@ static void serve_metrics(struct web_request *r)
     count_slice(p);
 }
 
-// Where upstream has its second interface: /ui/silences is /#/silences.
+// Redirects the paths of upstream's second UI: /ui/silences becomes /#/silences.
 static void serve_ui(struct web_request *r)
 {
     struct buf to = {.mem = r->x->mem};
@@ -127,7 +128,7 @@ static void serve_api_v1(struct web_request *r)
 
 struct web_route {
     const char *method;
-    const char *path; // ends in ":id": one segment, not empty; in "*path": anything
+    const char *path; // a final ":id" matches one non-empty segment, and "*path" anything
     void (*serve)(struct web_request *);
 };
 
@@ -154,7 +155,7 @@ static const struct web_route ROUTES[] = {
     {"GET", "/api/v1/silence/:id", serve_api_v1},
 };
 
-// Does the path fit the pattern? The static part in any case of letters if `any_case`.
+// Returns whether the path matches the route. With `any_case`, the fixed part is case-insensitive.
 static bool route_fits(const struct web_route *route, str path, bool any_case)
 {
     str pattern = str_c(route->path), prefix;
@@ -170,7 +171,8 @@ static bool route_fits(const struct web_route *route, str path, bool any_case)
     return any_case ? str_eq_nocase(path, pattern) : str_eq(path, pattern);
 }
 
-// Where a path leads that is right but for a trailing slash or the case of letters; else empty.
+// Returns the route's path if `path` differs from it only by a trailing slash or letter case, or
+// else an empty string.
 static str corrected_path(const struct web_request *r, str path)
 {
     str bare = path.n > 1 && str_ends(path, S("/")) ? str_slice(path, 0, path.n - 1) : path;
@@ -191,7 +193,7 @@ static int compare_methods(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-// "GET, OPTIONS", or empty for an unknown path.
+// Returns a list such as "GET, OPTIONS", or an empty string for an unknown path.
 static str allowed_methods(const struct web_request *r, str path)
 {
     const char *methods[ARRAY_LEN(ROUTES) + 1];

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The spans of a request, by upstream's names.
+// The tracing spans of a request, with upstream's names.
 #include "alertmanager/api/web.h"
 #include "alertmanager/wiring/am_traces.h"
 
 static const struct {
-    const char *method, *handler; // the second: how its pattern begins
+    const char *method, *handler; // `handler` is a prefix of the route's pattern
     const char *spans[WEB_SPANS_MAX - 1];
 } OPERATIONS[] = {
     {"GET", "/api/v2/alerts/groups", {"api.getAlertGroupsHandler"}},

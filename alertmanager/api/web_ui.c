@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files of ui/ and docs/, which are part of the program.
+// Serves the files of ui/ and docs/, which are embedded in the program.
 #include "alertmanager/api/web.h"
 #include "base/text/web/assets.h"
 
-extern const struct asset ALERTMANAGER_UI[]; // made from ui/ when the program is built
+extern const struct asset ALERTMANAGER_UI[]; // generated from ui/ by the build
 
-// What carries its version in its address may be kept for ever, anything else must be asked for.
+// A file with a version in its URL may be cached forever. Other files must not be cached.
 static size_t put_caching(struct http_header *headers, bool is_versioned)
 {
     if (is_versioned) {
